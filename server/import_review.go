@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
@@ -29,7 +31,8 @@ func ReviewImport(p *persistence.Import, c *config.Config, configured bool) Impo
 			"ZooKeeper used", r.LargestPath, r.LargestBytes, c.Limits.FrameMax)
 	}
 	if lost > 0 {
-		r.add("found %s without a session: such nodes are deleted at startup, as in ZooKeeper", counted(lost, "ephemeral node"))
+		r.add("found %d %s without a session: such nodes are deleted at startup, as in ZooKeeper",
+			lost, english.PluralWord(lost, "ephemeral node", ""))
 	}
 	r.checkSchemes(p.Tree)
 	if configured {
@@ -40,13 +43,6 @@ func ReviewImport(p *persistence.Import, c *config.Config, configured bool) Impo
 
 func (r *ImportReview) add(format string, args ...any) {
 	r.Advice = append(r.Advice, fmt.Sprintf(format, args...))
-}
-
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }
 
 // count fills in the numbers, and returns the number of ephemeral nodes that have no session.
@@ -86,8 +82,8 @@ func (r *ImportReview) checkSchemes(t *tree.Tree) {
 // compareLimits adds advice about data that conflicts with the configuration.
 func (r *ImportReview) compareLimits(t *tree.Tree, c *config.Config) {
 	if r.TTLNodes > 0 && !c.Nodes.ExtendedTypes {
-		r.add("found %s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
-			counted(r.TTLNodes, "node"))
+		r.add("found %d %s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
+			r.TTLNodes, english.PluralWord(r.TTLNodes, "node", ""))
 	}
 	outside := 0
 	for _, s := range t.Sessions() {
@@ -96,7 +92,8 @@ func (r *ImportReview) compareLimits(t *tree.Tree, c *config.Config) {
 		}
 	}
 	if outside > 0 {
-		r.add("found %s with a timeout outside the range %v to %v: reconnecting clients get a timeout in that range; see minSessionTimeout and "+
-			"maxSessionTimeout", counted(outside, "session"), c.Session.MinTimeout, c.Session.MaxTimeout)
+		r.add("found %d %s with a timeout outside the range %v to %v: reconnecting clients get a timeout in that range; "+
+			"see minSessionTimeout and maxSessionTimeout",
+			outside, english.PluralWord(outside, "session", ""), c.Session.MinTimeout, c.Session.MaxTimeout)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -30,18 +32,10 @@ func (n Notice) String() string {
 	}
 	whole := "no intact records"
 	if n.Intact > 0 {
-		whole = count(n.Intact, "intact record")
+		whole = fmt.Sprintf("%d intact %s", n.Intact, english.PluralWord(n.Intact, "record", ""))
 	}
-	return fmt.Sprintf("%s: incomplete write at byte %d (%s): truncating %s with %s; none of it was acknowledged",
-		n.File, n.Offset, n.Reason, count(n.Bytes, "byte"), whole)
-}
-
-// count puts a number before the name of what was counted.
-func count[N int | int64](n N, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%s: incomplete write at byte %d (%s): truncating %d %s with %s; none of it was acknowledged",
+		n.File, n.Offset, n.Reason, n.Bytes, english.PluralWord(int(n.Bytes), "byte", ""), whole)
 }
 
 // CopyRemedy is what a member of an ensemble does without data, or with a part of it. Without that setting it would vote, and could help

@@ -136,16 +136,6 @@ func isOpen(list []messages.ACL) bool {
 	return len(list) == 1 && list[0] == messages.WorldACL(messages.PermAll)[0]
 }
 
-// count writes a number with its noun: 1 node, 2 nodes.
-func count[N int | int32 | int64 | uint32 | uint64](n N, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
-
-func byteCount(n int) string { return count(n, "byte", "bytes") }
-
 // Size formats a number of bytes.
 //
 // Deprecated: use messages.FormatSize.

@@ -9,6 +9,7 @@ import (
 	"path"
 	"text/tabwriter"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -60,7 +61,7 @@ func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 	if all.count == 0 {
 		fmt.Fprintln(out, "no transactions")
 	} else {
-		fmt.Fprintf(out, "%s, %s\n", count(all.count, "transaction", "transactions"), zxidRange(all.first, all.last))
+		fmt.Fprintf(out, "%s, %s\n", operate.Count(all.count, "transaction"), zxidRange(all.first, all.last))
 	}
 	if s.found.damage == nil && place.File == "" {
 		if s.found.damage, err = checkStart(fsys, place, out); err != nil {

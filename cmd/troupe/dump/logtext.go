@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -23,7 +24,7 @@ func (w *textWriter) txn(t *Txn) error {
 	fmt.Fprintf(w, "%-11v %-7s %s  session %-18v %-15s", h.Zxid, zxidParts(h.Zxid), w.time(h.Time), h.Session, opName(h.Op, t.Body))
 	switch b := t.Body.(type) {
 	case *messages.MultiTxn:
-		fmt.Fprintf(w, " %s\n", count(len(b.Ops), "operation", "operations"))
+		fmt.Fprintf(w, " %s\n", operate.Count(len(b.Ops), "operation"))
 		for _, op := range b.Ops {
 			if op.Body == nil { // a check; what it asked for isn't logged
 				fmt.Fprintf(w, "%s%s\n", indent, opName(op.Op, nil))
@@ -56,7 +57,7 @@ func opName(op messages.OpCode, body messages.TxnBody) string {
 func (w *textWriter) body(body messages.TxnBody, prefix string) {
 	switch b := body.(type) {
 	case *messages.CreateTxn:
-		details := []string{byteCount(len(b.Data))}
+		details := []string{operate.Count(len(b.Data), "byte")}
 		if o := owner(b.Owner); o != "" {
 			details = append(details, o)
 		}
@@ -68,7 +69,7 @@ func (w *textWriter) body(body messages.TxnBody, prefix string) {
 	case *messages.DeleteTxn:
 		w.details(b.Path)
 	case *messages.SetDataTxn:
-		w.details(b.Path, byteCount(len(b.Data)), fmt.Sprintf("version %d", b.Version))
+		w.details(b.Path, operate.Count(len(b.Data), "byte"), fmt.Sprintf("version %d", b.Version))
 		w.data(b.Data, prefix)
 	case *messages.SetACLTxn:
 		w.details(b.Path, "ACL "+acl(b.ACL), fmt.Sprintf("aversion %d", b.Version))
@@ -90,7 +91,7 @@ func (w *textWriter) closeSession(b *messages.CloseSessionTxn) {
 		fmt.Fprintln(w, " no ephemerals")
 		return
 	}
-	fmt.Fprintf(w, " %s\n", count(len(b.Paths), "ephemeral", "ephemerals"))
+	fmt.Fprintf(w, " %s\n", operate.Count(len(b.Paths), "ephemeral"))
 	for _, p := range b.Paths {
 		fmt.Fprintf(w, "%s%-15s %s\n", indent, "delete", shownPath(p))
 	}

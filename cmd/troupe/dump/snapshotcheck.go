@@ -7,6 +7,7 @@ import (
 	"io"
 	"path"
 
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
@@ -113,7 +114,7 @@ func tellSnapshot(fsys disk.FS, t *tree.Tree, info snapshot.Info, style Style, o
 	}
 	zxid := messages.Zxid(info.Zxid)
 	_, err := fmt.Fprintf(out, "  %s  intact: zxid %v (%s), %s, %s, %s, %s on disk%s\n", path.Base(info.Path), zxid, zxidParts(zxid),
-		count(t.NodeCount()-1, "node", "nodes"), count(t.SessionCount(), "session", "sessions"),
-		count(t.EphemeralCount(), "ephemeral", "ephemerals"), messages.FormatSize(info.FileBytes), written)
+		operate.Count(t.NodeCount()-1, "node"), operate.Count(t.SessionCount(), "session"),
+		operate.Count(t.EphemeralCount(), "ephemeral"), messages.FormatSize(info.FileBytes), written)
 	return err
 }

@@ -4,6 +4,9 @@ import (
 	"encoding/hex"
 	"fmt"
 
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -20,8 +23,8 @@ func (w *snapshotText) header(info snapshot.Info, h *tree.HeaderRecord) error {
 	fmt.Fprintf(w, "snapshot %s\n", info.Path)
 	fmt.Fprintf(w, "zxid %v (%s), database %016x, %s, %s\n", h.Zxid, zxidParts(h.Zxid), info.DatabaseID,
 		messages.FormatSize(info.FileBytes), compression)
-	fmt.Fprintf(w, "the header lists %s, %s and %s\n", count(h.Nodes, "node", "nodes"), count(h.Sessions, "session", "sessions"),
-		count(h.ACLs, "ACL", "ACLs"))
+	fmt.Fprintf(w, "the header lists %s, %s and %s\n", operate.Count(int64(h.Nodes), "node"), operate.Count(int64(h.Sessions), "session"),
+		operate.Count(int64(h.ACLs), "ACL"))
 	return w.failed()
 }
 
@@ -35,14 +38,14 @@ func (w *snapshotText) session(r *tree.SessionRecord) error {
 }
 
 func (w *snapshotText) acl(id uint32, use *aclUse) error {
-	fmt.Fprintf(w, "ACL %d  %s  used by %s\n", id, acl(use.list), count(use.nodes, "node", "nodes"))
+	fmt.Fprintf(w, "ACL %d  %s  used by %s\n", id, acl(use.list), operate.Count(use.nodes, "node"))
 	return w.failed()
 }
 
 func (w *snapshotText) node(n *shownNode) error {
-	fmt.Fprintf(w, "%s  %s, %s, version %d, cversion %d, aversion %d, czxid %v, mzxid %v, pzxid %v, created %s, changed %s",
-		shownPath(n.path), byteCount(len(n.Data)), count(n.children, "child", "children"), n.Version, n.cversion(), n.Aversion,
-		n.Czxid, n.Mzxid, n.Pzxid, w.time(n.Ctime), w.time(n.Mtime))
+	fmt.Fprintf(w, "%s  %s, %d %s, version %d, cversion %d, aversion %d, czxid %v, mzxid %v, pzxid %v, created %s, changed %s",
+		shownPath(n.path), operate.Count(len(n.Data), "byte"), n.children, english.PluralWord(int(n.children), "child", "children"),
+		n.Version, n.cversion(), n.Aversion, n.Czxid, n.Mzxid, n.Pzxid, w.time(n.Ctime), w.time(n.Mtime))
 	switch {
 	case n.list == nil:
 		fmt.Fprintf(w, ", ACL %d, which is missing", n.ACL)
@@ -79,9 +82,9 @@ func (w *snapshotText) top(what string, list *topList) error {
 }
 
 func (w *snapshotText) summary(t *totals) error {
-	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", count(t.nodes, "node", "nodes"),
-		count(t.ephemerals, "ephemeral", "ephemerals"), count(t.containers, "container", "containers"), t.ttls, messages.FormatSize(t.bytes),
-		count(t.sessions, "session", "sessions"))
+	fmt.Fprintf(w, "total: %s (%s, %s, %d with TTL), %s of data, %s", operate.Count(t.nodes, "node"),
+		operate.Count(t.ephemerals, "ephemeral"), operate.Count(t.containers, "container"), t.ttls, messages.FormatSize(t.bytes),
+		operate.Count(t.sessions, "session"))
 	if !t.whole {
 		fmt.Fprint(w, "; counted up to the damage")
 	}

@@ -1,11 +1,12 @@
 package operate
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/dustin/go-humanize/english"
+)
 
 // Count formats a count with an English noun, such as "1 node" or "2 nodes". name is the singular form.
 func Count[N int | int64](n N, name string) string {
-	if n == 1 {
-		return "1 " + name
-	}
-	return fmt.Sprintf("%d %ss", n, name)
+	return fmt.Sprintf("%d %s", n, english.PluralWord(int(n), name, ""))
 }

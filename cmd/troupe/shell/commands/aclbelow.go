@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
@@ -38,7 +39,7 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 	if err != nil {
 		return err
 	}
-	doing := fmt.Sprintf("change the ACL of %s at and below %s", counted(r.Nodes+r.Denied, "node"), path)
+	doing := fmt.Sprintf("change the ACL of %s at and below %s", operate.Count(r.Nodes+r.Denied, "node"), path)
 	if out {
 		doing += ", and lose the permission to change it again"
 		env.warn("you will not be able to change this ACL again: it grants the admin permission (a) to none of your identities")
@@ -48,7 +49,7 @@ func (env *Env) setACLBelow(ctx context.Context, a Arguments, acl []messages.ACL
 			return err
 		}
 		total := r.Nodes + r.Denied
-		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, counted(total, "node")))
+		return env.printNote(fmt.Sprintf("nothing was changed; would change %d of %s", total-r.Same, operate.Count(total, "node")))
 	}
 	nodes := int(r.Nodes + r.Denied)
 	if out {

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -101,7 +104,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	if p.Changed > 0 { // -skip would keep these nodes, so the source's data would not be copied
 		return fmt.Errorf("Nothing was moved: %s already at %s and %s from the source, for example %s. Use copy -skip to add the other nodes "+
 			"without deleting anything",
-			are(p.Changed, "node"), t.place, plural(p.Changed, "differs", "differ"), strings.Join(p.Examples, ", "))
+			are(p.Changed, "node"), t.place, english.PluralWord(int(p.Changed), "differs", "differ"), strings.Join(p.Examples, ", "))
 	}
 	isNew := p.Same+p.Surplus+p.Kept == 0
 	held := ""
@@ -116,7 +119,7 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	if t.a.has("dry-run") {
 		return env.printNote(fmt.Sprintf("then delete %s%s", source, held))
 	}
-	doing := fmt.Sprintf("move %s from %s to %s%s", counted(p.Added+p.Same+p.Changed, "node"), source, place, held)
+	doing := fmt.Sprintf("move %s from %s to %s%s", operate.Count(p.Added+p.Same+p.Changed, "node"), source, place, held)
 	change := Change{Place: source, Doing: doing, Nodes: consentCount(p.Added, p.Ephemerals), Deletes: true, Forced: t.a.has("f")}
 	if err := env.Consent(change); err != nil {
 		return err
@@ -144,13 +147,13 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 		return fmt.Errorf("%w. Nothing was deleted: the source and the copy both exist", err)
 	case errors.Is(err, subtree.ErrSinceChanged), errors.Is(err, subtree.ErrConsumed):
 		return fmt.Errorf("%w. %d of %s were deleted at %s; their copies are at %s. Compare the remaining nodes with diff -r",
-			err, d.Deleted, counted(d.Nodes, "node"), source, place)
+			err, d.Deleted, operate.Count(d.Nodes, "node"), source, place)
 	case err != nil:
 		return interrupted(err, "the copy at %s is complete, and %d of %s were deleted at %s. Repeat the command with -skip to delete the rest",
-			place, d.Deleted, counted(d.Nodes, "node"), source)
+			place, d.Deleted, operate.Count(d.Nodes, "node"), source)
 	}
 	return env.Show(movedTree{source, place, d.Deleted}, func() {
-		env.printf("%s: %s moved from %s\n", messages.OneLine(place), counted(d.Deleted, "node"), messages.OneLine(source))
+		env.printf("%s: %s moved from %s\n", messages.OneLine(place), operate.Count(d.Deleted, "node"), messages.OneLine(source))
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -97,7 +98,7 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 		return err
 	}
 	return env.Show(deletedJSON{a.rest[0], int(deleted)}, func() {
-		env.printf("%s: %s deleted\n", messages.OneLine(a.rest[0]), counted(deleted, "node"))
+		env.printf("%s: %s deleted\n", messages.OneLine(a.rest[0]), operate.Count(deleted, "node"))
 	})
 }
 
@@ -111,7 +112,7 @@ func (m measuredTree) watched() string {
 	if m.Watches == nil {
 		return "watches are unknown (pass --admin host:port to see them)"
 	}
-	return counted(int64(*m.Watches), "watch") + " on the node itself"
+	return operate.Count(*m.Watches, "watch") + " on the node itself"
 }
 
 // Rows implements Tabular.
@@ -150,7 +151,7 @@ func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, p
 	err := onlyCopy(file).Write(ctx, func(w io.Writer) error {
 		r, err := env.export(ctx, p, w)
 		if err == nil && r.Denied > 0 {
-			err = fmt.Errorf("%s cannot be read, and so cannot be exported", counted(r.Denied, "node"))
+			err = fmt.Errorf("%s cannot be read, and so cannot be exported", operate.Count(r.Denied, "node"))
 		}
 		return err
 	})

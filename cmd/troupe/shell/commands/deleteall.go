@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -51,7 +52,8 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	}
 	nodes := u.Total.Nodes
 	change := Change{
-		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", counted(nodes, "node"), a.rest[0]), Nodes: int(nodes), Deletes: true,
+		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", operate.Count(nodes, "node"), a.rest[0]),
+		Nodes: int(nodes), Deletes: true,
 		Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
@@ -65,7 +67,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 		if !env.readable() {
 			return
 		}
-		env.printf("Deleted %s.\n", counted(n, "node"))
+		env.printf("Deleted %s.\n", operate.Count(n, "node"))
 		if path == a.rest[0] { // undelete does not reach other contexts
 			env.printf("On a Troupe server, you can undo this with: undelete %s\n", asWord(path))
 		}

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -212,7 +213,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		env.printf(", %s and %s nodes since the backup", grown(d.Grown.Bytes), signed(d.Grown.Nodes))
 	}
 	if d.Denied > 0 {
-		env.printf(", excluding %s without read permission", counted(int64(d.Denied), "subtree"))
+		env.printf(", excluding %s without read permission", operate.Count(d.Denied, "subtree"))
 	}
 	env.printf("\n\n")
 	var largest, widest []*yaml.Node

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -17,18 +20,6 @@ var (
 	dryRunOption = Option{"dry-run", "", "show what would happen without changing anything"}
 	forceOption  = Option{"f", "", "do not ask for confirmation"}
 )
-
-// counted formats a number with its noun, such as "1 node" or "2 nodes".
-func counted(n int64, noun string) string {
-	switch {
-	case n == 1:
-	case strings.HasSuffix(noun, "ch"):
-		noun += "es"
-	default:
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
 
 // maxReported is the maximum number of nodes that are reported individually.
 const maxReported = 20
@@ -85,14 +76,9 @@ func (n *nodeReporter) err(text string) error {
 	return fmt.Errorf("%s %s", are(n.count, "node"), text)
 }
 
-// The are function is like the counted function, but appends "is" or "are", as in "2 nodes are".
-func are(n int64, noun string) string { return counted(n, noun) + plural(n, " is", " are") }
-
-func plural(n int64, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
+// are is like operate.Count, but appends "is" or "are", as in "2 nodes are".
+func are(n int64, noun string) string {
+	return operate.Count(n, noun) + english.PluralWord(int(n), " is", " are")
 }
 
 // listChange prints one node of a preview in the style of diff: + is created, ~ is changed and - is deleted.
@@ -131,7 +117,7 @@ func interrupted(err error, format string, args ...any) error {
 
 // describeMeasured describes the size of a subtree.
 func describeMeasured(m *subtree.Measured) string {
-	text := counted(m.Nodes, "node") + " with " + messages.FormatSize(m.Bytes)
+	text := operate.Count(m.Nodes, "node") + " with " + messages.FormatSize(m.Bytes)
 	if m.Ephemerals > 0 {
 		text += ", including " + describeHeld(m)
 	}
@@ -152,6 +138,6 @@ func describeHeld(m *subtree.Measured) string {
 	if m.Ephemerals == 0 {
 		return "no ephemerals"
 	}
-	return fmt.Sprintf("%s of %s (%s)", counted(m.Ephemerals, "live ephemeral"), counted(int64(len(m.Holders)), "session"),
+	return fmt.Sprintf("%s of %s (%s)", operate.Count(m.Ephemerals, "live ephemeral"), operate.Count(len(m.Holders), "session"),
 		messages.OneLine(m.Holders[0].Example))
 }

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/subtree"
@@ -123,7 +126,7 @@ func (t *transfer) checkConflicts(p *subtree.Plan) error {
 	}
 	return fmt.Errorf("Nothing was changed: %s already there and %s from the file, for example %s. Use -overwrite to replace them or -skip "+
 		"to keep them",
-		are(p.Changed, "node"), plural(p.Changed, "differs", "differ"), strings.Join(p.Examples, ", "))
+		are(p.Changed, "node"), english.PluralWord(int(p.Changed), "differs", "differ"), strings.Join(p.Examples, ", "))
 }
 
 func (t *transfer) consent(p *subtree.Plan) error {
@@ -152,7 +155,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 			t.hintACL("; use -acl to give all new nodes an ACL that does, and setAcl -R to change it later"))
 	}
 	if err != nil {
-		return r, interrupted(err, "%d of %s written", r.Added+r.Changed+r.Deleted, counted(total, "node"))
+		return r, interrupted(err, "%d of %s written", r.Added+r.Changed+r.Deleted, operate.Count(total, "node"))
 	}
 	if !p.Counters && p.Added > 0 {
 		t.env.warn(newCounters)
@@ -163,7 +166,7 @@ func (t *transfer) apply(ctx context.Context, p *subtree.Plan) (subtree.Applied,
 func describeApplied(r *subtree.Applied) string {
 	if r.Added+r.Changed+r.Deleted == 0 {
 		if r.Raised > 0 {
-			return "raised the next sequence number of " + counted(r.Raised, "node")
+			return "raised the next sequence number of " + operate.Count(r.Raised, "node")
 		}
 		return "nothing to do"
 	}

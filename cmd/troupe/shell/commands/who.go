@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 func whoCommand() *Command {
@@ -244,16 +245,4 @@ func leftText(c *clients.Client) string {
 
 func sinceMs(ms int64) string { return spanMs(time.Now().UnixMilli() - ms) }
 
-// spanMs formats a duration in milliseconds using a single suitable unit.
-func spanMs(ms int64) string {
-	d := time.Duration(ms) * time.Millisecond
-	switch {
-	case d < 2*time.Minute:
-		return fmt.Sprintf("%d s", max(d, 0)/time.Second)
-	case d < 2*time.Hour:
-		return fmt.Sprintf("%d min", d/time.Minute)
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%d h", d/time.Hour)
-	}
-	return fmt.Sprintf("%d days", d/(24*time.Hour))
-}
+func spanMs(ms int64) string { return status.Span(time.Duration(ms) * time.Millisecond) }
