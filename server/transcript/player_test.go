@@ -111,6 +111,7 @@ func TestRules(t *testing.T) {
 		"read not older":            {append(n("zxid", 10, 500), step{int64(11), int64(777), "zxid:reply"}), true},
 		"read older than seen":      {append(n("zxid", 10, 500), step{int64(10), int64(499), "zxid:reply"}), false},
 		"write not after a read":    {append(n("zxid:reply", 10, 500), step{int64(11), int64(500), "zxid"}), false},
+		"write missed by a read":    {append(n("zxid:reply", 10, 500), step{int64(10), int64(501), "zxid"}), false},
 		"event with -1":             {n("zxid:event", -1, -1), true},
 		"event with a zxid":         {n("zxid:event", -1, 12), true},
 		"event with 0":              {n("zxid:event", -1, 0), false},
@@ -158,6 +159,7 @@ func TestStatTimes(t *testing.T) {
 		{stat(11, 11, 1, 1), stat(51, 51, now, now+1), false},
 		{stat(10, 12, 1, 1), stat(50, 52, now, now+2), true},
 		{stat(10, 12, 1, 1), stat(50, 52, now+1, now+2), false},
+		{stat(13, 14, 1, 1), stat(53, 54, now, now-5), false},
 	} {
 		if diffs := bound.clone().compare(c.recorded, c.actual, rules); (len(diffs) == 0) != c.ok {
 			t.Errorf("step %d: differences %q", i+1, diffs)

@@ -137,6 +137,10 @@ func (c *comparison) statTimes(path string, r, a object) {
 	if timed && r["mzxid"] == r["czxid"] && a["mtime"] != a["ctime"] {
 		c.differ(join(path, "mtime"), "the node was never modified, but its ctime is %v and its mtime is %v", a["ctime"], a["mtime"])
 	}
+	ctime, _ := a["ctime"].(int64)
+	if mtime, _ := a["mtime"].(int64); timed && mtime < ctime-1 { // with a tolerance of 1 ms
+		c.differ(join(path, "mtime"), "the mtime %d is before the ctime %d", mtime, ctime)
+	}
 	for field, zxid := range map[string]string{"ctime": "czxid", "mtime": "mzxid"} {
 		if c.rules[join(path, field)] != "time" {
 			continue
@@ -202,6 +206,10 @@ func (c *comparison) zxid(path string, r, a int64) {
 	for _, p := range c.answers {
 		if r > p.recorded && a <= p.actual {
 			c.differ(path, "zxid %d is not greater than %d, which an earlier reply had already seen", a, p.actual)
+			return
+		}
+		if r <= p.recorded && a > p.actual {
+			c.differ(path, "zxid %d is greater than %d, but the earlier reply with that zxid must have seen it", a, p.actual)
 			return
 		}
 	}

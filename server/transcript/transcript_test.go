@@ -54,7 +54,7 @@ func startServer(t *testing.T) *Player {
 // TestStandalone plays every recording that one server alone can play, several at a time.
 func TestStandalone(t *testing.T) { playAll(t, startServer(t), standalone) }
 
-// playAll plays every recording that needs none but these features, several at a time.
+// playAll plays every recording that needs only these features, several at a time.
 func playAll(t *testing.T, player *Player, features []string) {
 	scenarios, err := Scenarios()
 	if err != nil {
@@ -62,10 +62,10 @@ func playAll(t *testing.T, player *Player, features []string) {
 	}
 	for i := range scenarios {
 		s := &scenarios[i]
+		if s.Lacks(features...) != "" {
+			continue // TestEveryScenarioIsPlayed checks that another test plays it
+		}
 		t.Run(s.Topic+"/"+s.Name, func(t *testing.T) {
-			if need := s.Lacks(features...); need != "" {
-				t.Skipf("needs %s", need)
-			}
 			t.Parallel()
 			if err := player.Play(context.Background(), s); err != nil {
 				t.Errorf("%s: %v", s.Desc, err)

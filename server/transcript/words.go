@@ -113,6 +113,9 @@ func (r *run) http(e *Event) error {
 	if err != nil {
 		return err
 	}
+	if kind := response.Header.Get("Content-Type"); response.StatusCode != http.StatusOK || !strings.HasPrefix(kind, "application/json") {
+		return fmt.Errorf("%s: expected status 200 and JSON, got %s and %q\nresponse:\n%s", e.Word, response.Status, kind, body)
+	}
 	var fields map[string]any
 	if err := json.Unmarshal(body, &fields); err != nil {
 		return fmt.Errorf("%s: %w\nanswer:\n%s", e.Word, err, body)
