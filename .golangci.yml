@@ -51,7 +51,7 @@ linters:
       - text: field _msgpack is unused # a marker field that msgpack finds by name
         linters: [unused]
       - text: SA1019 # these files exist to use deprecated names that external programs depend on
-        path: (^cmd/released/|/released(_test)?\.go$)
+        path: (^cmd/internal/outsidetest/|/released(_test)?\.go$)
         linters: [staticcheck]
 
 issues: # report all findings, without a limit

@@ -9,10 +9,10 @@ export INTEROP_TMP=$CI_TEMP
 # shellcheck source=/dev/null
 . server/interop/lib.sh
 
-# Lines that have changed since this commit are linted, and programs written against its documented packages must compile.
+# Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
-export RELEASE=8733bd23247d76af8e88cee9ee2671f87718fe62
+export RELEASE=5323b840ca48db382cca17c330813a0f8e519a45
 
 # The packager is a separate Go module, which the pattern ./... does not include.
 export PACKAGER=cmd/troupe/deploy/build/packager

@@ -135,18 +135,10 @@ func DefaultPolicy() *Policy {
 		LongFunctions: map[string]int{},
 
 		Exceptions: []Exception{
-			{"new-package", "server/restore/preview", "its types are part of the restore reports, which cmd prints"},
-			{"new-package", "server/client/clienttest", "users test their programs with it"},
-			{"new-package", "server/client/recipes", "Go programs import its locks, elections and other recipes"},
-			{"new-package", "cluster/guarantees", "the simulation and the chaos tests in server share its checkers"},
-			{"new-package", "server/srvr", "bench and cmd need it too"},
-			{"new-package", "server/userfile", "bench and cmd need it too"},
-			{"new-package", "server/serveargs", "server.Main and cmd share the arguments of serve"},
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
 			{"future", "actors/internal/family/router.go", "only tests wait there, for an actor that the library runs on its own goroutine"},
 			{"mutex", "actors/final/lists.go", "direct reads use the cache on connection loops, and cannot wait for a message"},
 			{"mutex", "actors/connection/ledger.go", "connections on several loops share one budget and the buffers that it counts"},
-			{"new-package", "cmd", "custom builds call its Main"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
 		},

@@ -31,7 +31,6 @@ var rules = []Rule{
 	{"top-level", checkTopLevel},
 	{"design", checkDesign},
 	{"file-names", checkFileNames},
-	{"new-package", checkNewPackage},
 	{"package-doc", checkPackageDoc},
 	{"exported-doc", checkExportedDoc},
 	{"import-direction", checkImportDirection},

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// baselineList names the Go files that predate the linter. Like releasedList, it is a file so that the rule works without git.
+// baselineList names the Go files that predate the linter. It is a file so that the rule works without git.
 const baselineList = "cmd/tidy/baseline.txt"
 
 // standardTerms maps words that make text hard to read or to search to the terms that should replace them.

@@ -1,9 +1,6 @@
-// This package acts as an external program: it uses the names that such programs depend on. A type may be moved or renamed as long as
-// its package keeps the old name as an alias.
-//
-// The files named after packages list each name with its type, field by field and method by method. Entries are never removed. For
-// package actors they cover the API for custom stages, which actors.txt lists.
-package main_test
+// Package outsidetest acts as an external program: it runs a custom stage, an authentication scheme, an embedded server and the load
+// generator through the public API alone. Its tests must not use the repository's internal packages or its own test kit.
+package outsidetest
 
 import (
 	"bytes"
@@ -20,12 +17,6 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
-
-// has compiles if each value can be used as a T.
-func has[T any](...T) {}
-
-// is compiles if each pointer's target has exactly the type T.
-func is[T any](...*T) {}
 
 // frozen rejects all writes below a path. It sets every field of a stage.
 var frozen = actors.CustomStage{

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// testKit is the repository's own test kit, which is not API. It is outside an internal directory only because the tests of bench and
+// cmd import it.
+const testKit = "server/servertest"
+
+// source is a package as go list describes it.
+type source struct {
+	ImportPath, Name, Dir string
+	GoFiles               []string
+	ImportMap             map[string]string // the packages that the standard library vendors
+	DepOnly               bool
+	Module                struct{ Path string }
+}
+
+// isPublic reports whether the package is part of the module's API.
+func (s *source) isPublic() bool {
+	path := s.ImportPath + "/"
+	return !s.DepOnly && s.Name != "main" && len(s.GoFiles) > 0 && !strings.Contains(path, "/internal/") &&
+		!strings.HasPrefix(path, s.Module.Path+"/"+testKit+"/")
+}
+
+// loader type-checks declarations from source. Export data would require a build for linux/amd64, which takes minutes on another platform.
+type loader struct {
+	files   *token.FileSet
+	sources map[string]*source
+	checked map[string]*types.Package
+}
+
+// loadPublic returns the path and the public packages of the module in dir.
+func loadPublic(dir string) (module string, public []*types.Package, err error) {
+	list := exec.Command("go", "list", "-deps", "-json=ImportPath,Name,Dir,GoFiles,ImportMap,DepOnly,Module", "./...")
+	list.Dir, list.Stderr, list.Env = dir, os.Stderr, append(os.Environ(), "GOOS=linux", "GOARCH=amd64", "CGO_ENABLED=0")
+	out, err := list.Output()
+	if err != nil {
+		return "", nil, fmt.Errorf("list the packages in %s: %w", dir, err)
+	}
+	l := loader{token.NewFileSet(), map[string]*source{}, map[string]*types.Package{"unsafe": types.Unsafe}}
+	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); { // a package follows its dependencies
+		s := &source{}
+		if err := decoder.Decode(s); err != nil {
+			return "", nil, fmt.Errorf("decode the output of go list: %w", err)
+		}
+		l.sources[s.ImportPath] = s
+		if !s.isPublic() {
+			continue
+		}
+		checked, err := l.check(s.ImportPath)
+		if err != nil {
+			return "", nil, err
+		}
+		module, public = s.Module.Path, append(public, checked)
+	}
+	return module, public, nil
+}
+
+func (l *loader) check(path string) (*types.Package, error) {
+	if checked := l.checked[path]; checked != nil {
+		return checked, nil
+	}
+	s := l.sources[path]
+	var files []*ast.File
+	for _, name := range s.GoFiles {
+		file, err := parser.ParseFile(l.files, filepath.Join(s.Dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file)
+	}
+	config := types.Config{IgnoreFuncBodies: true, Importer: importer{l, s}}
+	checked, err := config.Check(path, l.files, files, nil)
+	l.checked[path] = checked
+	return checked, err
+}
+
+// importer resolves the imports of one package.
+type importer struct {
+	loader *loader
+	from   *source
+}
+
+// Import implements types.Importer.
+func (i importer) Import(path string) (*types.Package, error) {
+	if vendored, ok := i.from.ImportMap[path]; ok {
+		path = vendored
+	}
+	return i.loader.check(path)
+}
