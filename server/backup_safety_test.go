@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/backups"
 )
 
 // A leader that has lost its followers provides a backup only with allow_incomplete, and marks it as incomplete.
@@ -70,7 +71,7 @@ func TestSchedulesShareADirectory(t *testing.T) {
 		})
 		disktest.Must(t, err)
 		t.Cleanup(e.Stop)
-		return e.Server(1), e.Server(1).newSchedule(dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
+		return e.Server(1), backups.NewSchedule(e.Server(1).env, dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	}
 	other, otherSchedule := start()
 	otherSchedule.Check(t.Context())
@@ -96,7 +97,7 @@ func TestSchedulesShareADirectory(t *testing.T) {
 func TestScheduleSurvivesAPanic(t *testing.T) {
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	checks, again := 0, make(chan struct{})
-	schedule := backup.NewSchedule(s.server.backups, backup.ScheduleOptions{
+	schedule := backup.NewSchedule(s.server.env.Backups, backup.ScheduleOptions{
 		FS: s.disk, Dir: backupDir, Store: s.server.store, Applied: s.server.view.Load().LastZxid,
 		Now: func() time.Time { return time.Now().Add(time.Duration(checks) * time.Hour) },
 		Leads: func() bool {

@@ -104,7 +104,7 @@ func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
 		}
 	}
 	leader := e.Leader()
-	stream, err := e.Server(leader%3 + 1).backups.Take(t.Context())
+	stream, err := e.Server(leader%3 + 1).env.Backups.Take(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

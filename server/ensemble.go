@@ -14,7 +14,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
@@ -167,7 +166,7 @@ func (s *Server) memberHosts() (hosts []string) {
 
 // startPeer spawns the quorum peer, which looks for its place in the ensemble. It doesn't wait for that: there may be no
 // quorum for a long time.
-func (s *Server) startPeer(reg *auth.Registry) (err error) {
+func (s *Server) startPeer() (err error) {
 	var incarnation [4]byte
 	if _, err := io.ReadFull(s.o.Random, incarnation[:]); err != nil {
 		return fmt.Errorf("generate an incarnation number: %w", err)
@@ -188,7 +187,7 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes,
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
-		Actors: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
+		Actors: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
 		Board:    s.board,
 		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
@@ -210,9 +209,6 @@ func (s *Server) startPeer(reg *auth.Registry) (err error) {
 	}
 	if s.o.Tune != nil {
 		s.o.Tune(&o)
-	}
-	if err := s.startMembership(); err != nil {
-		return err
 	}
 	var once sync.Once
 	o.Ready = func() { once.Do(func() { close(s.ready) }) }

@@ -138,8 +138,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 	s.startRuntime()
 	s.members = newCalls(0)
 	defer func() {
-		s.members.Close()
-		s.stopActor(s.calls)
+		s.closeCalls()
 		s.stopActor(s.listener)
 		s.stopLoops()
 		s.runtime.System.Shutdown()

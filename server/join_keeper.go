@@ -9,6 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/join"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -19,15 +21,18 @@ var errNotJoined = errors.New("this server has no ensemble yet: call Join first 
 func newCalls(self messages.ServerID) *members.Calls { return members.New(members.Options{Self: self}) }
 
 // startMembership handles join and leave requests and starts the membership reconciler if it is needed.
-func (s *Server) startMembership() error {
+func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error) {
+	if !s.asMember() {
+		return p, nil
+	}
 	process, err := s.process()
 	if err != nil {
-		return err
+		return p, err
 	}
 	c, j := s.config, s.config.Join
 	token, err := c.JoinToken()
 	if err != nil {
-		return err
+		return p, err
 	}
 	h := &join.Host{
 		Process: process, Calls: s.members, Status: s.board.Status, Change: s.changeMembers, Former: s.formerMembers,
@@ -42,13 +47,13 @@ func (s *Server) startMembership() error {
 	if h.Open && (k.Seeks || k.RemoveAfter > 0) {
 		stop = k.Reconciler().Start(s.runtime)
 	}
-	s.stopReconciler = func() {
+	p.Stop = func() {
 		stop() // stop the reconciler first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
 			s.leaveVote(h)
 		}
 	}
-	return nil
+	return p, nil
 }
 
 // ownMember returns this server's membership entry. It prefers the stored membership to the configuration, because the other members

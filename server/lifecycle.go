@@ -12,28 +12,16 @@ import (
 // acknowledged, and a process that hangs at its end is worse.
 const stopPatience = 10 * time.Second
 
-// Stop ends the server in the reverse order of its start: no new connections, the clients' connections closed, the
-// stages stopped, the log synced and closed, the folder unlocked. It may be called more than once.
+// Stop stops the features, closes the clients' connections, stops the stages, syncs and closes the log, and unlocks the data directory.
+// It may be called more than once, and before Start.
 func (s *Server) Stop() {
 	s.once.Do(s.stop)
 }
 
 func (s *Server) stop() {
-	s.audit.Stopping()
-	if s.stopReconciler != nil {
-		s.stopReconciler()
+	if s.stopFeatures != nil {
+		s.stopFeatures()
 	}
-	s.transferLeadership()
-	if s.admin != nil {
-		s.admin.Close()
-	}
-	if s.stopSchedule != nil {
-		s.stopSchedule()
-	}
-	s.recoveryWatch.Stop()
-	s.memory.Stop()
-	s.members.Close()
-	s.stopActor(s.calls)
 	s.stopActor(s.loopbackListener)
 	s.stopActor(s.listener)
 	if s.listener == nil && s.client != nil {

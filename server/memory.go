@@ -2,19 +2,16 @@ package server
 
 import (
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
-// limitMemory derives the tree's memory limit from the configuration, and gives it to prep.
-func (s *Server) limitMemory() {
-	s.memory = memory.NewMonitor(s.config.Limits.TreeMemoryBytes(memory.Available()), s.members, s.board)
-	s.options.Prep.MemoryLimit = func() int64 { return s.memory.Lowest().Bytes }
-}
-
-// monitorMemory logs this server's limit, starts the monitor, and lets commands and metrics read the limit.
-func (s *Server) monitorMemory(env *command.Environment) {
+// startMemory derives the tree's memory limit from the configuration, gives it to prep and the commands, and starts its monitor.
+func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
+	available := memory.Available()
+	monitor := memory.NewMonitor(s.config.Limits.TreeMemoryBytes(available), s.members, s.board)
 	log := s.log.With().Str("component", "memory").Logger()
-	limit, available := s.memory.Lowest().Bytes, memory.Available()
+	limit := monitor.Lowest().Bytes
 	line, text := log.Info(), "memory limit of the tree"
 	switch {
 	case limit == 0:
@@ -23,6 +20,7 @@ func (s *Server) monitorMemory(env *command.Environment) {
 		line, text = log.Warn(), "maxTreeMemory exceeds the available memory, so it does not protect this server"
 	}
 	line.Int64("limit_bytes", limit).Int64("available_bytes", available).Msg(text)
-	env.MemoryLimit = s.memory.Lowest
-	s.memory.Start(s.runtime, func() int64 { return env.Tree().Memory })
+	env.MemoryLimit, s.options.Prep.MemoryLimit = monitor.Lowest, func() int64 { return monitor.Lowest().Bytes }
+	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory })
+	return feature.Parts{Stop: monitor.Stop}, nil
 }

@@ -5,38 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 
-	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/backup"
-	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/restore"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
-
-// restores creates the service that restores backups into this server's ensemble.
-func (s *Server) restores(backups *backup.Service) *restore.Service {
-	role := actors.StandaloneName()
-	if s.board != nil {
-		role = cluster.PeerName()
-	}
-	return restore.New(restore.Options{
-		Members: s.members, Root: s.runtime.System.Root, Role: s.runtime.System.NewLocalPID(role), View: s.view.Load, Leader: s.leader,
-		Epoch: func() uint32 {
-			if s.board == nil {
-				return 0
-			}
-			return s.board.Status().Epoch
-		},
-		Store: s.store, FS: s.o.FS, Dir: path.Join(s.config.Data.Dir, "troupe", "backups"), Archive: s.config.Backup.Dir,
-		Clock: s.o.Clock, Release: Version, Backups: backups, Keeper: s.options.Keeper,
-		Connect: func(ctx context.Context) (*client.Client, error) { return s.inside.Connect(ctx, "127.0.0.1", nil) },
-	})
-}
 
 // openRestore opens the backup of --restore, which may be a pipe or compressed, so that it can be read more than once. It is called
 // before the process handles signals, so Ctrl-C terminates a process that is waiting for a pipe. The function done may be called twice.

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/backups"
 )
 
 // wallClock is the real clock with a wall time that a test can advance.
@@ -54,7 +55,7 @@ func newScheduled(t *testing.T, every config.Schedule, keep config.Retention) *s
 	}
 	t.Cleanup(func() { _ = s.client.Close() })
 	s.server = e.Server(1)
-	s.Schedule = s.server.newSchedule(backupDir, every, keep)
+	s.Schedule = backups.NewSchedule(s.server.env, backupDir, every, keep)
 	return s
 }
 
@@ -88,7 +89,7 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 			t.Errorf("after %d half hours the newest is of %v, before it was of %v; %d failures", half, now, newest, s.Failures())
 		}
 		if half == 0 {
-			if _, err := s.server.backups.Save(t.Context(), s.disk, backupDir+"/mine"+archive.Suffix, nil); err != nil {
+			if _, err := s.server.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine"+archive.Suffix, nil); err != nil {
 				t.Fatal(err)
 			}
 			s.Check(t.Context())

@@ -94,7 +94,7 @@ func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
 	expect := func(upgraded bool, want string) {
 		t.Helper()
 		s.options.Keeper.SetMembers(upgraded, upgraded)
-		stream, err := s.backups.TakeAtOnce(w.ctx)
+		stream, err := s.env.Backups.TakeAtOnce(w.ctx)
 		w.must(err)
 		defer stream.Close()
 		answer, err := s.members.Call(w.ctx, s.members.Self(), "restore", restore.Request{DryRun: true}, stream)

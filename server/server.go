@@ -27,11 +27,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup"
-	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/memory"
-	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/loopback"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restart"
@@ -64,6 +61,8 @@ type Options struct {
 
 	restoreInput *userfile.Input // the open file that Restore names; nil unless Serve has opened it
 	warnings     func() []byte   // returns the latest warnings as JSON lines; nil unless Serve has opened the log
+
+	editFeatures func([]starter) []starter // lets tests change the list of features; may be nil
 }
 
 // Server is one Troupe server. New makes it, Start lets it serve, Stop ends it.
@@ -81,15 +80,11 @@ type Server struct {
 	view         atomic.Pointer[actors.View]
 	board        *cluster.StatusBoard // what the peer and its roles tell; nil on a server that runs alone
 	members      *members.Calls       // what the members of an ensemble ask each other for operators
-	backups      *backup.Service
-	memory       *memory.Monitor
-	schedule     *backup.Schedule // nil unless backup.dir is set
-	stopSchedule func()
+	env          *command.Environment // what features and commands see of this server
+	stopFeatures func()               // nil unless all features have started
 
 	started time.Time
 	restart *restart.Restarter // nil: this server is a part of another program
-
-	recoveryWatch *periodic.Task // see startRecovery; nil on a standalone server
 
 	recoveryUs atomic.Int64 // when a recovery last told how far it is; 0: never
 
@@ -105,7 +100,6 @@ type Server struct {
 	role             *actor.PID
 	commands         *actor.PID
 	calls            *actor.PID
-	stopReconciler   func() // stops the membership reconciler and applies members.leaveAtStop; nil if standalone
 
 	once   sync.Once
 	failed chan error // the first error that ends the server
@@ -156,7 +150,6 @@ func New(o Options) (*Server, error) {
 		s.board = &cluster.StatusBoard{}
 	}
 	s.members = members.New(s.callOptions())
-	s.limitMemory()
 	return s, nil
 }
 
@@ -214,22 +207,18 @@ func (s *Server) start() (err error) {
 	for _, port := range s.client.all() {
 		port.runtime = s.runtime
 	}
-	if err := s.startBackups(); err != nil {
-		return err
+	features := s.features()
+	if s.o.editFeatures != nil {
+		features = s.o.editFeatures(features)
 	}
-	env := s.environment()
-	env.Auth, env.Audit = reg, s.audit
-	s.monitorMemory(env)
-	env.Clients = clients.Start(clients.Options{
-		Members: s.members, Runtime: s.runtime, View: s.view.Load, Status: env.Ensemble, Auth: reg, LocalSessions: s.options.LocalSessions,
-	})
-	if s.admin, err = admin.Start(env, s.feed); err != nil {
+	s.env = s.environment(reg)
+	if s.stopFeatures, err = feature.Start(&s.env.Features, s.env, features); err != nil {
 		return err
 	}
 	if s.commands, err = s.runtime.System.Root.SpawnNamed(s.admin.FourLetterWords(), "commands"); err != nil {
 		return err
 	}
-	return s.startRole(reg)
+	return s.startRole()
 }
 
 func (s *Server) openStore() (err error) {
@@ -277,18 +266,17 @@ func (s *Server) startRuntime() {
 }
 
 // environment is what the commands see of this server.
-func (s *Server) environment() *command.Environment {
+func (s *Server) environment(reg *auth.Registry) *command.Environment {
 	env := &command.Environment{
 		Config: s.config, Runtime: s.runtime, View: s.view.Load, ClientAddress: s.ClientAddress,
 		SecureAddress: s.SecureClientAddress, Handshakes: s.client.handshakes.Running,
 		Board:  s.board,
 		Keeper: s.options.Keeper, KeeperFlags: s.options.KeeperFlags,
-		Members:  s.members,
-		Backups:  s.backups,
-		Restores: s.restores(s.backups),
-		Store:    s.store,
-		FS:       s.o.FS,
-		Connect:  s.inside.Connect, ConnectWatcher: s.inside.ConnectWatcher,
+		Members: s.members,
+		Auth:    reg, Audit: s.audit,
+		Store:   s.store,
+		FS:      s.o.FS,
+		Connect: s.inside.Connect, ConnectWatcher: s.inside.ConnectWatcher,
 		Build:    command.Build{Version: Version, ZooKeeper: CompatVersion, Commit: Commit(), Text: VersionText(), Module: BuildModule()},
 		Stages:   s.activeStages(),
 		Sizes:    s.store.Sizes,
@@ -304,21 +292,16 @@ func (s *Server) environment() *command.Environment {
 		env.SnapshotFree = func() (int64, error) { return s.o.FS.Free(s.config.Data.Dir) }
 	}
 	if s.board != nil {
-		env.MoveLeader = s.MoveLeader
-		env.Recovery = s.startRecovery()
-	}
-	if s.board != nil {
-		env.TakeOver = s.TakeOver
+		env.MoveLeader, env.TakeOver = s.MoveLeader, s.TakeOver
 	}
 	if s.restart != nil {
 		env.Restart, env.CheckRestart = s.restart.Ask, s.checkRestart
 	}
-	s.showBackups(env)
 	return env
 }
 
 // startRole spawns downstream first: the listener that fills the pipeline, then the role that builds it.
-func (s *Server) startRole(reg *auth.Registry) (err error) {
+func (s *Server) startRole() (err error) {
 	root := s.runtime.System.Root
 	c := s.config.Client
 	limits := connection.ListenerOptions{PerHost: c.MaxPerIP, Total: c.MaxTotal, Sessionless: c.MaxSessionless}
@@ -333,19 +316,19 @@ func (s *Server) startRole(reg *auth.Registry) (err error) {
 		return err
 	}
 	if s.asMember() {
-		return s.startPeer(reg)
+		return s.startPeer()
 	}
-	return s.startStandalone(reg)
+	return s.startStandalone()
 }
 
-func (s *Server) startStandalone(reg *auth.Registry) (err error) {
+func (s *Server) startStandalone() (err error) {
 	if err := s.store.Synced(); err != nil { // there is nobody else to copy anything from
 		return err
 	}
 	root := s.runtime.System.Root
 	var once sync.Once
 	role := actors.Standalone{
-		Options: &s.options, Auth: reg, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
+		Options: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
 		Progress: s.recoveryProgress,
 		Ready:    func() { once.Do(func() { close(s.ready) }) },
 		Failed:   s.fatal,

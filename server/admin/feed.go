@@ -43,12 +43,10 @@ type feedChange struct {
 //	GET /feed?path=/app&after=0x5  those behind a zxid; the header Last-Event-ID does the same and wins
 //
 // Each event has the zxid as its id, the name "change", and a JSON object. An id alone tells that nothing below the path has
-// changed up to there. 410 Gone: the changes behind that zxid are not to be had from this server.
-func (a *Server) feedHandler(feed *stages.Feed) http.Handler {
-	ctx, cancel := context.WithCancel(context.Background())
-	a.stopFeed = cancel
+// changed up to there. 410 Gone: the changes behind that zxid are not to be had from this server. All streams close when ctx is done.
+func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 	places := make(chan struct{}, feedMost)
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request) {
 		if !allow(w, r, http.MethodGet) {
 			return
 		}
@@ -75,7 +73,7 @@ func (a *Server) feedHandler(feed *stages.Feed) http.Handler {
 		defer context.AfterFunc(ctx, done)()
 		stream := &feedStream{w: w, control: http.NewResponseController(w), sub: sub}
 		stream.run(inner)
-	})
+	}
 }
 
 func subscribe(feed *stages.Feed, r *http.Request) (*stages.Subscription, error) {

@@ -14,10 +14,11 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // metricsNamespace begins the name of each metric of ours.
-const metricsNamespace = "troupe"
+const metricsNamespace = feature.Namespace
 
 // newMetricsRegistry makes a registry with everything that this server measures, and with the process and the Go
 // runtime. It is the server's own: two servers in one process don't mix.
@@ -29,7 +30,7 @@ func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
 		&metricsCollector{env},
 		&zooKeeperCollector{env},
 	)
-	r.MustRegister(backupMetrics(env)...)
+	r.MustRegister(env.Features.Metrics()...)
 	return r
 }
 

@@ -33,7 +33,7 @@ func (a *Server) accessOptions() access.Options {
 func (a *Server) anonymousAccess() string {
 	what := "read paths, sessions, client addresses and settings"
 	switch {
-	case a.console == nil:
+	case !a.env.Config.Console.Enabled:
 	case a.env.Config.Console.Write:
 		what += ", read and change nodes in the console (subject to ACLs)"
 	default:

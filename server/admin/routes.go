@@ -1,10 +1,8 @@
 package admin
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 
@@ -12,10 +10,10 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/clients"
-	"github.com/troupekeeper/troupe/server/takeover"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// routes returns the table of all routes, each with the role that it requires.
+// routes returns the admin server's own routes and those of the features, each with the role that it requires.
 func (a *Server) routes() []route {
 	return slices.Concat([]route{
 		{pattern: "GET /members", need: access.Viewer, summary: true, handler: a.membersRoute},
@@ -28,11 +26,8 @@ func (a *Server) routes() []route {
 		{pattern: "GET /recovery", need: access.Viewer, handler: a.env.Recovery.Look(a.writeJSON)},
 		{pattern: "POST /recovery", need: access.Admin, changes: true, handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
 			parameters: []string{"agreed"}},
-		{pattern: "GET /takeover", need: access.Viewer, handler: a.takeover.Look(a.writeJSON)},
-		{pattern: "POST /takeover", need: access.Admin, changes: true, handler: a.takeover.Act(a.writeJSON, a.auditAs("takeover")),
-			parameters: []string{takeover.ParameterStep, takeover.ParameterZxid}},
 		{pattern: "/", need: access.Viewer, handler: http.NotFound},
-	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), a.consoleRoutes())
+	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), a.featureRoutes())
 }
 
 // dataRoutes returns the routes that read or replace data regardless of ACLs. History counts as a snapshot, because it reveals the same
@@ -91,11 +86,8 @@ func commandRule(r *http.Request) access.Rule {
 	return rule
 }
 
-// optionalRoutes returns the routes of the change feed and the metrics, if they are enabled.
+// optionalRoutes returns the route of the metrics, if it is enabled.
 func (a *Server) optionalRoutes() (list []route) {
-	if a.feed != nil {
-		list = append(list, route{pattern: "/feed", need: access.Admin, data: true, changes: true, handler: a.feed.ServeHTTP})
-	}
 	if a.env.Config.Admin.Metrics {
 		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: a.metricsRoute(a.registry()).ServeHTTP})
 	}
@@ -118,18 +110,12 @@ func (a *Server) clientRoutes() []route {
 	}
 }
 
-// consoleRoutes returns the routes of the web console.
-func (a *Server) consoleRoutes() (list []route) {
-	if a.console == nil {
-		return nil
-	}
-	machine, _ := os.Hostname() // IP addresses still work without a host name
-	for _, r := range a.console.Routes() {
-		if !r.Open && !a.env.Config.AdminAccess.Required {
-			r.Handler = onlySafeNames(a.env.Config.Admin, machine, r.Handler)
-		}
+// featureRoutes returns the routes of the server's features.
+func (a *Server) featureRoutes() (list []route) {
+	for _, r := range a.env.Features.Routes() {
 		list = append(list, route{
-			pattern: r.Pattern, need: r.Need, always: r.Guarded, changes: !r.Open, handler: r.Handler, parameters: r.Parameters,
+			pattern: r.Pattern, need: r.Need, always: r.Always, data: r.Data, handler: r.Handler, parameters: r.Parameters,
+			changes: r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" "),
 		})
 	}
 	return list
@@ -145,17 +131,7 @@ func (a *Server) auditAs(operation string) func(r *http.Request, failed bool) {
 
 // writeJSON sends a JSON response.
 func (a *Server) writeJSON(w http.ResponseWriter, status int, answer any) {
-	body, err := json.Marshal(answer)
-	if err != nil {
-		a.log.Error().Err(err).Msg("failed to encode a response as JSON")
-		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
-	w.WriteHeader(status)
-	_, _ = w.Write(append(body, '\n'))
+	feature.WriteJSON(&a.log, w, status, answer)
 }
 
 // Members is the response to /members. It identifies this server and lists the members of its ensemble.

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log"
@@ -19,10 +18,9 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/console"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/stages"
 	"github.com/troupekeeper/troupe/server/status"
-	"github.com/troupekeeper/troupe/server/takeover"
 )
 
 const (
@@ -43,12 +41,9 @@ type Server struct {
 	operators  *idleConns   // the operator connections on the client port that may be evicted
 	ports      []*httpPort
 	main       *httpPort    // nil when admin.enableServer is false
-	feed       http.Handler // nil if there is no change feed
-	stopFeed   func()       // closes the change feed streams; nil if there is no feed
-	stopTimer  func()       // stops the timer of beginPeriods
+	feed       *stages.Feed // nil if there is no change feed
 	status     *status.Collector
-	takeover   *takeover.Service // nil if standalone
-	console    *console.Service  // nil if the console is disabled
+	stop       func() // stops ownFeatures
 }
 
 // httpPort is one port with its HTTP server.
@@ -66,41 +61,16 @@ type httpPort struct {
 // compete for the default port. On a standalone server, failing to open an explicitly configured port is an error. Start then leaves no
 // port open and returns an error that names the configuration key and the port.
 func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
-	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env)}
+	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env), feed: feed}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
 	a.slots, a.operators = newExpensiveSlots(), newIdleConns(maxIdleOperators)
-	a.stopTimer = beginPeriods(env.Runtime.Metrics)
-	a.status = status.Start(env, a.metricsText)
-	env.ExpectedVoters, env.StageDifferences = a.status.ExpectedVoters, a.status.StageDifferences
 	a.registerHistoryCall()
 	a.registerBackupListCall()
-	if env.Config.Console.Enabled {
-		a.console = console.Start(env, a.status)
-	}
-	if o, ok := takeover.OptionsOf(env); ok {
-		a.takeover = takeover.Start(o)
-	}
-	if err := a.start(feed); err != nil {
-		a.Close()
+	var err error
+	if a.stop, err = feature.Start(&env.Features, a, ownFeatures); err != nil {
 		return nil, err
 	}
 	return a, nil
-}
-
-func (a *Server) start(feed *stages.Feed) error {
-	if feed != nil {
-		a.feed = a.feedHandler(feed)
-	}
-	a.served = a.handler(a.routes())
-	if a.env.Config.Admin.Enabled {
-		if err := a.openMain(); err != nil {
-			return err
-		}
-	}
-	if a.env.Config.Metrics.Enabled {
-		return a.openMetrics()
-	}
-	return nil
 }
 
 // openMain opens the admin port.
@@ -234,23 +204,7 @@ func (a *Server) Address() string {
 }
 
 // Close gives in-flight responses a short time to finish and then closes the ports.
-func (a *Server) Close() {
-	a.stopTimer()
-	if a.stopFeed != nil {
-		a.stopFeed()
-	}
-	a.console.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), adminStopTimeout)
-	defer cancel()
-	for _, p := range a.ports {
-		if p.http.Shutdown(ctx) != nil {
-			_ = p.http.Close()
-		}
-		<-p.done
-	}
-	a.status.Close()
-	a.takeover.Close()
-}
+func (a *Server) Close() { a.stop() }
 
 // forbidTrace rejects TRACE, as ZooKeeper does, because it would echo a request's cookies and credentials to a script. The handlers
 // check all other methods.

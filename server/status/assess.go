@@ -60,6 +60,7 @@ func Assess(q Question, answers []Answer) *Report {
 	for i := range a.Members {
 		if m := &a.Members[i]; m.Facts != nil {
 			a.resources(m)
+			a.features(m)
 		}
 	}
 	a.memory()

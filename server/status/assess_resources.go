@@ -63,6 +63,17 @@ func (a *assessment) resources(m *Member) {
 	}
 }
 
+// features adds the findings of a server's features.
+func (a *assessment) features(m *Member) {
+	for _, f := range m.Facts.findings {
+		severity := Note
+		if f.Degraded {
+			severity = Degraded
+		}
+		a.find(f.Code, severity, m.ID, f.Next, "%s: %s", m.name(), f.Text)
+	}
+}
+
 func (a *assessment) disks(f *Facts, name string) {
 	if f.LogFull {
 		severity, consequence := Degraded, ""

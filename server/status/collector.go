@@ -85,9 +85,14 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	}
 	if env.Members != nil {
 		env.Members.Handle(callFacts, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-			f := c.Facts(ctx)
+			f := factsResponse{c.Facts(ctx), env.Features.Findings()}
 			if f.Following != nil && f.Following.Reason != "" && !r.FromMember(ctx) { // the reason may name a node
 				f.Following.Reason = "see that server's log"
+			}
+			if len(f.Findings) > 0 && !r.FromMember(ctx) {
+				for i := range f.Findings {
+					f.Findings[i].Text, f.Findings[i].Next = "it has the finding "+f.Findings[i].Code, watchCommand
+				}
 			}
 			return json.NewEncoder(answer).Encode(f)
 		})

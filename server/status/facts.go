@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
 
@@ -85,6 +86,14 @@ type Facts struct {
 	FilesAllowed int64         `json:"files_allowed"`
 	Certificates []Certificate `json:"certificates"`
 	Backup       Backup        `json:"backup"`
+
+	findings []feature.Finding // of the server's features
+}
+
+// factsResponse is the response to callFacts. Earlier releases ignore the findings.
+type factsResponse struct {
+	*Facts
+	Findings []feature.Finding `json:"feature_findings,omitempty"`
 }
 
 // Exclusion explains why a server does not vote or serve.

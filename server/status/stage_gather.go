@@ -41,15 +41,19 @@ func (c *Collector) gather(ctx context.Context, ids []messages.ServerID, inspect
 }
 
 func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect bool) Answer {
-	f, err := members.Ask[*Facts](ctx, c.env.Members, id, callFacts, nil)
+	r, err := members.Ask[factsResponse](ctx, c.env.Members, id, callFacts, nil)
 	if err != nil {
 		return Answer{
 			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),
 			RecentContact: c.recentContact(id),
 		}
 	}
+	f := r.Facts
+	if f == nil {
+		return Answer{ID: id}
+	}
+	f.findings = r.Findings
 	switch {
-	case f == nil:
 	case f.Stages == nil:
 		c.addInferredStages(ctx, f, inspect)
 	case len(f.Stages) > 0:

@@ -29,6 +29,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/memory"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -68,6 +69,9 @@ type Environment struct {
 
 	// Audit notes what operators change; nil: there is no audit log.
 	Audit *stages.AuditTrail
+
+	// Features holds the routes, metrics and findings of the server's features. It is for the server's own use.
+	Features feature.Set
 
 	// Members asks this server and the others of its ensemble.
 	Members *members.Calls

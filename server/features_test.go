@@ -1,0 +1,268 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/internal/clientport"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/status"
+)
+
+// bell is a feature with all five parts.
+type bell struct{ running, rings atomic.Int64 }
+
+func (b *bell) start(env *command.Environment) (feature.Parts, error) {
+	b.running.Add(1)
+	return feature.Parts{
+		Stop: func() { b.running.Add(-1) },
+		Routes: []feature.Route{{Pattern: "POST /bell", Need: access.Operator, Handler: func(w http.ResponseWriter, _ *http.Request) {
+			feature.WriteJSON(&env.Runtime.Log, w, http.StatusOK, b.rings.Add(1))
+		}}},
+		Metrics: []prometheus.Collector{prometheus.NewCounterFunc(
+			prometheus.CounterOpts{Namespace: feature.Namespace, Name: "bell_rings_total"}, func() float64 { return float64(b.rings.Load()) })},
+		Findings: func() []feature.Finding {
+			if b.rings.Load() == 0 {
+				return nil
+			}
+			return []feature.Finding{{Code: "bell_rang", Degraded: true, Text: "the bell has rung", Next: "troupe help bells"}}
+		},
+	}, nil
+}
+
+// embedWithFeatures starts three members with edited lists of features, the viewer vera and the operator otto.
+func embedWithFeatures(t *testing.T, log zerolog.Logger, edit func(n int, list []starter) []starter) *Embedded {
+	t.Helper()
+	digest, err := auth.NewDigest("", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := Embed(t.Context(), EmbedOptions{
+		Servers: 3, Log: log,
+		Keys: map[string]string{
+			"initLimit": "600", "syncLimit": "600",
+			"admin.viewers": "digest:" + digest.ID("vera:pw"), "admin.operators": "digest:" + digest.ID("otto:pw"),
+		},
+		Change: func(n int, o *Options) { o.editFeatures = func(list []starter) []starter { return edit(n, list) } },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(e.Stop)
+	return e
+}
+
+// requestAs sends a request to an admin port or client port. The status code is 0 if there is no response.
+func requestAs(ctx context.Context, user, method, url string, header http.Header) (code int, body string) {
+	c := connect.NewHTTP(nil, func() []client.Auth { return []client.Auth{{Scheme: "digest", Auth: []byte(user + ":pw")}} })
+	defer c.CloseIdleConnections()
+	q, err := http.NewRequestWithContext(ctx, method, url, nil)
+	if err != nil {
+		return 0, err.Error()
+	}
+	if header != nil {
+		q.Header = header
+	}
+	r, err := c.Do(q)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer r.Body.Close()
+	text, err := io.ReadAll(r.Body)
+	if err != nil {
+		return 0, err.Error()
+	}
+	return r.StatusCode, string(text)
+}
+
+func TestFeatureHasAllFiveParts(t *testing.T) {
+	t.Parallel()
+	var b bell
+	e := embedWithFeatures(t, zerolog.Nop(), func(n int, list []starter) []starter {
+		if n != 2 {
+			return list
+		}
+		return slices.Insert(list, 1, b.start)
+	})
+	if n := b.running.Load(); n != 1 {
+		t.Fatalf("%d instances of the feature are running, want 1", n)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	adminPort := "http://" + e.Server(2).AdminAddress()
+	for _, port := range []string{adminPort, clientport.Scheme + "://" + e.Address(2)} {
+		for _, c := range []struct {
+			user, query, site string
+			want              int
+		}{
+			{"vera", "", "none", http.StatusForbidden},
+			{"otto", "", "cross-site", http.StatusForbidden},
+			{"otto", "?loud", "none", http.StatusBadRequest},
+			{"otto", "", "none", http.StatusOK},
+		} {
+			code, body := requestAs(ctx, c.user, http.MethodPost, port+"/bell"+c.query, http.Header{"Sec-Fetch-Site": {c.site}})
+			if code != c.want {
+				t.Errorf("%s, %+v: %d %s", port, c, code, body)
+			}
+		}
+	}
+	if _, body := requestAs(ctx, "vera", http.MethodGet, adminPort+"/metrics", nil); !strings.Contains(body, "\ntroupe_bell_rings_total 2\n") {
+		t.Errorf("the metric is missing or wrong:\n%s", body)
+	}
+	want := status.Finding{
+		Code: "bell_rang", Severity: status.Degraded, Member: 2, Next: "troupe help bells",
+		Text: "server 2 (" + e.Address(2) + "): the bell has rung",
+	}
+	for n := 1; n <= 2; n++ {
+		var report status.Report
+		for !slices.Contains(report.Findings, want) { // a report omits a member that responds late
+			code, body := requestAs(ctx, "vera", http.MethodGet, "http://"+e.Server(n).AdminAddress()+"/status", nil)
+			if code != http.StatusOK || json.Unmarshal([]byte(body), &report) != nil {
+				t.Fatalf("server %d: %d %s; its last findings were %+v", n, code, body, report.Findings)
+			}
+		}
+		if report.Verdict == status.OK {
+			t.Errorf("server %d reports ok despite the finding", n)
+		}
+	}
+	e.Stop()
+	if n := b.running.Load(); n != 0 {
+		t.Errorf("%d instances of the feature are running after Stop", n)
+	}
+}
+
+// featureTrace records the start and stop of the markers that it inserts before, between and after the features of a list.
+type featureTrace struct {
+	started, stopped []int
+	atStop           func() // may be nil
+}
+
+func (f *featureTrace) insert(list []starter) []starter {
+	for i := len(list); i >= 0; i-- {
+		list = slices.Insert(list, i, func(*command.Environment) (feature.Parts, error) {
+			f.started = append(f.started, i)
+			return feature.Parts{Stop: func() {
+				if f.stopped = append(f.stopped, i); f.atStop != nil {
+					f.atStop()
+				}
+			}}, nil
+		})
+	}
+	return list
+}
+
+func (f *featureTrace) check(t *testing.T, markers int) {
+	t.Helper()
+	reversed := slices.Clone(f.stopped)
+	slices.Reverse(reversed)
+	if len(f.started) != markers || !slices.IsSorted(f.started) || !slices.Equal(f.started, reversed) {
+		t.Errorf("started %v and stopped %v, want %d markers in order and then in reverse order", f.started, f.stopped, markers)
+	}
+}
+
+// TestOrderOfFeatures checks that a leader transfers leadership, then closes its admin port, and closes its client port last.
+func TestOrderOfFeatures(t *testing.T) {
+	t.Parallel()
+	var transferFailed atomic.Bool // the transfer has a short timeout, which a loaded machine can reach
+	log := zerolog.New(io.Discard).Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
+		if strings.HasPrefix(text, "failed to transfer leadership before shutdown") {
+			transferFailed.Store(true)
+		}
+	}))
+	traces := map[int]*featureTrace{}
+	e := embedWithFeatures(t, log, func(n int, list []starter) []starter {
+		traces[n] = &featureTrace{}
+		return slices.Insert(traces[n].insert(list), 0, new(bell).start)
+	})
+	n := e.Leader()
+	if n == 0 {
+		t.Fatal("the ensemble has no leader")
+	}
+	s := e.Server(n)
+	var states []string
+	traces[n].atStop = func() {
+		leads := s.board.Status().State == messages.Leading && !transferFailed.Load()
+		code, _ := requestAs(t.Context(), "otto", http.MethodPost, "http://"+s.AdminAddress()+"/bell", nil)
+		conn, err := net.Dial("tcp", e.Address(n))
+		if err == nil {
+			defer conn.Close()
+		}
+		states = append(states, fmt.Sprintf("leader=%t admin=%t clients=%t", leads, code == http.StatusOK, err == nil))
+	}
+	e.StopServer(n)
+	s.Stop()
+	traces[n].check(t, len(s.features())+1)
+	want := []string{"leader=true admin=true clients=true", "leader=false admin=true clients=true", "leader=false admin=false clients=true"}
+	if got := slices.Compact(states); !slices.Equal(got, want) {
+		t.Errorf("the states were %q, want %q", got, want)
+	}
+}
+
+func TestFailedStartOfFeature(t *testing.T) {
+	t.Parallel()
+	conf, _, err := config.Load("", nil, map[string]string{
+		"dataDir": "data", "clientPortAddress": "127.0.0.1", "clientPort": "0", "admin.serverPort": "0",
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Options{Config: conf, FS: disk.NewMemFS()}
+	create := func() *Server {
+		s, err := New(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(s.Stop)
+		return s
+	}
+	unstarted := create()
+	unstarted.Stop()
+	fail := func(want string, position int, start starter) {
+		var trace featureTrace
+		o.editFeatures = func(list []starter) []starter { return slices.Insert(trace.insert(list), 2*position+1, start) }
+		s := create()
+		if err := s.Start(); err == nil || !strings.Contains(err.Error(), want) { // each start needs the lock that the previous one held
+			t.Fatalf("position %d: Start returned %v, want %q", position, err, want)
+		}
+		s.Stop()
+		trace.check(t, position+1)
+	}
+	end := len(unstarted.features())
+	for position := range end + 1 {
+		fail("broken", position, func(*command.Environment) (feature.Parts, error) {
+			return feature.Parts{Stop: func() { t.Error("a feature that did not start was stopped") }}, errors.New("broken")
+		})
+	}
+	fail("set Need", 0, func(*command.Environment) (feature.Parts, error) {
+		return feature.Parts{Routes: []feature.Route{{Pattern: "GET /open", Handler: http.NotFound}}}, nil
+	})
+	var late bell
+	if fail("must precede the admin server", end, late.start); late.running.Load() != 0 {
+		t.Error("the rejected feature is still running")
+	}
+	o.editFeatures = nil
+	if err := create().Start(); err != nil {
+		t.Errorf("start after the failures: %v", err)
+	}
+}

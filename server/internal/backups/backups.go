@@ -1,0 +1,106 @@
+package backups
+
+import (
+	"context"
+	"path"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/restore"
+)
+
+// Start adds the backup and restore services to env, and starts the task that records the timelines.
+func Start(env *command.Environment) (feature.Parts, error) {
+	s, system := server{env}, env.Runtime.System
+	env.Backups = backup.New(backup.Options{
+		Members: env.Members, Root: system.Root, View: env.View, Leader: s.leader, Release: env.Build.Version,
+		Store: env.Store, FS: env.FS, Clock: env.Runtime.Clock, Sync: s.syncWithLeader,
+	})
+	role := actors.StandaloneName()
+	if env.Board != nil {
+		role = cluster.PeerName()
+	}
+	env.Restores = restore.New(restore.Options{
+		Members: env.Members, Root: system.Root, Role: system.NewLocalPID(role), View: env.View, Leader: s.leader, Epoch: s.epoch,
+		Store: env.Store, FS: env.FS, Dir: path.Join(env.Config.Data.Dir, "troupe", "backups"), Archive: env.Config.Backup.Dir,
+		Clock: env.Runtime.Clock, Release: env.Build.Version, Backups: env.Backups, Keeper: env.Keeper, Connect: s.connect,
+	})
+	return feature.Parts{Stop: env.Backups.TrackTimelines(env.Runtime)}, nil
+}
+
+// StartSchedule starts the backup schedule if backup.dir is set. It must be called after Start.
+func StartSchedule(env *command.Environment) (feature.Parts, error) {
+	b := env.Config.Backup
+	if b.Dir == "" {
+		return feature.Parts{}, nil
+	}
+	every, err := b.Schedule()
+	if err != nil {
+		return feature.Parts{}, env.Config.Wrong("backup.every", err.Error())
+	}
+	keep, err := b.Retention()
+	if err != nil {
+		return feature.Parts{}, env.Config.Wrong("backup.keep", err.Error())
+	}
+	schedule := NewSchedule(env, b.Dir, every, keep)
+	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
+	return feature.Parts{Stop: schedule.Start(env.Runtime), Metrics: metrics(schedule)}, nil
+}
+
+// NewSchedule returns a schedule that saves the backups of env.Backups in dir. The schedule is not started.
+func NewSchedule(env *command.Environment, dir string, every config.Schedule, keep config.Retention) *backup.Schedule {
+	return backup.NewSchedule(env.Backups, backup.ScheduleOptions{
+		FS: env.FS, Dir: dir, Every: every, Keep: keep, Store: env.Store, Leads: server{env}.leads,
+		Applied: func() messages.Zxid { return env.View().LastZxid() },
+		Now:     func() time.Time { return time.UnixMilli(env.Runtime.Clock.WallMs()) },
+		Log:     env.Runtime.Log.With().Str("component", "backup").Logger(),
+	})
+}
+
+// server provides the callbacks of the services.
+type server struct{ *command.Environment }
+
+func (s server) connect(ctx context.Context) (*client.Client, error) {
+	return s.Connect(ctx, "127.0.0.1", nil)
+}
+
+// syncWithLeader runs a sync in its own session. It succeeds only if this server's leader has a quorum.
+func (s server) syncWithLeader(ctx context.Context) error {
+	c, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Sync(ctx, messages.RootPath)
+}
+
+// leader returns the ensemble's leader as far as this server knows. The id is 0 on a standalone server.
+func (s server) leader() (id messages.ServerID, ok bool) {
+	if s.Board == nil {
+		return s.Members.Self(), true
+	}
+	st := s.Board.Status()
+	return st.Leader, st.State != messages.Looking && st.Leader != 0
+}
+
+// epoch returns 0 on a standalone server.
+func (s server) epoch() uint32 {
+	if s.Board == nil {
+		return 0
+	}
+	return s.Board.Status().Epoch
+}
+
+// leads reports whether this server is the leader or standalone.
+func (s server) leads() bool {
+	v := s.View()
+	return v != nil && (v.Role == stage.RoleLeader || v.Role == stage.RoleStandalone)
+}

@@ -1,0 +1,28 @@
+package backups
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+)
+
+// metrics returns the metrics of scheduled backups.
+func metrics(schedule *backup.Schedule) []prometheus.Collector {
+	return []prometheus.Collector{
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Namespace: feature.Namespace, Name: "backup_last_success_timestamp_seconds",
+			Help: "Unix time of the newest backup in backup.dir, or 0 if there is none. The leader saves the backups, so use the maximum across " +
+				"all members.",
+		}, func() float64 {
+			at, ok := schedule.Last()
+			if !ok {
+				return 0
+			}
+			return float64(at.UnixMilli()) / 1000
+		}),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Namespace: feature.Namespace, Name: "backup_failures_total", Help: "Scheduled backups that failed. Each one is retried.",
+		}, func() float64 { return float64(schedule.Failures()) }),
+	}
+}

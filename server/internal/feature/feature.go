@@ -1,0 +1,139 @@
+package feature
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/server/admin/access"
+)
+
+// Namespace is the prefix of the name of each of Troupe's own metrics.
+const Namespace = "troupe"
+
+// Parts are what a started feature adds to its server. Every field is optional.
+type Parts struct {
+	Stop    func()                 // is called once, while the actors and the data directory are still available
+	Routes  []Route                // are served on the admin port and to operators on the client port
+	Metrics []prometheus.Collector // are exported at /metrics and in support bundles
+	// Findings returns this server's current problems for the status report. It is called concurrently and must not block.
+	Findings func() []Finding
+}
+
+// Route is an admin route. The admin server authorizes each request before it calls the handler.
+type Route struct {
+	Pattern    string      // an http.ServeMux pattern
+	Need       access.Role // at least access.Viewer
+	Always     bool        // the server's own user needs the role too, unless the ACL of / grants it all permissions
+	Data       bool        // see access.Rule.Data
+	SameOrigin bool        // cross-origin requests are rejected; implied unless the pattern's method is GET
+	Parameters []string    // the allowed query parameters; nil allows none in a POST and all in other requests
+	Handler    http.HandlerFunc
+}
+
+// Finding is a problem of one server. Every member's status report shows it after the name of that server.
+type Finding struct {
+	Code     string `json:"code"`     // the kind of finding, in snake case
+	Degraded bool   `json:"degraded"` // false for a note, which does not change the verdict
+	Text     string `json:"text"`     // one sentence without a period; it must not name a node, because no ACL is checked
+	Next     string `json:"next"`     // the command to run next
+}
+
+// Set holds the routes, metrics and findings of a server's features. The zero value is empty. A Set is safe for concurrent use.
+type Set struct {
+	mu       sync.Mutex
+	routes   []Route
+	metrics  []prometheus.Collector
+	findings []func() []Finding
+	served   bool // the admin server has read the routes
+}
+
+// Start starts the features of a list in order and adds their parts to s. The returned function stops them in reverse order and may be
+// called more than once. If a feature fails to start, Start stops the earlier ones and returns the error.
+func Start[E any](s *Set, env E, list []func(E) (Parts, error)) (stop func(), err error) {
+	var started []Parts
+	stop = sync.OnceFunc(func() {
+		for _, p := range slices.Backward(started) {
+			if p.Stop != nil {
+				p.Stop()
+			}
+		}
+	})
+	for _, start := range list {
+		p, err := start(env)
+		if err == nil {
+			started = append(started, p)
+			err = s.add(p)
+		}
+		if err != nil {
+			stop()
+			return nil, err
+		}
+	}
+	return stop, nil
+}
+
+func (s *Set) add(p Parts) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.served && len(p.Routes)+len(p.Metrics) > 0 {
+		return errors.New("start a feature: a feature with routes or metrics must precede the admin server in the list")
+	}
+	for _, r := range p.Routes {
+		if r.Need < access.Viewer {
+			return fmt.Errorf("start a feature: the route %s requires no role: set Need", r.Pattern)
+		}
+	}
+	s.routes, s.metrics = append(s.routes, p.Routes...), append(s.metrics, p.Metrics...)
+	if p.Findings != nil {
+		s.findings = append(s.findings, p.Findings)
+	}
+	return nil
+}
+
+// Routes returns the routes of all features. After the first call, a feature with routes or metrics fails to start.
+func (s *Set) Routes() []Route {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.served = true
+	return s.routes
+}
+
+// Metrics returns the metrics of all features.
+func (s *Set) Metrics() []prometheus.Collector {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.metrics
+}
+
+// Findings returns the current findings of all features.
+func (s *Set) Findings() (all []Finding) {
+	s.mu.Lock()
+	sources := s.findings
+	s.mu.Unlock()
+	for _, find := range sources {
+		all = append(all, find()...)
+	}
+	return all
+}
+
+// WriteJSON sends a route's JSON response. It logs a failure to encode the response.
+func WriteJSON(log *zerolog.Logger, w http.ResponseWriter, status int, response any) {
+	body, err := json.Marshal(response)
+	if err != nil {
+		log.Error().Err(err).Msg("failed to encode a response as JSON")
+		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(status)
+	_, _ = w.Write(append(body, '\n'))
+}
