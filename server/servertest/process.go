@@ -1,0 +1,123 @@
+package servertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// process is a member that runs as a process.
+type process struct {
+	m      *Member
+	cmd    *exec.Cmd
+	exited chan struct{}
+	result error // is set before exited is closed
+}
+
+func startProcess(m *Member) (instance, error) {
+	argv, err := m.Program.command(m)
+	if err != nil {
+		return nil, err
+	}
+	log, err := m.openLog()
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), exited: make(chan struct{})}
+	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = m.Dir(), log, log
+	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}
+	p.cmd.SysProcAttr = processAttributes()
+	if m.e.network.within(m, func() { err = p.cmd.Start() }); err != nil {
+		return nil, err
+	}
+	go func() {
+		p.result = p.cmd.Wait()
+		close(p.exited)
+	}()
+	return p, nil
+}
+
+// alive returns an error if the process has exited.
+func (p *process) alive() error {
+	select {
+	case <-p.exited:
+		return fmt.Errorf("the process has exited with %v: %w", p.cmd.ProcessState, ErrPermanent)
+	default:
+		return nil
+	}
+}
+
+func (p *process) mode() (string, error) {
+	if err := p.alive(); err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	text, err := p.m.TryWord(ctx, "srvr")
+	if err != nil {
+		return "", err
+	}
+	_, rest, serves := strings.Cut(text, "\nMode: ")
+	if !serves {
+		return "", errors.New(strings.TrimSpace(text))
+	}
+	mode, _, _ := strings.Cut(rest, "\n")
+	return mode, nil
+}
+
+// stop ignores the exit code, because ZooKeeper exits with 143.
+func (p *process) stop() error {
+	if err := errors.Join(p.pause(false), p.cmd.Process.Signal(syscall.SIGTERM)); err != nil {
+		return err
+	}
+	select {
+	case <-p.exited:
+		return nil
+	case <-time.After(Timeout):
+		return errors.Join(fmt.Errorf("the process did not exit within %v of SIGTERM", Timeout), p.kill())
+	}
+}
+
+func (p *process) kill() error {
+	err := p.alive()
+	_ = p.cmd.Process.Kill()
+	<-p.exited
+	return err
+}
+
+func (p *process) discard() error { return p.kill() }
+
+func (p *process) pause(paused bool) error {
+	return errors.Join(p.alive(), setPaused(p.cmd.Process, paused))
+}
+
+// PID returns the id of the member's process.
+func (m *Member) PID() int {
+	m.e.t.Helper()
+	return m.process().cmd.Process.Pid
+}
+
+// AwaitExit waits until the member's process exits by itself, and returns the result of exec.Cmd.Wait. Any other exit that the test
+// did not request fails the test.
+func (m *Member) AwaitExit() error {
+	m.e.t.Helper()
+	p := m.process()
+	Receive(m.e.t, m.String()+" exits", p.exited)
+	m.run.Store(nil)
+	return p.result
+}
+
+func (m *Member) process() *process {
+	m.e.t.Helper()
+	p, ok := m.instance().(*process)
+	if !ok {
+		m.e.t.Fatalf("%v does not run as a process", m)
+	}
+	return p
+}

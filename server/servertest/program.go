@@ -1,0 +1,99 @@
+package servertest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// Program is a server that runs as a process.
+type Program struct {
+	command func(m *Member) ([]string, error)
+	keys    map[string]string // override defaultKeys
+	alarms  []string          // a log line with one of these fails the test
+}
+
+// Troupe returns the server of this source tree.
+func Troupe(t testing.TB) *Program {
+	t.Helper()
+	return TroupeAt(Binary(t))
+}
+
+// TroupeAt returns the server in another binary, such as a release or a custom build.
+func TroupeAt(binary string) *Program {
+	return &Program{
+		alarms: []string{"panicked", "goroutine "},
+		command: func(m *Member) ([]string, error) {
+			return []string{binary, "serve", m.ConfigFile(), "--log-level", "info", "--log-format", "json"}, nil
+		},
+	}
+}
+
+// Binary returns the path of the troupe binary of this source tree. The file is in Go's build cache, so the test must not change it.
+func Binary(t testing.TB) string {
+	t.Helper()
+	path, err := buildBinary()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// buildBinary uses go run, which keeps executables in the build cache, so that the tests of all packages share one link. The run that
+// links the binary may still print a temporary path.
+var buildBinary = sync.OnceValues(func() (string, error) {
+	for range 2 {
+		// VCS stamping fails in a repository that belongs to another user.
+		build := exec.Command("go", "run", "-buildvcs=false", "-exec", "echo", "github.com/troupekeeper/troupe/cmd/troupe")
+		var stderr strings.Builder
+		build.Dir, build.Env, build.Stderr = startDir, startEnv, &stderr
+		out, err := build.Output()
+		if err != nil {
+			return "", fmt.Errorf("build the troupe binary: %w\n%s", err, &stderr)
+		}
+		path := strings.TrimSpace(string(out))
+		if _, err := os.Stat(path); err == nil {
+			return path, nil
+		}
+	}
+	return "", errors.New("build the troupe binary: go run did not keep it in the build cache")
+})
+
+// The build uses the directory and the environment from before any test has changed them.
+var (
+	startDir, _ = os.Getwd()
+	startEnv    = os.Environ()
+)
+
+// ZooKeeper returns Debian's ZooKeeper, and skips the test if that is not installed.
+func ZooKeeper(t testing.TB) *Program {
+	t.Helper()
+	const (
+		jar     = "/usr/share/java/zookeeper.jar"
+		logJars = "/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
+		logging = "log4j.rootLogger=INFO, CONSOLE\nlog4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender\n" +
+			"log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout\n" +
+			"log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} %-5p %c: %m%n\n"
+	)
+	java, err := exec.LookPath("java")
+	if err == nil {
+		_, err = os.Stat(jar)
+	}
+	if err != nil {
+		t.Skipf("ZooKeeper is not installed (apt-get install zookeeper default-jre-headless): %v", err)
+	}
+	return &Program{
+		keys: map[string]string{"admin.enableServer": "false"}, // its admin server needs more jars
+		command: func(m *Member) ([]string, error) {
+			return []string{
+				java, "-Xmx512m", "-Dzookeeper.jmx.log4j.disable=true", "-cp", m.Dir() + ":" + jar + ":" + logJars,
+				"org.apache.zookeeper.server.quorum.QuorumPeerMain", m.ConfigFile(),
+			}, os.WriteFile(filepath.Join(m.Dir(), "log4j.properties"), []byte(logging), 0o644)
+		},
+	}
+}
