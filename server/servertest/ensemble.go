@@ -107,13 +107,20 @@ func (e *Ensemble) StartAll() *Ensemble {
 	return e
 }
 
-// StopAll stops all members concurrently.
-func (e *Ensemble) StopAll() {
-	var all sync.WaitGroup
+// StopAll stops all members.
+func (e *Ensemble) StopAll() { e.endAll((*Member).Stop) }
+
+// endAll ends a leader in the test's process last, because it would otherwise wait a second for a successor that is stopping too.
+func (e *Ensemble) endAll(end func(*Member)) {
+	var others sync.WaitGroup
 	for _, m := range e.Running() {
-		all.Go(m.Stop)
+		if m.Program == nil && m.Mode() == "leader" {
+			defer end(m)
+		} else {
+			others.Go(func() { end(m) })
+		}
 	}
-	all.Wait()
+	others.Wait()
 }
 
 // AwaitServing waits until all running members serve clients and exactly one of them leads. It ignores paused and isolated members.
@@ -185,11 +192,7 @@ func (e *Ensemble) Connect(change ...func(*client.Options)) *client.Client {
 
 // close stops the members. After a failure it prints their logs, and keeps their directories if those hold data.
 func (e *Ensemble) close() {
-	var all sync.WaitGroup
-	for _, m := range e.Running() {
-		all.Go(m.discard)
-	}
-	all.Wait()
+	e.endAll((*Member).discard)
 	for _, release := range e.releases {
 		release()
 	}
