@@ -18,6 +18,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/cluster/call"
+	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -27,6 +29,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -96,6 +99,41 @@ func requestAs(ctx context.Context, user, method, url string, header http.Header
 	return r.StatusCode, string(text)
 }
 
+// factsForNonMember returns the response of s to a status call from a server that is not a member.
+func factsForNonMember(t *testing.T, s *Server) string {
+	t.Helper()
+	calls, root := members.New(members.Options{Self: 77}), s.runtime.System.Root
+	o := call.Options{Self: link.Identity{ID: 77, Incarnation: 1}, Network: link.NewTCP(link.DefaultTCPOptions())}
+	pid := root.Spawn(call.NewActor(s.runtime, o))
+	defer s.stopActor(pid)
+	calls.Connect(root, pid)
+	r, err := calls.CallAt(t.Context(), s.ports.election.Addr(), "status", nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	facts, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(facts)
+}
+
+func TestBackupScheduleHasMetrics(t *testing.T) {
+	t.Parallel()
+	e, err := Embed(t.Context(), EmbedOptions{Keys: map[string]string{"backup.dir": "/backups"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Stop()
+	_, body := requestAs(t.Context(), "vera", http.MethodGet, "http://"+e.Server(1).AdminAddress()+"/metrics", nil)
+	for _, name := range []string{"troupe_backup_failures_total", "troupe_backup_last_success_timestamp_seconds"} {
+		if !strings.Contains(body, "\n"+name+" ") {
+			t.Errorf("the metrics lack %s", name)
+		}
+	}
+}
+
 func TestFeatureHasAllFiveParts(t *testing.T) {
 	t.Parallel()
 	var b bell
@@ -145,6 +183,9 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 		if report.Verdict == status.OK {
 			t.Errorf("server %d reports ok despite the finding", n)
 		}
+	}
+	if facts := factsForNonMember(t, e.Server(2)); !strings.Contains(facts, want.Code) || strings.Contains(facts, "has rung") {
+		t.Errorf("a server that is not a member must receive the code without the text: %s", facts)
 	}
 	e.Stop()
 	if n := b.running.Load(); n != 0 {

@@ -30,7 +30,7 @@ func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
 		&metricsCollector{env},
 		&zooKeeperCollector{env},
 	)
-	r.MustRegister(env.Features.Metrics()...)
+	r.MustRegister(feature.MetricsOf(&env.Features)...)
 	return r
 }
 

@@ -112,7 +112,7 @@ func (a *Server) clientRoutes() []route {
 
 // featureRoutes returns the routes of the server's features.
 func (a *Server) featureRoutes() (list []route) {
-	for _, r := range a.env.Features.Routes() {
+	for _, r := range feature.RoutesOf(&a.env.Features) {
 		list = append(list, route{
 			pattern: r.Pattern, need: r.Need, always: r.Always, data: r.Data, handler: r.Handler, parameters: r.Parameters,
 			changes: r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" "),

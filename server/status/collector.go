@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -85,7 +86,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	}
 	if env.Members != nil {
 		env.Members.Handle(callFacts, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-			f := factsResponse{c.Facts(ctx), env.Features.Findings()}
+			f := factsResponse{c.Facts(ctx), feature.FindingsOf(&env.Features)}
 			if f.Following != nil && f.Following.Reason != "" && !r.FromMember(ctx) { // the reason may name a node
 				f.Following.Reason = "see that server's log"
 			}

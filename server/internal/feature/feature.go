@@ -46,6 +46,7 @@ type Finding struct {
 }
 
 // Set holds the routes, metrics and findings of a server's features. The zero value is empty. A Set is safe for concurrent use.
+// It has no exported methods, because other programs can reach it through command.Environment.
 type Set struct {
 	mu       sync.Mutex
 	routes   []Route
@@ -97,23 +98,23 @@ func (s *Set) add(p Parts) error {
 	return nil
 }
 
-// Routes returns the routes of all features. After the first call, a feature with routes or metrics fails to start.
-func (s *Set) Routes() []Route {
+// RoutesOf returns the routes of all features. After the first call, a feature with routes or metrics fails to start.
+func RoutesOf(s *Set) []Route {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.served = true
 	return s.routes
 }
 
-// Metrics returns the metrics of all features.
-func (s *Set) Metrics() []prometheus.Collector {
+// MetricsOf returns the metrics of all features.
+func MetricsOf(s *Set) []prometheus.Collector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.metrics
 }
 
-// Findings returns the current findings of all features.
-func (s *Set) Findings() (all []Finding) {
+// FindingsOf returns the current findings of all features.
+func FindingsOf(s *Set) (all []Finding) {
 	s.mu.Lock()
 	sources := s.findings
 	s.mu.Unlock()
