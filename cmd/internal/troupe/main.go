@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
 	"github.com/troupekeeper/troupe/cmd/internal/wrap"
@@ -63,11 +64,11 @@ func (p Program) newRoot() *cobra.Command {
 		SilenceUsage:  true,
 	}
 	root.SetVersionTemplate(versionLine + "\n")
-	root.AddCommand(p.newServeCommand(), newCLICommand(), newLogCommand(), newSnapshotCommand(), newBenchCommand(), newEnsembleCommand(),
-		p.newVersionCommand())
+	root.AddCommand(p.newServeCommand(), newCLICommand(), newLogCommand(), newSnapshotCommand(), newBenchCommand(), p.newVersionCommand())
 	root.AddCommand(
 		backup.New(),
 		contexts.New(),
+		ensemble.New(),
 		history.New(),
 		history.NewUndelete(),
 		leave.New(),

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strconv"
@@ -15,39 +13,33 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestRoll upgrades an ensemble to a new binary while a client writes. It then installs a binary that exits immediately, and checks
 // that the rolling restart stops after the first member fails to return.
 func TestRoll(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "troupe")
-	installProgram(t, program, os.Args[0])
-	e := testEnsemble(t, "real", 3, 0, io.Discard)
-	for _, p := range e.processes {
-		conf := e.layout.configFile(p.server.ID)
-		args := []string{"serve", conf}
-		if p.server.ID != 2 { // a failed stage, and a rule that one member lacks, must not block the restart
-			args = append(args, "--set", "stages=schema,audit", "--set", "stage.audit.file="+filepath.Join(conf, "unwritable"))
+	installProgram(t, program, servertest.Binary(t))
+	e := servertest.New(t, servertest.Options{Voters: 3, Program: servertest.TroupeAt(program)})
+	for _, m := range e.Members {
+		if m.ID != 2 { // a failed stage, and a rule that one member lacks, must not block the restart
+			m.Set("stages=schema,audit", "stage.audit.file="+filepath.Join(m.ConfigFile(), "unwritable"))
 		}
-		p.command = func() *exec.Cmd { return exec.Command(program, args...) }
 	}
-	if err := e.start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer e.stop(nil)
+	e.StartAll()
 	roll := func(flags ...string) (string, error) {
 		var out bytes.Buffer
 		root := plain.newRoot()
 		root.SetOut(&out)
 		root.SetErr(&out)
-		admin := "127.0.0.1:" + strconv.Itoa(e.processes[0].server.AdminPort)
-		err := execute(root, append([]string{"roll", "--admin", admin, "--yes"}, flags...))
+		err := execute(root, append([]string{"roll", "--admin", e.Members[0].AdminAddress(), "--yes"}, flags...))
 		return out.String(), err
 	}
 
 	ctx, stop := context.WithCancel(t.Context())
-	written := startWriting(ctx, t, strings.Split(e.layout.connectString(), ","))
-	installProgram(t, program, os.Args[0])
+	written := startWriting(ctx, t, e.Connect())
+	installProgram(t, program, servertest.Binary(t))
 	out, err := roll()
 	if err != nil || !strings.Contains(out, "is the leader: transferring leadership") ||
 		!strings.HasSuffix(out, "all servers were restarted and are in sync\n") {
@@ -57,9 +49,9 @@ func TestRoll(t *testing.T) {
 	if err := <-written; err != nil {
 		t.Error(err)
 	}
-	for _, p := range e.processes {
-		if !runsProgram(t, p.pid(), program) {
-			t.Errorf("server %d doesn't run the new program", p.server.ID)
+	for _, m := range e.Members {
+		if !runsProgram(t, m.PID(), program) {
+			t.Errorf("%v doesn't run the new program", m)
 		}
 	}
 
@@ -71,12 +63,16 @@ func TestRoll(t *testing.T) {
 	out, err = roll("--wait", "1s")
 	if err == nil || !strings.Contains(err.Error(), "did not come back within 1s") ||
 		!strings.Contains(err.Error(), "0 of 3 servers were restarted") {
-		t.Errorf("%v\n%s", err, out)
+		t.Fatalf("%v\n%s", err, out)
 	}
-	end := <-e.ends // the process may exit after the command has stopped waiting
-	end.p.end(end)
-	if more := len(e.ends); more > 0 {
-		t.Errorf("%d servers have exited, want 1", 1+more)
+	// The process may exit after the command has stopped waiting. The exit of any other member fails the test when it ends.
+	for _, m := range e.Members {
+		if strings.Contains(err.Error(), m.String()+" did not come back") {
+			_ = m.AwaitExit()
+		}
+	}
+	if running := e.Running(); len(running) != 2 {
+		t.Errorf("%v are running after %v, want two servers", running, err)
 	}
 }
 
@@ -113,13 +109,8 @@ func runsProgram(t *testing.T, pid int, path string) bool {
 }
 
 // startWriting creates an ephemeral node, and then writes to it in the background. The channel receives the result of writeAlways.
-func startWriting(ctx context.Context, t *testing.T, servers []string) <-chan error {
+func startWriting(ctx context.Context, t *testing.T, c *client.Client) <-chan error {
 	t.Helper()
-	c, err := client.Connect(ctx, client.Options{Servers: servers, Wait: true, KeepSession: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Abandon)
 	if _, err := c.Create(ctx, "/rolled", nil, client.Ephemeral); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +132,7 @@ func writeAlways(ctx context.Context, c *client.Client) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			if !errors.Is(err, client.ErrConnectionLoss) || time.Since(start) > client.DefaultTimeout {
+			if !errors.Is(err, client.ErrConnectionLoss) || time.Since(start) > servertest.Timeout {
 				return err
 			}
 		}

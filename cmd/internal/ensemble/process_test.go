@@ -1,4 +1,4 @@
-package troupe
+package ensemble
 
 import (
 	"bytes"
@@ -18,19 +18,17 @@ import (
 
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// asMember makes this test's own program a member of an ensemble: "fake" one that only answers srvr, "real" the server.
-const asMember = "ENSEMBLE_TEST_MEMBER"
+// fake is the test binary, which acts as a member that only responds to srvr if its first argument is serve.
+var fake = os.Args[0]
 
 func TestMain(m *testing.M) {
-	switch os.Getenv(asMember) {
-	case "fake":
+	if len(os.Args) == 3 && os.Args[1] == "serve" {
 		os.Exit(fakeMember(os.Args[2]))
-	case "real":
-		os.Exit(plain.Run(os.Args[1:]))
 	}
-	os.Exit(m.Run())
+	servertest.Main(m)
 }
 
 // fakeMember answers on the client port of a configuration: server 1 leads. A file named broken beside the configuration
@@ -115,7 +113,7 @@ func (w *newsWriter) await(t *testing.T, oneOf ...string) {
 }
 
 // testEnsemble lays out an ensemble at ports that are reserved for the test.
-func testEnsemble(t *testing.T, kind string, voters, observers int, out io.Writer) *ensemble {
+func testEnsemble(t *testing.T, binary string, voters, observers int, out io.Writer) *ensemble {
 	t.Helper()
 	l := ensembleLayout{Folder: filepath.Join(t.TempDir(), "e")}
 	for i := range voters + observers {
@@ -127,14 +125,14 @@ func testEnsemble(t *testing.T, kind string, voters, observers int, out io.Write
 	if err := l.write(); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv(asMember, kind)
-	return newEnsemble(l, func(conf string) *exec.Cmd { return exec.Command(os.Args[0], "serve", conf) }, out, false)
+	return newEnsemble(l, func(conf string) *exec.Cmd { return exec.Command(binary, "serve", conf) }, out, false)
 }
 
 // TestEnsembleProcesses plays with servers that aren't: start, kill, pause, stop, revive, the end.
 func TestEnsembleProcesses(t *testing.T) {
+	t.Parallel()
 	out := newNewsWriter()
-	e := testEnsemble(t, "fake", 3, 0, out)
+	e := testEnsemble(t, fake, 3, 0, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -170,7 +168,8 @@ func TestEnsembleProcesses(t *testing.T) {
 
 // TestEnsembleFailsToStart: the server that can't start is named with its last words, and nothing is left running.
 func TestEnsembleFailsToStart(t *testing.T) {
-	e := testEnsemble(t, "fake", 2, 1, io.Discard)
+	t.Parallel()
+	e := testEnsemble(t, fake, 2, 1, io.Discard)
 	if err := os.WriteFile(filepath.Join(e.layout.dir(3), "broken"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +185,8 @@ func TestEnsembleFailsToStart(t *testing.T) {
 
 // TestEnsembleEndedAsItStarts: a signal that comes just when all servers serve leaves none of them running.
 func TestEnsembleEndedAsItStarts(t *testing.T) {
-	e := testEnsemble(t, "fake", 2, 0, io.Discard)
+	t.Parallel()
+	e := testEnsemble(t, fake, 2, 0, io.Discard)
 	defer e.stop(nil)
 	quit := make(chan os.Signal)
 	runs, err := e.startUnless(t.Context(), quit, func(ctx context.Context) error {
@@ -204,8 +204,9 @@ func TestEnsembleEndedAsItStarts(t *testing.T) {
 
 // TestEnsembleWithoutServers: in a script there is nothing to wait for when all servers are gone.
 func TestEnsembleWithoutServers(t *testing.T) {
+	t.Parallel()
 	out := newNewsWriter()
-	e := testEnsemble(t, "fake", 1, 0, out)
+	e := testEnsemble(t, fake, 1, 0, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -220,7 +221,8 @@ func TestEnsembleWithoutServers(t *testing.T) {
 
 // TestEnsembleLeftBehind: servers whose ensemble was killed are stopped by the next start; those of a live one are not.
 func TestEnsembleLeftBehind(t *testing.T) {
-	e := testEnsemble(t, "fake", 2, 0, io.Discard)
+	t.Parallel()
+	e := testEnsemble(t, fake, 2, 0, io.Discard)
 	release, err := e.layout.lock()
 	if err != nil {
 		t.Fatal(err)
@@ -257,8 +259,9 @@ func TestEnsembleLeftBehind(t *testing.T) {
 // TestEnsembleServes runs real servers: they elect a leader, and one that is killed and comes back is a member again. If it
 // is back before the others have elected, it may lead again.
 func TestEnsembleServes(t *testing.T) {
+	t.Parallel()
 	out := newNewsWriter()
-	e := testEnsemble(t, "real", 3, 1, out)
+	e := testEnsemble(t, servertest.Binary(t), 3, 1, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package troupe
+package ensemble
 
 import (
 	"context"
@@ -25,7 +25,8 @@ type ensembleFlags struct {
 	folder                       string
 }
 
-func newEnsembleCommand() *cobra.Command {
+// New returns the command.
+func New() *cobra.Command {
 	f := &ensembleFlags{}
 	c := &cobra.Command{
 		Use:   "ensemble",

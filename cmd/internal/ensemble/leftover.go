@@ -1,4 +1,4 @@
-package troupe
+package ensemble
 
 import (
 	"errors"
