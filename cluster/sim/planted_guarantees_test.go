@@ -16,15 +16,16 @@ import (
 var brokenGuarantees = []struct {
 	name, guarantee string
 	reason          string // part of the checker's report
+	firstSeed       uint64 // the search starts here, at a seed that has shown the bug
 	tune            func(*plan)
 	bug             interceptor
 }{
-	{"the leader commits without a quorum", "G1", "", withFaults("a server is isolated"), forgeAcks},
-	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", deposedLeaderProfile.tune, rejectImmediately},
-	{"a reconnect does not wait for earlier requests", "G2", "took effect after", withFaults(), reattachImmediately},
-	{"a follower answers a sync by itself", "G3", "lacks the acknowledged write", withFaults("a server is isolated"), syncLocally},
-	{"exists sets no watch", "G4", "had not fired", withFaults(), forgetWatches},
-	{"the leader ignores the activity on followers", "G5", "has a timeout of", withFaults(), dropTouches},
+	{"the leader commits without a quorum", "G1", "", 2, withFaults("a server is isolated"), forgeAcks},
+	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", 22, deposedLeaderProfile.tune, rejectImmediately},
+	{"a reconnect does not wait for earlier requests", "G2", "took effect after", 1, withFaults(), reattachImmediately},
+	{"a follower answers a sync by itself", "G3", "lacks the acknowledged write", 10, withFaults("a server is isolated"), syncLocally},
+	{"exists sets no watch", "G4", "had not fired", 1, withFaults(), forgetWatches},
+	{"the leader ignores the activity on followers", "G5", "has a timeout of", 1, withFaults(), dropTouches},
 }
 
 // Each guarantee's checker finds a bug from what clients see, in a run that passes without the bug. Any change to the protocol's
@@ -32,7 +33,7 @@ var brokenGuarantees = []struct {
 func TestPlantedBugsInGuarantees(t *testing.T) {
 	for _, c := range brokenGuarantees {
 		t.Run(c.guarantee+"/"+c.name, func(t *testing.T) {
-			for seed := uint64(1); seed <= 400; seed++ {
+			for seed := c.firstSeed; seed < c.firstSeed+400; seed++ {
 				o := Options{Seed: seed, tune: c.tune, bug: c.bug}
 				r := Run(o)
 				if r.Property != c.guarantee || !strings.Contains(r.Reason, c.reason) {
