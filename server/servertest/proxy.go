@@ -16,6 +16,7 @@ type Proxy struct {
 
 	requests, replies gate
 	delay             atomic.Int64 // in nanoseconds
+	cutAtRequest      atomic.Bool
 
 	mu       sync.Mutex
 	refusing bool
@@ -91,6 +92,9 @@ func (p *Proxy) Cut() {
 	}
 }
 
+// CutAtNextRequest calls Cut when a client next sends data, which the server does not receive.
+func (p *Proxy) CutAtNextRequest() { p.cutAtRequest.Store(true) }
+
 func (p *Proxy) close() {
 	_ = p.listener.Close()
 	p.Refuse(true)
@@ -145,6 +149,9 @@ func (p *Proxy) forward(to, from net.Conn, direction *gate) {
 	for c := range chunks {
 		time.Sleep(time.Until(c.due))
 		direction.pass()
+		if direction == &p.requests && len(c.data) > 0 && p.cutAtRequest.Swap(false) {
+			p.Cut()
+		}
 		// Only the opposite direction may report that the destination has closed, because that direction may be held.
 		_, _ = to.Write(c.data)
 	}

@@ -77,3 +77,19 @@ func Receive[T any](t testing.TB, event string, c <-chan T) (value T) {
 	}
 	return value
 }
+
+// RetrySlower is for tests that need a short real duration, such as a timeout that must expire while others must not. It calls try with
+// first, and doubles the duration after each error, which a stall may have caused. It fails the test if the duration exceeds Timeout.
+func RetrySlower(t testing.TB, first time.Duration, try func(d time.Duration) error) {
+	t.Helper()
+	for d := first; ; d *= 2 {
+		err := try(d)
+		if err == nil {
+			return
+		}
+		if 2*d > Timeout {
+			t.Fatalf("with a duration of %v: %v", d, err)
+		}
+		t.Logf("retrying, because a duration of %v may be too short: %v", d, err)
+	}
+}
