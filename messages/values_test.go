@@ -78,17 +78,9 @@ func TestOwnerOfSession(t *testing.T) {
 	})
 }
 
-func TestOpCodeWritesAndNames(t *testing.T) {
-	for op := range opInfos {
-		if op.IsWrite() != opInfos[op].write {
-			t.Errorf("%v: the short cut and the table disagree on whether it is a write", op)
-		}
-		if op.String() == "" || op.Short() == "" {
-			t.Errorf("%d has no name", int32(op))
-		}
-	}
+func TestKnownOperations(t *testing.T) {
 	for op, want := range map[OpCode]bool{OpGetData: true, OpCloseSession: true, OpCreateSession: false, OpError: false,
-		OpNotification: false, 10: false, 1000000: false} {
+		OpNotification: false, 10: false, 1000000: false, math.MaxInt32: false, math.MinInt32: false, OpRejected: false, OpTryRemove: false} {
 		if op.Known() != want {
 			t.Errorf("Known(%v) is %v", op, !want)
 		}

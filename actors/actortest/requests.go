@@ -137,8 +137,8 @@ func RecordOf(op jute.MultiOp) []byte {
 
 // record builds the request record for setACL, for a read of a path, or for any operation that can be part of a multi or multiRead.
 func (g *Requests) record(op messages.OpCode, size int) any {
-	switch op {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL, messages.OpCreateIfNotExists:
+	switch op.Base() {
+	case messages.OpCreate, messages.OpCreateIfNotExists:
 		path, data := g.path(30), g.text(size)
 		if g.rand.IntN(2) == 0 {
 			path, data = g.path(size), ""

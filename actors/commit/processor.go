@@ -7,7 +7,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -169,7 +168,7 @@ func (c *Processor) pass(p *messages.Proposal) (local bool) {
 func (c *Processor) answerOvertaken(q *sessionQueue, request messages.RequestID) {
 	for q.Len() > 0 && q.First().request.Ticket != request {
 		outcome := q.First().outcome
-		if op := q.First().request.Op; outcome == nil && op != messages.OpSync && !stage.ShowsState(op) {
+		if op := q.First().request.Op; outcome == nil && op != messages.OpSync && !op.IsRead() {
 			return
 		}
 		if outcome == nil {

@@ -28,11 +28,7 @@ type Filter struct {
 // WriteOps returns all operations that become transactions, including those that open and close sessions. They also select
 // Keeper's writes, which a stage receives as their equivalents.
 func WriteOps() []messages.OpCode {
-	return []messages.OpCode{
-		messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL, messages.OpDelete,
-		messages.OpDeleteContainer, messages.OpSetData, messages.OpSetACL, messages.OpCheck, messages.OpMulti, messages.OpReconfig,
-		messages.OpPut, messages.OpCreateSession, messages.OpCloseSession,
-	}
+	return slices.DeleteFunc(messages.OpCodes(), func(op messages.OpCode) bool { return !op.IsWrite() || op.IsKeeper() })
 }
 
 // filter returns the stage's Filter for its settings.
@@ -64,22 +60,18 @@ const allOps = ^opSet(0)
 
 // bit returns the set that contains only op, or the empty set if op is not an operation that a stage can receive.
 func bit(op messages.OpCode) opSet {
-	switch op = stage.EquivalentOp(op); op {
-	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
-		op = messages.OpCreate
+	switch op = op.Equivalent().Base(); op {
 	case messages.OpDeleteContainer:
 		op = messages.OpDelete
-	case messages.OpGetChildren2, messages.OpChildrenPage:
+	case messages.OpChildrenPage:
 		op = messages.OpGetChildren
-	case messages.OpSetWatches2:
-		op = messages.OpSetWatches
 	}
 	switch {
 	case op >= messages.OpCreate && op <= messages.OpMultiRead:
 		return 1 << op
 	case op >= messages.OpAuth && op <= messages.OpWhoAmI:
 		return 1 << (op - messages.OpAuth + 32)
-	case op >= messages.OpPut && op <= messages.OpWalk:
+	case op >= messages.OpPut && op.Known():
 		return 1 << (op - messages.OpPut + 48)
 	case op == messages.OpCreateSession || op == messages.OpCloseSession:
 		return 1 << (op - messages.OpCloseSession + 62)
@@ -90,7 +82,7 @@ func bit(op messages.OpCode) opSet {
 // effects returns op together with the other operations whose effect it can have.
 func effects(op messages.OpCode) opSet {
 	set := bit(op)
-	switch op {
+	switch op.Base() {
 	case messages.OpPut:
 		set |= bit(messages.OpCreate) | bit(messages.OpSetData) | bit(messages.OpSetACL)
 	case messages.OpReconfig:
@@ -101,7 +93,7 @@ func effects(op messages.OpCode) opSet {
 		set |= bit(messages.OpExists) | bit(messages.OpGetData) | bit(messages.OpGetACL) | bit(messages.OpGetChildren)
 	case messages.OpGetAllChildrenNumber, messages.OpGetEphemerals:
 		set |= bit(messages.OpGetChildren)
-	case messages.OpSetWatches, messages.OpSetWatches2:
+	case messages.OpSetWatches:
 		set |= bit(messages.OpAddWatch)
 	}
 	return set
@@ -156,12 +148,12 @@ func (m *matcher) request(r *messages.Request) bool {
 // requestPath reports whether a request other than a multi may affect or reveal a node in one of the subtrees.
 func (m *matcher) requestPath(r *messages.Request) bool {
 	path := jute.PeekPath(r.Body)
-	switch r.Op {
-	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpGetChildren2, messages.OpChildrenPage, messages.OpGetACL,
+	switch r.Op.Base() {
+	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpChildrenPage, messages.OpGetACL,
 		messages.OpSetData, messages.OpSetACL, messages.OpDelete, messages.OpDeleteContainer, messages.OpCheck, messages.OpPut,
 		messages.OpSync, messages.OpCheckWatches, messages.OpRemoveWatches:
 		return m.contains(path)
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate:
 		if m.contains(path) {
 			return true
 		}

@@ -130,7 +130,7 @@ func (i *Item) LatencyUs() int64 {
 	return 0
 }
 
-// Path is the path that a request names, for a multi the first one; "" if there is none.
+// Path is the path that a request names, for a multi or multiRead the first one; "" if there is none.
 func (i *Item) Path() string {
 	if i.txn != nil || i.request.Op.IsWrite() {
 		if list := i.Changes(); len(list) > 0 {
@@ -139,8 +139,12 @@ func (i *Item) Path() string {
 		return ""
 	}
 	d := jute.NewDecoder(i.request.Body)
-	switch i.request.Op {
-	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpGetChildren2, messages.OpSync,
+	op := i.request.Op
+	if op == messages.OpMultiRead {
+		op = jute.DecodeMultiHeader(&d).Op
+	}
+	switch op.Base() {
+	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpSync,
 		messages.OpGetAllChildrenNumber, messages.OpGetEphemerals, messages.OpAddWatch, messages.OpRemoveWatches, messages.OpCheckWatches,
 		messages.OpChildrenPage, messages.OpWalk:
 		path, _ := d.View()
@@ -216,8 +220,8 @@ func txnChanges(list []Change, body messages.TxnBody) []Change {
 func requestChanges(r *messages.Request) []Change {
 	d := jute.NewDecoder(r.Body)
 	var list []Change
-	switch r.Op {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	switch r.Op.Base() {
+	case messages.OpCreate:
 		list = recordChange(nil, r.Op, jute.DecodeCreateRequest(&d, r.Op))
 	case messages.OpDelete:
 		list = recordChange(nil, r.Op, jute.DecodePathVersion(&d))
@@ -286,9 +290,5 @@ func (i *Item) housekeeping() bool {
 	if i.request == nil || i.reply != nil {
 		return false
 	}
-	switch i.request.Op {
-	case messages.OpCreateSession, messages.OpSetWatches, messages.OpSetWatches2:
-		return true
-	}
-	return false
+	return i.request.Op == messages.OpCreateSession || i.request.Op.Base() == messages.OpSetWatches
 }

@@ -108,7 +108,7 @@ func equivalent(p jute.MultiOp) jute.MultiOp {
 	if q, ok := p.Record.(jute.PathVersion); ok && p.Op == messages.OpCheckNotExists {
 		p.Record = jute.PathVersion{Path: q.Path, Version: -1} // success does not show that the node has this version
 	}
-	p.Op = stage.EquivalentOp(p.Op)
+	p.Op = p.Op.Equivalent()
 	switch q := p.Record.(type) {
 	case jute.CreateRequest:
 		if p.Op == messages.OpCreate && q.Flags == stage.FlagContainer {
@@ -147,7 +147,7 @@ func executedParts(parts []jute.MultiOp, body messages.TxnBody) (list []jute.Mul
 		p := parts[0]
 		path := partPath(p)
 		switch {
-		case done.Body == nil && stage.EquivalentOp(p.Op) != messages.OpCheck:
+		case done.Body == nil && p.Op.Equivalent() != messages.OpCheck:
 			p = named(messages.OpCheck, path)
 		case p.Op == messages.OpRemoveRecursive:
 			deleted := messages.TxnPath(done.Body)

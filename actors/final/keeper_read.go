@@ -43,15 +43,15 @@ func (s *reading) end() {
 
 // keeperRead answers a request if Keeper's extensions affect it, and reports whether it did.
 func (f *Processor) keeperRead(c *connState, r *messages.Request, d *jute.Decoder) bool {
-	switch r.Op {
-	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+	switch op := r.Op.Base(); {
+	case op.IsKeeper() && op.IsRead():
 		f.singleRead(c, r, jute.DecodeListRequest(d, r.Op), d.Err())
-	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
+	case op == messages.OpExists, op == messages.OpGetData, op == messages.OpGetChildren:
 		if !involvesVirtual(r, jute.PeekPath(r.Body)) {
 			return false
 		}
 		f.singleRead(c, r, asListRequest(jute.DecodePathWatch(d)), d.Err())
-	case messages.OpGetACL, messages.OpGetAllChildrenNumber:
+	case op == messages.OpGetACL, op == messages.OpGetAllChildrenNumber:
 		return f.describeVirtual(c, r)
 	default:
 		return false

@@ -2,7 +2,6 @@ package final
 
 import (
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -14,10 +13,7 @@ type opCounts struct {
 
 // answered counts a request if ZooKeeper does: it counts reads and multis with any result, but other writes only if they succeed.
 func (c *opCounts) answered(op messages.OpCode, code messages.ErrCode) {
-	if op.IsKeeper() {
-		op = stage.EquivalentOp(op)
-	}
-	if op < messages.OpCloseSession || op > messages.OpWhoAmI {
+	if op = op.Equivalent(); op < messages.OpCloseSession || op > messages.OpWhoAmI {
 		return
 	}
 	if code != messages.ErrOK && (op.IsWrite() && op != messages.OpMulti || !executed(code)) {

@@ -114,13 +114,13 @@ func (f *Processor) answer(c *connState, r *messages.Request, p *messages.Propos
 	}
 	start := f.begin(c, r, p.Header.Zxid, messages.ErrOK)
 	o := &c.pending
-	switch r.Op {
+	switch r.Op.Base() {
 	case messages.OpCreate:
-		o.Frames = jute.AppendString(o.Frames, f.result.Path)
+		if o.Frames = jute.AppendString(o.Frames, f.result.Path); r.Op != messages.OpCreate {
+			o.Frames = jute.AppendStat(o.Frames, &f.result.Stat)
+		}
 	case messages.OpCreateIfNotExists:
 		o.Frames = jute.AppendString(o.Frames, jute.PeekPath(r.Body))
-	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
-		o.Frames = jute.AppendStat(jute.AppendString(o.Frames, f.result.Path), &f.result.Stat)
 	case messages.OpSetData, messages.OpSetACL:
 		o.Frames = jute.AppendStat(o.Frames, &f.result.Stat)
 	case messages.OpPut:
@@ -155,7 +155,7 @@ func (f *Processor) appendMulti(dst []byte, r *messages.Request) []byte {
 
 func multiResult(op *tree.OpResult) jute.MultiResult {
 	res := jute.MultiResult{Op: op.Op, Path: op.Path, Stat: op.Stat}
-	if op.Op == messages.OpCreateContainer || op.Op == messages.OpCreateTTL {
+	if op.Op != messages.OpCreate && op.Op.Base() == messages.OpCreate {
 		res.Op = messages.OpCreate2
 	}
 	return res

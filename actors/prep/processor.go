@@ -137,7 +137,7 @@ func (p *Processor) next() messages.Zxid {
 }
 
 func (p *Processor) validate(r *messages.Request) {
-	if r.Op == messages.OpSync || r.Fresh && stage.ShowsState(r.Op) {
+	if r.Op == messages.OpSync || r.Fresh && r.Op.IsRead() {
 		p.sync(r)
 		return
 	}
@@ -244,11 +244,11 @@ func (p *Processor) admit(r *messages.Request) messages.ErrCode {
 // decide calls the handler for the request's operation. `results` is set only for a failed multi.
 func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results []messages.ErrCode, code messages.ErrCode) {
 	d := jute.NewFrozenDecoder(r.Body)
-	switch r.Op {
+	switch r.Op.Base() {
 	case messages.OpRejected:
 		code, _ = stage.RejectedAs(r)
 		return nil, nil, code
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate:
 		req := jute.DecodeCreateRequest(&d, r.Op)
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.create(r, r.Op, &req) })
 	case messages.OpDelete:
@@ -275,9 +275,6 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 			return nil, nil, messages.ErrMarshalling
 		}
 		return p.multi(r, ops)
-	case messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove:
-		body, code = p.keeperWrite(r, &d)
-		return body, nil, code
 	case messages.OpReconfig:
 		if fromServer(r) && len(r.Body) == 0 {
 			body, code = p.restateMembers()
@@ -290,6 +287,10 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.createSession(r, timeout, password) })
 	case messages.OpCloseSession:
 		body, code = p.closeSession(r)
+		return body, nil, code
+	}
+	if r.Op.IsKeeper() && r.Op.IsWrite() {
+		body, code = p.keeperWrite(r, &d)
 		return body, nil, code
 	}
 	return nil, nil, messages.ErrUnimplemented

@@ -1,7 +1,6 @@
 package request
 
 import (
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -12,7 +11,7 @@ import (
 // needsConfirmation reports whether a request is a read that must wait for the leader to be confirmed. This is never needed on a
 // standalone server.
 func (p *Processor) needsConfirmation(r *messages.Request) bool {
-	return p.ensemble && !p.readOnly && stage.ShowsState(r.Op)
+	return p.ensemble && !p.readOnly && r.Op.IsRead()
 }
 
 // confirmLeader forwards a linearizable read and asks the leader to confirm its leadership. Later reads in the same batch share that

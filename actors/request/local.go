@@ -77,7 +77,7 @@ func (p *Processor) reattachReadOnly(m *messages.Connect, known bool) {
 // passReadOnly rejects what would need a leader, in its place among the session's requests.
 func (p *Processor) passReadOnly(r *messages.Request) {
 	write := p.isWrite(r.Op) && r.Op != messages.OpCloseSession
-	if write || r.Op == messages.OpSync || (r.Fresh && stage.ShowsState(r.Op)) {
+	if write || r.Op == messages.OpSync || (r.Fresh && r.Op.IsRead()) {
 		p.lastRequest++
 		r.Ticket = p.lastRequest
 		p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket, Err: messages.ErrNotReadOnly})

@@ -32,20 +32,8 @@ func MakesEphemeral(op messages.OpCode, flags int32) bool {
 	return (op == messages.OpCreate || op == messages.OpCreate2) && (flags == FlagEphemeral || flags == FlagEphemeralSequential)
 }
 
-// EquivalentOp returns the ZooKeeper operation that stands for one of Keeper's in custom stages and metrics, and op itself for all others.
-func EquivalentOp(op messages.OpCode) messages.OpCode {
-	switch op {
-	case messages.OpCreateIfNotExists:
-		return messages.OpCreate
-	case messages.OpTryRemove, messages.OpRemoveRecursive:
-		return messages.OpDelete
-	case messages.OpCheckNotExists, messages.OpCheckStat:
-		return messages.OpCheck
-	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
-		return messages.OpGetChildren
-	}
-	return op
-}
+// EquivalentOp returns the ZooKeeper operation that stands for one of Keeper's; see messages.OpCode.Equivalent.
+func EquivalentOp(op messages.OpCode) messages.OpCode { return op.Equivalent() }
 
 // NameCreates sets the opcode of each create in a multi to match its flag. In a multi, ZooKeeper uses the flag to decide whether to
 // create a container or a TTL node. For other nodes, the opcode determines whether the result includes a Stat. NameCreates returns
@@ -81,16 +69,8 @@ func KeeperMulti(r *messages.Request) []jute.MultiOp {
 	return nil
 }
 
-// ShowsState reports whether an operation is a pure read of the tree.
-func ShowsState(op messages.OpCode) bool {
-	switch op {
-	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpGetChildren2,
-		messages.OpGetEphemerals, messages.OpGetAllChildrenNumber, messages.OpMultiRead, messages.OpChildrenPage, messages.OpWalk,
-		messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
-		return true
-	}
-	return false
-}
+// ShowsState reports whether an operation is a pure read of the tree; see messages.OpCode.IsRead.
+func ShowsState(op messages.OpCode) bool { return op.IsRead() }
 
 // Rejected returns a placeholder for a request that was rejected, for example by a custom stage. The placeholder takes r's position
 // among the session's requests, so the error is returned in order.

@@ -108,15 +108,14 @@ func (c *checked) input() error {
 		nil, {0}, bytes.Repeat([]byte{0xff}, 40), createBody("", ""), createBody("//", "x"), createBody("relative", "x"),
 		jute.AppendMulti(nil, nil), readBody("/\x00"), setBody("/missing/deep/down", ""),
 	}
-	ops := []messages.OpCode{
-		messages.OpCreate, messages.OpCreate2, messages.OpCreateTTL, messages.OpCreateContainer, messages.OpDelete, messages.OpSetData,
-		messages.OpSetACL, messages.OpMulti, messages.OpMultiRead, messages.OpExists, messages.OpGetData, messages.OpGetACL,
-		messages.OpGetChildren,
-		messages.OpGetChildren2, messages.OpSync, messages.OpGetEphemerals, messages.OpGetAllChildrenNumber, messages.OpAddWatch,
-		messages.OpRemoveWatches, messages.OpSetWatches2, messages.OpWhoAmI, messages.OpReconfig, messages.OpCheck, messages.OpPut,
-		messages.OpChildrenPage, messages.OpWalk, 99, -7,
-	}
-	for _, op := range ops {
+	for _, op := range append(messages.OpCodes(), 99, -7) {
+		switch op {
+		case messages.OpCreateSession, messages.OpCloseSession, messages.OpPing, messages.OpAuth, messages.OpSASL: // these maintain the session
+			continue
+		}
+		if op.IsKeeper() && !c.o.KeeperCompatible {
+			continue
+		}
 		if err := c.connect(1); err != nil {
 			return err
 		}

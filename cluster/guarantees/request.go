@@ -90,8 +90,8 @@ func (r *request) isListing() bool {
 
 // decode records the body of a request. A malformed request has no effect on the history, because the server rejects it.
 func (r *request) decode(d *jute.Decoder) {
-	switch r.op {
-	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpGetChildren2:
+	switch r.op.Base() {
+	case messages.OpGetData, messages.OpExists, messages.OpGetChildren:
 		read := jute.DecodePathWatch(d)
 		r.path, r.watch = string(read.Path), read.Watch
 	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListWithOptions:
@@ -99,9 +99,9 @@ func (r *request) decode(d *jute.Decoder) {
 		r.path, r.watch = string(list.Path), list.Watch
 	case messages.OpRemoveWatches:
 		r.path = jute.DecodePathMode(d).Path
-	case messages.OpSetWatches, messages.OpSetWatches2:
+	case messages.OpSetWatches:
 		r.restore = new(jute.DecodeSetWatches(d, r.op))
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate:
 		r.addChanges(jute.MultiOp{Op: r.op, Record: jute.DecodeCreateRequest(d, r.op)})
 	case messages.OpSetData:
 		r.addChanges(jute.MultiOp{Op: r.op, Record: jute.DecodeSetDataRequest(d)})
@@ -168,19 +168,19 @@ func (r *request) decodeReply(h jute.ReplyHeader, d *jute.Decoder) {
 
 // decodeResults decodes the body of a reply without an error. For a write, it returns the result of each operation.
 func (r *request) decodeResults(d *jute.Decoder) []jute.MultiResult {
-	switch r.op {
+	switch r.op.Base() {
 	case messages.OpGetData:
 		reply := jute.DecodeDataReply(d)
 		r.shown = &state{by: r, exists: true, stat: &reply.Stat, value: new(xxhash.Sum64(reply.Data))}
 	case messages.OpExists:
 		r.shown = &state{by: r, exists: true, stat: new(jute.DecodeStat(d))}
-	case messages.OpGetChildren, messages.OpGetChildren2:
+	case messages.OpGetChildren:
 		reply := jute.DecodeChildrenReply(d, r.op)
 		r.shown, r.names = &state{by: r, exists: true}, slices.Sorted(slices.Values(reply.Children))
 		if r.op == messages.OpGetChildren2 {
 			r.shown.stat = &reply.Stat
 		}
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate:
 		return []jute.MultiResult{{Op: r.op, Path: d.String()}}
 	case messages.OpSetData:
 		return []jute.MultiResult{{Op: r.op, Stat: jute.DecodeStat(d)}}

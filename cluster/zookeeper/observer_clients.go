@@ -77,7 +77,7 @@ func (o *Observer) Requests(m *messages.Requests) {
 	}
 	for i := range m.Items {
 		r := &request{Request: m.Items[i]}
-		r.sync = r.Op == messages.OpSync || r.Fresh && stage.ShowsState(r.Op)
+		r.sync = r.Op == messages.OpSync || r.Fresh && r.Op.IsRead()
 		o.submit(r)
 	}
 }

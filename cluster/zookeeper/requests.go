@@ -123,7 +123,7 @@ var ownIdentity = []messages.Identity{{Scheme: "ip", ID: "127.0.0.1"}}
 // cannot decode a request either never replies, or sends a rejection that reuses the zxid of another transaction.
 func (r *request) check(zk34 bool, maxRequestSize int) messages.ErrCode {
 	d := jute.NewDecoder(r.Body)
-	switch r.Op {
+	switch r.Op.Base() {
 	case messages.OpRejected:
 		code, _ := stage.RejectedAs(&r.Request)
 		return code
@@ -131,12 +131,10 @@ func (r *request) check(zk34 bool, maxRequestSize int) messages.ErrCode {
 		return messages.ErrReconfigDisabled // it would refer to this server's ensemble, not to ZooKeeper's
 	case messages.OpPut, messages.OpDeleteContainer:
 		return messages.ErrUnimplemented
-	case messages.OpCreateContainer, messages.OpCreateTTL:
-		if zk34 {
+	case messages.OpCreate:
+		if zk34 && r.Op != messages.OpCreate && r.Op != messages.OpCreate2 { // packet sends a create2 as a create
 			return messages.ErrUnimplemented
 		}
-		jute.DecodeCreateRequest(&d, r.Op)
-	case messages.OpCreate, messages.OpCreate2:
 		jute.DecodeCreateRequest(&d, r.Op)
 	case messages.OpDelete:
 		jute.DecodePathVersion(&d)

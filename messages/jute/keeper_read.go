@@ -137,7 +137,7 @@ func DecodeKeeperMultiRead(d *Decoder) (ops []MultiOp) {
 			return ops
 		case h.Op.IsKeeper() && !h.Op.IsWrite():
 			ops = append(ops, MultiOp{Op: h.Op, Record: DecodeListRequest(d, h.Op)})
-		case h.Op == messages.OpExists, h.Op == messages.OpGetData, h.Op == messages.OpGetChildren, h.Op == messages.OpGetChildren2:
+		case h.Op == messages.OpExists, h.Op == messages.OpGetData, h.Op.Base() == messages.OpGetChildren:
 			ops = append(ops, MultiOp{Op: h.Op, Record: DecodePathWatch(d)})
 		default:
 			d.fail("operation %v is not allowed in a multiRead", h.Op)
@@ -168,7 +168,7 @@ func DecodeKeeperReadResults(d *Decoder) (list []KeeperReadResult) {
 			r.Stat = DecodeStat(d)
 		case h.Op == messages.OpGetData:
 			r.Value, r.Stat = d.Buffer(), DecodeStat(d)
-		case h.Op == messages.OpGetChildren, h.Op == messages.OpGetChildren2:
+		case h.Op.Base() == messages.OpGetChildren:
 			reply := DecodeChildrenReply(d, h.Op)
 			r.Names, r.Stat = reply.Children, reply.Stat
 		case h.Op.IsKeeper() && !h.Op.IsWrite():

@@ -56,7 +56,7 @@ func decodeMultiRecord(d *Decoder, op messages.OpCode, reads bool) any {
 	case reads && (op == messages.OpGetData || op == messages.OpGetChildren):
 		return DecodePathWatch(d)
 	case reads:
-	case op == messages.OpCreate, op == messages.OpCreate2, op == messages.OpCreateContainer, op == messages.OpCreateTTL:
+	case op.Base() == messages.OpCreate:
 		return DecodeCreateRequest(d, op)
 	case op == messages.OpDelete:
 		return DecodePathVersion(d)

@@ -19,8 +19,8 @@ func DecodeRequest(code messages.OpCode, record []byte) Op {
 }
 
 func decodeRecord(code messages.OpCode, d *jute.Decoder) any {
-	switch code {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	switch code.Base() {
+	case messages.OpCreate:
 		return jute.DecodeCreateRequest(d, code)
 	case messages.OpDelete, messages.OpCheck:
 		return jute.DecodePathVersion(d)
@@ -28,7 +28,7 @@ func decodeRecord(code messages.OpCode, d *jute.Decoder) any {
 		return jute.DecodeSetDataRequest(d)
 	case messages.OpSetACL:
 		return jute.DecodeSetACLRequest(d)
-	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
+	case messages.OpExists, messages.OpGetData, messages.OpGetChildren:
 		return jute.DecodePathWatch(d)
 	case messages.OpGetACL, messages.OpSync, messages.OpGetAllChildrenNumber:
 		return jute.Path(jute.DecodePath(d))
@@ -36,15 +36,17 @@ func decodeRecord(code messages.OpCode, d *jute.Decoder) any {
 		return jute.Path(jute.DecodePrefix(d))
 	case messages.OpAddWatch, messages.OpCheckWatches, messages.OpRemoveWatches:
 		return jute.DecodePathMode(d)
-	case messages.OpSetWatches, messages.OpSetWatches2:
+	case messages.OpSetWatches:
 		return jute.DecodeSetWatches(d, code)
 	case messages.OpMulti:
 		return jute.DecodeMulti(d, false)
 	case messages.OpMultiRead:
 		return jute.DecodeKeeperMultiRead(d)
-	case messages.OpCheckNotExists, messages.OpCreateIfNotExists, messages.OpRemoveRecursive, messages.OpCheckStat, messages.OpTryRemove:
+	}
+	switch {
+	case code.IsKeeper() && code.IsWrite():
 		return jute.DecodeKeeperWrite(d, code)
-	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
+	case code.IsKeeper():
 		return jute.DecodeListRequest(d, code)
 	}
 	return nil
@@ -110,11 +112,11 @@ func (o *Op) DecodeReply(result messages.ErrCode, record []byte) error {
 	if result != messages.ErrOK {
 		return nil //nolint:nilerr // the code is part of the recording, not a failure to decode
 	}
-	switch code {
+	switch code.Base() {
 	case messages.OpCreate:
-		o.Created = d.String()
-	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
-		o.Created, o.Stat = d.String(), statOf(jute.DecodeStat(&d))
+		if o.Created = d.String(); code != messages.OpCreate {
+			o.Stat = statOf(jute.DecodeStat(&d))
+		}
 	case messages.OpExists, messages.OpSetData, messages.OpSetACL:
 		o.Stat = statOf(jute.DecodeStat(&d))
 	case messages.OpGetData:
@@ -124,9 +126,9 @@ func (o *Op) DecodeReply(result messages.ErrCode, record []byte) error {
 	case messages.OpGetACL:
 		o.Stat = statOf(jute.DecodeACLReply(&d).Stat)
 	case messages.OpGetChildren:
-		o.Children = d.Strings()
-	case messages.OpGetChildren2:
-		o.Children, o.Stat = d.Strings(), statOf(jute.DecodeStat(&d))
+		if o.Children = d.Strings(); code != messages.OpGetChildren {
+			o.Stat = statOf(jute.DecodeStat(&d))
+		}
 	case messages.OpGetAllChildrenNumber:
 		o.Count = int64(d.Int())
 	case messages.OpGetEphemerals:

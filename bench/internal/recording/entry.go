@@ -73,8 +73,8 @@ type Stat struct {
 
 var opCodes = func() map[string]messages.OpCode {
 	codes := map[string]messages.OpCode{}
-	for op := messages.OpCloseSession; op <= messages.OpWalk; op++ {
-		if op.Known() || op.IsKeeper() {
+	for _, op := range messages.OpCodes() {
+		if op != messages.OpCreateSession {
 			codes[op.String()] = op
 		}
 	}

@@ -28,9 +28,7 @@ func isSequential(mode int32) bool {
 	return mode == modeSequential || mode == modeEphemeralSequential || mode == modeSequentialTTL
 }
 
-func isCreate(code messages.OpCode) bool {
-	return code == messages.OpCreate || code == messages.OpCreate2 || code == messages.OpCreateContainer || code == messages.OpCreateTTL
-}
+func isCreate(code messages.OpCode) bool { return code.Base() == messages.OpCreate }
 
 // plan aligns the model with the recorded result of an operation, applies the operation, and returns its action.
 func (p *planner) plan(d *draft, op *recording.Op) action {
@@ -241,7 +239,7 @@ func (p *planner) obstacle(op *recording.Op) string {
 		return "refused with: " + op.Code.Error()
 	}
 	valid := messages.ValidPath(op.Path) && (op.Path != messages.RootPath || op.Code != messages.ErrNoNode)
-	switch code {
+	switch code.Base() {
 	case messages.OpMulti, messages.OpMultiRead:
 		for i := range op.Ops {
 			if reason := p.obstacle(&op.Ops[i]); reason != "" {
@@ -252,9 +250,9 @@ func (p *planner) obstacle(op *recording.Op) string {
 			}
 		}
 		valid = op.Code == messages.ErrOK || slices.ContainsFunc(op.Ops, func(part recording.Op) bool { return part.Code == op.Code })
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	case messages.OpCreate:
 		return p.createObstacle(op)
-	case messages.OpSetWatches, messages.OpSetWatches2:
+	case messages.OpSetWatches:
 		w := op.Watches
 		valid = w != nil && !slices.ContainsFunc(slices.Concat(w.Data, w.Exist, w.Child, w.Persistent, w.Recursive),
 			func(watched string) bool { return !messages.ValidPath(watched) })
@@ -262,7 +260,7 @@ func (p *planner) obstacle(op *recording.Op) string {
 		valid = valid || op.Path == ""
 	case messages.OpDelete:
 		valid = valid && op.Path != messages.RootPath
-	case messages.OpGetChildren, messages.OpGetChildren2, messages.OpExists, messages.OpGetData, messages.OpGetACL,
+	case messages.OpGetChildren, messages.OpExists, messages.OpGetData, messages.OpGetACL,
 		messages.OpGetAllChildrenNumber:
 		valid = valid && (op.Code == messages.ErrOK || op.Code == messages.ErrNoNode) && !slices.ContainsFunc(op.Children, invalidName)
 	case messages.OpSetData, messages.OpSetACL, messages.OpCheck, messages.OpSync, messages.OpAddWatch, messages.OpCheckWatches,

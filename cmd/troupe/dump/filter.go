@@ -3,6 +3,7 @@ package dump
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,22 +60,18 @@ func (f *Filter) Validate() error {
 	if f.Path != "" && f.Path[0] != '/' {
 		return fmt.Errorf("invalid --path %q: a path must start with /", f.Path)
 	}
+	var logged []string
+	for _, op := range messages.OpCodes() {
+		if op.IsWrite() && !op.IsKeeper() { // Keeper's writes are logged as their equivalents
+			logged = append(logged, op.String())
+		}
+	}
 	for _, op := range f.Ops {
-		if !knownOp(op) {
-			return fmt.Errorf("invalid --op %q: valid operations are create, create2, createContainer, createTTL, delete, deleteContainer, "+
-				"setData, setACL, check, multi, reconfig, createSession and closeSession", op)
+		if !slices.ContainsFunc(logged, func(name string) bool { return strings.EqualFold(name, op) }) {
+			return fmt.Errorf("invalid --op %q: valid operations are %s", op, strings.Join(logged, ", "))
 		}
 	}
 	return nil
-}
-
-func knownOp(name string) bool {
-	for op := messages.OpCode(-128); op < 128; op++ {
-		if op.IsWrite() && strings.EqualFold(op.String(), name) {
-			return true
-		}
-	}
-	return false
 }
 
 // after is the zxid behind which reading may begin.

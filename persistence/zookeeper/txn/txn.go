@@ -71,8 +71,8 @@ func (t *Txn) record(d *jute.Decoder) (err error) {
 
 // change reads the record of an operation that may also appear in a multi.
 func (t *Txn) change(d *jute.Decoder, op messages.OpCode) (messages.TxnBody, error) {
-	switch op {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	switch op.Base() {
+	case messages.OpCreate:
 		return t.create(d, op)
 	case messages.OpDelete, messages.OpDeleteContainer:
 		return &messages.DeleteTxn{Path: d.String()}, nil

@@ -1,11 +1,16 @@
 package command
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // opCounters returns ZooKeeper's counters of answered requests: one for each kind of request, and their total.
 func opCounters() []mntrCounter {
 	var all []messages.OpCode
-	kind := func(name string, ops ...messages.OpCode) mntrCounter {
+	kind := func(name string, bases ...messages.OpCode) mntrCounter {
+		ops := slices.DeleteFunc(messages.OpCodes(), func(op messages.OpCode) bool { return !slices.Contains(bases, op.Base()) })
 		all = append(all, ops...)
 		return opCounter(name, ops)
 	}
@@ -14,13 +19,13 @@ func opCounters() []mntrCounter {
 		kind("check", messages.OpCheck),
 		kind("check_watches", messages.OpCheckWatches),
 		kind("close_session", messages.OpCloseSession),
-		kind("create", messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL),
+		kind("create", messages.OpCreate),
 		kind("create_session", messages.OpCreateSession),
 		kind("delete", messages.OpDelete, messages.OpDeleteContainer),
 		kind("exists", messages.OpExists),
 		kind("get_acl", messages.OpGetACL),
 		kind("get_all_children_number", messages.OpGetAllChildrenNumber),
-		kind("get_children", messages.OpGetChildren, messages.OpGetChildren2),
+		kind("get_children", messages.OpGetChildren),
 		kind("get_data", messages.OpGetData),
 		kind("get_ephemerals", messages.OpGetEphemerals),
 		kind("multi", messages.OpMulti),
@@ -30,7 +35,7 @@ func opCounters() []mntrCounter {
 		kind("remove_watches", messages.OpRemoveWatches),
 		kind("set_acl", messages.OpSetACL),
 		kind("set_data", messages.OpSetData),
-		kind("set_watches", messages.OpSetWatches, messages.OpSetWatches2),
+		kind("set_watches", messages.OpSetWatches),
 		kind("sync", messages.OpSync),
 		kind("who_am_i", messages.OpWhoAmI),
 	}

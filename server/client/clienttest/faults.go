@@ -27,15 +27,7 @@ type drop struct {
 }
 
 func (d drop) matches(op messages.OpCode) bool {
-	switch op {
-	case messages.OpSASL:
-		return false
-	case messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
-		return slices.Contains(d.ops, op) || d.matches(messages.OpCreate)
-	case messages.OpGetChildren2:
-		return slices.Contains(d.ops, op) || d.matches(messages.OpGetChildren)
-	}
-	return len(d.ops) == 0 || slices.Contains(d.ops, op)
+	return op != messages.OpSASL && (len(d.ops) == 0 || slices.Contains(d.ops, op) || slices.Contains(d.ops, op.Base()))
 }
 
 func (n *clientNetwork) block(inbound, outbound bool) {

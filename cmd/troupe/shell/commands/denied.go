@@ -38,8 +38,8 @@ func Denied(ctx context.Context, c *client.Client, err error) string {
 
 // neededRight returns the letter and name of the permission that an operation needs, and the node whose ACL must grant it.
 func neededRight(op messages.OpCode, path string) (right, node string) {
-	switch op {
-	case messages.OpCreate, messages.OpCreate2, messages.OpCreateContainer, messages.OpCreateTTL:
+	switch op.Base() {
+	case messages.OpCreate:
 		return "c (create)", messages.ParentPath(path)
 	case messages.OpDelete:
 		return "d (delete)", messages.ParentPath(path)
@@ -51,7 +51,7 @@ func neededRight(op messages.OpCode, path string) (right, node string) {
 		return "r (read) or a (admin)", path
 	case messages.OpReconfig:
 		return "w (write)", messages.ConfigPath
-	case messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2, messages.OpExists, messages.OpGetAllChildrenNumber,
+	case messages.OpGetData, messages.OpGetChildren, messages.OpExists, messages.OpGetAllChildrenNumber,
 		messages.OpChildrenPage, messages.OpWalk:
 		return "r (read)", path
 	}
