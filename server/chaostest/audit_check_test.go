@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // shownNodes is a tree with these nodes, each created at a zxid.
@@ -105,42 +105,23 @@ func TestViewDiffers(t *testing.T) {
 
 // TestLossNoticed makes sure that a whole run has eyes: the members lose what a majority has stored, and come back.
 func TestLossNoticed(t *testing.T) {
-	e := newEnsemble(t, layout{voters: *serversFlag, beside: true})
-	ctx := testContext(t, 4*patience)
-	if err := e.start(ctx); err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	ctx := testContext(t, 4*servertest.Timeout)
+	e.StartAll()
 	r := newRecord()
 	e.record = r
-	conn, err := e.connect(ctx, client.Options{Wait: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Abandon()
 	b := newBuilder(0, rand.New(rand.NewPCG(1, 1)), e, r)
-	for _, folder := range []string{builderFolder, b.folder} {
-		if _, err := conn.Create(ctx, folder, nil, client.Persistent); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := b.attach(ctx); err != nil {
-		t.Fatal(err)
-	}
+	e.must(e.create(ctx, "", builderFolder, b.folder))
+	e.must(b.attach(ctx))
 	for len(b.here) == 0 && ctx.Err() == nil { // only the loss of an acknowledged write is a violation
 		b.create(ctx)
 	}
 	b.leave()
-	for _, m := range e.members {
-		if err := m.kill(); err != nil {
-			t.Fatal(err)
-		}
-		if err := m.wipe(); err != nil {
-			t.Fatal(err)
-		}
+	for _, m := range e.Members {
+		e.wipe(m)
 	}
-	if err := e.start(ctx); err != nil {
-		t.Fatal(err)
-	}
+	e.StartAll()
 	v, err := e.agree(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +130,7 @@ func TestLossNoticed(t *testing.T) {
 		t.Error("the builder's audit did not notice that all nodes are lost")
 	}
 	r.violations = nil
-	if counts, _ := r.checkHistory(e.target.strict); !r.broken() {
+	if counts, _ := r.checkHistory(); !r.broken() {
 		t.Errorf("the checks of the guarantees did not notice that all nodes are lost; %s", counts)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // worker is one client of a run, with a goroutine of its own.
@@ -25,7 +25,6 @@ type worker interface {
 // chaos is a run of faults under load.
 type chaos struct {
 	*ensemble
-	seed     uint64
 	rng      *rand.Rand
 	shelf    shelf
 	roll     roll
@@ -44,66 +43,59 @@ func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
 func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
 
 func runChaos(t *testing.T, voters, observers int) {
+	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	snapshots := [...]string{"300", "2000", "100000"}[rng.IntN(3)] // few: a member that comes back gets a snapshot
-	e := newEnsemble(t, layout{voters: voters, observers: observers, beside: true, keys: map[string]string{"snapCount": snapshots}})
-	c := &chaos{ensemble: e, seed: seed, rng: rng, kinds: map[string]int{}}
-	ctx := testContext(t, *durationFlag+10*patience)
-	err := c.play(ctx)
-	t.Log(c.summary())
-	t.Log(strings.Join(c.phases, ", "))
-	if err != nil {
-		t.Fatalf("seed %d, snapCount %s: %v\nfaults:\n%s", seed, snapshots, err, strings.Join(c.faults, "\n"))
-	}
+	keys := servertest.Keys("snapCount=" + snapshots)
+	e := newEnsemble(t, servertest.Options{Voters: voters, Observers: observers, Faults: true, Keys: keys})
+	e.record = newRecord()
+	c := &chaos{ensemble: e, rng: rng, kinds: map[string]int{}}
+	kinds := e.kinds(*onlyFlag)
+	ctx := testContext(t, *durationFlag+10*servertest.Timeout)
+	e.StartAll()
+	c.furnish(ctx)
+	defer func() { // the violations may explain why the run has ended early
+		counts, unchecked := c.record.checkHistory()
+		c.over("guarantees")
+		t.Log(counts)
+		t.Log(c.summary())
+		t.Log(strings.Join(c.phases, ", "))
+		if err := errors.Join(unchecked, c.record.verdict()); err != nil {
+			t.Error(err)
+		}
+		if t.Failed() {
+			t.Logf("seed %d, snapCount %s, faults:\n%s", seed, snapshots, strings.Join(c.faults, "\n"))
+		}
+	}()
+	c.play(ctx, kinds)
+	e.must(c.judge(ctx))
 }
 
-func (c *chaos) play(ctx context.Context) error {
-	kinds, err := c.ensemble.kinds(*onlyFlag)
-	if err != nil {
-		return err
-	}
-	if err := c.start(ctx); err != nil {
-		return err
-	}
-	c.record = newRecord()
-	if err := c.furnish(ctx); err != nil {
-		return err
-	}
+// play injects faults while the clients work, and returns when the clients have stopped.
+func (c *chaos) play(ctx context.Context, kinds []injury) {
 	working, stop := context.WithCancel(ctx)
-	defer stop()
 	var busy sync.WaitGroup
 	for _, w := range c.workers {
 		busy.Go(func() { w.run(working) })
 	}
-	err = c.record.awaitCoverage(ctx)
+	defer func() {
+		stop()
+		busy.Wait()
+		c.over("load")
+		for _, w := range c.workers {
+			w.leave()
+		}
+	}()
+	c.must(c.record.awaitCoverage(ctx))
 	c.over("warm-up")
-	if err == nil {
-		err = c.storm(ctx, kinds)
-	}
+	c.storm(ctx, kinds)
 	c.over("faults")
 	pause(ctx, time.Second)
-	stop()
-	busy.Wait()
-	c.over("load")
-	for _, w := range c.workers {
-		w.leave()
-	}
-	if err == nil {
-		err = c.judge(ctx)
-	}
-	counts, unchecked := c.record.checkHistory(c.target.strict)
-	c.t.Log(counts)
-	c.over("guarantees")
-	return errors.Join(err, unchecked, c.record.verdict())
 }
 
-// furnish makes the folders and the clients.
-func (c *chaos) furnish(ctx context.Context) error {
-	conn, err := c.connect(ctx, client.Options{Wait: true})
-	if err != nil {
-		return err
-	}
+// furnish creates the directories and the clients.
+func (c *chaos) furnish(ctx context.Context) {
 	for i := range 4 {
 		c.workers = append(c.workers, newScribe(i, c.rng, c.ensemble, c.record, &c.shelf))
 	}
@@ -120,43 +112,30 @@ func (c *chaos) furnish(ctx context.Context) error {
 	for _, b := range c.builders {
 		folders = append(folders, b.folder)
 	}
-	for _, folder := range folders {
-		if _, err := conn.Create(ctx, folder, nil, client.Persistent); err != nil {
-			return err
-		}
-	}
-	return conn.CloseSession(ctx)
+	c.must(c.create(ctx, "", folders...))
 }
 
 // storm makes one fault after the other until the time is over or a promise is broken. It leaves all members serving.
-func (c *chaos) storm(ctx context.Context, kinds []injury) error {
+func (c *chaos) storm(ctx context.Context, kinds []injury) {
 	until := time.Now().Add(*durationFlag)
 	said := time.Now()
 	for time.Now().Before(until) && !c.record.broken() {
 		f, in := draw(c.rng, kinds)
 		pause(ctx, f.before)
-		leader, err := c.awaitLeader(ctx)
-		if err != nil {
-			return err
-		}
+		leader := c.settledLeader()
 		at := c.record.now()
 		c.kinds[f.kind]++
 		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %v leads; %v", at.Seconds(), leader, f))
-		if err := in.do(ctx, c.ensemble, &f, leader); err != nil {
-			return fmt.Errorf("%v: %w", f, err)
-		}
+		in.do(c.ensemble, &f, leader)
 		pause(ctx, f.hold)
 		held := c.record.now()
-		if err := c.mend(ctx); err != nil {
-			return fmt.Errorf("after the end of: %v: %w", f, err)
-		}
+		c.mend()
 		c.faults[len(c.faults)-1] += fmt.Sprintf("; mended at %.4f, whole at %.4f", held.Seconds(), c.record.now().Seconds())
 		if time.Since(said) > 30*time.Second {
 			said = time.Now()
 			say("chaos, %v: %s", c.record.now().Round(time.Second), c.summary())
 		}
 	}
-	return nil
 }
 
 // judge compares everything when all members serve and no client writes any more. Violations go into the record.
@@ -166,7 +145,7 @@ func (c *chaos) judge(ctx context.Context) error {
 		return err
 	}
 	defer inspector.leave()
-	err := await(ctx, "the ephemerals of all sessions are gone", 100*time.Millisecond, func() error {
+	err := servertest.Poll(ctx, "the ephemerals of all sessions are gone", func() error {
 		names, _, err := inspector.conn.Children(ctx, guestFolder)
 		if err == nil && len(names) > 0 {
 			err = fmt.Errorf("still there: %v", names)
@@ -187,14 +166,19 @@ func (c *chaos) judge(ctx context.Context) error {
 	}
 	c.roll.audit(c.record, v)
 	for _, r := range append(c.shelf.open, c.shelf.closed...) {
-		r.final = inspector.do(ctx, step{op: messages.OpGetData, path: r.path})
+		servertest.Await(c.t, r.path+" is read at the end", func() error {
+			if r.final = inspector.do(ctx, step{op: messages.OpGetData, path: r.path}); r.final.outcome == unknown {
+				return errors.New(r.final.String())
+			}
+			return nil
+		})
 		if r.final.outcome != done {
 			return fmt.Errorf("read at the end: %v", r.final)
 		}
 	}
-	judged, undecided := c.shelf.judge(c.record, c.target.strict)
+	judged, undecided := c.shelf.judge(c.record, strict())
 	c.t.Logf("%d registers in order, %d undecided; %d nodes are the same on %d servers at %v",
-		judged, undecided, len(v.nodes), len(c.present()), v.zxid)
+		judged, undecided, len(v.nodes), len(c.Running()), v.zxid)
 	c.over("judgement")
 	return nil
 }
@@ -206,9 +190,6 @@ func (c *chaos) over(phase string) {
 
 // summary is one line about all that was done.
 func (c *chaos) summary() string {
-	if c.record == nil {
-		return "nothing was done"
-	}
 	c.record.mu.Lock()
 	defer c.record.mu.Unlock()
 	var kinds []string

@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/locktest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // contenderVariable is the environment variable that turns the test binary into a contender. It holds a contenderConfig as JSON.
@@ -72,7 +73,7 @@ func machineClock() time.Duration {
 
 // contender is a process that competes for locks.
 type contender struct {
-	host   *host
+	host   *servertest.Member // is never started
 	cmd    *exec.Cmd
 	stdin  io.Closer
 	exited chan struct{}
@@ -80,16 +81,16 @@ type contender struct {
 }
 
 // startContender starts a contender on a host and passes its reports to the recorder. It calls onExit when the process has exited.
-func startContender(h *host, config contenderConfig, recorder *locktest.Recorder, onExit func(error)) (*contender, error) {
+func startContender(h *servertest.Member, config contenderConfig, recorder *locktest.Recorder, onExit func(error)) (*contender, error) {
 	binary, binaryErr := os.Executable()
 	configJSON, configErr := json.Marshal(config)
 	cmd := exec.Command(binary)
-	cmd.Env, cmd.Stderr, cmd.SysProcAttr = []string{contenderVariable + "=" + string(configJSON)}, os.Stderr, spawned()
+	cmd.Env, cmd.Stderr = []string{contenderVariable + "=" + string(configJSON)}, os.Stderr
 	stdin, stdinErr := cmd.StdinPipe()
 	stdout, stdoutErr := cmd.StdoutPipe()
 	err := errors.Join(binaryErr, configErr, stdinErr, stdoutErr)
 	if err == nil {
-		h.do(func() { err = cmd.Start() })
+		err = h.StartCommand(cmd)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("start contender %d: %w", config.ID, err)
@@ -115,7 +116,7 @@ func startContender(h *host, config contenderConfig, recorder *locktest.Recorder
 // stop lets the contender report its last holds and waits for its exit. It may be called more than once.
 func (c *contender) stop() error {
 	_, _ = c.stdin.Close(), c.cmd.Process.Signal(syscall.SIGCONT)
-	kill := time.AfterFunc(patience, func() { _ = c.cmd.Process.Kill() })
+	kill := time.AfterFunc(servertest.Timeout, func() { _ = c.cmd.Process.Kill() })
 	defer kill.Stop()
 	<-c.exited
 	return c.err

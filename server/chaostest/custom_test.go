@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var customFlag = flag.String("custom", "", "absolute path of a build of the manual's worker pool program, for the tests of custom builds")
@@ -31,22 +32,12 @@ func newCustomEnsemble(t *testing.T, keys map[string]string) *customEnsemble {
 	if *customFlag == "" {
 		t.Skip("needs a custom build: pass -custom, or run .ci/run custom")
 	}
-	e := &customEnsemble{ensemble: newEnsemble(t, layout{voters: 3, loopback: true, keys: keys})}
-	e.link, e.plain = filepath.Join(e.base, "troupe"), filepath.Join(binaries, "troupe")
-	linked := *e.target
-	linked.command = func(_, config string) ([]string, error) { return []string{e.link, "serve", config}, nil }
-	for _, m := range e.members {
-		m.target = &linked
+	e := &customEnsemble{newEnsemble(t, servertest.Options{Voters: 3, Keys: keys}), filepath.Join(t.TempDir(), "troupe"), troupeBinary(t)}
+	for _, m := range e.Members {
+		m.Program = servertest.TroupeAt(e.link)
 	}
 	e.install(e.plain)
 	return e
-}
-
-func (e *customEnsemble) must(err error) {
-	e.t.Helper()
-	if err != nil {
-		e.t.Fatal(e.explain(err))
-	}
 }
 
 func (e *customEnsemble) install(binary string) {
@@ -58,7 +49,7 @@ func (e *customEnsemble) install(binary string) {
 // troupe runs a command of the installed binary. The error includes the output.
 func (e *customEnsemble) troupe(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, e.link, args...)
-	cmd.Env = []string{"HOME=" + e.base}
+	cmd.Env = []string{"HOME=" + filepath.Dir(e.link)}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("troupe %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
@@ -66,14 +57,14 @@ func (e *customEnsemble) troupe(ctx context.Context, args ...string) error {
 }
 
 func (e *customEnsemble) roll(ctx context.Context) error {
-	return e.troupe(ctx, "roll", "--yes", "--wait", patience.String(), "--server", strings.Join(e.known(), ","))
+	return e.troupe(ctx, "roll", "--yes", "--wait", servertest.Timeout.String(), "--server", e.ConnectString())
 }
 
 // checkRule writes a valid and an invalid value to /config through each member.
 func (e *customEnsemble) checkRule(ctx context.Context, wantInvalid error) {
 	e.t.Helper()
-	for _, m := range e.members {
-		conn, err := e.connect(ctx, client.Options{Servers: []string{m.addr}, Wait: true})
+	for _, m := range e.Members {
+		conn, err := e.connect(ctx, client.Options{Servers: []string{m.Address()}})
 		e.must(err)
 		_, valid := conn.Set(ctx, "/config", []byte("{}"), -1)
 		_, invalid := conn.Set(ctx, "/config", []byte("{"), -1)
@@ -84,35 +75,27 @@ func (e *customEnsemble) checkRule(ctx context.Context, wantInvalid error) {
 	}
 }
 
-// addLine appends a line to every member's zoo.cfg, and returns a function that removes it again.
-func (e *customEnsemble) addLine(line string) (undo func()) {
-	before := map[string][]byte{}
-	for _, m := range e.members {
-		text, err := os.ReadFile(m.config())
-		e.must(err)
-		before[m.config()] = text
-		e.must(os.WriteFile(m.config(), []byte(string(text)+line+"\n"), 0o644))
-	}
-	return func() {
-		for path, text := range before {
-			e.must(os.WriteFile(path, text, 0o644))
-		}
+// setStages sets the key stages in every member's zoo.cfg.
+func (e *customEnsemble) setStages(stages string) {
+	for _, m := range e.Members {
+		m.Set("stages=" + stages)
 	}
 }
 
 // TestRollOntoCustomBuild rolls an ensemble from troupe onto a custom build and back, while clients write.
 func TestRollOntoCustomBuild(t *testing.T) {
+	t.Parallel()
 	e := newCustomEnsemble(t, nil)
 	ctx := testContext(t, 5*time.Minute)
-	e.must(e.start(ctx))
-	e.must(e.troupe(ctx, "cli", "--server", e.members[0].addr, "create", "/config", "{}"))
+	e.StartAll()
+	e.must(e.troupe(ctx, "cli", "--server", e.Members[0].Address(), "create", "/config", "{}"))
 	writers, err := startWriters(ctx, e.ensemble)
 	e.must(err)
 	defer writers.stop()
 	e.checkRule(ctx, nil)
 
 	e.install(*customFlag)
-	unlist := e.addLine("stages=workers")
+	e.setStages("workers")
 	e.must(e.roll(ctx))
 	e.must(writers.awaitAll(ctx, time.Now()))
 	e.checkRule(ctx, messages.ErrBadArguments)
@@ -121,10 +104,10 @@ func TestRollOntoCustomBuild(t *testing.T) {
 	if err := e.roll(ctx); err == nil || !strings.Contains(err.Error(), `unknown stage "workers"`) {
 		t.Fatalf("a roll onto a binary that lacks a listed stage: got %v, want a refusal with the reason", err)
 	}
-	e.must(e.awaitWhole(ctx))
+	e.AwaitServing()
 	e.checkRule(ctx, messages.ErrBadArguments)
 
-	unlist()
+	e.setStages("")
 	e.must(e.roll(ctx))
 	e.must(writers.awaitAll(ctx, time.Now()))
 	e.checkRule(ctx, nil)

@@ -16,9 +16,8 @@
 // A failure reports the violations, the seed and the faults so far. The checks use only what clients can see, and assume that a request
 // without a reply may have taken effect or may do so later. No server outlives the test process.
 //
-// As root on Linux, each server has a host of its own (host_linux_test.go) and the test process is the network between them
-// (network_test.go), which can drop or delay packets for each pair and direction. Elsewhere all servers share the loopback interface,
-// and network faults are omitted.
+// The servers come from server/servertest. Network faults and small disks need its separate hosts, and are omitted without Linux and root.
+// The tests run concurrently, so select a single one with -run to measure its times.
 //
 // # Guarantees
 //

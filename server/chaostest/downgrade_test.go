@@ -12,67 +12,57 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestDowngradeAfterKeeperWrites checks that the last release reads the logs and snapshots that Keeper's writes have produced: from its
 // own directory, from a leader of this release, and without any member of this release.
 func TestDowngradeAfterKeeperWrites(t *testing.T) {
+	t.Parallel()
 	if *releasedFlag == "" {
 		t.Skip("needs the binary of the last release: pass -released")
 	}
-	e := newEnsemble(t, layout{voters: 3, keys: map[string]string{"keeper.compatible": "true", "snapCount": "100"}})
+	e := newEnsemble(t, servertest.Options{Voters: 3, Keys: map[string]string{"keeper.compatible": "true", "snapCount": "100"}})
 	ctx := testContext(t, 3*time.Minute)
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(e.explain(err))
-		}
-	}
-	check(e.start(ctx))
-	c, err := e.connect(ctx, client.Options{Timeout: keptTimeout, Wait: true})
-	check(err)
-	check(await(ctx, "the ensemble accepts Keeper's writes", 50*time.Millisecond, func() error {
+	e.StartAll()
+	c, err := e.connect(ctx, client.Options{})
+	e.must(err)
+	servertest.Await(t, "the ensemble accepts Keeper's writes", func() error {
 		return c.Send(messages.OpCheckNotExists, &jute.PathVersion{Path: "/none", Version: -1}).Wait(ctx)
-	}))
+	})
 	for round := range 30 {
-		check(keeperWrites(ctx, c, fmt.Sprintf("/round%d", round)))
+		e.must(keeperWrites(ctx, c, fmt.Sprintf("/round%d", round)))
 	}
-	check(await(ctx, "a member has a snapshot after the start", 50*time.Millisecond, func() error { return e.members[0].hasSnapshot() }))
-	check(keeperWrites(ctx, c, "/last"))
-	check(c.Close())
+	servertest.Await(t, "a member has a snapshot after the start", func() error { return hasSnapshot(e.Members[0]) })
+	e.must(keeperWrites(ctx, c, "/last"))
+	e.must(c.Close())
 	want, err := e.agree(ctx)
-	check(err)
+	e.must(err)
 	if left := want.below("/last"); !slices.Equal(left, []string{"/last", "/last/kept"}) {
 		t.Fatalf("the writes left %v", left)
 	}
 
-	released := *e.target
-	released.command = func(_, config string) ([]string, error) { return []string{*releasedFlag, "serve", config}, nil }
-	downgrade := func(members []*member, wipe bool) {
+	downgrade := func(members []*servertest.Member, wipe bool) {
 		t.Helper()
 		for _, m := range members {
-			check(m.kill()) // an orderly stop might write a snapshot, and the log would not be replayed
-			m.target = &released
+			m.Kill() // an orderly stop might write a snapshot, and the log would not be replayed
+			m.Program = servertest.TroupeAt(*releasedFlag)
 			if wipe {
-				check(m.wipe())
+				e.wipe(m)
 			}
 		}
-		for _, m := range members {
-			check(m.start())
-		}
-		check(e.awaitWhole(ctx))
+		e.StartAll()
 		got, err := e.agree(ctx)
-		check(err)
+		e.must(err)
 		if text := want.differs(got); text != "" {
 			t.Fatalf("the tree has changed after the downgrade of %v:\n    %s", members, text)
 		}
-		check(await(ctx, "all members have the same digest", 50*time.Millisecond, func() error { return e.sameDigest(ctx) }))
+		servertest.Await(t, "all members have the same digest", func() error { return e.sameDigest(ctx) })
 	}
-	leader, err := e.awaitLeader(ctx)
-	check(err)
-	downgrade(e.others(leader)[:1], false)
-	downgrade(e.others(leader)[1:], true)
-	downgrade(e.members, false)
+	leader := e.settledLeader()
+	downgrade(e.Running(leader)[:1], false)
+	downgrade(e.Running(leader)[1:], true)
+	downgrade(e.Members, false)
 }
 
 // keeperWrites sends each of Keeper's writes with and without an effect, first alone and then in a multi.
@@ -116,10 +106,8 @@ type rawRecord []byte
 
 func (r rawRecord) Append(dst []byte) []byte { return append(dst, r...) }
 
-func (m *member) hasSnapshot() error {
-	var names []string
-	var err error
-	m.host().do(func() { names, err = filepath.Glob(filepath.Join(m.dataDir(), "troupe", "snapshots", "snapshot.*")) })
+func hasSnapshot(m *servertest.Member) error {
+	names, err := filepath.Glob(filepath.Join(m.DataDir(), "troupe", "snapshots", "snapshot.*"))
 	if err == nil && len(names) < 2 {
 		return fmt.Errorf("%v has the snapshots %v", m, names)
 	}
@@ -129,8 +117,8 @@ func (m *member) hasSnapshot() error {
 // sameDigest returns an error unless all members report the same zxid and digest.
 func (e *ensemble) sameDigest(ctx context.Context) error {
 	var digests []string
-	for _, m := range e.members {
-		text, err := m.word(ctx, "hash")
+	for _, m := range e.Members {
+		text, err := m.TryWord(ctx, "hash")
 		if err != nil {
 			return err
 		}

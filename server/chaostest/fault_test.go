@@ -1,13 +1,13 @@
 package chaostest
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // fault is something that goes wrong, and what of it was left to chance.
@@ -31,69 +31,47 @@ func (f fault) String() string {
 	return fmt.Sprintf("%s, for %v, pick %d", text, f.hold.Round(time.Millisecond), f.pick)
 }
 
-// injury is a kind of fault. do breaks something and returns how it is mended, which heal and the restart of all that
-// was stopped do for most kinds.
+// injury is a kind of fault. Its function do breaks something that mend repairs.
 type injury struct {
 	kind   string
 	weight int
 	wires  bool // needs separate hosts
-	do     func(ctx context.Context, e *ensemble, f *fault, leader *member) error
+	do     func(e *ensemble, f *fault, leader *servertest.Member)
 }
 
 // injuries are all kinds of faults.
 var injuries = []injury{
-	{"kill the leader", 4, false, func(_ context.Context, _ *ensemble, _ *fault, leader *member) error { return leader.kill() }},
-	{"kill a follower", 2, false, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		return e.choose(f, leader).kill()
-	}},
-	{"kill all", 2, false, func(_ context.Context, e *ensemble, f *fault, _ *member) error { return e.killAll(f) }},
+	{"kill the leader", 4, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Kill() }},
+	{"kill a follower", 2, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Kill() }},
+	{"kill all", 2, false, killAll},
 	{"kill one after the other", 2, false, killInTurn},
-	{"stop the leader", 1, false, func(ctx context.Context, _ *ensemble, _ *fault, leader *member) error { return leader.stop(ctx) }},
+	{"stop the leader", 1, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Stop() }},
 	{"restart one after the other", 1, false, rollingRestart},
-	{"wipe a follower", 1, false, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		m := e.choose(f, leader)
-		return errors.Join(m.kill(), m.wipe())
+	{"wipe a follower", 1, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.wipe(e.choose(f, leader)) }},
+	{"pause the leader", 2, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Pause() }},
+	{"pause a follower", 1, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Pause() }},
+	{"isolate the leader", 3, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, true, f.clients) }},
+	{"isolate a follower", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) {
+		e.cutOff(e.choose(f, leader), true, true, f.clients)
 	}},
-	{"pause the leader", 2, false, func(_ context.Context, _ *ensemble, _ *fault, leader *member) error { return leader.pause() }},
-	{"pause a follower", 1, false, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		return e.choose(f, leader).pause()
-	}},
-	{"isolate the leader", 3, true, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		e.isolate(leader, true, true, f.clients)
-		return nil
-	}},
-	{"isolate a follower", 1, true, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		e.isolate(e.choose(f, leader), true, true, f.clients)
-		return nil
-	}},
-	{"mute the leader", 1, true, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		e.isolate(leader, false, true, f.clients)
-		return nil
-	}},
-	{"deafen the leader", 1, true, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		e.isolate(leader, true, false, f.clients)
-		return nil
-	}},
-	{"cut a pair", 2, true, func(_ context.Context, e *ensemble, f *fault, _ *member) error {
+	{"mute the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, false, true, f.clients) }},
+	{"deafen the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, false, f.clients) }},
+	{"cut a pair", 2, true, func(e *ensemble, f *fault, _ *servertest.Member) {
 		one := e.choose(f, nil)
-		other := e.choose(f, one)
-		e.net.cut(one.id, other.id, true)
-		return nil
+		e.Partition(one, e.choose(f, one))
 	}},
 	{"split", 2, true, split},
-	{"slow the leader", 1, true, func(_ context.Context, e *ensemble, f *fault, leader *member) error {
-		for _, m := range e.others(leader) {
-			e.net.slow(leader.id, m.id, f.slow)
+	{"slow the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) {
+		for _, m := range e.Running(leader) {
+			e.SlowLink(leader, m, f.slow)
 		}
-		return nil
 	}},
-	{"slow all", 1, true, func(_ context.Context, e *ensemble, f *fault, _ *member) error {
-		for _, m := range e.present() {
-			for _, other := range e.others(m) {
-				e.net.slow(m.id, other.id, f.slow/4)
+	{"slow all", 1, true, func(e *ensemble, f *fault, _ *servertest.Member) {
+		for _, m := range e.Running() {
+			for _, other := range e.Running(m) {
+				e.SlowLink(m, other, f.slow/4)
 			}
 		}
-		return nil
 	}},
 }
 
@@ -101,21 +79,21 @@ var injuries = []injury{
 var standaloneFaults = []string{"kill the leader", "stop the leader", "pause the leader"}
 
 // kinds are the injuries that a run may draw from.
-func (e *ensemble) kinds(only string) ([]injury, error) {
+func (e *ensemble) kinds(only string) []injury {
 	var list []injury
 	wanted := strings.Split(only, ",")
 	for _, in := range injuries {
-		if e.standalone() && !slices.Contains(standaloneFaults, in.kind) {
+		if len(e.Members) == 1 && !slices.Contains(standaloneFaults, in.kind) {
 			continue
 		}
-		if (only == "" || slices.Contains(wanted, in.kind)) && (e.net.apart || !in.wires) {
+		if (only == "" || slices.Contains(wanted, in.kind)) && (e.SeparateHosts() == nil || !in.wires) {
 			list = append(list, in)
 		}
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("flag -faults %q leaves none; see the kinds in fault_test.go", only)
+		e.t.Fatalf("flag -faults %q leaves none; see the kinds in fault_test.go", only)
 	}
-	return list, nil
+	return list
 }
 
 // draw takes the next fault from the source of chance. It takes the same number of values each time.
@@ -141,102 +119,75 @@ func draw(rng *rand.Rand, kinds []injury) (fault, injury) {
 }
 
 // choose picks a running member other than one.
-func (e *ensemble) choose(f *fault, but *member) *member {
-	list := e.others(but)
+func (e *ensemble) choose(f *fault, but *servertest.Member) *servertest.Member {
+	list := e.Running(but)
 	return list[f.pick%len(list)]
 }
 
-// isolate cuts a member off: what it is sent (in), what it sends (out), also from and to clients.
-func (e *ensemble) isolate(m *member, in, out, alsoClients bool) {
-	ids := []int{}
-	for _, other := range e.others(m) {
-		ids = append(ids, other.id)
-	}
-	if alsoClients {
-		ids = append(ids, clients)
-	}
-	for _, id := range ids {
+// cutOff drops the packets to a member (in) or from it (out), between it and the other running members and optionally the clients.
+func (e *ensemble) cutOff(m *servertest.Member, in, out, alsoClients bool) {
+	for _, other := range e.Running(m) {
 		if in {
-			e.net.lose(id, m.id, true)
+			e.Drop(other, m)
 		}
 		if out {
-			e.net.lose(m.id, id, true)
+			e.Drop(m, other)
 		}
+	}
+	if alsoClients {
+		e.DropClients(m, in, out)
 	}
 }
 
 // split cuts the ensemble in two parts. The leader is in either; the clients reach both.
-func split(_ context.Context, e *ensemble, f *fault, _ *member) error {
-	list := e.present()
+func split(e *ensemble, f *fault, _ *servertest.Member) {
+	list := e.Running()
 	from, size := f.pick%len(list), 1+f.pick/len(list)%(len(list)/2)
 	part := append(slices.Clone(list[from:]), list[:from]...)[:size]
 	for _, m := range part {
-		for _, other := range list {
-			if !slices.Contains(part, other) {
-				e.net.cut(m.id, other.id, true)
-			}
+		for _, other := range e.Running(part...) {
+			e.Partition(m, other)
 		}
 	}
-	return nil
 }
 
 // killAll kills all members at once, or a majority of them.
-func (e *ensemble) killAll(f *fault) (err error) {
-	list := e.present()
-	if f.pick%3 == 0 {
-		list = slices.DeleteFunc(list, func(m *member) bool { return m.id == 1+f.pick%len(list) })
-	}
+func killAll(e *ensemble, f *fault, _ *servertest.Member) {
+	list := e.Running()
 	for _, m := range list {
-		err = errors.Join(err, m.kill())
+		if f.pick%3 != 0 || m.ID != 1+f.pick%len(list) {
+			m.Kill()
+		}
 	}
-	return err
 }
 
 // killInTurn kills members shortly after each other and starts each at once, so that one dies while another is coming
 // back or a leader has hardly begun.
-func killInTurn(ctx context.Context, e *ensemble, f *fault, leader *member) error {
-	list := e.present()
-	gap := f.hold / time.Duration(len(list))
-	m := leader
+func killInTurn(e *ensemble, f *fault, m *servertest.Member) {
+	list := e.Running()
 	for range list {
-		if err := errors.Join(m.kill(), m.start()); err != nil {
-			return err
-		}
-		pause(ctx, gap)
+		m.Kill()
+		m.Start()
+		pause(e.t.Context(), f.hold/time.Duration(len(list)))
 		m = e.choose(f, m)
 	}
-	return nil
 }
 
 // rollingRestart stops and starts each member properly, and waits until all is well before the next one.
-func rollingRestart(ctx context.Context, e *ensemble, f *fault, _ *member) error {
-	list := e.present()
+func rollingRestart(e *ensemble, f *fault, _ *servertest.Member) {
+	list := e.Running()
 	for i := range list {
-		m := list[(f.pick+i)%len(list)]
-		if err := errors.Join(m.stop(ctx), m.start()); err != nil {
-			return err
-		}
-		if err := e.awaitWhole(ctx); err != nil {
-			return err
-		}
+		list[(f.pick+i)%len(list)].Restart()
+		e.AwaitServing()
 	}
-	return nil
 }
 
-// mend heals the network, lets go on what is paused, starts what was killed, and waits until all members serve.
-func (e *ensemble) mend(ctx context.Context) error {
-	e.net.heal()
-	for _, m := range e.members {
-		var err error
-		switch {
-		case m.paused:
-			err = m.resume()
-		case m.wanted && !m.running():
-			err = m.start()
-		}
-		if err != nil {
-			return err
-		}
+// mend heals the network, resumes paused members, starts stopped ones, and waits until all serve.
+func (e *ensemble) mend() {
+	e.t.Helper()
+	e.Heal()
+	for _, m := range e.Running() {
+		m.Resume()
 	}
-	return e.awaitWhole(ctx)
+	e.StartAll()
 }

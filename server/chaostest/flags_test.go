@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"testing"
 	"time"
 )
@@ -22,10 +21,8 @@ var (
 	sessionsFlag  = flag.Int("sessions", 100, "how many sessions TestSessionsOverLeaderChanges holds")
 	changesFlag   = flag.Int("changes", 2, "how many leaders it takes away from them")
 	cutsFlag      = flag.Int("cuts", 2, "how many first starts TestPowerAndDisk cuts off")
-	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime of the servers; a silent peer is given up after five")
+	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime of the servers; tests of silent peers give them up after five")
 	loopbackFlag  = flag.Bool("loopback", false, "use this machine's loopback even if separate hosts can be had")
-	lacksFlag     = flag.Bool("lacks", false, "run what the target is known to lack, too")
-	keepFlag      = flag.Bool("keep", false, "keep folders and logs of tests that pass, too")
 )
 
 // startSeed is the seed of a test: the one that was asked for, or a new one.
@@ -47,20 +44,10 @@ func testContext(t *testing.T, limit time.Duration) context.Context {
 // say prints a line at once: a long run shows how it gets on.
 func say(format string, args ...any) { fmt.Printf(format+"\n", args...) }
 
-// workFolder makes a folder that is removed after the test, unless it fails.
-func workFolder(t *testing.T) string {
-	folder, err := os.MkdirTemp("", "troupe-chaos-")
-	if err != nil {
-		t.Fatal(err)
+// pause waits for d or the end of ctx.
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
 	}
-	t.Cleanup(func() {
-		if t.Failed() || *keepFlag {
-			t.Logf("logs and data are kept in %s", folder)
-			return
-		}
-		if err := os.RemoveAll(folder); err != nil {
-			t.Log(err)
-		}
-	})
-	return folder
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // guestFolder holds the ephemerals of sessions that come and go.
@@ -117,7 +118,7 @@ func (s *stay) end(ctx context.Context) (closed bool) {
 			return true
 		}
 		id, password := s.conn.Session()
-		conn, err := s.e.connect(ctx, client.Options{Servers: s.e.known(), Timeout: s.timeout, Wait: true, Session: id, Password: password})
+		conn, err := s.e.connect(ctx, client.Options{Servers: s.e.Addresses(), Timeout: s.timeout, Session: id, Password: password})
 		if err != nil {
 			return errors.Is(err, client.ErrSessionExpired) // the first try was carried out
 		}
@@ -144,8 +145,8 @@ func (g *guest) close(ctx context.Context, s *stay) {
 			return nil
 		}
 		err := gone()
-		if err != nil && !g.e.target.strict { // its sync may be a moment late, and no more
-			err = await(ctx, "it is gone", pollEvery, gone)
+		if err != nil && !strict() { // its sync may be a moment late, and no more
+			err = servertest.Poll(ctx, "it is gone", gone)
 		}
 		if err != nil {
 			g.record.report(violation{created.steps[0].path, fmt.Sprintf("its session %v was closed at %.4f, but %v",

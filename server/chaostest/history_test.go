@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/guarantees"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // checkedGuarantees are the guarantees of which every run of TestChaos must check at least one case.
@@ -35,7 +36,7 @@ func (c recordedConn) Read(p []byte) (int, error) {
 
 // dial connects the named client to a member. The connection is part of the history if the ensemble has a record.
 func (e *ensemble) dial(ctx context.Context, name, addr string) (net.Conn, error) {
-	conn, err := e.net.dial(ctx, addr)
+	conn, err := e.Dial(ctx, addr)
 	if err != nil || e.record == nil {
 		return conn, err
 	}
@@ -58,7 +59,7 @@ func covered(report guarantees.Report) error {
 // awaitCoverage waits until the clients have produced a case of every guarantee and an interrupted burst. Faults start afterward, so
 // that the coverage of a short run does not depend on the speed of the machine.
 func (r *record) awaitCoverage(ctx context.Context) error {
-	return await(ctx, "the load covers all guarantees", 100*time.Millisecond, func() error {
+	return servertest.Poll(ctx, "the load covers all guarantees", func() error {
 		if r.interrupted.Load() == 0 {
 			return errors.New("no write has taken effect after its client abandoned the connection")
 		}
@@ -67,12 +68,12 @@ func (r *record) awaitCoverage(ctx context.Context) error {
 }
 
 // checkHistory checks the guarantees and adds their violations to the record. It returns the counts as one line, and an error if a
-// guarantee has no checked case. Unless strict is set, violations of promises that ZooKeeper does not make are only counted.
-func (r *record) checkHistory(strict bool) (summary string, err error) {
+// guarantee has no checked case. For ZooKeeper, violations of promises that it does not make are only counted.
+func (r *record) checkHistory() (summary string, err error) {
 	report := r.history.Check()
 	violated, tolerated := map[string]int{}, map[string]int{}
 	for _, v := range report.Violations {
-		if v.BeyondZooKeeper && !strict {
+		if v.BeyondZooKeeper && !strict() {
 			tolerated[v.Guarantee]++
 			continue
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // idleFolder holds an ephemeral of each idle session.
@@ -35,7 +36,7 @@ func (c *crowd) gather(ctx context.Context, count int) error {
 	for range 16 {
 		busy.Go(func() {
 			for i := range turns {
-				conn, err := c.e.connect(ctx, client.Options{Timeout: idleTimeout, Wait: true})
+				conn, err := c.e.connect(ctx, client.Options{Timeout: idleTimeout})
 				if err == nil {
 					c.conns[i] = conn
 					_, err = conn.Create(ctx, c.path(i), nil, client.Ephemeral)
@@ -71,7 +72,7 @@ func (c *crowd) lost() (err error) {
 
 // awaitConnected waits until all sessions have a connection.
 func (c *crowd) awaitConnected(ctx context.Context) error {
-	return await(ctx, "all sessions are connected", pollEvery, func() error {
+	return servertest.Poll(ctx, "all sessions are connected", func() error {
 		away := 0
 		for _, conn := range c.conns {
 			if !conn.State().Connected() {
@@ -111,30 +112,25 @@ func (c *crowd) audit(ctx context.Context) (err error) {
 // TestSessionsOverLeaderChanges takes the leader away again and again, by kill -9 and by SIGTERM in turn, while many
 // idle sessions do no more than ping. None of them may expire.
 func TestSessionsOverLeaderChanges(t *testing.T) {
-	e := newEnsemble(t, layout{voters: *serversFlag, beside: true})
-	ctx := testContext(t, time.Duration(*changesFlag+2)*patience)
-	if err := e.start(ctx); err != nil {
-		t.Fatal(err)
-	}
-	conn, err := e.connect(ctx, client.Options{Wait: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := conn.Create(ctx, idleFolder, nil, client.Persistent); err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	ctx := testContext(t, time.Duration(*changesFlag+2)*servertest.Timeout)
+	e.StartAll()
+	e.must(e.create(ctx, "", idleFolder))
+	conn, err := e.connect(ctx, client.Options{})
+	e.must(err)
 	defer conn.Abandon()
 	c := &crowd{e: e}
 	defer c.leave()
 	if err := c.gather(ctx, *sessionsFlag); err != nil {
 		t.Fatal(err)
 	}
-	times := newTable(fmt.Sprintf("%d idle sessions, %s, %d servers, tick %v", *sessionsFlag, e.target.name, *serversFlag, *tickFlag),
+	times := newTable(fmt.Sprintf("%d idle sessions, %s, %d servers, tick %v", *sessionsFlag, *targetFlag, *serversFlag, *tickFlag),
 		"all connected", "all serve")
 	for i := range *changesFlag {
 		connected, whole, err := c.change(ctx, i%2 == 0)
 		if err = errors.Join(err, c.lost()); err != nil {
-			t.Fatalf("change %d: %v", i+1, e.explain(err))
+			t.Fatalf("change %d: %v", i+1, err)
 		}
 		times.add(fmt.Sprint(i+1), connected, whole)
 	}
@@ -149,25 +145,13 @@ func TestSessionsOverLeaderChanges(t *testing.T) {
 
 // change takes the leader away and waits until all sessions are connected again; then it comes back.
 func (c *crowd) change(ctx context.Context, kill bool) (connected, whole time.Duration, err error) {
-	leader, err := c.e.awaitLeader(ctx)
-	if err != nil {
-		return 0, 0, err
-	}
+	leader, begun := c.e.settledLeader(), time.Now()
 	if kill {
-		err = leader.kill()
+		leader.Kill()
 	} else {
-		err = leader.stop(ctx)
+		leader.Stop()
 	}
-	if err != nil {
-		return 0, 0, err
-	}
-	begun := leader.signalled
-	if err := leader.start(); err != nil {
-		return 0, 0, err
-	}
-	if err := c.e.awaitWhole(ctx); err != nil {
-		return 0, 0, err
-	}
+	c.e.StartAll()
 	whole = time.Since(begun)
 	if err := c.awaitConnected(ctx); err != nil {
 		return 0, 0, err

@@ -3,10 +3,13 @@ package chaostest
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // table collects times in columns.
@@ -82,17 +85,12 @@ func (t *table) String() string {
 
 // awaitMember waits until a member that was just started or cut off serves again, and counts from a moment: it says that it
 // has a role, and a session opened at it gets a write acknowledged.
-func (e *ensemble) awaitMember(ctx context.Context, m *member, since time.Time) (time.Duration, error) {
-	err := await(ctx, fmt.Sprintf("%v is a full member again", m), 10*time.Millisecond, func() error {
-		_, err := m.srvr(ctx)
-		return err
-	})
-	if err != nil {
-		return 0, e.explain(err)
-	}
-	w := &writer{e: e, path: returnNode, servers: []string{m.addr}}
+func (e *ensemble) awaitMember(ctx context.Context, m *servertest.Member, since time.Time) time.Duration {
+	e.t.Helper()
+	m.AwaitServing()
+	w := &writer{e: e, path: returnNode, servers: []string{m.Address()}}
 	defer w.drop()
-	err = await(ctx, fmt.Sprintf("%v takes writes", m), writeEvery, func() error {
+	servertest.Await(e.t, fmt.Sprintf("%v takes writes", m), func() error {
 		if w.conn != nil || w.attach(ctx) {
 			w.write(ctx)
 		}
@@ -101,59 +99,44 @@ func (e *ensemble) awaitMember(ctx context.Context, m *member, since time.Time) 
 		}
 		return nil
 	})
-	return time.Since(since), err
+	return time.Since(since)
 }
 
 // goodWeather waits until all members serve and all writers have been writing for a moment.
-func (ws *writers) goodWeather(ctx context.Context) (leader *member, err error) {
-	if err := ws.e.awaitWhole(ctx); err != nil {
-		return nil, err
-	}
+func (ws *writers) goodWeather(ctx context.Context) (leader *servertest.Member) {
+	ws.e.t.Helper()
+	ws.e.AwaitServing()
 	pause(ctx, time.Second)
 	ws.forget()
-	if err := ws.awaitAll(ctx, time.Now()); err != nil {
-		return nil, err
-	}
-	return ws.e.awaitLeader(ctx)
+	ws.e.must(ws.awaitAll(ctx, time.Now()))
+	return ws.e.settledLeader()
 }
 
 // TestLeaderKilled measures how long nobody's write is acknowledged after kill -9 of the leader, and how long it takes
 // until the killed server is a full member again after its restart.
 func TestLeaderKilled(t *testing.T) {
-	e := newEnsemble(t, layout{voters: *serversFlag})
-	ctx := testContext(t, time.Duration(*killsFlag+2)*patience)
-	if err := e.start(ctx); err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	ctx := testContext(t, time.Duration(*killsFlag+2)*servertest.Timeout)
+	e.StartAll()
 	ws, err := startWriters(ctx, e)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ws.stop()
-	times := newTable(fmt.Sprintf("leader killed, %s, %d servers, tick %v", e.target.name, *serversFlag, *tickFlag),
+	times := newTable(fmt.Sprintf("leader killed, %s, %d servers, tick %v", *targetFlag, *serversFlag, *tickFlag),
 		"first write", "all writers", "longest gap", "full member")
 	for i := range *killsFlag {
-		leader, err := ws.goodWeather(ctx)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := leader.kill(); err != nil {
-			t.Fatal(err)
-		}
-		killed := leader.signalled
-		if err := ws.awaitAll(ctx, killed); err != nil {
-			t.Fatal(e.explain(err))
-		}
+		leader := ws.goodWeather(ctx)
+		leader.Signal(os.Kill) // Kill would return only after the exit, when the election has already started
+		killed := time.Now()
+		_ = leader.AwaitExit()
+		e.must(ws.awaitAll(ctx, killed))
 		first, _ := ws.since(killed)
 		gap := ws.gap()
 		started := time.Now()
-		if err := leader.start(); err != nil {
-			t.Fatal(err)
-		}
-		back, err := e.awaitMember(ctx, leader, started)
-		if err != nil {
-			t.Fatal(err)
-		}
+		leader.Start()
+		back := e.awaitMember(ctx, leader, started)
 		times.add(fmt.Sprintf("%d: %v", i+1, leader), first[0], first[len(first)-1], gap, back)
 	}
 	result, err := ws.check(ctx)

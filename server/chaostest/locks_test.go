@@ -5,13 +5,13 @@ import (
 	"errors"
 	"flag"
 	"math/rand/v2"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/locktest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var lockRoundsFlag = flag.Int("lock-rounds", 0, "how often TestLockSafety injects each fault; 0 skips the test")
@@ -31,10 +31,9 @@ func TestLockSafety(t *testing.T) {
 	}
 	seed := startSeed(t)
 	count := *serversFlag + 1
-	r := &lockRun{ensemble: newEnsemble(t, layout{voters: *serversFlag, spares: count}), rng: rand.New(rand.NewPCG(seed, 0))}
-	if err := r.start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Spares: count, Faults: true}) // the spares are the contenders' hosts
+	r := &lockRun{ensemble: e, rng: rand.New(rand.NewPCG(seed, 0))}
+	r.StartAll()
 	recorder, err := locktest.NewRecorder(t.Context(), r.session())
 	if err != nil {
 		t.Fatal(err)
@@ -43,11 +42,11 @@ func TestLockSafety(t *testing.T) {
 	defer abort(nil)
 	for i := range count {
 		// Sessions expire two ticks before an isolated member stops answering pings.
-		config := contenderConfig{ID: i, Seed: seed, Servers: strings.Join(r.known(), ","), Timeout: 3 * *tickFlag}
+		config := contenderConfig{ID: i, Seed: seed, Servers: r.ConnectString(), Timeout: 3 * *tickFlag}
 		if i < *serversFlag {
-			config.Servers = r.members[i].addr
+			config.Servers = r.Members[i].Address()
 		}
-		c, err := startContender(r.members[*serversFlag+i].host(), config, recorder, abort)
+		c, err := startContender(r.Members[*serversFlag+i], config, recorder, abort)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,13 +56,13 @@ func TestLockSafety(t *testing.T) {
 
 	for round := 1; round <= *lockRoundsFlag && err == nil; round++ {
 		start := time.Now()
-		err = recorder.Inject(ctx, r.rng, count, r.faults(ctx))
+		err = recorder.Inject(ctx, r.rng, count, r.faults())
 		say("lock safety: round %d of %d took %v", round, *lockRoundsFlag, time.Since(start).Round(time.Second))
 	}
 	for _, c := range r.contenders {
 		err = errors.Join(err, c.stop())
 	}
-	history, readErr := recorder.History(testContext(t, patience), r.session())
+	history, readErr := recorder.History(servertest.Context(t), r.session())
 	t.Log(history.Summary())
 	if err := errors.Join(err, readErr, history.Check(), history.CheckCoverage()); err != nil {
 		t.Fatalf("seed %d: %v", seed, err)
@@ -72,7 +71,7 @@ func TestLockSafety(t *testing.T) {
 
 func (r *lockRun) session() *client.Client {
 	r.t.Helper()
-	session, err := r.connect(testContext(r.t, patience), client.Options{Wait: true, Timeout: 30 * time.Second})
+	session, err := r.connect(servertest.Context(r.t), client.Options{Timeout: servertest.Timeout})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -80,44 +79,29 @@ func (r *lockRun) session() *client.Client {
 	return session
 }
 
-func (r *lockRun) faults(ctx context.Context) []locktest.Fault {
+func (r *lockRun) faults() []locktest.Fault {
 	anyContender := func() (int, error) { return r.rng.IntN(len(r.contenders)), nil }
-	onLeader := func() (int, error) {
-		leader, err := r.awaitLeader(ctx)
-		if err != nil {
-			return 0, err
-		}
-		return leader.id - 1, nil
-	}
+	onLeader := func() (int, error) { return r.settledLeader().ID - 1, nil }
 	onFollower := func() (int, error) {
 		leader, err := onLeader()
-		return (leader + 1 + r.rng.IntN(r.layout.voters-1)) % r.layout.voters, err
+		return (leader + 1 + r.rng.IntN(*serversFlag-1)) % *serversFlag, err
 	}
 	signal := func(s syscall.Signal) func(int) error {
 		return func(victim int) error { return r.contenders[victim].cmd.Process.Signal(s) }
 	}
-	pauseMember := func(victim int) error { return r.members[victim].pause() }
-	killLeader := func(int) error {
-		leader, err := r.awaitLeader(ctx)
-		if err != nil {
-			return err
-		}
-		return leader.kill()
-	}
-	mend := func(int) error { return r.mend(ctx) }
+	pauseMember := infallible(func(victim int) { r.Members[victim].Pause() })
+	killLeader := infallible(func(int) { r.settledLeader().Kill() })
+	mend := infallible(func(int) { r.mend() })
 	faults := []locktest.Fault{
 		{Name: "pause a contender", Victim: anyContender, Start: signal(syscall.SIGSTOP), End: signal(syscall.SIGCONT)},
 		{Name: "pause a follower", Victim: onFollower, Start: pauseMember, End: mend},
 		{Name: "pause the leader", Victim: onLeader, Start: pauseMember, End: mend},
 		{Name: "kill the leader", Victim: anyContender, Start: killLeader, End: mend, Survivable: true},
 	}
-	if !r.net.apart {
+	if r.SeparateHosts() != nil {
 		return faults
 	}
-	isolateMember := func(victim int) error {
-		r.isolate(r.members[victim], true, true, false)
-		return nil
-	}
+	isolateMember := infallible(func(victim int) { r.Isolate(r.Members[victim]) })
 	return append(faults,
 		locktest.Fault{Name: "isolate a follower", Victim: onFollower, Start: isolateMember, End: mend},
 		locktest.Fault{Name: "isolate the leader", Victim: onLeader, Start: isolateMember, End: mend},
@@ -129,12 +113,13 @@ func (r *lockRun) faults(ctx context.Context) []locktest.Fault {
 
 // partition returns a function that drops the packets between a contender and all members, in the given directions.
 func (r *lockRun) partition(inbound, outbound bool) func(victim int) error {
+	return infallible(func(victim int) { r.cutOff(r.contenders[victim].host, inbound, outbound, false) })
+}
+
+// infallible adapts a function that fails the test itself to locktest.Fault.
+func infallible(f func(victim int)) func(int) error {
 	return func(victim int) error {
-		host := r.contenders[victim].host.id
-		for _, m := range r.founders() {
-			r.net.lose(m.id, host, inbound)
-			r.net.lose(host, m.id, outbound)
-		}
+		f(victim)
 		return nil
 	}
 }

@@ -2,8 +2,8 @@ package chaostest
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,45 +11,44 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // changer changes who belongs to an ensemble while writers are at work.
 type changer struct {
 	*ensemble
 	writers *writers
-	now     []*member // who belongs to it
+	now     []*servertest.Member // who belongs to it
 	times   *table
 }
 
 // TestReconfig lets an ensemble grow from three members to five and shrink to three again, and then replaces each
 // member by a new one in turn, all under load and without losing an acknowledged write.
 func TestReconfig(t *testing.T) {
-	e := newEnsemble(t, layout{voters: 3, spares: 5, dynamic: true, beside: true})
-	ctx := testContext(t, 12*patience)
-	if err := e.start(ctx); err != nil {
-		t.Fatal(err)
+	t.Parallel()
+	keys := servertest.Keys("reconfigEnabled=true", "standaloneEnabled=false", "skipACL=yes")
+	e := newEnsemble(t, servertest.Options{Voters: 3, Spares: 5, Keys: keys})
+	for _, m := range e.Founders() {
+		e.configureDynamic(m, e.Founders())
 	}
-	if !e.changeable(ctx) {
-		t.Skip("this version of the server doesn't change its members")
-	}
+	ctx := testContext(t, 12*servertest.Timeout)
+	e.StartAll()
 	ws, err := startWriters(ctx, e)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer ws.stop()
-	c := &changer{ensemble: e, writers: ws, now: slices.Clone(e.founders()), times: newTable(
-		fmt.Sprintf("members come and go, %s, tick %v", e.target.name, *tickFlag), "change done", "longest gap", "new member")}
-	s := e.members
-	for _, step := range []struct{ in, out *member }{
+	c := &changer{ensemble: e, writers: ws, now: e.Founders(), times: newTable(
+		fmt.Sprintf("members come and go, %s, tick %v", *targetFlag, *tickFlag), "change done", "longest gap", "new member")}
+	defer say("%v", c.times)
+	s := e.Members
+	for _, step := range []struct{ in, out *servertest.Member }{
 		{in: s[3]}, {in: s[4]}, {out: s[0]}, {out: s[1]}, {s[5], s[2]}, {s[6], s[3]}, {s[7], s[4]},
 	} {
-		if err := c.change(ctx, step.in, step.out); err != nil {
-			say("%v", c.times)
-			t.Fatal(e.explain(err))
-		}
+		c.change(ctx, step.in, step.out)
 	}
 	result, err := ws.check(ctx)
-	say("%v  %s", c.times, result)
+	t.Log(result)
 	if err != nil {
 		t.Error(err)
 	}
@@ -58,72 +57,51 @@ func TestReconfig(t *testing.T) {
 	}
 }
 
-// changeable tells whether the target knows the request at all: an empty one is refused, but not as unknown.
-func (e *ensemble) changeable(ctx context.Context) bool {
-	conn, err := e.connect(ctx, client.Options{Wait: true})
-	if err != nil {
-		return true // what comes next will tell
+// configureDynamic lists the given members in m's dynamic configuration file instead of its zoo.cfg.
+func (e *ensemble) configureDynamic(m *servertest.Member, members []*servertest.Member) {
+	e.t.Helper()
+	m.Configure(members...)
+	file, lines := m.ConfigFile()+".dynamic", ""
+	for _, other := range members {
+		m.Set(fmt.Sprintf("server.%d=", other.ID))
+		lines += other.ServerLine() + "\n"
 	}
-	defer conn.Close()
-	_, _, err = conn.Reconfig(ctx, client.Reconfig{Leaving: "200", Version: 1})
-	return !errors.Is(err, messages.ErrUnimplemented)
+	m.Set("dynamicConfigFile=" + file)
+	e.must(os.WriteFile(file, []byte(lines), 0o644))
 }
 
 // change takes one member in and another one out, either of which may be nil.
-func (c *changer) change(ctx context.Context, in, out *member) error {
-	leader, err := c.writers.goodWeather(ctx)
-	if err != nil {
-		return err
-	}
+func (c *changer) change(ctx context.Context, in, out *servertest.Member) {
+	leader := c.writers.goodWeather(ctx)
 	request := client.Reconfig{Version: -1}
 	label := fmt.Sprintf("%d members", len(c.now))
 	if in != nil {
-		if err := errors.Join(c.configure(in, append(slices.Clone(c.now), in)), in.start()); err != nil {
-			return err
-		}
-		line, err := c.net.serverLine(in.id, false)
-		if err != nil {
-			return err
-		}
-		request.Joining = line
+		c.configureDynamic(in, append(slices.Clone(c.now), in))
+		in.Start()
+		request.Joining = in.ServerLine()
 		label += fmt.Sprintf(", %v comes", in)
 	}
 	if out != nil {
-		request.Leaving = fmt.Sprint(out.id)
+		request.Leaving = fmt.Sprint(out.ID)
 		label += fmt.Sprintf(", %v goes", out)
 		if leader == out {
 			label += ", which leads"
 		}
 	}
 	begun := time.Now()
-	if err := c.ask(ctx, request, in, out); err != nil {
-		return err
-	}
+	c.must(c.ask(ctx, request, in, out))
 	changed, joined := time.Since(begun), none
-	c.now = slices.DeleteFunc(c.now, func(m *member) bool { return m == out })
+	c.now = slices.DeleteFunc(c.now, func(m *servertest.Member) bool { return m == out })
 	if in != nil {
 		c.now = append(c.now, in)
-		var err error
-		if joined, err = c.awaitMember(ctx, in, begun); err != nil {
-			return err
-		}
+		joined = c.awaitMember(ctx, in, begun)
 	}
-	var addresses []string
-	for _, m := range c.now {
-		addresses = append(addresses, m.addr)
-	}
-	c.writers.serve(addresses)
+	c.writers.serve(addresses(c.now))
 	if out != nil {
-		if err := out.stop(ctx); err != nil {
-			return err
-		}
-		out.wanted = false
+		out.Stop()
 	}
-	if err := c.writers.awaitAll(ctx, time.Now()); err != nil {
-		return err
-	}
+	c.must(c.writers.awaitAll(ctx, time.Now()))
 	c.times.add(label, changed, c.writers.gap(), joined)
-	return nil
 }
 
 // serve tells the writers which servers there are.
@@ -137,19 +115,13 @@ func (ws *writers) serve(addresses []string) {
 
 // ask asks for a change until it is done: a member that comes has to be in touch with the leader first, and when the
 // leader goes its answer may be lost.
-func (c *changer) ask(ctx context.Context, request client.Reconfig, in, out *member) error {
-	var addresses []string
-	for _, m := range c.now {
-		if m != out {
-			addresses = append(addresses, m.addr)
-		}
-	}
-	conn, err := c.connect(ctx, client.Options{Servers: addresses, Wait: true})
+func (c *changer) ask(ctx context.Context, request client.Reconfig, in, out *servertest.Member) error {
+	conn, err := c.connect(ctx, client.Options{Servers: addresses(c.Running(in, out))})
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	return await(ctx, "the change of members is done", pollEvery, func() error {
+	return servertest.Poll(ctx, "the change of members is done", func() error {
 		trying, cancel := context.WithTimeout(ctx, requestPatience)
 		defer cancel()
 		if err := conn.Sync(trying, messages.ConfigPath); err != nil {
@@ -171,6 +143,6 @@ func (c *changer) ask(ctx context.Context, request client.Reconfig, in, out *mem
 }
 
 // listed tells whether a configuration contains a member.
-func listed(config []byte, m *member) bool {
-	return strings.Contains(string(config), fmt.Sprintf("server.%d=", m.id))
+func listed(config []byte, m *servertest.Member) bool {
+	return strings.Contains(string(config), fmt.Sprintf("server.%d=", m.ID))
 }

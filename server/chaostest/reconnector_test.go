@@ -19,6 +19,8 @@ const (
 	// reconnectDir holds a directory for each round of a reconnector.
 	reconnectDir = "/reconnects"
 	maxBurst     = 40
+	// retryInterval is the pause before a failed request is sent again.
+	retryInterval = 20 * time.Millisecond
 	// roundInterval is the longest pause between two rounds.
 	roundInterval = 200 * time.Millisecond
 )
@@ -74,7 +76,7 @@ func (r *reconnector) unique() string {
 }
 
 func (r *reconnector) anyServer() string {
-	servers := r.e.known()
+	servers := r.e.Addresses()
 	return servers[r.rng.IntN(len(servers))]
 }
 
@@ -101,7 +103,7 @@ func (r *reconnector) round(ctx context.Context, dir string) {
 			r.remove(ctx, dir, listing.Children)
 			return
 		}
-		pause(ctx, pollEvery)
+		pause(ctx, retryInterval)
 	}
 }
 
@@ -140,7 +142,7 @@ func (r *reconnector) interrupt(ctx context.Context, dir string) bool {
 		if _, err := r.call(ctx, readRequest(messages.OpGetChildren2, dir, watch), readRequest(messages.OpGetData, dir, watch)); err == nil {
 			break
 		}
-		pause(ctx, pollEvery)
+		pause(ctx, retryInterval)
 	}
 	return true
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // registerFolder holds nodes that many clients write at once.
@@ -137,7 +138,7 @@ func (s *scribe) turn(ctx context.Context) {
 		return // a plain read may be stale, so only the checks of the history apply to it
 	default:
 		o = s.syncRead(ctx, step{op: messages.OpGetData, path: r.path})
-		if o == nil || (!s.e.target.strict && o.code == messages.ErrNoNode) {
+		if o == nil || (!strict() && o.code == messages.ErrNoNode) {
 			return
 		}
 	}
@@ -205,7 +206,7 @@ func (s *shelf) judge(r *record, reads bool) (judged, undecided int) {
 			}
 			history = append(history, porcupine.Operation{ClientId: i, Input: o, Call: int64(o.begun), Return: end})
 		}
-		switch porcupine.CheckOperationsTimeout(registerModel, history, patience/4) {
+		switch porcupine.CheckOperationsTimeout(registerModel, history, servertest.Timeout/4) {
 		case porcupine.Illegal:
 			r.report(violation{register.path, "no order of these requests explains the answers (porcupine)", lines(register.ops...)})
 		case porcupine.Unknown:

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for the upgrade and downgrade tests")
@@ -15,40 +16,33 @@ var releasedFlag = flag.String("released", "", "absolute path of the binary of t
 // TestRollingUpgrade replaces members of the last release one at a time, rolls them back, and upgrades them again, while clients write.
 // No write may be lost, and the ensemble must get one id and keep it.
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	if *releasedFlag == "" {
 		t.Skip("needs the binary of the last release: pass -released")
 	}
-	e := newEnsemble(t, layout{voters: *serversFlag})
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
 	ctx := testContext(t, 5*time.Minute)
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(e.explain(err))
-		}
+	current, released := e.Members[0].Program, servertest.TroupeAt(*releasedFlag)
+	for _, m := range e.Members {
+		m.Program = released
 	}
-	released := *e.target
-	released.command = func(_, config string) ([]string, error) { return []string{*releasedFlag, "serve", config}, nil }
-	for _, m := range e.members {
-		m.target = &released
-	}
-	check(e.start(ctx))
+	e.StartAll()
 	writers, err := startWriters(ctx, e)
-	check(err)
+	e.must(err)
 	defer writers.stop()
 
 	ids := map[messages.EnsembleID]bool{}
-	for _, version := range []*target{e.target, &released, e.target} {
-		for _, m := range e.members {
-			check(m.stop(ctx))
-			check(writers.awaitAll(ctx, time.Now()))
-			m.target = version
-			check(m.start())
-			check(e.awaitWhole(ctx))
-			check(writers.awaitAll(ctx, time.Now()))
+	for _, version := range []*servertest.Program{current, released, current} {
+		for _, m := range e.Members {
+			m.Stop()
+			e.must(writers.awaitAll(ctx, time.Now()))
+			m.Program = version
+			e.StartAll()
+			e.must(writers.awaitAll(ctx, time.Now()))
 		}
-		for _, m := range e.members {
-			id, err := persistence.ReadEnsembleID(disk.OSFS{}, m.dataDir())
-			check(err)
+		for _, m := range e.Members {
+			id, err := persistence.ReadEnsembleID(disk.OSFS{}, m.DataDir())
+			e.must(err)
 			if ids[id] = true; id == 0 || len(ids) > 1 {
 				t.Fatalf("%v has the ensemble id %v; all ids so far: %v", m, id, ids)
 			}
@@ -56,6 +50,6 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	gap := writers.gap()
 	summary, err := writers.check(ctx)
-	check(err)
+	e.must(err)
 	say("%s; longest pause %v; ensemble ids %v", summary, gap, ids)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -45,7 +46,7 @@ func newUser(name string, rng *rand.Rand, e *ensemble, r *record) *user {
 // attach opens a session and waits until it stands.
 func (u *user) attach(ctx context.Context) error {
 	conn, err := client.Connect(ctx, client.Options{
-		Servers: u.e.known(), Timeout: u.timeout, Wait: true,
+		Servers: u.e.Addresses(), Timeout: u.timeout, Wait: true,
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialPatience)
 			defer cancel()
@@ -143,7 +144,7 @@ func (u *user) await(ctx context.Context, o *op) {
 	defer cancel()
 	if err := o.call.Wait(waiting); errors.Is(err, waiting.Err()) && err != nil {
 		u.conn.DropConnection()
-		limit := time.NewTimer(patience)
+		limit := time.NewTimer(servertest.Timeout)
 		defer limit.Stop()
 		select {
 		case <-o.call.Done:

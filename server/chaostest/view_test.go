@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // viewNode is a node as a client sees it.
@@ -112,12 +113,16 @@ func (v *view) differs(other *view) string {
 	return strings.Join(text, "\n    ")
 }
 
+var zxidLine = regexp.MustCompile(`Zxid: \w+`)
+
 // agree makes sure that all running members come to the same zxid and show the same tree, which it returns. Nobody
 // may write any more.
 func (e *ensemble) agree(ctx context.Context) (*view, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*servertest.Timeout)
+	defer cancel()
 	var conns []*client.Client
-	for _, m := range e.present() {
-		c, err := e.connect(ctx, client.Options{Servers: []string{m.addr}, Timeout: keptTimeout, Wait: true})
+	for _, m := range e.Running() {
+		c, err := e.connect(ctx, client.Options{Servers: []string{m.Address()}})
 		if err != nil {
 			return nil, fmt.Errorf("a session at %v: %w", m, err)
 		}
@@ -127,14 +132,15 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 	// An abandoned session may expire between the reads of two trees. They are compared once all are of one zxid.
 	var views []*view
 	var readErr error
-	err := await(ctx, "all servers are at the same zxid", 50*time.Millisecond, func() error {
+	err := servertest.Poll(ctx, "all servers are at the same zxid", func() error {
 		var zxids []string
-		for _, m := range e.present() {
-			state, err := m.srvr(ctx)
-			if err != nil {
-				return err
+		for _, m := range e.Running() {
+			text, err := m.TryWord(ctx, "srvr")
+			zxid := zxidLine.FindString(text)
+			if err != nil || zxid == "" {
+				return errors.Join(fmt.Errorf("%v reports %q", m, text), err)
 			}
-			zxids = append(zxids, state.zxid)
+			zxids = append(zxids, zxid)
 		}
 		if slices.Min(zxids) != slices.Max(zxids) {
 			return fmt.Errorf("they are at %v", zxids)
@@ -144,7 +150,7 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		}
 		for i, v := range views {
 			if v.zxid != views[0].zxid {
-				return fmt.Errorf("%v is at %v, %v at %v", e.present()[0], views[0].zxid, e.present()[i], v.zxid)
+				return fmt.Errorf("%v is at %v, %v at %v", e.Running()[0], views[0].zxid, e.Running()[i], v.zxid)
 			}
 		}
 		return nil
@@ -154,7 +160,7 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 	}
 	for i, v := range views {
 		if text := views[0].differs(v); text != "" {
-			return nil, fmt.Errorf("%v and %v show different trees:\n    %s", e.present()[0], e.present()[i], text)
+			return nil, fmt.Errorf("%v and %v show different trees:\n    %s", e.Running()[0], e.Running()[i], text)
 		}
 	}
 	return views[0], nil
@@ -163,15 +169,15 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 // views reads the tree of each running member through its connection.
 func (e *ensemble) views(ctx context.Context, conns []*client.Client) ([]*view, error) {
 	var views []*view
-	for i, m := range e.present() {
+	for i, m := range e.Running() {
 		v, err := look(ctx, conns[i])
 		if err != nil {
 			return nil, fmt.Errorf("the tree of %v: %w", m, err)
 		}
-		for _, path := range e.target.unequal {
-			lines := strings.Fields(v.nodes[path].data)
+		if !strict() { // each ZooKeeper server writes this node itself, with its own Stat and order of lines
+			lines := strings.Fields(v.nodes[messages.ConfigPath].data)
 			slices.Sort(lines)
-			v.nodes[path] = viewNode{data: strings.Join(lines, "\n")}
+			v.nodes[messages.ConfigPath] = viewNode{data: strings.Join(lines, "\n")}
 		}
 		views = append(views, v)
 	}

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -17,8 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var webhookKey = bytes.Repeat([]byte("test"), 8)
@@ -107,7 +105,7 @@ func (r *receiver) stall() (resume func()) {
 
 // await waits until n changes have been accepted, and returns the number of repeated ones.
 func (r *receiver) await(ctx context.Context, n int) (repeats int, err error) {
-	err = await(ctx, "the receiver has the changes", pollEvery, func() error {
+	err = servertest.Poll(ctx, "the receiver has the changes", func() error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if repeats = r.repeats; r.accepted < n {
@@ -120,6 +118,7 @@ func (r *receiver) await(ctx context.Context, n int) (repeats int, err error) {
 
 // TestWebhookMissesNothing kills and transfers the leader while the receiver hangs and changes are waiting for delivery.
 func TestWebhookMissesNothing(t *testing.T) {
+	t.Parallel()
 	r := &receiver{t: t, stalled: make(chan struct{})}
 	server := httptest.NewServer(r)
 	t.Cleanup(server.Close)
@@ -129,30 +128,20 @@ func TestWebhookMissesNothing(t *testing.T) {
 	})
 	ctx := testContext(t, 5*time.Minute)
 	e.install(*customFlag)
-	e.must(e.start(ctx))
+	e.StartAll()
 	written := 0
 	write := func() {
-		conn, err := e.connect(ctx, client.Options{Wait: true})
-		e.must(err)
-		defer conn.Abandon()
+		var paths []string
 		for end := written + 25; written < end; written++ {
-			e.must(await(ctx, "the node is created", writeEvery, func() error {
-				if _, err := conn.Create(ctx, hookedPath(written), nil, client.Persistent); !errors.Is(err, messages.ErrNodeExists) {
-					return err
-				}
-				return nil // an earlier attempt has succeeded
-			}))
+			paths = append(paths, hookedPath(written))
 		}
+		e.must(e.create(ctx, "", paths...))
 	}
 	for round := range 6 {
 		resume := r.stall()
 		t.Cleanup(resume)
 		write()
-		select {
-		case <-r.stalled:
-		case <-ctx.Done():
-			t.Fatal("the webhook sends no request")
-		}
+		servertest.Receive(t, "the webhook sends a request", r.stalled)
 		e.changeLeader(ctx, round%2 == 0)
 		resume()
 		write()
@@ -167,15 +156,13 @@ func TestWebhookMissesNothing(t *testing.T) {
 // changeLeader kills and restarts the leader, or else transfers leadership. It returns when all members serve again.
 func (e *customEnsemble) changeLeader(ctx context.Context, kill bool) {
 	e.t.Helper()
-	leader, err := e.awaitLeader(ctx)
-	e.must(err)
+	leader := e.settledLeader()
 	if kill {
-		e.must(leader.kill())
-		leader.wanted = false
-		e.must(e.awaitWhole(ctx))
-		e.must(leader.start())
+		leader.Kill()
+		e.AwaitServing()
+		leader.Start()
 	} else {
-		e.must(e.troupe(ctx, "cli", "--server", leader.addr, "move-leader", strconv.Itoa(e.others(leader)[0].id)))
+		e.must(e.troupe(ctx, "cli", "--server", leader.Address(), "move-leader", strconv.Itoa(e.Running(leader)[0].ID)))
 	}
-	e.must(e.awaitWhole(ctx))
+	e.AwaitServing()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -61,7 +62,7 @@ func (e *ensemble) onlyOnce() func(context.Context, string) (net.Conn, error) {
 		}
 		ctx, cancel := context.WithTimeout(ctx, attachPatience)
 		defer cancel()
-		return e.net.dial(ctx, addr)
+		return e.Dial(ctx, addr)
 	}
 }
 
@@ -153,22 +154,13 @@ const returnNode = "/return"
 
 // startWriters makes the nodes and begins to write, with one writer for each member that runs.
 func startWriters(ctx context.Context, e *ensemble) (*writers, error) {
-	conn, err := e.connect(ctx, client.Options{Wait: true})
-	if err != nil {
-		return nil, err
-	}
-	if _, err := conn.Create(ctx, returnNode, nil, client.Persistent); err != nil {
-		return nil, err
-	}
 	ws := &writers{e: e}
-	for i := range e.present() {
-		w := &writer{e: e, path: fmt.Sprintf("/writer%d", i), next: i, servers: e.addresses()}
-		if _, err := conn.Create(ctx, w.path, []byte("0"), client.Persistent); err != nil {
-			return nil, err
-		}
-		ws.list = append(ws.list, w)
+	paths := []string{returnNode}
+	for i := range e.Running() {
+		w := &writer{e: e, path: fmt.Sprintf("/writer%d", i), next: i, servers: addresses(e.Running())}
+		ws.list, paths = append(ws.list, w), append(paths, w.path)
 	}
-	if err := conn.CloseSession(ctx); err != nil {
+	if err := e.create(ctx, "0", paths...); err != nil {
 		return nil, err
 	}
 	working, cancel := context.WithCancel(ctx)
@@ -227,7 +219,7 @@ func (ws *writers) gap() (longest time.Duration) {
 
 // awaitAll waits until each writer has had a write acknowledged that it began after a moment.
 func (ws *writers) awaitAll(ctx context.Context, moment time.Time) error {
-	return await(ctx, "every writer has a write acknowledged", writeEvery, func() error {
+	return servertest.Poll(ctx, "every writer has a write acknowledged", func() error {
 		if first, ok := ws.since(moment); !ok {
 			return fmt.Errorf("%d of %d have", len(first), len(ws.list))
 		}
@@ -238,17 +230,20 @@ func (ws *writers) awaitAll(ctx context.Context, moment time.Time) error {
 // check ends the writing and makes sure that no acknowledged write is lost. It tells what the writers went through.
 func (ws *writers) check(ctx context.Context) (string, error) {
 	ws.stop()
-	conn, err := ws.e.connect(ctx, client.Options{Wait: true})
+	conn, err := ws.e.connect(ctx, client.Options{})
 	if err != nil {
 		return "", err
 	}
 	defer conn.Abandon()
-	if err := conn.Sync(ctx, messages.RootPath); err != nil {
-		return "", err
-	}
 	acked, unknown, refused, expired := 0, 0, 0, 0
 	for _, w := range ws.list {
-		data, _, getErr := conn.Get(ctx, w.path)
+		var data []byte
+		getErr := servertest.Poll(ctx, w.path+" is read", func() (err error) {
+			if err = conn.Sync(ctx, w.path); err == nil {
+				data, _, err = conn.Get(ctx, w.path)
+			}
+			return err
+		})
 		number, numberErr := strconv.Atoi(string(data))
 		if e := errors.Join(getErr, numberErr); e != nil {
 			err = errors.Join(err, e)

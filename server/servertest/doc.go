@@ -21,6 +21,7 @@
 //	Member.Kill                    Faults; loses unsynced data always
 //	Member.Pause                   Faults; blocks every actor  always
 //	Partition, Isolate, SlowLink   Faults                      Faults; needs Linux and root, or the test is skipped
+//	DropClients, LimitDisk         not supported               the same
 //	Member.Disk: Hang, Slow        Faults                      not supported
 //	DNS: Set, Hang                 Options.DNS                 not supported
 //

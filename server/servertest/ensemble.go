@@ -36,11 +36,12 @@ type Options struct {
 type Ensemble struct {
 	Members []*Member // in the order of their ids, which start at 1
 
-	t        testing.TB
-	options  Options
-	dir      string
-	network  network
-	releases []func() // release the reserved ports
+	t           testing.TB
+	options     Options
+	dir         string
+	network     network
+	notSeparate error    // is why the members share the loopback interface; nil if they have separate hosts
+	releases    []func() // release the reserved ports
 }
 
 // Start starts an ensemble and returns when all of its members serve clients.
@@ -71,7 +72,7 @@ func New(t testing.TB, o Options) *Ensemble {
 	o.Voters = max(o.Voters, 1)
 	e := &Ensemble{t: t, options: o}
 	size := o.Voters + o.Observers + o.Spares
-	e.network = newNetwork(t, o, size)
+	e.createNetwork(size)
 	var err error
 	e.dir, err = os.MkdirTemp("", "troupe-test-")
 	e.must(err)

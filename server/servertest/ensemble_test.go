@@ -34,6 +34,17 @@ func awaitNode(t *testing.T, m *servertest.Member, path string) {
 
 // Each fault removes the leader, the others continue, and the former leader catches up afterwards.
 func TestFaultsOfTheLeader(t *testing.T) {
+	t.Parallel()
+	testFaultsOfTheLeader(t, nil)
+}
+
+func TestFaultsOfALeaderProcess(t *testing.T) {
+	t.Parallel()
+	testFaultsOfTheLeader(t, servertest.Troupe(t))
+}
+
+func testFaultsOfTheLeader(t *testing.T, program *servertest.Program) {
+	t.Helper()
 	type ensemble = *servertest.Ensemble
 	type member = *servertest.Member
 	faults := map[string]struct{ inject, repair func(ensemble, member) }{
@@ -45,7 +56,7 @@ func TestFaultsOfTheLeader(t *testing.T) {
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
+			e := servertest.Start(t, servertest.Options{Voters: 3, Program: program, Faults: true})
 			former := e.Leader()
 			create(t, former, "/before")
 			fault.inject(e, former)

@@ -66,7 +66,7 @@ func (n *loopback) add(m *Member) ports {
 }
 
 func (*loopback) ip(*Member) string           { return "127.0.0.1" }
-func (*loopback) within(_ *Member, f func())  { f() }
+func (*loopback) within(_ *Member, f func())  { localHost().do(f) }
 func (*loopback) routeClient(*client.Options) {}
 
 func (*loopback) dial(ctx context.Context, address string) (net.Conn, error) {

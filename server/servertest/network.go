@@ -2,8 +2,11 @@ package servertest
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
-	"testing"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/link"
@@ -22,13 +25,44 @@ type network interface {
 	links(m *Member) link.Network
 	// disconnect breaks the connections between a member in the test's process and the others, until the next call of links.
 	disconnect(m *Member)
+	// drop and slow set the faults of one direction. A nil member stands for the test's clients.
 	drop(from, to *Member, dropped bool)
 	slow(from, to *Member, delay time.Duration)
 }
 
-func newNetwork(t testing.TB, o Options, _ int) network {
-	t.Helper()
-	return newLoopback(t, o)
+// createNetwork selects separate hosts for processes with faults if they are available, and otherwise the loopback interface.
+func (e *Ensemble) createNetwork(members int) {
+	e.notSeparate = errors.New("separate hosts need Options.Program and Options.Faults")
+	if e.options.Program != nil && e.options.Faults {
+		var hosts *separateHosts
+		if hosts, e.notSeparate = newSeparateHosts(members); e.notSeparate == nil {
+			e.network = hosts
+			e.t.Cleanup(hosts.close)
+			return
+		}
+	}
+	e.network = newLoopback(e.t, e.options)
+}
+
+// SeparateHosts returns nil if each member has its own host, and otherwise the reason why not. Without separate hosts, a network fault
+// between processes skips the test. With them, only Dial and the methods that use it reach the members.
+func (e *Ensemble) SeparateHosts() error { return e.notSeparate }
+
+// OnHost calls f on the member's host, where f sees the same files and network as the member's process. The function runs on another
+// goroutine, so it must not end the test.
+func (m *Member) OnHost(f func()) { m.e.network.within(m, f) }
+
+// LimitDisk gives a member that has not started yet a DataDir with the given capacity, which only its process and OnHost can see. It needs
+// separate hosts.
+func (m *Member) LimitDisk(bytes int64) {
+	m.e.t.Helper()
+	m.e.needSeparateHosts()
+	var err error
+	if m.OnHost(func() { err = mountTmpfs(m.DataDir(), bytes) }); err != nil {
+		m.e.t.Skipf("this test needs a small file system: %v", err)
+	}
+	m.OnHost(func() { err = os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.ID), 0o644) })
+	m.e.must(err)
 }
 
 // Dial opens a TCP connection from the host of the test's clients. It may be called on any goroutine.
@@ -39,8 +73,17 @@ func (e *Ensemble) Dial(ctx context.Context, address string) (net.Conn, error) {
 // Drop silently stops the traffic from one member to another, in that direction only, until Heal is called.
 func (e *Ensemble) Drop(from, to *Member) {
 	e.t.Helper()
-	e.needFaults()
+	e.needFaults(from, to)
 	e.network.drop(from, to, true)
+}
+
+// DropClients silently stops the requests from the test's clients to a process, its replies, or both, until Heal is called. It needs
+// separate hosts; use a Proxy for a member in the test's process.
+func (e *Ensemble) DropClients(m *Member, requests, replies bool) {
+	e.t.Helper()
+	e.needSeparateHosts()
+	e.network.drop(nil, m, requests)
+	e.network.drop(m, nil, replies)
 }
 
 // Partition silently stops the traffic between two members until Heal is called.
@@ -64,25 +107,43 @@ func (e *Ensemble) Isolate(m *Member) {
 // SlowLink delays the traffic between two members by the given time in each direction, until Heal is called.
 func (e *Ensemble) SlowLink(a, b *Member, delay time.Duration) {
 	e.t.Helper()
-	e.needFaults()
+	e.needFaults(a, b)
 	e.network.slow(a, b, delay)
 	e.network.slow(b, a, delay)
 }
 
 // Heal ends all faults of the network.
 func (e *Ensemble) Heal() {
-	for _, from := range e.Members {
-		from.isolated = false
-		for _, to := range e.Members {
+	ends := append([]*Member{nil}, e.Members...)
+	for _, m := range e.Members {
+		m.isolated = false
+	}
+	for _, from := range ends {
+		for _, to := range ends {
 			e.network.drop(from, to, false)
 			e.network.slow(from, to, 0)
 		}
 	}
 }
 
-func (e *Ensemble) needFaults() {
+// needFaults ends the test unless the network can inject a fault between two members.
+func (e *Ensemble) needFaults(a, b *Member) {
 	e.t.Helper()
 	if !e.options.Faults {
 		e.t.Fatal(errNoFaults)
+	}
+	if a.Program != nil || b.Program != nil {
+		e.needSeparateHosts()
+	}
+}
+
+// needSeparateHosts fails the test if its options rule out separate hosts, and skips it if the machine does.
+func (e *Ensemble) needSeparateHosts() {
+	e.t.Helper()
+	if e.options.Program == nil || !e.options.Faults {
+		e.t.Fatal(e.notSeparate)
+	}
+	if e.notSeparate != nil {
+		e.t.Skipf("this test needs a separate host for each server: %v", e.notSeparate)
 	}
 }

@@ -32,8 +32,7 @@ func startProcess(m *Member) (instance, error) {
 	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = m.Dir(), log, log
 	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}
-	p.cmd.SysProcAttr = processAttributes()
-	if m.e.network.within(m, func() { err = p.cmd.Start() }); err != nil {
+	if err := m.StartCommand(p.cmd); err != nil {
 		return nil, err
 	}
 	go func() {
@@ -41,6 +40,13 @@ func startProcess(m *Member) (instance, error) {
 		close(p.exited)
 	}()
 	return p, nil
+}
+
+// StartCommand starts a process on the member's host. On Linux the process does not outlive the test's process.
+func (m *Member) StartCommand(cmd *exec.Cmd) (err error) {
+	cmd.SysProcAttr = processAttributes()
+	m.OnHost(func() { err = cmd.Start() })
+	return err
 }
 
 // alive returns an error if the process has exited.
@@ -101,6 +107,21 @@ func (p *process) pause(paused bool) error {
 func (m *Member) PID() int {
 	m.e.t.Helper()
 	return m.process().cmd.Process.Pid
+}
+
+// Signal sends a signal to the member's process. If the signal ends the process, the test must call AwaitExit.
+func (m *Member) Signal(signal os.Signal) {
+	m.e.t.Helper()
+	p := m.process()
+	if err := errors.Join(p.alive(), p.cmd.Process.Signal(signal)); err != nil {
+		m.e.t.Fatalf("send the signal %q to %v: %v", signal, m, err)
+	}
+}
+
+// Exited reports whether the member's process has exited although the test did not stop or kill it; see AwaitExit.
+func (m *Member) Exited() bool {
+	m.e.t.Helper()
+	return m.process().alive() != nil
 }
 
 // AwaitExit waits until the member's process exits by itself, and returns the result of exec.Cmd.Wait. Any other exit that the test
