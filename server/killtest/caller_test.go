@@ -14,9 +14,6 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// patience is how long anything may take before a test gives up on it.
-const patience = 30 * time.Second
-
 // longTimeout is that of the sessions that live through all crashes.
 const longTimeout = 60 * time.Second
 

@@ -6,11 +6,11 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // worker is one client of a campaign.
@@ -198,24 +198,17 @@ func (c *campaign) verdict() error {
 
 // awaitGhosts waits until the sessions that nobody holds have expired.
 func (c *campaign) awaitGhosts(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	err := servertest.Poll(ctx, "the ghosts are gone", func() error {
 		names, _, err := c.inspector.conn.Children(ctx, ghostFolder)
-		if err == nil && len(names) == 0 {
-			return nil
+		if err == nil && len(names) > 0 {
+			err = fmt.Errorf("still there: %v", names)
 		}
-		if err != nil {
-			return c.failed(fmt.Errorf("wait for ghosts to go: %w (still there: %v)", err, names))
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return c.failed(fmt.Errorf("ghosts are still there after %v: %v", patience, names))
-		}
+		return err
+	})
+	if err != nil {
+		return c.failed(err)
 	}
+	return nil
 }
 
 // summary is one line about all that was done.
@@ -223,10 +216,4 @@ func (c *campaign) summary() string {
 	t := &c.tally
 	return fmt.Sprintf("%d rounds, %d acknowledged writes and %d refused ones, %d without reply of which %d were carried out; %d comparisons",
 		c.round, t.acknowledged.Load(), t.refused.Load(), t.unknown.Load(), t.survived.Load(), t.checked.Load())
-}
-
-func testContext(t *testing.T, limit time.Duration) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	t.Cleanup(cancel)
-	return ctx
 }

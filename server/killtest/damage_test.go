@@ -5,9 +5,9 @@ import (
 	"path"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -20,13 +20,14 @@ const (
 // there, or it doesn't serve at all and says which file, which byte and what to do. (That recovery gives the same tree
 // for each byte of each file is a test of persistence.)
 func TestDamageAtRest(t *testing.T) {
-	ctx := testContext(t, time.Minute)
+	t.Parallel()
+	ctx := servertest.Context(t)
 	fsys := disk.NewMemFS()
-	more := memSettings{"snapCount": "60", "preAllocSize": "4"}
+	more := settings{"snapCount": "60", "preAllocSize": "4"}
 	m := startMemServer(t, fsys, more)
 	w := newWriter(t, ctx, m)
 	w.write(t, ctx, 60)
-	until(t, ctx, "snapshots are written", func() bool {
+	servertest.Eventually(t, "snapshots are written", func() bool {
 		w.write(t, ctx, 10)
 		return len(snapshotsOn(fsys)) > 2
 	})
@@ -60,14 +61,14 @@ func TestDamageAtRest(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			after := fsys.CrashClone(nil)
 			at := flipByte(t, after, test.file, test.at)
-			server := newMemServer(t, after, more)
-			err := server.Start()
+			server := newMemServer(t)
+			err := server.on(after, more).TryStart()
 			server.Stop()
 			if !test.refused {
 				if err != nil {
 					t.Fatalf("the start is refused: %v", err)
 				}
-				w.compare(t, ctx, after.CrashClone(nil))
+				w.compare(t, servertest.Context(t), after.CrashClone(nil))
 				return
 			}
 			var damage *disk.DamageError

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // soon is how long a test waits for what must not happen. A late machine can only hide a fault, never invent one.
@@ -21,11 +22,12 @@ const soon = 60 * time.Millisecond
 // TestFailingLog makes one operation on the transaction log fail, as a dying disk does. The server must end by itself,
 // acknowledge nothing from that moment on, not even when the disk works again, and have kept what it acknowledged.
 func TestFailingLog(t *testing.T) {
-	smallSegments := memSettings{"preAllocSize": "4", "txnLogSizeLimitInKb": "64"}
+	t.Parallel()
+	smallSegments := settings{"preAllocSize": "4", "txnLogSizeLimitInKb": "64"}
 	cases := []struct {
 		name  string
 		fault disk.Fault
-		more  memSettings
+		more  settings
 	}{
 		{"fsync of a batch", disk.Fault{Op: disk.OpSync, Pattern: "log.*"}, nil},
 		{"third fsync of a batch", disk.Fault{Op: disk.OpSync, Pattern: "log.*", Nth: 3}, nil},
@@ -45,12 +47,12 @@ func TestFailingLog(t *testing.T) {
 	}
 }
 
-func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
-	ctx := testContext(t, time.Minute)
+func testFailingLog(t *testing.T, fault disk.Fault, more settings) {
+	ctx := servertest.Context(t)
 	c := newCampaign(startSeed(), strength{keepers: 3, clerks: 1, tellers: 1})
 	disk := disk.NewMemFS()
 	m := startMemServer(t, disk, more)
-	if err := c.prepare(ctx, m.ClientAddress(), 0); err != nil {
+	if err := c.prepare(ctx, m.Address(), 0); err != nil {
 		t.Fatal(err)
 	}
 	late := newWriter(t, ctx, m)
@@ -61,7 +63,7 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 		}
 		m.fault.Inject(fault)
 		select {
-		case err := <-m.Failed():
+		case err := <-m.Server().Failed():
 			if !errors.Is(err, syscall.EIO) || !errors.Is(err, txnlog.ErrFailed) {
 				t.Errorf("the server ends because of %v; it should say that the log failed, and that it was an I/O error", err)
 			}
@@ -73,8 +75,7 @@ func testFailingLog(t *testing.T, fault disk.Fault, more memSettings) {
 		m.Stop()
 	})
 	again := startMemServer(t, afterPowerCut(disk, c.rng), more)
-	defer again.Stop()
-	if err := c.check(ctx, again.ClientAddress(), again.started); err != nil {
+	if err := c.check(ctx, again.Address(), again.started); err != nil {
 		t.Error(err)
 	}
 	c.leave()
@@ -91,26 +92,26 @@ func (w *writer) mustNotWrite(ctx context.Context, t *testing.T) {
 
 // TestFailingSnapshot makes snapshots fail: the server goes on, nothing is lost, and a later snapshot succeeds.
 func TestFailingSnapshot(t *testing.T) {
+	t.Parallel()
 	for _, op := range []disk.Op{disk.OpCreate, disk.OpWrite, disk.OpSync, disk.OpRename} {
 		t.Run(string(op), func(t *testing.T) {
-			ctx := testContext(t, time.Minute)
+			ctx := servertest.Context(t)
 			fsys := disk.NewMemFS()
-			m := startMemServer(t, fsys, memSettings{"snapCount": "10"})
-			defer m.Stop()
+			m := startMemServer(t, fsys, settings{"snapCount": "10"})
 			writer := newWriter(t, ctx, m)
 			m.fault.Inject(disk.Fault{Op: op, Pattern: "snapshot.*", Err: syscall.EIO})
-			until(t, ctx, "a snapshot is tried", func() bool {
+			servertest.Eventually(t, "a snapshot is tried", func() bool {
 				writer.write(t, ctx, 20)
 				return m.fault.Failed() > 0
 			})
-			until(t, ctx, "the folder of the snapshots has the first one alone", func() bool { return len(snapshotsOn(fsys)) == 1 })
+			servertest.Eventually(t, "the folder of the snapshots has the first one alone", func() bool { return len(snapshotsOn(fsys)) == 1 })
 			m.fault.Clear()
-			until(t, ctx, "a new snapshot is written", func() bool {
+			servertest.Eventually(t, "a new snapshot is written", func() bool {
 				writer.write(t, ctx, 20)
 				return len(snapshotsOn(fsys)) > 1
 			})
 			select {
-			case err := <-m.Failed():
+			case err := <-m.Server().Failed():
 				t.Fatalf("the server ended: %v", err)
 			default:
 			}
@@ -129,24 +130,6 @@ func snapshotsOn(disk *disk.MemFS) (names []string) {
 	return names
 }
 
-// until waits for something that other goroutines bring about.
-func until(t *testing.T, ctx context.Context, what string, done func() bool) {
-	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	limit := time.NewTimer(patience)
-	defer limit.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-limit.C:
-			t.Fatalf("in vain for %v: %s", patience, what)
-		case <-ctx.Done():
-			t.Fatal(ctx.Err())
-		}
-	}
-}
-
 // writer is one client that creates nodes one by one and knows which ones it created.
 type writer struct {
 	caller
@@ -156,7 +139,7 @@ type writer struct {
 
 func newWriter(t *testing.T, ctx context.Context, m *memServer) *writer {
 	w := newWriterOf(1)
-	if _, err := w.attach(ctx, m.ClientAddress()); err != nil {
+	if _, err := w.attach(ctx, m.Address()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.detach)
@@ -194,7 +177,7 @@ func (w *writer) compare(t *testing.T, ctx context.Context, disk *disk.MemFS) {
 	t.Helper()
 	m := startMemServer(t, disk, nil)
 	defer m.Stop()
-	if lost, err := w.attach(ctx, m.ClientAddress()); lost || err != nil {
+	if lost, err := w.attach(ctx, m.Address()); lost || err != nil {
 		t.Fatalf("the session is lost: %v, %v", lost, err)
 	}
 	defer w.detach()

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // filler is a file of somebody else's that fills the disk.
@@ -36,12 +36,12 @@ func fill(t *testing.T, disk *disk.MemFS, free int64) {
 // untilFull writes until a write is refused; before that all must succeed.
 func (w *writer) untilFull(t *testing.T, ctx context.Context, m *memServer) {
 	t.Helper()
-	until(t, ctx, "writes are refused", func() bool {
-		for range 100 {
+	servertest.Eventually(t, "writes are refused", func() bool {
+		for range 1000 {
 			code, ok := w.try(ctx, 1000)
 			if !ok {
 				stillAlive(t, m)
-				t.Fatalf("a write has no answer; the server's log:\n%s", m.log)
+				t.Fatal("a write has no answer")
 			}
 			if code == messages.ErrNotReadOnly {
 				return true
@@ -66,22 +66,23 @@ func (w *writer) readsAll(t *testing.T, ctx context.Context) {
 // TestFullDisk takes the disk's space away: writes are refused, reads go on, nothing acknowledged is lost, and when
 // there is room again writes are accepted without anybody's help.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	cases := []struct {
 		name string
 		free int64 // when the disk gets filled
-		more memSettings
+		more settings
 	}{
-		{"segments of 64 KiB", 17 << 20, memSettings{"preAllocSize": "64"}},
-		{"segments of 8 MiB", 17 << 20, memSettings{"preAllocSize": "8192"}},
-		{"less than what must stay free", 1 << 20, memSettings{"preAllocSize": "64"}},
-		{"nothing at all", 0, memSettings{"preAllocSize": "64"}},
-		{"snapshots are due", 0, memSettings{"preAllocSize": "64", "snapCount": "20"}},
-		{"snapshots are due, large segments", 0, memSettings{"preAllocSize": "8192", "snapCount": "20"}},
+		{"segments of 64 KiB", 17 << 20, settings{"preAllocSize": "64"}},
+		{"segments of 8 MiB", 17 << 20, settings{"preAllocSize": "8192"}},
+		{"less than what must stay free", 1 << 20, settings{"preAllocSize": "64"}},
+		{"nothing at all", 0, settings{"preAllocSize": "64"}},
+		{"snapshots are due", 0, settings{"preAllocSize": "64", "snapCount": "20"}},
+		{"snapshots are due, large segments", 0, settings{"preAllocSize": "8192", "snapCount": "20"}},
 	}
 	for _, test := range cases {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			ctx := testContext(t, time.Minute)
+			ctx := servertest.Context(t)
 			disk := disk.NewMemFS()
 			disk.Capacity = diskBytes
 			m := startMemServer(t, disk, test.more)
@@ -99,11 +100,10 @@ func TestFullDisk(t *testing.T) {
 			w.detach()
 			m.Stop()
 			m = restartFull(t, ctx, w, disk, test.more)
-			defer m.Stop()
 			if err := disk.Remove(filler); err != nil {
 				t.Fatal(err)
 			}
-			until(t, ctx, "there is room and writes are accepted", func() bool {
+			servertest.Eventually(t, "there is room and writes are accepted", func() bool {
 				code, ok := w.try(ctx, 10)
 				return ok && code == messages.ErrOK
 			})
@@ -116,10 +116,10 @@ func TestFullDisk(t *testing.T) {
 }
 
 // restartFull starts the server on the disk that is still full: it serves reads and refuses writes.
-func restartFull(t *testing.T, ctx context.Context, w *writer, disk *disk.MemFS, more memSettings) *memServer {
+func restartFull(t *testing.T, ctx context.Context, w *writer, disk *disk.MemFS, more settings) *memServer {
 	t.Helper()
 	m := startMemServer(t, disk, more)
-	if lost, err := w.attach(ctx, m.ClientAddress()); lost || err != nil {
+	if lost, err := w.attach(ctx, m.Address()); lost || err != nil {
 		t.Fatalf("the session can't be taken up on a full disk: %v, %v", lost, err)
 	}
 	w.readsAll(t, ctx)
@@ -138,16 +138,16 @@ func firstWrite(t *testing.T, ctx context.Context, m *memServer) {
 	go func() {
 		defer close(through)
 		first := newWriterOf(1)
-		if _, err := first.attach(ctx, m.ClientAddress()); err == nil {
+		if _, err := first.attach(ctx, m.Address()); err == nil {
 			first.detach()
 		}
 	}()
-	until(t, ctx, "the first write is through, or the server refuses", func() bool {
+	servertest.Eventually(t, "the first write is through, or the server refuses", func() bool {
 		select {
 		case <-through:
 			return true
 		default:
-			return strings.Contains(m.log.String(), "rejecting writes")
+			return strings.Contains(m.Log(), "rejecting writes")
 		}
 	})
 	cancel()
@@ -157,8 +157,8 @@ func firstWrite(t *testing.T, ctx context.Context, m *memServer) {
 func stillAlive(t *testing.T, m *memServer) {
 	t.Helper()
 	select {
-	case err := <-m.Failed():
-		t.Fatalf("the server ended: %v\nits log:\n%s", err, m.log)
+	case err := <-m.Server().Failed():
+		t.Fatalf("the server ended: %v", err)
 	default:
 	}
 }

@@ -19,8 +19,10 @@ const ghostFolder = "/ghosts"
 type ghost struct {
 	caller
 	addr    string
-	names   []string    // that must be there while the session lives; after settling, those of requests without reply too
-	stayed  atomic.Bool // the connection stood at the moment of the crash
+	names   []string                  // that must be there while the session lives; after settling, those of requests without reply too
+	stayed  bool                      // its session cannot have expired before the last start
+	opened  time.Time                 // before the session was requested
+	heard   atomic.Pointer[time.Time] // when its last successful read was sent
 	granted time.Duration
 	gone    bool // seen without its nodes once
 }
@@ -62,21 +64,43 @@ func (g *ghosts) load(ctx context.Context, round int) {
 		g.all = append(g.all, one)
 		if one.live(ctx) {
 			g.staying.Store(one)
-			<-ctx.Done() // pings keep the session alive until the crash
+			one.stay(ctx)
 			return
 		}
 	}
 }
 
-// mark is called just before a crash: the ghost that is connected now has been heard of by the server a moment ago.
+// stay keeps the session alive until the crash. It reads instead of relying on pings, because only a reply shows that the server has
+// received something.
+func (one *ghost) stay(ctx context.Context) {
+	for {
+		sent := time.Now()
+		if _, err := one.conn.Exists(ctx, ghostFolder); err != nil {
+			return
+		}
+		one.heard.Store(&sent)
+		pause(ctx, one.granted/20)
+	}
+}
+
+// mark is called after a crash. It notes that the connected ghost's session was alive, unless the ghost or the server had stalled.
 func (g *ghosts) mark() {
-	if one := g.staying.Load(); one != nil && one.conn.State().Connected() {
-		one.stayed.Store(true)
+	if one := g.staying.Load(); one != nil {
+		heard := one.heard.Load()
+		one.stayed = heard != nil && time.Since(*heard) < one.granted/2
+	}
+}
+
+// unmark is called after a start that was killed. A server that ran for that long may have expired sessions.
+func (g *ghosts) unmark(ran time.Duration) {
+	for _, one := range g.all {
+		one.stayed = one.stayed && ran < one.granted
 	}
 }
 
 // haunt opens the session and sends the creates.
 func (one *ghost) haunt(ctx context.Context) bool {
+	one.opened = time.Now()
 	if _, err := one.attach(ctx, one.addr); err != nil {
 		return false
 	}
@@ -91,7 +115,7 @@ func (one *ghost) haunt(ctx context.Context) bool {
 func (one *ghost) live(ctx context.Context) (stays bool) {
 	for len(one.flight) > 0 {
 		o, r, ok := one.await(ctx)
-		if !ok {
+		if !ok || r.code == messages.ErrSessionExpired && time.Since(one.opened) >= one.granted {
 			return false
 		}
 		if r.code != messages.ErrOK {
@@ -165,9 +189,10 @@ func (one *ghost) judge(ctx context.Context, addr string, there map[string]bool,
 		one.gone = true
 	case len(there) == 0:
 		one.gone = true
-		if one.stayed.Load() && fresh < one.granted {
+		if one.stayed && fresh < one.granted {
 			wrong("its nodes are gone %v after the start, but its timeout is %v and it was connected until the crash", fresh, one.granted)
 		}
+		one.timeout = longTimeout // it also limits the handshake
 		lost, err := one.attach(ctx, addr)
 		one.caller.detach()
 		if err == nil && !lost {
@@ -177,6 +202,6 @@ func (one *ghost) judge(ctx context.Context, addr string, there map[string]bool,
 	case len(there) != len(one.names):
 		wrong("of its nodes %v only these are there: %v", one.names, there)
 	}
-	one.stayed.Store(false) // what comes after the next start is another matter
+	one.stayed = false // what comes after the next start is another matter
 	return nil
 }

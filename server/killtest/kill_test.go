@@ -2,21 +2,28 @@ package killtest
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var (
 	roundsFlag = flag.Int("rounds", 5, "how many times TestKill kills the server")
 	seedFlag   = flag.Uint64("seed", 0, "where chance begins; 0: at the time")
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // startSeed is the seed of a test: the one that was asked for, or a new one.
 func startSeed() uint64 {
@@ -39,37 +46,22 @@ const (
 // killer runs one server process through its lives.
 type killer struct {
 	*campaign
-	process
-	t     *testing.T
-	kills map[string]int
-	files struct{ snapshots, segments int } // that came while somebody looked
+	*servertest.Member
+	t       *testing.T
+	started time.Time // before the last start
+	kills   map[string]int
 }
 
 // TestKill kills the real program again and again while many clients write, and compares everything after each start.
 func TestKill(t *testing.T) {
-	seed := startSeed()
-	folder, err := os.MkdirTemp("", "troupe-kill-")
-	if err != nil {
+	t.Parallel()
+	c := newCampaign(startSeed(), strength{keepers: 5, clerks: 3, tellers: 3})
+	t.Logf("seed %d, %d rounds", c.seed, *roundsFlag)
+	k := &killer{campaign: c, Member: newServer(t, servertest.Troupe(t)), t: t, kills: map[string]int{}}
+	if err := k.run(); err != nil {
 		t.Fatal(err)
-	}
-	t.Logf("seed %d, %d rounds, folder %s", seed, *roundsFlag, folder)
-	log, err := os.Create(filepath.Join(folder, "server.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	k := &killer{t: t, kills: map[string]int{}, campaign: newCampaign(seed, strength{keepers: 5, clerks: 3, tellers: 3})}
-	k.process = process{binary: buildServer(t, folder), data: filepath.Join(folder, "data"), log: log}
-	if err := k.run(testContext(t, time.Duration(*roundsFlag)*10*time.Second+2*time.Minute)); err != nil {
-		if k.cmd != nil && k.cmd.ProcessState == nil {
-			_ = k.cmd.Process.Kill()
-		}
-		t.Fatalf("%v\nthe data is kept in %s, the server's words in %s", err, k.data, log.Name())
 	}
 	t.Log(k.report())
-	_ = log.Close()
-	if err := os.RemoveAll(folder); err != nil {
-		t.Log(err)
-	}
 }
 
 func (k *killer) report() string {
@@ -80,19 +72,15 @@ func (k *killer) report() string {
 	return k.summary() + "; ends by phase: " + strings.Join(kills, ", ")
 }
 
-func (k *killer) run(ctx context.Context) error {
+func (k *killer) run() error {
 	begun := time.Now()
-	if err := k.launch(k.draw()); err != nil {
-		return err
-	}
-	addr, err := k.ready(ctx)
-	if err != nil {
-		return err
-	}
-	if err := k.prepare(ctx, addr, 4000); err != nil {
+	k.launch()
+	k.AwaitServing()
+	if err := k.prepare(servertest.Context(k.t), k.Address(), 4000); err != nil {
 		return err
 	}
 	for round := range *roundsFlag {
+		ctx := servertest.Context(k.t)
 		if err := k.play(ctx); err != nil {
 			return err
 		}
@@ -107,13 +95,35 @@ func (k *killer) run(ctx context.Context) error {
 	return k.terminate()
 }
 
-// draw picks the settings of a start: small numbers make snapshots, new segments and purges come often.
-func (k *killer) draw() settings {
-	return settings{
-		snapCount:  [...]int{50, 200, 1000, 5000, 100000}[k.rng.IntN(5)],
-		preAllocKB: [...]int{4, 16, 64, 1024, 65536}[k.rng.IntN(5)],
-		compress:   k.rng.IntN(2) == 0,
+// launch starts the process with new settings: small numbers make snapshots, new segments and purges come often.
+func (k *killer) launch() {
+	snapCount := [...]string{"50", "200", "1000", "5000", "100000"}[k.rng.IntN(5)]
+	segmentKB := [...]string{"4", "16", "64", "1024", "65536"}[k.rng.IntN(5)]
+	settings{
+		"snapCount": snapCount, "preAllocSize": segmentKB, "txnLogSizeLimitInKb": segmentKB,
+		"snapshot.compression.method": [...]string{"zstd", ""}[k.rng.IntN(2)],
+	}.apply(k.Member)
+	k.started = time.Now()
+	k.Start()
+}
+
+// kill sends SIGKILL, and returns an error if the process has exited for another reason.
+func (k *killer) kill() error {
+	k.Signal(os.Kill)
+	var exit *exec.ExitError
+	if err := k.AwaitExit(); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+		return errors.Join(errors.New("the server did not exit because of SIGKILL"), err)
 	}
+	return nil
+}
+
+// terminate sends SIGTERM, and returns an error unless the process exits with 0.
+func (k *killer) terminate() error {
+	k.Signal(syscall.SIGTERM)
+	if err := k.AwaitExit(); err != nil {
+		return fmt.Errorf("stop the server with SIGTERM: %w", err)
+	}
+	return nil
 }
 
 // play is one round: load, an end of some kind, a start, the comparison.
@@ -123,9 +133,6 @@ func (k *killer) play(ctx context.Context) error {
 	}[k.rng.IntN(11)]
 	var ended error
 	k.load(ctx, func(<-chan struct{}) { ended = k.end(ctx, phase) })
-	if ended == nil {
-		ended = k.calm()
-	}
 	if ended != nil {
 		return k.failed(ended)
 	}
@@ -134,14 +141,9 @@ func (k *killer) play(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := k.launch(k.draw()); err != nil {
-		return err
-	}
-	addr, err := k.ready(ctx)
-	if err != nil {
-		return k.failed(err)
-	}
-	return k.check(ctx, addr, k.started)
+	k.launch()
+	k.AwaitServing()
+	return k.check(ctx, k.Address(), k.started)
 }
 
 // end waits for the moment and ends the server.
@@ -160,20 +162,16 @@ func (k *killer) end(ctx context.Context, phase string) error {
 		pause(ctx, moment)
 	}
 	k.kills[phase]++
-	k.ghosts.mark()
+	defer k.ghosts.mark()
 	return k.kill()
 }
 
 // killStarts kills the server while it starts: twice at a random moment, or once just after it has begun to serve.
 func (k *killer) killStarts(ctx context.Context, phase string) error {
 	for range 2 {
-		if err := k.launch(k.draw()); err != nil {
-			return err
-		}
+		k.launch()
 		if phase == twice {
-			if _, err := k.ready(ctx); err != nil {
-				return k.failed(err)
-			}
+			k.AwaitServing()
 		} else {
 			pause(ctx, time.Duration(k.rng.IntN(40_000))*time.Microsecond)
 		}
@@ -181,6 +179,7 @@ func (k *killer) killStarts(ctx context.Context, phase string) error {
 		if err := k.kill(); err != nil {
 			return err
 		}
+		k.ghosts.unmark(time.Since(k.started))
 	}
 	return nil
 }
@@ -191,12 +190,12 @@ func (k *killer) spot(ctx context.Context, phase string) bool {
 	defer limit.Stop()
 	look := time.NewTicker(100 * time.Microsecond)
 	defer look.Stop()
-	before := newestName(filepath.Join(k.data, "troupe", "log"))
+	before := newestName(filepath.Join(k.DataDir(), "troupe", "log"))
 	for {
-		if phase == inRoll && newestName(filepath.Join(k.data, "troupe", "log")) != before {
+		if phase == inRoll && newestName(filepath.Join(k.DataDir(), "troupe", "log")) != before {
 			return true
 		}
-		if temps, _ := filepath.Glob(filepath.Join(k.data, "troupe", "snapshots", "*.tmp")); phase == inSnapshot && len(temps) > 0 {
+		if temps, _ := filepath.Glob(filepath.Join(k.DataDir(), "troupe", "snapshots", "*.tmp")); phase == inSnapshot && len(temps) > 0 {
 			pause(ctx, time.Duration(k.rng.IntN(4000))*time.Microsecond)
 			return true
 		}

@@ -1,86 +1,76 @@
 package killtest
 
 import (
-	"bytes"
 	"errors"
 	"math/rand/v2"
 	"strconv"
-	"sync"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+// settings are the keys of zoo.cfg that change from start to start.
+type settings map[string]string
+
+// newServer configures a standalone server, which is a process unless program is nil.
+func newServer(t *testing.T, program *servertest.Program, keys ...string) *servertest.Member {
+	t.Helper()
+	keys = append(keys, "admin.enableServer=false", "preAllocSize=")
+	return servertest.New(t, servertest.Options{Program: program, Keys: servertest.Keys(keys...)}).Members[0]
+}
+
+// apply replaces the settings of the previous start.
+func (s settings) apply(m *servertest.Member) {
+	m.Configure()
+	for key, value := range s {
+		m.Set(key + "=" + value)
+	}
+}
 
 // memServer is a whole server in this process, on a disk in memory whose power can be cut and whose operations can be
 // made to fail.
 type memServer struct {
-	*server.Server
+	*servertest.Member
 	fault   *disk.FaultFS
 	started time.Time
-	log     *words
 }
 
-// words is what a server has written to its log.
-type words struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (w *words) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.text.Write(p)
-}
-
-func (w *words) String() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.text.String()
-}
-
-// memSettings are keys of the configuration beside those that all servers in memory have.
-type memSettings map[string]string
-
-// newMemServer makes a server that isn't started.
-func newMemServer(t *testing.T, fsys *disk.MemFS, more memSettings) *memServer {
+// newMemServer creates a server without a disk. A panic in its log fails the test, because supervision hides it from the clients.
+func newMemServer(t *testing.T) *memServer {
 	t.Helper()
-	keys := map[string]string{
-		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": "/troupe-test-data", "admin.enableServer": "false",
-		"tickTime": "100", "minSessionTimeout": "200", "maxSessionTimeout": "120000", "maxClientCnxns": "0",
-	}
-	for key, value := range more {
-		keys[key] = value
-	}
-	conf, _, err := config.Load("", nil, keys)
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := &memServer{fault: disk.NewFaultFS(fsys), started: time.Now(), log: &words{}}
-	log := zerolog.New(m.log).Level(zerolog.InfoLevel)
-	if m.Server, err = server.New(server.Options{Config: conf, FS: m.fault, Log: log}); err != nil {
-		t.Fatal(err)
-	}
+	m := &memServer{Member: newServer(t, nil, "dataDir=/troupe-test-data")}
+	t.Cleanup(func() {
+		for line := range strings.Lines(m.Log()) {
+			if strings.Contains(line, "panicked") || strings.Contains(line, "goroutine ") {
+				t.Errorf("the server panicked: %s", line)
+			}
+		}
+	})
+	return m
+}
+
+// on sets the disk and the settings for the next start, and returns m.
+func (m *memServer) on(fsys *disk.MemFS, more settings) *memServer {
+	m.fault, m.started = disk.NewFaultFS(fsys), time.Now()
+	m.FS = m.fault
+	more.apply(m.Member)
 	return m
 }
 
 // startMemServer starts a server that must start.
-func startMemServer(t *testing.T, disk *disk.MemFS, more memSettings) *memServer {
+func startMemServer(t *testing.T, fsys *disk.MemFS, more settings) *memServer {
 	t.Helper()
-	m := newMemServer(t, disk, more)
-	if err := m.Start(); err != nil {
-		t.Fatal(err)
-	}
+	m := newMemServer(t)
+	m.on(fsys, more).Start()
 	return m
 }
 
 // drawMem picks settings for which snapshots, new segments and purges come often.
-func drawMem(rng *rand.Rand) memSettings {
-	s := memSettings{
+func drawMem(rng *rand.Rand) settings {
+	s := settings{
 		"snapCount":    strconv.Itoa([...]int{10, 40, 200, 100000}[rng.IntN(4)]),
 		"preAllocSize": strconv.Itoa([...]int{4, 4, 16, 256}[rng.IntN(4)]),
 	}
@@ -101,11 +91,10 @@ func afterPowerCut(disk *disk.MemFS, rng *rand.Rand) *disk.MemFS {
 
 // startCut starts a server and cuts its power so many changes later. It reports whether the server served; it is gone
 // in any case.
-func startCut(t *testing.T, fsys *disk.MemFS, changes int, more memSettings) (served bool) {
+func (m *memServer) startCut(t *testing.T, fsys *disk.MemFS, changes int, more settings) (served bool) {
 	t.Helper()
-	m := newMemServer(t, fsys, more)
-	m.fault.CutPower(changes)
-	err := m.Start()
+	m.on(fsys, more).fault.CutPower(changes)
+	err := m.TryStart()
 	if err != nil && !errors.Is(err, disk.ErrPowerCut) {
 		t.Fatalf("start with the power cut after %d changes: %v", changes, err)
 	}
