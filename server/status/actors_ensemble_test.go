@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -16,24 +15,21 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
 // awaitActors polls the actors of a member until a condition holds.
-func awaitActors(t *testing.T, s *server.Server, member int, holds func(*status.Actors) bool) *status.Actors {
+func awaitActors(t *testing.T, m *servertest.Member, member int, holds func(*status.Actors) bool) (a *status.Actors) {
 	t.Helper()
-	poll := time.NewTicker(50 * time.Millisecond)
-	defer poll.Stop()
-	for deadline := time.Now().Add(time.Minute); ; <-poll.C {
-		_, text := request(t, s, http.MethodGet, fmt.Sprint("/actors?member=", member))
-		a := &status.Actors{}
-		if err := json.Unmarshal([]byte(text), a); err == nil && holds(a) {
-			return a
+	servertest.Await(t, "the actors are as expected", func() error {
+		text := m.HTTP(http.MethodGet, fmt.Sprint("/actors?member=", member), "").Body
+		if a = new(status.Actors); json.Unmarshal([]byte(text), a) != nil || !holds(a) {
+			return fmt.Errorf("unexpected actors: %s", text)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("unexpected actors: %s", text)
-		}
-	}
+		return nil
+	})
+	return a
 }
 
 func nodeOf(a *status.Actors, id string) status.ActorNode {
@@ -46,7 +42,6 @@ func nodeOf(a *status.Actors, id string) status.ActorNode {
 // TestActorsOfAStuckStage blocks a stage on the leader before the first request, and asks a follower.
 func TestActorsOfAStuckStage(t *testing.T) {
 	t.Parallel()
-	keys := map[string]string{"syncLimit": "300"} // a pause of the machine must not change the leader
 	var block atomic.Bool
 	entered := make(chan struct{}, 1)
 	gate := stageOf("gate", custom.BeforePrep, func() {
@@ -55,24 +50,24 @@ func TestActorsOfAStuckStage(t *testing.T) {
 			<-t.Context().Done()
 		}
 	})
-	e := embed(t, server.EmbedOptions{Servers: 3, Stages: []custom.Spec{gate}, Keys: keys})
-	c := connect(t, e)
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{gate}})
+	c := e.Connect()
 	block.Store(true)
 	go func() { _, _ = c.Create(t.Context(), "/a", nil, client.Persistent) }() // it never completes
-	<-entered
+	servertest.Receive(t, "the stage blocks", entered)
 	leader := e.Leader()
-	follower, other := leader%3+1, (leader+1)%3+1
-	a := awaitActors(t, e.Server(follower), leader, func(a *status.Actors) bool {
+	follower, other := e.Running(leader)[0], e.Running(leader)[1]
+	a := awaitActors(t, follower, leader.ID, func(a *status.Actors) bool {
 		return a.Bottleneck != nil && a.Bottleneck.Node == "stage-gate" && a.Bottleneck.Cause == "stuck"
 	})
 	if n := nodeOf(a, "stage-gate"); n.State != "stuck" || n.Busy != 1 || n.Place != "before-prep" || len(a.Members) != 3 {
 		t.Errorf("the stage: %+v; members: %v", n, a.Members)
 	}
-	e.StopServer(other)
-	for _, id := range []int{other, 9} {
-		awaitActors(t, e.Server(follower), id, func(a *status.Actors) bool { return a.Problem != "" && len(a.Members) == 3 })
+	other.Stop()
+	for _, id := range []int{other.ID, 9} {
+		awaitActors(t, follower, id, func(a *status.Actors) bool { return a.Problem != "" && len(a.Members) == 3 })
 	}
-	if code, _ := request(t, e.Server(follower), http.MethodGet, "/console/api/actors?member=x"); code != http.StatusBadRequest {
+	if code := follower.HTTP(http.MethodGet, "/console/api/actors?member=x", "").Status; code != http.StatusBadRequest {
 		t.Errorf("an invalid member returns %d", code)
 	}
 }
@@ -94,7 +89,7 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	t.Parallel()
 	var armed atomic.Bool
 	viewer := map[string]string{"admin.viewers": "ip:127.0.0.1"} // otherwise the caller is an admin, who sees all names
-	e := embed(t, server.EmbedOptions{Keys: viewer, Change: func(_ int, o *server.Options) {
+	e := servertest.Start(t, servertest.Options{Keys: viewer, Change: func(_ *servertest.Member, o *server.Options) {
 		o.Wrap = func(name string, inner actor.Actor) actor.Actor {
 			if name == "prep" {
 				return panicsOnce{inner, &armed}
@@ -102,7 +97,7 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 			return inner
 		}
 	}})
-	c := connect(t, e)
+	c := e.Connect()
 	if _, err := c.Create(t.Context(), "/closed", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +107,7 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	}
 	armed.Store(true)
 	go func() { _, _ = c.Create(t.Context(), "/a", nil, client.Persistent) }() // the panic closes the connection
-	a := awaitActors(t, e.Server(1), 0, func(a *status.Actors) bool { return nodeOf(a, "prep").Restarts == 1 })
+	a := awaitActors(t, e.Members[0], 0, func(a *status.Actors) bool { return nodeOf(a, "prep").Restarts == 1 })
 	text, err := json.Marshal(a)
 	if err != nil {
 		t.Fatal(err)

@@ -1,80 +1,57 @@
 package status_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-func download(t *testing.T, s *server.Server, path string) []byte {
+func download(t *testing.T, m *servertest.Member, path string) []byte {
 	t.Helper()
-	response, err := http.Get("http://" + s.AdminAddress() + path)
-	if err != nil {
-		t.Fatal(err)
+	r := m.HTTP(http.MethodGet, path, "")
+	if r.Status != http.StatusOK {
+		t.Fatalf("GET %s: status %d: %.200s", path, r.Status, r.Body)
 	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("GET %s: status %d, %v: %.200s", path, response.StatusCode, err, body)
-	}
-	return body
+	return []byte(r.Body)
 }
 
 // awaitCharts polls until a server's charts have samples of all three members and an event with the given text.
-func awaitCharts(t *testing.T, s *server.Server, text string) {
+func awaitCharts(t *testing.T, m *servertest.Member, text string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	poll := time.NewTicker(50 * time.Millisecond)
-	defer poll.Stop()
-	for {
-		body := download(t, s, "/console/api/charts")
+	servertest.Await(t, "the charts have all members and the event "+text, func() error {
+		body := download(t, m, "/console/api/charts")
 		var charts status.Charts
 		if err := json.Unmarshal(body, &charts); err != nil {
 			t.Fatal(err)
 		}
 		sampled := 0
-		for _, m := range charts.Members {
-			if m.Series["connections"] != nil {
+		for _, member := range charts.Members {
+			if member.Series["connections"] != nil {
 				sampled++
 			}
 		}
 		if sampled == 3 && strings.Contains(string(body), text) {
-			return
+			return nil
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			t.Fatalf("the charts lack a member or %q: %s", text, body)
-		}
-	}
+		return fmt.Errorf("the charts are %s", body)
+	})
 }
 
 // TestChartsOutliveAMember stops and restarts a member, and checks that its history stays available.
 func TestChartsOutliveAMember(t *testing.T) {
 	t.Parallel()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 3})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	gone := e.Leader()
-	left := gone%3 + 1
-	awaitCharts(t, e.Server(left), "became the leader")
-	download(t, e.Server(left), "/backup")
-	awaitCharts(t, e.Server(left), "created a backup")
-	e.StopServer(gone)
-	awaitCharts(t, e.Server(left), fmt.Sprintf("server %d started, release", gone))
-	if err := e.StartServer(t.Context(), gone); err != nil {
-		t.Fatal(err)
-	}
-	awaitCharts(t, e.Server(gone), fmt.Sprintf("server %d restarted, release", gone))
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	gone, left := e.Leader(), e.Follower()
+	awaitCharts(t, left, "became the leader")
+	download(t, left, "/backup")
+	awaitCharts(t, left, "created a backup")
+	gone.Stop()
+	awaitCharts(t, left, fmt.Sprintf("server %d started, release", gone.ID))
+	gone.Restart()
+	awaitCharts(t, gone, fmt.Sprintf("server %d restarted, release", gone.ID))
 }

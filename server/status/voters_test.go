@@ -5,49 +5,38 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// fourVoters starts an ensemble, and returns it with its leader and one follower.
-func fourVoters(t *testing.T, removeAfter string) (e *server.Embedded, leader, follower int) {
+// fourVoters starts an ensemble, and returns its leader and one follower.
+func fourVoters(t *testing.T, removeAfter string) (leader, follower *servertest.Member) {
 	t.Helper()
 	keys := map[string]string{"reconfigEnabled": "true", "members.removeAfter": removeAfter}
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 4, Keys: keys})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	leader = e.Leader()
-	await(t, e.Server(leader), status.OK, "")
-	return e, leader, leader%4 + 1
+	e := servertest.Start(t, servertest.Options{Voters: 4, Keys: keys})
+	await(t, e.Leader(), status.OK, "")
+	return e.Leader(), e.Follower()
 }
 
 func TestAutomaticRemovalIsDegraded(t *testing.T) {
-	e, leader, follower := fourVoters(t, "1")
-	e.StopServer(follower)
-	await(t, e.Server(leader), status.Degraded, status.FewVoters)
-	e.StopServer(leader)
-	if err := e.StartServer(t.Context(), leader); err != nil {
-		t.Fatal(err)
-	}
-	if r := await(t, e.Server(leader), status.Degraded, status.FewVoters); r.Voters != 3 || r.ExpectedVoters != 4 {
+	t.Parallel()
+	leader, follower := fourVoters(t, "1")
+	follower.Stop()
+	await(t, leader, status.Degraded, status.FewVoters)
+	leader.Restart()
+	if r := await(t, leader, status.Degraded, status.FewVoters); r.Voters != 3 || r.ExpectedVoters != 4 {
 		t.Errorf("after a restart: %d of %d voters", r.Voters, r.ExpectedVoters)
 	}
 }
 
 func TestLeaveEndsInOK(t *testing.T) {
-	e, leader, follower := fourVoters(t, "0")
-	e.StopServer(follower)
-	response, err := http.Post(fmt.Sprintf("http://%s/leave?member=%d", e.Server(leader).AdminAddress(), follower), "", nil)
-	if err != nil {
-		t.Fatal(err)
+	t.Parallel()
+	leader, follower := fourVoters(t, "0")
+	follower.Stop()
+	if r := leader.HTTP(http.MethodPost, fmt.Sprint("/leave?member=", follower.ID), ""); r.Status != http.StatusOK {
+		t.Fatal(r.Status, r.Body)
 	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		t.Fatal(response.Status)
-	}
-	if r := await(t, e.Server(leader), status.OK, ""); r.Voters != 3 || r.ExpectedVoters != 0 {
+	if r := await(t, leader, status.OK, ""); r.Voters != 3 || r.ExpectedVoters != 0 {
 		t.Errorf("%d of %d voters", r.Voters, r.ExpectedVoters)
 	}
 }
