@@ -1,147 +1,116 @@
 package clients_test
 
 import (
-	"context"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// ensemble is an embedded ensemble with query helpers.
-type ensemble struct {
-	*server.Embedded
-	t *testing.T
-}
-
-func start(t *testing.T, o server.EmbedOptions) ensemble {
-	t.Helper()
-	e, err := server.Embed(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return ensemble{e, t}
-}
-
-// connect opens a session with a member.
-func (e ensemble) connect(n int, timeout time.Duration) *client.Client {
-	e.t.Helper()
-	c, err := client.Connect(e.t.Context(), client.Options{Servers: []string{e.Address(n)}, Timeout: timeout, KeepSession: true})
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	e.t.Cleanup(func() { _ = c.Close() })
-	return c
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // get queries a member's console API.
-func get[T any](e ensemble, n int, path string) T {
-	e.t.Helper()
-	answer, found := ask[T](e, n, path)
+func get[T any](t *testing.T, m *servertest.Member, path string) T {
+	t.Helper()
+	answer, found := ask[T](t, m, path)
 	if !found {
-		e.t.Fatalf("%s: member %d finds nothing", path, n)
+		t.Fatalf("%s: %v finds nothing", path, m)
 	}
 	return answer
 }
 
 // ask queries a member's console API. found is false for a 404, which can mean that the member has not caught up yet.
-func ask[T any](e ensemble, n int, path string) (answer T, found bool) {
-	e.t.Helper()
-	r, err := http.Get("http://" + e.Server(n).AdminAddress() + "/console/api/" + path)
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	defer r.Body.Close()
-	if r.StatusCode == http.StatusNotFound {
+func ask[T any](t *testing.T, m *servertest.Member, path string) (answer T, found bool) {
+	t.Helper()
+	r := m.HTTP(http.MethodGet, "/console/api/"+path, "")
+	if r.Status == http.StatusNotFound {
 		return answer, false
 	}
-	if err := json.NewDecoder(r.Body).Decode(&answer); err != nil || r.StatusCode != http.StatusOK {
-		e.t.Fatalf("%s: %s, %v", path, r.Status, err)
+	if err := json.Unmarshal([]byte(r.Body), &answer); err != nil || r.Status != http.StatusOK {
+		t.Fatalf("%s: status %d, %v", path, r.Status, err)
 	}
 	return answer, true
 }
 
 // await polls until a response satisfies good.
-func await[T any](e ensemble, n int, path string, good func(T) bool) T {
-	e.t.Helper()
-	ctx, cancel := context.WithTimeout(e.t.Context(), 20*time.Second)
-	defer cancel()
-	for {
-		answer, found := ask[T](e, n, path)
-		if found && good(answer) {
-			return answer
+func await[T any](t *testing.T, m *servertest.Member, path string, good func(T) bool) (response T) {
+	t.Helper()
+	servertest.Await(t, fmt.Sprintf("%s of %v is as expected", path, m), func() error {
+		var found bool
+		if response, found = ask[T](t, m, path); !found || !good(response) {
+			return fmt.Errorf("it is %+v", response)
 		}
-		if ctx.Err() != nil {
-			e.t.Fatalf("%s of member %d stays %+v", path, n, answer)
-		}
-	}
+		return nil
+	})
+	return response
 }
 
 // TestEachMemberKnowsAllClients checks that every member reports the clients of other members, disconnected sessions and unreachable
 // members.
 func TestEachMemberKnowsAllClients(t *testing.T) {
-	e := start(t, server.EmbedOptions{Servers: 3})
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
 	ctx := t.Context()
 	var ids []clients.ID
-	for n := 1; n <= 3; n++ {
-		c := e.connect(n, 30*time.Second)
+	for _, m := range e.Members {
+		c := m.Connect()
 		id, _ := c.Session()
 		ids = append(ids, clients.ID(id))
-		if _, err := c.Create(ctx, fmt.Sprintf("/app-%d", n), nil, client.Ephemeral); err != nil {
+		if _, err := c.Create(ctx, fmt.Sprintf("/app-%d", m.ID), nil, client.Ephemeral); err != nil {
 			t.Fatal(err)
 		}
 		if _, _, err := c.GetW(ctx, "/"); err != nil {
 			t.Fatal(err)
 		}
-		if n == 3 {
+		if m.ID == 3 {
 			c.Abandon()
 		}
 	}
-	for n := 1; n <= 3; n++ {
-		l := await(e, n, "clients?by=ephemerals", func(l clients.List) bool {
+	for _, m := range e.Members {
+		l := await(t, m, "clients?by=ephemerals", func(l clients.List) bool {
 			return l.Sessions == 3 && l.Gone == 1 && l.Clients[2].Ephemerals == 1
 		})
 		if len(l.Missing) != 0 || l.Matching != 3 {
-			t.Errorf("member %d: %+v", n, l)
+			t.Errorf("%v: %+v", m, l)
 		}
 		for _, c := range l.Clients {
 			gone := c.Session == ids[2]
-			if gone != (c.State == clients.Gone) || gone != (c.Address == "") || c.LeftMs == nil || *c.LeftMs > 31_000 {
-				t.Errorf("member %d tells %+v", n, c)
+			if gone != (c.State == clients.Gone) || gone != (c.Address == "") || c.LeftMs == nil || *c.LeftMs > 61_000 {
+				t.Errorf("%v tells %+v", m, c)
 			}
 			if !gone && (c.Watches != 1 || c.Requests != 2 || c.BytesIn == 0 || c.BytesOut == 0 || ids[c.Member-1] != c.Session) {
-				t.Errorf("member %d tells %+v", n, c)
+				t.Errorf("%v tells %+v", m, c)
 			}
 		}
-		if w := get[clients.Watching](e, n, "watchers?path=/"); len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
-			t.Errorf("member %d knows who watches: %+v", n, w)
+		if w := get[clients.Watching](t, m, "watchers?path=/"); len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
+			t.Errorf("%v knows who watches: %+v", m, w)
 		}
-		if b := get[clients.Below](e, n, "watchers?path=/&below=true"); b.Watches != 2 || b.Sessions != 2 {
-			t.Errorf("member %d counts watches: %+v", n, b)
+		if b := get[clients.Below](t, m, "watchers?path=/&below=true"); b.Watches != 2 || b.Sessions != 2 {
+			t.Errorf("%v counts watches: %+v", m, b)
 		}
-		if b := get[clients.Below](e, n, "watchers?path=/app-1&below=true"); b.Watches != 0 {
-			t.Errorf("member %d counts watches elsewhere: %+v", n, b)
+		if b := get[clients.Below](t, m, "watchers?path=/app-1&below=true"); b.Watches != 0 {
+			t.Errorf("%v counts watches elsewhere: %+v", m, b)
 		}
-		s := get[clients.Session](e, n, "session?id="+ids[0].String())
+		s := get[clients.Session](t, m, "session?id="+ids[0].String())
 		if len(s.Paths) != 1 || s.Paths[0] != "/app-1" || len(s.Watched) != 1 || s.Watched[0].Path != "/" {
-			t.Errorf("member %d tells of a session: %+v", n, s)
+			t.Errorf("%v tells of a session: %+v", m, s)
 		}
 	}
-	before := await(e, 1, "session?id="+ids[2].String(), func(s clients.Session) bool { return s.LeftMs != nil })
-	await(e, 2, "session?id="+ids[2].String(), func(s clients.Session) bool { return s.LeftMs != nil && *s.LeftMs < *before.LeftMs })
-	away := e.Leader()%3 + 1
-	e.StopServer(away)
-	l := await(e, e.Leader(), "clients", func(l clients.List) bool { return len(l.Missing) == 1 })
-	if int(l.Missing[0].Member) != away || l.Missing[0].Problem == "" {
+	before := await(t, e.Members[0], "session?id="+ids[2].String(), func(s clients.Session) bool { return s.LeftMs != nil })
+	await(t, e.Members[1], "session?id="+ids[2].String(), func(s clients.Session) bool {
+		return s.LeftMs != nil && *s.LeftMs < *before.LeftMs
+	})
+	away := e.Follower()
+	away.Stop()
+	l := await(t, e.Leader(), "clients", func(l clients.List) bool { return len(l.Missing) == 1 })
+	if int(l.Missing[0].Member) != away.ID || l.Missing[0].Problem == "" {
 		t.Errorf("a member is away: %+v", l.Missing)
 	}
 	for _, c := range l.Clients {
@@ -153,11 +122,12 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 
 // TestEndLetsTheNextOneIn has a follower end the session of a lock holder that is connected to another member.
 func TestEndLetsTheNextOneIn(t *testing.T) {
-	e := start(t, server.EmbedOptions{Servers: 3})
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
 	ctx := t.Context()
 	leader := e.Leader()
-	asked, served := leader%3+1, (leader+1)%3+1
-	holder, next := e.connect(served, time.Minute), e.connect(leader, time.Minute)
+	asked, served := e.Running(leader)[0], e.Running(leader)[1]
+	holder, next := served.Connect(), leader.Connect()
 	if _, err := next.Create(ctx, "/lock", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -170,48 +140,40 @@ func TestEndLetsTheNextOneIn(t *testing.T) {
 		names = append(names, name)
 	}
 	held, _ := holder.Session()
-	l := await(e, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 })
+	l := await(t, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 })
 	if first := l.Places[0]; l.Recipe != clients.RecipeLock || "/lock/"+first.Name != names[0] || !first.Holds || l.Places[1].Holds ||
-		first.Client == nil || int(first.Client.Member) != served {
+		first.Client == nil || int(first.Client.Member) != served.ID {
 		t.Errorf("the line is %+v", l)
 	}
-	if all := get[clients.Lines](e, asked, "locks"); len(all.Lines) != 1 || all.Lines[0].Path != "/lock" || all.Lines[0].Length != 2 {
+	if all := get[clients.Lines](t, asked, "locks"); len(all.Lines) != 1 || all.Lines[0].Path != "/lock" || all.Lines[0].Length != 2 {
 		t.Errorf("the lines are %+v", all)
 	}
 	id := clients.ID(held).String()
-	legacy := get[clients.Legacy](e, asked, "session/legacy?id="+id)
+	legacy := get[clients.Legacy](t, asked, "session/legacy?id="+id)
 	if legacy.Ephemerals != 1 || len(legacy.Passes) != 1 || len(legacy.Passes[0].To) != 1 || "/lock/"+legacy.Passes[0].To[0].Name != names[1] {
 		t.Errorf("the session would leave %+v", legacy)
 	}
-	r, err := http.Post("http://"+e.Server(asked).AdminAddress()+"/sessions/"+id+"/end", "", nil)
-	if err != nil {
-		t.Fatal(err)
+	if r := asked.HTTP(http.MethodPost, "/sessions/"+id+"/end", ""); r.Status != http.StatusOK {
+		t.Fatal(r.Status, r.Body)
 	}
-	defer r.Body.Close()
-	if r.StatusCode != http.StatusOK {
-		t.Fatal(r.Status)
-	}
-	if l := get[clients.Line](e, asked, "locks?path=/lock"); l.Length != 1 || !l.Places[0].Holds || "/lock/"+l.Places[0].Name != names[1] {
+	if l := get[clients.Line](t, asked, "locks?path=/lock"); l.Length != 1 || !l.Places[0].Holds || "/lock/"+l.Places[0].Name != names[1] {
 		t.Errorf("behind the end of the holder's session the line is %+v", l)
 	}
-	select {
-	case <-holder.Done():
-	case <-time.After(20 * time.Second):
-		t.Error("the client doesn't hear that its session has ended")
-	}
+	servertest.Receive(t, "the client notices that its session has ended", holder.Done())
 }
 
 // TestWhoMayEndSessions checks that viewers can list clients, that operators can end sessions, and that the console can do so only with
 // console.write.
 func TestWhoMayEndSessions(t *testing.T) {
+	t.Parallel()
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := start(t, server.EmbedOptions{Keys: map[string]string{
+	e := servertest.Start(t, servertest.Options{Keys: map[string]string{
 		"admin.auth": "true", "admin.viewers": "digest:" + digest.ID("vera:pw"), "admin.operators": "digest:" + digest.ID("otto:pw"),
 	}})
-	c := e.connect(1, time.Minute)
+	c := e.Members[0].Connect()
 	session, _ := c.Session()
 	id := clients.ID(session).String()
 	for _, ask := range []struct {
@@ -229,34 +191,23 @@ func TestWhoMayEndSessions(t *testing.T) {
 		{http.MethodPost, "/sessions/" + id + "/end", "otto", http.StatusOK},
 		{http.MethodPost, "/sessions/" + id + "/end", "otto", http.StatusNotFound},
 	} {
-		r, err := http.NewRequestWithContext(t.Context(), ask.method, "http://"+e.Server(1).AdminAddress()+ask.path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		var headers []string
 		if ask.user != "" {
-			r.SetBasicAuth(ask.user, "pw")
+			headers = []string{"Authorization", "Basic " + base64.StdEncoding.EncodeToString([]byte(ask.user+":pw"))}
 		}
-		answer, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = answer.Body.Close()
-		if answer.StatusCode != ask.status {
-			t.Errorf("%s %s as %q: %s, want %d", ask.method, ask.path, ask.user, answer.Status, ask.status)
+		if r := e.Members[0].HTTP(ask.method, ask.path, "", headers...); r.Status != ask.status {
+			t.Errorf("%s %s as %q: %d, want %d", ask.method, ask.path, ask.user, r.Status, ask.status)
 		}
 	}
 }
 
 func TestLocalSessionCannotBeEnded(t *testing.T) {
-	e := start(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"localSessionsEnabled": "true", "admin.operators": "ip:127.0.0.1"}})
-	session, _ := e.connect(1, time.Minute).Session()
-	target := "http://" + e.Server(1).AdminAddress() + "/sessions/" + clients.ID(session).String() + "/end"
-	response, err := http.Post(target, "", http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if text, _ := io.ReadAll(response.Body); !strings.Contains(string(text), "this is a local session") {
-		t.Errorf("%s: %s", response.Status, text)
+	t.Parallel()
+	keys := servertest.Keys("localSessionsEnabled=true", "admin.operators=ip:127.0.0.1")
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: keys})
+	session, _ := e.Members[0].Connect().Session()
+	r := e.Members[0].HTTP(http.MethodPost, "/sessions/"+clients.ID(session).String()+"/end", "")
+	if !strings.Contains(r.Body, "this is a local session") {
+		t.Errorf("%d: %s", r.Status, r.Body)
 	}
 }
