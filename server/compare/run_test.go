@@ -13,24 +13,18 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // service starts a server with some data. It returns the connection options and a client that can change the data.
 func service(t *testing.T) (client.Options, *client.Client) {
 	t.Helper()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
+	m := servertest.Standalone(t)
+	o := client.Options{
+		Servers: []string{m.Address()}, Timeout: servertest.Timeout, Auth: []client.Auth{{Scheme: "digest", Auth: []byte("ann:geheim")}},
 	}
-	t.Cleanup(e.Stop)
-	o := client.Options{Servers: e.Addresses(), Auth: []client.Auth{{Scheme: "digest", Auth: []byte("ann:geheim")}}}
-	c, err := client.Connect(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
+	c := m.Connect(func(own *client.Options) { own.Auth = o.Auth })
 	var ops []jute.MultiOp
 	for _, path := range []string{"/app", "/app/full", "/app/empty"} {
 		ops = append(ops, client.CreateOp(path, []byte(path), client.CreateOptions{}))
@@ -64,6 +58,7 @@ func (c *breakingConn) Read(p []byte) (int, error) {
 
 // TestServices compares two servers, with and without the necessary permissions, while one connection breaks repeatedly.
 func TestServices(t *testing.T) {
+	t.Parallel()
 	a, _ := service(t)
 	b, changing := service(t)
 	set := func(path, data string) {
