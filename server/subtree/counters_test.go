@@ -9,7 +9,8 @@ import (
 
 // TestWrappedCounters imports a node whose versions and cversion are negative, as an early release exported it, and then copies it.
 func TestWrappedCounters(t *testing.T) {
-	c := login(t, start(t), super)
+	t.Parallel()
+	c := login(start(t), super)
 	text := head + `{"path":".","creates":-1000,"dataVersion":-5,"aclVersion":-7}` + "\n" + `{"nodes":1}` + "\n"
 	for _, path := range []string{"/imported", "/copied"} {
 		_, err := compare(t, text, subtree.Place{Client: c, Path: path}).Apply(t.Context(), subtree.ApplyOptions{})

@@ -12,12 +12,13 @@ import (
 // TestImportElsewhere imports a few thousand nodes into another ensemble. For the superuser only the zxids differ; for other users,
 // versions and timestamps differ too. In both cases the next sequential node gets the next number.
 func TestImportElsewhere(t *testing.T) {
-	from, to := login(t, start(t), super), start(t)
-	root := login(t, to, super)
+	t.Parallel()
+	from, to := login(start(t), super), start(t)
+	root := login(to, super)
 	grow(t, from, "/app", 3000)
 	text := export(t, from, "/app")
 	for _, user := range []string{super, ""} {
-		c := login(t, to, user)
+		c := login(to, user)
 		top := "/" + map[string]string{super: "copy", "": "plain"}[user]
 		p := compare(t, text, subtree.Place{Client: c, Path: top})
 		if p.Added != 3016 || p.Ephemerals != 1 || p.Counters != (user == super) {
@@ -41,8 +42,9 @@ func TestImportElsewhere(t *testing.T) {
 // TestImportOverNodes checks that an import changes only what the preview saw, and deletes only nodes that other clients have not
 // touched.
 func TestImportOverNodes(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	c := login(t, e, "")
+	c := login(e, "")
 	grow(t, c, "/app", 0)
 	text := export(t, c, "/app")
 	for _, path := range []string{"/app/set", "/app/none", "/app/binary"} {
@@ -78,7 +80,8 @@ func TestImportOverNodes(t *testing.T) {
 
 // TestImportNeedsAPlace checks that an import rejects a reserved destination and one whose parent is missing.
 func TestImportNeedsAPlace(t *testing.T) {
-	c := login(t, start(t), "")
+	t.Parallel()
+	c := login(start(t), "")
 	f, err := file(`{"format":"troupe-export/1"}` + "\n" + `{"path":"."}` + "\n" + `{"nodes":1}`)
 	must(t, err)
 	for path, want := range map[string]error{"/zookeeper/x": subtree.ErrSystem, "/a/b": subtree.ErrParentMissing} {
@@ -90,8 +93,9 @@ func TestImportNeedsAPlace(t *testing.T) {
 
 // TestMaskedACL checks that ACLs whose password hashes the server has hidden are rejected.
 func TestMaskedACL(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	root, c := login(t, e, super), login(t, e, "")
+	root, c := login(e, super), login(e, "")
 	grow(t, root, "/app", 0)
 	p := compare(t, export(t, c, "/app"), subtree.Place{Client: c, Path: "/copy"})
 	if _, err := p.Apply(t.Context(), subtree.ApplyOptions{}); p.Masked != 1 || !errors.Is(err, subtree.ErrMasked) {

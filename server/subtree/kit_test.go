@@ -11,37 +11,24 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // start starts a server whose superuser has the password "secret".
-func start(t *testing.T) *server.Embedded {
+func start(t *testing.T) *servertest.Member {
 	t.Helper()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: map[string]string{
-		"DigestAuthenticationProvider.superDigest": "super:lK75jTNcA+U9vtVEw5vB51mj/w4=", "extendedTypesEnabled": "true",
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return e
+	return servertest.Standalone(t, "DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=", "extendedTypesEnabled=true")
 }
 
 // login opens a session, with digest credentials if user is not empty.
-func login(t *testing.T, e *server.Embedded, user string) *client.Client {
-	t.Helper()
-	o := client.Options{Servers: []string{e.Address(1)}, Timeout: time.Minute}
-	if user != "" {
-		o.Auth = []client.Auth{{Scheme: messages.SchemeDigest, Auth: []byte(user)}}
-	}
-	c, err := client.Connect(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
+func login(m *servertest.Member, user string) *client.Client {
+	return m.Connect(func(o *client.Options) {
+		if user != "" {
+			o.Auth = []client.Auth{{Scheme: messages.SchemeDigest, Auth: []byte(user)}}
+		}
+	})
 }
 
 const super = "super:secret"

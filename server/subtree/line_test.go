@@ -1,59 +1,36 @@
 package subtree_test
 
 import (
+	"context"
 	"net"
 	"sync/atomic"
-	"testing"
 )
 
-// proxy forwards connections to a server. It can drop requests and then close the connection, like a leader that dies.
-type proxy struct {
-	address string
-	lose    atomic.Int64 // bytes of requests to drop before closing the connection; 0 disables this
+// lossyLine dials connections that can drop requests and then close, like a leader that dies.
+type lossyLine struct {
+	lose atomic.Int64 // bytes of requests to drop before closing the connection; 0 disables this
 }
 
-func newProxy(t *testing.T, server string) *proxy {
-	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	l := &proxy{address: listener.Addr().String()}
-	t.Cleanup(func() { listener.Close() })
-	go func() {
-		for {
-			near, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			far, err := net.Dial("tcp", server)
-			if err != nil {
-				near.Close()
-				continue
-			}
-			go l.carry(far, near, true)
-			go l.carry(near, far, false)
-		}
-	}()
-	return l
-}
-
-func (l *proxy) carry(to, from net.Conn, requests bool) {
-	defer to.Close()
-	defer from.Close()
-	buf := make([]byte, 256)
-	for {
-		n, err := from.Read(buf)
-		if err != nil {
-			return
-		}
-		if requests && l.lose.Load() > 0 {
-			if l.lose.Add(int64(-n)) <= 0 {
-				l.lose.Store(0)
-				return
-			}
-			continue
-		}
-		if _, err := to.Write(buf[:n]); err != nil {
-			return
-		}
+func (l *lossyLine) dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
 	}
+	return lossyConn{conn, l}, nil
+}
+
+type lossyConn struct {
+	net.Conn
+	line *lossyLine
+}
+
+func (c lossyConn) Write(data []byte) (int, error) {
+	if c.line.lose.Load() == 0 {
+		return c.Conn.Write(data)
+	}
+	if c.line.lose.Add(int64(-len(data))) <= 0 {
+		c.line.lose.Store(0)
+		return len(data), c.Close()
+	}
+	return len(data), nil
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -21,8 +20,9 @@ func copyTree(t *testing.T, from, to subtree.Place) {
 
 // TestDeleteCopied checks that a subtree is deleted only if a complete copy exists.
 func TestDeleteCopied(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	c := login(t, e, super)
+	c := login(e, super)
 	grow(t, c, "/app", 300)
 	create(t, c, "/ab", nil, client.CreateOptions{})
 	from, to := subtree.Place{Client: c, Path: "/app"}, subtree.Place{Client: c, Path: "/moved"}
@@ -56,7 +56,8 @@ func TestDeleteCopied(t *testing.T) {
 // TestMoveNamesWhatChanged lets a client delete one node and recreate another with the same data and version, both before the move's
 // deletes start and between them.
 func TestMoveNamesWhatChanged(t *testing.T) {
-	c := login(t, start(t), super)
+	t.Parallel()
+	c := login(start(t), super)
 	for top, late := range map[string]bool{"/early": false, "/late": true} {
 		for _, path := range []string{top, top + "/a-consumed", top + "/b-replaced"} {
 			create(t, c, path, nil, client.CreateOptions{})
@@ -92,8 +93,9 @@ func TestMoveNamesWhatChanged(t *testing.T) {
 
 // TestMoveWithoutTarget stops the destination ensemble in the middle of a copy and checks that the source stays intact.
 func TestMoveWithoutTarget(t *testing.T) {
+	t.Parallel()
 	far := start(t)
-	c, to := login(t, start(t), super), login(t, far, super)
+	c, to := login(start(t), super), login(far, super)
 	grow(t, c, "/app", 2000)
 	want := describe(t, c, "/app", true)
 	p, err := subtree.Compare(t.Context(), subtree.Place{Client: c, Path: "/app"}, subtree.Place{Client: to, Path: "/app"}, nil)
@@ -113,11 +115,10 @@ func TestMoveWithoutTarget(t *testing.T) {
 // TestLostConnections breaks the connection while a subtree is copied and while it is deleted. Later requests that depend on the lost
 // ones fail, and must be retried.
 func TestLostConnections(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	line := newProxy(t, e.Address(1))
-	c, err := client.Connect(t.Context(), client.Options{Servers: []string{line.address}, Timeout: time.Minute, KeepSession: true})
-	must(t, err)
-	t.Cleanup(func() { _ = c.Close() })
+	line := &lossyLine{}
+	c := e.Connect(func(o *client.Options) { o.Dial = line.dial })
 	create(t, c, "/app", nil, client.CreateOptions{})
 	for i := range 210 {
 		parent := create(t, c, fmt.Sprintf("/app/%03d", i), nil, client.CreateOptions{})
@@ -148,22 +149,21 @@ func TestLostConnections(t *testing.T) {
 
 // TestCheckApart detects a destination inside the source, including through another session or a chroot.
 func TestCheckApart(t *testing.T) {
+	t.Parallel()
 	e, other := start(t), start(t)
-	c := login(t, e, "")
+	c := login(e, "")
 	for _, path := range []string{"/a", "/a/b", "/ab"} {
 		create(t, c, path, nil, client.CreateOptions{})
 	}
-	below, err := client.Connect(t.Context(), client.Options{Servers: []string{e.Address(1)}, Chroot: "/a"})
-	must(t, err)
-	t.Cleanup(func() { _ = below.Close() })
-	far := login(t, other, "")
+	below := e.Connect(func(o *client.Options) { o.Chroot = "/a" })
+	far := login(other, "")
 	create(t, far, "/a", nil, client.CreateOptions{})
 	for _, test := range []struct {
 		to     *client.Client
 		path   string
 		within bool
 	}{
-		{c, "/a/x", true}, {c, "/a/b/x", true}, {c, "/ab/x", false}, {c, "/abc", false}, {login(t, e, ""), "/a/x", true},
+		{c, "/a/x", true}, {c, "/a/b/x", true}, {c, "/ab/x", false}, {c, "/abc", false}, {login(e, ""), "/a/x", true},
 		{below, "/x", true}, {far, "/a/x", false}, {far, "/a", false},
 	} {
 		err := subtree.CheckApart(t.Context(), subtree.Place{Client: c, Path: "/a"}, subtree.Place{Client: test.to, Path: test.path})
@@ -175,8 +175,9 @@ func TestCheckApart(t *testing.T) {
 
 // TestSetACLBelow checks that a node that cannot be changed is reported and does not stop the others.
 func TestSetACLBelow(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	root, c := login(t, e, super), login(t, e, "ann:secret")
+	root, c := login(e, super), login(e, "ann:secret")
 	grow(t, root, "/app", 100)
 	closed := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "digest", ID: "bob:Pm+4hqFsGnbqZC0lBmOFJCBwl9Q="}}}
 	_, err := root.SetACL(t.Context(), "/app/set", closed, -1)
@@ -192,7 +193,7 @@ func TestSetACLBelow(t *testing.T) {
 		t.Fatalf("%d changed, %v left: %v", n, left, err)
 	}
 	for user, want := range map[string]bool{super: false, "ann:secret": true} {
-		if out, err := subtree.LocksOut(t.Context(), login(t, e, user), acl); err != nil || out != want {
+		if out, err := subtree.LocksOut(t.Context(), login(e, user), acl); err != nil || out != want {
 			t.Errorf("%s is locked out: %t, %v", user, out, err)
 		}
 	}
@@ -204,8 +205,9 @@ func TestSetACLBelow(t *testing.T) {
 
 // TestMeasure checks the counts of what would be deleted with a subtree.
 func TestMeasure(t *testing.T) {
+	t.Parallel()
 	e := start(t)
-	c := login(t, e, "")
+	c := login(e, "")
 	grow(t, c, "/app", 10)
 	id, _ := c.Session()
 	m, err := subtree.Measure(t.Context(), subtree.Place{Client: c, Path: "/app"})
