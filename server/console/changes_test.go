@@ -6,35 +6,26 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/console"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestChangesAreThoseThatTheUserMayRead checks that the stream reports each write and its author, and omits unreadable nodes.
 func TestChangesAreThoseThatTheUserMayRead(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	ann, err := client.Connect(t.Context(), client.Options{
-		Servers: []string{e.Address(1)}, Auth: []client.Auth{{Scheme: messages.SchemeDigest, Auth: []byte("ann:secret")}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ann.Close()
+	t.Parallel()
+	m := servertest.Standalone(t)
+	ann := m.Connect(asAnn)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, err = ann.Create(t.Context(), "/app", nil, client.Persistent)
+	_, err := ann.Create(t.Context(), "/app", nil, client.Persistent)
 	must(err)
-	address := "http://" + e.Server(1).AdminAddress() + "/console/api/changes?path=/app"
+	address := "http://" + m.AdminAddress() + "/console/api/changes?path=/app"
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, http.NoBody)
 	must(err)
 	answer, err := http.DefaultClient.Do(r)

@@ -5,32 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// ask sends a request with the given Sec-Fetch-Site header, as a browser would, and returns the status and the response header.
-func ask(t *testing.T, e *server.Embedded, method, path, site string) (int, http.Header) {
-	t.Helper()
-	r, err := http.NewRequestWithContext(t.Context(), method, "http://"+e.Server(1).AdminAddress()+path, http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.Header.Set("Sec-Fetch-Site", site)
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	return answer.StatusCode, answer.Header
-}
 
 // TestForeignPages checks that another origin may link to the console, but can neither call its API nor embed it in a frame.
 func TestForeignPages(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
+	t.Parallel()
+	m := servertest.Standalone(t)
 	for path, wants := range map[string][2]int{
 		"/":                          {200, 200},
 		"/console/nodes?path=/a":     {200, 200},
@@ -39,11 +20,11 @@ func TestForeignPages(t *testing.T) {
 		"/console/api/me":            {200, 403},
 	} {
 		for i, site := range []string{"same-origin", "cross-site"} {
-			status, header := ask(t, e, http.MethodGet, path, site)
-			if status != wants[i] {
-				t.Errorf("%s for a page that is %s: %d, want %d", path, site, status, wants[i])
+			r := m.HTTP(http.MethodGet, path, "", "Sec-Fetch-Site", site)
+			if r.Status != wants[i] {
+				t.Errorf("%s for a page that is %s: %d, want %d", path, site, r.Status, wants[i])
 			}
-			if policy := header.Get("Content-Security-Policy"); status == 200 && !strings.Contains(path, "/api/") &&
+			if policy := r.Header.Get("Content-Security-Policy"); r.Status == 200 && !strings.Contains(path, "/api/") &&
 				(!strings.Contains(policy, "frame-ancestors 'none'") || !strings.Contains(policy, "script-src 'self';")) {
 				t.Errorf("%s has the policy %q", path, policy)
 			}

@@ -59,10 +59,10 @@ func (p page) textAs(user, path string) string {
 	return string(text)
 }
 
-// embedWithRoles starts a server with the operator olga and the admin adam. The client is logged in as ann, who is only a viewer.
-func embedWithRoles(t *testing.T) (page, *client.Client) {
+// openWithRoles starts a server with the operator olga and the admin adam. The client is logged in as ann, who is only a viewer.
+func openWithRoles(t *testing.T) (page, *client.Client) {
 	t.Helper()
-	return embed(t, map[string]string{
+	return openConsole(t, map[string]string{
 		"admin.viewers": digestOf(t, "ann"), "admin.operators": digestOf(t, "olga"), "admin.admins": digestOf(t, "adam"),
 	})
 }
@@ -70,7 +70,8 @@ func embedWithRoles(t *testing.T) (page, *client.Client) {
 // TestACLsDecideOnEveryRoute checks that an operator sees no names below a closed node and no credentials, and that each response
 // reports what it omits.
 func TestACLsDecideOnEveryRoute(t *testing.T) {
-	p, c := embedWithRoles(t)
+	t.Parallel()
+	p, c := openWithRoles(t)
 	create(t, c, "/closed", "", creatorOnly)
 	create(t, c, "/closed/private", "") // readable, but its parent cannot be listed
 	create(t, c, "/open", "")
@@ -122,7 +123,8 @@ func TestACLsDecideOnEveryRoute(t *testing.T) {
 }
 
 func TestMetricsHideTheChildrenOfAClosedRoot(t *testing.T) {
-	p, c := embedWithRoles(t)
+	t.Parallel()
+	p, c := openWithRoles(t)
 	create(t, c, "/customer", "")
 	if _, err := c.SetACL(t.Context(), "/", []messages.ACL{creatorOnly}, -1); err != nil {
 		t.Fatal(err)
@@ -139,7 +141,8 @@ func TestMetricsHideTheChildrenOfAClosedRoot(t *testing.T) {
 
 // TestChangesHideNamesAndValues checks two cases in which a watch event alone does not prove that the user may see a change.
 func TestChangesHideNamesAndValues(t *testing.T) {
-	p, c := embedWithRoles(t)
+	t.Parallel()
+	p, c := openWithRoles(t)
 	create(t, c, "/closed", "", creatorOnly)
 	create(t, c, "/open", "")
 	stream := json.NewDecoder(p.openAs("olga", "/console/api/changes?path=/"))

@@ -8,9 +8,9 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // enqueue adds a participant with a name to a lock.
@@ -31,7 +31,8 @@ func (p page) lacks(path, text string) {
 
 // TestLockParticipantsHaveNames checks the node layouts of Kazoo, Curator and Troupe, and names that are unreadable, long or binary.
 func TestLockParticipantsHaveNames(t *testing.T) {
-	p, c := embed(t, nil)
+	t.Parallel()
+	p, c := openConsole(t, nil)
 	for _, path := range []string{"/kazoo", "/curator", "/odd", "/work"} {
 		create(t, c, path, "")
 	}
@@ -39,7 +40,7 @@ func TestLockParticipantsHaveNames(t *testing.T) {
 	enqueue(t, c, "/kazoo/fedcba9876543210fedcba9876543210__lock__", "worker 2")
 	enqueue(t, c, "/curator/_c_3b2d4c5e-1111-2222-3333-444455556666-latch-", "scheduler-a")
 	_, me := p.ask("me", "") // without console.name, the ensemble's name is the client address
-	conn, err := client.Dial(t.Context(), me["ensemble"].(string), client.Options{})
+	conn, err := client.Dial(t.Context(), me["ensemble"].(string), client.Options{Timeout: servertest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,23 +67,13 @@ func TestLockParticipantsHaveNames(t *testing.T) {
 
 // TestNamesRequireTheClientsLogin checks that an ensemble that admits only SASL users shows names only to them, despite open ACLs.
 func TestNamesRequireTheClientsLogin(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: map[string]string{
-		"sasl.users": "ann", "sasl.passwords": "secret", "sessionRequireClientSASLAuth": "true",
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	login := digestmd5.NewClient(digestmd5.Clients, "ann", "secret")
-	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), SASL: login})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
+	t.Parallel()
+	m := servertest.Standalone(t, "sasl.users=ann", "sasl.passwords=secret", "sessionRequireClientSASLAuth=true")
+	c := m.Connect(func(o *client.Options) { o.SASL = digestmd5.NewClient(digestmd5.Clients, "ann", "secret") })
 	create(t, c, "/lock", "")
 	enqueue(t, c, "/lock/lock-", "worker 1")
 
-	p := page{t: t, base: "http://" + e.Server(1).AdminAddress()}
+	p := page{t: t, base: "http://" + m.AdminAddress()}
 	p.wants("me", "", 200, `"login_schemes":["sasl"]`)
 	p.lacks("locks", "worker 1")
 	p.lacks("locks?path=/lock", "worker 1")
@@ -95,9 +86,10 @@ func TestNamesRequireTheClientsLogin(t *testing.T) {
 
 // TestConsoleSession checks how the console's own session appears in the list of clients and in the audit log.
 func TestConsoleSession(t *testing.T) {
+	t.Parallel()
 	audit := filepath.Join(t.TempDir(), "audit.log")
 	// With a tick as long as the timeout, a session's deadline is almost always later than its timeout.
-	p, _ := embed(t, map[string]string{
+	p, _ := openConsole(t, map[string]string{
 		"console.write": "true", "audit.enable": "true", "stage.audit.file": audit, "tickTime": "60000", "minSessionTimeout": "60000",
 	})
 	p.wants("node/create", `{"path":"/a","kind":"persistent"}`, 200)

@@ -8,10 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // page simulates a console page in a browser.
 type page struct {
@@ -70,21 +73,16 @@ func (p page) wants(path, body string, status int, texts ...string) {
 	}
 }
 
-func embed(t *testing.T, keys map[string]string) (page, *client.Client) {
+// asAnn makes a client log in as the user ann.
+func asAnn(o *client.Options) {
+	o.Auth = []client.Auth{{Scheme: messages.SchemeDigest, Auth: []byte("ann:secret")}}
+}
+
+// openConsole starts a standalone server, and returns a page of its console and a client of the user ann.
+func openConsole(t *testing.T, keys map[string]string, stages ...custom.Spec) (page, *client.Client) {
 	t.Helper()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: keys})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	c, err := client.Connect(t.Context(), client.Options{
-		Servers: e.Addresses(), Auth: []client.Auth{{Scheme: "digest", Auth: []byte("ann:secret")}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return page{t: t, base: "http://" + e.Server(1).AdminAddress()}, c
+	m := servertest.Start(t, servertest.Options{Keys: keys, Stages: stages}).Members[0]
+	return page{t: t, base: "http://" + m.AdminAddress()}, m.Connect(asAnn)
 }
 
 func create(t *testing.T, c *client.Client, path, value string, acl ...messages.ACL) {
@@ -96,7 +94,8 @@ func create(t *testing.T, c *client.Client, path, value string, acl ...messages.
 
 // TestNodeRequests checks that node requests are applied once and only to the expected version, and that invalid requests are rejected.
 func TestNodeRequests(t *testing.T) {
-	p, c := embed(t, map[string]string{"console.write": "true"})
+	t.Parallel()
+	p, c := openConsole(t, map[string]string{"console.write": "true"})
 	create(t, c, "/a", "one")
 	create(t, c, "/a/b", "")
 	p.wants("node?path=/a", "", 200, `"data":"b25l"`, `"kind":"persistent"`, `"version":0`)
@@ -130,7 +129,8 @@ func TestNodeRequests(t *testing.T) {
 
 // TestNodeRights checks that ACLs limit what a user can read and change, and that a denial names the user's identities.
 func TestNodeRights(t *testing.T) {
-	p, c := embed(t, map[string]string{"console.write": "true"})
+	t.Parallel()
+	p, c := openConsole(t, map[string]string{"console.write": "true"})
 	create(t, c, "/own", "secret value", messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "auth"}})
 	create(t, c, "/own/below", "", messages.WorldACL(messages.PermAll)...)
 	p.wants("node?path=/own", "", 403, "ip:127.0.0.1", "NoAuth")
@@ -155,8 +155,9 @@ func TestNodeRights(t *testing.T) {
 
 // TestWritingOff checks that nothing changes unless both the configuration and the user have enabled writing.
 func TestWritingOff(t *testing.T) {
+	t.Parallel()
 	for _, write := range []string{"true", "false"} {
-		p, c := embed(t, map[string]string{"console.write": write})
+		p, c := openConsole(t, map[string]string{"console.write": write})
 		create(t, c, "/a", "one")
 		p.reads = write == "true"
 		for route, body := range map[string]string{
@@ -173,7 +174,8 @@ func TestWritingOff(t *testing.T) {
 
 // TestNodeWait checks that a long poll returns when another client changes the node.
 func TestNodeWait(t *testing.T) {
-	p, c := embed(t, nil)
+	t.Parallel()
+	p, c := openConsole(t, nil)
 	create(t, c, "/a", "one")
 	_, node := p.ask("node?path=/a", "")
 	mzxid := node["stat"].(map[string]any)["mzxid"].(string)
@@ -194,7 +196,8 @@ func TestNodeWait(t *testing.T) {
 
 // TestRequiredSchemes checks that if clients must authenticate, so must console users, unless the admin port authenticates them.
 func TestRequiredSchemes(t *testing.T) {
-	p, c := embed(t, map[string]string{"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
+	t.Parallel()
+	p, c := openConsole(t, map[string]string{"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
 	create(t, c, "/a", "one")
 	for _, path := range []string{"node?path=/a", "children?path=/", "find?path=/&value=one", "changes?path=/", "node/below?path=/"} {
 		p.wants(path, "", 403, "digest", "log in")

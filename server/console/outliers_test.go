@@ -9,7 +9,8 @@ import (
 
 // TestWarningsAboutLargeNodes checks that the warnings reach every route, name only readable nodes, and end with their cause.
 func TestWarningsAboutLargeNodes(t *testing.T) {
-	p, c := embedWithRoles(t)
+	t.Parallel()
+	p, c := openWithRoles(t)
 	create(t, c, "/closed", "", creatorOnly)
 	create(t, c, "/closed/private", strings.Repeat("x", 900_000))
 	create(t, c, "/list", "")

@@ -8,12 +8,11 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// embedQuoting starts a server whose stage rejects values that start with "bad", and quotes them in the reason.
-func embedQuoting(t *testing.T, keys map[string]string) (page, *client.Client) {
+// openQuoting starts a server whose stage rejects values that start with "bad", and quotes them in the reason.
+func openQuoting(t *testing.T, keys map[string]string) (page, *client.Client) {
 	t.Helper()
 	spec := custom.Spec{ID: "quote", Place: custom.BeforePrep, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -27,23 +26,12 @@ func embedQuoting(t *testing.T, keys map[string]string) (page, *client.Client) {
 			return batch
 		}), nil
 	}}
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: keys, Stages: []custom.Spec{spec}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	c, err := client.Connect(t.Context(), client.Options{
-		Servers: e.Addresses(), Auth: []client.Auth{{Scheme: "digest", Auth: []byte("ann:secret")}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return page{t: t, base: "http://" + e.Server(1).AdminAddress()}, c
+	return openConsole(t, keys, spec)
 }
 
 func TestEditorShowsTheReason(t *testing.T) {
-	p, c := embedQuoting(t, map[string]string{"console.write": "true"})
+	t.Parallel()
+	p, c := openQuoting(t, map[string]string{"console.write": "true"})
 	create(t, c, "/a", "")
 	p.wants("node/set", `{"path":"/a","data":"YmFk","version":0}`, http.StatusForbidden,
 		`"error":"setData /a was rejected by stage quote: invalid value bad"`, `"stage":"quote"`, `"code":"NoAuth"`)
@@ -51,7 +39,8 @@ func TestEditorShowsTheReason(t *testing.T) {
 
 // TestACLsHideReasons checks that a reason is shown only to callers that may read every node of the rejected request.
 func TestACLsHideReasons(t *testing.T) {
-	p, c := embedQuoting(t, map[string]string{"admin.operators": digestOf(t, "olga"), "admin.admins": digestOf(t, "adam")})
+	t.Parallel()
+	p, c := openQuoting(t, map[string]string{"admin.operators": digestOf(t, "olga"), "admin.admins": digestOf(t, "adam")})
 	create(t, c, "/open", "")
 	create(t, c, "/closed", "", creatorOnly)
 	set := func(path, value string) jute.MultiOp { return client.SetOp(path, []byte(value), -1) }

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestChangesAppearAsTheyAreMade checks that live changes appear with a diff of the value, and that unreadable nodes are omitted.
 func TestChangesAppearAsTheyAreMade(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	s.create(c, "/app", "", "/else", "")
 	s.visit("/console/changes?path=/app")

@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // awaitCharts waits until the page receives charts for which a JavaScript condition holds.
@@ -25,7 +25,7 @@ func (b *tab) awaitCharts(condition string) {
 
 // TestChartsOfAServer draws real samples under the Content Security Policy.
 func TestChartsOfAServer(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.visit("/console/help")
 	eval[bool](s.tab, `(window.violations = 0, addEventListener("securitypolicyviolation", () => violations++), true)`)
 	s.click("Overview")
@@ -54,7 +54,7 @@ const fixedHour = `(window.extra = 0, window.fetch = (plain => (address, options
 })(window.fetch), true)`
 
 func TestChartsShowValuesAtTheCursor(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	legend := func(chart, want string) {
 		t.Helper()
 		values := fmt.Sprintf(`[...document.querySelectorAll('.chart[aria-label=%q] .chart-legend b')]`, chart)

@@ -5,12 +5,12 @@ package browser
 import (
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestClientsByAddress checks that grouping by address reveals a host with many connections, and that a click lists its clients.
 func TestClientsByAddress(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	first := s.connect()
 	s.connect()
 	if _, _, err := first.GetW(t.Context(), "/"); err != nil {
@@ -29,7 +29,7 @@ func TestClientsByAddress(t *testing.T) {
 
 // TestClientsShowMemberAndConsole checks that the list links each client to its member, and identifies the console's own session.
 func TestClientsShowMemberAndConsole(t *testing.T) {
-	s := open(t, server.EmbedOptions{Servers: 3})
+	s := open(t, servertest.Options{Voters: 3})
 	s.visit("/console/nodes")
 	s.see("zookeeper")
 	s.click("Clients")

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func gzipped(t *testing.T, text string) string {
@@ -26,7 +26,7 @@ func gzipped(t *testing.T, text string) string {
 
 // TestExpensiveValues checks that values which are small to store but expensive to parse or draw produce a page of bounded size.
 func TestExpensiveValues(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	controls := gzipped(t, strings.Repeat("\x01", 1<<20))
 	for path, value := range map[string]string{

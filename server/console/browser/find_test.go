@@ -7,12 +7,12 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestFind checks that a subtree search shows where a value matches, and that each result links to its node.
 func TestFind(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/app", "", "/app/a", "<i>nothing</i>", "/app/b", `{"host": "<i>db-7</i>"}`, "/db-7", "db-7")
 	s.visit("/console/nodes?path=/app")
 	s.click("Search")
@@ -39,7 +39,7 @@ const endless = `(real => {
 
 // TestStoppedSearch checks that stopping a search keeps the results found so far.
 func TestStoppedSearch(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.visit("/console/nodes")
 	s.click("Search")
 	eval[bool](s.tab, endless)

@@ -8,12 +8,12 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestSizesMatchTheCommandLine checks that the console formats sizes exactly as humanize.IBytes does, including at rounding boundaries.
 func TestSizesMatchTheCommandLine(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.visit("/")
 	eval[bool](s.tab, `(import("/console/web/lib/format.js").then(format => { window.bytes = format.bytes; }), true)`)
 	s.await(`"bytes" in window`)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // seeVerdict waits until the header and the tab's title show a verdict, and the tab's icon has a color.
@@ -20,20 +20,20 @@ func (b *tab) seeVerdict(word, color string) {
 
 // TestHealthInTheHeader checks that a page other than the overview follows the verdict, also after its own server stops.
 func TestHealthInTheHeader(t *testing.T) {
-	s := open(t, server.EmbedOptions{Servers: 3})
+	s := open(t, servertest.Options{Voters: 3})
 	s.visit("/console/help")
 	s.seeVerdict("Healthy", "#2f9150")
-	s.StopServer(3)
+	s.Members[2].Stop()
 	s.seeVerdict("Degraded", "#c77c00")
-	s.StopServer(2)
+	s.Members[1].Stop()
 	s.seeVerdict("Down", "#d3362c")
-	s.StopServer(1)
+	s.Members[0].Stop()
 	s.seeVerdict("No response", "#d3362c")
 }
 
 // TestHealthOfAHungServer checks that the last verdict does not remain if requests get no response, and that the page recovers.
 func TestHealthOfAHungServer(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.visit("/console/clients")
 	s.seeVerdict("Healthy", "#2f9150")
 	eval[bool](s.tab, `(real => {
@@ -51,7 +51,7 @@ func TestHealthOfAHungServer(t *testing.T) {
 // TestHeaderOnAPhone checks that the header has two rows even with a long name, and that its menu offers the remaining controls.
 func TestHeaderOnAPhone(t *testing.T) {
 	const name = "orders-production-eu-central-1-secondary"
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.name": name, "console.write": "true"}})
+	s := open(t, servertest.Options{Keys: map[string]string{"console.name": name, "console.write": "true"}})
 	do(s.tab, "set the size", chromedp.EmulateViewport(390, 800))
 	s.visit("/console/locks")
 	s.seeVerdict("Healthy", "#2f9150")
@@ -64,7 +64,7 @@ func TestHeaderOnAPhone(t *testing.T) {
 
 // TestLoginOnASASLEnsemble checks that each failed login is explained and can be repeated, and that a client's password opens the nodes.
 func TestLoginOnASASLEnsemble(t *testing.T) {
-	s := open(t, server.EmbedOptions{Keys: map[string]string{
+	s := open(t, servertest.Options{Keys: map[string]string{
 		"sasl.users": "amy", "sasl.passwords": "amy-secret", "sessionRequireClientSASLAuth": "true",
 	}})
 	login := func(button, user, password string) {

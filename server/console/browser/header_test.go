@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestWritingTakesAClick checks that the console is read-only until the user enables writing, which applies to one tab only.
 func TestWritingTakesAClick(t *testing.T) {
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.name": "<b>orders</b>", "console.write": "true"}})
+	s := open(t, servertest.Options{Keys: map[string]string{"console.name": "<b>orders</b>", "console.write": "true"}})
 	s.visit("/")
 	s.see("<b>orders</b>")
 	s.click("Read-only")
@@ -31,7 +31,7 @@ func TestWrongPassword(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"admin.viewers": "digest:" + digest.ID("vera:secret")}})
+	s := open(t, servertest.Options{Keys: map[string]string{"admin.viewers": "digest:" + digest.ID("vera:secret")}})
 	s.base = strings.Replace(s.base, "http://", "http://vera:secret@", 1) // equivalent to the browser's login dialog
 	s.visit("/")
 	s.click("digest:vera · log in")

@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 
 	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestHelpFindsWords checks that a search shows each match in context and links to it, and that links between pages work.
@@ -26,8 +27,8 @@ func TestHelpFindsWords(t *testing.T) {
 		"words.md": {Data: []byte("# Words\n\nFirst.\n\n## The herd\n\n" +
 			"Many <img src=x onerror=alert(1)> clients come `back` at once.\n")},
 	}
-	s := open(t, server.EmbedOptions{
-		Keys: map[string]string{"ssl.keyStore.password": "hush-hush"}, Change: func(_ int, o *server.Options) { o.Manual = pages },
+	s := open(t, servertest.Options{
+		Keys: map[string]string{"ssl.keyStore.password": "hush-hush"}, Change: func(_ *servertest.Member, o *server.Options) { o.Manual = pages },
 	})
 	s.visit("/console/help")
 	s.await(`document.querySelector("article img[alt='A dot']")?.naturalWidth === 3`)
@@ -52,7 +53,7 @@ func openManual(t *testing.T, pages map[string]string) *site {
 	for topic, text := range pages {
 		files[topic+".md"] = &fstest.MapFile{Data: []byte(text)}
 	}
-	return open(t, server.EmbedOptions{Change: func(_ int, o *server.Options) { o.Manual = files }})
+	return open(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.Manual = files }})
 }
 
 // seePage waits until the help page with the given title is open and marked in the navigation.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // pageTimeout is how long a page may take on a busy machine before a test fails.
@@ -47,23 +47,18 @@ func TestMain(m *testing.M) {
 
 // site is a server or an ensemble, with a browser tab for its console.
 type site struct {
-	*server.Embedded
+	*servertest.Ensemble
 	*tab
 	t *testing.T
 }
 
-// open starts embedded servers with the given options and opens a browser tab.
-func open(t *testing.T, o server.EmbedOptions) *site {
+// open starts servers with the given options and opens a browser tab.
+func open(t *testing.T, o servertest.Options) *site {
 	t.Helper()
 	if browser == nil {
 		t.Skip("Chromium is not installed: apt-get install chromium")
 	}
-	e, err := server.Embed(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	s := &site{Embedded: e, t: t}
+	s := &site{Ensemble: servertest.Start(t, o), t: t}
 	s.tab = s.tabIn(browser, chromedp.WithNewBrowserContext())
 	return s
 }
@@ -71,12 +66,7 @@ func open(t *testing.T, o server.EmbedOptions) *site {
 // connect opens a session with the first server.
 func (s *site) connect() *client.Client {
 	s.t.Helper()
-	c, err := client.Connect(s.t.Context(), client.Options{Servers: []string{s.Address(1)}})
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() { _ = c.Close() })
-	return c
+	return s.Members[0].Connect()
 }
 
 // create creates nodes with an open ACL, from alternating paths and values.
@@ -107,7 +97,7 @@ func (s *site) tabIn(parent context.Context, o ...chromedp.ContextOption) *tab {
 	if _, err := chromedp.Run(ctx, chromedp.Evaluate[int]("1")); err != nil {
 		s.t.Fatal(err)
 	}
-	return &tab{t: s.t, ctx: ctx, base: "http://" + s.Server(1).AdminAddress()}
+	return &tab{t: s.t, ctx: ctx, base: "http://" + s.Members[0].AdminAddress()}
 }
 
 func do[T any](b *tab, what string, a chromedp.Action[T]) T {

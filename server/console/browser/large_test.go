@@ -12,8 +12,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // largeFlag makes TestLargeTree report the latency of the console and of other clients:
@@ -50,7 +50,7 @@ func TestLargeTree(t *testing.T) {
 	if *largeFlag > 0 {
 		n, rounds = *largeFlag/perMulti*perMulti, 10
 	}
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	populate(t, s, n)
 	other := s.readAlong("/large/few")
 	other.phase("console idle")

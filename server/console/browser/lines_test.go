@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // numberedText returns n lines that start with their own number. Every tenth line is long enough to wrap.
@@ -73,7 +73,7 @@ func TestDiffsNeedNoColor(t *testing.T) {
 
 // TestChangesNeedNoColor checks that the text of a change separates the old value from the new one.
 func TestChangesNeedNoColor(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	s.visit("/console/changes")
 	s.await(`document.querySelector("main [role=status]")?.innerText === "live"`)

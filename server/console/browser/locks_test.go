@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestEndOfALocksHolder checks that the page finds a lock, names its holder and the next waiter, and closes the holder's session once
 // writing is enabled.
 func TestEndOfALocksHolder(t *testing.T) {
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.write": "true", "console.name": "orders"}})
+	s := open(t, servertest.Options{Keys: map[string]string{"console.write": "true", "console.name": "orders"}})
 	holder, next := s.connect(), s.connect()
 	s.create(holder, "/locks", "", "/locks/<i>billing", "")
 	for i, c := range []*client.Client{holder, next} {

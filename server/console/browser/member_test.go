@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/output"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestMemberPage shows a member through the console of another, while it runs and after it has stopped.
@@ -20,8 +21,8 @@ func TestMemberPage(t *testing.T) {
 	logger := zerolog.New(&log)
 	logger.Warn().Str("component", "stage").Msg("the <b>index</b> is slow")
 	keys := map[string]string{"reconfigEnabled": "true"}
-	s := open(t, server.EmbedOptions{Servers: 3, Keys: keys, Change: func(n int, o *server.Options) {
-		if n == 2 {
+	s := open(t, servertest.Options{Voters: 3, Keys: keys, Change: func(m *servertest.Member, o *server.Options) {
+		if m.ID == 2 {
 			o.RecentLog = log.Lines
 		}
 	}})
@@ -36,7 +37,7 @@ func TestMemberPage(t *testing.T) {
 	s.click("Server 2")
 	s.see("the <b>index</b> is slow")
 	s.await(`document.querySelector('main a[href="/console/pipeline?member=2"]') !== null`)
-	s.StopServer(2)
+	s.Members[1].Stop()
 	s.see("What to do")
 	s.see("troupe leave 2")
 	s.visit("/console/member?id=9")
@@ -54,8 +55,8 @@ const countRequests = `(original => {
 const confirmTwice = `(form => form && (form.requestSubmit(), form.requestSubmit(), true))(document.querySelector("dialog[open] form"))`
 
 func TestMemberPageTransfersLeadership(t *testing.T) {
-	s := open(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"console.write": "true", "console.name": "test", "tickTime": "2000"}})
-	from := s.Leader()
+	s := open(t, servertest.Options{Voters: 3, Keys: map[string]string{"console.write": "true", "console.name": "test"}})
+	from := s.Leader().ID
 	to := from%3 + 1
 	page := fmt.Sprint("/console/member?id=", to)
 	s.visit(page)
@@ -75,7 +76,7 @@ func TestMemberPageTransfersLeadership(t *testing.T) {
 }
 
 func TestMemberPageDownloadsABackup(t *testing.T) {
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"backup.dir": "backups"}})
+	s := open(t, servertest.Options{Keys: map[string]string{"backup.dir": "backups"}})
 	s.visit("/console/member")
 	s.see("A standalone server has no other member")
 	s.see("scheduled-")
@@ -100,7 +101,7 @@ func TestMemberPageDownloadsABackup(t *testing.T) {
 }
 
 func TestMemberPageExplainsMissingRoles(t *testing.T) {
-	s := open(t, server.EmbedOptions{Servers: 2, Keys: map[string]string{
+	s := open(t, servertest.Options{Voters: 2, Keys: map[string]string{
 		"admin.viewers": "ip:127.0.0.1", "console.write": "true", "backup.dir": "backups",
 	}})
 	s.visit("/console/member?id=1")

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -72,7 +72,7 @@ func TestDecodedNames(t *testing.T) {
 
 // TestResultsUseTheWideColumn checks that search results are wider than the form, and that a long path wraps only between its names.
 func TestResultsUseTheWideColumn(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	path := ""
 	for range 12 {

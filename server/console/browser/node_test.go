@@ -10,14 +10,14 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // writer opens a console with writing enabled.
 func writer(t *testing.T) (*site, *client.Client) {
 	t.Helper()
-	s := open(t, server.EmbedOptions{Keys: map[string]string{"console.write": "true", "console.name": "test"}})
+	s := open(t, servertest.Options{Keys: map[string]string{"console.write": "true", "console.name": "test"}})
 	s.mayWrite()
 	return s, s.connect()
 }
@@ -43,7 +43,7 @@ func value(t *testing.T, c *client.Client, path string) string {
 // TestValueIsText checks that values are displayed as text and never executed, and that invisible and bidirectional control characters
 // are escaped.
 func TestValueIsText(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	const markup = `<script>window.ran = 1</script><img src=x onerror="window.ran = 1"><a href="javascript:window.ran = 1">x</a>`
 	s.create(c, "/text", markup+" \x1b[31m \u202egnp.exe",
@@ -111,7 +111,7 @@ func TestBytesStay(t *testing.T) {
 
 // TestHiddenPageLetsGo checks that a hidden page releases its long-poll connection, because a browser allows only six per server.
 func TestHiddenPageLetsGo(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/app", "1")
 	s.visit("/console/nodes")
 	s.see("app")

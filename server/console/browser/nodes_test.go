@@ -9,8 +9,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // row evaluates to the text of the focused list entry.
@@ -18,7 +18,7 @@ const row = `document.activeElement.matches(".rows a") && document.activeElement
 
 // TestChildrenPages checks that the URL holds the page and the filter, so that reload, back and shared links show the same view.
 func TestChildrenPages(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	s.create(c, "/jobs", "")
 	for range 9 {
@@ -50,7 +50,7 @@ func TestChildrenPages(t *testing.T) {
 
 // TestNodesByKeyboard goes from the root to a node three levels down, and up again.
 func TestNodesByKeyboard(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/app", "", "/app/eu", "", "/app/eu/limits", "400", "/app/eu/zones", "", "/other", "")
 	s.visit("/console/nodes")
 	s.see("other")
@@ -70,7 +70,7 @@ func TestNodesByKeyboard(t *testing.T) {
 
 // TestNamesAreText checks that node names are displayed as text and never interpreted as HTML.
 func TestNamesAreText(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/<img src=x onerror=title=1>", "", "/exe.\u202egpj", "")
 	s.visit("/console/nodes")
 	s.see("<img src=x onerror=title=1>")
@@ -82,7 +82,7 @@ func TestNamesAreText(t *testing.T) {
 
 // TestMissingNode checks that the page of a missing node links to its nearest existing ancestor.
 func TestMissingNode(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/app", "", "/app/eu", "")
 	s.visit("/console/nodes?path=/app/eu/limits/old")
 	s.click("/app/eu")

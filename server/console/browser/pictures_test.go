@@ -25,6 +25,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // picturesFlag regenerates the manual's screenshots of the console, which takes a few minutes:
@@ -40,9 +41,9 @@ func TestPictures(t *testing.T) {
 		t.Skip("pass -pictures to regenerate the manual's screenshots")
 	}
 	gate := newSlowGate()
-	s := open(t, server.EmbedOptions{
-		Servers: 3, Stages: []custom.Spec{stageCalling("schema-check", custom.BeforePrep, gate.pass)},
-		Change: func(_ int, o *server.Options) {
+	s := open(t, servertest.Options{
+		Voters: 3, Stages: []custom.Spec{stageCalling("schema-check", custom.BeforePrep, gate.pass)},
+		Change: func(_ *servertest.Member, o *server.Options) {
 			o.FS.(*disk.MemFS).Capacity, o.RecentLog = 200e9, func() []byte { return nil }
 		},
 		Keys: map[string]string{"console.write": "true", "console.name": "orders-prod", "tickTime": "2000", "dataDir": "/var/lib/troupe"},
@@ -114,7 +115,7 @@ func (s *site) monitoringPictures(gate *slowGate) {
 	s.picture("member")
 
 	gate.engaged.Store(true)
-	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader()))
+	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader().ID))
 	s.seeIn(".pipeline-diagnosis", "schema-check")
 	eval[bool](s.tab, `document.querySelector(".supervision").hidden = true`) // the graph is enough for a picture
 	s.picture("pipeline")

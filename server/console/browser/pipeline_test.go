@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // slowGate delays each caller until its next tick while it is engaged.
@@ -98,7 +99,7 @@ const actorPositions = `JSON.stringify([...document.querySelectorAll(".flow .act
 
 func TestPipelineShowsASlowStage(t *testing.T) {
 	gate := newSlowGate()
-	s := open(t, server.EmbedOptions{Stages: []custom.Spec{
+	s := open(t, servertest.Options{Stages: []custom.Spec{
 		stageCalling("tenants", custom.BeforeRequest, func() {}), stageCalling("schema-check", custom.BeforePrep, gate.pass),
 	}})
 	do(s.tab, "set the size", chromedp.EmulateViewport(1360, 900))
@@ -127,9 +128,9 @@ func TestPipelineShowsASlowStage(t *testing.T) {
 
 func TestPipelineShowsASlowDisk(t *testing.T) {
 	gate := newSlowGate()
-	s := open(t, server.EmbedOptions{
+	s := open(t, servertest.Options{
 		Stages: []custom.Spec{stageCalling("schema-check", custom.BeforePrep, func() {})},
-		Change: func(_ int, o *server.Options) { o.FS = gatedFS{o.FS, gate} },
+		Change: func(_ *servertest.Member, o *server.Options) { o.FS = gatedFS{o.FS, gate} },
 	})
 	gate.engaged.Store(true)
 	s.keepWriting()
@@ -141,7 +142,7 @@ func TestPipelineShowsASlowDisk(t *testing.T) {
 
 func TestPipelineShowsAFailureInTheSupervisionTree(t *testing.T) {
 	var fail atomic.Bool
-	s := open(t, server.EmbedOptions{Stages: []custom.Spec{stageCalling("search-index", custom.BeforePrep, func() {
+	s := open(t, servertest.Options{Stages: []custom.Spec{stageCalling("search-index", custom.BeforePrep, func() {
 		if fail.Swap(false) {
 			panic("the <b>index</b> is corrupt")
 		}
@@ -158,7 +159,7 @@ func TestPipelineShowsAFailureInTheSupervisionTree(t *testing.T) {
 
 // TestPipelineStopsPolling replaces the page's timers, so that it can run a refresh and check that the refresh sends no request.
 func TestPipelineStopsPolling(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.visit("/console/locks")
 	eval[bool](s.tab, `{
 		const [realFetch, realSet, realClear] = [fetch, setTimeout, clearTimeout];
@@ -228,8 +229,8 @@ func manyStages() (stages []custom.Spec) {
 
 func TestPipelineOfEachRole(t *testing.T) {
 	// The long tick keeps the leader in its role on a busy machine.
-	s := open(t, server.EmbedOptions{Servers: 3, Observers: 1, Stages: manyStages(), Keys: map[string]string{"tickTime": "2000"}})
-	leader := s.Leader()
+	s := open(t, servertest.Options{Voters: 3, Observers: 1, Stages: manyStages()})
+	leader := s.Leader().ID
 	for _, member := range []struct {
 		id          int
 		role, actor string
@@ -244,8 +245,8 @@ func TestPipelineOfEachRole(t *testing.T) {
 		s.await(`[...document.querySelectorAll(".flow .actor")].map(e => e.getBoundingClientRect().top).every((y, i, all) => !i || y > all[i-1])`)
 	}
 
-	s.StopServer(2)
-	s.StopServer(3)
+	s.Members[1].Stop()
+	s.Members[2].Stop()
 	s.await(`(document.querySelector(".pipeline-members a[href$='=2']").click(), true)`)
 	s.seeIn(".pipeline-diagnosis", "No data")
 	s.seeIn(".pipeline-members [aria-current]", "Server 2", "Unreachable")

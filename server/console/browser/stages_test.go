@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestOverviewListsStages shows a healthy stage, one that fails, and one that a member lacks.
@@ -18,9 +19,9 @@ func TestOverviewListsStages(t *testing.T) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item { return batch }), nil
 	}
 	broken := func(*custom.Env) (custom.Stage, error) { return nil, errors.New("the <b>index</b> is unreachable") }
-	s := open(t, server.EmbedOptions{Servers: 3, Change: func(n int, o *server.Options) {
+	s := open(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
 		o.Stages = []custom.Spec{{ID: "naming", Version: "1.4.0", Place: custom.BeforePrep, New: working}}
-		if n == 2 {
+		if m.ID == 2 {
 			o.Stages = append(o.Stages, custom.Spec{ID: "search-index", Place: custom.AfterCommit, Policy: custom.PassOn, New: broken})
 		} else {
 			o.Stages = append(o.Stages, custom.Spec{ID: "tenants", Place: custom.BeforeRequest, New: working})

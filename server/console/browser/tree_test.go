@@ -11,8 +11,8 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // treeRow returns an expression for the row of a node in the tree.
@@ -35,7 +35,7 @@ func (b *tab) expand(path string) {
 
 // TestTreeExpands checks that the tree opens along the path in the URL, loads other branches on request, and follows the ARIA keys.
 func TestTreeExpands(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	s.create(s.connect(), "/app", "", "/app/eu", "", "/app/eu/limits", "400", "/other", "", "/other/one", "")
 	s.visit("/console/nodes?path=/app/eu/limits")
 	s.await(treeRow("/other") + `?.ariaExpanded === "false"`)
@@ -59,7 +59,7 @@ func TestTreeExpands(t *testing.T) {
 
 // TestTreePagesEveryBranch checks that a large ancestor shows the page with the path in the URL, and that the user can page through it.
 func TestTreePagesEveryBranch(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	s.create(c, "/jobs", "")
 	var ops []jute.MultiOp
@@ -81,7 +81,7 @@ func TestTreePagesEveryBranch(t *testing.T) {
 
 // TestTreeShowsRefusals checks that a denied list is explained in its branch, and that a readable node below it stays reachable by its URL.
 func TestTreeShowsRefusals(t *testing.T) {
-	s := open(t, server.EmbedOptions{})
+	s := open(t, servertest.Options{})
 	c := s.connect()
 	s.create(c, "/app", "")
 	createOnly := []messages.ACL{{Perms: messages.PermCreate, ID: messages.Identity{Scheme: "world", ID: "anyone"}}}
