@@ -2,12 +2,14 @@ package e2e_test
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // A member has two addresses, and the first one is unreachable. It listens on both and is reached on the second. It is the leader, so
@@ -19,26 +21,19 @@ func TestMemberWithSeveralAddresses(t *testing.T) {
 		"in turns":    {"multiAddress.enabled=true", "multiAddress.reachabilityCheckEnabled=false"},
 	} {
 		t.Run(check, func(t *testing.T) {
-			e := newTelling(t, 3, keys...)
-			ports := freeport.ForTest(t, 4)
-			for i := range e.configs {
+			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys(keys...)})
+			ports, third := freeport.ForTest(t, 4), e.Members[2]
+			for _, m := range e.Members {
 				first := fmt.Sprintf("%d:%d", ports[0], ports[1])
-				if i != 2 {
+				if m != third {
 					first = fmt.Sprintf("%d:%d", ports[2], ports[3]) // nothing listens on these ports
 				}
-				e.reload(i, func(line string) string {
-					return strings.Replace(line, "server.3=", "server.3=127.0.0.1:"+first+":participant|", 1)
-				})
-				e.start(i)
+				m.Set(strings.Replace(third.ServerLine(), "server.3=", "server.3=127.0.0.1:"+first+":participant|", 1))
 			}
-			e.awaitServing()
-			ctx := serveContext(t)
-			eventually(t, "server 3 leads", func() bool {
-				leader := e.leader()
-				return leader == 2 || leader >= 0 && e.servers[leader].MoveLeader(ctx, 3) == nil
-			})
-			e.awaitServing()
-			if _, err := e.connect(ctx, 0).Create(ctx, "/a", nil, client.Persistent); err != nil {
+			makeLeader(t, e.StartAll(), third)
+			e.AwaitServing()
+			ctx := servertest.Context(t)
+			if _, err := e.Members[0].Connect().Create(ctx, "/a", nil, client.Persistent); err != nil {
 				t.Error(err)
 			}
 		})
@@ -50,19 +45,22 @@ func TestElectionPortIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	for retry, waits := range map[string]bool{"0": true, "2": false} {
 		t.Run(retry, func(t *testing.T) {
-			e := newTelling(t, 3, "electionPortBindRetry="+retry)
-			free := occupyPort(t, e.member().ElectionPort)
+			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("electionPortBindRetry=" + retry)})
+			port := peerAddress(t, e.Members[0]).ElectionPort
+			free := occupyPort(t, port)
 			defer free()
-			for i := range 3 {
-				e.start(i)
+			for _, m := range e.Members {
+				m.Start()
 			}
-			e.logs(0, "retrying every second (electionPortBindRetry)")
+			e.Members[0].AwaitLog("retrying every second (electionPortBindRetry)")
 			if waits {
 				free()
-				e.logs(0, strconv.Itoa(e.member().ElectionPort)+"\",\"message\":\"listening for other servers")
+				listening := regexp.MustCompile(strconv.Itoa(port) + `",.*"message":"listening for other servers`)
+				servertest.Eventually(t, "server 1 opens the port", func() bool { return listening.MatchString(e.Members[0].Log()) })
 				return
 			}
-			if err := receive(t, "the server gives up", e.servers[0].Failed()); !strings.Contains(err.Error(), "electionPortBindRetry") {
+			err := servertest.Receive(t, "the server gives up", e.Members[0].Server().Failed())
+			if !strings.Contains(err.Error(), "electionPortBindRetry") {
 				t.Error(err)
 			}
 		})

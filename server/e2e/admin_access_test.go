@@ -10,23 +10,24 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestWhoMayTakeSnapshots checks that, as in ZooKeeper 3.9, a snapshot requires all permissions on /, and that others get an error
 // status.
 func TestWhoMayTakeSnapshots(t *testing.T) {
-	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("admin.restore.enabled", "false"),
-		with("admin.rateLimiterIntervalInMS", "0"),
-		with("DigestAuthenticationProvider.superDigest", "super:lK75jTNcA+U9vtVEw5vB51mj/w4="))
-	base := "http://" + s.AdminAddress() + "/commands/"
+	t.Parallel()
+	s := servertest.Standalone(t, "admin.restore.enabled=false",
+		"admin.rateLimiterIntervalInMS=0",
+		"DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=")
 	ask := func(want int, method, command, credentials, part string) {
 		t.Helper()
-		if status, _, body := request(t, method, base+command, "Authorization", credentials); status != want || !strings.Contains(body, part) {
-			t.Errorf("%s %s as %s: %d %s, want %d with %q", method, command, credentials, status, body, want, part)
+		if r := s.HTTP(method, "/commands/"+command, "", "Authorization", credentials); r.Status != want || !strings.Contains(r.Body, part) {
+			t.Errorf("%s %s as %s: %d %s, want %d with %q", method, command, credentials, r.Status, r.Body, want, part)
 		}
 	}
 	ask(200, "GET", "snapshot?streaming=true", "digest root:any", "TRPEBKP")
-	c, ctx := dialClient(t, s.ClientAddress()), serveContext(t)
+	c, ctx := s.Connect(), servertest.Context(t)
 	if err := c.AddAuth(ctx, "digest", []byte("root:pw")); err != nil {
 		t.Fatal(err)
 	}
@@ -45,15 +46,16 @@ func TestWhoMayTakeSnapshots(t *testing.T) {
 // TestCertificatesAtTheAdminPort checks that a certificate authenticates an operator even if the client port has no TLS, and that it
 // must be issued by a configured CA.
 func TestCertificatesAtTheAdminPort(t *testing.T) {
+	t.Parallel()
 	authority, others := certtest.New(t, "authority"), certtest.New(t, "authority")
-	keys := []override{with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("admin.forceHttps", "true"),
-		with("admin.rateLimiterIntervalInMS", "0"),
-		with("admin.operators", "x509:CN=amy"), with("X509AuthenticationProvider.superUser", "CN=root"),
-		with("ssl.quorum.keyStore.location", authority.Store(certtest.Named("server", "127.0.0.1")))}
-	if err := newServer(t, keys...).Start(); err == nil || !strings.Contains(err.Error(), "ssl.quorum.trustStore.location") {
+	keys := []string{"admin.forceHttps=true",
+		"admin.rateLimiterIntervalInMS=0",
+		"admin.operators=x509:CN=amy", "X509AuthenticationProvider.superUser=CN=root",
+		"ssl.quorum.keyStore.location=" + authority.Store(certtest.Named("server", "127.0.0.1"))}
+	if err := startError(t, keys...); err == nil || !strings.Contains(err.Error(), "ssl.quorum.trustStore.location") {
 		t.Fatalf("names in certificates count without an authority: %v", err)
 	}
-	s := startServer(t, append(keys, with("ssl.quorum.trustStore.location", authority.Trust()))...)
+	s := servertest.Standalone(t, append(keys, "ssl.quorum.trustStore.location="+authority.Trust())...)
 	for _, c := range []struct {
 		who             string
 		by              *certtest.Authority
@@ -91,13 +93,14 @@ func TestCertificatesAtTheAdminPort(t *testing.T) {
 // TestSASLUsersAtTheAdminPort checks that if clients must authenticate, the users of the JAAS file can use the console and operate the
 // server, and that even the local owner gets no data without a login.
 func TestSASLUsersAtTheAdminPort(t *testing.T) {
+	t.Parallel()
 	jaas := filepath.Join(t.TempDir(), "jaas.conf")
 	users := `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_admin="admin-secret" user_amy="amy-secret"; };`
 	if err := os.WriteFile(jaas, []byte(users), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("java.security.auth.login.config", jaas),
-		with("sessionRequireClientSASLAuth", "true"), with("superUser", "admin"))
+	s := servertest.Standalone(t, "java.security.auth.login.config="+jaas,
+		"sessionRequireClientSASLAuth=true", "superUser=admin")
 	for _, c := range []struct {
 		path, credentials, proxy string
 		status                   int
@@ -117,9 +120,8 @@ func TestSASLUsersAtTheAdminPort(t *testing.T) {
 		if c.proxy != "" {
 			headers = append(headers, "X-Forwarded-For", c.proxy)
 		}
-		status, _, body := request(t, "GET", "http://"+s.AdminAddress()+c.path, headers...)
-		if status != c.status || !strings.Contains(body, c.text) {
-			t.Errorf("%+v: %d %.300q", c, status, body)
+		if r := s.HTTP("GET", c.path, "", headers...); r.Status != c.status || !strings.Contains(r.Body, c.text) {
+			t.Errorf("%+v: %d %.300q", c, r.Status, r.Body)
 		}
 	}
 }

@@ -3,47 +3,49 @@ package e2e_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"net/http"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestFourLetterWordsOverTCP: a word is answered and the connection closed, whatever follows the word.
 func TestFourLetterWordsOverTCP(t *testing.T) {
-	s := startServer(t)
+	t.Parallel()
+	s := servertest.Standalone(t)
 	for text, want := range map[string]string{
 		"ruok": "imok", "ruok\n": "imok", "isro": "rw",
 		"stmk\x00\x00\x00\x00\x00\x00\x00\x07": "7",
 		"wchs":                                 "0 connections watching 0 paths\nTotal watches:0\n",
 		"wchc":                                 "\n",
 	} {
-		if got := say(t, s.ClientAddress(), text); got != want {
+		if got := s.Word(text); got != want {
 			t.Errorf("%q answered %q, want %q", text, got, want)
 		}
 	}
 	for _, word := range strings.Fields("conf cons crst dirs dump envi gtmk hash isro mntr ruok srst srvr stat stmk wchc wchp wchs") {
-		if got := say(t, s.ClientAddress(), word+"\x00\x00\x00\x00\x00\x00\x00\x00"); got == "" {
+		if got := s.Word(word + "\x00\x00\x00\x00\x00\x00\x00\x00"); got == "" {
 			t.Errorf("%s answered nothing", word)
 		}
 	}
-	if got := say(t, s.ClientAddress(), "abcd"); got != "" {
+	if got := s.Word("abcd"); got != "" {
 		t.Errorf("an unknown word answered %q", got)
 	}
 }
 
 // TestAdminServer walks over everything that the admin port serves.
 func TestAdminServer(t *testing.T) {
-	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"), with("admin.commandURL", "/ops/zk"))
-	base := "http://" + s.AdminAddress()
+	t.Parallel()
+	s := servertest.Standalone(t, "admin.commandURL=/ops/zk")
 	for _, c := range []struct {
 		method, path string
 		status       int
@@ -69,7 +71,8 @@ func TestAdminServer(t *testing.T) {
 		{"GET", "/metrics", 200, "text/plain", "\ntroupe_serving 1\n"},
 		{"POST", "/metrics", 405, "text/plain", ""},
 	} {
-		status, kind, body := request(t, c.method, base+c.path)
+		r := s.HTTP(c.method, c.path, "")
+		status, kind, body := r.Status, r.Header.Get("Content-Type"), r.Body
 		if status != c.status || !strings.HasPrefix(kind, c.kind) || !strings.Contains(body, c.part) {
 			t.Errorf("%s %s: %d %s %q, want %d %s with %q", c.method, c.path, status, kind, body, c.status, c.kind, c.part)
 		}
@@ -78,14 +81,24 @@ func TestAdminServer(t *testing.T) {
 
 // TestMetricsPort: the metrics provider of zoo.cfg has a port of its own; the names follow Prometheus' rules.
 func TestMetricsPort(t *testing.T) {
+	t.Parallel()
 	port := strconv.Itoa(freeport.ForTest(t, 1)[0])
-	s := startServer(t, with("metricsProvider.className", "prometheus"), with("metricsProvider.httpHost", "127.0.0.1"),
-		with("metricsProvider.httpPort", port))
-	if s.AdminAddress() != "" {
-		t.Errorf("the admin server is off and listens on %s", s.AdminAddress())
+	s := servertest.Standalone(t, "metricsProvider.className=prometheus", "metricsProvider.httpHost=127.0.0.1",
+		"metricsProvider.httpPort="+port, "admin.enableServer=false")
+	if address := s.Server().AdminAddress(); address != "" {
+		t.Errorf("the admin server is off and listens on %s", address)
 	}
-	say(t, s.ClientAddress(), "ruok")
-	_, _, body := request(t, "GET", "http://127.0.0.1:"+port+"/metrics")
+	s.Word("ruok")
+	response, err := http.Get("http://127.0.0.1:" + port + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body := string(text)
 	for _, part := range []string{
 		"# HELP troupe_znodes ", "# TYPE troupe_fsync_seconds summary", "troupe_watches_fired_count{event=\"created\"} 0",
 		"troupe_build_info{", "troupe_disk_free_bytes ", "troupe_watches 0", "go_goroutines ",
@@ -113,24 +126,25 @@ func TestMetricsPort(t *testing.T) {
 
 // TestAdminPortInUse: the error names the key and the port, and nothing stays open.
 func TestAdminPortInUse(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer taken.Close()
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
-	for key, settings := range map[string][]override{
-		"admin.serverPort": {with("admin.enableServer", "true")},
+	for key, settings := range map[string][]string{
+		"admin.serverPort": {"admin.enableServer=true"},
 		"metricsProvider.httpPort": {
-			with("metricsProvider.httpHost", "127.0.0.1"), with("metricsProvider.className", "prometheus"),
+			"metricsProvider.httpHost=127.0.0.1", "metricsProvider.className=prometheus",
 		},
 	} {
-		s := newServer(t, append(settings, with(key, port))...)
-		err := s.Start()
+		s := servertest.New(t, servertest.Options{Keys: servertest.Keys(append(settings, key+"="+port)...)}).Members[0]
+		err := s.TryStart()
 		if err == nil || !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), port) {
 			t.Errorf("error is %v, want one with %s and %s", err, key, port)
 		}
-		if _, err := net.Dial("tcp", s.ClientAddress()); err == nil {
+		if _, err := net.Dial("tcp", s.Address()); err == nil {
 			t.Error("the client port stayed open")
 		} else if op := (*net.OpError)(nil); !errors.As(err, &op) {
 			t.Error(err)
@@ -140,28 +154,22 @@ func TestAdminPortInUse(t *testing.T) {
 
 // TestLastSnapshotSurvivesARestart: backup scripts look for the newest snapshot, whichever process wrote it.
 func TestLastSnapshotSurvivesARestart(t *testing.T) {
-	fs := disk.NewMemFS()
-	start := func() (*server.Server, func() string) {
-		s := startServer(t, onDisk(fs), with("snapCount", "20"), with("admin.enableServer", "true"), with("admin.serverPort", "0"))
-		return s, func() string {
-			_, _, body := request(t, "GET", "http://"+s.AdminAddress()+"/commands/last_snapshot")
-			return body
-		}
-	}
-	s, last := start()
-	c := dialClient(t, s.ClientAddress())
+	t.Parallel()
+	s := servertest.Standalone(t, "snapCount=20")
+	last := func() string { return s.HTTP("GET", "/commands/last_snapshot", "").Body }
+	c := s.Connect()
 	for i := range 60 {
-		if _, err := c.Create(serveContext(t), "/n"+strconv.Itoa(i), nil, client.Persistent); err != nil {
+		if _, err := c.Create(servertest.Context(t), "/n"+strconv.Itoa(i), nil, client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "a snapshot", func() bool { return !strings.Contains(last(), `"zxid": "0"`) })
+	servertest.Eventually(t, "a snapshot", func() bool { return !strings.Contains(last(), `"zxid": "0"`) })
 	s.Stop()
-	files, err := snapshot.List(fs, "data/troupe/snapshots")
+	files, err := snapshot.List(s.FS, s.DataDir()+"/troupe/snapshots")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
-	_, last = start()
+	s.Restart()
 	if got, want := last(), fmt.Sprintf(`"zxid": "%x"`, files[0].Zxid); !strings.Contains(got, want) {
 		t.Errorf("after a restart: %s, want %s", got, want)
 	}

@@ -8,20 +8,22 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestAuditNamesWhoDidIt checks that the audit log names users, including operators, in ZooKeeper's format, and contains no secrets.
 func TestAuditNamesWhoDidIt(t *testing.T) {
+	t.Parallel()
 	me, err := user.Current()
 	if err != nil {
 		t.Skip("the system has no name for who runs the test")
 	}
 	file := filepath.Join(t.TempDir(), "audit.log")
-	s := startServer(t, with("admin.enableServer", "true"), with("admin.serverPort", "0"),
-		with("audit.enable", "true"), with("stage.audit.file", file),
-		with("DigestAuthenticationProvider.superDigest", "super:lK75jTNcA+U9vtVEw5vB51mj/w4="),
-		with("admin.viewers", "digest:vera:"+strings.Repeat("A", 27)+"="), with("admin.operators", "ip:127.0.0.1"))
-	c, ctx := dialClient(t, s.ClientAddress()), serveContext(t)
+	s := servertest.Standalone(t,
+		"audit.enable=true", "stage.audit.file="+file,
+		"DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4=",
+		"admin.viewers=digest:vera:"+strings.Repeat("A", 27)+"=", "admin.operators=ip:127.0.0.1")
+	c, ctx := s.Connect(), servertest.Context(t)
 	create := func(path string) {
 		if _, err := c.Create(ctx, path, nil, 0); err != nil {
 			t.Fatal(err)
@@ -37,12 +39,11 @@ func TestAuditNamesWhoDidIt(t *testing.T) {
 	if _, err := c.SetACL(ctx, "/both", []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "auth"}}}, -1); err != nil {
 		t.Fatal(err)
 	}
-	base := "http://" + s.AdminAddress() + "/commands/"
-	request(t, "GET", base+"stat_reset")
-	request(t, "GET", base+"srvr", "Authorization", "digest super:secret")
-	request(t, "GET", base+"snapshot", "Authorization", "digest super:secret")
-	request(t, "GET", base+"snapshot", "Authorization", "digest eve:hunter2")
-	say(t, s.ClientAddress(), "crst")
+	s.HTTP("GET", "/commands/stat_reset", "")
+	s.HTTP("GET", "/commands/srvr", "", "Authorization", "digest super:secret")
+	s.HTTP("GET", "/commands/snapshot", "", "Authorization", "digest super:secret")
+	s.HTTP("GET", "/commands/snapshot", "", "Authorization", "digest eve:hunter2")
+	s.Word("crst")
 	s.Stop()
 
 	text, err := os.ReadFile(file)

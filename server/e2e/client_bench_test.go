@@ -1,15 +1,8 @@
 package e2e_test
 
 import (
-	"bufio"
-	"context"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // BenchmarkClientAgainstGoZookeeper reads a node of 100 bytes through one session of each client, from a server in a separate process. In
@@ -25,7 +19,7 @@ import (
 //
 //	go test ./server/e2e -run '^$' -bench ClientAgainstGoZookeeper -benchtime 20x
 func BenchmarkClientAgainstGoZookeeper(b *testing.B) {
-	address := startServerProcess(b)
+	address := servertest.Start(b, servertest.Options{Program: servertest.Troupe(b)}).ConnectString()
 	ctx := b.Context() // cancelable, like the contexts of real programs
 	ours, err := client.Dial(ctx, address, client.Options{})
 	if err != nil {
@@ -102,37 +96,4 @@ func (l *getLoad) run(b *testing.B, goroutines int, get func() error) {
 	runtime.ReadMemStats(&after)
 	l.gets += total.Load()
 	l.allocations += after.Mallocs - before.Mallocs
-}
-
-// startServerProcess builds and starts a standalone server, and returns its client address.
-func startServerProcess(b *testing.B) string {
-	dir := b.TempDir()
-	binary := filepath.Join(dir, "troupe")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/troupe").CombinedOutput(); err != nil {
-		b.Fatalf("build the server: %v\n%s", err, out)
-	}
-	ctx, kill := context.WithCancel(context.Background())
-	b.Cleanup(kill)
-	server := exec.CommandContext(ctx, binary, "serve", "--client-port", "0", "--client-address", "127.0.0.1",
-		"--data-dir", filepath.Join(dir, "data"), "--log-level", "error", "--set", "admin.enableServer=false")
-	server.Env, server.Stderr = []string{"HOME=" + dir}, os.Stderr
-	out, err := server.StdoutPipe()
-	if err == nil {
-		err = server.Start()
-	}
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(func() {
-		kill()
-		_ = server.Wait() // the error only reports the kill
-	})
-	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if fields := strings.Fields(lines.Text()); len(fields) == 2 && fields[0] == "clients" {
-			go func() { _, _ = io.Copy(io.Discard, out) }()
-			return fields[1]
-		}
-	}
-	b.Fatal("the server exited without printing its address")
-	return ""
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // These tests use our own client, for what other clients can't do or hide.
@@ -19,7 +19,7 @@ import (
 func expectEvents(t *testing.T, q *client.EventQueue, want ...string) {
 	t.Helper()
 	for _, w := range want {
-		e, err := q.NextWatch(serveContext(t))
+		e, err := q.NextWatch(servertest.Context(t))
 		if err != nil {
 			t.Fatalf("no event, expected %s: %v", w, err)
 		}
@@ -35,11 +35,11 @@ func watching(q *client.EventQueue) func(*client.Options) {
 
 func TestPersistentAndRecursiveWatches(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	address := startServer(t).ClientAddress()
+	ctx := servertest.Context(t)
+	address := servertest.Standalone(t).Address()
 	var flat, deep client.EventQueue
-	a, b := dialClient(t, address, watching(&flat)), dialClient(t, address, watching(&deep))
-	writer := dialClient(t, address)
+	a, b := servertest.Connect(t, address, watching(&flat)), servertest.Connect(t, address, watching(&deep))
+	writer := servertest.Connect(t, address)
 	if err := a.AddWatch(ctx, "/w", messages.WatchPersistent); err != nil {
 		t.Fatal(err)
 	}
@@ -76,12 +76,12 @@ func TestPersistentAndRecursiveWatches(t *testing.T) {
 // what it missed.
 func TestWatchesComeBack(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	address := startServer(t).ClientAddress()
-	p := newProxy(t, address)
+	ctx := servertest.Context(t)
+	address := servertest.Standalone(t).Address()
+	p := servertest.NewProxy(t, address)
 	var events client.EventQueue
-	c := dialClient(t, p.address(), watching(&events))
-	writer := dialClient(t, address)
+	c := servertest.Connect(t, p.Address(), watching(&events))
+	writer := servertest.Connect(t, address)
 	for _, path := range []string{"/data", "/list", "/gone", "/tree", "/same"} {
 		if _, err := writer.Create(ctx, path, nil, client.Persistent); err != nil {
 			t.Fatal(err)
@@ -103,7 +103,8 @@ func TestWatchesComeBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.cut(true)
+	p.Refuse(true)
+	p.Cut()
 	_, err1 := writer.Set(ctx, "/data", []byte("x"), -1)
 	_, err2 := writer.Create(ctx, "/list/one", nil, client.Persistent)
 	_, err3 := writer.Create(ctx, "/coming", nil, client.Persistent)
@@ -113,9 +114,7 @@ func TestWatchesComeBack(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.mu.Lock()
-	p.refuses = false
-	p.mu.Unlock()
+	p.Refuse(false)
 	var got []string
 	for range 4 {
 		e, err := events.NextWatch(ctx)
@@ -140,8 +139,8 @@ func TestWatchesComeBack(t *testing.T) {
 
 func TestMultiRead(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	c := dialClient(t, startServer(t).ClientAddress())
+	ctx := servertest.Context(t)
+	c := servertest.Standalone(t).Connect()
 	if _, err := c.Create(ctx, "/m", []byte("data"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -157,12 +156,11 @@ func TestMultiRead(t *testing.T) {
 // TestPipeliningKeepsOrder sends thousands of requests without waiting; the answers come in order and each read sees the
 // writes before it.
 func TestPipeliningKeepsOrder(t *testing.T) {
-	t.Parallel()
-	ctx := serveContext(t)
-	address := startServer(t).ClientAddress()
+	ctx := servertest.Context(t)
+	address := servertest.Standalone(t).Address()
 	var all sync.WaitGroup
 	for i := range 4 {
-		c := dialClient(t, address)
+		c := servertest.Connect(t, address)
 		path := number("/p%d", i)
 		if _, err := c.Create(ctx, path, nil, client.Persistent); err != nil {
 			t.Fatal(err)
@@ -177,7 +175,7 @@ func TestPipeliningKeepsOrder(t *testing.T) {
 }
 
 func pipeline(t *testing.T, c *client.Client, path string, n int) error {
-	ctx := serveContext(t)
+	ctx := servertest.Context(t)
 	var calls []*client.Call
 	for range n {
 		calls = append(calls,
@@ -209,8 +207,8 @@ func pipeline(t *testing.T, c *client.Client, path string, n int) error {
 
 func TestWhoAmIAndEphemerals(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	c := dialClient(t, startServer(t).ClientAddress())
+	ctx := servertest.Context(t)
+	c := servertest.Standalone(t).Connect()
 	if err := c.AddAuth(ctx, "digest", []byte("ann:secret")); err != nil {
 		t.Fatal(err)
 	}
@@ -236,14 +234,14 @@ func TestWhoAmIAndEphemerals(t *testing.T) {
 // TestSessionIsReattached: by its password alone, and from whoever holds it.
 func TestSessionIsReattached(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
+	address := servertest.Standalone(t).Address()
 	first := dialWire(t, address)
-	r, err := first.handshake(30*time.Second, 0, make([]byte, messages.PasswordLength))
+	r, err := first.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
 	if err != nil {
 		t.Fatal(err)
 	}
 	second := dialWire(t, address)
-	again, err := second.handshake(30*time.Second, r.Session, r.Password)
+	again, err := second.handshake(servertest.Timeout, r.Session, r.Password)
 	if err != nil || again.Session != r.Session || !bytes.Equal(again.Password, r.Password) {
 		t.Fatalf("taken up: %+v %v", again, err)
 	}
@@ -251,13 +249,13 @@ func TestSessionIsReattached(t *testing.T) {
 	second.mustServe("the connection that took it up")
 
 	thief := dialWire(t, address)
-	refused, err := thief.handshake(30*time.Second, r.Session, make([]byte, messages.PasswordLength))
+	refused, err := thief.handshake(servertest.Timeout, r.Session, make([]byte, messages.PasswordLength))
 	if err != nil || refused.Session != 0 || refused.Timeout != 0 {
 		t.Errorf("taken up with a wrong password: %+v %v", refused, err)
 	}
 	thief.mustEnd("a connection with a wrong password")
 	third := dialWire(t, address)
-	if again, err = third.handshake(30*time.Second, r.Session, r.Password); err != nil || again.Session != r.Session {
+	if again, err = third.handshake(servertest.Timeout, r.Session, r.Password); err != nil || again.Session != r.Session {
 		t.Errorf("taken up after an attempt with a wrong password: %+v %v", again, err)
 	}
 }

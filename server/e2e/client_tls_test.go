@@ -11,36 +11,31 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // secureServer is a server with a TLS port, together with the CA for its clients.
 type secureServer struct {
-	*server.Server
-	t    *testing.T
-	by   *issuer
-	book *logBook
+	*servertest.Member
+	t  *testing.T
+	by *issuer
 }
 
-func startSecure(t *testing.T, overrides ...override) *secureServer {
+func startSecure(t *testing.T, keys ...string) *secureServer {
 	t.Helper()
-	s := &secureServer{t: t, by: newIssuer(t, "authority"), book: &logBook{}}
+	s := &secureServer{t: t, by: newIssuer(t, "authority")}
 	dir := t.TempDir()
 	key, trust := filepath.Join(dir, "server.pem"), filepath.Join(dir, "trust.pem")
 	writeFile(t, key, s.by.keys("server"))
 	writeFile(t, trust, s.by.trust())
-	base := []override{
-		with("secureClientPort", "0"), with("secureClientPortAddress", "127.0.0.1"),
-		with("ssl.keyStore.location", key), with("ssl.trustStore.location", trust),
-		func(o *setup) { o.options.Log = zerolog.New(s.book).Level(zerolog.InfoLevel) },
+	base := []string{
+		"secureClientPort=0", "secureClientPortAddress=127.0.0.1",
+		"ssl.keyStore.location=" + key, "ssl.trustStore.location=" + trust,
 	}
-	s.Server = startServer(t, append(base, overrides...)...)
+	s.Member = servertest.Standalone(t, append(base, keys...)...)
 	return s
 }
 
@@ -70,7 +65,7 @@ func dialSecure(t *testing.T, address string, config *tls.Config) (*wire, error)
 
 func (s *secureServer) dial(address string, config *tls.Config) *client.Client {
 	s.t.Helper()
-	return dialClient(s.t, address, func(o *client.Options) {
+	return servertest.Connect(s.t, address, func(o *client.Options) {
 		o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
 		}
@@ -82,10 +77,10 @@ func works(t *testing.T, c *client.Client, path string) {
 	t.Helper()
 	for i, size := range []int{0, 1, 16 << 10, 1_000_000} {
 		node, data := path+number("-%d", i), bytes.Repeat([]byte{'a' + byte(i)}, size)
-		if _, err := c.Create(serveContext(t), node, data, client.Persistent); err != nil {
+		if _, err := c.Create(servertest.Context(t), node, data, client.Persistent); err != nil {
 			t.Fatal(err)
 		}
-		if got, _, err := c.Get(serveContext(t), node); err != nil || !bytes.Equal(got, data) {
+		if got, _, err := c.Get(servertest.Context(t), node); err != nil || !bytes.Equal(got, data) {
 			t.Fatalf("%s: %d bytes of %d, %v", node, len(got), size, err)
 		}
 	}
@@ -99,8 +94,8 @@ func TestClientsOverTLS(t *testing.T) {
 	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 		config := s.settings(s.by, "client")
 		config.MinVersion, config.MaxVersion = version, version
-		works(t, s.dial(s.SecureClientAddress(), config), number("/v%x", version))
-		w, err := dialSecure(t, s.SecureClientAddress(), config)
+		works(t, s.dial(s.Server().SecureClientAddress(), config), number("/v%x", version))
+		w, err := dialSecure(t, s.Server().SecureClientAddress(), config)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +104,7 @@ func TestClientsOverTLS(t *testing.T) {
 			t.Errorf("ruok: %q, %v", answer, err)
 		}
 	}
-	if _, err := dialClient(t, s.ClientAddress()).Exists(serveContext(t), number("/v%x-0", tls.VersionTLS12)); err != nil {
+	if _, err := s.Connect().Exists(servertest.Context(t), number("/v%x-0", tls.VersionTLS12)); err != nil {
 		t.Error(err)
 	}
 }
@@ -118,12 +113,13 @@ func TestClientsOverTLS(t *testing.T) {
 // the reason.
 func TestTLSPortAlone(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, with("clientPort", ""))
-	if s.ClientAddress() != s.SecureClientAddress() {
-		t.Errorf("clients are told %s, and listened for at %s", s.ClientAddress(), s.SecureClientAddress())
+	s := startSecure(t, "clientPort=")
+	address := s.Server().ClientAddress()
+	if address != s.Server().SecureClientAddress() {
+		t.Errorf("clients are told %s, and listened for at %s", address, s.Server().SecureClientAddress())
 	}
 	config := s.settings(s.by, "client")
-	works(t, s.dial(s.ClientAddress(), config), "/x")
+	works(t, s.dial(address, config), "/x")
 	config.GetClientCertificate = nil
 	for _, c := range []struct {
 		config *tls.Config
@@ -132,29 +128,29 @@ func TestTLSPortAlone(t *testing.T) {
 		{config, "certificate"},
 		{s.settings(newIssuer(t, "somebody else"), "client"), "unknown authority"},
 	} {
-		w, err := dialSecure(t, s.ClientAddress(), c.config)
+		w, err := dialSecure(t, address, c.config)
 		if err == nil { // with TLS 1.3, the client sees the rejection only on its first read
-			_, err = w.handshake(time.Second, 0, nil)
+			_, err = w.handshake(servertest.Timeout, 0, nil)
 		}
 		if err == nil {
 			t.Errorf("a client was let in that the log should tell of: %s", c.says)
 		}
-		eventually(t, "the log says "+c.says, func() bool { return s.book.has(c.says) })
+		s.AwaitLog(c.says)
 	}
-	sessionless := dialWire(t, s.ClientAddress())
-	if _, err := sessionless.handshake(time.Second, 0, nil); err == nil {
+	sessionless := dialWire(t, address)
+	if _, err := sessionless.handshake(servertest.Timeout, 0, nil); err == nil {
 		t.Error("a client without TLS was let in")
 	}
-	eventually(t, "the log says so", func() bool { return s.book.has("does not use TLS") })
+	s.AwaitLog("does not use TLS")
 }
 
 // With client.portUnification, one port accepts both TLS and plaintext.
 func TestTLSAndPlaintextAtOnePort(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, with("secureClientPort", ""), with("secureClientPortAddress", ""), with("client.portUnification", "true"))
-	works(t, s.dial(s.ClientAddress(), s.settings(s.by, "client")), "/tls")
-	works(t, dialClient(t, s.ClientAddress()), "/plain")
-	if answer := say(t, s.ClientAddress(), "ruok"); answer != "imok" {
+	s := startSecure(t, "secureClientPort=", "secureClientPortAddress=", "client.portUnification=true")
+	works(t, s.dial(s.Address(), s.settings(s.by, "client")), "/tls")
+	works(t, s.Connect(), "/plain")
+	if answer := s.Word("ruok"); answer != "imok" {
 		t.Errorf("%q", answer)
 	}
 }
@@ -165,7 +161,7 @@ func TestWrongKeysOfTLSPort(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.pem")
 	writeFile(t, file, "nothing")
 	for _, c := range []struct{ key, file string }{{"ssl.keyStore.location", file}, {"ssl.keyStore.location", "/no/such/file.pem"}} {
-		err := newServer(t, with("secureClientPort", "0"), with(c.key, c.file)).Start()
+		err := startError(t, "secureClientPort=0", c.key+"="+c.file)
 		if err == nil || !strings.Contains(err.Error(), c.key) || !strings.Contains(err.Error(), c.file) {
 			t.Errorf("%v", err)
 		}
@@ -175,16 +171,15 @@ func TestWrongKeysOfTLSPort(t *testing.T) {
 // With client.certReload, a renewed certificate and new CAs take effect without a restart. An invalid file changes nothing.
 func TestTLSPortTakesRenewedFiles(t *testing.T) {
 	t.Parallel()
-	var key, trust string
-	s := startSecure(t, with("client.certReload", "true"), with("ssl.clientHostnameVerification", "true"), func(o *setup) {
-		key, trust = o.keys["ssl.keyStore.location"], o.keys["ssl.trustStore.location"]
-	})
+	s := startSecure(t, "client.certReload=true", "ssl.clientHostnameVerification=true")
+	conf := configOf(t, s.Member)
+	key, trust := conf.ClientTLS.KeyStore, conf.ClientTLS.TrustStore
 	shown := func(by *issuer) (serial string, err error) {
-		w, err := dialSecure(t, s.SecureClientAddress(), s.settings(by, "client"))
+		w, err := dialSecure(t, s.Server().SecureClientAddress(), s.settings(by, "client"))
 		if err != nil {
 			return "", err
 		}
-		if _, err = w.handshake(time.Second, 0, nil); err != nil {
+		if _, err = w.handshake(servertest.Timeout, 0, nil); err != nil {
 			return "", err
 		}
 		return w.Conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String(), nil
@@ -194,14 +189,17 @@ func TestTLSPortTakesRenewedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, key, "half a certif")
-	eventually(t, "the log reports a broken file", func() bool { _, _ = shown(s.by); return s.book.has("failed to reload") })
+	servertest.Eventually(t, "the log reports a broken file", func() bool {
+		_, _ = shown(s.by)
+		return strings.Contains(s.Log(), "failed to reload")
+	})
 	if now, err := shown(s.by); now != before || err != nil {
 		t.Errorf("after a broken file: certificate %s instead of %s, %v", now, before, err)
 	}
 	later := newIssuer(t, "later")
 	writeFile(t, key, s.by.keys("server"))
 	writeFile(t, trust, later.trust())
-	eventually(t, "both new files count", func() bool { now, err := shown(later); return err == nil && now != before })
+	servertest.Eventually(t, "both new files count", func() bool { now, err := shown(later); return err == nil && now != before })
 	if _, err := shown(s.by); err == nil {
 		t.Error("a client of the old authority was let in")
 	}
@@ -210,8 +208,8 @@ func TestTLSPortTakesRenewedFiles(t *testing.T) {
 // When there are too many silent connections or unfinished handshakes, the oldest are closed to make space for new clients.
 func TestStrangersGiveWay(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, with("maxSessionlessCnxns", "3"), with("netty.server.outstandingHandshake.limit", "2"))
-	port := s.SecureClientAddress() // connections to one port are accepted in order
+	s := startSecure(t, "maxSessionlessCnxns=3", "netty.server.outstandingHandshake.limit=2")
+	port := s.Server().SecureClientAddress() // connections to one port are accepted in order
 	silent := []*wire{dialWire(t, port), dialWire(t, port), dialWire(t, port)}
 	works(t, s.dial(port, s.settings(s.by, "client")), "/x")
 	silent[0].mustEnd("the first of four that have said nothing")
@@ -223,7 +221,7 @@ func TestStrangersGiveWay(t *testing.T) {
 		half = append(half, w)
 	}
 	half[0].mustEnd("the first of three handshakes that wait")
-	eventually(t, "the log says so", func() bool { return s.book.has("outstandingHandshake.limit") })
+	s.AwaitLog("outstandingHandshake.limit")
 	works(t, s.dial(port, s.settings(s.by, "client")), "/y")
 }
 
@@ -231,25 +229,24 @@ func TestStrangersGiveWay(t *testing.T) {
 // log.
 func TestFirstFrameIsShort(t *testing.T) {
 	t.Parallel()
-	book := &logBook{}
-	s := startServer(t, func(o *setup) { o.options.Log = zerolog.New(book).Level(zerolog.InfoLevel) })
+	s := servertest.Standalone(t)
 	for first, says := range map[string]string{
 		"\x00\x01\x00\x00half":         "not a ConnectRequest",
 		"\x16\x03\x01\x02\x00\x01\x00": "uses TLS on a plaintext port",
 	} {
-		w := dialWire(t, s.ClientAddress())
+		w := dialWire(t, s.Address())
 		w.write([]byte(first))
 		w.mustEnd(says)
-		eventually(t, "the log says "+says, func() bool { return book.has(says) })
+		s.AwaitLog(says)
 	}
 }
 
 // The subject of a client's certificate is its identity for ACLs, enforce.auth and the superuser setting.
 func TestCertificatesAreIdentities(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, with("X509AuthenticationProvider.superUser", "CN=root"), with("enforce.auth.enabled", "true"),
-		with("enforce.auth.schemes", "x509"))
-	port, ctx := s.SecureClientAddress(), serveContext(t)
+	s := startSecure(t, "X509AuthenticationProvider.superUser=CN=root", "enforce.auth.enabled=true",
+		"enforce.auth.schemes=x509")
+	port, ctx := s.Server().SecureClientAddress(), servertest.Context(t)
 	amy, bob, root := s.dial(port, s.settings(s.by, "amy")), s.dial(port, s.settings(s.by, "bob")), s.dial(port, s.settings(s.by, "root"))
 	if ids, err := amy.WhoAmI(ctx); err != nil || !slices.Contains(ids, messages.Identity{Scheme: "x509", ID: "CN=amy"}) {
 		t.Errorf("amy is %v, %v", ids, err)
@@ -270,7 +267,7 @@ func TestCertificatesAreIdentities(t *testing.T) {
 	if _, _, err := root.Get(ctx, "/amy"); err != nil {
 		t.Errorf("the super user doesn't: %v", err)
 	}
-	if _, err := dialClient(t, s.ClientAddress()).Exists(ctx, "/"); code(err) != messages.ErrSessionClosedNeedsAuth {
+	if _, err := s.Connect().Exists(ctx, "/"); code(err) != messages.ErrSessionClosedNeedsAuth {
 		t.Errorf("somebody without a certificate: %v", err)
 	}
 }

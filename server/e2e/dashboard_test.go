@@ -1,40 +1,34 @@
 package e2e_test
 
 import (
-	"io"
-	"net/http"
+	"fmt"
 	"os"
 	"strconv"
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestDashboard10465Fills checks that each panel of ZooKeeper's Grafana dashboard has data on an ensemble under load, and that the
 // deliberately omitted metrics are absent.
 func TestDashboard10465Fills(t *testing.T) {
+	t.Parallel()
 	list, err := os.ReadFile("testdata/dashboard-10465")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := embed(t, server.EmbedOptions{Servers: 3})
+	e := servertest.Start(t, servertest.Options{Voters: 3})
 	for i, address := range e.Addresses() {
 		work(t, address, "/app"+strconv.Itoa(i))
 	}
-	var missing []string
-	defer func() {
-		if t.Failed() {
-			t.Log(missing)
-		}
-	}()
-	eventually(t, "every panel has data", func() bool {
+	servertest.Await(t, "every panel has data", func() error {
 		values := map[string]float64{} // the maximum over all members
-		for i := range e.Addresses() {
-			scrape(t, e.Server(i+1).AdminAddress(), values)
+		for _, m := range e.Members {
+			scrape(t, m, values)
 		}
-		missing = nil
+		var missing []string
 		for line := range strings.Lines(string(list)) {
 			mark, name, _ := strings.Cut(strings.TrimSpace(line), " ")
 			value, there := values[name]
@@ -42,14 +36,17 @@ func TestDashboard10465Fills(t *testing.T) {
 				missing = append(missing, mark+" "+name)
 			}
 		}
-		return len(missing) == 0
+		if len(missing) > 0 {
+			return fmt.Errorf("wrong metrics: %v", missing)
+		}
+		return nil
 	})
 }
 
 // work sends one member every kind of request that the dashboard counts.
 func work(t *testing.T, address, root string) {
 	t.Helper()
-	c, ctx := connectTo(t, address), serveContext(t)
+	c, ctx := servertest.Connect(t, address), servertest.Context(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -80,18 +77,9 @@ func work(t *testing.T, address, root string) {
 }
 
 // scrape reads a member's Prometheus metrics and keeps the maximum value of each name.
-func scrape(t *testing.T, address string, into map[string]float64) {
+func scrape(t *testing.T, m *servertest.Member, into map[string]float64) {
 	t.Helper()
-	answer, err := http.Get("http://" + address + "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(m.HTTP("GET", "/metrics", "").Body) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if name, _, _ = strings.Cut(name, "{"); name == "#" {
 			continue
@@ -101,7 +89,7 @@ func scrape(t *testing.T, address string, into map[string]float64) {
 		}
 		v, err := strconv.ParseFloat(value, 64)
 		if err != nil {
-			t.Fatalf("%s: %q: %v", address, line, err)
+			t.Fatalf("%s: %q: %v", m, line, err)
 		}
 		if old, there := into[name]; !there || v > old {
 			into[name] = v

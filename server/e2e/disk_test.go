@@ -2,7 +2,6 @@ package e2e_test
 
 import (
 	"errors"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -11,78 +10,24 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// slowFS is a disk whose syncs can be held up.
-type slowFS struct {
-	disk.FS
-	mu   sync.Mutex
-	held chan struct{} // not nil: syncs wait until it is closed
-	hit  chan struct{} // a sync waits
-}
-
-func (f *slowFS) hold() (release func()) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	held := make(chan struct{})
-	f.held, f.hit = held, make(chan struct{}, 100)
-	return sync.OnceFunc(func() {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.held = nil
-		close(held)
-	})
-}
-
-func (f *slowFS) wait() {
-	f.mu.Lock()
-	held, hit := f.held, f.hit
-	f.mu.Unlock()
-	if held != nil {
-		select {
-		case hit <- struct{}{}:
-		default:
-		}
-		<-held
-	}
-}
-
-type slowFile struct {
-	disk.File
-	fs *slowFS
-}
-
-func (f slowFile) Sync() error {
-	f.fs.wait()
-	return f.File.Sync()
-}
-
-func (f *slowFS) Create(name string) (disk.File, error) {
-	file, err := f.FS.Create(name)
-	return slowFile{file, f}, err
-}
-
-func (f *slowFS) OpenRW(name string) (disk.File, error) {
-	file, err := f.FS.OpenRW(name)
-	return slowFile{file, f}, err
-}
 
 // TestDiskHangs: while the disk hangs, pings and the reads of others are answered, sessions live, and the write and the
 // reads behind it wait. When it goes on, all of them are answered in order.
 func TestDiskHangs(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	disk := &slowFS{FS: disk.NewMemFS()}
-	address := startServer(t, onDisk(disk)).ClientAddress()
-	other := dialClient(t, address, func(o *client.Options) { o.Timeout = shortTimeout })
+	ctx := servertest.Context(t)
+	s := servertest.Start(t, servertest.Options{Faults: true}).Members[0]
+	address := s.Address()
+	other := servertest.Connect(t, address, func(o *client.Options) { o.Timeout = shortTimeout })
 	if _, err := other.Create(ctx, "/n", []byte("old"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	w := sessionWire(t, address, 30*time.Second)
-	release := disk.hold()
-	defer release()
+	w := sessionWire(t, address, servertest.Timeout)
+	s.Disk().Hang()
 	w.write(requestFrame(1, messages.OpSetData, (&jute.SetDataRequest{Path: "/n", Data: []byte("new"), Version: -1}).Append(nil)))
-	receive(t, "the sync of a write", disk.hit)
+	servertest.Eventually(t, "the fsync of a write hangs", s.Disk().Hung)
 	w.write(requestFrame(2, messages.OpGetData, (&jute.PathWatch{Path: []byte("/n")}).Append(nil)))
 
 	ping := requestFrame(messages.XidPing, messages.OpPing, nil)
@@ -103,7 +48,7 @@ func TestDiskHangs(t *testing.T) {
 		}
 		<-pause.C
 	}
-	release()
+	s.Disk().Release()
 	for xid := int32(1); xid <= 2; xid++ {
 		if h, err := w.reply(xid); err != nil || h.Err != messages.ErrOK {
 			t.Errorf("request %d after the disk went on: %+v %v", xid, h, err)
@@ -121,15 +66,15 @@ func TestDiskHangs(t *testing.T) {
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
 	fsys := disk.NewFaultFS(disk.NewMemFS())
-	s := startServer(t, onDisk(fsys))
-	c := dialClient(t, s.ClientAddress())
-	if _, err := c.Create(serveContext(t), "/n", nil, client.Persistent); err != nil {
+	s := standaloneOn(t, fsys)
+	c := s.Connect()
+	if _, err := c.Create(servertest.Context(t), "/n", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	broken := errors.New("the disk is broken")
 	fsys.Inject(disk.Fault{Op: disk.OpSync, Pattern: "*", Err: broken})
 	call := c.Send(messages.OpSetData, &jute.SetDataRequest{Path: "/n", Data: []byte("x"), Version: -1})
-	if err := receive(t, "the server's end", s.Failed()); !errors.Is(err, broken) {
+	if err := servertest.Receive(t, "the server's end", s.Server().Failed()); !errors.Is(err, broken) {
 		t.Errorf("the server failed with %v", err)
 	}
 	select {
@@ -153,17 +98,17 @@ func (f *smallFS) Free(string) (int64, error) { return f.free.Load(), nil }
 // TestDiskFull: writes are refused, reads and pings go on, sessions can be closed; and writes go on when there is room.
 func TestDiskFull(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	disk := &smallFS{FS: disk.NewMemFS()}
-	disk.free.Store(1 << 40)
-	s := startServer(t, onDisk(disk), with("snapCount", "1000000"), with("preAllocSize", "8192"))
-	c, closing := dialClient(t, s.ClientAddress()), dialClient(t, s.ClientAddress())
+	ctx := servertest.Context(t)
+	fsys := &smallFS{FS: disk.NewMemFS()}
+	fsys.free.Store(1 << 40)
+	s := standaloneOn(t, fsys, "snapCount=1000000", "preAllocSize=8192")
+	c, closing := s.Connect(), s.Connect()
 	if _, err := c.Create(ctx, "/n", []byte("x"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	disk.free.Store(0)
+	fsys.free.Store(0)
 	large := make([]byte, 100<<10)
-	eventually(t, "a refusal by the full disk", func() bool {
+	servertest.Eventually(t, "a refusal by the full disk", func() bool {
 		_, err := c.Set(ctx, "/n", large, -1)
 		if err != nil && code(err) != messages.ErrNotReadOnly {
 			t.Fatalf("a write to a full disk: %v", err)
@@ -176,8 +121,8 @@ func TestDiskFull(t *testing.T) {
 	if err := closing.CloseSession(ctx); err != nil {
 		t.Errorf("the end of a session on a full disk: %v", err)
 	}
-	disk.free.Store(1 << 40)
-	eventually(t, "writes when there is room again", func() bool {
+	fsys.free.Store(1 << 40)
+	servertest.Eventually(t, "writes when there is room again", func() bool {
 		_, err := c.Set(ctx, "/n", []byte("y"), -1)
 		return err == nil
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"sort"
@@ -14,20 +13,20 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestFeedOverHTTP(t *testing.T) {
-	e := embed(t, server.EmbedOptions{Keys: map[string]string{"stages": "feed"}})
-	ctx := serveContext(t)
-	c := connectTo(t, e.Addresses()...)
+	t.Parallel()
+	s := servertest.Standalone(t, "stages=feed")
+	ctx := servertest.Context(t)
+	c := s.Connect()
 	for _, path := range []string{"/app", "/app/a", "/other", "/app/b"} {
 		if _, err := c.Create(ctx, path, []byte("v"), client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 	}
-	base := "http://" + e.Server(1).AdminAddress() + "/feed"
 	for query, want := range map[string]struct {
 		status int
 		text   string
@@ -35,19 +34,13 @@ func TestFeedOverHTTP(t *testing.T) {
 		"?path=app":   {http.StatusBadRequest, "must be an absolute znode path"},
 		"?after=soon": {http.StatusBadRequest, "invalid zxid"},
 	} {
-		answer, err := http.Get(base + query)
-		if err != nil {
-			t.Fatal(err)
-		}
-		text, _ := io.ReadAll(answer.Body)
-		_ = answer.Body.Close()
-		if answer.StatusCode != want.status || !strings.Contains(string(text), want.text) {
-			t.Errorf("%s: %d %s", query, answer.StatusCode, text)
+		if r := s.HTTP("GET", "/feed"+query, ""); r.Status != want.status || !strings.Contains(r.Body, want.text) {
+			t.Errorf("%s: %d %s", query, r.Status, r.Body)
 		}
 	}
 	var seen []string
 	done := errors.New("enough")
-	err := client.Feed(ctx, client.FeedOptions{Servers: []string{e.Server(1).AdminAddress()}, Path: "/app", Resume: true},
+	err := client.Feed(ctx, client.FeedOptions{Servers: []string{s.AdminAddress()}, Path: "/app", Resume: true},
 		func(event *client.FeedEvent) error {
 			for _, change := range event.Changes {
 				seen = append(seen, change.Type+" "+change.Path+" "+string(change.Data))
@@ -107,10 +100,10 @@ func (c *consumer) run(ctx context.Context, servers []string, until func() bool)
 // every change once and in order.
 func TestFeedConsumerMissesNothing(t *testing.T) {
 	t.Parallel()
-	e := embed(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"stages": "feed"}})
-	ctx, cancel := context.WithTimeout(t.Context(), 3*serveWait)
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("stages=feed")})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*servertest.Timeout)
 	defer cancel()
-	c := connectTo(t, e.Addresses()...)
+	c := e.Connect()
 	if _, err := c.Create(ctx, "/load", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -124,8 +117,8 @@ func TestFeedConsumerMissesNothing(t *testing.T) {
 		written <- n
 	}()
 	var admin []string
-	for n := 1; n <= 3; n++ {
-		admin = append(admin, e.Server(n).AdminAddress())
+	for _, m := range e.Members {
+		admin = append(admin, m.AdminAddress())
 	}
 	cons := &consumer{}
 	last := messages.Zxid(0)
@@ -133,24 +126,16 @@ func TestFeedConsumerMissesNothing(t *testing.T) {
 	err := cons.run(ctx, admin, func() bool {
 		if cons.kills >= next && leaders < 3 { // three leaders are stopped, and come back
 			next += 25
-			if n := e.Leader(); n > 0 {
-				leaders++
-				e.StopServer(n)
-				if err := e.StartServer(ctx, n); err != nil {
-					t.Error(err)
-				}
-				for i := range admin {
-					admin[i] = e.Server(i + 1).AdminAddress() // they have changed
-				}
-			}
+			leaders++
+			e.Leader().Restart()
 		}
 		if cons.kills >= 100 && !stop.Swap(true) {
 			<-written
-			stat, err := c.Set(ctx, "/load", []byte("end"), -1)
-			for err != nil && ctx.Err() == nil {
-				stat, err = c.Set(ctx, "/load", []byte("end"), -1)
-			}
-			last = stat.Mzxid
+			servertest.Await(t, "the last write succeeds", func() error {
+				stat, err := c.Set(ctx, "/load", []byte("end"), -1)
+				last = stat.Mzxid
+				return err
+			})
 		}
 		return last != 0 && cons.after >= last
 	})

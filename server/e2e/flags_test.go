@@ -1,6 +1,15 @@
 package e2e_test
 
-import "flag"
+import (
+	"flag"
+	"testing"
+
+	"github.com/troupekeeper/troupe/server/servertest"
+)
 
 // The CI step "long" sets this flag.
 var longFlag = flag.Bool("long", false, "run all cases of panics, power cuts and random requests, not a sample")
+
+// Tests whose clients send requests without a pause do not call t.Parallel. They wait for nothing but the CPU, and would slow every
+// message of the other tests.
+func TestMain(m *testing.M) { servertest.Main(m) }

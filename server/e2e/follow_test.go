@@ -7,24 +7,22 @@ import (
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // predecessor simulates a ZooKeeper ensemble. It is a Troupe leader, and a relay actor on each follower forwards the learner's messages
 // to it. The parts specific to ZooKeeper's protocol are tested in cluster/zookeeper.
 type predecessor struct {
-	*server.Server
-	quorum, clients string
+	*servertest.Member
+	quorum string
 	// frozen blocks further requests, which simulates suspending ZooKeeper's followers.
 	frozen atomic.Bool
 	// unanswered counts the forwarded requests that have no result yet.
@@ -39,14 +37,15 @@ const predecessorID = 9
 
 func startPredecessor(t *testing.T) *predecessor {
 	t.Helper()
-	ports := freeport.ForTest(t, 3)
-	p := &predecessor{quorum: fmt.Sprintf("127.0.0.1:%d", ports[0]), clients: fmt.Sprintf("127.0.0.1:%d", ports[2])}
-	p.Server = startServer(t, with("standaloneEnabled", "false"), with("myid", fmt.Sprint(predecessorID)), with("initLimit", "50"),
-		with("syncLimit", "50"), with(fmt.Sprintf("server.%d", predecessorID), p.quorum+fmt.Sprintf(":%d;127.0.0.1:%d", ports[1], ports[2])),
-		func(s *setup) { delete(s.keys, "clientPort"); delete(s.keys, "clientPortAddress") })
-	receive(t, "the predecessor serves", p.Ready())
-	return p
+	m := servertest.New(t, servertest.Options{}).Members[0]
+	m.Set("standaloneEnabled=false", "clientPort=", "clientPortAddress=", fmt.Sprint("myid=", predecessorID),
+		strings.Replace(m.ServerLine(), "server.1", fmt.Sprint("server.", predecessorID), 1))
+	m.Restart()
+	return &predecessor{Member: m, quorum: fmt.Sprint("127.0.0.1:", peerAddress(t, m).QuorumPort)}
 }
+
+// key returns the line of zoo.cfg that makes a server follow the predecessor.
+func (p *predecessor) key() string { return "followZookeeper=" + p.quorum }
 
 // relay connects one learner to the predecessor.
 type relay struct {
@@ -66,7 +65,7 @@ func (a *relay) Receive(ctx actor.Context) {
 		a.open = map[messages.RequestID]bool{}
 		a.tell(zookeeper.PhaseLooking)
 		_, err := ctx.SpawnNamed(link.New(a.o.Runtime, 1, link.Dial{
-			Network: a.o.Network, Address: a.to.quorum, Timeout: serveWait, Owner: ctx.Self(), Options: link.LearningOptions(),
+			Network: a.o.Network, Address: a.to.quorum, Timeout: servertest.Timeout, Owner: ctx.Self(), Options: link.LearningOptions(),
 			Hello: messages.Hello{Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: a.self, To: predecessorID, Incarnation: 1},
 		}), "link")
 		if err != nil {
@@ -147,12 +146,25 @@ func (a *relay) tell(phase zookeeper.Phase) {
 	a.o.Status.Store(&zookeeper.Status{Phase: phase, Zxid: a.last})
 }
 
-// newFollowers starts members that follow the predecessor.
-func newFollowers(t *testing.T, p *predecessor, voters int) *troupe {
+// startFollowers starts an ensemble, or one standalone server, that follows the predecessor.
+func startFollowers(t *testing.T, p *predecessor, voters int) *servertest.Ensemble {
 	t.Helper()
-	e := newTroupe(t, voters, 0, "followZookeeper="+p.quorum, "initLimit=50", "syncLimit=50")
-	e.options = func(i int, o *server.Options) { o.Tune = p.lead(messages.ServerID(i + 1)) }
+	e := servertest.New(t, servertest.Options{
+		Voters: voters, Keys: servertest.Keys(p.key()),
+		Change: func(m *servertest.Member, o *server.Options) { o.Tune = p.lead(messages.ServerID(m.ID)) },
+	})
+	startFollowing(e.Members...)
 	return e
+}
+
+// startFollowing starts the members and waits until they serve. Unlike StartAll, it does not expect one of them to lead.
+func startFollowing(members ...*servertest.Member) {
+	for _, m := range members {
+		m.Start()
+	}
+	for _, m := range members {
+		m.AwaitServing()
+	}
 }
 
 // lead returns the option that makes a member follow the predecessor.
@@ -173,12 +185,12 @@ func (p *predecessor) lead(self messages.ServerID) func(*cluster.Options) {
 
 // end stops the predecessor as troupe takeover does: it blocks new commits, waits until all followers have caught up, and stops the
 // server.
-func (p *predecessor) end(t *testing.T, followers ...*server.Server) messages.Zxid {
+func (p *predecessor) end(t *testing.T, followers ...*servertest.Member) messages.Zxid {
 	t.Helper()
 	p.frozen.Store(true)
-	eventually(t, "what was under way has its outcome", func() bool { return p.unanswered.Load() == 0 })
+	servertest.Eventually(t, "what was under way has its outcome", func() bool { return p.unanswered.Load() == 0 })
 	last := messages.Zxid(0)
-	eventually(t, "all have what was committed", func() bool {
+	servertest.Eventually(t, "all have what was committed", func() bool {
 		was := last
 		for i, s := range followers {
 			if z := lastZxid(t, s); i == 0 {
@@ -187,96 +199,84 @@ func (p *predecessor) end(t *testing.T, followers ...*server.Server) messages.Zx
 				return false
 			}
 		}
-		return last == was && last == lastZxid(t, p.Server)
+		return last == was && last == lastZxid(t, p.Member)
 	})
 	p.Stop()
 	return last
 }
 
-func lastZxid(t *testing.T, s *server.Server) (zxid messages.Zxid) {
+func lastZxid(t *testing.T, s *servertest.Member) (zxid messages.Zxid) {
 	t.Helper()
-	_, text, _ := strings.Cut(say(t, s.ClientAddress(), "srvr"), "Zxid: ")
+	_, text, _ := strings.Cut(s.Word("srvr"), "Zxid: ")
 	if _, err := fmt.Sscanf(text, "0x%x", &zxid); err != nil {
 		t.Fatalf("srvr says %q: %v", text, err)
 	}
 	return zxid
 }
 
-func (e *troupe) takeOver(to int, zxid messages.Zxid) {
-	e.t.Helper()
-	for _, s := range e.servers {
-		if s == nil {
-			continue
-		}
-		takeOver(e.t, s, messages.ServerID(to+1), zxid)
-	}
-}
-
-// takeOver makes a member take over, retrying until it has noticed that the predecessor has stopped.
-func takeOver(t *testing.T, s *server.Server, to messages.ServerID, zxid messages.Zxid) {
+// takeOver makes the members take over, retrying until each has noticed that the predecessor has stopped.
+func takeOver(t *testing.T, to messages.ServerID, zxid messages.Zxid, members ...*servertest.Member) {
 	t.Helper()
-	eventually(t, "a server takes over", func() bool {
-		done := make(chan error, 1)
-		s.TakeOver(zookeeper.TakeOver{To: to, Zxid: zxid, Done: func(err error) { done <- err }})
-		return receive(t, "the answer", done) == nil
-	})
+	for _, m := range members {
+		servertest.Await(t, m.String()+" takes over", func() error {
+			done := make(chan error, 1)
+			m.Server().TakeOver(zookeeper.TakeOver{To: to, Zxid: zxid, Done: func(err error) { done <- err }})
+			return servertest.Receive(t, "the answer", done)
+		})
+	}
 }
 
 // Members follow the predecessor while their clients write through it. The predecessor stops, and one member becomes the leader. No
 // client loses its connection, no request fails, and each write is applied once. The ensemble's state survives a restart.
 func TestTakeOverCostsNobodyAnything(t *testing.T) {
 	p := startPredecessor(t)
-	e := newFollowers(t, p, 3).startAll()
-	ctx := serveContext(t)
-	load := e.load(ctx, 2)
+	e := startFollowers(t, p, 3)
+	ctx := servertest.Context(t)
+	load := startLoad(t, e, 2)
 	load.await(50)
-	zxid := p.end(t, e.servers...)
-	e.takeOver(1, zxid)
+	zxid := p.end(t, e.Members...)
+	takeOver(t, 2, zxid, e.Members...)
 	load.await(200)
 	load.end()
-	if leader := e.leader(); leader != 1 {
-		t.Errorf("server %d leads", leader+1)
+	if leader := e.Leader(); leader.ID != 2 {
+		t.Errorf("%v leads", leader)
 	}
-	stat, err := e.connect(ctx, 2).Set(ctx, "/load", nil, -1)
+	stat, err := e.Members[2].Connect().Set(ctx, "/load", nil, -1)
 	if err != nil || stat.Mzxid.Epoch() != zxid.Epoch()+1 {
 		t.Errorf("after epoch %d: %v, %v", zxid.Epoch(), stat.Mzxid, err)
 	}
-	for i := range e.servers {
-		e.stop(i)
-	}
-	e.startAll()
-	c := e.connect(ctx, 0)
+	e.StopAll()
+	e.StartAll() // also waits for a leader
+	c := e.Members[0].Connect()
 	config, _, err := c.Get(ctx, messages.ConfigPath)
 	if err != nil {
 		t.Fatal(err)
 	}
 	members, err := messages.ParseMembership(string(config))
-	if err != nil || members.Lines() != e.configs[0].Ensemble.Membership.Lines() || members.Version <= zxid {
+	if err != nil || members.Lines() != configOf(t, e.Members[0]).Ensemble.Membership.Lines() || members.Version <= zxid {
 		t.Errorf("after %v the members are %s, %v", zxid, config, err)
-	}
-	if leader := e.leader(); leader < 0 {
-		t.Error("after a restart no member leads")
 	}
 }
 
 // A member that was down during the takeover starts in the following phase, and joins the others when it learns of the takeover.
 func TestTakeOverWhileAMemberIsAway(t *testing.T) {
+	t.Parallel()
 	p := startPredecessor(t)
-	e := newFollowers(t, p, 3).startAll()
-	ctx := serveContext(t)
-	c := e.connect(ctx, 0)
-	e.stop(2)
+	e := startFollowers(t, p, 3)
+	ctx := servertest.Context(t)
+	c := e.Members[0].Connect()
+	e.Members[2].Stop()
 	if _, err := c.Create(ctx, "/a", nil, client.Ephemeral); err != nil {
 		t.Fatal(err)
 	}
-	e.takeOver(0, p.end(t, e.servers[:2]...))
+	takeOver(t, 1, p.end(t, e.Running()...), e.Running()...)
 	if _, err := c.Set(ctx, "/a", []byte("x"), -1); err != nil {
 		t.Fatal(err)
 	}
-	e.start(2)
-	takeOver(t, e.servers[2], 0, 0)
-	e.awaitServing()
-	back := e.connect(ctx, 2)
+	e.Members[2].Start()
+	takeOver(t, 0, 0, e.Members[2])
+	e.AwaitServing()
+	back := e.Members[2].Connect()
 	if err := back.Sync(ctx, "/"); err != nil {
 		t.Fatal(err)
 	}
@@ -287,51 +287,49 @@ func TestTakeOverWhileAMemberIsAway(t *testing.T) {
 
 // All members restart after the predecessor has stopped, and then take over.
 func TestTakeOverAfterARestart(t *testing.T) {
+	t.Parallel()
 	p := startPredecessor(t)
-	e := newFollowers(t, p, 3).startAll()
-	ctx := serveContext(t)
-	if _, err := e.connect(ctx, 1).Create(ctx, "/a", nil, client.Persistent); err != nil {
+	e := startFollowers(t, p, 3)
+	ctx := servertest.Context(t)
+	if _, err := e.Members[1].Connect().Create(ctx, "/a", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	zxid := p.end(t, e.servers...)
-	for i := range e.servers {
-		eventually(t, "the member has logged the last transaction", func() bool { return e.durable(i).LastZxid() == zxid })
-		e.stop(i)
-		e.start(i)
+	zxid := p.end(t, e.Members...)
+	for _, m := range e.Members {
+		servertest.Eventually(t, "the member has logged the last transaction", func() bool { return durable(t, m).LastZxid() == zxid })
+		m.Stop()
+		m.Start()
 	}
-	e.takeOver(0, zxid)
-	e.awaitServing()
-	if _, err := e.connect(ctx, 2).Set(ctx, "/a", nil, 0); err != nil {
+	takeOver(t, 1, zxid, e.Members...)
+	e.AwaitServing()
+	if _, err := e.Members[2].Connect().Set(ctx, "/a", nil, 0); err != nil {
 		t.Error(err)
 	}
 }
 
 // A standalone server follows and takes over without losing its clients. After a restart it is an ordinary standalone server.
 func TestTakeOverAlone(t *testing.T) {
+	t.Parallel()
 	p := startPredecessor(t)
-	fsys := disk.NewMemFS()
-	alone := []override{with("followZookeeper", p.quorum), onDisk(fsys), func(s *setup) { s.options.Tune = p.lead(1) }}
-	s := startServer(t, alone...)
-	ctx := serveContext(t)
-	receive(t, "it follows", s.Ready())
-	c := dialClient(t, s.ClientAddress())
+	s := startFollowers(t, p, 1).Members[0]
+	ctx := servertest.Context(t)
+	c := s.Connect()
 	if _, err := c.Create(ctx, "/a", nil, client.Ephemeral); err != nil {
 		t.Fatal(err)
 	}
 	id, _ := c.Session()
-	takeOver(t, s, 1, p.end(t, s))
+	takeOver(t, 1, p.end(t, s), s)
 	if stat, err := c.Set(ctx, "/a", nil, 0); err != nil || stat.EphemeralOwner != int64(id) {
 		t.Errorf("%+v, %v", stat, err)
 	}
-	mode := func(s *server.Server) bool {
-		return strings.Contains(say(t, s.ClientAddress(), "srvr"), "Mode: standalone\n")
+	mode := func() bool {
+		return strings.Contains(s.Word("srvr"), "Mode: standalone\n")
 	}
-	if !mode(s) {
+	if !mode() {
 		t.Error("it isn't standalone")
 	}
-	s.Stop()
-	s = startServer(t, alone...)
-	if _, err := dialClient(t, s.ClientAddress()).Create(ctx, "/b", nil, client.Persistent); err != nil || !mode(s) {
+	s.Restart()
+	if _, err := s.Connect().Create(ctx, "/b", nil, client.Persistent); err != nil || !mode() {
 		t.Errorf("after a restart: %v", err)
 	}
 }
@@ -339,29 +337,27 @@ func TestTakeOverAlone(t *testing.T) {
 // A follower whose tree differs from the predecessor's copies the tree again. If that keeps failing, it stops serving and reports the
 // reason, also after a restart.
 func TestFollowerWhoseTreeDiffers(t *testing.T) {
+	t.Parallel()
 	p := startPredecessor(t)
-	fsys := disk.NewMemFS()
 	board := make(chan *cluster.StatusBoard, 2)
-	follower := []override{with("followZookeeper", p.quorum), onDisk(fsys), func(s *setup) {
-		s.options.Tune = func(o *cluster.Options) { board <- o.Board; p.lead(1)(o) }
-		s.options.Log = zerolog.Nop()
-	}}
-	s := startServer(t, follower...)
-	c := dialClient(t, p.clients)
+	s := servertest.New(t, servertest.Options{Keys: servertest.Keys(p.key()), Change: func(_ *servertest.Member, o *server.Options) {
+		o.Tune = func(o *cluster.Options) { board <- o.Board; p.lead(1)(o) }
+	}}).Members[0]
+	s.Start()
+	c := p.Connect()
 	const copies = 4 // the first copy and three retries
 	for i := range copies {
-		eventually(t, "it follows", func() bool {
-			_, serves := s.Serving()
-			return serves && p.followed.Load() == int64(i+1)
+		servertest.Eventually(t, "it follows", func() bool {
+			return s.Mode() != "" && p.followed.Load() == int64(i+1)
 		})
 		p.wrong.Store(0)
 		if i == 1 {
-			if _, err := dialClient(t, s.ClientAddress()).Exists(serveContext(t), "/wrong0"); err != nil {
+			if _, err := s.Connect().Exists(servertest.Context(t), "/wrong0"); err != nil {
 				t.Errorf("in the new copy: %v", err)
 			}
 		}
-		p.wrong.Store(uint64(lastZxid(t, p.Server)) + 1)
-		if _, err := c.Create(serveContext(t), fmt.Sprintf("/wrong%d", i), nil, client.Persistent); err != nil {
+		p.wrong.Store(uint64(lastZxid(t, p.Member)) + 1)
+		if _, err := c.Create(servertest.Context(t), fmt.Sprintf("/wrong%d", i), nil, client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -371,21 +367,20 @@ func TestFollowerWhoseTreeDiffers(t *testing.T) {
 			return st != nil && st.Phase == zookeeper.PhaseStopped && st.Zxid != 0 && strings.Contains(st.Reason, "/wrong")
 		}
 	}
-	eventually(t, "it tells that it has stopped", stopped(<-board))
+	servertest.Eventually(t, "it tells that it has stopped", stopped(<-board))
 	done := make(chan error, 1)
-	if s.TakeOver(zookeeper.TakeOver{Done: func(err error) { done <- err }}); receive(t, "the answer", done) == nil {
+	if s.Server().TakeOver(zookeeper.TakeOver{Done: func(err error) { done <- err }}); servertest.Receive(t, "the answer", done) == nil {
 		t.Error("it takes over with wrong data")
 	}
 	s.Stop()
-	s = startServer(t, follower...)
-	eventually(t, "it tells so after a restart", stopped(<-board))
-	if _, ok := s.Serving(); ok {
+	s.Start()
+	servertest.Eventually(t, "it tells so after a restart", stopped(<-board))
+	if s.Mode() != "" {
 		t.Error("it serves wrong data")
 	}
-	s.Stop()
-	s = startServer(t, append(follower, with("digest.enabled", "false"))...)
-	eventually(t, "it follows without digests", func() bool { _, serves := s.Serving(); return serves })
-	if _, err := dialClient(t, s.ClientAddress()).Create(serveContext(t), "/unchecked", nil, client.Persistent); err != nil {
+	s.Set("digest.enabled=false")
+	s.Restart()
+	if _, err := s.Connect().Create(servertest.Context(t), "/unchecked", nil, client.Persistent); err != nil {
 		t.Errorf("with digest.enabled=false: %v", err)
 	}
 }
@@ -393,25 +388,21 @@ func TestFollowerWhoseTreeDiffers(t *testing.T) {
 // A member was down during the takeover, and then followed a restarted ZooKeeper. It now has different transactions under the same
 // zxids as the other members, so it must stay out of their elections.
 func TestTakeOverBeforeWhatAMemberHas(t *testing.T) {
+	t.Parallel()
 	p := startPredecessor(t)
-	s := startServer(t, with("followZookeeper", p.quorum), func(s *setup) {
-		s.options.Tune = p.lead(1)
-		s.options.Log = zerolog.Nop()
-	})
-	receive(t, "it follows", s.Ready())
-	c := dialClient(t, p.clients)
-	end := lastZxid(t, p.Server)
-	if _, err := c.Create(serveContext(t), "/later", nil, client.Persistent); err != nil {
+	s, c := startFollowers(t, p, 1).Members[0], p.Connect()
+	end := lastZxid(t, p.Member)
+	if _, err := c.Create(servertest.Context(t), "/later", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it has more", func() bool { return lastZxid(t, s) > end })
+	servertest.Eventually(t, "it has more", func() bool { return lastZxid(t, s) > end })
 	done := make(chan error, 2)
 	order := zookeeper.TakeOver{Zxid: end, Done: func(err error) { done <- err }}
 	for range 2 { // the second order arrives after the server has stopped serving
-		s.TakeOver(order)
-		if err := receive(t, "the answer", done); err == nil || !strings.Contains(err.Error(), "the other members took over") {
+		s.Server().TakeOver(order)
+		if err := servertest.Receive(t, "the answer", done); err == nil || !strings.Contains(err.Error(), "the other members took over") {
 			t.Errorf("%v", err)
 		}
 	}
-	eventually(t, "it serves nobody", func() bool { _, ok := s.Serving(); return !ok })
+	s.AwaitMode("")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // These tests use somebody else's client: github.com/go-zookeeper/zk.
@@ -60,10 +61,7 @@ func setsWatches(t *testing.T) {
 // await passes over states until this one comes.
 func (c *gozk) await(t *testing.T, want zk.State) {
 	t.Helper()
-	for state := range c.states {
-		if state == want {
-			return
-		}
+	for servertest.Receive(t, "the session is in "+want.String(), c.states) != want {
 	}
 }
 
@@ -79,7 +77,7 @@ func must[T any](t *testing.T) func(T, error) T {
 
 func TestGozkNodes(t *testing.T) {
 	t.Parallel()
-	c := dialGozk(t, startServer(t).ClientAddress(), 20*time.Second)
+	c := dialGozk(t, servertest.Standalone(t).Address(), servertest.Timeout)
 	created := must[string](t)(c.Create("/a", []byte("one"), 0, openToAll))
 	if created != "/a" {
 		t.Errorf("created %q", created)
@@ -128,7 +126,7 @@ func TestGozkNodes(t *testing.T) {
 
 func TestGozkSequence(t *testing.T) {
 	t.Parallel()
-	c := dialGozk(t, startServer(t).ClientAddress(), 20*time.Second)
+	c := dialGozk(t, servertest.Standalone(t).Address(), servertest.Timeout)
 	must[string](t)(c.Create("/q", nil, 0, openToAll))
 	var names []string
 	for range 12 {
@@ -142,11 +140,11 @@ func TestGozkSequence(t *testing.T) {
 func TestGozkWatches(t *testing.T) {
 	t.Parallel()
 	setsWatches(t)
-	address := startServer(t).ClientAddress()
-	watcher, writer := dialGozk(t, address, 20*time.Second), dialGozk(t, address, 20*time.Second)
+	address := servertest.Standalone(t).Address()
+	watcher, writer := dialGozk(t, address, servertest.Timeout), dialGozk(t, address, servertest.Timeout)
 	expect := func(events <-chan zk.Event, kind zk.EventType, path string) {
 		t.Helper()
-		if e := receive(t, path, events); e.Type != kind || e.Path != path {
+		if e := servertest.Receive(t, path, events); e.Type != kind || e.Path != path {
 			t.Errorf("event %v, expected %v of %s", e, kind, path)
 		}
 	}
@@ -184,10 +182,10 @@ func TestGozkWatches(t *testing.T) {
 func TestGozkEphemerals(t *testing.T) {
 	t.Parallel()
 	setsWatches(t)
-	address := startServer(t).ClientAddress()
-	watcher := dialGozk(t, address, 20*time.Second)
+	address := servertest.Standalone(t).Address()
+	watcher := dialGozk(t, address, servertest.Timeout)
 
-	closing := dialGozk(t, address, 20*time.Second)
+	closing := dialGozk(t, address, servertest.Timeout)
 	must[string](t)(closing.Create("/closing", nil, zk.FlagEphemeral, openToAll))
 	there, stat, gone, err := watcher.ExistsW("/closing")
 	if !there || err != nil || stat.EphemeralOwner != closing.SessionID() {
@@ -197,26 +195,27 @@ func TestGozkEphemerals(t *testing.T) {
 		t.Errorf("child of an ephemeral: %v", err)
 	}
 	closing.Close()
-	if e := receive(t, "the ephemeral of a closed session", gone); e.Type != zk.EventNodeDeleted {
+	if e := servertest.Receive(t, "the ephemeral of a closed session", gone); e.Type != zk.EventNodeDeleted {
 		t.Errorf("event %v", e)
 	}
 
-	p := newProxy(t, address)
-	lost := dialGozk(t, p.address(), shortTimeout)
+	p := servertest.NewProxy(t, address)
+	lost := dialGozk(t, p.Address(), shortTimeout)
 	must[string](t)(lost.Create("/lost", nil, zk.FlagEphemeral, openToAll))
 	_, _, gone, err = watcher.ExistsW("/lost")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.cut(true)
-	if e := receive(t, "the ephemeral of a lost session", gone); e.Type != zk.EventNodeDeleted {
+	p.Refuse(true)
+	p.Cut()
+	if e := servertest.Receive(t, "the ephemeral of a lost session", gone); e.Type != zk.EventNodeDeleted {
 		t.Errorf("event %v", e)
 	}
 }
 
 func TestGozkMulti(t *testing.T) {
 	t.Parallel()
-	c := dialGozk(t, startServer(t).ClientAddress(), 20*time.Second)
+	c := dialGozk(t, servertest.Standalone(t).Address(), servertest.Timeout)
 	results, err := c.Multi(
 		&zk.CreateRequest{Path: "/m", Data: []byte("1"), Acl: openToAll},
 		&zk.CreateRequest{Path: "/m/a", Acl: openToAll},
@@ -246,8 +245,8 @@ func TestGozkMulti(t *testing.T) {
 
 func TestGozkACL(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
-	owner, stranger := dialGozk(t, address, 20*time.Second), dialGozk(t, address, 20*time.Second)
+	address := servertest.Standalone(t).Address()
+	owner, stranger := dialGozk(t, address, servertest.Timeout), dialGozk(t, address, servertest.Timeout)
 	if err := owner.AddAuth("digest", []byte("ann:secret")); err != nil {
 		t.Fatal(err)
 	}
@@ -282,7 +281,7 @@ func TestGozkACL(t *testing.T) {
 func TestGozkTTLAndContainer(t *testing.T) {
 	t.Parallel()
 	setsWatches(t)
-	c := dialGozk(t, startServer(t).ClientAddress(), 20*time.Second)
+	c := dialGozk(t, servertest.Standalone(t, "znode.container.checkIntervalMs=100").Address(), servertest.Timeout)
 	must[string](t)(c.CreateTTL("/brief", nil, zk.FlagTTL, openToAll, 300*time.Millisecond))
 	must[string](t)(c.CreateContainer("/box", nil, zk.FlagContainer, openToAll))
 	must[string](t)(c.Create("/box/last", nil, 0, openToAll))
@@ -293,10 +292,10 @@ func TestGozkTTLAndContainer(t *testing.T) {
 	if err := c.Delete("/box/last", -1); err != nil {
 		t.Fatal(err)
 	}
-	if e := receive(t, "the deletion of an empty container", box); e.Type != zk.EventNodeDeleted {
+	if e := servertest.Receive(t, "the deletion of an empty container", box); e.Type != zk.EventNodeDeleted {
 		t.Errorf("event %v", e)
 	}
-	eventually(t, "the TTL node is deleted", func() bool {
+	servertest.Eventually(t, "the TTL node is deleted", func() bool {
 		there, _, err := c.Exists("/brief")
 		return err == nil && !there
 	})
@@ -305,8 +304,8 @@ func TestGozkTTLAndContainer(t *testing.T) {
 // TestGozkLargeData: a request just below jute.maxbuffer is served, a longer one costs its connection and nobody else's.
 func TestGozkLargeData(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
-	c, other := dialGozk(t, address, 20*time.Second), dialGozk(t, address, 20*time.Second)
+	address := servertest.Standalone(t).Address()
+	c, other := dialGozk(t, address, servertest.Timeout), dialGozk(t, address, servertest.Timeout)
 	large := bytes.Repeat([]byte("z"), 1<<20-200)
 	must[string](t)(c.Create("/large", large, 0, openToAll))
 	data, _, err := other.Get("/large")
@@ -326,9 +325,9 @@ func TestGozkLargeData(t *testing.T) {
 // its password stay, and no acknowledged write is lost.
 func TestGozkSessionSurvivesBrokenConnections(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
-	p := newProxy(t, address)
-	c := dialGozk(t, p.address(), 20*time.Second)
+	address := servertest.Standalone(t).Address()
+	p := servertest.NewProxy(t, address)
+	c := dialGozk(t, p.Address(), servertest.Timeout)
 	session := c.SessionID()
 	must[string](t)(c.Create("/eph", nil, zk.FlagEphemeral, openToAll))
 	must[string](t)(c.Create("/n", nil, 0, openToAll))
@@ -339,7 +338,7 @@ func TestGozkSessionSurvivesBrokenConnections(t *testing.T) {
 				acknowledged++
 			}
 		}
-		p.cut(false)
+		p.Cut()
 		c.await(t, zk.StateHasSession)
 	}
 	if c.SessionID() != session {
@@ -353,8 +352,8 @@ func TestGozkSessionSurvivesBrokenConnections(t *testing.T) {
 	if err != nil || int(stat.Version) < acknowledged {
 		t.Errorf("%d writes were acknowledged, the version is %d (%v)", acknowledged, stat.Version, err)
 	}
-	if p.connections() < 4 {
-		t.Errorf("the proxy let only %d connections through", p.connections())
+	if p.Connections() < 4 {
+		t.Errorf("the proxy let only %d connections through", p.Connections())
 	}
 }
 
@@ -362,12 +361,12 @@ func TestGozkSessionSurvivesBrokenConnections(t *testing.T) {
 func TestGozkLock(t *testing.T) {
 	t.Parallel()
 	setsWatches(t)
-	address := startServer(t).ClientAddress()
+	address := servertest.Standalone(t).Address()
 	const clients, rounds = 6, 4
 	inside := make(chan struct{}, clients)
 	done := make(chan error, clients)
 	for range clients {
-		c := dialGozk(t, address, 20*time.Second)
+		c := dialGozk(t, address, servertest.Timeout)
 		go func() {
 			lock := zk.NewLock(c.Conn, "/lock", openToAll)
 			for range rounds {
@@ -390,7 +389,7 @@ func TestGozkLock(t *testing.T) {
 		}()
 	}
 	for range clients {
-		if err := receive(t, "a contender's end", done); err != nil {
+		if err := servertest.Receive(t, "a contender's end", done); err != nil {
 			t.Error(err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // growth is an ensemble of three whose members may run standalone, with the writes that were acknowledged in either mode.
@@ -28,7 +29,7 @@ func (e *growth) write(c *client.Client, n int) {
 	e.t.Helper()
 	for range n {
 		name := fmt.Sprintf("/n%d", len(e.stored))
-		if _, err := c.Create(serveContext(e.t), name, []byte(name), client.Persistent); err != nil {
+		if _, err := c.Create(servertest.Context(e.t), name, []byte(name), client.Persistent); err != nil {
 			e.t.Fatal(err)
 		}
 		e.stored[name] = []byte(name)
@@ -39,17 +40,17 @@ func (e *growth) write(c *client.Client, n int) {
 // writeStandalone runs a standalone server on a member's disk for n writes.
 func (e *growth) writeStandalone(i, n int) {
 	e.t.Helper()
-	s := startServer(e.t, onDisk(e.disks[i]), with("dataDir", e.configs[i].Data.Dir))
-	e.write(e.connectTo(serveContext(e.t), s.ClientAddress()), n)
+	s := standaloneOn(e.t, e.Members[i].FS, "dataDir="+e.Members[i].DataDir())
+	e.write(s.Connect(), n)
 	s.Stop()
 }
 
-func (e *growth) writeMember(i, n int) { e.write(e.connect(serveContext(e.t), i), n) }
+func (e *growth) writeMember(i, n int) { e.write(e.Members[i].Connect(), n) }
 
 // restoreStandalone gives a disk the state of a standalone server that was started from a backup of the given epoch.
 func (e *growth) restoreStandalone(i int, epoch uint32) {
 	e.t.Helper()
-	store, err := persistence.OpenStore(persistence.StoreOptions{FS: e.disks[i], DataDir: e.configs[i].Data.Dir, NewDatabaseID: 77})
+	store, err := persistence.OpenStore(persistence.StoreOptions{FS: e.Members[i].FS, DataDir: e.Members[i].DataDir(), NewDatabaseID: 77})
 	if err != nil {
 		e.t.Fatal(err)
 	}
@@ -61,13 +62,13 @@ func (e *growth) restoreStandalone(i int, epoch uint32) {
 	}
 }
 
-func (e *growth) ownDir(i int) string { return path.Join(e.configs[i].Data.Dir, "troupe") }
+func (e *growth) ownDir(i int) string { return path.Join(e.Members[i].DataDir(), "troupe") }
 
-func (e *growth) served(i int) guarantees.Source { return e.servedAt(e.address(i)) }
+func (e *growth) served(i int) guarantees.Source { return e.servedAt(e.Members[i].Address()) }
 
 func (e *growth) servedAt(address string) guarantees.Source {
-	ctx := serveContext(e.t)
-	c := e.connectTo(ctx, address)
+	ctx := servertest.Context(e.t)
+	c := servertest.Connect(e.t, address)
 	return func(path string) ([]byte, bool) {
 		data, _, err := c.Get(ctx, path)
 		return data, err == nil
@@ -89,8 +90,9 @@ func (e *growth) treeSource(t *tree.Tree, err error) guarantees.Source {
 
 // onDisk stops a member and reads its data directory.
 func (e *growth) onDisk(i int) guarantees.Source {
-	e.stop(i)
-	t, _, err := persistence.LoadStopped(e.disks[i].CrashClone(nil), e.configs[i].Data.Dir, "", func(string) {}, func(persistence.Progress) {})
+	e.Members[i].Stop()
+	fsys := e.Members[i].FS.(*disk.MemFS).CrashClone(nil)
+	t, _, err := persistence.LoadStopped(fsys, e.Members[i].DataDir(), "", func(string) {}, func(persistence.Progress) {})
 	return e.treeSource(t, err)
 }
 
@@ -105,6 +107,7 @@ func (e *growth) check(sources ...guarantees.Source) {
 func eachEpoch(t *testing.T, keys []string, test func(e *growth)) {
 	for _, epoch := range []uint32{0, 1, 8} {
 		t.Run(fmt.Sprintf("epoch %d", epoch), func(t *testing.T) {
+			t.Parallel()
 			e := newGrowth(t, keys...)
 			if epoch > 0 {
 				e.restoreStandalone(0, epoch-1)
@@ -116,43 +119,46 @@ func eachEpoch(t *testing.T, keys []string, test func(e *growth)) {
 }
 
 func TestGrowthWithBootstrapExpectKeepsTheData(t *testing.T) {
+	t.Parallel()
 	eachEpoch(t, []string{"bootstrapExpect=3"}, func(e *growth) {
-		e.start(1)
-		e.start(2)
-		eventually(e.t, "an empty server is elected", func() bool { return e.boards[2].Status().State == messages.Leading })
-		e.start(0)
-		e.awaitServing()
-		for i := range e.servers {
+		e.Members[1].Start()
+		e.Members[2].Start()
+		servertest.Eventually(e.t, "an empty server is elected", func() bool { return e.boards[2].Status().State == messages.Leading })
+		e.Members[0].Start()
+		e.AwaitServing()
+		for i := range e.Members {
 			e.check(e.served(i))
 		}
 	})
 }
 
 func TestGrowthWithoutBootstrapExpectKeepsTheData(t *testing.T) {
+	t.Parallel()
 	eachEpoch(t, nil, func(e *growth) {
-		e.startAll()
+		e.StartAll()
 		e.check(e.served(2))
 	})
 }
 
 // The empty servers have formed an ensemble and served writes. Neither side loses data, and the remedy that keeps the late data works.
 func TestLateStandaloneDataIsKept(t *testing.T) {
+	t.Parallel()
 	for name, keys := range map[string][]string{"log": nil, "snapshot": {"snapCount=4", "commitLogCount=1", "snapshotSizeFactor=-1"}} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			eachEpoch(t, keys, func(e *growth) {
-				e.start(1)
-				e.start(2)
-				e.awaitServing()
+				e.Members[1].Start()
+				e.Members[2].Start()
+				e.AwaitServing()
 				e.writeMember(1, 20)
-				e.start(0)
+				e.Members[0].Start()
 				e.awaitExcluded(0, cluster.ExcludedStandaloneData)
 				e.check(e.served(1), e.onDisk(0))
-				e.stop(1)
-				e.stop(2)
+				e.StopAll()
 				for i := 1; i <= 2; i++ {
-					e.disks[i] = disk.NewMemFS()
+					e.Members[i].FS = disk.NewMemFS()
 				}
-				e.startAll()
+				e.StartAll()
 				e.mustHave(2, "/n4")
 			})
 		})
@@ -160,13 +166,14 @@ func TestLateStandaloneDataIsKept(t *testing.T) {
 }
 
 func TestTwoStandaloneServersKeepTheirData(t *testing.T) {
+	t.Parallel()
 	for name, writes := range map[string]int{"equal zxids": 5, "different zxids": 9} {
 		t.Run(name, func(t *testing.T) {
 			e := newGrowth(t, "bootstrapExpect=3")
 			e.writeStandalone(0, 5)
 			e.writeStandalone(1, writes)
-			for i := range e.servers {
-				e.start(i)
+			for _, m := range e.Members {
+				m.Start()
 			}
 			e.awaitExcluded(0, cluster.ExcludedStandaloneData)
 			e.check(e.served(2), e.onDisk(0))
@@ -176,15 +183,16 @@ func TestTwoStandaloneServersKeepTheirData(t *testing.T) {
 
 // leaveAndWrite lets member 1 write standalone while the other two continue.
 func (e *growth) leaveAndWrite(standalone, members int) {
-	e.startAll()
+	e.StartAll()
 	e.writeMember(0, 1)
-	e.stop(0)
+	e.Members[0].Stop()
 	e.writeStandalone(0, standalone)
-	e.awaitServing()
+	e.AwaitServing()
 	e.writeMember(1, members)
 }
 
 func TestMemberThatRanStandaloneKeepsItsWrites(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		standalone, members int
 		restart             bool // all members take part in an election
@@ -195,13 +203,13 @@ func TestMemberThatRanStandaloneKeepsItsWrites(t *testing.T) {
 			e := newGrowth(t)
 			e.leaveAndWrite(c.standalone, c.members)
 			if c.restart {
-				e.stop(1)
-				e.stop(2)
-				e.start(0)
-				e.start(1)
-				e.start(2)
+				e.Members[1].Stop()
+				e.Members[2].Stop()
+				e.Members[0].Start()
+				e.Members[1].Start()
+				e.Members[2].Start()
 			} else {
-				e.start(0)
+				e.Members[0].Start()
 			}
 			e.awaitExcluded(0, cluster.ExcludedStandaloneData)
 			e.check(e.served(1), e.onDisk(0))
@@ -211,21 +219,22 @@ func TestMemberThatRanStandaloneKeepsItsWrites(t *testing.T) {
 
 // An earlier release does not record that a member has run standalone, so the member saves its tree before the leader replaces it.
 func TestUnrecordedStandaloneWritesAreSavedAside(t *testing.T) {
+	t.Parallel()
 	e := newGrowth(t, "snapCount=4", "commitLogCount=1", "snapshotSizeFactor=-1")
 	e.leaveAndWrite(2, 30)
-	if err := e.disks[0].Remove(path.Join(e.ownDir(0), "origin")); err != nil {
+	if err := e.Members[0].FS.Remove(path.Join(e.ownDir(0), "origin")); err != nil {
 		t.Fatal(err)
 	}
-	e.stop(1) // the next leader has neither the member's last transaction nor its zxid in memory
-	e.start(1)
-	e.awaitServing()
-	e.start(0)
-	e.awaitServing()
+	e.Members[1].Stop() // the next leader has neither the member's last transaction nor its zxid in memory
+	e.Members[1].Start()
+	e.AwaitServing()
+	e.Members[0].Start()
+	e.AwaitServing()
 	aside := path.Join(e.ownDir(0), "aside")
-	names, err := e.disks[0].ReadDir(aside)
+	names, err := e.Members[0].FS.ReadDir(aside)
 	if err != nil || len(names) != 1 {
 		t.Fatalf("%s contains %v: %v", aside, names, err)
 	}
-	saved := startServer(t, onDisk(e.disks[0]), with("dataDir", path.Join(aside, names[0])))
-	e.check(e.served(0), e.servedAt(saved.ClientAddress()))
+	saved := standaloneOn(t, e.Members[0].FS, "dataDir="+path.Join(aside, names[0]))
+	e.check(e.served(0), e.servedAt(saved.Address()))
 }

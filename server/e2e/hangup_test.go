@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // hangUp sends text and immediately half-closes the connection, as nc -N does.
@@ -20,7 +20,7 @@ func hangUp(t *testing.T, address, text string) net.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	conn.SetDeadline(time.Now().Add(serveWait))
+	conn.SetDeadline(time.Now().Add(servertest.Timeout))
 	if _, err := io.WriteString(conn, text); err != nil {
 		t.Fatal(err)
 	}
@@ -32,11 +32,11 @@ func hangUp(t *testing.T, address, text string) net.Conn {
 
 // Health probes half-close the connection after their request. Every port must still respond.
 func TestProbesThatHangUpAreAnswered(t *testing.T) {
-	e := embed(t, server.EmbedOptions{Keys: map[string]string{"stages": "feed", "4lw.commands.whitelist": "ruok"}})
-	s := e.Server(1)
+	t.Parallel()
+	s := servertest.Standalone(t, "stages=feed", "4lw.commands.whitelist=ruok")
 	for range 100 {
 		for question, want := range map[string]string{"ruok\n": "imok", "srvr": "Mode: standalone", "stmk": "not in the whitelist"} {
-			if got, err := io.ReadAll(hangUp(t, s.ClientAddress(), question)); err != nil || !strings.Contains(string(got), want) {
+			if got, err := io.ReadAll(hangUp(t, s.Address(), question)); err != nil || !strings.Contains(string(got), want) {
 				t.Fatalf("%q is answered %q, %v", question, got, err)
 			}
 		}
@@ -49,7 +49,7 @@ func TestProbesThatHangUpAreAnswered(t *testing.T) {
 	feed := bufio.NewScanner(hangUp(t, s.AdminAddress(), "GET /feed HTTP/1.0\r\n\r\n"))
 	for feed.Scan() && !strings.HasPrefix(feed.Text(), "id: ") {
 	}
-	if _, err := connectTo(t, e.Addresses()...).Create(serveContext(t), "/a", nil, client.Persistent); err != nil {
+	if _, err := s.Connect().Create(servertest.Context(t), "/a", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	for feed.Scan() && feed.Text() != "event: change" {

@@ -8,21 +8,21 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestUndeleteAtAFollower deletes a subtree and restores it through a follower, whose history must name the author of each change.
 func TestUndeleteAtAFollower(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	e := embed(t, server.EmbedOptions{
-		Servers: 3, Keys: map[string]string{"audit.enable": "true", "stage.audit.file": filepath.Join(t.TempDir(), "audit.log")},
+	ctx := servertest.Context(t)
+	e := servertest.Start(t, servertest.Options{
+		Voters: 3, Keys: servertest.Keys("audit.enable=true", "stage.audit.file="+filepath.Join(t.TempDir(), "audit.log")),
 	})
-	follower := 1 + e.Leader()%3
-	c := connectTo(t, e.Address(follower))
+	follower := e.Follower()
+	c := follower.Connect()
 	stats := map[string]messages.Stat{}
 	paths := []string{"/app", "/app/a", "/app/a/x"}
 	for _, path := range paths {
@@ -48,12 +48,12 @@ func TestUndeleteAtAFollower(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	url := "http://" + e.Server(follower).AdminAddress()
 	ann := []string{"Authorization", "digest ann:pw"}
 	var status int
 	var body string
-	eventually(t, "the follower's log has the deletions, which it may apply before it writes them", func() bool {
-		status, _, body = request(t, http.MethodPost, url+"/undelete?path=/app", ann...)
+	servertest.Eventually(t, "the follower's log has the deletions, which it may apply before it writes them", func() bool {
+		r := follower.HTTP(http.MethodPost, "/undelete?path=/app", "", ann...)
+		status, body = r.Status, r.Body
 		return status != http.StatusNotFound
 	})
 	var done admin.Undeletion
@@ -84,8 +84,8 @@ func TestUndeleteAtAFollower(t *testing.T) {
 		want++ // restoring a node whose ctime and mtime differ takes two transactions
 	}
 	var found history.Changes
-	eventually(t, "the follower's log has the last write of the undelete too", func() bool {
-		_, _, body = request(t, http.MethodGet, url+"/history?path=/app", ann...)
+	servertest.Eventually(t, "the follower's log has the last write of the undelete too", func() bool {
+		body = follower.HTTP(http.MethodGet, "/history?path=/app", "", ann...).Body
 		found = history.Changes{}
 		if err := json.Unmarshal([]byte(body), &found); err != nil || len(found.Changes) > want {
 			t.Fatalf("history: %s, %v", body, err)
@@ -98,7 +98,7 @@ func TestUndeleteAtAFollower(t *testing.T) {
 	if by := found.Changes[want-1]; by.Change != history.Created || by.User != "127.0.0.1" || by.Text != "first\x1b[2J" {
 		t.Errorf("the oldest change is %+v", by)
 	}
-	_, _, body = request(t, http.MethodGet, url+"/history/value?path=/app&zxid="+found.Changes[want-1].ZxidText, ann...)
+	body = follower.HTTP(http.MethodGet, "/history/value?path=/app&zxid="+found.Changes[want-1].ZxidText, "", ann...).Body
 	if body != "first\x1b[2J" {
 		t.Errorf("the first value is %q", body)
 	}
@@ -107,34 +107,25 @@ func TestUndeleteAtAFollower(t *testing.T) {
 // TestSubtreeIsRestoredOverHTTP restores one subtree from an uploaded backup, while a client keeps its session.
 func TestSubtreeIsRestoredOverHTTP(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	e := embed(t, server.EmbedOptions{})
-	c := connectTo(t, e.Address(1))
+	ctx := servertest.Context(t)
+	s := servertest.Standalone(t)
+	c := s.Connect()
 	for _, path := range []string{"/app", "/app/a", "/ab"} {
 		if _, err := c.Create(ctx, path, []byte("then"), client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 	}
-	url, ann := "http://"+e.Server(1).AdminAddress(), "digest ann:pw"
-	_, _, backup := request(t, http.MethodGet, url+"/backup", "Authorization", ann)
+	const ann = "digest ann:pw"
+	backup := s.HTTP(http.MethodGet, "/backup", "", "Authorization", ann).Body
 	for _, path := range []string{"/app/a", "/ab"} {
 		if _, err := c.Set(ctx, path, []byte("now"), -1); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, dryRun := range []string{"true", "false"} {
-		r, err := http.NewRequestWithContext(ctx, http.MethodPost, url+"/restore/subtree?path=/app&dry_run="+dryRun, strings.NewReader(backup))
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Header.Set("Authorization", ann)
-		answer, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := s.HTTP(http.MethodPost, "/restore/subtree?path=/app&dry_run="+dryRun, backup, "Authorization", ann)
 		var done admin.SubtreeRestore
-		err = json.NewDecoder(answer.Body).Decode(&done)
-		_ = answer.Body.Close()
+		err := json.NewDecoder(strings.NewReader(r.Body)).Decode(&done)
 		if err != nil || !done.Finished || done.Changed != 1 || done.Added+done.Deleted != 0 {
 			t.Errorf("dry run %s: %+v, %v", dryRun, done, err)
 		}

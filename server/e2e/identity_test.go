@@ -12,99 +12,105 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // identified is an ensemble of three members that exposes their status boards to the test.
 type identified struct {
-	*troupe
+	*servertest.Ensemble
+	t      *testing.T
 	boards [3]*cluster.StatusBoard
 }
 
 func newIdentified(t *testing.T, keys ...string) *identified {
-	e := &identified{troupe: newTroupe(t, 3, 0, keys...)}
-	e.options = func(i int, o *server.Options) { o.Tune = func(o *cluster.Options) { e.boards[i] = o.Board } }
+	e := &identified{t: t}
+	e.Ensemble = servertest.New(t, servertest.Options{
+		Voters: 3, Keys: servertest.Keys(keys...),
+		Change: func(m *servertest.Member, o *server.Options) {
+			o.Tune = func(o *cluster.Options) { e.boards[m.ID-1] = o.Board }
+		},
+	})
 	return e
 }
 
 func (e *identified) awaitExcluded(i int, kind cluster.ExclusionKind) {
 	e.t.Helper()
-	eventually(e.t, fmt.Sprintf("server %d is excluded as %s", i+1, kind), func() bool {
+	servertest.Eventually(e.t, fmt.Sprintf("server %d is excluded as %s", i+1, kind), func() bool {
 		excluded := e.boards[i].Status().Excluded
-		_, serves := e.servers[i].Serving()
-		return excluded != nil && excluded.Kind == kind && !serves
+		return excluded != nil && excluded.Kind == kind && e.Members[i].Mode() == ""
 	})
 }
 
 func (e *identified) create(i int, path string) {
 	e.t.Helper()
-	ctx := serveContext(e.t)
-	if _, err := e.connect(ctx, i).Create(ctx, path, nil, client.Persistent); err != nil {
+	ctx := servertest.Context(e.t)
+	if _, err := e.Members[i].Connect().Create(ctx, path, nil, client.Persistent); err != nil {
 		e.t.Fatal(err)
 	}
 }
 
 func (e *identified) mustHave(i int, path string) {
 	e.t.Helper()
-	ctx := serveContext(e.t)
-	if _, err := e.connect(ctx, i).Exists(ctx, path); err != nil {
+	ctx := servertest.Context(e.t)
+	if _, err := e.Members[i].Connect().Exists(ctx, path); err != nil {
 		e.t.Fatalf("%s on server %d: %v", path, i+1, err)
 	}
 }
 
 func TestReplacedDirectoryNeverVotesAgain(t *testing.T) {
+	t.Parallel()
 	e := newIdentified(t)
-	e.startAll()
-	e.stop(2)
-	replaced := e.disks[2]
-	e.disks[2] = disk.NewMemFS()
-	e.start(2)
-	e.awaitServing()
-	e.stop(2)
-	e.stop(0)
-	e.disks[2] = replaced
-	e.start(2)
+	e.StartAll()
+	e.Members[2].Stop()
+	replaced := e.Members[2].FS
+	e.Members[2].FS = disk.NewMemFS()
+	e.Members[2].Start()
+	e.AwaitServing()
+	e.Members[2].Stop()
+	e.Members[0].Stop()
+	e.Members[2].FS = replaced
+	e.Members[2].Start()
 	e.awaitExcluded(2, cluster.ExcludedReplaced)
-	eventually(t, "server 2 reports the refusal and has no leader", func() bool {
+	servertest.Eventually(t, "server 2 reports the refusal and has no leader", func() bool {
 		refusals := e.boards[1].Refusals()
-		return len(refusals) == 1 && strings.Contains(refusals[0].Reason, "was replaced") && e.leader() < 0
+		leaderless := e.Members[1].Mode() == "" && e.Members[2].Mode() == ""
+		return len(refusals) == 1 && strings.Contains(refusals[0].Reason, "was replaced") && leaderless
 	})
 }
 
 // The write is on servers 2 and 3 only. Server 1 and an emptied server 3 must not elect a leader without it.
 func TestEmptiedDirectoryVotesOnlyWhenAdmitted(t *testing.T) {
+	t.Parallel()
 	e := newIdentified(t)
-	e.startAll()
-	e.stop(0)
-	eventually(t, "servers 2 and 3 have a leader", func() bool { return e.leader() > 0 })
-	e.awaitServing()
+	e.StartAll()
+	e.Members[0].Stop()
+	e.AwaitServing()
 	e.create(1, "/kept")
-	e.stop(1)
-	e.stop(2)
-	e.disks[2] = disk.NewMemFS()
-	e.start(0)
-	e.start(2)
+	e.StopAll()
+	e.Members[2].FS = disk.NewMemFS()
+	e.Members[0].Start()
+	e.Members[2].Start()
 	e.awaitExcluded(2, cluster.ExcludedNewDirectory)
-	e.start(1)
-	e.awaitServing()
-	for i := range e.servers {
+	e.Members[1].Start()
+	e.AwaitServing()
+	for i := range e.Members {
 		e.mustHave(i, "/kept")
 	}
 }
 
 // Two emptied servers bootstrap while the third is down. Their ensemble is empty, so they abandon it when they discover the older one.
 func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
+	t.Parallel()
 	e := newIdentified(t)
-	e.startAll()
+	e.StartAll()
 	e.create(0, "/kept")
 	older := e.boards[0].Status().Ensemble
-	for i := range e.servers {
-		e.stop(i)
-	}
-	e.disks[1], e.disks[2] = disk.NewMemFS(), disk.NewMemFS()
-	e.start(1)
-	e.start(2)
-	e.awaitServing()
-	e.start(0)
+	e.StopAll()
+	e.Members[1].FS, e.Members[2].FS = disk.NewMemFS(), disk.NewMemFS()
+	e.Members[1].Start()
+	e.Members[2].Start()
+	e.AwaitServing()
+	e.Members[0].Start()
 	e.awaitExcluded(1, cluster.ExcludedNewDirectory)
 	e.awaitExcluded(2, cluster.ExcludedNewDirectory)
 	if got := e.boards[0].Status().Ensemble; got != older || older == 0 {
@@ -114,17 +120,18 @@ func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
 
 // Each server starts from a restored tree at the same zxid, and one of them has other data. Server 3 wins the first election.
 func TestDifferingTreeIsExcluded(t *testing.T) {
+	t.Parallel()
 	for name, odd := range map[string]int{"a follower": 0, "the first leader": 2} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			e := newIdentified(t, "bootstrapExpect=3")
-			for i := range e.servers {
+			for i, m := range e.Members {
 				path := "/majority"
 				if i == odd {
 					path = "/odd"
 				}
 				e.restoreNode(i, path)
-				e.start(i)
+				m.Start()
 			}
 			e.awaitExcluded(odd, cluster.ExcludedDigest)
 			e.mustHave(1, "/majority")
@@ -141,7 +148,8 @@ func (e *identified) restoreNode(i int, path string) {
 	if err := restored.Apply(header, create, &tree.Result{}); err != nil {
 		e.t.Fatal(err)
 	}
-	store, err := persistence.OpenStore(persistence.StoreOptions{FS: e.disks[i], DataDir: e.configs[i].Data.Dir, NewDatabaseID: uint64(i + 1)})
+	m := e.Members[i]
+	store, err := persistence.OpenStore(persistence.StoreOptions{FS: m.FS, DataDir: m.DataDir(), NewDatabaseID: uint64(m.ID)})
 	if err != nil {
 		e.t.Fatal(err)
 	}

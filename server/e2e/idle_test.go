@@ -1,13 +1,11 @@
 package e2e_test
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var (
@@ -24,6 +23,10 @@ var (
 	idleHold     = flag.Duration("hold", shortTimeout+time.Second, "for how long it holds them")
 	idleTimeout  = flag.Duration("idletimeout", shortTimeout, "their timeout; a tick is a tenth of it")
 )
+
+// maxIdleInProcess is the number of sessions above which the server runs as a process. Both ends of so many connections can exceed one
+// process's limit of open files, and the reported memory is then the server's alone.
+const maxIdleInProcess = 1000
 
 // idleSlack is what a busy machine may add to the moment at which the test hears of an expiry.
 const idleSlack = 10 * time.Second
@@ -41,17 +44,25 @@ type idler struct {
 func TestIdleSessions(t *testing.T) {
 	t.Parallel()
 	tick := *idleTimeout / 10
-	address, pid := idleServer(t, tick)
-	ctx, cancel := context.WithTimeout(t.Context(), serveWait+5*time.Minute+*idleHold)
+	o, pid := servertest.Options{Keys: servertest.Keys(fmt.Sprint("tickTime=", tick.Milliseconds()))}, os.Getpid()
+	if *idleSessions > maxIdleInProcess {
+		o.Program = servertest.Troupe(t)
+	}
+	s := servertest.Start(t, o).Members[0]
+	if o.Program != nil {
+		pid = s.PID()
+	}
+	address := s.Address()
+	ctx, cancel := context.WithTimeout(t.Context(), servertest.Timeout+5*time.Minute+*idleHold)
 	defer cancel()
 	var events client.EventQueue
-	observer := dialClient(t, address, watching(&events))
+	observer := servertest.Connect(t, address, watching(&events))
 	if _, err := observer.Create(ctx, "/idle", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	before := residentMB(pid)
 	idlers := openIdlers(t, address, *idleSessions)
-	t.Logf("%d sessions, timeout %v, tick %v; the server's resident memory: %d MB, %d MB before",
+	t.Logf("%d sessions, timeout %v, tick %v; resident memory of the server's process: %d MB, %d MB before",
 		len(idlers), *idleTimeout, tick, residentMB(pid), before)
 
 	holdIdlers(idlers, *idleHold)
@@ -168,44 +179,6 @@ func holdIdlers(idlers []*idler, hold time.Duration) {
 			return
 		}
 	}
-}
-
-// idleTick makes this test program a server with that tick, for TestIdleSessions.
-const idleTick = "TROUPE_TEST_IDLE_TICK_MS"
-
-// idleServer starts a server in a process of its own: ten thousand connections have twenty thousand ends, which are often
-// more files than one process may open, and the server's memory is then its own.
-func idleServer(t *testing.T, tick time.Duration) (address string, pid int) {
-	t.Helper()
-	child := exec.Command(os.Args[0], "-test.run=^TestIdleServer$", "-test.v", "-test.timeout=0")
-	child.Env = append(os.Environ(), idleTick+"="+strconv.FormatInt(tick.Milliseconds(), 10))
-	child.Stderr = os.Stderr
-	in, err1 := child.StdinPipe()
-	out, err2 := child.StdoutPipe()
-	if err := errors.Join(err1, err2, child.Start()); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = in.Close(); _ = child.Wait() })
-	lines := bufio.NewScanner(out)
-	for lines.Scan() {
-		if _, address, found := strings.Cut(lines.Text(), "idle server at "); found {
-			go func() { _, _ = io.Copy(io.Discard, out) }()
-			return address, child.Process.Pid
-		}
-	}
-	t.Fatal("the server's process ended before it served")
-	return "", 0
-}
-
-// TestIdleServer is the process that idleServer starts; it ends with its standard input.
-func TestIdleServer(t *testing.T) {
-	tick := os.Getenv(idleTick)
-	if tick == "" {
-		t.Skip("only a part of TestIdleSessions")
-	}
-	s := startServer(t, with("tickTime", tick))
-	_, _ = os.Stdout.WriteString("\nidle server at " + s.ClientAddress() + "\n")
-	_, _ = io.Copy(io.Discard, os.Stdin)
 }
 
 // residentMB is the memory of a process, 0 where it can't be told.

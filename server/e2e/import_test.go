@@ -17,10 +17,11 @@ import (
 	"github.com/troupekeeper/troupe/persistence/zookeeper/fixturetest"
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // copyDir copies a ZooKeeper data directory to an in-memory disk.
-func copyDir(t *testing.T, from string, to *disk.MemFS, dir string) {
+func copyDir(t *testing.T, from string, to disk.FS, dir string) {
 	t.Helper()
 	err := filepath.WalkDir(from, func(name string, entry os.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -42,7 +43,7 @@ func copyDir(t *testing.T, from string, to *disk.MemFS, dir string) {
 }
 
 // stored returns the tree on a stopped server's disk.
-func stored(t *testing.T, fsys *disk.MemFS, dir string) *tree.Tree {
+func stored(t *testing.T, fsys disk.FS, dir string) *tree.Tree {
 	t.Helper()
 	s, err := persistence.OpenStore(persistence.StoreOptions{FS: fsys, DataDir: dir, NewDatabaseID: 1})
 	if err != nil {
@@ -76,10 +77,11 @@ func hasAll(t *testing.T, got *tree.Tree, want fixturetest.Expected) {
 
 // A client of a standalone ZooKeeper reconnects to a server that started on its data. It keeps its session and its ephemeral nodes.
 func TestSessionOutlivesZooKeeper(t *testing.T) {
+	t.Parallel()
 	want := fixturetest.Read(t, "3.8.4")
 	fsys := disk.NewMemFS()
 	copyDir(t, filepath.Join(fixturetest.Folder(t, "3.8.4"), "data"), fsys, "data")
-	s := startServer(t, onDisk(fsys))
+	s := standaloneOn(t, fsys, "dataDir=data")
 	clients := map[messages.SessionID]*client.Client{}
 	for path, n := range want.Nodes {
 		id := messages.SessionID(n.Stat.EphemeralOwner)
@@ -87,14 +89,14 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 			continue
 		}
 		if clients[id] == nil {
-			clients[id] = dialClient(t, s.ClientAddress(), func(o *client.Options) {
+			clients[id] = s.Connect(func(o *client.Options) {
 				o.Session, o.Password, o.Timeout = id, txn.Password(id), time.Duration(want.Sessions[id])*time.Millisecond
 			})
 		}
 		if now, _ := clients[id].Session(); now != id {
 			t.Fatalf("the owner of %s has session %v, it was %v", path, now, id)
 		}
-		st, err := clients[id].Exists(serveContext(t), path)
+		st, err := clients[id].Exists(servertest.Context(t), path)
 		if err != nil || st.EphemeralOwner != int64(id) {
 			t.Errorf("%s: %+v, %v", path, st, err)
 		}
@@ -102,11 +104,11 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 	if len(clients) == 0 {
 		t.Error("the fixture has no ephemeral nodes")
 	}
-	c := dialClient(t, s.ClientAddress())
-	if _, err := c.Create(serveContext(t), "/new", nil, client.Persistent); err != nil {
+	c := s.Connect()
+	if _, err := c.Create(servertest.Context(t), "/new", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	if st, err := c.Exists(serveContext(t), "/new"); err != nil || st.Czxid <= want.Zxid {
+	if st, err := c.Exists(servertest.Context(t), "/new"); err != nil || st.Czxid <= want.Zxid {
 		t.Errorf("a new node has the zxid %v, ZooKeeper's last one is %v: %v", st.Czxid, want.Zxid, err)
 	}
 }
@@ -114,31 +116,32 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 // Each member starts on the data directory of one ZooKeeper server. The second has the longest history, and the third is one epoch
 // behind. A member that starts after the others have formed a quorum adopts their history and discards transactions that only it had.
 func TestEnsembleOnZooKeepersData(t *testing.T) {
+	t.Parallel()
 	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
 			dir := fixturetest.Folder(t, "ensemble-3.8.4")
-			e := newTroupe(t, 3, 0, "reconfigEnabled=true")
+			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("reconfigEnabled=true")})
 			for i, number := range []string{"1", "2", "3"} {
-				copyDir(t, filepath.Join(dir, number, "data"), e.disks[i], e.configs[i].Data.Dir)
+				copyDir(t, filepath.Join(dir, number, "data"), e.Members[i].FS, e.Members[i].DataDir())
 			}
-			second, third := 1, 0
+			second, third := e.Members[1], e.Members[0]
 			if late {
-				second, third = 0, 1
+				second, third = third, second
 			}
-			e.start(2)
-			e.start(second)
-			e.awaitServing()
-			serves(t, e.address(second), "the first quorum")
-			e.start(third)
-			e.awaitServing()
-			serves(t, e.address(third), "all members are there")
-			eventually(t, "all members have the same tree on disk", func() bool {
-				digest := e.durable(0).Digest()
-				return e.durable(1).Digest() == digest && e.durable(2).Digest() == digest
+			e.Members[2].Start()
+			second.Start()
+			e.AwaitServing()
+			serves(t, second.Address(), "the first quorum")
+			third.Start()
+			e.AwaitServing()
+			serves(t, third.Address(), "all members are there")
+			servertest.Eventually(t, "all members have the same tree on disk", func() bool {
+				digest := durable(t, e.Members[0]).Digest()
+				return durable(t, e.Members[1]).Digest() == digest && durable(t, e.Members[2]).Digest() == digest
 			})
 			if !late {
-				for i := range e.servers {
-					hasAll(t, e.durable(i), fixturetest.Read(t, "ensemble-3.8.4"))
+				for _, m := range e.Members {
+					hasAll(t, durable(t, m), fixturetest.Read(t, "ensemble-3.8.4"))
 				}
 			}
 		})
@@ -148,20 +151,21 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 // A server is added to a running ensemble with a directory that holds ZooKeeper data of a later epoch. That data must not replace the
 // ensemble's.
 func TestImportBesideAnEnsembleInUse(t *testing.T) {
+	t.Parallel()
 	dir := fixturetest.Folder(t, "ensemble-3.8.4")
-	e := newTroupe(t, 3, 0)
-	copyDir(t, filepath.Join(dir, "1", "data"), e.disks[1], e.configs[1].Data.Dir)
-	e.start(0)
-	e.start(2)
-	e.awaitServing()
-	ctx := serveContext(t)
-	c := dialClient(t, e.address(0))
+	e := servertest.New(t, servertest.Options{Voters: 3})
+	copyDir(t, filepath.Join(dir, "1", "data"), e.Members[1].FS, e.Members[1].DataDir())
+	e.Members[0].Start()
+	e.Members[2].Start()
+	e.AwaitServing()
+	ctx := servertest.Context(t)
+	c := e.Members[0].Connect()
 	if _, err := c.Create(ctx, "/ours", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	e.start(1)
-	eventually(t, "the new one has no vote", func() bool {
-		_, err := e.disks[1].Stat(path.Join(e.configs[1].Data.Dir, "troupe", "unsynced"))
+	e.Members[1].Start()
+	servertest.Eventually(t, "the new one has no vote", func() bool {
+		_, err := e.Members[1].FS.Stat(path.Join(e.Members[1].DataDir(), "troupe", "unsynced"))
 		return err == nil
 	})
 	if _, err := c.Set(ctx, "/ours", nil, 0); err != nil {

@@ -7,96 +7,98 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // awaitKeeperFlags waits until all running members serve and have the feature flags on or off.
-func (e *troupe) awaitKeeperFlags(on bool) {
-	e.t.Helper()
+func awaitKeeperFlags(t *testing.T, e *servertest.Ensemble, on bool) {
+	t.Helper()
 	want := map[bool]string{false: "multi_read\t0\n", true: "multi_read\t1\n"}[on]
-	for i, s := range e.servers {
-		if s != nil {
-			eventually(e.t, fmt.Sprintf("server %d reports %q", i+1, want), func() bool {
-				return strings.Contains(say(e.t, e.address(i), "ftfl"), want) || !on && !e.configs[i].Client.KeeperCompatible
-			})
+	for _, m := range e.Running() {
+		if on || configOf(t, m).Client.KeeperCompatible {
+			servertest.Eventually(t, fmt.Sprintf("%v reports %q", m, want), func() bool { return strings.Contains(m.Word("ftfl"), want) })
 		}
 	}
 }
 
 // firstAPIVersion returns the first reply to apiv that a member gives once it serves.
-func (e *troupe) firstAPIVersion(i int) (version string) {
-	e.t.Helper()
-	eventually(e.t, fmt.Sprintf("server %d serves", i+1), func() bool {
-		version = say(e.t, e.address(i), "apiv")
+func firstAPIVersion(t *testing.T, m *servertest.Member) (version string) {
+	t.Helper()
+	servertest.Eventually(t, m.String()+" serves", func() bool {
+		version = m.Word("apiv")
 		return len(version) == 1
 	})
 	return version
 }
 
 func TestKeeperFlagsNeedEveryMember(t *testing.T) {
+	t.Parallel()
 	const observer = 3
-	e := newTroupe(t, 3, 1, "keeper.compatible=true")
+	e := servertest.New(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("keeper.compatible=true")})
 	expect := func(when, want string, members ...int) {
 		t.Helper()
 		for _, i := range members {
-			if got := e.firstAPIVersion(i); got != want {
+			if got := firstAPIVersion(t, e.Members[i]); got != want {
 				t.Fatalf("%s: server %d reports API version %s, want %s", when, i+1, got, want)
 			}
 		}
 	}
 	for i := range observer {
-		e.start(i)
+		e.Members[i].Start()
 	}
 	expect("before the observer's first start", "0", 0, 1, 2)
-	e.start(observer)
+	e.Members[observer].Start()
 	expect("with all members", "2", observer)
-	e.awaitKeeperFlags(true)
+	awaitKeeperFlags(t, e, true)
 
-	for i := range e.servers {
-		e.stop(i)
-	}
-	e.start(0)
-	e.start(1)
+	e.StopAll()
+	e.Members[0].Start()
+	e.Members[1].Start()
 	expect("after a restart without two members", "2", 0, 1)
 
-	e.configs[observer].Client.KeeperCompatible = false
-	e.start(observer)
-	e.awaitServing()
-	e.awaitKeeperFlags(false)
-	e.stop(observer)
-	e.start(2) // its stored list is outdated
+	e.Members[observer].Set("keeper.compatible=false")
+	e.Members[observer].Start()
+	e.AwaitServing()
+	awaitKeeperFlags(t, e, false)
+	e.Members[observer].Stop()
+	e.Members[2].Start() // its stored list is outdated
 	expect("after the observer has lost the setting", "0", 2, 0, 1)
 }
 
 func TestKeeperFlagsFollowTheMembership(t *testing.T) {
-	e := newTroupe(t, 3, 0, append([]string{"keeper.compatible=true"}, changeable...)...)
-	e.configs[2].Client.KeeperCompatible = false
-	e.startAll().awaitKeeperFlags(false)
-	ctx := serveContext(t)
-	e.change(ctx, e.connect(ctx, 0), client.Reconfig{Leaving: "3"})
-	e.stop(2)
-	e.awaitKeeperFlags(true)
+	t.Parallel()
+	e := servertest.New(t, servertest.Options{
+		Voters: 3, Keys: servertest.Keys(append([]string{"keeper.compatible=true"}, changeable...)...),
+	})
+	e.Members[2].Set("keeper.compatible=false")
+	awaitKeeperFlags(t, e.StartAll(), false)
+	reconfigure(t, e.Members[0].Connect(), client.Reconfig{Leaving: "3"})
+	e.Members[2].Stop()
+	awaitKeeperFlags(t, e, true)
 }
 
 func TestKeeperWordsMoveTheLeader(t *testing.T) {
-	e := newTroupe(t, 3, 0, "keeper.compatible=true").startAll()
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("keeper.compatible=true")})
 	// A transfer is refused while the previous one is settling.
-	transfer := func(i int, word, want string) {
-		eventually(t, word+" succeeds", func() bool { return say(t, e.address(i), word) == want })
+	transfer := func(m *servertest.Member, word, want string) {
+		servertest.Eventually(t, word+" succeeds", func() bool { return m.Word(word) == want })
 	}
-	next := (max(e.leader(), 0) + 1) % 3
+	next := e.Follower()
 	transfer(next, "rqld", "Sent leadership request to leader.")
-	eventually(t, "the requesting server leads", func() bool { return e.leader() == next })
+	next.AwaitMode("leader")
 	transfer(next, "ydld", "Sent yield leadership request to leader.")
-	eventually(t, "another server leads", func() bool { return e.leader() >= 0 && e.leader() != next })
-	eventually(t, "a follower reports the leader's zxid", func() bool {
-		return strings.Contains(say(t, e.address(next), "lgif"), "\nleader_committed_log_idx\t")
+	servertest.Eventually(t, "another server leads", func() bool { return e.Leader() != next })
+	servertest.Eventually(t, "a follower reports the leader's zxid", func() bool {
+		return strings.Contains(next.Word("lgif"), "\nleader_committed_log_idx\t")
 	})
 }
 
 func TestKeeperWords(t *testing.T) {
-	all, keeper := with("4lw.commands.whitelist", "*"), with("keeper.compatible", "true")
-	address := startServer(t, all, keeper).ClientAddress()
-	c, ctx := dialClient(t, address), serveContext(t)
+	t.Parallel()
+	const keeper = "keeper.compatible=true"
+	s := servertest.Standalone(t, keeper)
+	c, ctx := s.Connect(), servertest.Context(t)
 	if _, err := c.Create(ctx, "/node", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
@@ -105,31 +107,31 @@ func TestKeeperWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	zxid := strconv.FormatUint(uint64(stat.Czxid), 10)
-	if got := say(t, address, "csnp"); got != zxid {
+	if got := s.Word("csnp"); got != zxid {
 		t.Errorf("csnp returned %q, want %s", got, zxid)
 	}
-	eventually(t, "lgif reports the snapshot", func() bool {
-		return strings.HasSuffix(say(t, address, "lgif"), "last_snapshot_idx\t"+zxid+"\n")
+	servertest.Eventually(t, "lgif reports the snapshot", func() bool {
+		return strings.HasSuffix(s.Word("lgif"), "last_snapshot_idx\t"+zxid+"\n")
 	})
 	for word, want := range map[string]string{
 		"apiv": "2", "ftfl": "filtered_list\t1\n", "lgif": "\nlast_committed_log_idx\t" + zxid + "\n", "rclc": "ok", "clrs": "ok",
 		"pfev": "KeeperPacketsSent\t", "mntr": "\nzk_latest_snapshot_size\t", "rcvr": "use troupe recover", "jmst": "jemalloc",
 		"rqld": "Sent leadership request", "ydld": "Failed to send yield leadership request to leader.\nthis server is standalone",
 	} {
-		if got := say(t, address, word); !strings.Contains(got, want) {
+		if got := s.Word(word); !strings.Contains(got, want) {
 			t.Errorf("%s returned %q, want %q in it", word, got, want)
 		}
 	}
-	for want, settings := range map[string][]override{
-		"not in the whitelist":       {keeper, with("4lw.commands.whitelist", "ftfl")},
-		"requires the role operator": {keeper, all, with("admin.auth", "true"), with("admin.operators", "ip:192.0.2.1")},
+	for want, settings := range map[string][]string{
+		"not in the whitelist":       {keeper, "4lw.commands.whitelist=ftfl"},
+		"requires the role operator": {keeper, "admin.auth=true", "admin.operators=ip:192.0.2.1"},
 	} {
-		if got := say(t, startServer(t, settings...).ClientAddress(), "csnp"); !strings.Contains(got, want) {
+		if got := servertest.Standalone(t, settings...).Word("csnp"); !strings.Contains(got, want) {
 			t.Errorf("csnp returned %q, want %q in it", got, want)
 		}
 	}
-	plain := startServer(t, all).ClientAddress()
-	if word, mntr := say(t, plain, "ftfl"), say(t, plain, "mntr"); word != "" || strings.Contains(mntr, "zk_latest_snapshot_size") {
+	plain := servertest.Standalone(t)
+	if word, mntr := plain.Word("ftfl"), plain.Word("mntr"); word != "" || strings.Contains(mntr, "zk_latest_snapshot_size") {
 		t.Errorf("without the setting, ftfl returned %q and mntr %q", word, mntr)
 	}
 }

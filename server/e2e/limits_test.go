@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestConnectionLimits: one connection too many is closed at once, also when it has said nothing, and there is room again
@@ -18,10 +19,10 @@ import (
 func TestConnectionLimits(t *testing.T) {
 	t.Parallel()
 	for _, key := range []string{"maxClientCnxns", "maxCnxns"} {
-		address := startServer(t, with(key, "3")).ClientAddress()
+		address := servertest.Standalone(t, key+"="+"3").Address()
 		var inside []*wire
 		for range 3 {
-			inside = append(inside, sessionWire(t, address, 30*time.Second))
+			inside = append(inside, sessionWire(t, address, servertest.Timeout))
 		}
 		dialWire(t, address).mustEnd("the fourth connection with " + key)
 		for _, w := range inside {
@@ -31,9 +32,9 @@ func TestConnectionLimits(t *testing.T) {
 			elsewhere(t, address)
 		}
 		_ = inside[0].Close()
-		eventually(t, "room after a connection has gone", func() bool {
+		servertest.Eventually(t, "room after a connection has gone", func() bool {
 			w := dialWire(t, address)
-			r, err := w.handshake(30*time.Second, 0, make([]byte, messages.PasswordLength))
+			r, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
 			return err == nil && r.Session != 0
 		})
 	}
@@ -49,11 +50,11 @@ func elsewhere(t *testing.T, address string) {
 		return
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(serveWait)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(servertest.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	w := &wire{Conn: c, t: t}
-	if r, err := w.handshake(30*time.Second, 0, make([]byte, messages.PasswordLength)); err != nil || r.Session == 0 {
+	if r, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength)); err != nil || r.Session == 0 {
 		t.Errorf("a client from another address: %+v %v", r, err)
 	}
 }
@@ -64,10 +65,10 @@ func TestSlowReader(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it measures memory")
 	}
-	address := startServer(t).ClientAddress()
-	other := dialClient(t, address)
+	address := servertest.Standalone(t).Address()
+	other := servertest.Connect(t, address)
 	const size, requests, mostMB = 8 << 10, 40_000, 160 // the answers are 320 MB
-	if _, err := other.Create(serveContext(t), "/big", make([]byte, size), client.Persistent); err != nil {
+	if _, err := other.Create(servertest.Context(t), "/big", make([]byte, size), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	slow := sessionWire(t, address, 2*time.Minute)
@@ -76,10 +77,10 @@ func TestSlowReader(t *testing.T) {
 	go func() { written <- pipelineReads(slow, requests) }()
 
 	highest := 0
-	progress := func() { _ = slow.SetDeadline(time.Now().Add(serveWait)) } // the deadline limits each step, not the whole test
+	progress := func() { _ = slow.SetDeadline(time.Now().Add(servertest.Timeout)) } // the deadline limits each step, not the whole test
 	for range 300 {
 		progress()
-		if _, err := other.Set(serveContext(t), "/big", make([]byte, size), -1); err != nil {
+		if _, err := other.Set(servertest.Context(t), "/big", make([]byte, size), -1); err != nil {
 			t.Fatalf("another client beside one that doesn't read: %v", err)
 		}
 		highest = max(highest, heapMB()-before)
@@ -102,7 +103,7 @@ func TestSlowReader(t *testing.T) {
 			t.Fatalf("answer %d is %+v with %d bytes", xid, h, len(frame))
 		}
 	}
-	if err := receive(t, "the last request", written); err != nil {
+	if err := servertest.Receive(t, "the last request", written); err != nil {
 		t.Error(err)
 	}
 	t.Logf("it cost %d MB", highest)
@@ -128,10 +129,9 @@ func heapMB() int {
 
 // TestOutstandingLimit: a flood of writes beyond globalOutstandingLimit is read slower and answered whole, in order.
 func TestOutstandingLimit(t *testing.T) {
-	t.Parallel()
-	address := startServer(t, with("globalOutstandingLimit", "10")).ClientAddress()
-	c := dialClient(t, address)
-	if _, err := c.Create(serveContext(t), "/n", nil, client.Persistent); err != nil {
+	address := servertest.Standalone(t, "globalOutstandingLimit=10").Address()
+	c := servertest.Connect(t, address)
+	if _, err := c.Create(servertest.Context(t), "/n", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	var calls []*client.Call
@@ -139,7 +139,7 @@ func TestOutstandingLimit(t *testing.T) {
 		calls = append(calls, c.Send(messages.OpSetData, &jute.SetDataRequest{Path: "/n", Data: []byte("x"), Version: -1}))
 	}
 	for i, call := range calls {
-		if err := call.Wait(serveContext(t)); err != nil {
+		if err := call.Wait(servertest.Context(t)); err != nil {
 			t.Fatalf("write %d: %v", i, err)
 		}
 		d := call.Decoder()

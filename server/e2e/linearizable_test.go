@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // brake keeps what a server's learner is told from the next commit on, until it is let go. It doesn't stand in anybody's way
@@ -70,21 +71,21 @@ func (a *braked) Receive(ctx actor.Context) {
 	a.Actor.Receive(ctx)
 }
 
-// laggards starts an ensemble in which the learner of each server has a brake, with limits of time that a held one doesn't
-// reach.
-func laggards(t *testing.T, keys ...string) (*troupe, []*brake) {
+// laggards starts an ensemble in which the learner of each server has a brake.
+func laggards(t *testing.T, keys ...string) (*servertest.Ensemble, map[*servertest.Member]*brake) {
 	t.Helper()
-	e := newTroupe(t, 3, 0, append(keys, "syncLimit=200")...)
-	brakes := []*brake{newBrake(), newBrake(), newBrake()}
-	e.options = func(i int, o *server.Options) {
+	brakes := map[*servertest.Member]*brake{}
+	change := func(m *servertest.Member, o *server.Options) {
+		b := newBrake()
+		brakes[m] = b
 		o.Wrap = func(name string, inner actor.Actor) actor.Actor {
 			if name != "learner" {
 				return inner
 			}
-			return &braked{Actor: inner, by: brakes[i]}
+			return &braked{Actor: inner, by: b}
 		}
 	}
-	return e.startAll(), brakes
+	return servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(keys...), Change: change}), brakes
 }
 
 // get sends a read without waiting for the answer.
@@ -103,13 +104,14 @@ func dataOf(ctx context.Context, t *testing.T, call *client.Call) string {
 
 // A follower that lags behind answers an ordinary read with what it has, and a linearizable one with what was acknowledged by then.
 func TestLinearizableReadsAtAFollowerThatLags(t *testing.T) {
+	t.Parallel()
 	for name, keys := range map[string][]string{"one client wishes it": nil, "all have it": {"reads.linearizable=true"}} {
 		t.Run(name, func(t *testing.T) {
 			e, brakes := laggards(t, keys...)
-			ctx := serveContext(t)
-			leader := e.leader()
-			slow, quick := (leader+1)%3, (leader+2)%3
-			writer, stale, fresh := e.connect(ctx, quick), e.connect(ctx, slow), e.connect(ctx, slow)
+			ctx := servertest.Context(t)
+			followers := e.Running(e.Leader())
+			slow, quick := followers[0], followers[1]
+			writer, stale, fresh := quick.Connect(), slow.Connect(), slow.Connect()
 			for c, wish := range map[*client.Client]string{stale: connection.OptionLocalReads, fresh: connection.OptionLinearizableReads} {
 				if keys != nil && c == fresh {
 					continue
@@ -129,7 +131,7 @@ func TestLinearizableReadsAtAFollowerThatLags(t *testing.T) {
 			if _, err := writer.Set(ctx, "/a", []byte("new"), -1); err != nil {
 				t.Fatal(err)
 			}
-			<-brakes[slow].held
+			servertest.Receive(t, "the learner is held", brakes[slow].held)
 			read := get(fresh, "/a")
 			if got, _, err := stale.Get(ctx, "/a"); err != nil || string(got) != "old" {
 				t.Errorf("an ordinary read gives %q, %v: the follower doesn't lag, and the test shows nothing", got, err)
@@ -144,10 +146,11 @@ func TestLinearizableReadsAtAFollowerThatLags(t *testing.T) {
 
 // Linearizable reads keep their place among the other requests of their session, at every server, and all reads are answered.
 func TestLinearizableReadsKeepTheirPlace(t *testing.T) {
-	e := newTroupe(t, 3, 1, "reads.linearizable=true").startAll()
-	ctx := serveContext(t)
-	for i := range e.servers {
-		c := e.connect(ctx, i)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("reads.linearizable=true")})
+	ctx := servertest.Context(t)
+	for i, m := range e.Members {
+		c := m.Connect()
 		path := number("/n%d", i)
 		if _, err := c.Create(ctx, path, []byte("0"), client.Persistent); err != nil {
 			t.Fatal(err)
@@ -166,7 +169,7 @@ func TestLinearizableReadsKeepTheirPlace(t *testing.T) {
 				want = number("%d", n/4+1)
 			}
 			if got := dataOf(ctx, t, call); got != want {
-				t.Fatalf("server %d: read %d gives %q, want %q", i+1, n, got, want)
+				t.Fatalf("server %d: read %d gives %q, want %q", m.ID, n, got, want)
 			}
 		}
 	}

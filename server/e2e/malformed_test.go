@@ -7,11 +7,11 @@ import (
 	"net"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func unhex(text string) []byte {
@@ -25,8 +25,8 @@ func unhex(text string) []byte {
 // TestNonsenseEndsItsConnectionOnly sends what no client sends, before and after the handshake.
 func TestNonsenseEndsItsConnectionOnly(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
-	bystander := dialClient(t, address)
+	address := servertest.Standalone(t).Address()
+	bystander := servertest.Connect(t, address)
 	random := make([]byte, 4096)
 	chance := rand.NewChaCha8([32]byte{1})
 	_, _ = chance.Read(random)
@@ -57,10 +57,10 @@ func TestNonsenseEndsItsConnectionOnly(t *testing.T) {
 		if name == "http" || name == "no password" || strings.HasPrefix(name, "password") || name == "an unknown word" {
 			continue // nothing special later on
 		}
-		later := sessionWire(t, address, 30*time.Second)
+		later := sessionWire(t, address, servertest.Timeout)
 		later.write(bytes)
 		later.mustEnd(name + " after the handshake")
-		if _, err := bystander.Exists(serveContext(t), "/"); err != nil {
+		if _, err := bystander.Exists(servertest.Context(t), "/"); err != nil {
 			t.Errorf("after %s another connection: %v", name, err)
 		}
 	}
@@ -70,9 +70,9 @@ func TestNonsenseEndsItsConnectionOnly(t *testing.T) {
 // TestTLSOnThePlainPort: the handshake fails, as it must, instead of waiting for ever.
 func TestTLSOnThePlainPort(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
+	address := servertest.Standalone(t).Address()
 	conn := tls.Client(dialWire(t, address), &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // there is nobody to verify
-	err := conn.HandshakeContext(serveContext(t))
+	err := conn.HandshakeContext(servertest.Context(t))
 	if err == nil || isTimeout(err) {
 		t.Errorf("a TLS handshake with a plain port: %v", err)
 	}
@@ -88,7 +88,7 @@ func isTimeout(err error) bool {
 // as long as the session.
 func TestSilenceIsBounded(t *testing.T) {
 	t.Parallel()
-	address := startServer(t, with("nio.sessionlessCnxnTimeout", number("%d", shortTimeout.Milliseconds()))).ClientAddress()
+	address := servertest.Standalone(t, "nio.sessionlessCnxnTimeout="+number("%d", shortTimeout.Milliseconds())).Address()
 	connect := (&jute.ConnectRequest{Timeout: 1000, Password: make([]byte, 16), HasReadOnly: true}).Append(nil)
 	silent := map[string]*wire{}
 	for name, bytes := range map[string][]byte{
@@ -115,11 +115,10 @@ func TestSilenceIsBounded(t *testing.T) {
 // TestBrokenRecords sends each operation with records that don't parse. It is answered or ends its connection, and
 // whatever stands behind it, on this connection or another, goes on.
 func TestBrokenRecords(t *testing.T) {
-	t.Parallel()
 	for _, reconfig := range []string{"true", "false"} {
-		address := startServer(t, with("reconfigEnabled", reconfig)).ClientAddress()
-		other := dialClient(t, address)
-		if _, err := other.Create(serveContext(t), "/n", nil, client.Persistent); err != nil {
+		address := servertest.Standalone(t, "reconfigEnabled="+reconfig).Address()
+		other := servertest.Connect(t, address)
+		if _, err := other.Create(servertest.Context(t), "/n", nil, client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 		for op := messages.OpCode(-12); op <= 110; op++ {
@@ -132,7 +131,7 @@ func TestBrokenRecords(t *testing.T) {
 					return
 				}
 			}
-			if _, err := other.Set(serveContext(t), "/n", []byte("x"), -1); err != nil {
+			if _, err := other.Set(servertest.Context(t), "/n", []byte("x"), -1); err != nil {
 				t.Fatalf("a write of another connection after broken records of %v: %v", op, err)
 			}
 		}
@@ -154,7 +153,7 @@ func brokenRecords() map[string][]byte {
 
 func brokenRecord(t *testing.T, address string, op messages.OpCode, name string, body []byte) {
 	t.Helper()
-	w := sessionWire(t, address, 30*time.Second)
+	w := sessionWire(t, address, servertest.Timeout)
 	defer w.Close()
 	set := (&jute.SetDataRequest{Path: "/n", Data: []byte("y"), Version: -1}).Append(nil)
 	all := append(requestFrame(5, op, body), requestFrame(6, messages.OpSetData, set)...)
@@ -175,9 +174,9 @@ func brokenRecord(t *testing.T, address string, op messages.OpCode, name string,
 // TestUnknownOperations are answered and end their connection, and no other.
 func TestUnknownOperations(t *testing.T) {
 	t.Parallel()
-	address := startServer(t).ClientAddress()
+	address := servertest.Standalone(t).Address()
 	for _, op := range []messages.OpCode{-1, 0, 10, 23, 99, 108, 1_000_000, -1 << 31, 1<<31 - 1} {
-		w := sessionWire(t, address, 30*time.Second)
+		w := sessionWire(t, address, servertest.Timeout)
 		w.write(requestFrame(9, op, nil))
 		if h, err := w.reply(9); err != nil || h.Err == messages.ErrOK {
 			t.Errorf("%v was answered with %v, %v", op, h.Err, err)

@@ -4,10 +4,10 @@ import (
 	"io"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // Clients of all members send random valid requests concurrently. No member may panic, lose a link or start an election, and all
@@ -18,17 +18,17 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	if !*longFlag {
 		rounds = 1
 	}
-	e := newTroupe(t, 3, 1, "syncLimit=50", "keeper.compatible=true").startAll()
-	looked := make([]int64, len(e.servers))
+	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("keeper.compatible=true")})
+	looked := make([]int64, len(e.Members))
 	for i := range looked {
-		looked[i] = e.looked(i)
+		looked[i] = lookings(e.Members[i])
 	}
 	var clients sync.WaitGroup
-	for i := range e.servers {
+	for i, m := range e.Members {
 		clients.Go(func() {
 			source := actortest.NewRequests(uint64(i), longest).WithKeeper()
 			for range rounds { // a request may cause its session to be closed
-				w := sessionWire(t, e.address(i), 10*time.Second)
+				w := sessionWire(t, m.Address(), servertest.Timeout)
 				read := make(chan struct{})
 				go func() {
 					defer close(read)
@@ -44,15 +44,15 @@ func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	for i, s := range e.servers {
-		if m := metrics(t, s); m["actor_panics_total"] > 0 || e.looked(i) != looked[i] {
+	for i, s := range e.Members {
+		if m := s.Metrics(); m["actor_panics_total"] > 0 || lookings(e.Members[i]) != looked[i] {
 			t.Errorf("server %d: %d panics, looked for a leader %d times, had done so %d times before", i+1,
-				m["actor_panics_total"], e.looked(i), looked[i])
+				m["actor_panics_total"], lookings(e.Members[i]), looked[i])
 		}
 	}
-	eventually(t, "all have the same tree", func() bool {
-		for i := range e.servers {
-			if say(t, e.address(i), "hash") != say(t, e.address(0), "hash") {
+	servertest.Eventually(t, "all have the same tree", func() bool {
+		for _, m := range e.Members {
+			if m.Word("hash") != e.Members[0].Word("hash") {
 				return false
 			}
 		}

@@ -5,16 +5,17 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestMntrCountsWhatMembersDo checks that the work of the leader and the followers on each write appears in the mntr metrics.
 func TestMntrCountsWhatMembersDo(t *testing.T) {
-	e := embed(t, server.EmbedOptions{Servers: 3, Keys: map[string]string{"4lw.commands.whitelist": "*"}})
-	c := connectTo(t, e.Addresses()...)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	c := e.Connect()
 	for i := range 50 {
-		if _, err := c.Create(serveContext(t), "/n"+strconv.Itoa(i), nil, client.Persistent); err != nil {
+		if _, err := c.Create(servertest.Context(t), "/n"+strconv.Itoa(i), nil, client.Persistent); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -26,10 +27,10 @@ func TestMntrCountsWhatMembersDo(t *testing.T) {
 		"follower": both + "learner_proposal_received_count learner_commit_received_count cnt_proposal_latency " +
 			"cnt_commit_propagation_latency cnt_follower_sync_time",
 	}
-	for _, address := range e.Addresses() {
+	for _, m := range e.Members {
 		var missing []string
-		eventually(t, "the numbers of "+address, func() bool {
-			text := say(t, address, "mntr")
+		servertest.Eventually(t, "the numbers of "+m.String(), func() bool {
+			text := m.Word("mntr")
 			_, role, _ := strings.Cut(text, "zk_server_state\t")
 			role, _, _ = strings.Cut(role, "\n")
 			missing = nil

@@ -10,31 +10,36 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // durable returns the tree that a member would have after a power cut now. A member may apply a transaction before it logs it, and a
 // stop does not wait for that.
-func (e *troupe) durable(i int) *tree.Tree {
-	e.t.Helper()
-	return stored(e.t, e.disks[i].CrashClone(nil), e.configs[i].Data.Dir)
+func durable(t *testing.T, m *servertest.Member) *tree.Tree {
+	t.Helper()
+	return stored(t, m.FS.(*disk.MemFS).CrashClone(nil), m.DataDir())
 }
 
 // An observer with syncEnabled=false writes down what a synchronisation brings, and nothing of what it hears later. It serves
 // like any other, also after a restart and under the next leader.
 func TestObserverWithoutALog(t *testing.T) {
+	t.Parallel()
 	for _, keeps := range []bool{true, false} {
 		t.Run(fmt.Sprintf("syncEnabled=%v", keeps), func(t *testing.T) {
-			e := newTroupe(t, 3, 1, fmt.Sprintf("syncEnabled=%v", keeps), "observer.reconnectDelayMs=20").startAll()
-			ctx := serveContext(t)
-			leader := e.leader()
-			writer := e.connectTo(ctx, e.address((leader+1)%3), e.address((leader+2)%3))
+			e := servertest.Start(t, servertest.Options{
+				Voters: 3, Observers: 1, Keys: servertest.Keys(fmt.Sprintf("syncEnabled=%v", keeps), "observer.reconnectDelayMs=20"),
+			})
+			ctx := servertest.Context(t)
+			leader := e.Leader()
+			writer := servertest.Connect(t, connectString(e.Running(leader, e.Members[3])...))
 			create := func(from, to int) {
 				t.Helper()
 				for i := from; i < to; i++ {
-					eventually(t, "a create", func() bool {
+					servertest.Eventually(t, "a create", func() bool {
 						_, err := writer.Create(ctx, fmt.Sprintf("/n%d", i), nil, client.Persistent)
 						return err == nil || code(err) == messages.ErrNodeExists
 					})
@@ -42,7 +47,7 @@ func TestObserverWithoutALog(t *testing.T) {
 			}
 			seen := func(what string, upTo int) {
 				t.Helper()
-				c := e.connect(ctx, 3)
+				c := e.Members[3].Connect()
 				if err := c.Sync(ctx, "/"); err != nil {
 					t.Fatalf("%s: %v", what, err)
 				}
@@ -60,22 +65,22 @@ func TestObserverWithoutALog(t *testing.T) {
 			create(1, 20)
 			seen("at first", 20)
 			if keeps {
-				eventually(t, "the observer logs the broadcast", func() bool { return e.durable(3).LastZxid() > first })
+				servertest.Eventually(t, "the observer logs the broadcast", func() bool { return durable(t, e.Members[3]).LastZxid() > first })
 			}
-			e.stop(3)
-			if onDisk := stored(t, e.disks[3], e.configs[3].Data.Dir).LastZxid(); (onDisk > first) != keeps {
+			e.Members[3].Stop()
+			if onDisk := stored(t, e.Members[3].FS, e.Members[3].DataDir()).LastZxid(); (onDisk > first) != keeps {
 				t.Errorf("the observer's disk goes up to %v, its broadcast began before %v", onDisk, first)
 			}
-			e.start(3)
-			e.awaitServing()
+			e.Members[3].Start()
+			e.AwaitServing()
 			seen("after a restart", 20)
 			create(20, 30)
-			e.stop(leader)
+			leader.Stop()
 			create(30, 40)
-			e.awaitServing()
+			e.AwaitServing()
 			seen("under the next leader", 40)
-			e.start(leader)
-			e.awaitServing()
+			leader.Start()
+			e.AwaitServing()
 		})
 	}
 }
@@ -107,12 +112,12 @@ func (f *watchedFeeder) Receive(ctx actor.Context) {
 
 // A leader that may feed one learner at a time brings several observers up to date all the same, one after the other.
 func TestLearnersTakeTurns(t *testing.T) {
-	e := newTroupe(t, 3, 3, "leader.maxConcurrentDiffSyncs=1", "initLimit=100")
+	t.Parallel()
 	open := &turnstile{queued: make(chan struct{})}
 	open.once.Do(func() { close(open.queued) }) // nobody is held up at the start of the voters
 	var at atomic.Pointer[turnstile]
 	at.Store(open)
-	e.options = func(i int, o *server.Options) {
+	change := func(_ *servertest.Member, o *server.Options) {
 		o.Wrap = func(name string, inner actor.Actor) actor.Actor {
 			if name != "syncsender" {
 				return inner
@@ -120,12 +125,15 @@ func TestLearnersTakeTurns(t *testing.T) {
 			return &watchedFeeder{Actor: inner, at: at.Load()}
 		}
 	}
-	for i := range 3 {
-		e.start(i)
+	e := servertest.New(t, servertest.Options{
+		Voters: 3, Observers: 3, Keys: servertest.Keys("leader.maxConcurrentDiffSyncs=1"), Change: change,
+	})
+	for _, m := range e.Members[:3] {
+		m.Start()
 	}
-	e.awaitServing()
-	ctx := serveContext(t)
-	writer := e.connect(ctx, 0)
+	e.AwaitServing()
+	ctx := servertest.Context(t)
+	writer := e.Members[0].Connect()
 	for i := range 10 {
 		if _, err := writer.Create(ctx, fmt.Sprintf("/n%d", i), make([]byte, 1000), client.Persistent); err != nil {
 			t.Fatal(err)
@@ -133,12 +141,12 @@ func TestLearnersTakeTurns(t *testing.T) {
 	}
 	at.Store(&turnstile{queued: make(chan struct{})})
 	for i := range 3 {
-		e.start(3 + i)
+		e.Members[3+i].Start()
 	}
-	receive(t, "an observer waits", at.Load().queued)
-	e.awaitServing()
+	servertest.Receive(t, "an observer waits", at.Load().queued)
+	e.AwaitServing()
 	for i := range 3 {
-		c := e.connect(ctx, 3+i)
+		c := e.Members[3+i].Connect()
 		if err := c.Sync(ctx, "/"); err != nil {
 			t.Fatal(err)
 		}

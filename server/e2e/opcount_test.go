@@ -8,23 +8,25 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestMntrCountsLikeZooKeeper(t *testing.T) {
-	s := startServer(t, with("extendedTypesEnabled", "true"), with("4lw.commands.whitelist", "*"))
+	t.Parallel()
+	s := servertest.Standalone(t, "extendedTypesEnabled=true")
 	mntr := func() map[string]int64 {
 		values := map[string]int64{}
-		for line := range strings.Lines(say(t, s.ClientAddress(), "mntr")) {
+		for line := range strings.Lines(s.Word("mntr")) {
 			key, value, _ := strings.Cut(strings.TrimSpace(line), "\t")
 			values[strings.TrimPrefix(key, "zk_")], _ = strconv.ParseInt(value, 10, 64) // some values are text
 		}
 		return values
 	}
-	say(t, s.ClientAddress(), "ruok")
+	s.Word("ruok")
 	if m := mntr(); m["packets_received"] != 2 || m["packets_sent"] != 1 {
 		t.Errorf("during the second word: %d packets received and %d sent", m["packets_received"], m["packets_sent"])
 	}
-	c, ctx := dialClient(t, s.ClientAddress()), serveContext(t)
+	c, ctx := s.Connect(), servertest.Context(t)
 	ttl := client.CreateOptions{Mode: client.PersistentTTL, TTL: time.Hour}
 	if _, err := c.Multi(ctx, client.CreateOp("/a", nil, ttl), client.CreateOp("/b", nil, ttl), client.DeleteOp("/a", -1)); err != nil {
 		t.Fatal(err)

@@ -12,8 +12,9 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // saboteur makes actors panic, on demand.
@@ -78,8 +79,11 @@ func (a *sabotaged) Receive(ctx actor.Context) {
 	a.Actor.Receive(ctx)
 }
 
-func (s *saboteur) wrap() override {
-	return func(o *setup) { o.options.Wrap = s.wrapActor }
+// start starts a standalone server whose actors the saboteur can make panic.
+func (s *saboteur) start(t *testing.T, keys ...string) *servertest.Member {
+	t.Helper()
+	change := func(_ *servertest.Member, o *server.Options) { o.Wrap = s.wrapActor }
+	return servertest.Start(t, servertest.Options{Keys: servertest.Keys(keys...), Change: change}).Members[0]
 }
 
 func (s *saboteur) wrapActor(name string, inner actor.Actor) actor.Actor {
@@ -143,10 +147,10 @@ func startCrowd(t *testing.T, address string) *crowd {
 	t.Helper()
 	c := &crowd{stop: make(chan struct{})}
 	for i := range 4 {
-		w := &writer{Client: dialClient(t, address, func(o *client.Options) { o.Timeout = 10 * time.Second })}
+		w := &writer{Client: servertest.Connect(t, address)}
 		name := number("/w%d", i)
 		for suffix, mode := range map[string]client.Mode{counterSuffix: client.Persistent, "-eph": client.Ephemeral} {
-			if _, err := w.Create(serveContext(t), name+suffix, nil, mode); err != nil {
+			if _, err := w.Create(servertest.Context(t), name+suffix, nil, mode); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -161,7 +165,7 @@ func (c *crowd) progress(t *testing.T, what string, more int64) {
 	t.Helper()
 	for _, w := range c.writers {
 		goal := w.count.Load() + more
-		eventually(t, what, func() bool { return w.count.Load() >= goal || w.Err() != nil })
+		servertest.Eventually(t, what, func() bool { return w.count.Load() >= goal || w.Err() != nil })
 		if err := w.Err(); err != nil {
 			t.Fatalf("%s: a session ended: %v", what, err)
 		}
@@ -173,7 +177,7 @@ func (c *crowd) verify(t *testing.T) {
 	t.Helper()
 	close(c.stop)
 	c.done.Wait()
-	ctx := serveContext(t)
+	ctx := servertest.Context(t)
 	for i, w := range c.writers {
 		name := number("/w%d", i)
 		for _, path := range w.acknowledged {
@@ -200,17 +204,18 @@ func TestOrderedStagePanics(t *testing.T) {
 	} {
 		t.Run(c.stage+" on "+c.message, func(t *testing.T) {
 			t.Parallel()
-			s, book := &saboteur{}, &logBook{}
-			address := startServer(t, s.wrap(), noting(book)).ClientAddress()
+			s := &saboteur{}
+			srv := s.start(t)
+			address := srv.Address()
 			writers := startCrowd(t, address)
 			writers.progress(t, "writes", 20)
-			idle := sessionWire(t, address, 30*time.Second)
+			idle := sessionWire(t, address, servertest.Timeout)
 			s.arm(c.stage, c.message, 1)
-			receive(t, "the panic", s.hit)
+			servertest.Receive(t, "the panic", s.hit)
 			idle.mustEnd("an idle connection beside a failed stage")
 			writers.progress(t, "writes after the stage failed", 20)
 			writers.verify(t)
-			if !book.has(`"generation":2`) || book.has(`"generation":3`) {
+			if !strings.Contains(srv.Log(), `"generation":2`) || strings.Contains(srv.Log(), `"generation":3`) {
 				t.Error("the pipeline wasn't built anew exactly once")
 			}
 			serves(t, address, "after a failed stage")
@@ -220,11 +225,10 @@ func TestOrderedStagePanics(t *testing.T) {
 
 // TestPipelineFailsTooOften: more than five failures within a minute aren't a passing thing, and the server gives up.
 func TestPipelineFailsTooOften(t *testing.T) {
-	t.Parallel()
 	s := &saboteur{}
-	srv := startServer(t, s.wrap())
-	address := srv.ClientAddress()
-	c := dialClient(t, address, func(o *client.Options) { o.Wait = true })
+	srv := s.start(t)
+	address := srv.Address()
+	c := servertest.Connect(t, address)
 	s.arm("prep", "Requests", 100)
 	stop := make(chan struct{})
 	var done sync.WaitGroup
@@ -238,7 +242,7 @@ func TestPipelineFailsTooOften(t *testing.T) {
 			}
 		}
 	})
-	err := receive(t, "the server's end", srv.Failed())
+	err := servertest.Receive(t, "the server's end", srv.Server().Failed())
 	close(stop)
 	c.Abandon()
 	done.Wait()
@@ -253,26 +257,27 @@ func TestPipelineFailsTooOften(t *testing.T) {
 // TestConnectionPanics: the connection ends, its session lives on, nobody else notices.
 func TestConnectionPanics(t *testing.T) {
 	t.Parallel()
-	s, book := &saboteur{}, &logBook{}
-	address := startServer(t, s.wrap(), noting(book)).ClientAddress()
-	others := []*wire{sessionWire(t, address, 30*time.Second), sessionWire(t, address, 30*time.Second)}
+	s := &saboteur{}
+	srv := s.start(t)
+	address := srv.Address()
+	others := []*wire{sessionWire(t, address, servertest.Timeout), sessionWire(t, address, servertest.Timeout)}
 	victim := dialWire(t, address)
-	r, err := victim.handshake(30*time.Second, 0, make([]byte, messages.PasswordLength))
+	r, err := victim.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.arm("connection", "chunkRead", 1)
 	victim.write(requestFrame(messages.XidPing, messages.OpPing, nil))
-	receive(t, "the panic", s.hit)
+	servertest.Receive(t, "the panic", s.hit)
 	victim.mustEnd("the connection whose actor failed")
 	for _, w := range others {
 		w.mustServe("another connection beside one whose actor failed")
 	}
-	again, err := dialWire(t, address).handshake(30*time.Second, r.Session, r.Password)
+	again, err := dialWire(t, address).handshake(servertest.Timeout, r.Session, r.Password)
 	if err != nil || again.Session != r.Session {
 		t.Errorf("the session after its connection failed: %+v %v", again, err)
 	}
-	if book.has(`"generation":2`) {
+	if strings.Contains(srv.Log(), `"generation":2`) {
 		t.Error("a connection's failure brought the pipeline down")
 	}
 }
@@ -281,10 +286,10 @@ func TestConnectionPanics(t *testing.T) {
 func TestConnectionPanicsAtOnce(t *testing.T) {
 	t.Parallel()
 	s := &saboteur{}
-	address := startServer(t, s.wrap()).ClientAddress()
+	address := s.start(t).Address()
 	s.arm("connection", "Started", 1)
 	victim := dialWire(t, address)
-	receive(t, "the panic", s.hit)
+	servertest.Receive(t, "the panic", s.hit)
 	victim.mustEnd("the connection whose actor failed at its start")
 	serves(t, address, "after the failure of a connection")
 }
@@ -299,39 +304,38 @@ func TestRebuildablePanics(t *testing.T) {
 	} {
 		t.Run(c.actor+" on "+c.message, func(t *testing.T) {
 			t.Parallel()
-			s, book := &saboteur{}, &logBook{}
-			disk := disk.NewMemFS()
-			srv := startServer(t, s.wrap(), noting(book), with("snapCount", "50"), onDisk(disk))
-			writers := startCrowd(t, srv.ClientAddress())
-			living := dialClient(t, srv.ClientAddress(), func(o *client.Options) { o.Timeout = 2 * time.Second })
-			lost := dialClient(t, srv.ClientAddress(), func(o *client.Options) { o.Timeout = time.Second })
+			s := &saboteur{}
+			srv := s.start(t, "snapCount=50", "znode.container.checkIntervalMs=100")
+			writers := startCrowd(t, srv.Address())
+			living := srv.Connect(func(o *client.Options) { o.Timeout = 2 * time.Second })
+			lost := srv.Connect(func(o *client.Options) { o.Timeout = time.Second })
 			prepareForRebuild(t, living, lost)
 			s.arm(c.actor, c.message, 3)
 			lost.Abandon()
 			for range 3 {
 				if c.actor == "listener" {
-					_ = dialWire(t, srv.ClientAddress()) // this very client is lost, others aren't
+					_ = dialWire(t, srv.Address()) // this very client is lost, others aren't
 				}
-				receive(t, "the panic", s.hit)
+				servertest.Receive(t, "the panic", s.hit)
 			}
 			writers.progress(t, "writes beside a failing "+c.actor, 100)
-			eventually(t, "the end of a lost session, of a container", func() bool {
-				_, err1 := living.Exists(serveContext(t), "/lost")
-				_, err2 := living.Exists(serveContext(t), "/box")
+			servertest.Eventually(t, "the end of a lost session, of a container", func() bool {
+				_, err1 := living.Exists(servertest.Context(t), "/lost")
+				_, err2 := living.Exists(servertest.Context(t), "/box")
 				return errors.Join(err1, err2) != nil && code(err1) == messages.ErrNoNode && code(err2) == messages.ErrNoNode
 			})
-			if _, err := living.Exists(serveContext(t), "/living"); err != nil || living.Err() != nil {
+			if _, err := living.Exists(servertest.Context(t), "/living"); err != nil || living.Err() != nil {
 				t.Errorf("a session that lives: %v, %v", err, living.Err())
 			}
 			writers.verify(t)
-			if book.has(`"generation":2`) {
+			if strings.Contains(srv.Log(), `"generation":2`) {
 				t.Error("the pipeline was brought down")
 			}
-			serves(t, srv.ClientAddress(), "after failures of "+c.actor)
+			serves(t, srv.Address(), "after failures of "+c.actor)
 			if c.actor == "snapshotter" {
-				eventually(t, "a snapshot", func() bool { return book.has("snapshot written") })
-				srv.Stop()
-				serves(t, startServer(t, onDisk(disk)).ClientAddress(), "started from what a failing snapshotter left")
+				srv.AwaitLog("snapshot written")
+				srv.Restart()
+				serves(t, srv.Address(), "started from what a failing snapshotter left")
 			}
 		})
 	}
@@ -340,7 +344,7 @@ func TestRebuildablePanics(t *testing.T) {
 // prepareForRebuild leaves two ephemerals, and a container that is about to go.
 func prepareForRebuild(t *testing.T, living, lost *client.Client) {
 	t.Helper()
-	ctx := serveContext(t)
+	ctx := servertest.Context(t)
 	_, err1 := living.Create(ctx, "/living", nil, client.Ephemeral)
 	_, err2 := lost.Create(ctx, "/lost", nil, client.Ephemeral)
 	_, err3 := living.Create(ctx, "/box", nil, client.Container)

@@ -1,11 +1,13 @@
 package e2e_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const quorumLogin = `
@@ -26,46 +28,42 @@ func TestWrongSecretStaysOut(t *testing.T) {
 	right, wrong := filepath.Join(dir, "right.conf"), filepath.Join(dir, "wrong.conf")
 	writeFile(t, right, quorumLogin)
 	writeFile(t, wrong, strings.ReplaceAll(quorumLogin, "shared", "guessed"))
-	e := newTelling(t, 3, "java.security.auth.login.config="+right, "quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true",
-		"quorum.auth.serverRequireSasl=true")
-	e.configs[2].SASL.LoginFile = wrong
-	for i := range 3 {
-		e.start(i)
+	e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("java.security.auth.login.config="+right,
+		"quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true")})
+	e.Members[2].Set("java.security.auth.login.config=" + wrong)
+	for _, m := range e.Members {
+		m.Start()
 	}
-	e.logs(2, "wrong user name or password")
-	eventually(t, "two servers serve", func() bool { return e.leader() >= 0 })
-	ctx := serveContext(t)
-	if _, err := e.connect(ctx, e.leader()).Create(ctx, "/secret", nil, client.Persistent); err != nil {
+	e.Members[2].AwaitLog("wrong user name or password")
+	ctx := servertest.Context(t)
+	if _, err := e.Leader().Connect().Create(ctx, "/secret", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	if role, ok := e.servers[2].Serving(); ok || e.books[2].has("election link up") {
-		t.Errorf("server 3 takes part: %v, %v", role, ok)
-	}
-	e.stop(2)
-	e.configs[2].SASL.LoginFile = right
-	e.start(2)
-	e.awaitServing()
+	staysOut(t, e.Members[2], 0)
+	e.Members[2].Stop()
+	e.Members[2].Set("java.security.auth.login.config=" + right)
+	e.Members[2].Start()
+	e.AwaitServing()
 }
 
 // A running ensemble enables SASL with three rolling restarts and no outage: first all members accept authentication, then all
 // authenticate, and finally all require it.
 func TestEnsembleGoesOverToSASL(t *testing.T) {
 	t.Parallel()
-	e := newTelling(t, 3)
-	e.startAll()
-	ctx := serveContext(t)
+	e := servertest.New(t, servertest.Options{Voters: 3})
+	e.StartAll()
+	ctx := servertest.Context(t)
 	login := filepath.Join(t.TempDir(), "jaas.conf")
 	writeFile(t, login, quorumLogin)
 	for step := range 3 {
-		for i := range e.servers {
-			e.stop(i)
-			c := e.configs[i]
-			c.SASL.LoginFile, c.QuorumSASL.Enabled = login, true
-			c.QuorumSASL.LearnerRequired, c.QuorumSASL.ServerRequired = step >= 1, step >= 2
-			e.start(i)
-			e.awaitServing()
+		for _, m := range e.Members {
+			m.Stop()
+			m.Set("java.security.auth.login.config="+login, "quorum.auth.enableSasl=true",
+				fmt.Sprint("quorum.auth.learnerRequireSasl=", step >= 1), fmt.Sprint("quorum.auth.serverRequireSasl=", step >= 2))
+			m.Start()
+			e.AwaitServing()
 		}
-		if _, err := e.connect(ctx, step).Create(ctx, number("/step%d", step), nil, client.Persistent); err != nil {
+		if _, err := e.Members[step].Connect().Create(ctx, number("/step%d", step), nil, client.Persistent); err != nil {
 			t.Error(err)
 		}
 	}

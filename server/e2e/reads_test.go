@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestReadsSeeEventsFirst covers connections with their own goroutines, which serve reads directly while the final stage changes the
@@ -16,17 +17,17 @@ import (
 // may be older than the previous one.
 func TestReadsSeeEventsFirst(t *testing.T) {
 	was := runtime.GOMAXPROCS(9)
-	server := startServer(t)
+	s := servertest.Standalone(t)
 	runtime.GOMAXPROCS(was)
 
-	ctx, writer := serveContext(t), dialClient(t, server.ClientAddress())
+	ctx, writer := servertest.Context(t), s.Connect()
 	if _, err := writer.Create(ctx, "/n", []byte("0"), client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	const changes, readers = 300, 4
 	failed := make(chan error, readers)
 	for range readers {
-		w := sessionWire(t, server.ClientAddress(), serveWait)
+		w := sessionWire(t, s.Address(), servertest.Timeout)
 		go func() { failed <- w.followCounter("/n", changes) }()
 	}
 	for i := range changes {

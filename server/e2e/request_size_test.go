@@ -3,11 +3,12 @@ package e2e_test
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func setRootData(size int) []byte {
@@ -16,8 +17,8 @@ func setRootData(size int) []byte {
 
 func TestOversizedRequestIsAnsweredInOrderAndLogged(t *testing.T) {
 	t.Parallel()
-	s := startSecure(t, with("oversizedRequests", "error"))
-	w := sessionWire(t, s.ClientAddress(), 30*time.Second)
+	s := startSecure(t, "oversizedRequests=error")
+	w := sessionWire(t, s.Address(), servertest.Timeout)
 	for xid, size := range []int{1, 2 << 20, 2} {
 		w.write(requestFrame(int32(xid), messages.OpSetData, setRootData(size)))
 	}
@@ -28,8 +29,8 @@ func TestOversizedRequestIsAnsweredInOrderAndLogged(t *testing.T) {
 			t.Fatalf("reply %d: got %+v, %v; want the code %v", xid, h, err, want)
 		}
 	}
-	if want := `"op":"setData","path":"/","size":2097173,"limit":1048575`; !s.book.has(want) {
-		t.Errorf("the log lacks %s:\n%s", want, s.book.tail(10))
+	if want := `"op":"setData","path":"/","size":2097173,"limit":1048575`; !strings.Contains(s.Log(), want) {
+		t.Errorf("the log lacks %s", want)
 	}
 }
 
@@ -37,8 +38,8 @@ func TestOversizedRequestIsAnsweredInOrderAndLogged(t *testing.T) {
 func TestClickHouseSendsLargeRequestsOverTLS(t *testing.T) {
 	t.Parallel()
 	const xid, size = 1<<40 + 7, 3 << 20
-	s := startSecure(t, with("keeper.compatible", "true"))
-	w, err := dialSecure(t, s.SecureClientAddress(), s.settings(s.by, "clickhouse"))
+	s := startSecure(t, "keeper.compatible=true")
+	w, err := dialSecure(t, s.Server().SecureClientAddress(), s.settings(s.by, "clickhouse"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func TestClickHouseSendsLargeRequestsOverTLS(t *testing.T) {
 		}
 	}
 
-	plain := sessionWire(t, s.ClientAddress(), 30*time.Second)
+	plain := sessionWire(t, s.Address(), servertest.Timeout)
 	plain.write(requestFrame(1, messages.OpSetData, setRootData(size)))
 	plain.mustEnd("a large request from a ZooKeeper client")
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // blockingWorkers is a stage with one worker per item. The worker for /block signals on blocked, and waits until unblock is closed.
@@ -36,16 +37,17 @@ func blockingWorkers(limit time.Duration, blocked chan<- struct{}, unblock <-cha
 }
 
 func TestABlockedWorkerDelaysNeitherOtherSessionsNorShutdown(t *testing.T) {
+	t.Parallel()
 	blocked, unblock, done := make(chan struct{}), make(chan struct{}), make(chan error)
 	defer close(unblock)
-	s := startServer(t, withStages(blockingWorkers(time.Hour, blocked, unblock)))
-	ctx, first := serveContext(t), dialClient(t, s.ClientAddress())
+	s := startWithStage(t, blockingWorkers(time.Hour, blocked, unblock))
+	ctx, first := servertest.Context(t), s.Connect()
 	go func() {
 		_, err := first.Create(ctx, "/block", nil, client.Persistent)
 		done <- err
 	}()
 	<-blocked
-	if _, err := dialClient(t, s.ClientAddress()).Create(ctx, "/other", nil, client.Persistent); err != nil {
+	if _, err := s.Connect().Create(ctx, "/other", nil, client.Persistent); err != nil {
 		t.Error(err)
 	}
 	s.Stop()
@@ -55,14 +57,15 @@ func TestABlockedWorkerDelaysNeitherOtherSessionsNorShutdown(t *testing.T) {
 }
 
 func TestAStageWithABlockedWorkerIsReplaced(t *testing.T) {
+	t.Parallel()
 	unblock := make(chan struct{})
 	defer close(unblock)
-	s := startServer(t, withStages(blockingWorkers(500*time.Millisecond, make(chan struct{}, 1), unblock)))
-	ctx, c := serveContext(t), dialClient(t, s.ClientAddress())
+	s := startWithStage(t, blockingWorkers(500*time.Millisecond, make(chan struct{}, 1), unblock))
+	ctx, c := servertest.Context(t), s.Connect()
 	if _, err := c.Create(ctx, "/block", nil, client.Persistent); code(err) != messages.ErrSystemError {
 		t.Fatalf("the blocked request returns %v, want a system error", err)
 	}
-	eventually(t, "a new instance works", func() bool {
+	servertest.Eventually(t, "a new instance works", func() bool {
 		_, err := c.Create(ctx, "/works-", nil, client.PersistentSequential)
 		return err == nil
 	})

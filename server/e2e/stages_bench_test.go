@@ -8,8 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // BenchmarkStages measures what an empty stage costs at each place: eight sessions write, or read, with so many requests on
@@ -44,19 +44,11 @@ const (
 )
 
 func benchmarkStages(b *testing.B, op messages.OpCode, stages []custom.Spec) {
-	e, err := server.Embed(b.Context(), server.EmbedOptions{Stages: stages})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer e.Stop()
+	e := servertest.Start(b, servertest.Options{Stages: stages})
 	var all sync.WaitGroup
 	var clients []*client.Client
 	for n := range benchSessions {
-		c, err := client.Connect(b.Context(), client.Options{Servers: e.Addresses()})
-		if err != nil {
-			b.Fatal(err)
-		}
-		defer c.Close()
+		c := e.Connect()
 		if _, err := c.Create(b.Context(), fmt.Sprintf("/%d", n), make([]byte, 100), client.Persistent); err != nil {
 			b.Fatal(err)
 		}

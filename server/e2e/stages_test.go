@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // stageOf is a stage that is one function.
@@ -27,25 +26,15 @@ func stageOf(id string, place custom.Place, policy custom.FailurePolicy, limit t
 	}
 }
 
-func withStages(stages ...custom.Spec) override {
-	return func(s *setup) {
-		s.options.Stages = append(s.options.Stages, stages...)
-		s.keys["admin.enableServer"], s.keys["admin.serverPort"] = "true", "0"
-	}
+func startWithStage(t *testing.T, spec custom.Spec) *servertest.Member {
+	t.Helper()
+	return servertest.Start(t, servertest.Options{Stages: []custom.Spec{spec}}).Members[0]
 }
 
 // stageState asks the admin port how a stage does.
-func stageState(t *testing.T, s *server.Server, id string) (state string, stuck bool, failure string) {
+func stageState(t *testing.T, s *servertest.Member, id string) (state string, stuck bool, failure string) {
 	t.Helper()
-	answer, err := http.Get("http://" + s.AdminAddress() + "/commands/stages")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := []byte(s.HTTP("GET", "/commands/stages", "").Body)
 	var r struct {
 		Stages []struct {
 			ID          string `json:"id"`
@@ -69,6 +58,7 @@ func stageState(t *testing.T, s *server.Server, id string) (state string, stuck 
 // A stage that never returns: the server goes on as the policy says, says so, and when the call comes back at last a new
 // instance takes its place. The server stops although the call still hangs.
 func TestStageThatBlocksForEver(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []custom.FailurePolicy{custom.Refuse, custom.PassOn} {
 		let, once := make(chan struct{}), sync.Once{}
 		blocks := stageOf("blocks", custom.BeforeRequest, policy, 250*time.Millisecond, func(b []custom.Item) []custom.Item {
@@ -77,9 +67,9 @@ func TestStageThatBlocksForEver(t *testing.T) {
 			}
 			return b
 		})
-		s := startServer(t, withStages(blocks))
-		ctx := serveContext(t)
-		c := dialClient(t, s.ClientAddress())
+		s := startWithStage(t, blocks)
+		ctx := servertest.Context(t)
+		c := s.Connect()
 		for range 3 { // the first is held until the limit, the others meet a stage that has failed
 			_, err := c.Create(ctx, "/block-", nil, client.PersistentSequential)
 			if refused := code(err) == messages.ErrSystemError; refused != (policy == custom.Refuse) || !refused && err != nil {
@@ -92,7 +82,7 @@ func TestStageThatBlocksForEver(t *testing.T) {
 		}
 		if policy == custom.Refuse {
 			once.Do(func() { close(let) })
-			eventually(t, "the stage works again", func() bool {
+			servertest.Eventually(t, "the stage works again", func() bool {
 				_, err := c.Create(ctx, "/works-", nil, client.PersistentSequential)
 				return err == nil
 			})
@@ -192,7 +182,7 @@ func (s *taps) last(server messages.ServerID) messages.Zxid {
 func (s *taps) check(t *testing.T, servers int, end messages.Zxid) {
 	t.Helper()
 	for i := range servers {
-		eventually(t, "the stage has seen everything", func() bool { return s.last(messages.ServerID(i+1)) >= end })
+		servertest.Eventually(t, "the stage has seen everything", func() bool { return s.last(messages.ServerID(i+1)) >= end })
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -241,31 +231,17 @@ func everywhere() (stages []custom.Spec) {
 // With stages at all places leadership moves while clients write, and none notices; the stages behind the commit see the
 // same on all servers.
 func TestStagesDuringLeadershipTransfers(t *testing.T) {
-	e := newTroupe(t, 3, 0)
 	seen := &taps{seen: map[messages.ServerID][]messages.Zxid{}}
-	e.options = func(_ int, o *server.Options) { o.Stages = append(everywhere(), seen.stage()) }
-	e.startAll()
-	ctx := serveContext(t)
-	load := e.load(ctx, 2)
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: append(everywhere(), seen.stage())})
+	ctx := servertest.Context(t)
+	load := startLoad(t, e, 2)
 	for range 3 {
 		load.await(50)
-		from := e.leader()
-		if from < 0 {
-			t.Fatal("nobody leads")
-		}
-		to := (from + 1) % 3
-		eventually(t, "the transfer begins", func() bool {
-			err := e.servers[from].MoveLeader(ctx, messages.ServerID(to+1))
-			if err != nil && !strings.Contains(err.Error(), "up to date") {
-				t.Fatalf("from server %d to server %d: %v", from+1, to+1, err)
-			}
-			return err == nil
-		})
-		eventually(t, "the successor leads", func() bool { return e.leader() == to })
+		passLeadership(t, e)
 	}
 	load.await(50)
 	load.end()
-	c := e.connect(ctx, 0)
+	c := e.Members[0].Connect()
 	stat, err := c.Set(ctx, "/load", nil, -1)
 	if err != nil {
 		t.Fatal(err)
@@ -275,15 +251,14 @@ func TestStagesDuringLeadershipTransfers(t *testing.T) {
 
 // The same while leaders stop and come back.
 func TestStagesSurviveTheirLeader(t *testing.T) {
-	e := newTroupe(t, 3, 0)
+	t.Parallel()
 	seen := &taps{seen: map[messages.ServerID][]messages.Zxid{}}
-	e.options = func(_ int, o *server.Options) { o.Stages = append(everywhere(), seen.stage()) }
-	e.startAll()
-	ctx := serveContext(t)
-	c := e.connectTo(ctx, e.address(0), e.address(1), e.address(2))
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: append(everywhere(), seen.stage())})
+	ctx := servertest.Context(t)
+	c := e.Connect()
 	write := func(n int) (end messages.Zxid) {
 		for range n {
-			eventually(t, "a write", func() bool {
+			servertest.Eventually(t, "a write", func() bool {
 				path, err := c.Create(ctx, "/n-", nil, client.PersistentSequential)
 				if err != nil {
 					return false
@@ -297,21 +272,19 @@ func TestStagesSurviveTheirLeader(t *testing.T) {
 	}
 	for range 2 {
 		write(30)
-		leader := e.leader()
-		if leader < 0 {
-			t.Fatal("nobody leads")
-		}
-		e.stop(leader)
-		eventually(t, "somebody else leads", func() bool { return e.leader() >= 0 })
+		leader := e.Leader()
+		leader.Stop()
+		e.Leader()
 		write(30)
-		e.start(leader)
-		e.awaitServing()
+		leader.Start()
+		e.AwaitServing()
 	}
 	seen.check(t, 3, write(10))
 }
 
 // A stage whose constructor fails is tried again; its policy applies meanwhile.
 func TestStageThatCannotBeMade(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	tries := 0
 	late := custom.Spec{ID: "late", Place: custom.BeforeRequest, New: func(*custom.Env) (custom.Stage, error) {
@@ -322,10 +295,10 @@ func TestStageThatCannotBeMade(t *testing.T) {
 		}
 		return custom.StageFunc(func(b []custom.Item) []custom.Item { return b }), nil
 	}}
-	s := startServer(t, withStages(late))
-	c := dialClient(t, s.ClientAddress())
-	ctx := serveContext(t)
-	eventually(t, "the stage works", func() bool {
+	s := startWithStage(t, late)
+	c := s.Connect()
+	ctx := servertest.Context(t)
+	servertest.Eventually(t, "the stage works", func() bool {
 		_, err := c.Create(ctx, "/a-", nil, client.PersistentSequential)
 		if err != nil && code(err) != messages.ErrSystemError {
 			t.Fatal(err)
@@ -339,6 +312,7 @@ func TestStageThatCannotBeMade(t *testing.T) {
 
 // A stage that is for leaders alone works where the leader is, and lets everything pass elsewhere.
 func TestStageFollowsItsRole(t *testing.T) {
+	t.Parallel()
 	st := stageOf("leaders", custom.BeforeRequest, custom.Refuse, 0, func(b []custom.Item) []custom.Item {
 		for i := range b {
 			if b[i].Path() == "/refused" {
@@ -348,26 +322,20 @@ func TestStageFollowsItsRole(t *testing.T) {
 		return b
 	})
 	st.Roles = []stage.Role{stage.RoleLeader}
-	e := embed(t, server.EmbedOptions{Servers: 3, Stages: []custom.Spec{st}})
-	ctx := serveContext(t)
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{st}})
+	ctx := servertest.Context(t)
 	for range 2 {
 		leader := e.Leader()
-		if leader == 0 {
-			t.Fatal("nobody leads")
-		}
-		for n := 1; n <= 3; n++ {
-			c := connectTo(t, e.Address(n))
-			_, err := c.Exists(ctx, "/refused")
+		for _, m := range e.Members {
+			_, err := m.Connect().Exists(ctx, "/refused")
 			want, state := messages.ErrNoNode, "off"
-			if n == leader {
+			if m == leader {
 				want, state = messages.ErrNoAuth, "up"
 			}
-			if got, _, _ := stageState(t, e.Server(n), "leaders"); code(err) != want || got != state {
-				t.Errorf("server %d, the leader is %d: %v, the stage is %s", n, leader, err, got)
+			if got, _, _ := stageState(t, m, "leaders"); code(err) != want || got != state {
+				t.Errorf("%v, the leader is %v: %v, the stage is %s", m, leader, err, got)
 			}
 		}
-		successor := leader%3 + 1
-		eventually(t, "the transfer", func() bool { return e.Server(leader).MoveLeader(ctx, messages.ServerID(successor)) == nil })
-		eventually(t, "the successor leads", func() bool { return e.Leader() == successor })
+		makeLeader(t, e, e.Follower())
 	}
 }

@@ -10,14 +10,21 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // refuses demands that a server doesn't start, that the reason is one line with these words, and that nothing stays open.
-func refuses(t *testing.T, s *server.Server, words ...string) {
+func refuses(t *testing.T, fsys disk.FS, key string, words ...string) {
 	t.Helper()
+	m := servertest.New(t, servertest.Options{Keys: servertest.Keys(key)}).Members[0]
+	s, err := server.New(server.Options{Config: configOf(t, m), FS: fsys})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Stop)
 	done := make(chan error, 1)
 	go func() { done <- s.Start() }()
-	err := receive(t, "the reason why the server doesn't start", done)
+	err = servertest.Receive(t, "the reason why the server doesn't start", done)
 	if err == nil {
 		t.Errorf("the server started; expected an error with %q", words)
 		return
@@ -36,11 +43,11 @@ func refuses(t *testing.T, s *server.Server, words ...string) {
 
 func TestPortInUse(t *testing.T) {
 	t.Parallel()
-	_, port, err := net.SplitHostPort(startServer(t).ClientAddress())
+	_, port, err := net.SplitHostPort(servertest.Standalone(t).Address())
 	if err != nil {
 		t.Fatal(err)
 	}
-	refuses(t, newServer(t, with("clientPort", port)), "port "+port+" is in use by another process", "clientPort")
+	refuses(t, disk.NewMemFS(), "clientPort="+port, "port "+port+" is in use by another process", "clientPort")
 }
 
 func TestFolderThatCantBe(t *testing.T) {
@@ -60,29 +67,29 @@ func TestFolderThatCantBe(t *testing.T) {
 		if err := os.Chmod(locked, 0o500); err != nil { //nolint:gosec // a folder needs its x
 			t.Fatal(err)
 		}
-		refuses(t, newServer(t, onDisk(disk.OSFS{}), with("dataDir", filepath.Join(locked, "data"))),
+		refuses(t, disk.OSFS{}, "dataDir="+filepath.Join(locked, "data"),
 			locked, "permission denied")
 	}
 	fsys := disk.NewFaultFS(disk.NewMemFS())
 	fsys.Inject(disk.Fault{Op: disk.OpMkdir, Err: os.ErrPermission})
-	refuses(t, newServer(t, onDisk(fsys)), "data", "permission denied")
+	refuses(t, fsys, "dataDir=data", "data", "permission denied")
 }
 
 // TestSecondServerOnAFolder is refused and doesn't harm the first.
 func TestSecondServerOnAFolder(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	first := startServer(t, onDisk(disk.OSFS{}), with("dataDir", folder))
-	refuses(t, newServer(t, onDisk(disk.OSFS{}), with("dataDir", folder)), folder, "another")
-	serves(t, first.ClientAddress(), "after a second server on its folder")
+	first := standaloneOn(t, disk.OSFS{}, "dataDir="+folder)
+	refuses(t, disk.OSFS{}, "dataDir="+folder, folder, "another")
+	serves(t, first.Address(), "after a second server on its folder")
 }
 
 // TestUnreadableLogRefuses: a server that can't recover says so instead of starting empty.
 func TestUnreadableLogRefuses(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	first := startServer(t, onDisk(disk.OSFS{}), with("dataDir", folder))
-	serves(t, first.ClientAddress(), "before the damage")
+	first := standaloneOn(t, disk.OSFS{}, "dataDir="+folder)
+	serves(t, first.Address(), "before the damage")
 	first.Stop()
 	damaged := 0
 	err := filepath.WalkDir(folder, func(path string, d os.DirEntry, err error) error {
@@ -100,5 +107,5 @@ func TestUnreadableLogRefuses(t *testing.T) {
 	if err != nil || damaged == 0 {
 		t.Fatalf("damaged %d files: %v", damaged, err)
 	}
-	refuses(t, newServer(t, onDisk(disk.OSFS{}), with("dataDir", folder)), folder, "damaged at byte", "troupe log check --cut")
+	refuses(t, disk.OSFS{}, "dataDir="+folder, folder, "damaged at byte", "troupe log check --cut")
 }

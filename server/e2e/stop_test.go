@@ -1,7 +1,6 @@
 package e2e_test
 
 import (
-	"bytes"
 	"runtime"
 	"slices"
 	"strings"
@@ -9,43 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// logBook keeps what a server logs.
-type logBook struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (b *logBook) Write(line []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.text.Write(line)
-}
-
-func (b *logBook) has(words string) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return strings.Contains(b.text.String(), words)
-}
-
-// tail is the end of the book.
-func (b *logBook) tail(most int) string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	text := b.text.String()
-	return text[max(0, len(text)-most):]
-}
-
-// noting makes a server write its log into the book.
-func noting(b *logBook) override {
-	return func(s *setup) { s.options.Log = zerolog.New(b).Level(zerolog.DebugLevel) }
-}
 
 // TestStopLeavesNothing stops a server while clients are busy, while they are idle and while there are none. It must end
 // by itself, and leave no goroutine, no connection and no lock behind.
@@ -53,20 +19,19 @@ func TestStopLeavesNothing(t *testing.T) {
 	for _, kind := range []string{"nobody", "one idle client", "twenty idle clients", "busy clients", "silent connections"} {
 		t.Run(kind, func(t *testing.T) {
 			before := runtime.NumGoroutine()
-			book, disk := &logBook{}, disk.NewMemFS()
-			s := startServer(t, noting(book), onDisk(disk), with("admin.enableServer", "true"), with("admin.serverPort", "0"))
-			end := occupy(t, s.ClientAddress(), kind)
+			s := servertest.Standalone(t)
+			end := occupy(t, s.Address(), kind)
 			stopped := make(chan struct{})
 			began := time.Now()
 			go func() { s.Stop(); close(stopped) }()
-			receive(t, "the end of Stop", stopped)
+			servertest.Receive(t, "the end of Stop", stopped)
 			t.Logf("Stop took %v", time.Since(began).Round(time.Millisecond))
-			if book.has("did not stop in time") {
+			if strings.Contains(s.Log(), "did not stop in time") {
 				t.Error("an actor didn't stop in time")
 			}
 			end()
-			eventually(t, "the end of all goroutines", func() bool { return runtime.NumGoroutine() <= before })
-			startServer(t, onDisk(disk)).Stop() // the folder is free again
+			servertest.Eventually(t, "the end of all goroutines", func() bool { return runtime.NumGoroutine() <= before })
+			s.Restart() // the folder is free again
 		})
 	}
 }
@@ -78,18 +43,18 @@ func occupy(t *testing.T, address, kind string) (end func()) {
 	var wires []*wire
 	switch kind {
 	case "one idle client":
-		clients = append(clients, dialClient(t, address))
+		clients = append(clients, servertest.Connect(t, address))
 	case "twenty idle clients":
 		for range 20 {
-			clients = append(clients, dialClient(t, address))
+			clients = append(clients, servertest.Connect(t, address))
 		}
 	case "busy clients":
 		for range 8 {
-			clients = append(clients, dialClient(t, address))
+			clients = append(clients, servertest.Connect(t, address))
 		}
 	case "silent connections":
 		for range 10 {
-			wires = append(wires, dialWire(t, address), sessionWire(t, address, 30*time.Second))
+			wires = append(wires, dialWire(t, address), sessionWire(t, address, servertest.Timeout))
 		}
 	}
 	var busy sync.WaitGroup
@@ -111,7 +76,7 @@ func occupy(t *testing.T, address, kind string) (end func()) {
 			})
 		}
 		for range 500 {
-			receive(t, "busy clients", warm)
+			servertest.Receive(t, "busy clients", warm)
 		}
 	}
 	return func() {
@@ -128,11 +93,9 @@ func occupy(t *testing.T, address, kind string) (end func()) {
 // TestRestartKeepsEverything: data, versions, sequence numbers, ACLs, and sessions with their passwords and ephemerals.
 func TestRestartKeepsEverything(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	disk := onDisk(disk.OSFS{})
-	folder := with("dataDir", t.TempDir())
-	first := startServer(t, disk, folder)
-	c := dialClient(t, first.ClientAddress())
+	ctx := servertest.Context(t)
+	s := servertest.Start(t, servertest.Options{OnDisk: true}).Members[0]
+	c := s.Connect()
 	paths := []string{"/data", "/q", "/acl", "/eph"}
 	create := func(c *client.Client, path string, o client.CreateOptions) string {
 		t.Helper()
@@ -161,11 +124,11 @@ func TestRestartKeepsEverything(t *testing.T) {
 		stats[path] = s
 	}
 	session, password := c.Session()
-	first.Stop()
+	s.Stop()
 	c.Abandon()
 
-	second := startServer(t, disk, folder)
-	again := dialClient(t, second.ClientAddress(), func(o *client.Options) { o.Session, o.Password = session, password })
+	s.Restart()
+	again := s.Connect(func(o *client.Options) { o.Session, o.Password = session, password })
 	if got, _ := again.Session(); got != session {
 		t.Errorf("session %v became %v", session, got)
 	}
@@ -189,7 +152,7 @@ func TestRestartKeepsEverything(t *testing.T) {
 	if err := again.CloseSession(ctx); err != nil {
 		t.Fatal(err)
 	}
-	third := dialClient(t, second.ClientAddress())
+	third := s.Connect()
 	if _, err := third.Exists(ctx, "/eph"); code(err) != messages.ErrNoNode {
 		t.Errorf("an ephemeral after the end of its session: %v", err)
 	}
@@ -198,19 +161,19 @@ func TestRestartKeepsEverything(t *testing.T) {
 // TestSessionsOfARestartExpire: sessions that nobody reattaches after a restart end with their timeout.
 func TestSessionsOfARestartExpire(t *testing.T) {
 	t.Parallel()
-	ctx := serveContext(t)
-	disk := onDisk(disk.NewMemFS())
-	first := startServer(t, disk)
-	c := dialClient(t, first.ClientAddress(), func(o *client.Options) { o.Timeout = shortTimeout })
+	ctx := servertest.Context(t)
+	s := servertest.Standalone(t)
+	c := s.Connect(func(o *client.Options) { o.Timeout = shortTimeout })
 	if _, err := c.Create(ctx, "/eph", nil, client.Ephemeral); err != nil {
 		t.Fatal(err)
 	}
 	c.DropConnection()
-	first.Stop()
+	s.Stop()
 	c.Abandon()
-	second := dialClient(t, startServer(t, disk).ClientAddress())
-	eventually(t, "the end of a session that nobody took up", func() bool {
-		_, err := second.Exists(ctx, "/eph")
+	s.Restart()
+	other := s.Connect()
+	servertest.Eventually(t, "the end of a session that nobody took up", func() bool {
+		_, err := other.Exists(ctx, "/eph")
 		return code(err) == messages.ErrNoNode
 	})
 }

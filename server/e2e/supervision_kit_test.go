@@ -13,24 +13,23 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // arena is an ensemble of three voters and an observer, with clients at work on each member, in which actors are made to
 // panic.
 type arena struct {
-	*troupe
+	*servertest.Ensemble
+	t         *testing.T
 	saboteurs []*saboteur
 	writers   [][]*writer // by member
 	stopped   chan struct{}
 	done      sync.WaitGroup
 	report    *panicReport
-	book      *logBook // of all members
 }
 
 const (
@@ -39,35 +38,22 @@ const (
 	arenaPause    = 5 * time.Millisecond // between the changes of a client: the load is to be there, not to be all there is
 )
 
-// patience keeps a machine that stands still for a second from being taken for a server that has failed.
-const patience = "syncLimit=50\ninitLimit=100"
-
 func newArena(t *testing.T, report *panicReport) *arena {
 	t.Helper()
-	a := &arena{stopped: make(chan struct{}), report: report, book: &logBook{}}
-	a.troupe = newTroupe(t, 3, 1, patience, "snapCount=200", "znode.container.checkIntervalMs=100")
-	for range a.servers {
-		a.saboteurs = append(a.saboteurs, &saboteur{})
-	}
-	a.options = func(i int, o *server.Options) {
-		o.Wrap = a.saboteurs[i].wrapActor
-		o.Log = zerolog.New(a.book).Level(zerolog.InfoLevel).With().Int("server", i+1).Logger()
-	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Log(a.book.tail(64 << 10))
-		}
+	a := &arena{t: t, stopped: make(chan struct{}), report: report, saboteurs: []*saboteur{{}, {}, {}, {}}}
+	a.Ensemble = servertest.Start(t, servertest.Options{
+		Voters: 3, Observers: 1, Keys: servertest.Keys("snapCount=200", "znode.container.checkIntervalMs=100"),
+		Change: func(m *servertest.Member, o *server.Options) { o.Wrap = a.saboteurs[m.ID-1].wrapActor },
 	})
-	a.startAll()
-	for i := range a.servers {
+	for i, m := range a.Members {
 		a.writers = append(a.writers, nil)
 		for j := range arenaWriters {
-			w := &writer{Client: dialClient(t, a.address(i), func(o *client.Options) { o.Timeout, o.Wait = 20*time.Second, true })}
+			w := &writer{Client: m.Connect()}
 			w.pause = arenaPause
-			name := fmt.Sprintf("/w%d%d", i+1, j)
-			_, err1 := w.Create(serveContext(t), name, nil, client.Persistent)
-			_, err2 := w.Create(serveContext(t), name+"/w"+counterSuffix, nil, client.Persistent)
-			_, err3 := w.Create(serveContext(t), name+"-eph", nil, client.Ephemeral)
+			name := fmt.Sprintf("/w%d%d", m.ID, j)
+			_, err1 := w.Create(servertest.Context(t), name, nil, client.Persistent)
+			_, err2 := w.Create(servertest.Context(t), name+"/w"+counterSuffix, nil, client.Persistent)
+			_, err3 := w.Create(servertest.Context(t), name+"-eph", nil, client.Ephemeral)
 			if err := errors.Join(err1, err2, err3); err != nil {
 				t.Fatal(err)
 			}
@@ -84,7 +70,7 @@ func (a *arena) progress(what string, more int64) {
 	for i, all := range a.writers {
 		for _, w := range all {
 			goal := w.count.Load() + more
-			eventually(a.t, fmt.Sprintf("%s at server %d", what, i+1), func() bool { return w.count.Load() >= goal || w.Err() != nil })
+			servertest.Eventually(a.t, fmt.Sprintf("%s at server %d", what, i+1), func() bool { return w.count.Load() >= goal || w.Err() != nil })
 			if err := w.Err(); err != nil {
 				a.t.Fatalf("%s: a session at server %d ended: %v", what, i+1, err)
 			}
@@ -98,7 +84,7 @@ type counters struct {
 }
 
 func (a *arena) counters(i int) counters {
-	m := metrics(a.t, a.servers[i])
+	m := a.Members[i].Metrics()
 	return counters{
 		m["actor_panics_total"], m["actor_stops_total"], m["actor_restarts_total"], m["pipeline_rebuilds_total"],
 		m["ensemble_lookings_total"],
@@ -106,7 +92,7 @@ func (a *arena) counters(i int) counters {
 }
 
 func (a *arena) allCounters() (all []counters) {
-	for i := range a.servers {
+	for i := range a.Members {
 		all = append(all, a.counters(i))
 	}
 	return all
@@ -139,10 +125,10 @@ func (a *arena) verify() {
 	a.t.Helper()
 	close(a.stopped)
 	a.done.Wait()
-	ctx := serveContext(a.t)
+	ctx := servertest.Context(a.t)
 	acknowledged := 0
-	for i := range a.servers {
-		c := a.connect(ctx, i)
+	for _, m := range a.Members {
+		c := m.Connect()
 		if err := c.Sync(ctx, "/"); err != nil {
 			a.t.Fatal(err)
 		}
@@ -157,40 +143,30 @@ func (a *arena) verify() {
 				for _, p := range w.acknowledged {
 					acknowledged++
 					if _, found := slices.BinarySearch(there, path.Base(p)); !found {
-						a.t.Errorf("%s was acknowledged at server %d and is not on server %d", p, j+1, i+1)
+						a.t.Errorf("%s was acknowledged at server %d and is not on server %d", p, j+1, m.ID)
 					}
 				}
 				if s, err := c.Exists(ctx, name+"/w"+counterSuffix); err != nil || int(s.Version) < w.versions {
-					a.t.Errorf("server %d: %d changes were acknowledged, the version is %d, %v", i+1, w.versions, s.Version, err)
+					a.t.Errorf("server %d: %d changes were acknowledged, the version is %d, %v", m.ID, w.versions, s.Version, err)
 				}
 				id, _ := w.Session()
 				if s, err := c.Exists(ctx, name+"-eph"); err != nil || messages.SessionID(s.EphemeralOwner) != id {
-					a.t.Errorf("server %d: the ephemeral of a session that lives: %+v %v", i+1, s, err)
+					a.t.Errorf("server %d: the ephemeral of a session that lives: %+v %v", m.ID, s, err)
 				}
 			}
 		}
 	}
-	a.report.note("%d acknowledged writes are on every member", acknowledged/len(a.servers))
+	a.report.note("%d acknowledged writes are on every member", acknowledged/len(a.Members))
 }
 
 // place finds the member with a part: the leader, a follower, the observer.
 func (a *arena) place(part string) int {
 	a.t.Helper()
 	victim := -1
-	eventually(a.t, "there is a "+part, func() bool {
-		leader := a.leader()
-		switch {
-		case leader < 0:
-			return false
-		case part == "leader":
-			victim = leader
-		case part == "follower":
-			victim = (leader + 1) % arenaObserver
-		default:
-			victim = arenaObserver
-		}
-		role, ok := a.servers[victim].Serving()
-		return ok && role.String() == part
+	servertest.Eventually(a.t, "there is a "+part, func() bool {
+		leader := a.Leader().ID - 1
+		victim = map[string]int{"leader": leader, "follower": (leader + 1) % arenaObserver, "observer": arenaObserver}[part]
+		return a.Members[victim].Mode() == part
 	})
 	return victim
 }
@@ -198,8 +174,8 @@ func (a *arena) place(part string) int {
 // fill writes more than a feeder sends ahead.
 func (a *arena) fill() {
 	a.t.Helper()
-	ctx := serveContext(a.t)
-	c := a.connect(ctx, 0)
+	ctx := servertest.Context(a.t)
+	c := a.Members[0].Connect()
 	for i := range 20 {
 		if _, err := c.Create(ctx, number("/large%d", i), make([]byte, 260<<10), client.Persistent); err != nil {
 			a.t.Fatal(err)
@@ -209,11 +185,11 @@ func (a *arena) fill() {
 
 // newcomer starts the observer anew, on an empty disk if it is to get everything.
 func (a *arena) newcomer(empty bool) {
-	a.stop(arenaObserver)
+	a.Members[arenaObserver].Stop()
 	if empty {
-		a.disks[arenaObserver] = disk.NewMemFS()
+		a.Members[arenaObserver].FS = disk.NewMemFS()
 	}
-	a.start(arenaObserver)
+	a.Members[arenaObserver].Start()
 }
 
 // panicReport is the table of what was made to panic and what that cost.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // outcome is what a panic is to cost.
@@ -132,7 +133,7 @@ func (a *arena) nothing() {
 	a.forget()
 	a.progress("writes while nothing happens", 10)
 	others := time.Duration(0)
-	for i := range a.servers {
+	for i := range a.Members {
 		if i != victim {
 			others = max(others, a.waited(i))
 		}
@@ -152,14 +153,14 @@ func (a *arena) sabotage(c sabotage) {
 	if c.by != nil {
 		c.by(a, victim)
 	}
-	receive(a.t, "the panic of "+what, s.hit)
-	eventually(a.t, "supervision of "+what, func() bool { return c.dealtWith(a.counters(victim).since(before[victim])) })
+	servertest.Receive(a.t, "the panic of "+what, s.hit)
+	servertest.Eventually(a.t, "supervision of "+what, func() bool { return c.dealtWith(a.counters(victim).since(before[victim])) })
 	a.progress("writes after the panic of "+what, 5)
-	a.awaitServing()
+	a.AwaitServing()
 
 	var left []string // servers that have left their roles, but for the one that was started anew
 	others, wanted := time.Duration(0), false
-	for i := range a.servers {
+	for i := range a.Members {
 		if c.by != nil && i == arenaObserver { // it was stopped, and has waited for that
 			wanted = wanted || c.costs == aLearner
 			continue
@@ -174,7 +175,7 @@ func (a *arena) sabotage(c sabotage) {
 		}
 		a.judge(c, what, i == victim, d)
 	}
-	if most, least := c.costs.leaving(len(a.servers)); len(left) > most || !wanted && least > 0 {
+	if most, least := c.costs.leaving(len(a.Members)); len(left) > most || !wanted && least > 0 {
 		a.t.Errorf("%s on the %s: servers %v have left their roles", what, c.on, left)
 	}
 	a.report.add(what, c.on, outcomeWords[c.costs], a.waited(victim), others)
@@ -228,18 +229,19 @@ func TestThePeerPanics(t *testing.T) {
 		victim := a.place(on)
 		before := a.allCounters()
 		a.saboteurs[victim].arm("peer", "TransferLeadership", 1)
-		ctx, cancel := context.WithCancel(serveContext(t))
-		go func() { _ = a.servers[victim].MoveLeader(ctx, 0) }()
-		err := receive(t, "the end of a server", a.servers[victim].Failed())
+		ctx, cancel := context.WithCancel(servertest.Context(t))
+		s := a.Members[victim].Server()
+		go func() { _ = s.MoveLeader(ctx, 0) }()
+		err := servertest.Receive(t, "the end of a server", s.Failed())
 		cancel()
 		if !strings.Contains(err.Error(), "has no supervisor") {
 			t.Errorf("the server ended with %v", err)
 		}
-		a.stop(victim) // a process ends by itself
-		a.start(victim)
-		a.awaitServing()
+		a.Members[victim].Stop() // a process ends by itself
+		a.Members[victim].Start()
+		a.AwaitServing()
 		a.progress("writes after the end of a "+on, 5)
-		for i := range a.servers {
+		for i := range a.Members {
 			if d := a.counters(i).since(before[i]); i != victim && on != "leader" && d.looking > 0 {
 				t.Errorf("server %d has left its role when a follower ended", i+1)
 			}
@@ -253,19 +255,15 @@ func TestPeerListenerPanicsAtOnce(t *testing.T) {
 	t.Parallel()
 	a := newArena(t, &panicReport{})
 	const victim = 0 // all others dial it
-	a.stop(victim)
+	a.Members[victim].Stop()
 	a.saboteurs[victim].arm("peerlistener", "Started", 2)
-	a.start(victim)
+	a.Members[victim].Start()
 	for range 2 {
-		receive(t, "the panic", a.saboteurs[victim].hit)
+		servertest.Receive(t, "the panic", a.saboteurs[victim].hit)
 	}
-	a.awaitServing()
-	ctx := serveContext(t)
-	eventually(t, "it leads, and others come through its doors", func() bool {
-		leader := a.leader()
-		return leader == victim || leader >= 0 && a.servers[leader].MoveLeader(ctx, victim+1) == nil
-	})
-	a.awaitServing()
+	a.AwaitServing()
+	makeLeader(t, a.Ensemble, a.Members[victim]) // the others must reach its listeners
+	a.AwaitServing()
 	a.progress("writes after a peer listener failed at its start", 5)
 	a.verify()
 }
@@ -277,15 +275,17 @@ func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 	from := a.place("leader")
 	s := a.saboteurs[from]
 	s.arm("learnerhandler@/learner4-", anyMessage, 10_000)
-	receive(t, "the panic of a handler", s.hit)
-	if err := a.servers[from].MoveLeader(serveContext(t), messages.ServerID((from+1)%arenaObserver+1)); err != nil {
+	servertest.Receive(t, "the panic of a handler", s.hit)
+	if err := a.Members[from].Server().MoveLeader(servertest.Context(t), messages.ServerID((from+1)%arenaObserver+1)); err != nil {
 		t.Error(err)
 	}
 	s.arm("nobody", "", 0)
-	a.awaitServing()
+	a.AwaitServing()
 	a.progress("writes after the transfer", 5)
-	if a.book.has("timed out waiting for the successor") {
-		t.Error("the transfer has waited for a handler that had failed")
+	for _, m := range a.Members {
+		if strings.Contains(m.Log(), "timed out waiting for the successor") {
+			t.Error("the transfer has waited for a handler that had failed")
+		}
 	}
 	a.verify()
 }
@@ -300,7 +300,7 @@ func TestElectionPanicsForEver(t *testing.T) {
 		for stopped := false; !stopped; {
 			a.newcomer(false)
 			select {
-			case err := <-a.servers[victim].Failed():
+			case err := <-a.Members[victim].Server().Failed():
 				stopped = true
 				if !strings.Contains(err.Error(), "keeps failing") {
 					t.Errorf("the server ended with %v", err)
@@ -309,9 +309,9 @@ func TestElectionPanicsForEver(t *testing.T) {
 			}
 		}
 		a.saboteurs[victim].arm("nobody", "", 0)
-		a.stop(victim)
-		a.start(victim)
-		a.awaitServing()
+		a.Members[victim].Stop()
+		a.Members[victim].Start()
+		a.AwaitServing()
 	}
 	a.verify()
 }

@@ -8,6 +8,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"math/big"
 	"net"
 	"path/filepath"
@@ -15,10 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // issuer makes certificates.
@@ -75,54 +74,35 @@ func (i *issuer) keys(name string) string {
 		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
-// secretTroupe is an ensemble over TLS. Each member has files of its own and writes its log, as far as it is shown unless
-// asked for more, into a book.
-type secretTroupe struct {
-	*troupe
-	dir   string
-	books []*logBook
-}
-
-func newSecretTroupe(t *testing.T, voters int, by *issuer) *secretTroupe {
-	dir := t.TempDir()
-	key, trust := filepath.Join(dir, "key.pem"), filepath.Join(dir, "trust.pem")
-	e := &secretTroupe{dir: dir, troupe: newTroupe(t, voters, 0,
-		patience, "sslQuorum=true", "ssl.quorum.keyStore.location="+key, "ssl.quorum.trustStore.location="+trust)}
-	for i := range e.configs {
-		e.books = append(e.books, &logBook{})
-		e.configs[i].QuorumTLS.KeyStore = e.file(i, "key")
-		e.configs[i].QuorumTLS.TrustStore = e.file(i, "trust")
-		e.renew(i, by)
+// newTLSEnsemble configures three members that use TLS among themselves, each with files of its own.
+func newTLSEnsemble(t *testing.T, by *issuer) *servertest.Ensemble {
+	t.Helper()
+	e := servertest.New(t, servertest.Options{Voters: 3})
+	for _, m := range e.Members {
+		m.Set("sslQuorum=true", "ssl.quorum.keyStore.location="+keyFile(m), "ssl.quorum.trustStore.location="+trustFile(m))
+		by.renew(m)
 	}
-	e.options = func(i int, o *server.Options) { o.Log = zerolog.New(e.books[i]).Level(zerolog.InfoLevel) }
 	return e
 }
 
-func (e *secretTroupe) file(i int, name string) string {
-	return filepath.Join(e.dir, number(name+"%d.pem", i+1))
+func keyFile(m *servertest.Member) string   { return filepath.Join(m.Dir(), "key.pem") }
+func trustFile(m *servertest.Member) string { return filepath.Join(m.Dir(), "trust.pem") }
+
+// renew gives a member a certificate from this issuer, and makes it trust only this issuer.
+func (i *issuer) renew(m *servertest.Member) {
+	i.t.Helper()
+	writeFile(i.t, keyFile(m), i.keys(m.String()))
+	writeFile(i.t, trustFile(m), i.trust())
 }
 
-// renew gives a member other files.
-func (e *secretTroupe) renew(i int, by *issuer) {
-	e.t.Helper()
-	writeFile(e.t, e.file(i, "key"), by.keys(number("server %d", i+1)))
-	writeFile(e.t, e.file(i, "trust"), by.trust())
-}
-
-// logs waits until a member has written so.
-func (e *secretTroupe) logs(i int, words string) {
-	e.t.Helper()
-	eventually(e.t, number("server %d", i+1)+" logs "+words, func() bool { return e.books[i].has(words) })
-}
-
-// staysOut makes sure that a member that runs has had no part in what the others have done meanwhile.
-func (e *secretTroupe) staysOut(i int) {
-	e.t.Helper()
-	if role, ok := e.servers[i].Serving(); ok {
-		e.t.Errorf("server %d takes part as %v", i+1, role)
+// staysOut checks that a running member does not serve, and has had no election link since the given offset in its log.
+func staysOut(t *testing.T, m *servertest.Member, since int) {
+	t.Helper()
+	if mode := m.Mode(); mode != "" {
+		t.Errorf("%v takes part as %s", m, mode)
 	}
-	if e.books[i].has("election link up") {
-		e.t.Errorf("server %d has had a link", i+1)
+	if strings.Contains(m.Log()[since:], "election link up") {
+		t.Errorf("%v has had a link", m)
 	}
 }
 
@@ -131,28 +111,28 @@ func (e *secretTroupe) staysOut(i int) {
 func TestEnsembleOverTLS(t *testing.T) {
 	t.Parallel()
 	ours, theirs, later := newIssuer(t, "ours"), newIssuer(t, "theirs"), newIssuer(t, "later")
-	e := newSecretTroupe(t, 3, ours)
-	e.renew(2, theirs)
-	writeFile(t, e.file(2, "trust"), ours.trust()) // it trusts us, we don't trust it
-	for i := range 3 {
-		e.start(i)
+	e := newTLSEnsemble(t, ours)
+	theirs.renew(e.Members[2])
+	writeFile(t, trustFile(e.Members[2]), ours.trust()) // it trusts us, we don't trust it
+	for _, m := range e.Members {
+		m.Start()
 	}
-	e.logs(2, "the other side does not accept this server")
+	e.Members[2].AwaitLog("the other side does not accept this server")
 	for i := range 2 {
-		e.logs(i, "certificate signed by unknown authority")
-		eventually(t, "two servers serve", func() bool { _, ok := e.servers[i].Serving(); return ok })
+		e.Members[i].AwaitLog("certificate signed by unknown authority")
+		e.Members[i].AwaitServing()
 	}
-	ctx := serveContext(t)
-	c := e.connect(ctx, 0)
+	ctx := servertest.Context(t)
+	c := e.Members[0].Connect()
 	if _, err := c.Create(ctx, "/secret", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	e.staysOut(2)
-	looked := e.looked(0)
+	staysOut(t, e.Members[2], 0)
+	looked := lookings(e.Members[0])
 
-	e.renew(2, ours)
-	e.awaitServing()
-	back := e.connect(ctx, 2)
+	ours.renew(e.Members[2])
+	e.AwaitServing()
+	back := e.Members[2].Connect()
 	if err := back.Sync(ctx, "/"); err != nil {
 		t.Fatal(err)
 	}
@@ -160,16 +140,18 @@ func TestEnsembleOverTLS(t *testing.T) {
 		t.Error(err)
 	}
 
-	e.stop(2)
-	e.renew(0, later)
-	e.renew(1, later)
-	e.books[2] = &logBook{}
-	e.start(2)
-	e.logs(2, "certificate signed by unknown authority") // it distrusts them now
-	e.staysOut(2)
-	e.renew(2, later)
-	e.awaitServing()
-	if now := e.looked(0); now != looked {
+	e.Members[2].Stop()
+	later.renew(e.Members[0])
+	later.renew(e.Members[1])
+	since := len(e.Members[2].Log())
+	e.Members[2].Start()
+	servertest.Eventually(t, "server 3 distrusts the others", func() bool {
+		return strings.Contains(e.Members[2].Log()[since:], "certificate signed by unknown authority")
+	})
+	staysOut(t, e.Members[2], since)
+	later.renew(e.Members[2])
+	e.AwaitServing()
+	if now := lookings(e.Members[0]); now != looked {
 		t.Errorf("server 1 has looked for a leader %d more times", now-looked)
 	}
 }
@@ -177,41 +159,41 @@ func TestEnsembleOverTLS(t *testing.T) {
 // A server without TLS and an ensemble with it don't find together, whoever begins, and all logs say what to do.
 func TestPlainServerAndTLS(t *testing.T) {
 	t.Parallel()
-	e := newSecretTroupe(t, 3, newIssuer(t, "ours"))
-	const other = 1 // it knocks at one server and dials the other
-	e.configs[other].QuorumTLS.Enabled = false
-	for i := range 3 {
-		e.start(i)
+	e := newTLSEnsemble(t, newIssuer(t, "ours"))
+	other := e.Members[1] // it knocks at one server and dials the other
+	other.Set("sslQuorum=false")
+	for _, m := range e.Members {
+		m.Start()
 	}
-	for i := range 3 {
-		e.logs(i, "sslQuorum must be the same on all servers")
+	for _, m := range e.Members {
+		m.AwaitLog("sslQuorum must be the same on all servers")
 	}
-	eventually(t, "the others serve", func() bool { return e.leader() >= 0 })
-	e.staysOut(other)
+	e.Leader()
+	staysOut(t, other, 0)
 }
 
 // A running ensemble goes over to TLS, one server after the other: first all of them take both, then all of them speak TLS,
 // then none takes anything else. All serve after each step.
 func TestEnsembleGoesOverToTLS(t *testing.T) {
 	t.Parallel()
-	e := newSecretTroupe(t, 3, newIssuer(t, "ours"))
+	e := newTLSEnsemble(t, newIssuer(t, "ours"))
 	step := func(speaks, takesBoth bool) {
-		for i := range e.servers {
-			e.stop(i)
-			e.configs[i].QuorumTLS.Enabled, e.configs[i].QuorumTLS.AcceptPlain = speaks, takesBoth
-			e.start(i)
-			e.awaitServing()
+		for _, m := range e.Members {
+			m.Stop()
+			m.Set(fmt.Sprint("sslQuorum=", speaks), fmt.Sprint("portUnification=", takesBoth))
+			m.Start()
+			e.AwaitServing()
 		}
 	}
-	for i := range e.servers {
-		e.configs[i].QuorumTLS.Enabled = false
+	for _, m := range e.Members {
+		m.Set("sslQuorum=false")
 	}
-	e.startAll()
+	e.StartAll()
 	step(false, true)
 	step(true, true)
 	step(true, false)
-	ctx := serveContext(t)
-	if _, err := e.connect(ctx, 0).Create(ctx, "/secret", nil, client.Persistent); err != nil {
+	ctx := servertest.Context(t)
+	if _, err := e.Members[0].Connect().Create(ctx, "/secret", nil, client.Persistent); err != nil {
 		t.Error(err)
 	}
 }
@@ -230,15 +212,11 @@ func TestFilesOfTLSAreChecked(t *testing.T) {
 		{cert + ours.keys("x")[len(cert):], ours.trust(), "ssl.quorum.keyStore.location: "},
 		{keys, "none", "ssl.quorum.trustStore.location: truststore: "},
 	} {
-		e := newSecretTroupe(t, 3, ours)
-		writeFile(t, e.file(0, "key"), c.keys)
-		writeFile(t, e.file(0, "trust"), c.trust)
-		s, err := server.New(server.Options{Config: e.configs[0], FS: e.disks[0]})
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = s.Start()
-		if want := strings.ReplaceAll(c.want, "FILE", e.file(0, "key")); err == nil || !strings.Contains(err.Error(), want) {
+		e := newTLSEnsemble(t, ours)
+		writeFile(t, keyFile(e.Members[0]), c.keys)
+		writeFile(t, trustFile(e.Members[0]), c.trust)
+		err := e.Members[0].TryStart()
+		if want := strings.ReplaceAll(c.want, "FILE", keyFile(e.Members[0])); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
