@@ -73,7 +73,7 @@ var (
 		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
-		"server/client/clienttest", "server/servertest")
+		"server/client/clienttest", "server/servertest", "cmd/internal/cmdtest")
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.

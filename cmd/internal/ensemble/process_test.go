@@ -11,11 +11,11 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/freeport"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -67,51 +67,6 @@ func fakeMember(cfg string) int {
 	return 0
 }
 
-// newsWriter lets a test wait for lines.
-type newsWriter struct {
-	mu    sync.Mutex
-	text  bytes.Buffer
-	grown chan struct{}
-}
-
-func newNewsWriter() *newsWriter { return &newsWriter{grown: make(chan struct{}, 1)} }
-
-func (w *newsWriter) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	select {
-	case w.grown <- struct{}{}:
-	default:
-	}
-	return w.text.Write(p)
-}
-
-// await waits for one of the lines and forgets all up to it.
-func (w *newsWriter) await(t *testing.T, oneOf ...string) {
-	t.Helper()
-	deadline := time.After(30 * time.Second)
-	for {
-		w.mu.Lock()
-		all := w.text.String()
-		end := -1
-		for _, line := range oneOf {
-			if i := strings.Index(all, line+"\n"); i >= 0 {
-				end = i + len(line) + 1
-			}
-		}
-		w.text.Next(max(end, 0))
-		w.mu.Unlock()
-		if end >= 0 {
-			return
-		}
-		select {
-		case <-w.grown:
-		case <-deadline:
-			t.Fatalf("none of %q was told; what was: %q", oneOf, all)
-		}
-	}
-}
-
 // testEnsemble lays out an ensemble at ports that are reserved for the test.
 func testEnsemble(t *testing.T, binary string, voters, observers int, out io.Writer) *ensemble {
 	t.Helper()
@@ -131,7 +86,7 @@ func testEnsemble(t *testing.T, binary string, voters, observers int, out io.Wri
 // TestEnsembleProcesses plays with servers that aren't: start, kill, pause, stop, revive, the end.
 func TestEnsembleProcesses(t *testing.T) {
 	t.Parallel()
-	out := newNewsWriter()
+	out := new(cmdtest.Output)
 	e := testEnsemble(t, fake, 3, 0, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
@@ -143,7 +98,7 @@ func TestEnsembleProcesses(t *testing.T) {
 		for _, k := range pressed {
 			keys <- k
 		}
-		out.await(t, line)
+		out.Await(t, line+"\n")
 	}
 	play("server 2: killed", '2', 'k')
 	play("server 3: paused", '3', 'p')
@@ -205,7 +160,7 @@ func TestEnsembleEndedAsItStarts(t *testing.T) {
 // TestEnsembleWithoutServers: in a script there is nothing to wait for when all servers are gone.
 func TestEnsembleWithoutServers(t *testing.T) {
 	t.Parallel()
-	out := newNewsWriter()
+	out := new(cmdtest.Output)
 	e := testEnsemble(t, fake, 1, 0, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
@@ -216,7 +171,7 @@ func TestEnsembleWithoutServers(t *testing.T) {
 	if err := e.serve(nil, nil); err == nil || !strings.Contains(err.Error(), "all servers have exited") {
 		t.Errorf("without servers: %v", err)
 	}
-	out.await(t, "server 1: ended: signal: killed")
+	out.Await(t, "server 1: ended: signal: killed\n")
 }
 
 // TestEnsembleLeftBehind: servers whose ensemble was killed are stopped by the next start; those of a live one are not.
@@ -260,7 +215,7 @@ func TestEnsembleLeftBehind(t *testing.T) {
 // is back before the others have elected, it may lead again.
 func TestEnsembleServes(t *testing.T) {
 	t.Parallel()
-	out := newNewsWriter()
+	out := new(cmdtest.Output)
 	e := testEnsemble(t, servertest.Binary(t), 3, 1, out)
 	if err := e.start(t.Context()); err != nil {
 		t.Fatal(err)
@@ -279,10 +234,10 @@ func TestEnsembleServes(t *testing.T) {
 	go func() { ended <- e.serve(keys, nil) }()
 	keys <- byte('0' + leader)
 	keys <- 'k'
-	out.await(t, fmt.Sprintf("server %d: killed", leader))
+	out.Await(t, fmt.Sprintf("server %d: killed\n", leader))
 	keys <- 'r'
-	out.await(t, fmt.Sprintf("server %d is starting", leader))
-	out.await(t, fmt.Sprintf("server %d is follower", leader), fmt.Sprintf("server %d is leader", leader))
+	out.Await(t, fmt.Sprintf("server %d is starting\n", leader))
+	out.AwaitMatch(t, fmt.Sprintf("server %d is (follower|leader)\n", leader))
 	keys <- 'q'
 	if err := <-ended; err != nil {
 		t.Error(err)

@@ -10,19 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	_ "github.com/troupekeeper/troupe/server/config" // registers the built-in stages
 )
-
-func run(args ...string) (string, error) {
-	var out strings.Builder
-	c := New()
-	c.SetOut(&out)
-	c.SetErr(&out)
-	c.SetArgs(args)
-	err := c.Execute()
-	return out.String(), err
-}
 
 func read(t *testing.T, path ...string) string {
 	t.Helper()
@@ -36,8 +27,8 @@ func read(t *testing.T, path ...string) string {
 // TestWritesModule checks the files. The CI step custom builds and tests them.
 func TestWritesModule(t *testing.T) {
 	dir := t.TempDir()
-	if out, err := run("size-limit", "--dir", dir); err != nil || !strings.Contains(out, "go build -o size-limit .") {
-		t.Fatalf("%v\n%s", err, out)
+	if r := cmdtest.Run(t, New(), "size-limit", "--dir", dir); r.Code != 0 || !strings.Contains(r.Output, "go build -o size-limit .") {
+		t.Fatal(r)
 	}
 	for file, want := range map[string]string{
 		"go.mod": "\ngodebug x509negativeserial=1\n", "go.sum": "protoactor-go", ".gitignore": "/size-limit\n",
@@ -60,7 +51,7 @@ func TestNeverOverwrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, target := range []string{dir, file} {
-		_, err := run("mystage", "--dir", target)
+		err := cmdtest.Run(t, New(), "mystage", "--dir", target).Err
 		if entries, _ := os.ReadDir(dir); err == nil || len(entries) != 1 || read(t, file) != "mine" {
 			t.Errorf("--dir %s: error %v, files %v", target, err, entries)
 		}
@@ -69,7 +60,7 @@ func TestNeverOverwrites(t *testing.T) {
 
 func TestInvalidNames(t *testing.T) {
 	for _, name := range []string{"", "My", "a_b", "../up", "a/b", "1st", "a-", "a\n", "v2", "nul", "audit", strings.Repeat("a", 41)} {
-		if _, err := run(name, "--dir", t.TempDir()); !errors.As(err, &operate.UsageError{}) {
+		if err := cmdtest.Run(t, New(), name, "--dir", t.TempDir()).Err; !errors.As(err, &operate.UsageError{}) {
 			t.Errorf("%q: got %v, want a usage error", name, err)
 		}
 	}

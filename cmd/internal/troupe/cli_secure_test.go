@@ -1,35 +1,16 @@
 package troupe
 
 import (
-	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// runCLI runs `troupe cli` in a process with only the given environment variables, and returns its combined output.
-func runCLI(t *testing.T, variables []string, args ...string) string {
-	t.Helper()
-	return runProgram(t, variables, append([]string{"cli"}, args...)...)
-}
-
-func runProgram(t *testing.T, variables []string, args ...string) string {
-	t.Helper()
-	var out bytes.Buffer
-	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append([]string{asMember + "=real", "HOME=" + t.TempDir()}, variables...)
-	cmd.Stdout, cmd.Stderr = &out, &out
-	if err := cmd.Run(); err != nil {
-		fmt.Fprintln(&out, err)
-	}
-	return out.String()
-}
 
 func writeSecret(t *testing.T, name, text string) string {
 	t.Helper()
@@ -48,23 +29,22 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="a
 
 // TestSecureCLI checks that every way to configure TLS connects the shell to a real server, and that errors name a remedy.
 func TestSecureCLI(t *testing.T) {
+	t.Parallel()
 	ca := certtest.New(t, "authority")
 	trust, key := ca.Trust(), ca.Store(certtest.Named("ann"))
-	port := freeport.ForTest(t, 1)[0]
 	logins := writeSecret(t, "jaas.conf", jaasOfBoth)
-	p := prepareServe(t, nil, "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-		"java.security.auth.login.config="+logins, fmt.Sprintf("secureClientPort=%d\nsecureClientPortAddress=127.0.0.1", port),
+	m := servertest.Standalone(t, "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+		"java.security.auth.login.config="+logins, "secureClientPort=0", "secureClientPortAddress=127.0.0.1",
 		"ssl.keyStore.location="+ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location="+trust)
-	p.start()
-	p.serves()
-	server := fmt.Sprintf("--server=127.0.0.1:%d", port)
+	plaintext, secure := m.Address(), m.Server().SecureClientAddress()
+	server := "--server=" + secure
 	zookeeper := "zookeeper.client.secure=true\nzookeeper.ssl.trustStore.location=" + trust + "\nzookeeper.ssl.keyStore.location=" + key
 	jvm := "JVMFLAGS=-D" + strings.Join(strings.Fields(zookeeper), " -D")
 	profiles := filepath.Join(filepath.Dir(writeSecret(t, "x", "")), "troupe", "profiles")
 	if err := os.MkdirAll(filepath.Dir(profiles), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	text := fmt.Sprintf("[test]\nserver=127.0.0.1:%d\ntls-trust-store=%s\ntls-key-store=%s\nauth=digest:bob:geheim\n", port, trust, key)
+	text := fmt.Sprintf("[test]\nserver=%s\ntls-trust-store=%s\ntls-key-store=%s\nauth=digest:bob:geheim\n", secure, trust, key)
 	if err := os.WriteFile(profiles, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -81,15 +61,16 @@ func TestSecureCLI(t *testing.T) {
 		"profiles":         {[]string{config}, []string{"--list-profiles"}, "test\n"},
 		"as zkCli":         {nil, []string{"-client-configuration", writeSecret(t, "client.cfg", zookeeper), server, "whoami"}, "ip: 127.0.0.1"},
 		"by its JVM":       {[]string{jvm}, []string{server, "whoami"}, "ip: 127.0.0.1"},
-		"a user":           {[]string{"TROUPE_SASL_PASSWORD=geheim"}, []string{"--server", p.address, "--sasl-user=ann", "whoami"}, "sasl: ann"},
+		"a user":           {[]string{"TROUPE_SASL_PASSWORD=geheim"}, []string{"--server", plaintext, "--sasl-user=ann", "whoami"}, "sasl: ann"},
 		"over TLS":         {append(stores, "TROUPE_JAAS="+logins), []string{server, "whoami"}, "sasl: ann"},
-		"wrong password":   {[]string{"TROUPE_SASL_PASSWORD=falsch"}, []string{"--server", p.address, "--sasl-user=ann", "whoami"}, `"ann"`},
+		"wrong password":   {[]string{"TROUPE_SASL_PASSWORD=falsch"}, []string{"--server", plaintext, "--sasl-user=ann", "whoami"}, `"ann"`},
 		"plaintext":        {nil, []string{server, "whoami"}, "this port requires TLS; connect with --tls"},
 		"no authority":     {nil, []string{server, "--tls", "whoami"}, "issuing CA with --tls-trust-store"},
 		"no certificate":   {nil, []string{server, "--tls-trust-store", trust, "whoami"}, "use --tls-key-store to pass"},
-		"TLS to plaintext": {nil, []string{"--server", p.address, "--tls", "whoami"}, "secureClientPort"},
+		"TLS to plaintext": {nil, []string{"--server", plaintext, "--tls", "whoami"}, "secureClientPort"},
 	} {
-		if got := runCLI(t, c.variables, c.args...); !strings.Contains(got, c.want) || strings.Contains(got, "geheim") {
+		got := cmdtest.Self(t, append([]string{"cli"}, c.args...)...).Env(c.variables...).Run().Output
+		if !strings.Contains(got, c.want) || strings.Contains(got, "geheim") {
 			t.Errorf("%s: printed %q, want %q", name, got, c.want)
 		}
 	}
@@ -97,6 +78,7 @@ func TestSecureCLI(t *testing.T) {
 
 // TestCompletionOfCLI checks the completion of flags, profiles and commands.
 func TestCompletionOfCLI(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "troupe"), 0o700); err != nil {
 		t.Fatal(err)
@@ -109,7 +91,7 @@ func TestCompletionOfCLI(t *testing.T) {
 		"cli --tls g": "get\t", "cli --server 127.0.0.1:0 get /": ":4\n",
 		"cli @p": "@prod\n", "cli --server 127.0.0.1:0 get -": "-s\t", "cli @prod help del": "delete\n", "cli --context=": "prod\n",
 	} {
-		out := runProgram(t, []string{"XDG_CONFIG_HOME=" + dir}, append([]string{"__complete"}, strings.Split(line, " ")...)...)
+		out := cmdtest.Self(t, strings.Split("__complete "+line, " ")...).Env("XDG_CONFIG_HOME=" + dir).Run().Stdout
 		if !strings.HasPrefix(out, want) {
 			t.Errorf("%s: proposed %q, want %q", line, out, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/offline"
 )
 
@@ -41,11 +42,9 @@ func TestCommandLinesOfServerMain(t *testing.T) {
 }
 
 func TestHelpConfigListsOwnStages(t *testing.T) {
-	var out strings.Builder
-	root := customBuild.newRoot()
-	root.SetOut(&out)
-	if err := execute(root, []string{"serve", "--help-config", "stage.mine"}); err != nil || !strings.Contains(out.String(), "mine.bytes") {
-		t.Errorf("%v\n%s", err, &out)
+	r := cmdtest.RunWith(t, customBuild.newRoot(), execute, "serve", "--help-config", "stage.mine")
+	if r.Code != 0 || !strings.Contains(r.Stdout, "mine.bytes") {
+		t.Error(r)
 	}
 }
 

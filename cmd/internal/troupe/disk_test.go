@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -186,24 +187,16 @@ func (d *dataFolder) listing(contents bool) string {
 
 // run executes a command line as the program would, with DATA for the folder's path.
 func (d *dataFolder) run(line string, in io.Reader) string {
-	var out bytes.Buffer
-	words := strings.Fields(strings.ReplaceAll(line, "DATA", d.dir))
 	root := plain.newRoot()
-	root.SetOut(&out)
-	root.SetErr(&out)
 	root.SetIn(in)
-	err := execute(root, words)
-	var code operate.ExitCode
-	var usage operate.UsageError
-	switch {
-	case errors.As(err, &code):
-		fmt.Fprintf(&out, "exit %d\n", code)
-	case errors.As(err, &usage):
-		fmt.Fprintf(&out, "troupe: %v\nexit 2\n", err)
-	case err != nil:
-		fmt.Fprintf(&out, "troupe: %v\nexit 1\n", err)
+	r := cmdtest.RunWith(d.t, root, execute, strings.Fields(strings.ReplaceAll(line, "DATA", d.dir))...)
+	if r.Err != nil {
+		if !errors.As(r.Err, new(operate.ExitCode)) {
+			r.Output += fmt.Sprintf("troupe: %v\n", r.Err)
+		}
+		r.Output += fmt.Sprintf("exit %d\n", r.Code)
 	}
-	return strings.ReplaceAll(out.String(), d.dir, "DATA")
+	return strings.ReplaceAll(r.Output, d.dir, "DATA")
 }
 
 // TestDisk runs the scenarios of testdata/disk.

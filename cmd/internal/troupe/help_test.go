@@ -1,30 +1,28 @@
 package troupe
 
 import (
-	"bytes"
 	"cmp"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 // helpOutput runs a command line in this process and returns its standard output.
-func helpOutput(args ...string) (string, error) {
-	var out bytes.Buffer
-	root := plain.newRoot()
-	root.SetOut(&out)
-	err := execute(root, args)
-	return out.String(), err
+func helpOutput(t *testing.T, args ...string) (string, error) {
+	r := cmdtest.RunWith(t, plain.newRoot(), execute, args...)
+	return r.Stdout, r.Err
 }
 
 func TestHelpPrintsEachTopic(t *testing.T) {
-	overview, err := helpOutput("help")
+	overview, err := helpOutput(t, "help")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, topic := range testManual.topics() {
-		page, err := helpOutput("help", topic)
+		page, err := helpOutput(t, "help", topic)
 		title, _, _ := strings.Cut(page, "\n")
 		title, marked := strings.CutPrefix(title, "# ")
 		if err != nil || !marked || title == "" {
@@ -44,11 +42,11 @@ func TestHelpPrintsEachTopic(t *testing.T) {
 
 func TestHelpExplainsCommands(t *testing.T) {
 	for _, args := range [][]string{{"serve"}, {"log", "check"}} {
-		asked, err := helpOutput(append([]string{"help"}, args...)...)
+		asked, err := helpOutput(t, append([]string{"help"}, args...)...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		flag, err := helpOutput(append(args, "--help")...)
+		flag, err := helpOutput(t, append(args, "--help")...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +58,7 @@ func TestHelpExplainsCommands(t *testing.T) {
 
 func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
 	for _, args := range [][]string{{"help", "xyzzy"}, {"help", "../main"}, {"help", "clients", "more"}} {
-		out, err := helpOutput(args...)
+		out, err := helpOutput(t, args...)
 		if err == nil || out != "" {
 			t.Errorf("%v: output %q, error %v; want an error alone", args, out, err)
 			continue
@@ -79,7 +77,7 @@ func TestHelpNamesTopicsWhenThereIsNoSuchOne(t *testing.T) {
 func TestTopicsAreNoCommands(t *testing.T) {
 	for _, p := range testManual.pages() {
 		for _, name := range p.names() {
-			if out, err := helpOutput(name); err == nil {
+			if out, err := helpOutput(t, name); err == nil {
 				t.Errorf("%s is a command, too: %s", name, out)
 			}
 		}
@@ -103,21 +101,21 @@ func TestOldTopicNames(t *testing.T) {
 		"operating": "# Operations", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom actors",
 		"words": "# Glossary", "clients": "# Client programming", "console": "# Web console", "differences": "# Differences from ZooKeeper",
 	} {
-		if page, err := helpOutput("help", old); err != nil || !strings.HasPrefix(page, title) {
+		if page, err := helpOutput(t, "help", old); err != nil || !strings.HasPrefix(page, title) {
 			t.Errorf("help %s prints %.40q, %v; want %q", old, page, err, title)
 		}
 	}
 }
 
 func TestTopicWithSpaces(t *testing.T) {
-	if page, err := helpOutput("help", "Rolling", "upgrades"); err != nil || !strings.HasPrefix(page, "# Rolling upgrades") {
+	if page, err := helpOutput(t, "help", "Rolling", "upgrades"); err != nil || !strings.HasPrefix(page, "# Rolling upgrades") {
 		t.Errorf("got %.40q, %v", page, err)
 	}
 }
 
 func TestHelpSearchesTheManual(t *testing.T) {
 	for phrase, topic := range map[string]string{"MIGRATE": "migration", "rolling restart": "rolling-upgrades", "keytab": "security"} {
-		_, err := helpOutput(append([]string{"help"}, strings.Fields(phrase)...)...)
+		_, err := helpOutput(t, append([]string{"help"}, strings.Fields(phrase)...)...)
 		if codeOf(err) != 2 || !strings.Contains(err.Error(), "these topics mention it") || !strings.Contains(err.Error(), " "+topic) {
 			t.Errorf("help %s: %v; want a reference to %s", phrase, err, topic)
 		}

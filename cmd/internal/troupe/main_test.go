@@ -3,17 +3,11 @@ package troupe
 import (
 	"os"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
-// asMember is the environment variable that makes the test binary behave as troupe.
-const asMember = "ENSEMBLE_TEST_MEMBER"
-
-func TestMain(m *testing.M) {
-	if os.Getenv(asMember) != "" {
-		os.Exit(plain.Run(os.Args[1:]))
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { cmdtest.Main(m, plain.Run) }
 
 // plain is the program without custom stages.
 var (

@@ -1,21 +1,19 @@
 package troupe
 
 import (
-	"bufio"
 	"encoding/json"
-	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"unicode/utf8"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -26,17 +24,9 @@ const (
 // runOnTerminal runs troupe with its output on a pseudo-terminal, and returns the bytes that the terminal received.
 func runOnTerminal(t *testing.T, variables []string, args ...string) string {
 	t.Helper()
-	user, program := openTerminal(t)
-	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append([]string{asMember + "=real", "HOME=" + t.TempDir(), "PAGER=cat"}, variables...)
-	cmd.Stdout, cmd.Stderr = program, program
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	_ = program.Close()
-	out, _ := io.ReadAll(user) // the read fails once the process has exited
-	_ = cmd.Wait()             // the callers check the output
-	return string(out)
+	p := cmdtest.Self(t, args...).Env("PAGER=cat").Env(variables...)
+	p.Cmd.Dir = "" // the path of the manual is relative
+	return p.StartOnTerminal().Wait().Output
 }
 
 // checkEscaped checks that out shows the hostile text, and only as escapes.
@@ -49,17 +39,9 @@ func checkEscaped(t *testing.T, args []string, out string) {
 }
 
 func TestHostileDataOnTerminal(t *testing.T) {
-	dir := t.TempDir()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 1, Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	c, err := client.Connect(t.Context(), client.Options{Servers: []string{e.Address(1)}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
+	t.Parallel()
+	m := servertest.Start(t, servertest.Options{OnDisk: true}).Members[0]
+	c := m.Connect()
 	const path, binary = "/" + hostileName, hostileValue + "\xff\x9b"
 	zxids := map[string]string{}
 	for node, value := range map[string]string{path: hostileValue, path + "2": binary} {
@@ -72,19 +54,15 @@ func TestHostileDataOnTerminal(t *testing.T) {
 		}
 		zxids[node] = stat.Mzxid.String()
 	}
-	variables := []string{"TROUPE_SERVER=" + e.Address(1), "TROUPE_ADMIN=" + e.Server(1).AdminAddress()}
+	variables := []string{"TROUPE_SERVER=" + m.Address(), "TROUPE_ADMIN=" + m.AdminAddress()}
 	backup := filepath.Join(t.TempDir(), hostileName)
-	logs, err := filepath.Glob(filepath.Join(dir, "*"))
-	if err != nil || len(logs) != 1 {
-		t.Fatalf("data directories %v: %v", logs, err)
-	}
 	for _, args := range [][]string{
 		{"cli", "get", path}, {"cli", "get", path + "2"}, {"cli", "--json", "get", path}, {"cli", "-o", "yaml", "get", path},
 		{"cli", "-o", "table", "ls", "/"}, {"cli", "tree", "/"}, {"cli", "export", path}, {"cli", "get", path + "/missing"},
 		{"cli", "--auth", "digest:" + hostileValue + ":password", "whoami"},
 		{"history", path}, {"history", path, "--json"}, {"history", path + "2", "--value", zxids[path+"2"]},
 		{"undelete", path + "/missing", "--dry-run"}, {"backup", "save", backup}, {"backup", "inspect", backup, "--json"},
-		{"log", "dump", logs[0], "--data", "--json"},
+		{"log", "dump", m.DataDir(), "--data", "--json"},
 	} {
 		checkEscaped(t, args, runOnTerminal(t, variables, args...))
 	}
@@ -93,7 +71,7 @@ func TestHostileDataOnTerminal(t *testing.T) {
 	if json.Unmarshal([]byte(out), &node) != nil || node.Data != hostileValue {
 		t.Errorf("the JSON on a terminal has another meaning: %q", out)
 	}
-	if out := runProgram(t, variables, "history", path+"2", "--value", zxids[path+"2"]); out != binary {
+	if out := cmdtest.Self(t, "history", path+"2", "--value", zxids[path+"2"]).Env(variables...).Run(); out.Code != 0 || out.Output != binary {
 		t.Errorf("a pipe received %q", out)
 	}
 	for _, args := range [][]string{{"backup", "save", "-"}, {"status", "--bundle", "-"}} {
@@ -104,6 +82,7 @@ func TestHostileDataOnTerminal(t *testing.T) {
 }
 
 func TestHostileServerOnTerminal(t *testing.T) {
+	t.Parallel()
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			w.WriteHeader(http.StatusConflict)
@@ -127,6 +106,7 @@ func TestHostileServerOnTerminal(t *testing.T) {
 }
 
 func TestOwnColorsReachTheTerminal(t *testing.T) {
+	t.Parallel()
 	if out := runOnTerminal(t, []string{"TERM=xterm"}, "help", "node-history"); !strings.Contains(out, "\x1b[0m") {
 		t.Errorf("the page has no colors: %.200q", out)
 	}
@@ -134,24 +114,20 @@ func TestOwnColorsReachTheTerminal(t *testing.T) {
 
 // TestBannerStaysOutOfJSONLog checks that the banner is printed only if standard output does not carry the JSON log.
 func TestBannerStaysOutOfJSONLog(t *testing.T) {
+	t.Parallel()
 	for _, shared := range []bool{true, false} {
-		r, w := pipe(t)
-		p := prepareServe(t, w)
+		var out cmdtest.Output
+		p, m := prepareServe(t, &out)
 		if !shared {
-			p.Stderr = nil
+			p.Cmd.Stderr = nil
 		}
-		p.start()
-		_ = w.Close()
-		var banner, address bool
-		for lines := bufio.NewScanner(r); lines.Scan(); {
-			banner = banner || !json.Valid(lines.Bytes())
-			if !address && strings.Contains(lines.Text(), p.address) && strings.Contains(lines.Text(), "clients") {
-				address = true
-				p.signal(syscall.SIGTERM)
-			}
-		}
-		if err := p.Wait(); err != nil || !address || banner == shared {
-			t.Errorf("shared stream %v: banner %v, address %v, exit %v", shared, banner, address, err)
+		p.Start()
+		address := regexp.QuoteMeta(m.Address())
+		out.AwaitMatch(t, "clients.*"+address+"|"+address+".*clients")
+		terminate(t, p)
+		banner := slices.ContainsFunc(slices.Collect(strings.Lines(out.String())), func(line string) bool { return !json.Valid([]byte(line)) })
+		if banner == shared {
+			t.Errorf("shared stream %v: banner %v\n%s", shared, banner, &out)
 		}
 	}
 }

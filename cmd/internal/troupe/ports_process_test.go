@@ -16,7 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // listening returns the addresses of a process's listening TCP sockets and of its UDP sockets.
@@ -66,18 +68,16 @@ func kernelAddress(t *testing.T, text string) string {
 // TestPortsOfADefaultServer checks that a server without a configuration file opens two ports, both on loopback, and that neither
 // reveals anything to a client of another protocol.
 func TestPortsOfADefaultServer(t *testing.T) {
+	t.Parallel()
 	ports := freeport.ForTest(t, 2)
-	p := prepareServe(t, nil)
-	p.Args = p.Args[:2] // omit the configuration file
-	p.address = fmt.Sprintf("127.0.0.1:%d", ports[0])
-	admin := fmt.Sprintf("127.0.0.1:%d", ports[1])
-	p.Env = append(p.Env, fmt.Sprintf("TROUPE_CLIENT_PORT=%d", ports[0]), fmt.Sprintf("TROUPE_ADMIN_SERVER_PORT=%d", ports[1]),
-		"ZOO_CONF_DIR="+p.dir+"/none", "ZOOCFGDIR="+p.dir+"/none")
-	p.start()
-	p.serves()
-	want := []string{"tcp " + p.address, "tcp " + admin}
+	address, admin := fmt.Sprintf("127.0.0.1:%d", ports[0]), fmt.Sprintf("127.0.0.1:%d", ports[1])
+	p := cmdtest.Self(t, "serve")
+	p.Env(fmt.Sprintf("TROUPE_CLIENT_PORT=%d", ports[0]), fmt.Sprintf("TROUPE_ADMIN_SERVER_PORT=%d", ports[1]),
+		"ZOO_CONF_DIR="+p.Cmd.Dir+"/none", "ZOOCFGDIR="+p.Cmd.Dir+"/none").Start()
+	servertest.Connect(t, address)
+	want := []string{"tcp " + address, "tcp " + admin}
 	slices.Sort(want)
-	if got := listening(t, p.Process.Pid); !slices.Equal(got, want) {
+	if got := listening(t, p.Cmd.Process.Pid); !slices.Equal(got, want) {
 		t.Fatalf("open are %q, want %q", got, want) // stop here, to avoid probing another process's port
 	}
 	const notHTTP = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n400 Bad Request"
@@ -85,14 +85,14 @@ func TestPortsOfADefaultServer(t *testing.T) {
 		"SSH": "SSH-2.0-OpenSSH_9.9\r\n", "TLS": clientHello(t), "Redis": "*1\r\n$4\r\nPING\r\n", "line ends": "\r\n\r\n",
 		"zeros": strings.Repeat("\x00", 64), "ones": strings.Repeat("\xff", 64), "nothing": "",
 	} {
-		if got := greet(t, p.address, greeting); got != "" {
+		if got := greet(t, address, greeting); got != "" {
 			t.Errorf("the client port answers %s with %q", name, got)
 		}
 		if got := greet(t, admin, greeting); got != notHTTP && got != "" {
 			t.Errorf("the admin port answers %s with %q", name, got)
 		}
 	}
-	if got := greet(t, p.address, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); got != "" {
+	if got := greet(t, address, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); got != "" {
 		t.Errorf("the client port answers HTTP with %q", got)
 	}
 }

@@ -1,39 +1,25 @@
 package troupe
 
 import (
-	"io"
 	"os"
-	"os/exec"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestInterruptCancelsConfirmation(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	variables := []string{"TROUPE_SERVER=" + e.Address(1), "TROUPE_ADMIN=" + e.Server(1).AdminAddress()}
+	t.Parallel()
+	m := servertest.Standalone(t)
+	variables := []string{"TROUPE_SERVER=" + m.Address(), "TROUPE_ADMIN=" + m.AdminAddress()}
 	for _, args := range [][]string{{"cli", "create", "/a"}, {"cli", "delete", "/a"}} {
-		runProgram(t, variables, args...)
+		cmdtest.Self(t, args...).Env(variables...).Run()
 	}
-	user, program := openTerminal(t)
-	cmd := exec.Command(os.Args[0], "undelete", "/a")
-	cmd.Env = append(variables, asMember+"=real", "HOME="+t.TempDir())
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = program, program, program
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	_ = program.Close()
-	await(t, user, "[y/N]")
-	if err := cmd.Process.Signal(os.Interrupt); err != nil {
-		t.Fatal(err)
-	}
-	await(t, user, "nothing was changed")
-	_, _ = io.Copy(io.Discard, user) // the read fails once the process has exited
-	if code, by := exitOf(cmd.Wait()); code != 1 {
-		t.Errorf("%s, want exit code 1", by)
+	p := cmdtest.Self(t, "undelete", "/a").Env(variables...).StartOnTerminal()
+	p.Stdout.Await(t, "[y/N]")
+	p.Signal(os.Interrupt)
+	p.Stdout.Await(t, "nothing was changed")
+	if r := p.Wait(); r.Code != 1 {
+		t.Errorf("want exit code 1, got %v", r)
 	}
 }

@@ -1,7 +1,6 @@
 package troupe
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -19,6 +19,7 @@ import (
 // TestRoll upgrades an ensemble to a new binary while a client writes. It then installs a binary that exits immediately, and checks
 // that the rolling restart stops after the first member fails to return.
 func TestRoll(t *testing.T) {
+	t.Parallel()
 	program := filepath.Join(t.TempDir(), "troupe")
 	installProgram(t, program, servertest.Binary(t))
 	e := servertest.New(t, servertest.Options{Voters: 3, Program: servertest.TroupeAt(program)})
@@ -28,22 +29,17 @@ func TestRoll(t *testing.T) {
 		}
 	}
 	e.StartAll()
-	roll := func(flags ...string) (string, error) {
-		var out bytes.Buffer
-		root := plain.newRoot()
-		root.SetOut(&out)
-		root.SetErr(&out)
-		err := execute(root, append([]string{"roll", "--admin", e.Members[0].AdminAddress(), "--yes"}, flags...))
-		return out.String(), err
+	roll := func(flags ...string) cmdtest.Result {
+		return cmdtest.Self(t, append([]string{"roll", "--admin", e.Members[0].AdminAddress(), "--yes"}, flags...)...).Run()
 	}
 
 	ctx, stop := context.WithCancel(t.Context())
 	written := startWriting(ctx, t, e.Connect())
 	installProgram(t, program, servertest.Binary(t))
-	out, err := roll()
-	if err != nil || !strings.Contains(out, "is the leader: transferring leadership") ||
-		!strings.HasSuffix(out, "all servers were restarted and are in sync\n") {
-		t.Errorf("%v\n%s", err, out)
+	r := roll()
+	if r.Code != 0 || !strings.Contains(r.Output, "is the leader: transferring leadership") ||
+		!strings.HasSuffix(r.Stdout, "all servers were restarted and are in sync\n") {
+		t.Error(r)
 	}
 	stop()
 	if err := <-written; err != nil {
@@ -60,19 +56,19 @@ func TestRoll(t *testing.T) {
 		t.Fatal(err)
 	}
 	installProgram(t, program, script)
-	out, err = roll("--wait", "1s")
-	if err == nil || !strings.Contains(err.Error(), "did not come back within 1s") ||
-		!strings.Contains(err.Error(), "0 of 3 servers were restarted") {
-		t.Fatalf("%v\n%s", err, out)
+	r = roll("--wait", "1s")
+	if r.Code == 0 || !strings.Contains(r.Stderr, "did not come back within 1s") ||
+		!strings.Contains(r.Stderr, "0 of 3 servers were restarted") {
+		t.Fatal(r)
 	}
 	// The process may exit after the command has stopped waiting. The exit of any other member fails the test when it ends.
 	for _, m := range e.Members {
-		if strings.Contains(err.Error(), m.String()+" did not come back") {
+		if strings.Contains(r.Stderr, m.String()+" did not come back") {
 			_ = m.AwaitExit()
 		}
 	}
 	if running := e.Running(); len(running) != 2 {
-		t.Errorf("%v are running after %v, want two servers", running, err)
+		t.Errorf("%v are running after %v, want two servers", running, r)
 	}
 }
 
@@ -81,9 +77,7 @@ func installProgram(t *testing.T, path, from string) {
 	t.Helper()
 	program, err := os.ReadFile(from)
 	if err == nil {
-		err = os.WriteFile(path+".new", program, 0o700)
-	}
-	if err == nil {
+		cmdtest.WriteExecutable(t, path+".new", program)
 		err = os.Rename(path+".new", path)
 	}
 	if err != nil {

@@ -19,8 +19,10 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // secrets generates unique passwords and detects them in output.
@@ -63,6 +65,7 @@ func (s *secrets) find(text, where string) {
 
 // TestNoSecretIsTold configures a password in every setting that accepts one, and checks that no output reveals any of them.
 func TestNoSecretIsTold(t *testing.T) {
+	t.Parallel()
 	s := &secrets{t: t, given: map[string]string{}}
 	dir := t.TempDir()
 	authority := certtest.New(t, "authority")
@@ -75,13 +78,8 @@ func TestNoSecretIsTold(t *testing.T) {
 	}
 	jaas := write("jaas.conf", fmt.Sprintf("Server {\n org.apache.zookeeper.server.auth.DigestLoginModule required\n"+
 		" user_super=%q\n user_bob=%q;\n};\n", s.new("JAAS' super"), s.new("JAAS' bob")))
-	output, err := os.Create(filepath.Join(dir, "output"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer output.Close()
-	p := prepareServe(t, output,
-		"log.level=trace", "admin.enableServer=true", "admin.serverPort=0", "4lw.commands.whitelist=*", "stages=audit,feed",
+	p, m := prepareServe(t, nil,
+		"log.level=trace", "stages=audit,feed",
 		"DigestAuthenticationProvider.superDigest="+s.digest("super", "superDigest"),
 		"admin.viewers=ip:127.0.0.1,digest:"+s.digest("vera", "admin.viewers"),
 		"admin.admins=ip:127.0.0.1,digest:"+s.digest("ada", "admin.admins"),
@@ -92,42 +90,33 @@ func TestNoSecretIsTold(t *testing.T) {
 		"metricsProvider.ssl.keyStore.password="+s.new("metricsProvider"), "ssl.keyStore.passwordPath="+write("keypass", s.new("passwordPath")),
 		"SASLAuthenticationProvider.superPassword="+s.new("superPassword"), "java.security.auth.login.config="+jaas,
 		"authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-		"# the old password: "+s.new("a comment"), "my.token="+s.new("an unknown key"),
+		"my.token="+s.new("an unknown key"),
 	)
-	p.Env = append(p.Env,
+	m.EditConfig(func(text string) string { return text + "# the old password: " + s.new("a comment") + "\n" })
+	p.Env(
 		"SERVER_JVMFLAGS=-Xmx1g -Djavax.net.ssl.keyStorePassword="+s.new("a -D option")+
 			" -Dzookeeper.ssl.quorum.keyStore.password="+s.new("another one"),
 		"ZOO_CFG_EXTRA=some.secret="+s.new("ZOO_CFG_EXTRA"), "TROUPE_SSL_TRUST_STORE_PASSWORD="+s.new("a variable"),
 		"ZOO_SERVER_PASSWORDS="+s.new("an image's variable"), "TROUPE_AUTH=digest:me:"+s.new("the shell's variable"))
-	p.start()
-	p.serves()
-	sendSecrets(t, s, p.address)
-	log := func() string {
-		text, err := os.ReadFile(output.Name())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+	p.Start()
+	m.Connect()
+	sendSecrets(t, s, m.Address())
+	runAllCommands(t, s, m)
+	checkBundle(t, s, m.AdminAddress())
+	p.Signal(syscall.SIGQUIT)
+	log := terminate(t, p)
+	if !strings.Contains(log, "commands at http://"+m.AdminAddress()) {
+		t.Fatalf("the output is not the server's log: %s", log)
 	}
-	found := regexp.MustCompile(`commands at http://([0-9.:]+)/commands`).FindStringSubmatch(log())
-	if found == nil {
-		t.Fatalf("no admin port in %s", log())
-	}
-	runAllCommands(t, s, p.address, found[1])
-	checkBundle(t, s, found[1])
-	p.signal(syscall.SIGQUIT, syscall.SIGTERM)
-	if code, by := exitOf(p.Wait()); code != 0 {
-		t.Errorf("after SIGTERM: %s", by)
-	}
-	s.find(log(), "the log")
+	s.find(log, "the log")
 }
 
 // checkBundle creates a support bundle and searches each of its files for secrets.
 func checkBundle(t *testing.T, s *secrets, admin string) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "bundle.tar.gz")
-	if code := plain.Run([]string{"status", "--admin", admin, "--bundle", name}); code != 0 {
-		t.Fatalf("status --bundle ends with %d", code)
+	if r := cmdtest.Self(t, "status", "--admin", admin, "--bundle", name).Run(); r.Code != 0 {
+		t.Fatalf("status --bundle: %v", r)
 	}
 	f, err := os.Open(name)
 	if err != nil {
@@ -196,25 +185,12 @@ func sendSecrets(t *testing.T, s *secrets, address string) {
 }
 
 // runAllCommands runs every admin command and four-letter word, with valid, wrong and malformed credentials.
-func runAllCommands(t *testing.T, s *secrets, clients, admin string) {
+func runAllCommands(t *testing.T, s *secrets, m *servertest.Member) {
 	t.Helper()
 	get := func(path, authorization string) string {
-		r, err := http.NewRequest(http.MethodGet, "http://"+admin+path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Header.Set("Authorization", authorization)
-		answer, err := http.DefaultClient.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.find(string(text)+fmt.Sprint(answer.Header), path)
-		return string(text)
+		r := m.HTTP(http.MethodGet, path, "", "Authorization", authorization)
+		s.find(r.Body+fmt.Sprint(r.Header), path)
+		return r.Body
 	}
 	basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
 	links := regexp.MustCompile(`href="([^"]+)"`).FindAllStringSubmatch(get("/commands", ""), -1)
@@ -232,13 +208,6 @@ func runAllCommands(t *testing.T, s *secrets, clients, admin string) {
 		}
 	}
 	for _, word := range strings.Fields("conf cons dump envi mntr srvr stat wchc wchp wchs") {
-		c, err := net.Dial("tcp", clients)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, _ = io.WriteString(c, word)
-		text, _ := io.ReadAll(c)
-		_ = c.Close()
-		s.find(string(text), word)
+		s.find(m.Word(word), word)
 	}
 }

@@ -81,6 +81,7 @@ func TestEveryCommandIsClassified(t *testing.T) {
 // TestSecurityRecipe follows the security page, and then runs every operator command and the console as the page's users. The commands
 // get only one client address.
 func TestSecurityRecipe(t *testing.T) {
+	t.Parallel()
 	r := followRecipe(t)
 	admin, amy := r.login(t, "admin"), r.login(t, "amy")
 	r.shell(t, r.line("backup save refused.backup", admin))

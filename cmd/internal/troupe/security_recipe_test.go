@@ -1,22 +1,21 @@
 package troupe
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // recipe is an ensemble that was set up by the commands in the first section of the manual's security page. Only the ports and the
@@ -37,11 +36,7 @@ func followRecipe(t *testing.T) *recipe {
 	page, _ := testManual.findPage("security")
 	_, section, _ := strings.Cut(page.text, "\n## Set up a secure ensemble\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, free := &recipe{dir: t.TempDir(), program: program, ports: map[string]string{}}, freeport.ForTest(t, 12)
+	r, free := &recipe{dir: t.TempDir(), program: cmdtest.Executable(t), ports: map[string]string{}}, freeport.ForTest(t, 12)
 	section = recipePorts.ReplaceAllStringFunc(section, func(port string) string {
 		if r.ports[port] == "" {
 			r.ports[port] = strconv.Itoa(free[len(r.ports)])
@@ -57,7 +52,7 @@ func followRecipe(t *testing.T) *recipe {
 		switch {
 		case !isCommand, strings.HasPrefix(command, "openssl "), strings.HasPrefix(command, "cat server.crt"):
 		case strings.HasPrefix(command, "troupe serve "):
-			r.serve(t, strings.Fields(strings.TrimSuffix(command, "&"))[1:])
+			r.command(t, r.program, strings.Fields(strings.TrimSuffix(command, "&"))[1:]...).Start()
 			servers++
 		default:
 			if strings.Contains(command, "troupe ") {
@@ -73,26 +68,21 @@ func followRecipe(t *testing.T) *recipe {
 }
 
 // command prepares a process in the recipe's directory. It inherits no credentials from the user who runs the test.
-func (r *recipe) command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = r.dir, []string{asMember + "=real", "HOME=" + r.dir, "PATH=" + os.Getenv("PATH"), "PROGRAM=" + r.program}
+func (r *recipe) command(t *testing.T, name string, args ...string) *cmdtest.Process {
+	t.Helper()
+	p := cmdtest.Command(t, name, args...).Env("HOME="+r.dir, "PROGRAM="+r.program)
+	p.Cmd.Dir = r.dir
 	if r.uid != 0 {
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: r.uid, Gid: r.uid}}
+		p.Cmd.SysProcAttr.Credential = &syscall.Credential{Uid: r.uid, Gid: r.uid}
 	}
-	return cmd
+	return p
 }
 
 // try runs a shell command, in which troupe stands for the test binary.
 func (r *recipe) try(t *testing.T, command string) (output string, code int) {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	cmd := r.command(ctx, "sh", "-c", `troupe() { "$PROGRAM" "$@"; }; `+command)
-	cmd.WaitDelay = time.Second
-	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState == nil {
-		t.Fatal(err)
-	}
-	return string(out), cmd.ProcessState.ExitCode()
+	t.Helper()
+	result := r.command(t, "sh", "-c", `troupe() { "$PROGRAM" "$@"; }; `+command).Run()
+	return result.Output, result.Code
 }
 
 // shell runs a shell command that must succeed.
@@ -105,42 +95,18 @@ func (r *recipe) shell(t *testing.T, command string) string {
 	return out
 }
 
-func (r *recipe) serve(t *testing.T, args []string) {
-	t.Helper()
-	log, err := os.CreateTemp(r.dir, "server-*.log")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	cmd := r.command(t.Context(), r.program, args...)
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Wait() // the end of the test has killed it
-		if text, _ := os.ReadFile(log.Name()); t.Failed() {
-			lines := slices.Collect(strings.Lines(string(text)))
-			t.Logf("%s:\n%s", filepath.Base(log.Name()), strings.Join(lines[max(len(lines)-15, 0):], ""))
-		}
-	})
-}
-
 // address returns the address that replaces a port of the page.
 func (r *recipe) address(port string) string { return net.JoinHostPort("localhost", r.ports[port]) }
 
 // awaitHealth waits until all members are in sync. It needs no credentials.
 func (r *recipe) awaitHealth(t *testing.T) {
 	t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; {
-		out, _ := r.try(t, "troupe status --json --server "+r.address("2181"))
-		if strings.Contains(out, `"voters_in_step": 3`) {
-			return
+	servertest.Await(t, "all members are in sync", func() error {
+		if out, _ := r.try(t, "troupe status --json --server "+r.address("2181")); !strings.Contains(out, `"voters_in_step": 3`) {
+			return errors.New(out)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the ensemble is not healthy: %s", out)
-		}
-	}
+		return nil
+	})
 }
 
 // password returns the password that the page gives to a user.

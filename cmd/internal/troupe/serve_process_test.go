@@ -2,88 +2,37 @@ package troupe
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
-	"github.com/troupekeeper/troupe/server/client"
-	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// serveProcess is `troupe serve`, run from the test binary.
-type serveProcess struct {
-	*exec.Cmd
-	t       *testing.T
-	dir     string
-	address string
-}
-
-// prepareServe creates a process with a free port and its own directory. Its stdout and stderr both go to output.
-func prepareServe(t *testing.T, output *os.File, keys ...string) *serveProcess {
+// prepareServe configures a server, and prepares `troupe serve` for it. If output is not nil, it receives both output streams.
+func prepareServe(t *testing.T, output io.Writer, keys ...string) (*cmdtest.Process, *servertest.Member) {
 	t.Helper()
-	dir, port := t.TempDir(), freeport.ForTest(t, 1)[0]
-	config := fmt.Sprintf("dataDir=%s/data\nclientPort=%d\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n%s\n",
-		dir, port, strings.Join(keys, "\n"))
-	file := filepath.Join(dir, "zoo.cfg")
-	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p := &serveProcess{Cmd: exec.Command(os.Args[0], "serve", file), t: t, dir: dir, address: fmt.Sprintf("127.0.0.1:%d", port)}
-	p.Dir = dir
-	p.Env = append(os.Environ(), asMember+"=real")
-	if output != nil {
-		p.Stdout, p.Stderr = output, output
-	}
-	return p
+	m := servertest.New(t, servertest.Options{Keys: servertest.Keys(keys...)}).Members[0]
+	p := cmdtest.Self(t, "serve", m.ConfigFile())
+	p.Cmd.Stdout, p.Cmd.Stderr = output, output
+	return p, m
 }
 
-func (p *serveProcess) start() {
-	p.t.Helper()
-	if err := p.Start(); err != nil {
-		p.t.Fatal(err)
+// terminate sends SIGTERM, checks that the process exits with 0, and returns its output.
+func terminate(t *testing.T, p *cmdtest.Process) string {
+	t.Helper()
+	p.Signal(syscall.SIGTERM)
+	r := p.Wait()
+	if r.Code != 0 {
+		t.Errorf("after SIGTERM: %v", r.Err)
 	}
-	p.t.Cleanup(func() { _ = p.Process.Kill() })
-}
-
-// serves waits until a client can connect.
-func (p *serveProcess) serves() {
-	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), time.Minute)
-	defer cancel()
-	c, err := client.Connect(ctx, client.Options{Servers: []string{p.address}, Wait: true, KeepSession: true})
-	if err != nil {
-		p.t.Fatalf("the server doesn't serve: %v", err)
-	}
-	if err := c.Close(); err != nil {
-		p.t.Fatal(err)
-	}
-}
-
-func (p *serveProcess) signal(signals ...syscall.Signal) {
-	p.t.Helper()
-	for _, s := range signals {
-		if err := p.Process.Signal(s); err != nil {
-			p.t.Fatalf("%v: %v", s, err)
-		}
-	}
-}
-
-// exitOf returns a process's exit code (-1 if a signal killed it) and a description of how it exited.
-func exitOf(err error) (code int, by string) {
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
-		return exit.ExitCode(), exit.String()
-	}
-	return 0, fmt.Sprint(err)
+	return r.Output
 }
 
 func pipe(t *testing.T) (r, w *os.File) {
@@ -118,34 +67,30 @@ func fill(t *testing.T, w *os.File) {
 
 // TestServeWithoutReader checks that the server keeps running after its output pipe or terminal is closed.
 func TestServeWithoutReader(t *testing.T) {
+	t.Parallel()
 	r, w := pipe(t)
-	p := prepareServe(t, w)
-	p.start()
-	p.serves()
+	p, m := prepareServe(t, w)
+	p.Start()
+	m.Connect()
 	_, _ = r.Close(), w.Close()
 	for _, s := range []syscall.Signal{syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGHUP} {
-		p.signal(s)
-		p.serves()
+		p.Signal(s)
+		m.Connect()
 	}
-	p.signal(syscall.SIGTERM)
-	if code, by := exitOf(p.Wait()); code != 0 {
-		t.Errorf("after SIGTERM: %s", by)
-	}
+	terminate(t, p)
 }
 
 // TestServeWithHangingReader checks that the server starts, serves and stops even if its output pipe is full from the start.
 func TestServeWithHangingReader(t *testing.T) {
+	t.Parallel()
 	r, w := pipe(t)
 	fill(t, w)
-	p := prepareServe(t, w)
-	p.start()
-	p.serves()
-	p.signal(syscall.SIGQUIT)
-	p.serves()
-	p.signal(syscall.SIGTERM)
-	if code, by := exitOf(p.Wait()); code != 0 {
-		t.Errorf("after SIGTERM: %s", by)
-	}
+	p, m := prepareServe(t, w)
+	p.Start()
+	m.Connect()
+	p.Signal(syscall.SIGQUIT)
+	m.Connect()
+	terminate(t, p)
 	_ = w.Close()
 	if text, err := io.ReadAll(r); err != nil || len(bytes.TrimSpace(text)) > 0 {
 		t.Errorf("the pipe was not full: %q, %v", text, err)
@@ -154,17 +99,16 @@ func TestServeWithHangingReader(t *testing.T) {
 
 // TestServeReopensItsLog renames the log file and sends SIGHUP, as a log rotator does.
 func TestServeReopensItsLog(t *testing.T) {
-	p := prepareServe(t, nil, "log.file=troupe.log", "log.level=debug")
-	p.start()
-	p.serves()
-	log, old := filepath.Join(p.dir, "troupe.log"), filepath.Join(p.dir, "troupe.log.1")
+	t.Parallel()
+	p, m := prepareServe(t, nil, "log.file=troupe.log", "log.level=debug")
+	p.Start()
+	m.Connect()
+	log, old := filepath.Join(p.Cmd.Dir, "troupe.log"), filepath.Join(p.Cmd.Dir, "troupe.log.1")
 	if err := os.Rename(log, old); err != nil {
 		t.Fatal(err)
 	}
-	p.signal(syscall.SIGHUP, syscall.SIGTERM, syscall.SIGTERM) // a wrapper script and the service manager may both send SIGTERM
-	if code, by := exitOf(p.Wait()); code != 0 {
-		t.Errorf("after SIGTERM: %s", by)
-	}
+	p.Signal(syscall.SIGHUP, syscall.SIGTERM) // a wrapper script and the service manager may both send SIGTERM
+	terminate(t, p)
 	before, err := os.ReadFile(old)
 	if err != nil || len(before) == 0 {
 		t.Errorf("the old file holds %q, %v", before, err)
@@ -176,23 +120,16 @@ func TestServeReopensItsLog(t *testing.T) {
 
 // TestServePrintsGoroutines checks that SIGQUIT dumps goroutine stacks without stopping the server.
 func TestServePrintsGoroutines(t *testing.T) {
-	r, w := pipe(t)
-	p := prepareServe(t, w)
-	p.start()
-	_ = w.Close()
-	p.serves()
-	p.signal(syscall.SIGQUIT)
-	p.serves()
-	p.signal(syscall.SIGTERM)
-	text, err := io.ReadAll(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if code, by := exitOf(p.Wait()); code != 0 {
-		t.Errorf("after SIGTERM: %s", by)
-	}
+	t.Parallel()
+	p, m := prepareServe(t, nil)
+	p.Start()
+	m.Connect()
+	p.Signal(syscall.SIGQUIT)
+	p.Stderr.Await(t, " goroutines of process ")
+	m.Connect()
+	text := terminate(t, p)
 	for _, part := range []string{" goroutines of process ", "\ngoroutine ", "server.Serve("} {
-		if !strings.Contains(string(text), part) {
+		if !strings.Contains(text, part) {
 			t.Errorf("%q isn't in what was printed: %.400q…", part, text)
 		}
 	}
@@ -200,6 +137,7 @@ func TestServePrintsGoroutines(t *testing.T) {
 
 // TestServeExitCodes checks the exit codes: a service manager restarts the server after exit code 1, but not after exit code 2.
 func TestServeExitCodes(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -217,11 +155,8 @@ func TestServeExitCodes(t *testing.T) {
 		{"an unknown flag", []string{"--clint-port=1"}, 2, "clint-port"},
 		{"a port that is in use", []string{"--client-port", fmt.Sprint(port), "--set", "admin.enableServer=false"}, 1, fmt.Sprint(port)},
 	} {
-		p := exec.Command(os.Args[0], append([]string{"serve"}, c.args...)...)
-		p.Env, p.Dir = append(os.Environ(), asMember+"=real"), t.TempDir()
-		out, err := p.CombinedOutput()
-		if code, by := exitOf(err); code != c.code || !strings.Contains(string(out), c.want) {
-			t.Errorf("%s: %s, want exit status %d; output: %s", c.name, by, c.code, out)
+		if r := cmdtest.Self(t, append([]string{"serve"}, c.args...)...).Run(); r.Code != c.code || !strings.Contains(r.Output, c.want) {
+			t.Errorf("%s: want exit code %d, got %v", c.name, c.code, r)
 		}
 	}
 }

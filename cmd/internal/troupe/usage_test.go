@@ -2,12 +2,12 @@ package troupe
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -35,7 +35,7 @@ func TestWrongWords(t *testing.T) {
 		"bench mixed --reads 101":   "must be 0 to 100",
 		"bench lock -c 1":           "at least 2",
 	} {
-		if _, err := helpOutput(strings.Fields(line)...); codeOf(err) != 2 || !strings.Contains(err.Error(), want) {
+		if _, err := helpOutput(t, strings.Fields(line)...); codeOf(err) != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("troupe %s: %v, exit code %d, want %q and 2", line, err, codeOf(err), want)
 		}
 	}
@@ -43,11 +43,11 @@ func TestWrongWords(t *testing.T) {
 
 // TestHelpConfigFinds checks that search terms narrow the output of --help-config.
 func TestHelpConfigFinds(t *testing.T) {
-	out, err := helpOutput("serve", "--help-config", "initlimit", "Ticks")
+	out, err := helpOutput(t, "serve", "--help-config", "initlimit", "Ticks")
 	if err != nil || !strings.HasPrefix(out, "  initLimit ") || strings.Contains(out, "dataDir ") || !strings.Contains(out, "[INIT_LIMIT]") {
 		t.Errorf("the help on initLimit is %q, %v", out, err)
 	}
-	if _, err := helpOutput("serve", "--help-config", "nonsense"); codeOf(err) != 2 {
+	if _, err := helpOutput(t, "serve", "--help-config", "nonsense"); codeOf(err) != 2 {
 		t.Errorf("a word that no key has: %v", err)
 	}
 }
@@ -64,7 +64,7 @@ func TestOwnVariables(t *testing.T) {
 // TestVersion checks each way to print the version.
 func TestVersion(t *testing.T) {
 	for _, word := range []string{"version", "--version", "-v"} {
-		if out, err := helpOutput(word); out != versionLine+"\n" || err != nil {
+		if out, err := helpOutput(t, word); out != versionLine+"\n" || err != nil {
 			t.Errorf("troupe %s prints %q, %v", word, out, err)
 		}
 	}
@@ -72,6 +72,7 @@ func TestVersion(t *testing.T) {
 
 // TestFullOutput checks that commands fail when their output cannot be written, so that scripts notice a truncated file.
 func TestFullOutput(t *testing.T) {
+	t.Parallel()
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {
 		t.Skip("no device is always full here")
@@ -84,10 +85,10 @@ func TestFullOutput(t *testing.T) {
 		lines[path+" --help"] = 1
 	}
 	for line, want := range lines {
-		c := exec.Command(os.Args[0], strings.Fields(line)...)
-		c.Env, c.Stdout = append(os.Environ(), asMember+"=real"), full
-		if code, by := exitOf(c.Run()); code != want {
-			t.Errorf("troupe %s > /dev/full: %s, want exit status %d", line, by, want)
+		p := cmdtest.Self(t, strings.Fields(line)...)
+		p.Cmd.Dir, p.Cmd.Stdout = "", full // the path of the manual is relative
+		if r := p.Run(); r.Code != want {
+			t.Errorf("troupe %s > /dev/full: want exit code %d, got %v", line, want, r)
 		}
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestExitCodeIsPassedOnSilently(t *testing.T) {
@@ -26,7 +29,7 @@ func TestInvalidCommandLinesFailWithoutWaitingForTheLock(t *testing.T) {
 	f := setUp(t, 1)
 	f.lock()
 	f.check(os.WriteFile(filepath.Join(f.dir, "plain"), nil, 0o600))
-	f.check(os.WriteFile(filepath.Join(f.dir, "garbage"), []byte("echo no shell runs this"), 0o700))
+	cmdtest.WriteExecutable(t, filepath.Join(f.dir, "garbage"), []byte("echo no shell runs this"))
 	for _, c := range []struct {
 		args    string
 		code    int
@@ -46,22 +49,22 @@ func TestInvalidCommandLinesFailWithoutWaitingForTheLock(t *testing.T) {
 		{"lock --grace 1h /l -- true", 2, "needs a session timeout of at least 6h"},
 		{"lock @missing /l -- true", 2, "missing"},
 	} {
-		f.start(f.command(f.executable(), strings.Fields(c.args)...)).exits(c.code, c.message)
+		f.troupe(strings.Fields(c.args)...).exits(c.code, c.message)
 	}
 }
 
 func TestCommandGetsArgumentsAndFilesUnchanged(t *testing.T) {
 	f := setUp(t, 1)
 	const argument = "$HOME; * \xff --try"
-	cmd := f.command(f.executable(), "lock", "--auth", "digest:ann:hunter2", "/l", "--", "sh", "-c",
+	p := f.command(cmdtest.Executable(t), "lock", "--auth", "digest:ann:hunter2", "/l", "--", "sh", "-c",
 		`printf '%s\n' "$0"; cat; cat <&3; env | grep -c hunter2; echo problem >&2`, argument)
 	extra, end, err := os.Pipe()
 	f.check(err)
 	defer extra.Close()
-	cmd.ExtraFiles = []*os.File{extra}
-	p := f.start(cmd)
+	p.Cmd.ExtraFiles = []*os.File{extra}
+	p.Start()
 	p.expect(argument)
-	for _, file := range []io.WriteCloser{p.stdin, end} {
+	for _, file := range []io.WriteCloser{p.Stdin, end} {
 		fmt.Fprintln(file, "input")
 		f.check(file.Close())
 		p.expect("input")
@@ -73,10 +76,9 @@ func TestCommandGetsArgumentsAndFilesUnchanged(t *testing.T) {
 func TestFencingTokenLiesBetweenThoseOfOtherHolders(t *testing.T) {
 	f := setUp(t, 1)
 	before := f.lock()
-	cmd := f.command(f.executable(), "lock", "/l", "--", "printenv", "TROUPE_FENCING_TOKEN")
-	cmd.Env = append(cmd.Env, "TROUPE_FENCING_TOKEN=0") // as under another lock
-	p := f.start(cmd)
-	f.await("troupe waits", func() bool { return len(f.participants()) == 2 })
+	p := f.command(cmdtest.Executable(t), "lock", "/l", "--", "printenv", "TROUPE_FENCING_TOKEN")
+	p.Env("TROUPE_FENCING_TOKEN=0").Start() // as under another lock
+	servertest.Eventually(t, "troupe waits", func() bool { return len(f.participants()) == 2 })
 	f.check(before.Release(f.ctx))
 	if token, after := int64(p.number()), f.lock(); token <= before.Token() || token >= after.Token() {
 		t.Errorf("the tokens are %d, %d and %d", before.Token(), token, after.Token())
@@ -92,25 +94,25 @@ func TestGivingUpLeavesNoNode(t *testing.T) {
 		f.expectParticipants(1)
 	}
 	p := f.script("lock /l", "exit 3")
-	f.await("troupe waits", func() bool { return len(f.participants()) == 2 })
-	p.signal(syscall.SIGINT)
+	servertest.Eventually(t, "troupe waits", func() bool { return len(f.participants()) == 2 })
+	p.Signal(syscall.SIGINT)
 	p.exits(130, "")
 	f.expectParticipants(1)
 }
 
 func TestOutageIsNotReportedAsConflict(t *testing.T) {
 	f := setUp(t, 1)
-	f.ensemble.Stop(0)
+	f.ensemble.StopAll()
 	f.script("lock --try -E 0 --timeout 200ms /l", "true").exits(125, "no server")
 }
 
 func TestWaiterQueuesAgainAfterItsSessionExpired(t *testing.T) {
 	f := setUp(t, 1)
 	hold, p := f.lock(), f.script("lock /l "+shortSession, "exit 3")
-	f.await("troupe waits", func() bool { return len(f.participants()) == 2 })
-	p.signal(syscall.SIGSTOP)
-	f.await("its session expires", func() bool { return len(f.participants()) == 1 })
-	p.signal(syscall.SIGCONT)
+	servertest.Eventually(t, "troupe waits", func() bool { return len(f.participants()) == 2 })
+	p.Signal(syscall.SIGSTOP)
+	servertest.Eventually(t, "its session expires", func() bool { return len(f.participants()) == 1 })
+	p.Signal(syscall.SIGCONT)
 	f.check(hold.Release(f.ctx))
 	p.exits(3, "")
 }
@@ -129,9 +131,9 @@ func TestMinHoldKeepsTheLockAfterAFailure(t *testing.T) {
 	f.script("lock --min-hold 50ms /l", "exit 3").exits(3, "")
 	p := f.script("lock --min-hold 1h /l", "echo $PPID; exit 3")
 	watchdog := p.number()
-	f.await("the job ends", func() bool { return !runs(watchdog) })
+	servertest.Eventually(t, "the job ends", func() bool { return !runs(watchdog) })
 	f.script("lock --try /l", "true").exits(75, "")
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.exits(3, "")
 	f.expectParticipants(0)
 }
@@ -142,23 +144,23 @@ func TestSignalsAreForwardedWhileTheLockIsKept(t *testing.T) {
 		echo started; while :; do sleep 0.02; done 2>/dev/null`)
 	p.expect("started")
 	for name, s := range map[string]syscall.Signal{"HUP": syscall.SIGHUP, "USR1": syscall.SIGUSR1, "INT": syscall.SIGINT} {
-		p.signal(s)
+		p.Signal(s)
 		p.expect(name)
 		f.expectParticipants(1)
 	}
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.exits(9, "")
 }
 
 func TestLockIsKeptForBackgroundProcesses(t *testing.T) {
 	f := setUp(t, 1)
-	for _, finish := range []func(*process){
-		func(p *process) { f.check(p.stdin.Close()) },
-		func(p *process) { p.signal(syscall.SIGINT) }, // which background processes of a script ignore
+	for _, finish := range []func(process){
+		func(p process) { f.check(p.Stdin.Close()) },
+		func(p process) { p.Signal(syscall.SIGINT) }, // which background processes of a script ignore
 	} {
 		p := f.script("lock /l", "exec 3<&0; cat <&3 & echo $$; exit 4")
 		pid := p.number()
-		f.await("the command exits", func() bool { return !runs(pid) })
+		servertest.Eventually(t, "the command exits", func() bool { return !runs(pid) })
 		f.script("lock --try /l", "true").exits(75, "")
 		finish(p)
 		p.exits(4, "")
@@ -170,6 +172,6 @@ func TestCompletionOffersPaths(t *testing.T) {
 	f := setUp(t, 1)
 	f.lock()
 	for _, name := range []string{"lock", "register"} {
-		f.start(f.command(f.executable(), "__completeNoDesc", name, "/z")).expect("/zookeeper")
+		f.troupe("__completeNoDesc", name, "/z").expect("/zookeeper")
 	}
 }

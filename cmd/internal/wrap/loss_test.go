@@ -16,13 +16,13 @@ func TestGroupIsGoneBeforeTheNextHolder(t *testing.T) {
 			f := setUp(t, 1)
 			p := f.script("lock /l "+shortSession, stubborn)
 			group := p.number()
-			p.signal(s)
+			p.Signal(s)
 			f.lock()
 			if runs(-group) {
 				t.Error("the command runs while another client holds the lock")
 			}
 			if s == syscall.SIGSTOP {
-				p.signal(syscall.SIGCONT)
+				p.Signal(syscall.SIGCONT)
 				p.exits(76, "lock lost")
 			}
 		})
@@ -33,7 +33,7 @@ func TestOutageStopsTheCommandEvenIfItExitsWithZero(t *testing.T) {
 	f := setUp(t, 1)
 	p := f.script("lock --grace 500ms /l "+shortSession, "trap 'echo TERM; exit 0' TERM; sleep 600 & echo started; wait")
 	p.expect("started")
-	f.ensemble.Stop(0)
+	f.ensemble.StopAll()
 	p.expect("TERM")
 	p.exits(76, "lock lost")
 }
@@ -54,10 +54,10 @@ func TestLeaderElectionDoesNotStopTheCommand(t *testing.T) {
 	f := setUp(t, 3)
 	p := f.script("lock /l", "echo started; cat")
 	p.expect("started")
-	f.ensemble.Stop(f.ensemble.Leader())
-	f.ensemble.Leader()
+	f.ensemble.Leader().Stop()
+	f.ensemble.AwaitServing()
 	f.expectParticipants(1)
-	f.check(p.stdin.Close())
+	f.check(p.Stdin.Close())
 	p.exits(0, "")
 }
 
@@ -65,7 +65,7 @@ func TestKilledWatchdogTakesTheGroupWithIt(t *testing.T) {
 	f := setUp(t, 1)
 	p := f.script("lock /l", "trap '' HUP; sleep 600 & trap 'echo HUP' HUP; echo $PPID; while :; do wait; done")
 	watchdog := p.number()
-	p.signal(syscall.SIGHUP) // once the watchdog has forwarded a signal, it has also reported the start
+	p.Signal(syscall.SIGHUP) // once the watchdog has forwarded a signal, it has also reported the start
 	p.expect("HUP")
 	f.check(syscall.Kill(watchdog, syscall.SIGKILL))
 	p.exits(125, "watchdog") // also waits until all processes have closed standard error

@@ -3,9 +3,10 @@
 package wrap_test
 
 import (
-	"fmt"
 	"syscall"
 	"testing"
+
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestRegisteredNodeExistsWhenTheCommandStarts(t *testing.T) {
@@ -19,13 +20,13 @@ func TestRegistrationReturnsAfterSessionExpiry(t *testing.T) {
 	f := setUp(t, 1)
 	p := f.script("register /l/one data "+shortSession, "echo started; cat")
 	p.expect("started")
-	p.signal(syscall.SIGSTOP)
-	f.await("the session expires", func() bool { return len(f.participants()) == 0 })
-	p.signal(syscall.SIGCONT)
-	f.await("the node returns", func() bool { return len(f.participants()) == 1 })
-	fmt.Fprintln(p.stdin, "undisturbed")
+	p.Signal(syscall.SIGSTOP)
+	servertest.Eventually(t, "the session expires", func() bool { return len(f.participants()) == 0 })
+	p.Signal(syscall.SIGCONT)
+	servertest.Eventually(t, "the node returns", func() bool { return len(f.participants()) == 1 })
+	p.Type("undisturbed\n")
 	p.expect("undisturbed")
-	p.signal(syscall.SIGTERM)
+	p.Signal(syscall.SIGTERM)
 	p.exits(143, "")
 	f.expectParticipants(0)
 }
@@ -34,6 +35,6 @@ func TestKilledRegisterStopsItsCommand(t *testing.T) {
 	f := setUp(t, 1)
 	p := f.script("register /l/one data", "echo $$; cat")
 	group := p.number()
-	p.signal(syscall.SIGKILL)
-	f.await("the command exits", func() bool { return !runs(-group) })
+	p.Signal(syscall.SIGKILL)
+	servertest.Eventually(t, "the command exits", func() bool { return !runs(-group) })
 }
