@@ -3,7 +3,6 @@ package backup
 import (
 	"bytes"
 	"errors"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -14,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -34,18 +33,6 @@ func validBackup(t *testing.T) []byte {
 		t.Fatal(err)
 	}
 	return b
-}
-
-// run executes a command line and returns what it prints.
-func run(args ...string) (string, error) {
-	var out bytes.Buffer
-	c := New()
-	c.SetOut(&out)
-	c.SetErr(io.Discard)
-	c.SetArgs(args)
-	c.SilenceErrors, c.SilenceUsage = true, true
-	err := c.Execute()
-	return out.String(), err
 }
 
 // TestSave has a server send a truncated, a damaged and a valid backup. Only the valid one may replace the existing file.
@@ -74,16 +61,17 @@ func TestSave(t *testing.T) {
 		if err := os.WriteFile(old, good[:len(good)-1], 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, err := run("save", dir, "--admin", strings.TrimPrefix(s.URL, "http://"))
+		r := cmdtest.Run(t, New(), "save", dir, "--admin", strings.TrimPrefix(s.URL, "http://"))
 		now, _ := os.ReadFile(old)
 		files, _ := os.ReadDir(dir)
 		switch {
 		case len(files) != 1:
 			t.Errorf("%s: %d files are left", c.name, len(files))
-		case c.problem == "" && (err != nil || !strings.Contains(out, "saved") || !bytes.Equal(now, good)):
-			t.Errorf("%s: %v, %s", c.name, err, out)
-		case c.problem != "" && (err == nil || !strings.Contains(err.Error(), c.problem) || !bytes.Equal(now, good[:len(good)-1]) || out != ""):
-			t.Errorf("%s: %v, %q, %q", c.name, err, out, now)
+		case c.problem == "" && (r.Err != nil || !strings.Contains(r.Stdout, "saved") || !bytes.Equal(now, good)):
+			t.Errorf("%s: %v, %s", c.name, r.Err, r.Stdout)
+		case c.problem != "" && (r.Err == nil || !strings.Contains(r.Err.Error(), c.problem) ||
+			!bytes.Equal(now, good[:len(good)-1]) || r.Stdout != ""):
+			t.Errorf("%s: %v, %q, %q", c.name, r.Err, r.Stdout, now)
 		}
 	}
 }
@@ -98,11 +86,9 @@ func TestInspect(t *testing.T) {
 		if err := os.WriteFile(file, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, err := run("inspect", file, "--json")
-		var code operate.ExitCode
-		errors.As(err, &code)
-		if want := map[int]string{0: `"largest_subtrees"`, 1: `"offset"`}[c.code]; int(code) != c.code || !strings.Contains(out, want) {
-			t.Errorf("flipped %d: %v, %s", c.flip, err, out)
+		r := cmdtest.Run(t, New(), "inspect", file, "--json")
+		if want := map[int]string{0: `"largest_subtrees"`, 1: `"offset"`}[c.code]; r.Code != c.code || !strings.Contains(r.Stdout, want) {
+			t.Errorf("flipped %d: %v", c.flip, r)
 		}
 	}
 }
@@ -117,20 +103,17 @@ func TestSaveDestinations(t *testing.T) {
 		t.Fatal(err)
 	}
 	saved := make(chan error, 1)
-	go func() {
-		_, err := run("save", pipe, admin)
-		saved <- err
-	}()
-	if out, err := run("inspect", pipe); err != nil || !strings.Contains(out, "is intact") {
-		t.Errorf("through a pipe: %v, %s", err, out)
+	go func() { saved <- cmdtest.Run(t, New(), "save", pipe, admin).Err }()
+	if r := cmdtest.Run(t, New(), "inspect", pipe); r.Err != nil || !strings.Contains(r.Stdout, "is intact") {
+		t.Errorf("through a pipe: %v, %s", r.Err, r.Stdout)
 	}
 	if err := <-saved; err != nil {
 		t.Error(err)
 	}
-	if _, err := run("save", notes, admin); err == nil || !strings.Contains(err.Error(), "is a text file, not a backup") {
+	if err := cmdtest.Run(t, New(), "save", notes, admin).Err; err == nil || !strings.Contains(err.Error(), "is a text file, not a backup") {
 		t.Errorf("over another file: %v", err)
 	}
-	if _, err := run("save", notes, admin, "--overwrite"); err != nil {
+	if err := cmdtest.Run(t, New(), "save", notes, admin, "--overwrite").Err; err != nil {
 		t.Error(err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 func TestListDirectory(t *testing.T) {
@@ -15,16 +17,17 @@ func TestListDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	out, err := run("list", dir)
-	if err != nil || strings.Contains(out, "\x1b") || !strings.Contains(out, "[31m.backup") || !strings.Contains(out, "(zxid 0x0 to 0x0)") ||
-		!strings.Contains(out, "damaged.backup") {
-		t.Errorf("%v, %s", err, out)
+	r := cmdtest.Run(t, New(), "list", dir)
+	if r.Err != nil || strings.Contains(r.Stdout, "\x1b") || !strings.Contains(r.Stdout, "[31m.backup") ||
+		!strings.Contains(r.Stdout, "(zxid 0x0 to 0x0)") || !strings.Contains(r.Stdout, "damaged.backup") {
+		t.Error(r)
 	}
-	if out, err := run("list", dir, "--quick", "--json"); err != nil || !strings.Contains(out, `"ranges": null`) {
-		t.Errorf("--quick: %v, %s", err, out)
+	if r := cmdtest.Run(t, New(), "list", dir, "--quick", "--json"); r.Err != nil ||
+		!strings.Contains(r.Stdout, `"ranges": null`) {
+		t.Errorf("--quick: %v, %s", r.Err, r.Stdout)
 	}
 	for arg, want := range map[string]string{good: "is not a directory", filepath.Join(dir, "missing"): "no such file"} {
-		if _, err := run("list", arg); err == nil || !strings.Contains(err.Error(), want) {
+		if err := cmdtest.Run(t, New(), "list", arg).Err; err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", arg, err)
 		}
 	}

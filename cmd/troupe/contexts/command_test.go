@@ -1,11 +1,12 @@
 package contexts
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 // TestContextCommand runs a typical sequence of context commands and checks all their output.
@@ -30,18 +31,12 @@ func TestContextCommand(t *testing.T) {
 		{"list --json",
 			`[{"name":"test","current":false,"server":"localhost:2181","protected":false,"readonly":false,"color":"green"}]` + "\n", ""},
 	} {
-		var out, errs bytes.Buffer
-		cmd := New()
-		cmd.SilenceUsage, cmd.SilenceErrors = true, true
-		cmd.SetOut(&out)
-		cmd.SetErr(&errs)
-		cmd.SetArgs(strings.Fields(c.line))
-		if err := cmd.Execute(); err != nil {
-			errs.WriteString(err.Error())
+		r := cmdtest.Run(t, New(), strings.Fields(c.line)...)
+		if r.Err != nil {
+			r.Stderr += r.Err.Error()
 		}
-		if out.String() != c.out || !strings.Contains(errs.String(), c.err) || (errs.Len() == 0) != (c.err == "") ||
-			strings.Contains(errs.String(), "geheim") {
-			t.Errorf("context %s: printed %q and %q, want %q and %q", c.line, out.String(), errs.String(), c.out, c.err)
+		if r.Stdout != c.out || !strings.Contains(r.Stderr, c.err) || (r.Stderr == "") != (c.err == "") || strings.Contains(r.Stderr, "geheim") {
+			t.Errorf("context %s: printed %q and %q, want %q and %q", c.line, r.Stdout, r.Stderr, c.out, c.err)
 		}
 	}
 	info, err := os.Stat(filepath.Join(os.Getenv("XDG_CONFIG_HOME"), "troupe", "profiles"))

@@ -1,28 +1,19 @@
 package leave
 
 import (
-	"bytes"
 	"net/http"
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestLeave(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 3, Keys: map[string]string{"reconfigEnabled": "true"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("reconfigEnabled=true")})
 	runLeave := func(args ...string) (string, error) {
-		var out bytes.Buffer
-		cmd := New()
-		cmd.SetOut(&out)
-		cmd.SetArgs(append(args, "--admin", e.Server(1).AdminAddress()))
-		cmd.SilenceErrors, cmd.SilenceUsage = true, true
-		err := cmd.ExecuteContext(t.Context())
-		return out.String(), err
+		r := cmdtest.Run(t, New(), append(args, "--admin", e.Members[0].AdminAddress())...)
+		return r.Stdout, r.Err
 	}
 	if _, err := runLeave("3"); err == nil || !strings.Contains(err.Error(), "--yes") {
 		t.Errorf("nobody was asked: %v", err)
@@ -33,18 +24,16 @@ func TestLeave(t *testing.T) {
 		t.Errorf("a host of three members: %v", err)
 	}
 	for _, query := range []string{"?id=3", "?member=", "?member=256"} {
-		r, err := http.Post("http://"+e.Server(1).AdminAddress()+"/leave"+query, "", nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _ = r.Body.Close(); r.StatusCode != http.StatusBadRequest {
-			t.Errorf("%s: %s", query, r.Status)
+		if r := e.Members[0].HTTP(http.MethodPost, "/leave"+query, ""); r.Status != http.StatusBadRequest {
+			t.Errorf("%s: status %d", query, r.Status)
 		}
 	}
 	const removed = "server 3 is no longer a member\nvoters     1, 2\n"
-	if out, err := runLeave(e.Address(3), "--yes"); err != nil || !strings.Contains(out, removed) {
+	if out, err := runLeave(e.Members[2].Address(), "--yes"); err != nil || !strings.Contains(out, removed) {
 		t.Errorf("%v: %s", err, out)
 	}
+	e.Members[2].Stop()
+	e.AwaitServing() // the removal of a leader causes an election
 	if _, err := runLeave("3", "--yes"); err == nil || !strings.Contains(err.Error(), "server 3 is not a member") {
 		t.Errorf("a second time: %v", err)
 	}

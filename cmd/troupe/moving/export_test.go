@@ -1,11 +1,9 @@
 package moving
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,8 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -26,21 +23,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
-
-// export runs the command and returns its output.
-func export(ctx context.Context, args ...string) (string, error) {
-	return execute(ctx, NewExport(), args...)
-}
-
-func execute(ctx context.Context, c *cobra.Command, args ...string) (string, error) {
-	var out bytes.Buffer
-	c.SetOut(&out)
-	c.SetErr(io.Discard)
-	c.SetArgs(args)
-	c.SilenceErrors, c.SilenceUsage = true, true
-	err := c.ExecuteContext(ctx)
-	return out.String(), err
-}
 
 // ensemble is a fake server that responds with a backup of a growing tree. It fails the second request.
 type ensemble struct {
@@ -98,16 +80,16 @@ func serve(t *testing.T) (*ensemble, string) {
 func TestExport(t *testing.T) {
 	e, admin := serve(t)
 	dir := t.TempDir()
-	out, err := export(t.Context(), "--zookeeper", dir, "--admin", admin, "--json", "--myid", "3")
-	if err != nil {
-		t.Fatal(err)
+	r := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--json", "--myid", "3")
+	if r.Err != nil {
+		t.Fatal(r.Err)
 	}
 	var d exported
-	if err := json.Unmarshal([]byte(out), &d); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := json.Unmarshal([]byte(r.Stdout), &d); err != nil {
+		t.Fatalf("%v: %s", err, r.Stdout)
 	}
 	if d.Zxid != "0x1" || d.Nodes != 5 || d.TTLNodes != 1 || len(d.Settings) != 1 || d.Settings[0] != "extendedTypesEnabled=true" {
-		t.Errorf("it says %s", out)
+		t.Errorf("it says %s", r.Stdout)
 	}
 	st, err := zookeeper.Read(disk.OSFS{}, zookeeper.ReadOptions{DataDir: dir})
 	if err != nil || st.Tree.Digest() != e.tree.Digest() {
@@ -128,14 +110,16 @@ func TestExportFromAStoppedServer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := export(t.Context(), "--zookeeper", dir, "--data", data); err == nil || !strings.Contains(err.Error(), "is running") {
+	if err := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--data", data).Err; err == nil ||
+		!strings.Contains(err.Error(), "is running") {
 		t.Errorf("while the server runs: %v", err)
 	}
 	if err := errors.Join(r.Log.Close(), store.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := export(t.Context(), "--zookeeper", dir, "--data", data); err != nil || !strings.Contains(out, "snapshot.0") {
-		t.Errorf("%v, %s", err, out)
+	if r := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--data", data); r.Err != nil ||
+		!strings.Contains(r.Stdout, "snapshot.0") {
+		t.Error(r)
 	}
 }
 
@@ -147,9 +131,10 @@ func TestExportRepeatedly(t *testing.T) {
 	e.stop = stop
 	again := newExportRun()
 	again.every = time.Millisecond
-	out, err := execute(ctx, again.cmd, "--zookeeper", dir, "--admin", admin)
-	if err != nil || !strings.Contains(out, "0x1") || strings.Count(out, "0x2") != 1 {
-		t.Errorf("%v, %s", err, out)
+	again.cmd.SetContext(ctx)
+	r := cmdtest.Run(t, again.cmd, "--zookeeper", dir, "--admin", admin)
+	if r.Err != nil || !strings.Contains(r.Stdout, "0x1") || strings.Count(r.Stdout, "0x2") != 1 {
+		t.Error(r)
 	}
 	if found, _ := filepath.Glob(filepath.Join(dir, "version-2", "snapshot.*")); len(found) != 1 || filepath.Base(found[0]) != "snapshot.2" {
 		t.Errorf("the folder has %v", found)
@@ -161,7 +146,7 @@ func TestExportUsedWrongly(t *testing.T) {
 		"", "--zookeeper x --release 3.3", "--zookeeper x --every 1ms", "--zookeeper x --every 1h --data y", "--zookeeper x --data y --server z",
 		"--zookeeper x --myid 0",
 	} {
-		if _, err := export(t.Context(), strings.Fields(args)...); !errors.As(err, new(operate.UsageError)) {
+		if err := cmdtest.Run(t, NewExport(), strings.Fields(args)...).Err; !errors.As(err, new(operate.UsageError)) {
 			t.Errorf("%q: %v", args, err)
 		}
 	}

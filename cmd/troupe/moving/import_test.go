@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -48,16 +49,10 @@ func writeZooKeeperDir(t *testing.T) (dir string) {
 	return dir
 }
 
+// runImport returns the command's combined output and its error.
 func runImport(t *testing.T, args ...string) (string, error) {
-	t.Helper()
-	var out bytes.Buffer
-	c := NewImport()
-	c.SetOut(&out)
-	c.SetErr(&out)
-	c.SetArgs(args)
-	c.SilenceErrors, c.SilenceUsage = true, true
-	err := c.ExecuteContext(t.Context())
-	return out.String(), err
+	r := cmdtest.Run(t, NewImport(), args...)
+	return r.Output, r.Err
 }
 
 // A dry run reports the data and writes nothing. The import then does what was reported, and only once.

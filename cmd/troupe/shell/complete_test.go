@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -60,7 +61,7 @@ func TestLastWord(t *testing.T) {
 // TestCompletePaths proposes what the server has, relative to the place too. Of very many children the first are shown, and what all have
 // in common is right nevertheless.
 func TestCompletePaths(t *testing.T) {
-	s := New(Options{Servers: shelltest.StartServer(t), Out: &output{}, Err: &output{}})
+	s := New(Options{Servers: shelltest.StartServer(t), Out: &cmdtest.Output{}, Err: &cmdtest.Output{}})
 	s.interactive = true
 	if err := s.Connect(t.Context(), ""); err != nil {
 		t.Fatal(err)

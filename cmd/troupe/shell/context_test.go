@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 	"github.com/troupekeeper/troupe/server/connect"
@@ -30,7 +31,7 @@ func known(addr string) (first connect.Context, other func(string, bool) (*conne
 func TestPromptShowsContextAndPath(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	first, other := known(addr)
-	out := &output{}
+	out := &cmdtest.Output{}
 	s := New(Options{Servers: addr, Context: first, Other: other, Out: out, Err: out})
 	s.interactive = true
 	if err := s.Connect(t.Context(), ""); err != nil {
@@ -67,7 +68,7 @@ func TestPromptShowsContextAndPath(t *testing.T) {
 		if got := s.prompt().String(); got != c.prompt {
 			t.Errorf("%s: the prompt is %q, want %q", c.line, got, c.prompt)
 		}
-		if got := out.take(); !strings.Contains(got, c.printed) || c.printed == "" && got != "" {
+		if got := out.Take(); !strings.Contains(got, c.printed) || c.printed == "" && got != "" {
 			t.Errorf("%s: printed %q, want %q", c.line, got, c.printed)
 		}
 	}
@@ -75,7 +76,7 @@ func TestPromptShowsContextAndPath(t *testing.T) {
 
 // TestFailedCdDropsPastedLines checks that pasted lines after a failed cd are not run.
 func TestFailedCdDropsPastedLines(t *testing.T) {
-	out := &output{}
+	out := &cmdtest.Output{}
 	s := New(Options{Servers: shelltest.StartServer(t), Out: out, Err: out})
 	s.interactive = true
 	if err := s.Connect(t.Context(), ""); err != nil {
@@ -110,10 +111,10 @@ func TestChangesReportContext(t *testing.T) {
 		{Options{Terminal: true}, "set /a x\n", ""},
 	} {
 		single(t, Options{Servers: addr}, "create", "/a")
-		out := &output{}
+		out := &cmdtest.Output{}
 		c.o.Servers, c.o.Out, c.o.Err = addr, out, out
 		New(c.o).Script(t.Context(), strings.NewReader(c.script))
-		if got := out.take(); got != c.want {
+		if got := out.Take(); got != c.want {
 			t.Errorf("%+v: printed %q, want %q", c.o.Context, got, c.want)
 		}
 	}
@@ -123,7 +124,7 @@ func TestChangesReportContext(t *testing.T) {
 func TestOtherEnsembles(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	_, other := known(addr)
-	s := New(Options{Servers: addr, Other: other, Out: &output{}, Err: &output{}})
+	s := New(Options{Servers: addr, Other: other, Out: &cmdtest.Output{}, Err: &cmdtest.Output{}})
 	env := s.env(commands.Arguments{})
 	c, path, done, err := env.Open(t.Context(), "prod:/zookeeper")
 	if err != nil {

@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/connect"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // step is a command line and a regular expression for its whole output, including errors.
@@ -16,7 +17,7 @@ type step struct{ line, want string }
 // runSteps runs the steps in one session. With a terminal, it runs them as at the prompt.
 func runSteps(t *testing.T, o Options, steps ...step) {
 	t.Helper()
-	out := &output{}
+	out := &cmdtest.Output{}
 	o.Out, o.Err = out, out
 	s := New(o)
 	s.interactive = o.OutTerminal
@@ -28,7 +29,7 @@ func runSteps(t *testing.T, o Options, steps ...step) {
 		if err := s.RunLine(t.Context(), c.line); err != nil {
 			s.complain(err)
 		}
-		if got := out.take(); !regexp.MustCompile(`(?s)^` + c.want + `\n?$`).MatchString(got) {
+		if got := out.Take(); !regexp.MustCompile(`(?s)^` + c.want + `\n?$`).MatchString(got) {
 			t.Errorf("%s printed %q, want %q", c.line, got, c.want)
 		}
 	}
@@ -120,13 +121,9 @@ func TestOnlyReadingCommandsArePiped(t *testing.T) {
 }
 
 func TestOperatorCommandsUseChrootAndCurrentNode(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	runSteps(t, Options{Servers: e.Address(1)}, step{"create -p /tenant/app/x old", ".*"}, step{"create -p /app/x outside", ".*"})
-	o := Options{Servers: e.Address(1) + "/tenant", OutTerminal: true}
+	address := servertest.Standalone(t).Address()
+	runSteps(t, Options{Servers: address}, step{"create -p /tenant/app/x old", ".*"}, step{"create -p /app/x outside", ".*"})
+	o := Options{Servers: address + "/tenant", OutTerminal: true}
 	runSteps(t, o,
 		step{"cd app", ""},
 		step{"history", "0 - cd app\n1 - history"},
@@ -146,7 +143,7 @@ func TestOperatorCommandsUseChrootAndCurrentNode(t *testing.T) {
 
 // TestConnectForgetsAdminOfOtherEnsemble checks that undelete cannot reach the previous ensemble after connect.
 func TestConnectForgetsAdminOfOtherEnsemble(t *testing.T) {
-	s := New(Options{Servers: "first.invalid:2181", Admin: "first.invalid:8080", Out: &output{}, Err: &output{}})
+	s := New(Options{Servers: "first.invalid:2181", Admin: "first.invalid:8080", Out: &cmdtest.Output{}, Err: &cmdtest.Output{}})
 	defer s.Close()
 	if err := s.Connect(t.Context(), shelltest.StartServer(t)); err != nil || s.opts.Admin != "" {
 		t.Errorf("the admin address is %q: %v", s.opts.Admin, err)

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 )
 
@@ -28,10 +29,10 @@ func TestUntrustedTextOnTerminal(t *testing.T) {
 			"stdin:5: Node does not exist: /nothing\u202e",
 		}},
 	} {
-		out := &output{}
+		out := &cmdtest.Output{}
 		s := New(Options{Servers: addr, Out: out, Err: out, Terminal: c.terminal, OutTerminal: c.terminal})
 		s.Script(context.Background(), strings.NewReader(script))
-		if got := out.take(); !strings.HasPrefix(got, strings.Join(c.want, "\n")+"\n") {
+		if got := out.Take(); !strings.HasPrefix(got, strings.Join(c.want, "\n")+"\n") {
 			t.Errorf("terminal %v:\n%q\nwant\n%q", c.terminal, got, strings.Join(c.want, "\n"))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestWritesShowTheReason checks that each command that writes keeps its error line and then names the stage, without blaming an ACL.
@@ -24,11 +24,7 @@ func TestWritesShowTheReason(t *testing.T) {
 			return batch
 		}), nil
 	}}
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Stages: []custom.Spec{spec}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{spec}})
 	o, file := Options{Servers: e.ConnectString()}, filepath.Join(t.TempDir(), "a.jsonl")
 	for _, words := range [][]string{{"create", "/a"}, {"create", "/a/b"}, {"export", "/a", file}} {
 		if code, out := single(t, o, words...); code != 0 {

@@ -10,12 +10,13 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 )
 
 // TestScriptInput checks that a script may be compressed, and that a line is not executed if its end was never received.
 func TestScriptInput(t *testing.T) {
-	addr, out := shelltest.StartServer(t), &output{}
+	addr, out := shelltest.StartServer(t), &cmdtest.Output{}
 	var zipped bytes.Buffer
 	w := gzip.NewWriter(&zipped)
 	_, err := io.WriteString(w, "create /a\n")
@@ -25,7 +26,7 @@ func TestScriptInput(t *testing.T) {
 	script := func(ctx context.Context, r io.Reader, code int, want string) {
 		t.Helper()
 		got := New(Options{Servers: addr, Out: out, Err: out}).Script(ctx, r)
-		if text := out.take(); got != code || !strings.Contains(text, want) {
+		if text := out.Take(); got != code || !strings.Contains(text, want) {
 			t.Errorf("exit code %d, %q; want %d, %q", got, text, code, want)
 		}
 	}

@@ -1,58 +1,34 @@
 package shell
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 )
-
-// patience ends a test that waits for something that doesn't come.
-const patience = 30 * time.Second
-
-// output collects what a shell prints, from whatever goroutine.
-type output struct {
-	mu  sync.Mutex
-	buf bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buf.Write(p)
-}
-
-func (o *output) take() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	text := o.buf.String()
-	o.buf.Reset()
-	return text
-}
 
 // cast is the shells of one script, by name.
 type cast struct {
 	t      *testing.T
 	addr   string
 	shells map[string]*Shell
-	out    map[string]*output
+	out    map[string]*cmdtest.Output
 }
 
-func (c *cast) get(name string) (*Shell, *output) {
+func (c *cast) get(name string) (*Shell, *cmdtest.Output) {
 	c.t.Helper()
 	if s := c.shells[name]; s != nil {
 		return s, c.out[name]
 	}
-	out := &output{}
+	out := &cmdtest.Output{}
 	s := New(Options{Servers: c.addr, Out: out, Err: out})
 	if err := s.Connect(context.Background(), ""); err != nil {
 		c.t.Fatal(err)
@@ -68,7 +44,7 @@ func TestSession(t *testing.T) {
 	time.Local = time.UTC // the form of times depends on it
 	t.Cleanup(func() { time.Local = zone })
 	datadriven.Walk(t, "testdata/session", func(t *testing.T, path string) {
-		c := &cast{t: t, addr: shelltest.StartServer(t), shells: map[string]*Shell{}, out: map[string]*output{}}
+		c := &cast{t: t, addr: shelltest.StartServer(t), shells: map[string]*Shell{}, out: map[string]*cmdtest.Output{}}
 		defer func() {
 			for _, s := range c.shells {
 				s.Close()
@@ -97,28 +73,14 @@ func (c *cast) run(name, commands string) string {
 		if err := s.RunLine(context.Background(), line); err != nil {
 			s.complain(err)
 		}
-		fmt.Fprintf(&b, "> %s\n%s", line, calm(out.take()))
+		fmt.Fprintf(&b, "> %s\n%s", line, calm(out.Take()))
 	}
 	return b.String()
 }
 
 func (c *cast) await(name, text string) string {
 	_, out := c.get(name)
-	seen := ""
-	deadline := time.NewTimer(patience)
-	defer deadline.Stop()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if seen += out.take(); strings.Contains(seen, strings.TrimSpace(text)) {
-			return calm(seen)
-		}
-		select {
-		case <-tick.C:
-		case <-deadline.C:
-			c.t.Fatalf("%q never came; there was %q", text, seen)
-		}
-	}
+	return calm(out.Await(c.t, strings.TrimSpace(text)) + out.Take())
 }
 
 // varying is what differs from run to run.
@@ -146,10 +108,10 @@ func calm(text string) string {
 func TestScriptAndOneShotHaveExitCodes(t *testing.T) {
 	addr := shelltest.StartServer(t)
 	run := func(o Options, f func(*Shell) int) (int, string) {
-		out := &output{}
+		out := &cmdtest.Output{}
 		o.Servers, o.Out, o.Err = addr, out, out
 		code := f(New(o))
-		return code, out.take()
+		return code, out.Take()
 	}
 	ctx := context.Background()
 	for _, c := range []struct {

@@ -5,29 +5,29 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // single runs one command as `troupe cli WORDS` does, and returns its exit code and its combined output.
 func single(t *testing.T, o Options, words ...string) (int, string) {
 	t.Helper()
-	out := &output{}
+	out := &cmdtest.Output{}
 	o.Out, o.Err = out, out
 	code := New(o).OneShot(t.Context(), words)
-	return code, out.take()
+	return code, out.Take()
 }
 
 // TestValuesFromOutside checks that values from a file or standard input are stored byte for byte, and that "-" and "@" can be stored
@@ -63,16 +63,16 @@ func TestValuesFromOutside(t *testing.T) {
 		t.Errorf("a missing file: exit code %d, %s", code, out)
 	}
 	// Here standard input holds the script, and quoted words are literal.
-	printed := &output{}
+	printed := &cmdtest.Output{}
 	s := New(Options{Servers: addr, Out: printed, Err: printed})
-	if s.Script(t.Context(), strings.NewReader("set /x -\nget /x\nset /x '@y'\nget /x\n")); printed.take() != "-\n@y\n" {
+	if s.Script(t.Context(), strings.NewReader("set /x -\nget /x\nset /x '@y'\nget /x\n")); printed.Take() != "-\n@y\n" {
 		t.Error("a script stores something else than a dash, or than the quoted text")
 	}
 }
 
 // TestResultsHaveEachForm checks that every command prints a document in the structured formats, even if it prints nothing as text.
 func TestResultsHaveEachForm(t *testing.T) {
-	out := &output{}
+	out := &cmdtest.Output{}
 	s := New(Options{Servers: shelltest.StartServer(t), Out: out, Err: io.Discard})
 	if err := s.Connect(t.Context(), ""); err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestResultsHaveEachForm(t *testing.T) {
 	if err := s.RunLine(t.Context(), "create /a x"); err != nil {
 		t.Fatal(err)
 	}
-	out.take()
+	out.Take()
 	for _, line := range []string{
 		"create -s /a/b- y", "create -e /a/FORM", "set /a y", "set -s /a z", "get /a", "stat /a", "ls /a", "ls -s /a", "ls -R /a",
 		"getAcl /a", "getAcl -s /a", "setAcl /a world:anyone:cdrwa", "setAcl -R /a world:anyone:cdrwa", "setAcl -R -s /a world:anyone:cdrwa",
@@ -95,7 +95,7 @@ func TestResultsHaveEachForm(t *testing.T) {
 			if err := s.RunLine(t.Context(), line+" -o "+form); err != nil {
 				t.Errorf("%s -o %s: %v", line, form, err)
 			}
-			printed := out.take()
+			printed := out.Take()
 			switch form {
 			case "json":
 				for text := range strings.Lines(printed) {
@@ -204,71 +204,18 @@ func TestSingleWatchStays(t *testing.T) {
 			single(t, Options{Servers: addr}, "set", "/w", "x")
 		}
 	}
-	go pass(io.Discard, events)
+	go func() { _, _ = io.Copy(io.Discard, events) }()
 	stop()
 	if code := <-ended; code != 0 {
 		t.Errorf("exit code %d", code)
 	}
 }
 
-// proxy forwards connections to a server and can block them.
-type proxy struct {
-	net.Listener
-	server string
-	shut   atomic.Bool
-	drop   atomic.Bool // close the connection when the client next sends data
-	conns  chan net.Conn
-}
-
-func newProxy(t *testing.T, server string) *proxy {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-	g := &proxy{Listener: l, server: server, conns: make(chan net.Conn, 100)}
-	go g.serve()
-	return g
-}
-
-// pass copies until EOF or an error.
-func pass(to io.Writer, from io.Reader) { _, _ = io.Copy(to, from) }
-
-func (g *proxy) serve() {
-	for {
-		in, err := g.Accept()
-		if err != nil {
-			return
-		}
-		out, err := net.Dial("tcp", g.server)
-		if err != nil || g.shut.Load() {
-			in.Close()
-			continue
-		}
-		g.conns <- in
-		go func() { pass(proxiedWriter{g, out}, in); out.Close(); in.Close() }()
-		go func() { pass(in, out); in.Close() }()
-	}
-}
-
-// proxiedWriter forwards the data that a client sends.
-type proxiedWriter struct {
-	*proxy
-	server io.Writer
-}
-
-func (w proxiedWriter) Write(p []byte) (int, error) {
-	if w.drop.Swap(false) {
-		return 0, io.ErrClosedPipe
-	}
-	return w.server.Write(p)
-}
-
 // TestReadSurvivesConnection checks that the interactive shell retries a read after a connection loss, but not a write.
 func TestReadSurvivesConnection(t *testing.T) {
-	g := newProxy(t, shelltest.StartServer(t))
-	out := &output{}
-	s := New(Options{Servers: g.Addr().String(), Out: out, Err: out})
+	g := servertest.NewProxy(t, shelltest.StartServer(t))
+	out := &cmdtest.Output{}
+	s := New(Options{Servers: g.Address(), Out: out, Err: out})
 	s.interactive = true
 	if err := s.Connect(t.Context(), ""); err != nil {
 		t.Fatal(err)
@@ -277,12 +224,12 @@ func TestReadSurvivesConnection(t *testing.T) {
 	if err := s.RunLine(t.Context(), "create /r x"); err != nil {
 		t.Fatal(err)
 	}
-	out.take()
-	g.drop.Store(true)
-	if err := s.RunLine(t.Context(), "get /r"); err != nil || out.take() != "x\n" {
+	out.Take()
+	g.CutAtNextRequest()
+	if err := s.RunLine(t.Context(), "get /r"); err != nil || out.Take() != "x\n" {
 		t.Errorf("a read: %v", err)
 	}
-	g.drop.Store(true)
+	g.CutAtNextRequest()
 	if err := s.RunLine(t.Context(), "set /r y"); !errors.Is(err, client.ErrConnectionLoss) {
 		t.Errorf("a write: %v", err)
 	}
@@ -291,9 +238,9 @@ func TestReadSurvivesConnection(t *testing.T) {
 // TestExpiredSessionIsRenewed checks that the interactive shell opens a new session with the same credentials and notifies the user.
 func TestExpiredSessionIsRenewed(t *testing.T) {
 	addr := shelltest.StartServer(t)
-	g := newProxy(t, addr)
-	out := &output{}
-	s := New(Options{Servers: g.Addr().String(), Out: out, Err: out})
+	g := servertest.NewProxy(t, addr)
+	out := &cmdtest.Output{}
+	s := New(Options{Servers: g.Address(), Out: out, Err: out})
 	s.interactive = true
 	if err := s.Connect(t.Context(), ""); err != nil {
 		t.Fatal(err)
@@ -304,8 +251,8 @@ func TestExpiredSessionIsRenewed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	g.shut.Store(true)
-	(<-g.conns).Close()
+	g.Refuse(true)
+	g.Cut()
 	id, password := s.client.Session()
 	other, err := client.Connect(t.Context(), client.Options{Servers: []string{addr}, Session: id, Password: password})
 	if err != nil {
@@ -314,13 +261,13 @@ func TestExpiredSessionIsRenewed(t *testing.T) {
 	if err := other.Close(); err != nil {
 		t.Fatal(err)
 	}
-	g.shut.Store(false)
+	g.Refuse(false)
 	<-s.client.Done()
-	out.take()
+	out.Take()
 	if err := s.RunLine(t.Context(), "get /mine"); err != nil {
 		t.Fatal(err)
 	}
-	if got := out.take(); !strings.Contains(got, "the session expired") || !strings.HasSuffix(got, "\nx\n") {
+	if got := out.Take(); !strings.Contains(got, "the session expired") || !strings.HasSuffix(got, "\nx\n") {
 		t.Errorf("printed %q", got)
 	}
 }

@@ -10,21 +10,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
 func TestActors(t *testing.T) {
-	admin := embed(t, 1).Server(1).AdminAddress()
-	code, out, _ := runStatus(t, "--admin", admin, "--actors")
+	t.Parallel()
+	admin := startHealthy(t, 1).Members[0].AdminAddress()
+	r := cmdtest.Run(t, New(), "--admin", admin, "--actors")
 	for _, want := range []string{`^standalone server: `, `\nprep .* sync\n`, `\nsupervision tree .*\nstandalone .*\n  request `} {
-		if code != 0 || !regexp.MustCompile(want).MatchString(out) {
-			t.Errorf("exit code %d, and no match for %q in:\n%s", code, want, out)
+		if r.Code != 0 || !regexp.MustCompile(want).MatchString(r.Stdout) {
+			t.Errorf("exit code %d, and no match for %q in:\n%s", r.Code, want, r.Stdout)
 		}
 	}
-	_, out, _ = runStatus(t, "--admin", admin, "--actors", "--json")
+	r = cmdtest.Run(t, New(), "--admin", admin, "--actors", "--json")
 	var a status.Actors
-	if err := json.Unmarshal([]byte(out), &a); err != nil || len(a.Edges) == 0 {
-		t.Errorf("%v: %s", err, out)
+	if err := json.Unmarshal([]byte(r.Stdout), &a); err != nil || len(a.Edges) == 0 {
+		t.Errorf("%v: %s", err, r.Stdout)
 	}
 }
 
@@ -35,9 +37,9 @@ func TestActorsOfAnEarlierRelease(t *testing.T) {
 		}
 	}))
 	defer earlier.Close()
-	code, out, _ := runStatus(t, "--admin", earlier.URL, "--actors", "--json")
-	if code != 1 || !strings.Contains(out, `"earlier": true`) || !strings.Contains(out, "runs an earlier release") {
-		t.Errorf("exit code %d: %s", code, out)
+	r := cmdtest.Run(t, New(), "--admin", earlier.URL, "--actors", "--json")
+	if r.Code != 1 || !strings.Contains(r.Stdout, `"earlier": true`) || !strings.Contains(r.Stdout, "runs an earlier release") {
+		t.Error(r)
 	}
 }
 

@@ -8,12 +8,14 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var zk2 = zkMember{ID: 2, Client: "zk2:2181", Peer: "zk2:2888", Votes: true}
@@ -51,22 +53,16 @@ func TestKilledWhileFrozen(t *testing.T) {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	}
 	file := filepath.Join(t.TempDir(), "did")
-	cmd := exec.Command(os.Args[0], "-test.run=^TestKilledWhileFrozen$")
-	cmd.Env = append(os.Environ(), childFileEnv+"="+file)
-	out, err := cmd.Output()
-	if err == nil || !strings.HasPrefix(string(out), "<nil>") {
-		t.Fatalf("%v: %s", err, out)
+	r := cmdtest.Self(t, "-test.run=^TestKilledWhileFrozen$").Env(childFileEnv + "=" + file).Run()
+	if r.Code == 0 || !strings.HasPrefix(r.Stdout, "<nil>") {
+		t.Fatal(r)
 	}
-	timeout, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-	defer cancel()
-	if err := until(timeout, func() error {
+	servertest.Await(t, "the member is thawed", func() error {
 		if did, _ := os.ReadFile(file); string(did) != "freeze zk2:2181\nthaw zk2:2181\n" {
 			return errors.New(string(did))
 		}
 		return nil
-	}); err != nil {
-		t.Error(err)
-	}
+	})
 }
 
 // TestProbe probes a server that responds, one that is frozen, and one that is down.

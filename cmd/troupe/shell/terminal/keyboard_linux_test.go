@@ -1,32 +1,17 @@
 package terminal
 
 import (
-	"fmt"
 	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 // TestKeyboard reads keys from a real terminal and checks that its mode is restored afterwards.
 func TestKeyboard(t *testing.T) {
-	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)
-	if err != nil {
-		t.Skip(err)
-	}
-	defer screen.Close()
-	number, err := unix.IoctlGetInt(int(screen.Fd()), unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0)
-	}
-	if err != nil {
-		t.Skip(err)
-	}
-	device, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Skip(err)
-	}
-	defer device.Close()
+	screen, device := cmdtest.OpenTerminal(t)
 	stdin := os.Stdin
 	os.Stdin = device
 	defer func() { os.Stdin = stdin }()
