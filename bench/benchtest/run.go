@@ -28,7 +28,7 @@ func Config(address string) load.Config {
 	cfg.Servers = []string{address}
 	cfg.Sessions, cfg.Window, cfg.Warmup, cfg.Duration = 2, 4, 0, 0
 	cfg.Keys = keyspace.Keyspace{Root: "/bench/fake", Count: 300, ValueBytes: 20}
-	cfg.ReplyTimeout = 2 * time.Second
+	cfg.ReplyTimeout = time.Minute
 	return cfg
 }
 

@@ -11,9 +11,10 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // execute runs one command line and returns what it printed.
 func execute(arguments ...string) (string, error) {
@@ -27,6 +28,7 @@ func execute(arguments ...string) (string, error) {
 }
 
 func TestEchoPrintsJSON(t *testing.T) {
+	t.Parallel()
 	out, err := execute("echo", "-c", "2", "-w", "4", "-d", "100ms", "--warmup", "0s", "--json", "-", "-q")
 	if err != nil {
 		t.Fatal(err, out)
@@ -41,6 +43,7 @@ func TestEchoPrintsJSON(t *testing.T) {
 }
 
 func TestEchoPrintsATableAndWritesJSON(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "echo.json")
 	out, err := execute("echo", "-c", "1", "-d", "100ms", "--warmup", "0s", "--json", file, "-q")
 	if err != nil || !strings.Contains(out, "ops/s") {
@@ -53,12 +56,9 @@ func TestEchoPrintsATableAndWritesJSON(t *testing.T) {
 
 // TestLeftover: what a run leaves on the server is removed by the command that it names.
 func TestLeftover(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	out, err := execute("read", "-s", e.ConnectString(), "-n", "100", "--keys", "20000", "--root", "/of/mine")
+	t.Parallel()
+	m := servertest.Standalone(t)
+	out, err := execute("read", "-s", m.Address(), "-n", "100", "--keys", "20000", "--root", "/of/mine")
 	if err != nil {
 		t.Fatal(err, out)
 	}
@@ -69,12 +69,7 @@ func TestLeftover(t *testing.T) {
 	if out, err := execute(strings.Fields(line)...); err != nil {
 		t.Fatal(err, out)
 	}
-	c, err := client.Connect(t.Context(), client.Options{Servers: []string{e.ConnectString()}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	if nodes, _, err := c.Children(t.Context(), "/"); err != nil || len(nodes) != 1 {
+	if nodes, _, err := m.Connect().Children(t.Context(), "/"); err != nil || len(nodes) != 1 {
 		t.Errorf("the server holds %v, %v; want /zookeeper alone", nodes, err)
 	}
 }

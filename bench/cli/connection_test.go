@@ -9,21 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// startServer starts a standalone server with the given settings and returns its address.
-func startServer(t *testing.T, keys map[string]string) string {
-	t.Helper()
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Keys: keys})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return e.ConnectString()
-}
-
 func TestRefusedConnectionIsExplained(t *testing.T) {
+	t.Parallel()
 	// The scenarios that create keys first are not checked for the exact number, because the server may still count those connections.
 	for line, want := range map[string]string{
 		"idle -c 30":                      "connection 21 of 30 to ",
@@ -34,7 +24,7 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 		"storm --watchers 29":             " of 30 to ",
 		"failover -c 30":                  " of 30 to ",
 	} {
-		address := startServer(t, map[string]string{"maxClientCnxns": "20"})
+		address := servertest.Standalone(t, "maxClientCnxns=20").Address()
 		out, err := execute(append(strings.Fields(line), "--server", address, "--keys", "50", "-d", "100ms")...)
 		if err == nil || !strings.Contains(err.Error(), want+address+" was refused") ||
 			!strings.Contains(err.Error(), "--set maxClientCnxns=0") || !strings.Contains(err.Error(), "zoo.cfg") {

@@ -15,22 +15,19 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestRecordAndReplay(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
+	t.Parallel()
+	address := servertest.Standalone(t).Address()
 	file := filepath.Join(t.TempDir(), "traffic.jsonl")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	messages, stderr := io.Pipe()
 	recorder, done := New(), make(chan error)
 	recorder.SetErr(stderr)
-	recorder.SetArgs([]string{"record", file, "--listen", "0", "-s", e.ConnectString()})
+	recorder.SetArgs([]string{"record", file, "--listen", "0", "-s", address})
 	go func() { done <- recorder.ExecuteContext(ctx) }()
 	line, _ := bufio.NewReader(messages).ReadString('\n')
 	go func() { _, _ = io.Copy(io.Discard, messages) }()
@@ -45,17 +42,17 @@ func TestRecordAndReplay(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the recording is not private: %v, %v", info, err)
 	}
-	if _, err := execute("record", file, "--listen", "0", "-s", e.ConnectString()); err == nil || !strings.Contains(err.Error(), "--force") {
+	if _, err := execute("record", file, "--listen", "0", "-s", address); err == nil || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("an existing recording gives %v", err)
 	}
 
-	out, err := execute("replay", file, "-s", e.ConnectString(), "--speed", "max", "--copies", "2", "--json", "-", "-q")
+	out, err := execute("replay", file, "-s", address, "--speed", "max", "--copies", "2", "--json", "-", "-q")
 	var results []load.Result
 	if err := errors.Join(err, json.Unmarshal([]byte(out), &results)); err != nil || results[0].Answers < 200 {
 		t.Errorf("%v: %s", err, out)
 	}
 	for _, invalid := range []string{"--speed=-1", "--speed=fast", "--copies=0", "--root=/", "--root=relative"} {
-		if _, err := execute("replay", file, "-s", e.ConnectString(), invalid); !errors.As(err, new(UsageError)) {
+		if _, err := execute("replay", file, "-s", address, invalid); !errors.As(err, new(UsageError)) {
 			t.Errorf("%s gives %v", invalid, err)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // pacedWorkload writes a workload with two measured phases, and returns its file name. The settings apply to the second phase.
@@ -32,10 +32,9 @@ phases:
 
 func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 	t.Parallel()
-	address, file := startServer(t, nil), filepath.Join(t.TempDir(), "a.json")
+	address, file := servertest.Standalone(t).Address(), filepath.Join(t.TempDir(), "a.json")
 	workload := pacedWorkload(t, "rate: 10000000, window: 1")
-	at := time.Now().Add(time.Second)
-	out, err := execute("run", workload, "-s", address, "--start-at", at.Format(time.RFC3339Nano), "--json", file)
+	at, out, err := executeSoon("run", workload, "-s", address, "--json", file)
 	if err == nil || !strings.Contains(err.Error(), "paced/second: the rate was not reached") {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -50,7 +49,7 @@ func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 
 func TestFindRateVariesTheWorkloadsPacedPhase(t *testing.T) {
 	t.Parallel()
-	address, file := startServer(t, nil), filepath.Join(t.TempDir(), "a.json")
+	address, file := servertest.Standalone(t).Address(), filepath.Join(t.TempDir(), "a.json")
 	out, err := execute("run", pacedWorkload(t, "rate: 1500"), "-s", address, "--find-rate", "max=1us", "--json", file)
 	if err == nil || !strings.Contains(err.Error(), "no rate met") {
 		t.Fatalf("%v: %s", err, out)

@@ -9,25 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestRunAWorkloadFile(t *testing.T) {
-	conf, _, err := config.Load("", nil, map[string]string{
-		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": t.TempDir(), "admin.enableServer": "false", "forceSync": "no",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer s.Stop()
+	t.Parallel()
+	address := servertest.Standalone(t).Address()
 	printed, err := execute("run", "--print", "multi")
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +34,7 @@ func TestRunAWorkloadFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(printed+"thresholds: [{"+c.threshold+"}]\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, err := execute("run", file, "-s", s.ClientAddress(), "--scale=0.01", c.flag)
+		out, err := execute("run", file, "-s", address, "--scale=0.01", c.flag)
 		if _, usage := errors.AsType[UsageError](err); (err != nil) != c.fails || usage != c.usage || !strings.Contains(out, c.want) {
 			t.Errorf("%s %s: got %v and %s", c.threshold, c.flag, err, out)
 		}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestParseStart(t *testing.T) {
@@ -46,6 +47,7 @@ func TestInvalidSchedulesAreUsageErrors(t *testing.T) {
 }
 
 func TestMissedRateFailsTheRun(t *testing.T) {
+	t.Parallel()
 	out, err := execute("echo", "--rate", "1e8", "-w", "1", "-d", "200ms", "--warmup", "0s", "-q")
 	if err == nil || !strings.Contains(err.Error(), "rate was not reached") || !strings.Contains(out, "-w 1") {
 		t.Errorf("%v: %s", err, out)
@@ -53,6 +55,7 @@ func TestMissedRateFailsTheRun(t *testing.T) {
 }
 
 func TestUnattainableGoalFailsAndWritesTheReport(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	out, err := execute("create", "-s", benchtest.StartFake(t, nil).Address(), "--keys", "100", "--find-rate", "max=1us", "-d", "20ms",
 		"--json", filepath.Join(dir, "a.json"), "--html", filepath.Join(dir, "a.html"), "--png", filepath.Join(dir, "a.png"))
@@ -98,16 +101,12 @@ func startGenerator(t *testing.T) (commandLine io.WriteCloser, wait func()) {
 }
 
 // executeSoon runs the command with a start time in the near future. It chooses another time if that one passed before it was parsed.
-func executeSoon(t *testing.T, arguments []string) {
-	t.Helper()
-	for {
-		at := time.Now().Add(300 * time.Millisecond).Format(time.RFC3339Nano)
-		out, err := execute(append(arguments, "--start-at", at)...)
-		if err == nil {
-			return
-		}
-		if !strings.Contains(err.Error(), "in the past") {
-			t.Fatal(err, out)
+func executeSoon(arguments ...string) (at time.Time, out string, err error) {
+	for lead := 300 * time.Millisecond; ; lead *= 2 {
+		at = time.Now().Add(lead)
+		out, err = execute(append(arguments, "--start-at", at.Format(time.RFC3339Nano))...)
+		if err == nil || lead > servertest.Timeout || !strings.Contains(err.Error(), "in the past") {
+			return at, out, err
 		}
 	}
 }
@@ -141,9 +140,12 @@ func TestTwoProcessesStartTogetherAndMerge(t *testing.T) {
 		if err := json.NewDecoder(os.Stdin).Decode(&arguments); err != nil {
 			t.Fatal(err)
 		}
-		executeSoon(t, arguments)
+		if _, out, err := executeSoon(arguments...); err != nil {
+			t.Fatal(err, out)
+		}
 		return
 	}
+	t.Parallel()
 	for _, scenario := range []string{"mixed", "create"} {
 		t.Run(scenario, func(t *testing.T) {
 			t.Parallel()

@@ -11,13 +11,13 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestOverTLS runs scenarios against a TLS port, including values that span many TLS records and connections that open and close
 // repeatedly.
 func TestOverTLS(t *testing.T) {
+	t.Parallel()
 	ca := certtest.New(t, "authority")
 	trust := ca.Trust()
 	logins := filepath.Join(t.TempDir(), "jaas.conf")
@@ -26,24 +26,9 @@ func TestOverTLS(t *testing.T) {
 	if err := os.WriteFile(logins, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	conf, _, err := config.Load("", nil, map[string]string{
-		"secureClientPort": "0", "secureClientPortAddress": "127.0.0.1", "dataDir": t.TempDir(), "admin.enableServer": "false",
-		"clientPort":                      "0",
-		"authProvider.sasl":               "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-		"java.security.auth.login.config": logins,
-		"ssl.keyStore.location":           ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location": trust,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer s.Stop()
+	s := servertest.Standalone(t, "secureClientPort=0", "secureClientPortAddress=127.0.0.1",
+		"authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", "java.security.auth.login.config="+logins,
+		"ssl.keyStore.location="+ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location="+trust).Server()
 	key := ca.Store(certtest.Named("ann"))
 	secure := []string{"-s", s.SecureClientAddress(), "--keys=100", "-q", "--tls-trust-store", trust, "--tls-key-store", key}
 	for _, line := range []string{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestParseVersion(t *testing.T) {
@@ -29,7 +30,8 @@ func TestParseVersion(t *testing.T) {
 }
 
 func TestEveryReportNamesTheServer(t *testing.T) {
-	address := startServer(t, nil)
+	t.Parallel()
+	address := servertest.Standalone(t).Address()
 	for _, line := range []string{"mixed -n 20", "failover -d 50ms"} {
 		json, html := filepath.Join(t.TempDir(), "a.json"), filepath.Join(t.TempDir(), "a.html")
 		out, err := execute(append(strings.Fields(line), "-s", address, "--keys", "10", "--json", json, "--html", html)...)

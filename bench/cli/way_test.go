@@ -9,22 +9,16 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/way"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestLatency writes to a follower and queries both it and the leader for the latency breakdown.
 func TestLatency(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{Servers: 3, Keys: map[string]string{
-		"admin.enableServer": "true", "admin.serverAddress": "127.0.0.1", "admin.serverPort": "0",
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	leader := e.Leader()
-	own := leader%3 + 1
-	admin := e.Server(leader).AdminAddress() + "," + e.Server(own).AdminAddress()
-	out, err := execute("latency", "-s", e.Address(own), "--admin", admin, "-n", "100", "--keys", "100", "-q", "--json", "-")
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	own := e.Follower()
+	admin := e.Leader().AdminAddress() + "," + own.AdminAddress()
+	out, err := execute("latency", "-s", own.Address(), "--admin", admin, "-n", "100", "--keys", "100", "-q", "--json", "-")
 	if err != nil {
 		t.Fatal(err, out)
 	}

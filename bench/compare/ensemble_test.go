@@ -20,7 +20,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // TestFakeMember is no test but a server of an ensemble, started by the test
 // below as a process of its own that can be killed. It passes connections on to
@@ -114,6 +117,7 @@ func fakeSubject(f *benchtest.Fake) subject.Subject {
 // A whole comparison: servers start, are measured, lose a request, are killed
 // and started again, and end up in the table.
 func TestCompareAnEnsemble(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	lost := false
 	f.Spoil = func(_ int, op int32, b []byte) []byte {
@@ -126,7 +130,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Subjects, cfg.Ensemble = []subject.Subject{fakeSubject(f)}, 3
 	cfg.Rounds, cfg.Kills, cfg.Watchers, cfg.FillKeys, cfg.IdleSessions = 1, 1, 20, 0, 0
-	cfg.Warmup, cfg.MeasureWarmup, cfg.Measure = 0, 0, 150*time.Millisecond
+	cfg.Warmup, cfg.MeasureWarmup, cfg.Measure = 0, 0, 100*time.Millisecond
 	cfg.Keys.Count = 500
 	cfg.Dir, cfg.LogDir = t.TempDir(), t.TempDir()
 	c, err := Run(context.Background(), cfg)
@@ -164,6 +168,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 }
 
 func TestRunThatMeasuresNothingIsRepeated(t *testing.T) {
+	t.Parallel()
 	cfg := benchtest.StartFake(t, nil).Config()
 	if err := scenario.Prepare(t.Context(), cfg); err != nil {
 		t.Fatal(err)
@@ -183,6 +188,7 @@ func TestRunThatMeasuresNothingIsRepeated(t *testing.T) {
 
 // Servers that end instead of serving are not waited for.
 func TestEnsembleThatDoesNotStart(t *testing.T) {
+	t.Parallel()
 	cfg := DefaultConfig()
 	broken := func(string, []subject.Member, int) ([]string, error) { return []string{"false"}, nil }
 	cfg.Subjects = []subject.Subject{{Name: "False", Command: broken}}

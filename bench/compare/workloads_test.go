@@ -11,7 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestWorkloadRowsAndGoals(t *testing.T) {
@@ -53,11 +53,7 @@ func TestInvalidWorkloads(t *testing.T) {
 }
 
 func TestOnlyWorkloadsRunAndAFailureDoesNotStopTheOthers(t *testing.T) {
-	e, err := server.Embed(t.Context(), server.EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
+	address := servertest.Standalone(t).Address()
 	cfg := DefaultConfig()
 	self, err := os.Executable()
 	if err != nil {
@@ -76,7 +72,7 @@ func TestOnlyWorkloadsRunAndAFailureDoesNotStopTheOthers(t *testing.T) {
 	}
 	forwarder := func(home string, members []subject.Member, at int) ([]string, error) {
 		config, err := subject.WriteConfig(home, members, at)
-		return []string{self, "-test.run=^TestFakeMember$", config, e.Address(1)}, err
+		return []string{self, "-test.run=^TestFakeMember$", config, address}, err
 	}
 	cfg.Subjects, cfg.Ensemble = []subject.Subject{{Name: "Embedded", Command: forwarder}}, 3
 	cfg.Rounds, cfg.Warmup, cfg.FillKeys, cfg.Keys.Count, cfg.WorkloadsOnly = 1, 0, 0, 10, true

@@ -4,57 +4,27 @@ package grow
 
 import (
 	"context"
-	"flag"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// TestTroupeProcess is no test but a server, started by those that need one in
-// a process of its own.
-func TestTroupeProcess(t *testing.T) {
-	if flag.NArg() != 1 {
-		t.Skip("a server for other tests to start")
-	}
-	conf, _, err := config.Load(flag.Arg(0), nil, map[string]string{"forceSync": "no"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err != nil {
-		t.Fatal(err)
-	}
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM)
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
-	<-stop
-	s.Stop()
-}
-
-// troupeSubject is this repository's server, without a program to be built.
-func troupeSubject() subject.Subject {
-	return subject.Subject{Name: "Troupe", Version: "1", Command: func(home string, members []subject.Member, at int) ([]string, error) {
-		conf, err := subject.WriteConfig(home, members, at)
-		return []string{os.Args[0], "-test.run=^TestTroupeProcess$", "-test.timeout=10m", conf}, err
-	}}
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 func smallGrowth(t *testing.T, largest map[string]int) Config {
 	t.Helper()
+	troupe, err := subject.Troupe(servertest.Binary(t), "--set", "forceSync=no", "--set", "initLimit=30", "--set", "syncLimit=30")
+	if err != nil {
+		t.Fatal(err)
+	}
 	cfg := DefaultConfig()
-	cfg.Subjects, cfg.Largest = []subject.Subject{troupeSubject()}, largest
+	cfg.Subjects, cfg.Largest = []subject.Subject{troupe}, largest
 	cfg.Warmup, cfg.Measure = 0, 50*time.Millisecond
 	cfg.Dir, cfg.LogDir = t.TempDir(), t.TempDir()
 	return cfg
@@ -62,15 +32,7 @@ func smallGrowth(t *testing.T, largest map[string]int) Config {
 
 // Every curve must have its figures at every point.
 func TestGrow(t *testing.T) {
-	g, err := Run(context.Background(), smallGrowth(t, map[string]int{
-		"connections": 10, "znodes": 2000, "value": 1000, "children": 2000, "watches": 1000, "servers": 1, "observers": 1, "large": 5000,
-	}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(g.Notes) > 0 {
-		t.Errorf("notes %q", g.Notes)
-	}
+	t.Parallel()
 	for curve, want := range map[string]struct {
 		sizes   []int
 		metrics []string
@@ -84,17 +46,24 @@ func TestGrow(t *testing.T) {
 		"large":       {[]int{5000}, []string{"fill", "snapshot", "snapshot, file", "start after kill", "start after stop", "first sync"}},
 		"observers":   {[]int{0, 1}, []string{"get", "set", "lone set, median"}},
 	} {
-		for _, metric := range want.metrics {
-			var sizes []int
-			for _, p := range g.Points {
-				if p.Curve == curve && p.Metric == metric && p.Value > 0 && p.Unit != "" {
-					sizes = append(sizes, p.Size)
+		t.Run(curve, func(t *testing.T) {
+			t.Parallel()
+			g, err := Run(t.Context(), smallGrowth(t, map[string]int{curve: slices.Max(want.sizes)}))
+			if err != nil || len(g.Notes) > 0 {
+				t.Fatalf("%v, notes %q", err, g.Notes)
+			}
+			for _, metric := range want.metrics {
+				var sizes []int
+				for _, p := range g.Points {
+					if p.Curve == curve && p.Metric == metric && p.Value > 0 && p.Unit != "" {
+						sizes = append(sizes, p.Size)
+					}
+				}
+				if !slices.Equal(sizes, want.sizes) {
+					t.Errorf("%s: results at %v, want %v", metric, sizes, want.sizes)
 				}
 			}
-			if !slices.Equal(sizes, want.sizes) {
-				t.Errorf("%s, %s: figures at %v, want %v", curve, metric, sizes, want.sizes)
-			}
-		}
+		})
 	}
 }
 
@@ -114,6 +83,7 @@ func TestLargeShape(t *testing.T) {
 
 // A server that cannot follow ends its curve, not the others.
 func TestGrowNotesWhoCannotFollow(t *testing.T) {
+	t.Parallel()
 	cfg := smallGrowth(t, map[string]int{"value": 10, "znodes": 1000})
 	broken := subject.Subject{Name: "Broken", Command: func(string, []subject.Member, int) ([]string, error) { return []string{"false"}, nil }}
 	cfg.Subjects = append(cfg.Subjects, broken)
@@ -126,6 +96,7 @@ func TestGrowNotesWhoCannotFollow(t *testing.T) {
 // A subject for which a point takes too long ends its curve, with a note that
 // names the time, and the next curve goes on.
 func TestGrowIsNotPatientForEver(t *testing.T) {
+	t.Parallel()
 	cfg := smallGrowth(t, map[string]int{"connections": 1, "value": 10})
 	cfg.Patience = time.Nanosecond
 	g, err := Run(context.Background(), cfg)
@@ -179,6 +150,7 @@ func TestGrowCountsWhatWasNotQuiet(t *testing.T) {
 
 // What was measured until an interruption is kept.
 func TestGrowIsInterrupted(t *testing.T) {
+	t.Parallel()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	cfg := smallGrowth(t, map[string]int{"value": 1_000_000})
@@ -194,6 +166,7 @@ func TestGrowIsInterrupted(t *testing.T) {
 }
 
 func TestGrowErrorsNameTheRange(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*Config){
 		"one server":    func(c *Config) { c.Subjects = nil },
 		"duration 0s":   func(c *Config) { c.Measure = 0 },

@@ -15,7 +15,10 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // runAWhile runs until something was measured, however slow the machine is.
 func runAWhile(t *testing.T, cfg load.Config, scenario load.Scenario) *load.Result {
@@ -38,7 +41,19 @@ func runAWhile(t *testing.T, cfg load.Config, scenario load.Scenario) *load.Resu
 	return r
 }
 
+// runUntilTimeout reads from a server that does not reply. The short timeout also applies to the handshake, so a stall can cause a retry.
+func runUntilTimeout(t *testing.T, cfg load.Config) (r *load.Result) {
+	t.Helper()
+	servertest.RetrySlower(t, 300*time.Millisecond, func(d time.Duration) (err error) {
+		cfg.ReplyTimeout, cfg.SessionTimeout = d, d+d/3
+		r, err = load.Run(t.Context(), cfg, scenario.Read())
+		return err
+	})
+	return r
+}
+
 func TestFillCreatesEveryKeyOnce(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	for _, threads := range []int{1, 2} {
 		cfg := f.Config()
@@ -58,6 +73,7 @@ func TestFillCreatesEveryKeyOnce(t *testing.T) {
 }
 
 func TestFillTwiceIsRefused(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	benchtest.Run(t, f.Config(), scenario.Fill())
 	r := benchtest.Run(t, f.Config(), scenario.Fill())
@@ -70,12 +86,14 @@ func TestFillTwiceIsRefused(t *testing.T) {
 }
 
 func TestSteadyScenariosAnswerCleanly(t *testing.T) {
+	t.Parallel()
 	mixed, err := scenario.Mixed(50)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Write(), mixed, scenario.CreateDelete(), scenario.Churn()} {
 		t.Run(scenario.Name, func(t *testing.T) {
+			t.Parallel()
 			f := benchtest.StartFake(t, nil)
 			r := runAWhile(t, f.Config(), scenario)
 			if r.Opening.Count != 2 {
@@ -86,6 +104,7 @@ func TestSteadyScenariosAnswerCleanly(t *testing.T) {
 }
 
 func TestIdleSessionsPing(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	cfg := f.Config()
 	cfg.Sessions = 1000 // the fake grants 30 s, so 100 pings a second are due
@@ -115,6 +134,7 @@ func (l *listeners) Done() bool { return l.sent }
 
 // A session that only listens would expire. What keeps it alive is no part of the load.
 func TestSessionsThatListenStayAlive(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	cfg := f.Config()
 	cfg.SessionTimeout = 100 * time.Millisecond
@@ -125,6 +145,7 @@ func TestSessionsThatListenStayAlive(t *testing.T) {
 }
 
 func TestEchoServerIsACeiling(t *testing.T) {
+	t.Parallel()
 	e, err := baseline.StartEcho()
 	if err != nil {
 		t.Fatal(err)
@@ -139,6 +160,7 @@ func TestEchoServerIsACeiling(t *testing.T) {
 }
 
 func TestLargeValues(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	cfg := f.Config()
 	cfg.Keys.Count, cfg.Keys.ValueBytes = 8, 3*(128<<10)+17 // more than three read calls
@@ -147,6 +169,7 @@ func TestLargeValues(t *testing.T) {
 
 // Each way to answer wrongly must fail the run and name what was wrong.
 func TestWrongAnswersFailTheRun(t *testing.T) {
+	t.Parallel()
 	get := wire.OpGet.Code()
 	cases := []struct {
 		name  string
@@ -206,6 +229,7 @@ func TestWrongAnswersFailTheRun(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			f := benchtest.StartFake(t, c.spoil)
 			cfg := f.Config()
 			cfg.Requests = 100
@@ -238,14 +262,15 @@ func TestUnansweredRequestsAreLost(t *testing.T) {
 		}
 	})
 	cfg := benchtest.Config(l.Addr().String())
-	cfg.Duration, cfg.ReplyTimeout, cfg.SkipPrepare = 10*time.Millisecond, time.Second, true
-	r := benchtest.Run(t, cfg, scenario.Read())
+	cfg.Duration, cfg.SkipPrepare = 10*time.Millisecond, true
+	r := runUntilTimeout(t, cfg)
 	if r.Lost != int64(cfg.Sessions*cfg.Window) || r.Err() == nil {
 		t.Errorf("%d lost, want %d; %+v", r.Lost, cfg.Sessions*cfg.Window, r.Messages)
 	}
 }
 
 func TestRunReportsAnUnreachableServer(t *testing.T) {
+	t.Parallel()
 	cfg := load.DefaultConfig()
 	cfg.Servers, cfg.SkipPrepare = []string{benchtest.Nobody(t)}, true
 	if _, err := load.Run(context.Background(), cfg, scenario.Read()); err == nil || !strings.Contains(err.Error(), cfg.Servers[0]) {
@@ -254,6 +279,7 @@ func TestRunReportsAnUnreachableServer(t *testing.T) {
 }
 
 func TestConfigErrorsNameTheRange(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*load.Config){
 		"one server":    func(c *load.Config) { c.Servers = nil },
 		"sessions":      func(c *load.Config) { c.Sessions = load.SessionsMax + 1 },

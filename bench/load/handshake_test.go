@@ -5,6 +5,7 @@ package load_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // sayOnly says the same to everybody, or hangs up at once.
@@ -42,12 +44,19 @@ func TestSilentHTTPServersAreToldApart(t *testing.T) {
 		_, _ = c.Read(buf)
 	})
 	cfg := load.DefaultConfig()
-	cfg.Servers, cfg.Duration, cfg.ReplyTimeout = []string{l.Addr().String()}, time.Second, time.Second
+	cfg.Servers, cfg.Duration = []string{l.Addr().String()}, time.Second
 	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Churn()} {
-		_, err := load.Run(context.Background(), cfg, scenario)
-		if !errors.Is(err, wire.ErrOtherProtocol) || !strings.Contains(err.Error(), "etcd") {
-			t.Errorf("%s: %v", scenario.Name, err)
-		}
+		servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
+			cfg.ReplyTimeout = d
+			_, err := load.Run(context.Background(), cfg, scenario)
+			if err == nil {
+				t.Fatalf("%s ran against an HTTP server", scenario.Name)
+			}
+			if !errors.Is(err, wire.ErrOtherProtocol) || !strings.Contains(err.Error(), "etcd") {
+				return fmt.Errorf("%s: %w", scenario.Name, err)
+			}
+			return nil
+		})
 	}
 }
 

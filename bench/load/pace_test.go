@@ -16,6 +16,7 @@ import (
 // When the server pauses, the latency of requests that became due during the pause includes the delay, even though they could not be
 // sent.
 func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
+	t.Parallel()
 	const pause = 300 * time.Millisecond
 	f := benchtest.StartFake(t, nil)
 	cfg := f.Config()
@@ -45,19 +46,21 @@ func TestOpenLoopCountsTheWaitForASlowServer(t *testing.T) {
 
 // With an automatic window, requests are sent on schedule although the server withholds every reply, but only up to a bound.
 func TestAutoWindowAgainstAStalledServer(t *testing.T) {
+	t.Parallel()
 	release := make(chan struct{})
 	f := benchtest.StartFake(t, func(_ int, _ int32, b []byte) []byte { <-release; return b })
 	defer close(release)
 	cfg := f.Config()
 	cfg.Sessions, cfg.Window, cfg.AutoWindow, cfg.Rate, cfg.SkipPrepare = 1, 1, true, 1e7, true
-	cfg.Requests, cfg.ReplyTimeout, cfg.SessionTimeout = 1e6, 300*time.Millisecond, 400*time.Millisecond
-	r := benchtest.Run(t, cfg, scenario.Read())
+	cfg.Requests = 1e6
+	r := runUntilTimeout(t, cfg)
 	if r.Lost <= 1 || r.Lost > int64(r.Window) || r.RateErr() == nil {
 		t.Errorf("%d requests were outstanding with a window of %d; error %v", r.Lost, r.Window, r.RateErr())
 	}
 }
 
 func TestLateStartIsReported(t *testing.T) {
+	t.Parallel()
 	cfg := benchtest.StartFake(t, nil).Config()
 	cfg.Requests, cfg.Warmup, cfg.StartAt = 10, time.Hour, time.Now().Add(-time.Minute)
 	r := benchtest.Run(t, cfg, scenario.Read())

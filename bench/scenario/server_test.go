@@ -12,52 +12,31 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// startTroupe runs a server inside the test.
-func startTroupe(t *testing.T) load.Config {
-	t.Helper()
-	cfg, _ := startTroupeToStop(t)
-	return cfg
-}
+func TestMain(m *testing.M) { servertest.Main(m) }
 
-// startTroupeToStop does so, and returns what ends the server.
-func startTroupeToStop(t *testing.T) (cfg load.Config, stop func()) {
-	t.Helper()
-	conf, _, err := config.Load("", nil, map[string]string{
-		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": t.TempDir(), "admin.enableServer": "false",
-		"forceSync": "no",
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
-	stop = sync.OnceFunc(s.Stop)
-	t.Cleanup(stop)
-	cfg = load.DefaultConfig()
-	cfg.Servers = []string{s.ClientAddress()}
-	cfg.Sessions, cfg.Window, cfg.Warmup, cfg.Duration = 4, 4, 0, 0
-	cfg.Keys = keyspace.Keyspace{Root: "/bench/troupe", Count: 1500, ValueBytes: 20}
-	return cfg, stop
+// configFor returns the configuration of a short run against a server.
+func configFor(m *servertest.Member) load.Config {
+	cfg := benchtest.Config(m.Address())
+	cfg.Sessions, cfg.Keys = 4, keyspace.Keyspace{Root: "/bench/troupe", Count: 1500, ValueBytes: 20}
+	return cfg
 }
 
 // A server that goes away midway ends a run of any scenario, which says so.
 func TestAServerStoppedMidwayIsReported(t *testing.T) {
+	t.Parallel()
 	multi, err := Multi(3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, scenario := range []load.Scenario{ProdMix(), multi, List(), CreateDeleteOf(wire.EphemeralSequential), Lock(), Queue(), Barrier()} {
 		t.Run(scenario.Name, func(t *testing.T) {
-			cfg, stop := startTroupeToStop(t)
+			t.Parallel()
+			m := servertest.Standalone(t)
+			cfg, stop := configFor(m), sync.OnceFunc(m.Stop)
+			defer stop() // waits for the goroutine below
 			cfg.Duration = time.Minute
 			cfg.Progress = func(p load.Progress) {
 				if p.Scenario == scenario.Name && p.Phase == "measuring" && p.Answers > 0 {
@@ -85,7 +64,8 @@ func runRequests(t *testing.T, cfg load.Config, scenario load.Scenario, requests
 
 // Every scenario must get along with a server that does what it should.
 func TestScenariosOnAServer(t *testing.T) {
-	cfg := startTroupe(t)
+	t.Parallel()
+	cfg := configFor(servertest.Standalone(t))
 	multi, err := Multi(5)
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +98,8 @@ func TestScenariosOnAServer(t *testing.T) {
 
 // Every request of the mix must occur, and sets must fire watches.
 func TestProdMixHasEveryKind(t *testing.T) {
-	cfg := startTroupe(t)
+	t.Parallel()
+	cfg := configFor(servertest.Standalone(t))
 	cfg.Distribution.Name = "zipf"
 	r := runRequests(t, cfg, ProdMix(), 3000)
 	for _, op := range []wire.Op{
@@ -132,7 +113,8 @@ func TestProdMixHasEveryKind(t *testing.T) {
 
 // One directory may hold all keys.
 func TestListOfAllKeys(t *testing.T) {
-	cfg := startTroupe(t)
+	t.Parallel()
+	cfg := configFor(servertest.Standalone(t))
 	cfg.Keys.PerDir = 2000
 	r := runRequests(t, cfg, List(), 20)
 	if r.Answers != 20 {
@@ -142,7 +124,8 @@ func TestListOfAllKeys(t *testing.T) {
 
 // An open loop sends at its rate, however fast the answers come.
 func TestOpenLoop(t *testing.T) {
-	cfg := startTroupe(t)
+	t.Parallel()
+	cfg := configFor(servertest.Standalone(t))
 	cfg.Rate = 1000
 	began := time.Now()
 	r := runRequests(t, cfg, Read(), 200)

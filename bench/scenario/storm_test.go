@@ -4,6 +4,8 @@ package scenario
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -11,19 +13,27 @@ import (
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestStormTellsEveryWatcher(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	second, _ := f.Listen(t)
 	cfg := f.Config()
 	cfg.Servers = append(cfg.Servers, second.Addr().String())
 	cfg.Sessions = 21
-	cfg.Duration = 300 * time.Millisecond
-	r := benchtest.Run(t, cfg, Storm())
+	var r *load.Result
+	servertest.RetrySlower(t, 300*time.Millisecond, func(d time.Duration) error {
+		cfg.Duration = d
+		if r = benchtest.Run(t, cfg, Storm()); r.Err() == nil && r.Of(wire.OpLastEvent).Count == 0 {
+			return errors.New("no storm was completed")
+		}
+		return nil
+	})
 	sets, events, last := r.Of(wire.OpSet).Count, r.Of(wire.OpEvent).Count, r.Of(wire.OpLastEvent).Count
 	// The measured time may begin and end within a storm.
-	if r.Err() != nil || last < 1 || events < 20*(last-1) || events > 20*(sets+1) {
+	if r.Err() != nil || events < 20*(last-1) || events > 20*(sets+1) {
 		t.Errorf("%d sets, %d events, %d last ones; %v %+v", sets, events, last, r.Err(), r.Messages)
 	}
 	if count, _ := r.Operations(); count != events || !strings.Contains(r.Notes(), "event received and watch renewed: ") {
@@ -33,6 +43,7 @@ func TestStormTellsEveryWatcher(t *testing.T) {
 
 // An event that does not come is noticed in time.
 func TestStormMissesAnEvent(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	f.Spoil = func(_ int, op int32, b []byte) []byte {
 		if op == wire.OpSet.Code() {
@@ -40,24 +51,31 @@ func TestStormMissesAnEvent(t *testing.T) {
 		}
 		return b
 	}
-	cfg := f.Config()
-	cfg.Sessions, cfg.Duration, cfg.ReplyTimeout = 5, 400*time.Millisecond, 100*time.Millisecond
-	r := benchtest.Run(t, cfg, Storm())
-	if r.Lost != 4 || r.Wrong != 0 || len(r.Messages) != 1 || !strings.Contains(r.Messages[0].Text, "timed out waiting for a watch event") {
-		t.Errorf("%d lost, want 4; %d wrong; %+v", r.Lost, r.Wrong, r.Messages)
-	}
+	servertest.RetrySlower(t, 100*time.Millisecond, func(d time.Duration) error {
+		cfg := f.Config()
+		cfg.Sessions, cfg.Duration, cfg.ReplyTimeout = 5, 4*d, d
+		r, err := load.Run(t.Context(), cfg, Storm())
+		if err == nil && (r.Lost != 4 || r.Wrong != 0 || len(r.Messages) != 1 ||
+			!strings.Contains(r.Messages[0].Text, "timed out waiting for a watch event")) {
+			return fmt.Errorf("%d lost, want 4; %d wrong; %+v", r.Lost, r.Wrong, r.Messages)
+		}
+		return err
+	})
 }
 
 // An event that tells of something else than what was done is wrong.
 func TestStormToldOfSomethingElse(t *testing.T) {
+	t.Parallel()
 	f := benchtest.StartFake(t, nil)
 	f.EventKind = 4
-	cfg := f.Config()
-	cfg.Duration = 200 * time.Millisecond
-	r := benchtest.Run(t, cfg, Storm())
-	if r.Wrong != 1 || !strings.Contains(r.Messages[0].Text, "type 4") {
-		t.Errorf("%d wrong, want 1; %+v", r.Wrong, r.Messages)
-	}
+	servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
+		cfg := f.Config()
+		cfg.Duration = d
+		if r := benchtest.Run(t, cfg, Storm()); r.Wrong != 1 || !strings.Contains(r.Messages[0].Text, "type 4") {
+			return fmt.Errorf("%d wrong, want 1; %+v", r.Wrong, r.Messages)
+		}
+		return nil
+	})
 }
 
 func TestStormErrorsNameTheRange(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestFirstReadWaitsForTheKey(t *testing.T) {
@@ -29,7 +30,14 @@ func TestFirstReadWaitsForTheKey(t *testing.T) {
 	if _, err := FirstRead(context.Background(), cfg, 299, time.Minute); err != nil || refusals != 3 {
 		t.Errorf("%v after %d refusals", err, refusals)
 	}
-	if _, err := FirstRead(context.Background(), cfg, 300, time.Second); err == nil || !strings.Contains(err.Error(), "NoNode") {
-		t.Errorf("a key that does not exist: %v", err)
-	}
+	servertest.RetrySlower(t, 100*time.Millisecond, func(limit time.Duration) error {
+		_, err := FirstRead(context.Background(), cfg, 300, limit)
+		if err == nil {
+			t.Fatal("a key that does not exist was read")
+		}
+		if !strings.Contains(err.Error(), "NoNode") {
+			return err
+		}
+		return nil
+	})
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func must[T any](value T, err error) T {
@@ -26,12 +26,6 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
-}
-
-func startServer(t *testing.T) string {
-	e := must(server.Embed(t.Context(), server.EmbedOptions{}))
-	t.Cleanup(e.Stop)
-	return e.ConnectString()
 }
 
 func serve(t *testing.T, p *Proxy) (address string, stop func()) {
@@ -58,7 +52,7 @@ func (r raw) Append(dst []byte) []byte { return append(dst, r...) }
 
 func TestRecordingHasNoValuesOrCredentials(t *testing.T) {
 	var file bytes.Buffer
-	address, stop := serve(t, must(New([]string{startServer(t)}, &file)))
+	address, stop := serve(t, must(New([]string{servertest.Standalone(t).Address()}, &file)))
 	ctx, secret := t.Context(), []byte("SECRET")
 	options := client.Options{Servers: []string{address}, Auth: []client.Auth{{Scheme: "digest", Auth: []byte("SECRET:SECRET")}}}
 	c := must(client.Connect(ctx, options))
@@ -108,7 +102,7 @@ func TestFailoverFourLetterWordsAndResumedSessions(t *testing.T) {
 	down := must(net.Listen("tcp", "127.0.0.1:0"))
 	_ = down.Close()
 	var file bytes.Buffer
-	address, stop := serve(t, must(New([]string{down.Addr().String(), startServer(t)}, &file)))
+	address, stop := serve(t, must(New([]string{down.Addr().String(), servertest.Standalone(t).Address()}, &file)))
 	if reply := must(client.FourLetterWord(t.Context(), address, "srvr")); !strings.Contains(reply, "Mode: ") {
 		t.Errorf("srvr: %q", reply)
 	}
@@ -171,7 +165,7 @@ func (f *troubledFile) Write(b []byte) (int, error) {
 }
 
 func TestTrafficContinuesWhenTheFileStallsOrFails(t *testing.T) {
-	upstream := startServer(t)
+	upstream := servertest.Standalone(t).Address()
 	for _, failure := range []error{nil, syscall.ENOSPC} {
 		release := make(chan struct{})
 		file := &troubledFile{trouble: func() error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const (
@@ -19,8 +20,8 @@ const (
 )
 
 func TestCleanupKeepsNodesOfOtherClients(t *testing.T) {
-	address := startServer(t)
-	other, passes := dial(t, address), 0
+	address := servertest.Standalone(t).Address()
+	other, passes := servertest.Connect(t, address), 0
 	_, err := Run(t.Context(), settings(address), func() io.Reader {
 		if passes++; passes == 2 {
 			must(other.Create(t.Context(), "/replay/foreign", nil, client.Persistent))
@@ -34,7 +35,7 @@ func TestCleanupKeepsNodesOfOtherClients(t *testing.T) {
 }
 
 func TestCleanupDeletesNodesOfUnansweredCreates(t *testing.T) {
-	c, l := dial(t, startServer(t)), newLedger()
+	c, l := servertest.Connect(t, servertest.Standalone(t).Address()), newLedger()
 	for _, node := range []string{"/r", "/r/plain", "/r/n-0000000007"} {
 		must(c.Create(t.Context(), node, nil, client.Persistent))
 	}
@@ -47,7 +48,7 @@ func TestCleanupDeletesNodesOfUnansweredCreates(t *testing.T) {
 }
 
 func TestEditedAndJoinedRecordings(t *testing.T) {
-	cfg := settings(startServer(t))
+	cfg := settings(servertest.Standalone(t).Address())
 	if report, err := play(t, cfg, "\ufeff"+headerLine+"\r\n"+createLine+"\n"); err != nil || report.Answers != 1 {
 		t.Errorf("a byte order mark and empty lines give %v", err)
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func must[T any](value T, err error) T {
@@ -30,18 +30,6 @@ func must[T any](value T, err error) T {
 		panic(err)
 	}
 	return value
-}
-
-func startServer(t *testing.T) string {
-	e := must(server.Embed(t.Context(), server.EmbedOptions{}))
-	t.Cleanup(e.Stop)
-	return e.ConnectString()
-}
-
-func dial(t *testing.T, address string) *client.Client {
-	c := must(client.Connect(t.Context(), client.Options{Servers: []string{address}}))
-	t.Cleanup(c.Abandon)
-	return c
 }
 
 // recordWith returns the recording of the clients that work connects to the proxy.
@@ -107,9 +95,10 @@ func contend(ctx context.Context, c *client.Client, seed uint64) {
 }
 
 func TestConcurrentSessionsReplayWithoutDifferences(t *testing.T) {
+	t.Parallel()
 	for _, outsider := range []bool{false, true} {
-		source, ctx := startServer(t), t.Context()
-		direct := dial(t, source)
+		source, ctx := servertest.Standalone(t).Address(), t.Context()
+		direct := servertest.Connect(t, source)
 		must(direct.Create(ctx, "/app", nil, 0))
 		must(direct.Create(ctx, "/app/queue", nil, 0))
 		for range 3 {
@@ -119,7 +108,7 @@ func TestConcurrentSessionsReplayWithoutDifferences(t *testing.T) {
 		file := recordWith(t, source, func(proxy string) {
 			var clients sync.WaitGroup
 			for i := range 4 {
-				c := dial(t, proxy)
+				c := servertest.Connect(t, proxy)
 				clients.Go(func() { contend(ctx, c, uint64(i)) })
 			}
 			if outsider {
@@ -134,7 +123,7 @@ func TestConcurrentSessionsReplayWithoutDifferences(t *testing.T) {
 		if r.Wrong > 0 || r.Answers < 900 || s.Events == 0 || s.InitialNodes < 3 || outsider && s.Adjustments == 0 {
 			t.Errorf("outsider %v: %s%v", outsider, r.Text(), s.Differences)
 		}
-		if names := must(dial(t, source).ChildNames(ctx, "/")); len(names) != 2 {
+		if names := must(servertest.Connect(t, source).ChildNames(ctx, "/")); len(names) != 2 {
 			t.Errorf("the root has the children %v afterwards", names)
 		}
 	}
@@ -162,9 +151,10 @@ func tamper(t *testing.T, upstream string, change func(frame []byte) []byte) str
 }
 
 func TestAServerThatAnswersDifferentlyIsCaught(t *testing.T) {
-	address, ctx := startServer(t), t.Context()
+	t.Parallel()
+	address, ctx := servertest.Standalone(t).Address(), t.Context()
 	file := recordWith(t, address, func(proxy string) {
-		c := dial(t, proxy)
+		c := servertest.Connect(t, proxy)
 		must(c.Create(ctx, "/parent", nil, 0))
 		must(c.Create(ctx, "/parent/child", make([]byte, 777), 0))
 		_, _, _ = c.GetW(ctx, "/parent/child")
@@ -222,7 +212,7 @@ func script(lines ...string) string {
 }
 
 func TestExpiryContainersAndRefusedRequests(t *testing.T) {
-	address := startServer(t)
+	address := servertest.Standalone(t).Address()
 	cfg := settings(address)
 	cfg.Keep, cfg.Speed = true, 1
 	r := must(play(t, cfg, script(
@@ -244,7 +234,7 @@ func TestExpiryContainersAndRefusedRequests(t *testing.T) {
 	if _, err := play(t, settings(address), script(`a "op":"sync","path":"/"`)); !errors.Is(err, messages.ErrNodeExists) {
 		t.Errorf("an existing root gives %v", err)
 	}
-	if stat := must(dial(t, address).Exists(t.Context(), "/replay/old")); stat.Version != 1 || stat.DataLength != 3 {
+	if stat := must(servertest.Connect(t, address).Exists(t.Context(), "/replay/old")); stat.Version != 1 || stat.DataLength != 3 {
 		t.Errorf("got %+v", stat)
 	}
 }
@@ -257,7 +247,7 @@ func TestClosingDoesNotPreemptTheDeletionOfAnEphemeralNode(t *testing.T) {
 	}
 	file := script(append(lines, `b "op":"delete","path":"/e","version":-1`)...) +
 		`{"type":"request","session":"a","at_us":5,"answered_us":9000,"zxid":900,"op":"closeSession"}` + "\n"
-	if r := must(play(t, settings(startServer(t)), file)); r.Wrong > 0 || r.Answers != 53 {
+	if r := must(play(t, settings(servertest.Standalone(t).Address()), file)); r.Wrong > 0 || r.Answers != 53 {
 		t.Errorf("%s%v", r.Text(), r.Replay.Differences)
 	}
 }

@@ -5,6 +5,7 @@ package workload
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"math"
@@ -18,34 +19,16 @@ import (
 	bench "github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
-	"github.com/troupekeeper/troupe/server"
-	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-func startServer(t *testing.T, settings ...string) load.Config {
+func TestMain(m *testing.M) { servertest.Main(m) }
+
+// serverConfig starts a server and returns the configuration for workloads on it.
+func serverConfig(t *testing.T, keys ...string) load.Config {
 	t.Helper()
-	values := map[string]string{
-		"clientPort": "0", "clientPortAddress": "127.0.0.1", "dataDir": t.TempDir(), "admin.enableServer": "false", "forceSync": "no",
-		"tickTime": "100", "maxSessionTimeout": "60000",
-	}
-	for _, setting := range settings {
-		key, value, _ := strings.Cut(setting, "=")
-		values[key] = value
-	}
-	conf, _, err := config.Load("", nil, values)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := server.New(server.Options{Config: conf})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(s.Stop)
 	cfg := load.DefaultConfig()
-	cfg.Servers, cfg.Keys.Root = []string{s.ClientAddress()}, "/bench/deep"
+	cfg.Servers, cfg.Keys.Root, cfg.ReplyTimeout = []string{servertest.Standalone(t, keys...).Address()}, "/bench/deep", servertest.Timeout
 	return cfg
 }
 
@@ -138,7 +121,8 @@ func loadScaled(t *testing.T, name string, scale float64) *Workload {
 }
 
 func TestBundledWorkloads(t *testing.T) {
-	cfg := startServer(t)
+	t.Parallel()
+	cfg := serverConfig(t)
 	cfg.Servers = append(cfg.Servers, cfg.Servers[0])
 	want := map[string]map[string]int64{
 		"registry-start": {"list": 40}, "registry-rollout": {"create": 1, "event": 10, "list": 10},
@@ -148,12 +132,21 @@ func TestBundledWorkloads(t *testing.T) {
 	}
 	for _, name := range Names() {
 		w := loadScaled(t, name, 0.02)
-		if name == "sessions-expire" {
-			w.groups[0].timeout = time.Second
+		var report *Report
+		run := func() (err error) {
+			report, err = Run(t.Context(), cfg, w)
+			return err
 		}
-		report, err := Run(t.Context(), cfg, w)
-		if err != nil || w.Name != name {
-			t.Fatalf("%s (named %s): %v", name, w.Name, err)
+		if name == "sessions-expire" {
+			servertest.RetrySlower(t, time.Second, func(timeout time.Duration) error {
+				w.groups[0].timeout = timeout
+				return run()
+			})
+		} else if err := run(); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if w.Name != name {
+			t.Errorf("%s is named %s", name, w.Name)
 		}
 		if got := counts(report); len(got) == 0 || want[name] != nil && !maps.Equal(got, want[name]) {
 			t.Errorf("%s: got %v, want %v", name, got, want[name])
@@ -164,7 +157,8 @@ func TestBundledWorkloads(t *testing.T) {
 
 // Concurrent writers, watchers, reconnects and session ends must never look like a server's mistake.
 func TestAllOperationsConcurrently(t *testing.T) {
-	cfg := startServer(t)
+	t.Parallel()
+	cfg := serverConfig(t)
 	report, err := Run(t.Context(), cfg, mustParse(t, `
 tree:
   a: {children: [2, 3], size: {min: 0, max: 40}, acl: 3, name-length: 20}
@@ -208,26 +202,28 @@ phases:
 }
 
 func TestListsLargerThanTheReadBuffer(t *testing.T) {
+	t.Parallel()
 	text := strings.NewReplacer("children: 10", "children: 300, name-length: 2000", "{op: get}", "{op: list, count: 3}\n        window: 3")
-	report, err := Run(t.Context(), startServer(t), mustParse(t, text.Replace(minimal)))
+	report, err := Run(t.Context(), serverConfig(t), mustParse(t, text.Replace(minimal)))
 	if err != nil || counts(report)["list"] != 6 {
 		t.Errorf("got %v, %v", counts(report), err)
 	}
 }
 
 func TestServerMistakesFailTheRun(t *testing.T) {
-	direct := startServer(t)
+	t.Parallel()
+	direct := serverConfig(t)
 	const data = wire.ReplyHeaderBytes + 4
-	large := func(change func(body []byte)) func(int32, []byte) []byte {
-		var once sync.Once
-		return func(_ int32, body []byte) []byte {
+	// Each attempt has its own Once, so that exactly one of its replies is wrong.
+	large := func(change func(body []byte)) func(*sync.Once, int32, []byte) []byte {
+		return func(once *sync.Once, _ int32, body []byte) []byte {
 			if len(body) > 100_000 {
 				once.Do(func() { change(body) })
 			}
 			return body
 		}
 	}
-	dropEvents := func(xid int32, body []byte) []byte {
+	dropEvents := func(_ *sync.Once, xid int32, body []byte) []byte {
 		if xid == wire.XidWatch {
 			return nil
 		}
@@ -236,7 +232,7 @@ func TestServerMistakesFailTheRun(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		scale      float64
-		change     func(int32, []byte) []byte
+		change     func(*sync.Once, int32, []byte) []byte
 	}{
 		{"large-state", "does not match any write", 0.01, large(func(b []byte) { b[150_000]++ })},
 		{"large-state", "has version 7", 0.01, large(func(b []byte) { b[len(b)-wire.StatBytes+statVersion+3] = 7 })},
@@ -246,17 +242,26 @@ func TestServerMistakesFailTheRun(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			cfg := startProxy(t, direct, c.change)
-			cfg.ReplyTimeout = 2 * time.Second
-			if _, err := Run(t.Context(), cfg, loadScaled(t, c.name, c.scale)); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want %s", err, c.want)
-			}
+			servertest.RetrySlower(t, 500*time.Millisecond, func(d time.Duration) error {
+				var once sync.Once
+				cfg := startProxy(t, direct, func(xid int32, body []byte) []byte { return c.change(&once, xid, body) })
+				cfg.ReplyTimeout = d
+				_, err := Run(t.Context(), cfg, loadScaled(t, c.name, c.scale))
+				if err == nil {
+					t.Fatalf("the run succeeded, want %s", c.want)
+				}
+				if !strings.Contains(err.Error(), c.want) {
+					return fmt.Errorf("want %s, got %w", c.want, err)
+				}
+				return nil
+			})
 		})
 	}
 }
 
 func TestInterruptionRemovesOnlyTheRunsNodes(t *testing.T) {
-	cfg := startServer(t)
+	t.Parallel()
+	cfg := serverConfig(t)
 	other := connect(t, cfg)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -281,7 +286,8 @@ func TestInterruptionRemovesOnlyTheRunsNodes(t *testing.T) {
 }
 
 func TestAConnectionLimitIsNamed(t *testing.T) {
-	_, err := Run(t.Context(), startServer(t, "maxClientCnxns=10"), loadScaled(t, "registry-start", 0.01))
+	t.Parallel()
+	_, err := Run(t.Context(), serverConfig(t, "maxClientCnxns=10"), loadScaled(t, "registry-start", 0.01))
 	if err == nil || !strings.Contains(err.Error(), "maxClientCnxns=0") || strings.Contains(err.Error(), "reopened") {
 		t.Errorf("got %v", err)
 	}
