@@ -1,14 +1,13 @@
-package server
+package server_test
 
 import (
-	"context"
-	"io"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -18,74 +17,63 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // A leader that has lost its followers provides a backup only with allow_incomplete, and marks it as incomplete.
 func TestBackupWithoutAQuorum(t *testing.T) {
-	e, err := Embed(t.Context(), EmbedOptions{Servers: 2, Keys: map[string]string{"DigestAuthenticationProvider.superDigest": superDigest}})
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys(superDigest)})
+	c := e.Connect()
+	_, err := c.Create(t.Context(), "/kept", nil, client.Persistent)
 	disktest.Must(t, err)
-	t.Cleanup(e.Stop)
-	c := connectTo(t, e.Addresses()...)
-	_, err = c.Create(t.Context(), "/kept", nil, client.Persistent)
-	disktest.Must(t, err)
-	disktest.Must(t, c.Close())
+	disktest.Must(t, c.CloseSession(servertest.Context(t)))
 	leader := e.Leader()
-	e.StopServer(3 - leader)
-	admin := "http://" + e.Server(leader).AdminAddress()
+	e.Follower().Stop()
 	for _, route := range []string{"/backup", "/commands/snapshot"} {
-		if status, _, body := get(t, admin+route); status != http.StatusServiceUnavailable || !strings.Contains(body, "--allow-incomplete") {
-			t.Errorf("%s: %d %.200q", route, status, body)
+		if r := get(leader, route); r.Status != http.StatusServiceUnavailable || !strings.Contains(r.Body, "--allow-incomplete") {
+			t.Errorf("%s: %d %.200q", route, r.Status, r.Body)
 		}
 	}
-	e.StopServer(leader)
-	stopped, cancel := context.WithCancel(t.Context())
-	cancel()
-	_ = e.StartServer(stopped, leader) // it cannot become ready
-	// no credentials are needed, because / is open to everyone
-	response, err := http.Get("http://" + e.Server(leader).AdminAddress() + "/backup?allow_incomplete")
-	disktest.Must(t, err)
-	defer response.Body.Close()
-	header := response.Header
-	if response.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(response.Body)
-		t.Fatalf("%s: %s", response.Status, text)
+	leader.Stop()
+	leader.Start()
+	r := leader.HTTP(http.MethodGet, "/backup?allow_incomplete", "") // no credentials are needed, because / is open to everyone
+	if r.Status != http.StatusOK {
+		t.Fatalf("%d: %s", r.Status, r.Body)
 	}
 	fsys := disktest.New(t, "/saved")
-	_, err = file.Save(fsys, "/saved/file", response.Body, nil)
+	_, err = file.Save(fsys, "/saved/file", strings.NewReader(r.Body), nil)
 	disktest.Must(t, err)
 	tree, info, err := file.LoadTree(fsys, "/saved/file", nil)
 	disktest.Must(t, err)
 	_, kept := tree.LookupString("/kept")
-	if !kept || !info.Incomplete || info.Ensemble == 0 || header.Get("Troupe-Possibly-Incomplete") == "" {
-		t.Errorf("has the node: %v; %+v; %v", kept, info, header)
+	if !kept || !info.Incomplete || info.Ensemble == 0 || r.Header.Get("Troupe-Possibly-Incomplete") == "" {
+		t.Errorf("has the node: %v; %+v; %v", kept, info, r.Header)
 	}
 }
 
 // Two ensembles that share a backup directory keep separate schedules and retention, and a restore starts a new timeline with its own
 // backup.
 func TestSchedulesShareADirectory(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	start := func() (*Server, *backup.Schedule) {
-		e, err := Embed(t.Context(), EmbedOptions{
-			Dir: t.TempDir(), Keys: map[string]string{"DigestAuthenticationProvider.superDigest": superDigest},
-		})
-		disktest.Must(t, err)
-		t.Cleanup(e.Stop)
-		return e.Server(1), backups.NewSchedule(e.Server(1).env, dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
+	start := func() (*servertest.Member, *backup.Schedule) {
+		m := servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys(superDigest)}).Members[0]
+		return m, backups.NewSchedule(m.Server().Env(), dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	}
 	other, otherSchedule := start()
 	otherSchedule.Check(t.Context())
 	ours, schedule := start()
-	disktest.Must(t, connectTo(t, ours.ClientAddress()).Close())
+	disktest.Must(t, ours.Connect().CloseSession(servertest.Context(t)))
 	schedule.Check(t.Context())
-	fork := ours.view.Load().LastZxid()
-	status, _, body := post(t, "http://"+ours.AdminAddress()+"/restore?at_zxid="+fork.String(), nil)
-	if status != http.StatusOK {
-		t.Fatalf("restore: %d %s", status, body)
+	fork := ours.Server().Env().View().LastZxid()
+	if r := post(ours, "/restore?at_zxid="+fork.String(), ""); r.Status != http.StatusOK {
+		t.Fatalf("restore: %d %s", r.Status, r.Body)
 	}
 	schedule.Check(t.Context())
+	id := func(m *servertest.Member) messages.EnsembleID { return m.Server().Env().Store.EnsembleID() }
 	files, _, err := archive.List(disk.OSFS{}, dir)
-	if len(files) != 2 || files[0].Info.Ensemble != other.store.EnsembleID() || files[1].Info.Ensemble != ours.store.EnsembleID() {
+	if len(files) != 2 || files[0].Info.Ensemble != id(other) || files[1].Info.Ensemble != id(ours) {
 		t.Fatalf("%+v, %v", files, err)
 	}
 	if line := files[1].Info.Timeline; !persistence.IsRestore(line.Start) || line.Fork != fork {
@@ -95,10 +83,11 @@ func TestSchedulesShareADirectory(t *testing.T) {
 
 // A panic in the schedule counts as a failure, and the schedule retries on the injected clock.
 func TestScheduleSurvivesAPanic(t *testing.T) {
+	t.Parallel()
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 1})
 	checks, again := 0, make(chan struct{})
-	schedule := backup.NewSchedule(s.server.env.Backups, backup.ScheduleOptions{
-		FS: s.disk, Dir: backupDir, Store: s.server.store, Applied: s.server.view.Load().LastZxid,
+	schedule := backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
+		FS: s.disk, Dir: backupDir, Store: s.env.Store, Applied: s.env.View().LastZxid,
 		Now: func() time.Time { return time.Now().Add(time.Duration(checks) * time.Hour) },
 		Leads: func() bool {
 			if checks++; checks == 1 {
@@ -109,11 +98,11 @@ func TestScheduleSurvivesAPanic(t *testing.T) {
 			return false
 		},
 	})
-	world := s.server.runtime.World
+	world := s.env.Runtime.World
 	world.Clock = shortTimerClock{world.Clock}
 	rt := engine.NewRuntime(world)
 	stop := schedule.Start(rt)
-	<-again
+	servertest.Receive(t, "the schedule retries", again)
 	stop()
 	if schedule.Failures() != 1 || rt.Panics() != 1 {
 		t.Errorf("%d failures, %d panics", schedule.Failures(), rt.Panics())

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -12,25 +12,23 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestMembersCallEachOther calls all members of an ensemble over the channel that admin commands use.
 func TestMembersCallEachOther(t *testing.T) {
-	e, err := Embed(t.Context(), EmbedOptions{Servers: 2, Observers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	for n := 1; n <= 3; n++ {
-		e.Server(n).members.Handle("test", func(_ context.Context, r *members.Request, answer io.Writer) error {
-			_, err := io.WriteString(answer, strconv.Itoa(10*n+int(r.From)))
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1})
+	for _, m := range e.Members {
+		m.Server().Env().Members.Handle("test", func(_ context.Context, r *members.Request, answer io.Writer) error {
+			_, err := io.WriteString(answer, strconv.Itoa(10*m.ID+int(r.From)))
 			return err
 		})
 	}
-	for n := 1; n <= 3; n++ {
-		for i, a := range members.AskAll[int](t.Context(), e.Server(n).members, "test", nil) {
-			if want := 10*(i+1) + n; a.Err != nil || a.Value != want {
-				t.Errorf("server %d asked: %+v, want %d", n, a, want)
+	for _, m := range e.Members {
+		for i, a := range members.AskAll[int](t.Context(), m.Server().Env().Members, "test", nil) {
+			if want := 10*(i+1) + m.ID; a.Err != nil || a.Value != want {
+				t.Errorf("%v received %+v, want %d", m, a, want)
 			}
 		}
 	}
@@ -43,17 +41,17 @@ func TestOnlyMembersMayCall(t *testing.T) {
 	const private = "/private-name"
 	list[0].mustWrite(private)
 	list[0].mustHave(private)
-	target := list[0].server
-	names := target.members.Names()
+	target := list[0].env()
+	names := target.Members.Names()
 	if !slices.Contains(names, "backup") || !slices.Contains(names, "restore") {
 		t.Fatalf("the registered calls are %v", names)
 	}
 	open := []string{"join.enter", "join.look", "members.confirm", "recovery.state", "standing", "status", "status-stages"}
-	for _, claimed := range []messages.ServerID{0, 77, list[1].server.members.Self()} {
+	for _, claimed := range []messages.ServerID{0, 77, list[1].env().Members.Self()} {
 		calls := members.New(members.Options{Self: claimed})
-		root := target.runtime.System.Root
+		root := target.Runtime.System.Root
 		self := link.Identity{ID: claimed, Incarnation: 1}
-		pid := root.Spawn(call.NewActor(target.runtime, call.Options{Self: self, Network: link.NewTCP(link.DefaultTCPOptions())}))
+		pid := root.Spawn(call.NewActor(target.Runtime, call.Options{Self: self, Network: link.NewTCP(link.DefaultTCPOptions())}))
 		calls.Connect(root, pid)
 		for _, name := range names {
 			r, err := calls.CallAt(t.Context(), list[0].joinAddress(), name, struct{}{}, nil)

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -6,16 +6,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // blockedConsumer is an ensemble with a consumer of /app whose calls block until `open` is closed.
 type blockedConsumer struct {
-	*Embedded
+	*servertest.Ensemble
 	t    *testing.T
 	open chan struct{}
 	call chan context.Context // of the first call of Process
@@ -45,18 +45,14 @@ func newBlockedConsumer(t *testing.T, servers int, keys map[string]string) *bloc
 		}
 		return nil
 	}}.Spec()
-	var err error
-	if b.Embedded, err = Embed(t.Context(), EmbedOptions{Servers: servers, Keys: keys, Stages: []custom.Spec{spec}}); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(b.Stop)
+	b.Ensemble = servertest.Start(t, servertest.Options{Voters: servers, Keys: keys, Stages: []custom.Spec{spec}})
 	return b
 }
 
 // write creates /app and then changes it, with n transactions of the given size in total.
 func (b *blockedConsumer) write(n, size int) {
 	b.t.Helper()
-	c, data := connectTo(b.t, b.Address(b.Leader())), make([]byte, size)
+	c, data := b.Leader().Connect(), make([]byte, size)
 	_, err := c.Create(b.t.Context(), "/app", data, client.Persistent)
 	for i := 1; i < n && err == nil; i++ {
 		_, err = c.Set(b.t.Context(), "/app", data, -1)
@@ -70,19 +66,15 @@ func (b *blockedConsumer) write(n, size int) {
 func (b *blockedConsumer) drain() (seen []string) {
 	b.t.Helper()
 	close(b.open)
-	if _, err := connectTo(b.t, b.Addresses()...).Create(b.t.Context(), "/app/last", nil, client.Persistent); err != nil {
+	if _, err := b.Connect().Create(b.t.Context(), "/app/last", nil, client.Persistent); err != nil {
 		b.t.Fatal(err)
 	}
-	for deadline := time.After(time.Minute); ; {
-		select {
-		case path := <-b.seen:
-			if path == "/app/last" {
-				return seen
-			}
-			seen = append(seen, path)
-		case <-deadline:
-			b.t.Fatalf("the consumer has received only %v", seen)
+	for {
+		path := servertest.Receive(b.t, fmt.Sprintf("the consumer receives more than %d changes", len(seen)), b.seen)
+		if path == "/app/last" {
+			return seen
 		}
+		seen = append(seen, path)
 	}
 }
 
@@ -92,18 +84,19 @@ func TestConsumerBacklogOutlivesPurging(t *testing.T) {
 	const writes = 300 // of 64 KiB, which is more log than a learner is otherwise sent
 	for _, retain := range []string{"4096", "0"} {
 		b := newBlockedConsumer(t, 3, map[string]string{"snapCount": "20", "commitLogCount": "1", "stage.sink.retainMiB": retain})
-		next := b.Leader()%3 + 1
-		b.StopServer(next)
+		next := b.Follower()
+		next.Stop()
 		b.write(writes, 64<<10)
-		if err := b.StartServer(t.Context(), next); err != nil {
-			t.Fatal(err)
-		}
-		connectTo(t, b.Address(next))
-		blocked := <-b.call
-		if err := b.Server(b.Leader()).MoveLeader(t.Context(), messages.ServerID(next)); err != nil {
-			t.Fatal(err)
-		}
-		<-blocked.Done() // otherwise the former leader could still deliver its batch
+		next.Restart()
+		next.Connect()
+		blocked := servertest.Receive(t, "the consumer is called", b.call)
+		servertest.Await(t, "the returned member leads", func() error { // a transfer has a short timeout
+			if leader := b.Leader(); leader != next {
+				return leader.Server().MoveLeader(t.Context(), messages.ServerID(next.ID))
+			}
+			return nil
+		})
+		servertest.Receive(t, "the call is canceled", blocked.Done()) // otherwise the former leader could still deliver its batch
 		seen := b.drain()
 		if retain == "0" && (slices.Index(seen, "gap") != 0 || slices.Contains(seen[1:], "gap")) {
 			t.Errorf("without retention the consumer received %v, want one gap first", seen)
@@ -111,38 +104,33 @@ func TestConsumerBacklogOutlivesPurging(t *testing.T) {
 		if retain != "0" && !slices.Equal(seen, slices.Repeat([]string{"/app"}, writes)) {
 			t.Errorf("the consumer received %d changes, want %d: %.100s", len(seen), writes, fmt.Sprint(seen))
 		}
-		b.Stop()
+		b.StopAll()
 	}
 }
 
 func TestConsumerIsNotifiedOfARestore(t *testing.T) {
 	t.Parallel()
-	keys := map[string]string{"DigestAuthenticationProvider.superDigest": superDigest}
-	plain, err := Embed(t.Context(), EmbedOptions{Keys: keys})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(plain.Stop)
-	if _, err := connectTo(t, plain.Addresses()...).Create(t.Context(), "/app", nil, client.Persistent); err != nil {
+	keys := servertest.Keys(superDigest)
+	plain := servertest.Standalone(t, superDigest)
+	if _, err := plain.Connect().Create(t.Context(), "/app", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
 	for _, servers := range []int{1, 3} {
 		for _, hasPosition := range []bool{true, false} {
 			b := newBlockedConsumer(t, servers, keys)
 			b.write(2, 1)
-			leader := b.Server(b.Leader())
-			source, want := plain.Server(1), "gap"
+			leader := b.Leader()
+			source, want := plain, "gap"
 			if hasPosition {
 				source, want = leader, "/app /app gap"
 			}
-			_, _, backup := get(t, "http://"+source.AdminAddress()+"/backup")
-			if status, _, text := post(t, "http://"+leader.AdminAddress()+"/restore", []byte(backup)); status != 200 {
-				t.Fatalf("%d %s", status, text)
+			if r := post(leader, "/restore", get(source, "/backup").Body); r.Status != 200 {
+				t.Fatalf("%d %s", r.Status, r.Body)
 			}
 			if seen := strings.Join(b.drain(), " "); !strings.HasSuffix(want, seen) || !strings.HasSuffix(seen, "gap") {
 				t.Errorf("%d servers, position in the backup: %v: received %q, want %q", servers, hasPosition, seen, want)
 			}
-			b.Stop()
+			b.StopAll()
 		}
 	}
 }

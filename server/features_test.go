@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -12,16 +12,15 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/client"
@@ -30,6 +29,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -54,26 +54,19 @@ func (b *bell) start(env *command.Environment) (feature.Parts, error) {
 	}, nil
 }
 
-// embedWithFeatures starts three members with edited lists of features, the viewer vera and the operator otto.
-func embedWithFeatures(t *testing.T, log zerolog.Logger, edit func(n int, list []starter) []starter) *Embedded {
+// startWithFeatures starts three members with edited lists of features, the viewer vera and the operator otto.
+func startWithFeatures(t *testing.T, edit func(n int, list []server.Starter) []server.Starter) *servertest.Ensemble {
 	t.Helper()
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := Embed(t.Context(), EmbedOptions{
-		Servers: 3, Log: log,
-		Keys: map[string]string{
-			"initLimit": "600", "syncLimit": "600",
-			"admin.viewers": "digest:" + digest.ID("vera:pw"), "admin.operators": "digest:" + digest.ID("otto:pw"),
+	return servertest.Start(t, servertest.Options{
+		Voters: 3, Keys: servertest.Keys("admin.viewers=digest:"+digest.ID("vera:pw"), "admin.operators=digest:"+digest.ID("otto:pw")),
+		Change: func(m *servertest.Member, o *server.Options) {
+			o.EditFeatures(func(list []server.Starter) []server.Starter { return edit(m.ID, list) })
 		},
-		Change: func(n int, o *Options) { o.editFeatures = func(list []starter) []starter { return edit(n, list) } },
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return e
 }
 
 // requestAs sends a request to an admin port or client port. The status code is 0 if there is no response.
@@ -99,15 +92,16 @@ func requestAs(ctx context.Context, user, method, url string, header http.Header
 	return r.StatusCode, string(text)
 }
 
-// factsForNonMember returns the response of s to a status call from a server that is not a member.
-func factsForNonMember(t *testing.T, s *Server) string {
+// factsForNonMember returns the response of m to a status call from a server that is not a member.
+func factsForNonMember(t *testing.T, m *servertest.Member) string {
 	t.Helper()
-	calls, root := members.New(members.Options{Self: 77}), s.runtime.System.Root
+	runtime := m.Server().Env().Runtime
+	calls, root := members.New(members.Options{Self: 77}), runtime.System.Root
 	o := call.Options{Self: link.Identity{ID: 77, Incarnation: 1}, Network: link.NewTCP(link.DefaultTCPOptions())}
-	pid := root.Spawn(call.NewActor(s.runtime, o))
-	defer s.stopActor(pid)
+	pid := root.Spawn(call.NewActor(runtime, o))
+	defer func() { _ = root.StopFuture(pid).Wait() }()
 	calls.Connect(root, pid)
-	r, err := calls.CallAt(t.Context(), s.ports.election.Addr(), "status", nil, nil)
+	r, err := calls.CallAt(t.Context(), (&joiner{m, t}).joinAddress(), "status", nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,12 +115,7 @@ func factsForNonMember(t *testing.T, s *Server) string {
 
 func TestBackupScheduleHasMetrics(t *testing.T) {
 	t.Parallel()
-	e, err := Embed(t.Context(), EmbedOptions{Keys: map[string]string{"backup.dir": "/backups"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	_, body := requestAs(t.Context(), "vera", http.MethodGet, "http://"+e.Server(1).AdminAddress()+"/metrics", nil)
+	body := servertest.Standalone(t, "backup.dir=/backups").HTTP(http.MethodGet, "/metrics", "").Body
 	for _, name := range []string{"troupe_backup_failures_total", "troupe_backup_last_success_timestamp_seconds"} {
 		if !strings.Contains(body, "\n"+name+" ") {
 			t.Errorf("the metrics lack %s", name)
@@ -137,7 +126,7 @@ func TestBackupScheduleHasMetrics(t *testing.T) {
 func TestFeatureHasAllFiveParts(t *testing.T) {
 	t.Parallel()
 	var b bell
-	e := embedWithFeatures(t, zerolog.Nop(), func(n int, list []starter) []starter {
+	e := startWithFeatures(t, func(n int, list []server.Starter) []server.Starter {
 		if n != 2 {
 			return list
 		}
@@ -146,10 +135,9 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 	if n := b.running.Load(); n != 1 {
 		t.Fatalf("%d instances of the feature are running, want 1", n)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	adminPort := "http://" + e.Server(2).AdminAddress()
-	for _, port := range []string{adminPort, clientport.Scheme + "://" + e.Address(2)} {
+	ctx := servertest.Context(t)
+	adminPort := "http://" + e.Members[1].AdminAddress()
+	for _, port := range []string{adminPort, clientport.Scheme + "://" + e.Members[1].Address()} {
 		for _, c := range []struct {
 			user, query, site string
 			want              int
@@ -170,24 +158,24 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 	}
 	want := status.Finding{
 		Code: "bell_rang", Severity: status.Degraded, Member: 2, Next: "troupe help bells",
-		Text: "server 2 (" + e.Address(2) + "): the bell has rung",
+		Text: "server 2 (" + e.Members[1].Address() + "): the bell has rung",
 	}
-	for n := 1; n <= 2; n++ {
+	for _, m := range e.Members[:2] {
 		var report status.Report
 		for !slices.Contains(report.Findings, want) { // a report omits a member that responds late
-			code, body := requestAs(ctx, "vera", http.MethodGet, "http://"+e.Server(n).AdminAddress()+"/status", nil)
+			code, body := requestAs(ctx, "vera", http.MethodGet, "http://"+m.AdminAddress()+"/status", nil)
 			if code != http.StatusOK || json.Unmarshal([]byte(body), &report) != nil {
-				t.Fatalf("server %d: %d %s; its last findings were %+v", n, code, body, report.Findings)
+				t.Fatalf("%v: %d %s; its last findings were %+v", m, code, body, report.Findings)
 			}
 		}
 		if report.Verdict == status.OK {
-			t.Errorf("server %d reports ok despite the finding", n)
+			t.Errorf("%v reports ok despite the finding", m)
 		}
 	}
-	if facts := factsForNonMember(t, e.Server(2)); !strings.Contains(facts, want.Code) || strings.Contains(facts, "has rung") {
+	if facts := factsForNonMember(t, e.Members[1]); !strings.Contains(facts, want.Code) || strings.Contains(facts, "has rung") {
 		t.Errorf("a server that is not a member must receive the code without the text: %s", facts)
 	}
-	e.Stop()
+	e.StopAll()
 	if n := b.running.Load(); n != 0 {
 		t.Errorf("%d instances of the feature are running after Stop", n)
 	}
@@ -199,7 +187,7 @@ type featureTrace struct {
 	atStop           func() // may be nil
 }
 
-func (f *featureTrace) insert(list []starter) []starter {
+func (f *featureTrace) insert(list []server.Starter) []server.Starter {
 	for i := len(list); i >= 0; i-- {
 		list = slices.Insert(list, i, func(*command.Environment) (feature.Parts, error) {
 			f.started = append(f.started, i)
@@ -225,35 +213,28 @@ func (f *featureTrace) check(t *testing.T, markers int) {
 // TestOrderOfFeatures checks that a leader transfers leadership, then closes its admin port, and closes its client port last.
 func TestOrderOfFeatures(t *testing.T) {
 	t.Parallel()
-	var transferFailed atomic.Bool // the transfer has a short timeout, which a loaded machine can reach
-	log := zerolog.New(io.Discard).Hook(zerolog.HookFunc(func(_ *zerolog.Event, _ zerolog.Level, text string) {
-		if strings.HasPrefix(text, "failed to transfer leadership before shutdown") {
-			transferFailed.Store(true)
-		}
-	}))
 	traces := map[int]*featureTrace{}
-	e := embedWithFeatures(t, log, func(n int, list []starter) []starter {
+	e := startWithFeatures(t, func(n int, list []server.Starter) []server.Starter {
 		traces[n] = &featureTrace{}
 		return slices.Insert(traces[n].insert(list), 0, new(bell).start)
 	})
-	n := e.Leader()
-	if n == 0 {
-		t.Fatal("the ensemble has no leader")
-	}
-	s := e.Server(n)
+	m := e.Leader()
+	s := m.Server()
 	var states []string
-	traces[n].atStop = func() {
-		leads := s.board.Status().State == messages.Leading && !transferFailed.Load()
+	traces[m.ID].atStop = func() {
+		// The transfer has a short timeout, which a loaded machine can reach.
+		transferFailed := strings.Contains(m.Log(), "failed to transfer leadership before shutdown")
+		leads := s.Env().Board.Status().State == messages.Leading && !transferFailed
 		code, _ := requestAs(t.Context(), "otto", http.MethodPost, "http://"+s.AdminAddress()+"/bell", nil)
-		conn, err := net.Dial("tcp", e.Address(n))
+		conn, err := net.Dial("tcp", m.Address())
 		if err == nil {
 			defer conn.Close()
 		}
 		states = append(states, fmt.Sprintf("leader=%t admin=%t clients=%t", leads, code == http.StatusOK, err == nil))
 	}
-	e.StopServer(n)
+	m.Stop()
 	s.Stop()
-	traces[n].check(t, len(s.features())+1)
+	traces[m.ID].check(t, s.FeatureCount()+1)
 	want := []string{"leader=true admin=true clients=true", "leader=false admin=true clients=true", "leader=false admin=false clients=true"}
 	if got := slices.Compact(states); !slices.Equal(got, want) {
 		t.Errorf("the states were %q, want %q", got, want)
@@ -268,9 +249,9 @@ func TestFailedStartOfFeature(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := Options{Config: conf, FS: disk.NewMemFS()}
-	create := func() *Server {
-		s, err := New(o)
+	o := server.Options{Config: conf, FS: disk.NewMemFS()}
+	create := func() *server.Server {
+		s, err := server.New(o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -279,9 +260,11 @@ func TestFailedStartOfFeature(t *testing.T) {
 	}
 	unstarted := create()
 	unstarted.Stop()
-	fail := func(want string, position int, start starter) {
+	fail := func(want string, position int, start server.Starter) {
 		var trace featureTrace
-		o.editFeatures = func(list []starter) []starter { return slices.Insert(trace.insert(list), 2*position+1, start) }
+		o.EditFeatures(func(list []server.Starter) []server.Starter {
+			return slices.Insert(trace.insert(list), 2*position+1, start)
+		})
 		s := create()
 		if err := s.Start(); err == nil || !strings.Contains(err.Error(), want) { // each start needs the lock that the previous one held
 			t.Fatalf("position %d: Start returned %v, want %q", position, err, want)
@@ -289,7 +272,7 @@ func TestFailedStartOfFeature(t *testing.T) {
 		s.Stop()
 		trace.check(t, position+1)
 	}
-	end := len(unstarted.features())
+	end := unstarted.FeatureCount()
 	for position := range end + 1 {
 		fail("broken", position, func(*command.Environment) (feature.Parts, error) {
 			return feature.Parts{Stop: func() { t.Error("a feature that did not start was stopped") }}, errors.New("broken")
@@ -302,7 +285,7 @@ func TestFailedStartOfFeature(t *testing.T) {
 	if fail("must precede the admin server", end, late.start); late.running.Load() != 0 {
 		t.Error("the rejected feature is still running")
 	}
-	o.editFeatures = nil
+	o.EditFeatures(nil)
 	if err := create().Start(); err != nil {
 		t.Errorf("start after the failures: %v", err)
 	}

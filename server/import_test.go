@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"bytes"
@@ -6,13 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rs/zerolog"
-
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // A snapshot without a log is refused before anything is written, until the operator names its zxid. The findings are logged.
@@ -22,38 +21,26 @@ func TestServeRefusesPartialImport(t *testing.T) {
 	node := &messages.CreateTxn{Path: "/ttl", Owner: messages.TTLOwner(1e9), ParentCreates: 2}
 	var snapshot bytes.Buffer
 	err := errors.Join(left.Apply(&messages.TxnHeader{Zxid: 1}, node, &tree.Result{}),
-		zookeeper.WriteSnapshot(&snapshot, left, zookeeper.WriteOptions{}), disk.MkdirDurable(j.fs, "data/version-2"),
-		disk.WriteFileAtomic(j.fs, "data/version-2/snapshot.1", snapshot.Bytes()))
+		zookeeper.WriteSnapshot(&snapshot, left, zookeeper.WriteOptions{}), disk.MkdirDurable(j.FS, j.DataDir()+"/version-2"),
+		disk.WriteFileAtomic(j.FS, j.DataDir()+"/version-2/snapshot.1", snapshot.Bytes()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, allowed := range []string{"", "0x3"} {
-		j.keys["import.allowPartialAt"] = allowed
+		j.Set("import.allowPartialAt=" + allowed)
 		for _, hosts := range [][]string{nil, {j.joinAddress()}} {
-			err := j.launch(t.Context(), hosts...)
+			err := j.launch(servertest.Context(t), j.options(hosts...))
 			if !errors.Is(err, persistence.ErrPartialImport) || !strings.Contains(err.Error(), "import.allowPartialAt=0x1") {
 				t.Fatalf("allowed at %q, join %v: %v", allowed, hosts, err)
 			}
-			if names, err := j.fs.ReadDir("data"); len(names) != 1 {
+			if names, err := j.FS.ReadDir(j.DataDir()); len(names) != 1 {
 				t.Fatalf("the refused start left %v, %v", names, err)
 			}
 		}
 	}
-	j.keys["import.allowPartialAt"], j.keys["extendedTypesEnabled"] = "0x1", "false"
-	var log bytes.Buffer
-	o := j.options()
-	o.Log = zerolog.New(zerolog.SyncWriter(&log))
-	s, err := New(o)
-	if err == nil {
-		err = s.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Stop()
+	j.Set("import.allowPartialAt=0x1", "extendedTypesEnabled=false")
+	j.mustStart()
 	for _, want := range []string{"there is no transaction log", "extendedTypesEnabled=false", "imported ZooKeeper's data"} {
-		if !strings.Contains(log.String(), want) {
-			t.Errorf("the log lacks %q:\n%s", want, &log)
-		}
+		j.AwaitLog(want)
 	}
 }

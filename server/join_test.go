@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -15,67 +15,59 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/freeport"
 	"github.com/troupekeeper/troupe/server/join"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// waitTimeout bounds each wait, so that a stuck test fails and reports what it was waiting for.
-const waitTimeout = time.Minute
 
 // joiner is a server that is configured only with the address of another server.
 type joiner struct {
-	t        *testing.T
-	client   int
-	quorum   int
-	election int
-	fs       disk.FS
-	keys     map[string]string
-	server   *Server
+	*servertest.Member
+	t *testing.T
 }
 
-// newJoiners creates servers with their own ports and empty disks.
-func newJoiners(t *testing.T, n int) []*joiner {
+// newJoiners creates servers with their own ports and empty disks. They are standalone servers until a start names hosts to join.
+func newJoiners(t *testing.T, n int, keys ...string) []*joiner {
 	t.Helper()
-	ports, release, err := freeport.Reserve(3 * n)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(release)
-	list := make([]*joiner, n)
-	for i := range list {
-		j := &joiner{t: t, client: ports[3*i], quorum: ports[3*i+1], election: ports[3*i+2], fs: disk.NewMemFS(), keys: map[string]string{}}
-		t.Cleanup(func() { j.stop() })
-		list[i] = j
+	return joinersOf(t, servertest.New(t, servertest.Options{Spares: n - 1, Keys: servertest.Keys(keys...)}))
+}
+
+func joinersOf(t *testing.T, e *servertest.Ensemble) (list []*joiner) {
+	for _, m := range e.Members {
+		list = append(list, &joiner{m, t})
 	}
 	return list
 }
 
-func (j *joiner) joinAddress() string { return "127.0.0.1:" + strconv.Itoa(j.election) }
+// ownAddress returns the value of the key join.address, which has the form host:quorumPort:electionPort.
+func (j *joiner) ownAddress() string {
+	_, address, _ := strings.Cut(j.ServerLine(), "=")
+	address, _, _ = strings.Cut(address, ":participant")
+	return address
+}
 
-func (j *joiner) address() string { return "127.0.0.1:" + strconv.Itoa(j.client) }
+// joinAddress returns the host:port of the election port.
+func (j *joiner) joinAddress() string {
+	parts := strings.Split(j.ownAddress(), ":")
+	return parts[0] + ":" + parts[2]
+}
 
-// options returns the options for each start of the server.
-func (j *joiner) options(hosts ...string) Options {
+func (j *joiner) env() *command.Environment { return j.Server().Env() }
+
+// options stores the hosts to join in the server's zoo.cfg, and returns the options for a call of Join.
+func (j *joiner) options(hosts ...string) server.Options {
 	j.t.Helper()
-	keys := map[string]string{
-		"join": strings.Join(hosts, ","), "join.address": fmt.Sprintf("127.0.0.1:%d:%d", j.quorum, j.election),
-		"clientPort": strconv.Itoa(j.client), "clientPortAddress": "127.0.0.1", "admin.enableServer": "false", "dataDir": "data",
-		"tickTime": "200", "initLimit": "20", "syncLimit": "10", "preAllocSize": "1024", "maxClientCnxns": "0",
+	if j.Set("join="+strings.Join(hosts, ","), "join.address="); len(hosts) > 0 {
+		j.Set("join.address=" + j.ownAddress())
 	}
-	for k, v := range j.keys {
-		keys[k] = v
-	}
-	if len(hosts) == 0 { // the keys list the members
-		delete(keys, "join")
-		delete(keys, "join.address")
-	}
-	c, _, err := config.Load("", nil, keys)
+	c, _, err := config.Load(j.ConfigFile(), nil, nil)
 	if err != nil {
 		j.t.Fatal(err)
 	}
-	return Options{Config: c, FS: j.fs}
+	return server.Options{Config: c, FS: j.FS}
 }
 
 // fastClock shortens the listening periods of a server that waits for its ensemble: ten seconds take half a second.
@@ -83,45 +75,16 @@ type fastClock struct{ engine.Clock }
 
 func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
 
-// launch starts the server without waiting until it serves.
-func (j *joiner) launch(ctx context.Context, hosts ...string) error {
-	o := j.options(hosts...)
+// launch joins on a fast clock, and then starts the server without waiting until it serves. It may be called on any goroutine.
+func (j *joiner) launch(ctx context.Context, o server.Options) error {
 	o.Clock = fastClock{engine.RealClock()}
-	o, err := Join(ctx, o)
-	if err != nil {
+	if _, err := server.Join(ctx, o); err != nil {
 		return err
 	}
-	o.Clock = nil
-	s, err := New(o)
-	if err != nil {
-		return err
-	}
-	if err := s.Start(); err != nil {
-		return err
-	}
-	j.server = s
-	return nil
+	return j.TryStart()
 }
 
-// start starts the server and waits until it serves.
-func (j *joiner) start(ctx context.Context, hosts ...string) error {
-	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
-	defer cancel()
-	if err := j.launch(ctx, hosts...); err != nil {
-		return err
-	}
-	s := j.server
-	select {
-	case <-s.Ready():
-		return nil
-	case err := <-s.Failed():
-		return err
-	case <-ctx.Done():
-		b := s.board.Status()
-		return fmt.Errorf("it serves nobody: state %v, phase %v, members %v: %w", b.State, b.Phase, b.Members, ctx.Err())
-	}
-}
-
+// mustStart starts the server and waits until it serves.
 func (j *joiner) mustStart(hosts ...string) {
 	j.t.Helper()
 	mustStartAll(j.t, []*joiner{j}, hosts...)
@@ -130,12 +93,13 @@ func (j *joiner) mustStart(hosts ...string) {
 // mustStartAll starts servers concurrently. They may wait for each other, so the first failure cancels the other starts.
 func mustStartAll(t *testing.T, list []*joiner, hosts ...string) {
 	t.Helper()
-	ctx, cancel := context.WithCancelCause(t.Context())
+	ctx, cancel := context.WithCancelCause(servertest.Context(t))
 	defer cancel(nil)
 	var all sync.WaitGroup
 	for _, j := range list {
+		o := j.options(hosts...)
 		all.Go(func() {
-			if err := j.start(ctx, hosts...); err != nil {
+			if err := j.launch(ctx, o); err != nil {
 				cancel(fmt.Errorf("start the server at %s: %w", j.joinAddress(), err))
 			}
 		})
@@ -144,42 +108,32 @@ func mustStartAll(t *testing.T, list []*joiner, hosts ...string) {
 	if err := context.Cause(ctx); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func (j *joiner) stop() {
-	if j.server != nil {
-		j.server.Stop()
-		j.server = nil
+	for _, j := range list {
+		j.AwaitServing()
 	}
 }
 
 // await waits until this server's membership has the given voters and observers.
 func (j *joiner) await(voters, observers string) {
 	j.t.Helper()
-	var m messages.Membership
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); {
-		m = j.server.board.Status().Members
-		if fmt.Sprint(m.Voters()) == voters && fmt.Sprint(m.Observers()) == observers {
-			return
+	servertest.Await(j.t, fmt.Sprintf("the voters are %s and the observers %s", voters, observers), func() error {
+		if m := j.env().Board.Status().Members; fmt.Sprint(m.Voters()) != voters || fmt.Sprint(m.Observers()) != observers {
+			return fmt.Errorf("the members are %v", m)
 		}
-		<-time.After(5 * time.Millisecond)
-	}
-	j.t.Fatalf("the members are %v, want voters %s and observers %s", m, voters, observers)
+		return nil
+	})
 }
 
 // awaitInSync waits until the leader reports all of these servers as in sync.
 func awaitInSync(t *testing.T, list []*joiner) {
 	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); <-time.After(5 * time.Millisecond) {
-		for _, leader := range list {
-			s := leader.server.board.Status()
-			lagging := func(j *joiner) bool { return !join.InStep(s, j.server.board.Status().ID) }
-			if s.Leader == s.ID && !slices.ContainsFunc(list, lagging) {
-				return
-			}
-		}
-	}
-	t.Fatal("no leader reports all servers as in sync")
+	servertest.Eventually(t, "a leader reports all servers as in sync", func() bool {
+		return slices.ContainsFunc(list, func(leader *joiner) bool {
+			s := leader.env().Board.Status()
+			lagging := func(j *joiner) bool { return !join.InStep(s, j.env().Board.Status().ID) }
+			return s.Leader == s.ID && !slices.ContainsFunc(list, lagging)
+		})
+	})
 }
 
 // mustWrite creates a node through this server, and retries while the ensemble elects a leader.
@@ -208,25 +162,12 @@ func (j *joiner) mustHave(path string) {
 	})
 }
 
-func (j *joiner) retry(what string, try func(context.Context, *client.Client) error) {
+// retry calls try until it succeeds, on a session that is closed afterwards.
+func (j *joiner) retry(operation string, try func(context.Context, *client.Client) error) {
 	j.t.Helper()
-	ctx, cancel := context.WithTimeout(j.t.Context(), waitTimeout)
-	defer cancel()
-	for {
-		c, err := client.Connect(ctx, client.Options{Servers: []string{j.address()}, Timeout: 4 * time.Second, KeepSession: true})
-		if err == nil {
-			err = try(ctx, c)
-			_ = c.Close()
-		}
-		if err == nil {
-			return
-		}
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-ctx.Done():
-			j.t.Fatalf("%s at %s: %v", what, j.joinAddress(), err)
-		}
-	}
+	ctx, c := servertest.Context(j.t), j.Connect()
+	servertest.Await(j.t, fmt.Sprintf("%v can %s", j, operation), func() error { return try(ctx, c) })
+	_ = c.CloseSession(ctx) // a session that cannot be closed expires
 }
 
 // writer writes continuously until stop is called, and records failures.
@@ -238,12 +179,9 @@ type writer struct {
 	failed error
 }
 
-func startWriter(t *testing.T, addresses ...string) *writer {
+func startWriter(t *testing.T, j *joiner) *writer {
 	t.Helper()
-	c, err := client.Connect(t.Context(), client.Options{Servers: addresses, Timeout: 10 * time.Second, KeepSession: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := j.Connect()
 	ctx, cancel := context.WithCancel(t.Context())
 	w := &writer{client: c, end: cancel}
 	w.done.Go(func() {
@@ -258,7 +196,7 @@ func startWriter(t *testing.T, addresses ...string) *writer {
 }
 
 func (w *writer) write(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, servertest.Timeout)
 	defer cancel()
 	_, err := w.client.Create(ctx, "/w"+strconv.Itoa(w.writes), nil, client.Persistent)
 	return err
@@ -278,20 +216,17 @@ func (w *writer) stop(t *testing.T) {
 // ensemble: a member that stays down is removed, and rejoins automatically when it returns.
 func TestEnsembleGrowsByJoining(t *testing.T) {
 	t.Parallel()
-	list := newJoiners(t, 5)
+	list := newJoiners(t, 5, "members.removeAfter=2")
 	first := list[0]
-	for _, j := range list {
-		j.keys["members.removeAfter"] = "2" // any of them may be the leader by then
-	}
 	first.mustStart(first.joinAddress())
-	w := startWriter(t, first.address())
+	w := startWriter(t, first)
 	list[1].mustStart(first.joinAddress())
-	list[2].mustStart(first.address()) // the client port works too
+	list[2].mustStart(first.Address()) // the client port works too
 	first.await("[1 2 3]", "[]")
 	mustStartAll(t, list[3:], first.joinAddress())
 	first.await("[1 2 3 4 5]", "[]")
-	list[1].stop()
-	list[2].stop()
+	list[1].Stop()
+	list[2].Stop()
 	first.await("[1 4 5]", "[]")
 	list[1].mustStart(first.joinAddress())
 	first.await("[1 2 4 5]", "[]")
@@ -302,23 +237,9 @@ func TestEnsembleGrowsByJoining(t *testing.T) {
 // the ensemble would shrink with every long outage.
 func TestConfiguredMemberComesBack(t *testing.T) {
 	t.Parallel()
-	list := newJoiners(t, 4)
-	for i, j := range list {
-		j.keys["myid"], j.keys["reconfigEnabled"], j.keys["members.removeAfter"] = strconv.Itoa(i+1), "true", "1"
-		for n, o := range list {
-			j.keys["server."+strconv.Itoa(n+1)] = fmt.Sprintf("127.0.0.1:%d:%d;127.0.0.1:%d", o.quorum, o.election, o.client)
-		}
-	}
-	var all sync.WaitGroup
-	for _, j := range list {
-		all.Go(func() {
-			if err := j.start(t.Context()); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	all.Wait()
-	list[3].stop()
+	keys := servertest.Keys("reconfigEnabled=true", "members.removeAfter=1")
+	list := joinersOf(t, servertest.Start(t, servertest.Options{Voters: 4, Keys: keys}))
+	list[3].Stop()
 	list[0].await("[1 2 3]", "[]")
 	list[3].mustStart()
 	list[0].await("[1 2 3 4]", "[]")
@@ -328,21 +249,15 @@ func TestConfiguredMemberComesBack(t *testing.T) {
 // others keep a quorum. Its configuration tracks the membership, so it no longer lists the server when it starts again.
 func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 	t.Parallel()
-	list := newJoiners(t, 4)
-	for i, j := range list {
-		j.keys["myid"], j.keys["reconfigEnabled"], j.keys["members.leaveAtStop"] = strconv.Itoa(i+1), "true", "true"
-		j.keys["standaloneEnabled"] = "false"
-		for n, o := range list {
-			j.keys["server."+strconv.Itoa(n+1)] = fmt.Sprintf("127.0.0.1:%d:%d;127.0.0.1:%d", o.quorum, o.election, o.client)
-		}
-	}
-	mustStartAll(t, list)
+	keys := servertest.Keys("reconfigEnabled=true", "members.leaveAtStop=true", "standaloneEnabled=false")
+	list := joinersOf(t, servertest.Start(t, servertest.Options{Voters: 4, Keys: keys}))
 	awaitInSync(t, list) // otherwise the first server that stops has to leave as well
-	list[3].stop()
+	list[3].Stop()
 	list[1].mustWrite("/three-of-four")
-	list[1].stop()
+	list[1].Stop()
 	list[0].await("[1 3 4]", "[]")
-	delete(list[1].keys, "server.2")
+	host, port, _ := strings.Cut(list[1].Address(), ":")
+	list[1].Set("server.2=", "clientPortAddress="+host, "clientPort="+port)
 	list[1].mustStart()
 	list[0].await("[1 2 3 4]", "[]")
 }
@@ -357,22 +272,22 @@ func TestLostMemberIsReplaced(t *testing.T) {
 	first.await("[1 2]", "[]")
 	third.mustStart(first.joinAddress())
 	first.await("[1 2 3]", "[]")
-	w := startWriter(t, first.address())
+	w := startWriter(t, first)
 
-	spare.keys["myid"] = "3"
-	err := spare.start(t.Context(), first.joinAddress())
+	spare.Set("myid=3")
+	err := spare.launch(servertest.Context(t), spare.options(first.joinAddress()))
 	if err == nil || !strings.Contains(err.Error(), "server 3 is already running") {
 		t.Fatalf("the place of a member that answers: %v", err)
 	}
-	third.stop()
+	third.Stop()
 	spare.mustStart(second.joinAddress())
 	spare.await("[1 2 3]", "[]") // the others may not have seen the change yet, and also list a server 3
-	if m, _ := spare.server.board.Status().Members.Member(3); m.Addresses[0].ElectionPort != spare.election {
+	if m, _ := spare.env().Board.Status().Members.Member(3); fmt.Sprint("127.0.0.1:", m.Addresses[0].ElectionPort) != spare.joinAddress() {
 		t.Errorf("server 3 is %v", m)
 	}
-	second.stop()
-	second.fs = disk.NewMemFS()
-	second.keys["peerType"] = "observer"
+	second.Stop()
+	second.FS = disk.NewMemFS()
+	second.Set("peerType=observer")
 	second.mustStart(first.joinAddress())
 	first.await("[1 3]", "[2]")
 	w.stop(t)
@@ -390,18 +305,16 @@ func TestInterruptedJoinIsRepeated(t *testing.T) {
 		cut.CutPower(point)
 		o := next.options(first.joinAddress())
 		o.FS = cut
-		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
-		_, err := Join(ctx, o)
-		cancel()
+		_, err := server.Join(servertest.Context(t), o)
 		if done = err == nil; !done && !errors.Is(err, disk.ErrPowerCut) {
 			t.Fatal(err)
 		}
 		kept = kept.CrashClone(nil)
-		if observers := first.server.board.Status().Members.Observers(); point > 0 && fmt.Sprint(observers) != "[2]" {
+		if observers := first.env().Board.Status().Members.Observers(); point > 0 && fmt.Sprint(observers) != "[2]" {
 			t.Fatalf("after a power cut at change %d the observers are %v", point, observers)
 		}
 	}
-	next.fs = kept
+	next.FS = kept
 	next.mustStart(first.joinAddress())
 	first.await("[1 2]", "[]")
 }
@@ -415,26 +328,24 @@ func TestAllBeginOneEnsemble(t *testing.T) {
 	list, stranger := list[:3], list[3]
 	hosts := []string{list[0].joinAddress(), list[1].joinAddress(), list[2].joinAddress()}
 	for _, j := range list {
-		j.keys["members.leaveAtStop"] = "true"
-		j.keys["sslQuorum"] = "true"
-		j.keys["ssl.quorum.keyStore.location"] = authority.Store(certtest.Named("server", "127.0.0.1"))
-		j.keys["ssl.quorum.trustStore.location"] = authority.Trust()
+		j.Set("members.leaveAtStop=true", "sslQuorum=true", "ssl.quorum.trustStore.location="+authority.Trust(),
+			"ssl.quorum.keyStore.location="+authority.Store(certtest.Named("server", "127.0.0.1")))
 	}
 	mustStartAll(t, list, hosts...)
 	list[0].await("[1 2 3]", "[]")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	if err := stranger.start(ctx, list[0].joinAddress()); err == nil || !errors.Is(err, context.DeadlineExceeded) {
+	if err := stranger.launch(ctx, stranger.options(list[0].joinAddress())); err == nil || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a server without a certificate joins: %v", err)
 	}
-	w := startWriter(t, list[0].address())
-	list[2].stop()
-	if voters := list[0].server.board.Status().Members.Voters(); len(voters) != 3 {
+	w := startWriter(t, list[0])
+	list[2].Stop()
+	if voters := list[0].env().Board.Status().Members.Voters(); len(voters) != 3 {
 		t.Errorf("a restart of one of three changes the members: voters %v", voters)
 	}
 	w.stop(t)
-	list[1].stop()
-	if voters := list[0].server.board.Status().Members.Voters(); len(voters) != 3 {
+	list[1].Stop()
+	if voters := list[0].env().Board.Status().Members.Voters(); len(voters) != 3 {
 		t.Errorf("two stops leave the voters %v", voters)
 	}
 }

@@ -1,16 +1,17 @@
-package server
+package server_test
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/join"
 	"github.com/troupekeeper/troupe/server/members"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 const joinToken = "the-token-of-this-ensemble"
@@ -20,21 +21,21 @@ func TestJoinToken(t *testing.T) {
 	list := newJoiners(t, 4)
 	founders, late := list[:3], list[3]
 	for _, j := range founders {
-		j.keys["bootstrapExpect"], j.keys["join.token"] = "3", joinToken
+		j.Set("bootstrapExpect=3", "join.token="+joinToken)
 	}
 	mustStartAll(t, founders, founders[0].joinAddress())
 	awaitInSync(t, founders)
 	follower := founders[0]
-	if s := follower.server.board.Status(); s.Leader == s.ID {
+	if s := follower.env().Board.Status(); s.Leader == s.ID {
 		follower = founders[1]
 	}
 
 	late.waitsFor("requires a join token", follower.joinAddress())
-	late.keys["join.token"] = "the-token-of-another-ensemble"
-	late.waitsFor("has a different join token", follower.address())
+	late.Set("join.token=the-token-of-another-ensemble")
+	late.waitsFor("has a different join token", follower.Address())
 	// An earlier release sends its request without checking the token first.
-	request := join.Request{Process: 1, Line: fmt.Sprintf("127.0.0.1:%d:%d", late.quorum, late.election), Standing: join.Empty}
-	a, err := members.AskAt[join.Answer](t.Context(), founders[2].server.members, follower.joinAddress(), "join.enter", request)
+	request := join.Request{Process: 1, Line: late.ownAddress(), Standing: join.Empty}
+	a, err := members.AskAt[join.Answer](t.Context(), founders[2].env().Members, follower.joinAddress(), "join.enter", request)
 	if err != nil || !a.Final || !strings.Contains(a.Problem, "requires a join token") {
 		t.Fatalf("a request without a token returned %+v, %v", a, err)
 	}
@@ -43,26 +44,24 @@ func TestJoinToken(t *testing.T) {
 	if err := os.WriteFile(file, []byte(joinToken+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	late.keys["join.tokenFile"] = file
+	late.Set("join.tokenFile=" + file)
 	late.mustStart(follower.joinAddress())
 	late.await("[1 2 3 4]", "[]")
 
-	late.stop()
-	late.fs, late.keys = disk.NewMemFS(), map[string]string{}
+	late.Stop()
+	late.FS = disk.NewMemFS()
+	late.Set("join.token=", "join.tokenFile=")
 	late.waitsFor("requires a join token", follower.joinAddress())
 }
 
 func TestFoundersNeedTheSameJoinToken(t *testing.T) {
 	t.Parallel()
-	list := newJoiners(t, 2)
-	for _, j := range list {
-		j.keys["bootstrapExpect"] = "2"
-	}
-	list[0].keys["join.token"] = joinToken
+	list := newJoiners(t, 2, "bootstrapExpect=2")
+	list[0].Set("join.token=" + joinToken)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	o := list[1].options(list[0].joinAddress())
-	go func() { _, err := Join(ctx, o); ended <- err }()
+	go func() { _, err := server.Join(ctx, o); ended <- err }()
 	list[0].waitsFor("has no join token", list[0].joinAddress())
 	cancel()
 	if err := <-ended; err == nil {
@@ -74,8 +73,8 @@ func TestUnusableJoinToken(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]string{"join.token": "at least 16 characters", "join.tokenFile": "failed to read the join token"} {
 		j := newJoiners(t, 1)[0]
-		j.keys[key] = "too-short"
-		err := j.launch(t.Context(), j.joinAddress())
+		j.Set(key + "=too-short")
+		err := j.launch(servertest.Context(t), j.options(j.joinAddress()))
 		if err == nil || !strings.Contains(err.Error(), want) || key == "join.token" && strings.Contains(err.Error(), "too-short") {
 			t.Errorf("%s: got %v", key, err)
 		}

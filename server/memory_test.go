@@ -8,20 +8,21 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestMemoryLimitReachesClientsOfEveryMember(t *testing.T) {
-	e := embedStages(t, server.EmbedOptions{Servers: 2, Keys: map[string]string{"maxTreeMemory": "1MiB", "keeper.compatible": "true"}})
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys("maxTreeMemory=1MiB", "keeper.compatible=true")})
 	ctx, value := t.Context(), make([]byte, 100<<10)
-	first := connectForReasons(t, e.Addresses()[0], true)
+	first := e.Members[0].Connect()
 	var err error
 	for n := 0; err == nil && n < 20; n++ {
 		_, err = first.Create(ctx, fmt.Sprint("/n", n), value, client.Persistent)
 	}
-	for _, address := range e.Addresses() {
-		c := connectForReasons(t, address, true)
+	for _, m := range e.Members {
+		c := m.Connect()
 		_, err := c.Create(ctx, "/more", value, client.Persistent)
 		if !errors.Is(err, client.ErrQuotaExceeded) || !strings.Contains(err.Error(), "maxTreeMemory") {
 			t.Errorf("a create at the limit: %v", err)

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -13,11 +13,12 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/putback"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // world is an ensemble with a client, and a saved copy of the last server's state on disk.
 type world struct {
-	*Embedded
+	*servertest.Ensemble
 	t      *testing.T
 	ctx    context.Context //nolint:containedctx // it is the test's context
 	client *client.Client
@@ -41,22 +42,17 @@ var filled = custom.Spec{ID: "filled", Place: custom.BeforeProposal, Policy: cus
 
 func newWorld(t *testing.T, servers int) *world {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	t.Cleanup(cancel)
-	w := &world{t: t, ctx: ctx, events: make(chan client.Event, 100)}
-	var err error
-	w.Embedded, err = Embed(ctx, EmbedOptions{
-		Servers: servers, Keys: map[string]string{"extendedTypesEnabled": "true"}, Stages: []custom.Spec{filled},
+	w := &world{t: t, ctx: servertest.Context(t), events: make(chan client.Event, 100)}
+	w.Ensemble = servertest.Start(t, servertest.Options{
+		Voters: servers, Keys: servertest.Keys("extendedTypesEnabled=true"), Stages: []custom.Spec{filled},
 	})
-	w.must(err)
-	t.Cleanup(w.Stop)
-	w.client, err = client.Connect(ctx, client.Options{Servers: []string{w.Address(1)}, Timeout: time.Minute, OnEvent: func(e client.Event) {
-		if e.Type != client.EventSession {
-			w.events <- e
+	w.client = w.Members[0].Connect(func(o *client.Options) {
+		o.OnEvent = func(e client.Event) {
+			if e.Type != client.EventSession {
+				w.events <- e
+			}
 		}
-	}})
-	w.must(err)
-	t.Cleanup(func() { _ = w.client.Close() })
+	})
 	return w
 }
 
@@ -91,31 +87,37 @@ func (w *world) delete(paths ...string) {
 // save stores the current state of the last server as the backup.
 func (w *world) save() {
 	w.t.Helper()
-	n := w.Len()
 	w.must(w.target().Client.Sync(w.ctx, "/"))
-	w.StopServer(n)
-	store, err := persistence.OpenStore(persistence.StoreOptions{FS: w.disks[n-1], DataDir: w.configs[n-1].Data.Dir, NewDatabaseID: 1})
-	w.must(err)
-	r, err := store.Recover(func() int64 { return 0 }, nil)
-	w.must(err)
-	w.must(errors.Join(r.Log.Close(), store.Close()))
-	w.backup = r.Tree
-	w.must(w.StartServer(w.ctx, n))
+	w.readBackup()
 	// A client that has not yet noticed its server's restart loses one request on the old connection.
 	if err := w.client.Sync(w.ctx, "/"); !errors.Is(err, client.ErrConnectionLoss) {
 		w.must(err)
 	}
 }
 
+// readBackup restarts the last server, and reads its data directory while it is stopped.
+func (w *world) readBackup() {
+	w.t.Helper()
+	m := w.Members[len(w.Members)-1]
+	m.Stop()
+	store, err := persistence.OpenStore(persistence.StoreOptions{FS: m.FS, DataDir: m.DataDir(), NewDatabaseID: 1})
+	w.must(err)
+	r, err := store.Recover(func() int64 { return 0 }, nil)
+	w.must(err)
+	w.must(errors.Join(r.Log.Close(), store.Close()))
+	w.backup = r.Tree
+	w.StartAll()
+}
+
 // target returns the ensemble as a restore target, through the last server.
 func (w *world) target() putback.Target {
 	w.t.Helper()
-	s := w.Server(w.Len())
-	c, err := s.inside.Connect(w.ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}})
+	env := w.Members[len(w.Members)-1].Server().Env()
+	c, err := env.Connect(w.ctx, "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}})
 	w.must(err)
 	w.t.Cleanup(func() { _ = c.Close() })
 	return putback.Target{Client: c, Read: func(f func(*tree.Tree)) error {
-		s.view.Load().Tree.Read(f)
+		env.View().Tree.Read(f)
 		return nil
 	}}
 }
@@ -161,6 +163,7 @@ func (w *world) grow() {
 }
 
 func TestSubtreeIsRestored(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	w.grow()
 	w.save()
@@ -187,7 +190,7 @@ func TestSubtreeIsRestored(t *testing.T) {
 	}
 	_, err = putback.RestoreSubtree(w.ctx, target, "/app", w.backup, nil)
 	w.must(err)
-	if e := <-w.events; e.Path != "/app/a" {
+	if e := servertest.Receive(t, "the watch fires", w.events); e.Path != "/app/a" {
 		t.Errorf("the watch has told %+v", e)
 	}
 	if rest, err := putback.Compare(w.ctx, target, "/app", w.backup); err != nil || rest.Added+rest.Changed+rest.Deleted != 0 {
@@ -216,6 +219,7 @@ func TestSubtreeIsRestored(t *testing.T) {
 }
 
 func TestRestoreOfASubtreeIsRejected(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1)
 	w.create(client.Persistent, "/gone", "/gone/x", "/app")
 	w.save()

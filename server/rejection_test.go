@@ -4,16 +4,13 @@ import (
 	"errors"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // ruleStage returns a stage that calls rule for each item.
@@ -42,26 +39,6 @@ func pathRule(id string, place stage.Place) custom.Spec {
 	})
 }
 
-func embedStages(t *testing.T, o server.EmbedOptions) *server.Embedded {
-	t.Helper()
-	e, err := server.Embed(t.Context(), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return e
-}
-
-func connectForReasons(t *testing.T, address string, reasons bool) *client.Client {
-	t.Helper()
-	c, err := client.Connect(t.Context(), client.Options{Servers: []string{address}, NoReasons: !reasons})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
-}
-
 func wantRejection(t *testing.T, err, cause error, want messages.Rejection) {
 	t.Helper()
 	if got := client.RejectionOf(err); !errors.Is(err, cause) || got == nil || *got != want {
@@ -71,13 +48,14 @@ func wantRejection(t *testing.T, err, cause error, want messages.Rejection) {
 
 // TestReasonsReachEveryMember covers each hook point on the leader, a follower and an observer.
 func TestReasonsReachEveryMember(t *testing.T) {
-	e := embedStages(t, server.EmbedOptions{Servers: 2, Observers: 1, Stages: []custom.Spec{
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1, Stages: []custom.Spec{
 		pathRule("request", custom.BeforeRequest), pathRule("prep", custom.BeforePrep), pathRule("proposal", custom.BeforeProposal),
 		pathRule("later", custom.BeforeProposal), pathRule("reply", custom.BeforeReply),
 	}})
 	ctx := t.Context()
-	for _, address := range e.Addresses() {
-		c, plain := connectForReasons(t, address, true), connectForReasons(t, address, false)
+	for _, m := range e.Members {
+		c, plain := m.Connect(), m.Connect(func(o *client.Options) { o.NoReasons = true })
 		for _, id := range []string{"request", "prep", "proposal", "later"} {
 			want := messages.Rejection{Stage: id, Reason: "no\n" + id}
 			_, err := c.Create(ctx, "/"+id, nil, client.Persistent)
@@ -113,8 +91,9 @@ func TestReasonsReachEveryMember(t *testing.T) {
 }
 
 func TestFailurePolicyNamesTheStage(t *testing.T) {
-	e := embedStages(t, server.EmbedOptions{Stages: []custom.Spec{pathRule("rule", custom.BeforePrep)}})
-	_, err := connectForReasons(t, e.Address(1), true).Create(t.Context(), "/rule-panic", nil, client.Persistent)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{pathRule("rule", custom.BeforePrep)}})
+	_, err := e.Connect().Create(t.Context(), "/rule-panic", nil, client.Persistent)
 	if !errors.Is(err, messages.ErrSystemError) || !strings.Contains(err.Error(), "stage rule: the stage has failed") ||
 		strings.Contains(err.Error(), "private") {
 		t.Errorf("got %v", err)
@@ -122,14 +101,16 @@ func TestFailurePolicyNamesTheStage(t *testing.T) {
 }
 
 func TestRejectedSessionHasAReason(t *testing.T) {
-	e := embedStages(t, server.EmbedOptions{Stages: []custom.Spec{ruleStage("door", custom.BeforePrep, func(item *custom.Item) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{ruleStage("door", custom.BeforePrep, func(item *custom.Item) {
 		item.Reject(messages.ErrNoAuth, "closed for maintenance")
 	})}})
-	_, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses()})
+	_, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), Timeout: servertest.Timeout})
 	wantRejection(t, err, client.ErrClosedByServer, messages.Rejection{Stage: "door", Reason: "closed for maintenance"})
 }
 
 func TestStageReceivesTheReasonOfAnother(t *testing.T) {
+	t.Parallel()
 	answers := make(chan custom.Answer, 1)
 	var once sync.Once
 	writer := custom.Spec{ID: "writer", Place: custom.BeforeRequest, New: func(env *custom.Env) (custom.Stage, error) {
@@ -138,59 +119,45 @@ func TestStageReceivesTheReasonOfAnother(t *testing.T) {
 			return batch
 		}), nil
 	}}
-	e := embedStages(t, server.EmbedOptions{Stages: []custom.Spec{writer, pathRule("rule", custom.BeforePrep)}})
-	if _, err := connectForReasons(t, e.Address(1), true).Exists(t.Context(), "/"); err != nil {
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{writer, pathRule("rule", custom.BeforePrep)}})
+	if _, err := e.Connect().Exists(t.Context(), "/"); err != nil {
 		t.Fatal(err)
 	}
-	a := <-answers
+	a := servertest.Receive(t, "the stage receives its result", answers)
 	if !errors.Is(a.Err, messages.ErrBadArguments) || a.Rejection == nil || a.Rejection.Reason != "no\nrule" || len(a.Body) != 0 {
 		t.Errorf("got %+v", a)
 	}
 }
 
-// reasonCounter counts the log lines that contain the escaped reason of the stage "rule".
-type reasonCounter struct{ lines atomic.Int64 }
-
-func (c *reasonCounter) Write(line []byte) (int, error) {
-	if strings.Contains(string(line), `"reason":"no\\nrule"`) {
-		c.lines.Add(1)
-	}
-	return len(line), nil
-}
-
 func TestRejectionsAreLoggedAtALimitedRate(t *testing.T) {
+	t.Parallel()
 	const requests = 200
-	log := &reasonCounter{}
-	e := embedStages(t, server.EmbedOptions{Log: zerolog.New(log), Stages: []custom.Spec{pathRule("rule", custom.BeforeRequest)}})
-	c := connectForReasons(t, e.Address(1), true)
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{pathRule("rule", custom.BeforeRequest)}})
+	c := e.Connect()
 	for range requests {
 		if _, err := c.Exists(t.Context(), "/rule"); !errors.Is(err, messages.ErrBadArguments) {
 			t.Fatal(err)
 		}
 	}
-	if n := log.lines.Load(); n == 0 || n == requests {
+	if n := strings.Count(e.Members[0].Log(), `"reason":"no\\nrule"`); n == 0 || n == requests {
 		t.Errorf("%d log lines for %d rejections", n, requests)
 	}
 }
 
 func TestReasonsSurviveAReconnect(t *testing.T) {
-	e := embedStages(t, server.EmbedOptions{Stages: []custom.Spec{pathRule("rule", custom.BeforeRequest)}})
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{pathRule("rule", custom.BeforeRequest)}})
 	connected := make(chan struct{}, 16)
-	c, err := client.Connect(t.Context(), client.Options{Servers: e.Addresses(), OnEvent: func(event client.Event) {
-		if event.Type == client.EventSession && event.State == client.StateSyncConnected {
-			connected <- struct{}{}
+	c := e.Connect(func(o *client.Options) {
+		o.OnEvent = func(event client.Event) {
+			if event.Type == client.EventSession && event.State == client.StateSyncConnected {
+				connected <- struct{}{}
+			}
 		}
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Abandon()
-	<-connected
-	e.StopServer(1)
-	if err := e.StartServer(t.Context(), 1); err != nil {
-		t.Fatal(err)
-	}
-	<-connected
-	_, err = c.Exists(t.Context(), "/rule")
+	})
+	servertest.Receive(t, "the client connects", connected)
+	e.Members[0].Restart()
+	servertest.Receive(t, "the client reconnects", connected)
+	_, err := c.Exists(t.Context(), "/rule")
 	wantRejection(t, err, messages.ErrBadArguments, messages.Rejection{Stage: "rule", Reason: "no\nrule"})
 }

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"strconv"
@@ -11,11 +11,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // wallClock is the real clock with a wall time that a test can advance.
@@ -35,7 +38,7 @@ type scheduled struct {
 	*backup.Schedule
 	clock  *wallClock
 	client *client.Client
-	server *Server
+	env    *command.Environment
 	disk   *disk.FaultFS
 	n      int
 }
@@ -45,17 +48,9 @@ const backupDir = "/backups"
 func newScheduled(t *testing.T, every config.Schedule, keep config.Retention) *scheduled {
 	t.Helper()
 	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disk.NewFaultFS(disk.NewMemFS())}
-	e, err := Embed(t.Context(), EmbedOptions{Change: func(_ int, o *Options) { o.FS, o.Clock = s.disk, s.clock }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	if s.client, err = client.Connect(t.Context(), client.Options{Servers: e.Addresses()}); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = s.client.Close() })
-	s.server = e.Server(1)
-	s.Schedule = backups.NewSchedule(s.server.env, backupDir, every, keep)
+	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock }})
+	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
+	s.Schedule = backups.NewSchedule(s.env, backupDir, every, keep)
 	return s
 }
 
@@ -79,6 +74,7 @@ func (s *scheduled) files() []archive.File {
 // TestBackupsAreSavedOnTime runs the schedule every half hour. There must be one new backup per hour, old backups must be deleted
 // except for a manual one, and every state since the oldest backup must be recoverable from the directory.
 func TestBackupsAreSavedOnTime(t *testing.T) {
+	t.Parallel()
 	s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 3})
 	nodes := map[messages.Zxid]int{} // by last zxid
 	for half := range 12 {
@@ -89,14 +85,14 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 			t.Errorf("after %d half hours the newest is of %v, before it was of %v; %d failures", half, now, newest, s.Failures())
 		}
 		if half == 0 {
-			if _, err := s.server.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine"+archive.Suffix, nil); err != nil {
+			if _, err := s.env.Backups.Save(t.Context(), s.disk, backupDir+"/mine"+archive.Suffix, nil); err != nil {
 				t.Fatal(err)
 			}
 			s.Check(t.Context())
 		}
 		for range 3 {
 			s.write()
-			nodes[s.server.view.Load().LastZxid()] = s.n
+			nodes[s.env.View().LastZxid()] = s.n
 		}
 		s.clock.pass(30 * time.Minute)
 	}
@@ -130,6 +126,7 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 // TestFailedBackupIsTriedAgain injects disk failures into the backup directory. No failed backup may appear under its final name, and a
 // later attempt must succeed.
 func TestFailedBackupIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	s := newScheduled(t, config.Schedule{At: 3 * time.Hour}, config.Retention{Age: time.Hour})
 	s.disk.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "scheduled-*", Err: disk.ErrFull})
 	s.Check(t.Context())
@@ -156,6 +153,7 @@ func TestFailedBackupIsTriedAgain(t *testing.T) {
 
 // TestDue checks schedules by time of day, including days on which daylight saving time changes.
 func TestDue(t *testing.T) {
+	t.Parallel()
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		t.Skip(err)

@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"bytes"
@@ -11,22 +11,20 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 	"github.com/troupekeeper/troupe/server/putback"
 	"github.com/troupekeeper/troupe/server/restore"
+	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
 
 // newKeeperWorld returns a standalone server with keeper.compatible, and a client that is the superuser.
 func newKeeperWorld(t *testing.T) *world {
-	w := &world{t: t, ctx: t.Context()}
-	var err error
-	w.Embedded, err = Embed(w.ctx, EmbedOptions{Keys: map[string]string{"keeper.compatible": "true"}})
-	w.must(err)
-	t.Cleanup(w.Stop)
+	t.Helper()
+	w := &world{t: t, ctx: servertest.Context(t)}
+	w.Ensemble = servertest.Start(t, servertest.Options{Keys: servertest.Keys("keeper.compatible=true")})
 	w.client = w.target().Client
 	return w
 }
@@ -49,6 +47,7 @@ func (w *world) wantNext(parent string, want int64) {
 }
 
 func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
+	t.Parallel()
 	const count = 5_000_000_000
 	w := newKeeperWorld(t)
 	w.create(client.Persistent, "/q", "/existing")
@@ -69,14 +68,8 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 		w.wantNext(to, count)
 	}
 
-	w.StopServer(1)
-	store, err := persistence.OpenStore(persistence.StoreOptions{FS: w.disks[0], DataDir: w.configs[0].Data.Dir, NewDatabaseID: 1})
-	w.must(err)
-	r, err := store.Recover(func() int64 { return 0 }, nil)
-	w.must(err)
-	w.must(errors.Join(r.Log.Close(), store.Close()))
-	w.must(w.StartServer(w.ctx, 1))
-	w.backup, w.client = r.Tree, w.target().Client
+	w.readBackup()
+	w.client = w.target().Client
 	if err := zookeeper.WriteSnapshot(io.Discard, w.backup, zookeeper.WriteOptions{}); !strings.Contains(fmt.Sprint(err), "5000000001") {
 		t.Errorf("writing ZooKeeper's format: %v", err)
 	}
@@ -88,16 +81,17 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 }
 
 func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
+	t.Parallel()
 	w := newKeeperWorld(t)
 	w.create(client.Persistent, "/q")
-	s := w.Server(1)
+	env := w.Members[0].Server().Env()
 	expect := func(upgraded bool, want string) {
 		t.Helper()
-		s.options.Keeper.SetMembers(upgraded, upgraded)
-		stream, err := s.env.Backups.TakeAtOnce(w.ctx)
+		env.Keeper.SetMembers(upgraded, upgraded)
+		stream, err := env.Backups.TakeAtOnce(w.ctx)
 		w.must(err)
 		defer stream.Close()
-		answer, err := s.members.Call(w.ctx, s.members.Self(), "restore", restore.Request{DryRun: true}, stream)
+		answer, err := env.Members.Call(w.ctx, env.Members.Self(), "restore", restore.Request{DryRun: true}, stream)
 		w.must(err)
 		defer answer.Close()
 		if reports, err := io.ReadAll(answer); err != nil || !strings.Contains(string(reports), want) {
@@ -112,6 +106,7 @@ func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
 }
 
 func TestLocksWithLongSequenceNumbers(t *testing.T) {
+	t.Parallel()
 	w := newKeeperWorld(t)
 	conn, err := client.Dial(w.ctx, w.ConnectString(), client.Options{Timeout: time.Minute})
 	w.must(err)

@@ -1,17 +1,16 @@
 package server_test
 
 import (
-	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // The first stages start while later ones are still being spawned, so a request that is submitted too early would never be answered.
 func TestAStageCanWriteAsSoonAsItStarts(t *testing.T) {
+	t.Parallel()
 	const stages = 40
 	answers := make(chan error, stages)
 	var specs []custom.Spec
@@ -27,17 +26,10 @@ func TestAStageCanWriteAsSoonAsItStarts(t *testing.T) {
 			},
 		})
 	}
-	embedStages(t, server.EmbedOptions{Stages: specs})
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	for answered := range stages {
-		select {
-		case err := <-answers:
-			if err != nil {
-				t.Error(err)
-			}
-		case <-ctx.Done():
-			t.Fatalf("only %d of %d writes were answered", answered, stages)
+	servertest.Start(t, servertest.Options{Stages: specs})
+	for i := range stages {
+		if err := servertest.Receive(t, fmt.Sprintf("%d of %d writes have a result", i+1, stages), answers); err != nil {
+			t.Error(err)
 		}
 	}
 }

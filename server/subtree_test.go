@@ -1,4 +1,4 @@
-package server
+package server_test
 
 import (
 	"context"
@@ -6,42 +6,25 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // forest is a server with a client that traverses its tree.
 type forest struct {
 	*client.Client
 	t   *testing.T
-	e   *Embedded
+	m   *servertest.Member
 	ctx context.Context //nolint:containedctx // it is the test's context
 }
 
 func newForest(t *testing.T) *forest {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	t.Cleanup(cancel)
-	e, err := Embed(ctx, EmbedOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	f := &forest{t: t, e: e, ctx: ctx}
-	f.Client = f.connect(client.Options{})
-	return f
-}
-
-func (f *forest) connect(o client.Options) *client.Client {
-	f.t.Helper()
-	o.Servers, o.Timeout = []string{f.e.Address(1)}, time.Minute
-	c, err := client.Connect(f.ctx, o)
-	f.must(err)
-	f.t.Cleanup(func() { _ = c.Close() })
-	return c
+	m := servertest.Standalone(t)
+	return &forest{Client: m.Connect(), t: t, m: m, ctx: servertest.Context(t)}
 }
 
 func (f *forest) must(err error) {
@@ -83,6 +66,7 @@ func (f *forest) below(path string) []string {
 }
 
 func TestDeleteTree(t *testing.T) {
+	t.Parallel()
 	f := newForest(t)
 	f.plant("/a", "/ab", "/a/b", "/a/b/c", "/a/b-2", "/a-b")
 	f.plant(numbered("/a/b/c/", 1000)...)
@@ -108,6 +92,7 @@ func TestDeleteTree(t *testing.T) {
 
 // TestDeleteTreeKeepsToTheACLs checks that a node without read permission can be deleted only if it has no children.
 func TestDeleteTreeKeepsToTheACLs(t *testing.T) {
+	t.Parallel()
 	f := newForest(t)
 	f.plant("/a", "/a/hidden", "/a/kept", "/a/kept/x")
 	hide := func(path string, perms messages.Perm) {
@@ -129,11 +114,12 @@ func TestDeleteTreeKeepsToTheACLs(t *testing.T) {
 }
 
 func TestWalkGivesAllOfANode(t *testing.T) {
+	t.Parallel()
 	f := newForest(t)
 	f.plant("/a", "/ab", "/a/b", "/a/c")
 	_, err := f.Create(f.ctx, "/a/b/", []byte("x"), client.PersistentSequential)
 	f.must(err)
-	app := f.connect(client.Options{Chroot: "/a"})
+	app := f.m.Connect(func(o *client.Options) { o.Chroot = "/a" })
 	nodes := map[string]client.Walked{}
 	f.must(app.Walk(f.ctx, "/", client.WalkOptions{Data: true, ACL: true}, func(n *client.Walked) error {
 		nodes[n.Path] = *n
@@ -157,6 +143,7 @@ func TestWalkGivesAllOfANode(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
+	t.Parallel()
 	f := newForest(t)
 	f.plant("/a", "/ab", "/a/b", "/a/b/c", "/a/d")
 	f.plant(numbered("/a/d/", 1500)...)
@@ -174,6 +161,7 @@ func TestUsage(t *testing.T) {
 
 // TestPagesOfManyChildren checks that pages are in order even if the server has to sort the children first.
 func TestPagesOfManyChildren(t *testing.T) {
+	t.Parallel()
 	f := newForest(t)
 	const many = 3000
 	f.plant("/a")

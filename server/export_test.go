@@ -1,0 +1,15 @@
+package server
+
+import "github.com/troupekeeper/troupe/server/admin/command"
+
+// Starter starts one feature.
+type Starter = starter
+
+// Env returns the parts of a started server that its features use.
+func (s *Server) Env() *command.Environment { return s.env }
+
+// FeatureCount returns the length of the unedited list of features.
+func (s *Server) FeatureCount() int { return len(s.features()) }
+
+// EditFeatures makes the server change its list of features. With nil it leaves the list unchanged.
+func (o *Options) EditFeatures(edit func([]Starter) []Starter) { o.editFeatures = edit }
