@@ -95,6 +95,11 @@ func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	f.now = nowUs
 	c.flow.written()
 	f.serveHeld(c)
+	// After an overdraft the window can still be full. No reply then carries the request for the next acknowledgment, so an empty output
+	// has to.
+	if c.flow.cost >= window && !c.closed {
+		f.touch(c)
+	}
 }
 
 func (f *Processor) serveHeld(c *connState) {
