@@ -40,7 +40,8 @@ func TestExampleOfDial(t *testing.T) {
 	t.Parallel()
 	e := clienttest.Start(t, 1)
 	mustSucceed(t, readAndWrite(t.Context(), e.ConnectString()))
-	if data, _, err := e.Dial(t, client.Options{}).Conn.Get(t.Context(), "/color"); err != nil || string(data) != "blueish" {
+	conn := e.Dial(t, client.Options{Timeout: time.Minute}).Conn
+	if data, _, err := conn.Get(t.Context(), "/color"); err != nil || string(data) != "blueish" {
 		t.Fatalf("the node holds %q (%v)", data, err)
 	}
 }

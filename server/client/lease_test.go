@@ -184,7 +184,7 @@ func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// The isolated follower keeps serving for much longer than the session timeout.
-			e := clienttest.Start(t, 3, clienttest.WithConfig("syncLimit", "400"))
+			e := startSteady(t)
 			leader := e.Leader()
 			follower := (leader + 1) % 3
 			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1], Timeout: 3 * time.Second})
@@ -199,8 +199,8 @@ func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
 
 func TestLeasedSessionSurvivesTheLossOfTheLeader(t *testing.T) {
 	t.Parallel()
-	e := clienttest.Start(t, 3)
-	s := leasedSession(t, e.Dial(t, client.Options{Timeout: 30 * time.Second}))
+	e := startSteady(t)
+	s := leasedSession(t, e.Dial(t, client.Options{Timeout: time.Minute}))
 	e.Stop(e.Leader())
 	mustSucceed(t, s.Sync(t.Context(), "/"))
 	ticker := time.NewTicker(10 * time.Millisecond)

@@ -3,17 +3,28 @@ package client_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 )
 
+// startSteady starts three members that tolerate 30 seconds of silence, so that a loaded machine causes no election.
+func startSteady(t *testing.T) *clienttest.Ensemble {
+	t.Helper()
+	if os.Getenv("TROUPE_TEST_SERVERS") != "" { // options would skip the test
+		return clienttest.Start(t, 3)
+	}
+	return clienttest.Start(t, 3, clienttest.WithConfig("syncLimit", "600"), clienttest.WithConfig("initLimit", "600"))
+}
+
 func dialKitSession(t *testing.T, e *clienttest.Ensemble, o client.Options) (*clienttest.Client, *client.Client) {
 	t.Helper()
-	o.Timeout = patience
+	o.Timeout = time.Minute
 	c := e.Dial(t, o)
 	session, err := c.Conn.Session(testContext(t))
 	if err != nil {
@@ -24,7 +35,7 @@ func dialKitSession(t *testing.T, e *clienttest.Ensemble, o client.Options) (*cl
 
 func TestLostReplyToACreateLeavesExactlyOneNode(t *testing.T) {
 	t.Parallel()
-	c, session := dialKitSession(t, clienttest.Start(t, 3), client.Options{Chroot: "/missing/chroot"})
+	c, session := dialKitSession(t, startSteady(t), client.Options{Chroot: "/missing/chroot"})
 	for _, mode := range []client.Mode{client.EphemeralSequential, client.PersistentSequential, client.Ephemeral, client.Persistent} {
 		ctx, parent := testContext(t), fmt.Sprint("/parents/", mode)
 		if err := session.CreateParents(ctx, parent+"/n", client.CreateOptions{}); err != nil {
@@ -103,7 +114,7 @@ func TestConnectSendsLargeRequestsToServersThatAcceptThem(t *testing.T) {
 	t.Parallel()
 	e := clienttest.Start(t, 1, clienttest.WithConfig("jute.maxbuffer", "4194304"))
 	ctx := testContext(t)
-	c, err := client.Connect(ctx, client.Options{Servers: e.Servers(), Timeout: patience})
+	c, err := client.Connect(ctx, client.Options{Servers: e.Servers(), Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

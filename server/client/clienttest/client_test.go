@@ -65,8 +65,8 @@ func isClosed(c <-chan struct{}) bool {
 
 func TestExpireEndsOnlyTheCurrentSession(t *testing.T) {
 	t.Parallel()
-	ensemble := clienttest.Start(t, 3)
-	victim, other := ensemble.Dial(t, client.Options{}), ensemble.Dial(t, longSession)
+	ensemble := startSteady(t, 3)
+	victim, other := ensemble.Dial(t, longSession), ensemble.Dial(t, longSession)
 	create(t, other, "/other", client.Ephemeral)
 	for range 3 {
 		session := sessionOf(t, victim)

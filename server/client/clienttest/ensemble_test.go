@@ -3,6 +3,7 @@ package clienttest_test
 import (
 	"crypto/tls"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 )
 
+// startSteady starts members that tolerate 30 seconds of silence, so that a loaded machine causes no election.
+func startSteady(t *testing.T, members int) *clienttest.Ensemble {
+	t.Helper()
+	if os.Getenv("TROUPE_TEST_SERVERS") != "" { // options would skip the test
+		return clienttest.Start(t, members)
+	}
+	return clienttest.Start(t, members, clienttest.WithConfig("syncLimit", "600"), clienttest.WithConfig("initLimit", "600"))
+}
+
 func dialMember(t *testing.T, ensemble *clienttest.Ensemble, member int) *clienttest.Client {
 	t.Helper()
 	return ensemble.Dial(t, client.Options{Timeout: time.Minute, Servers: ensemble.Servers()[member : member+1]})
@@ -20,7 +30,7 @@ func dialMember(t *testing.T, ensemble *clienttest.Ensemble, member int) *client
 func TestMembersKeepTheirDataAcrossRestarts(t *testing.T) {
 	t.Parallel()
 	for _, members := range []int{1, 3} {
-		ensemble := clienttest.Start(t, members)
+		ensemble := startSteady(t, members)
 		c := ensemble.Dial(t, longSession)
 		create(t, c, "/a", client.Ephemeral)
 		for i := range members {
@@ -55,7 +65,7 @@ func TestIsolatedLeaderIsReplacedAndRejoins(t *testing.T) {
 
 func TestIsolatedFollowerServesStaleReads(t *testing.T) {
 	t.Parallel()
-	ensemble := clienttest.Start(t, 3, clienttest.WithConfig("syncLimit", "1200"))
+	ensemble := startSteady(t, 3)
 	leader := ensemble.Leader()
 	follower := (leader + 1) % 3
 	stranded := dialMember(t, ensemble, follower)
@@ -99,10 +109,10 @@ func TestExternalServersGiveEachTestItsOwnChroot(t *testing.T) {
 	t.Setenv("TROUPE_TEST_SERVERS", host.ConnectString()+"/tests")
 	t.Run("two users", func(t *testing.T) {
 		for _, ensemble := range []*clienttest.Ensemble{clienttest.Start(t, 3), clienttest.External(t, host.ConnectString()+"/tests")} {
-			c := ensemble.Dial(t, client.Options{})
+			c := ensemble.Dial(t, longSession)
 			create(t, c, "/app", client.Persistent)
 			create(t, c, "/app/worker", client.Ephemeral)
-			if !exists(t, ensemble.Dial(t, client.Options{Chroot: "/app"}), "/worker") {
+			if !exists(t, ensemble.Dial(t, client.Options{Timeout: time.Minute, Chroot: "/app"}), "/worker") {
 				t.Error("Options.Chroot is not relative to the test's chroot")
 			}
 			c.Expire()

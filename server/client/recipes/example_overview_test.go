@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
@@ -25,7 +26,7 @@ func lockInFiveLines(ctx context.Context, conn *client.Conn, sendInvoices func(c
 
 func TestExampleOfTheReadme(t *testing.T) {
 	t.Parallel()
-	conn := clienttest.Start(t, 1).Dial(t, client.Options{}).Conn
+	conn := clienttest.Start(t, 1).Dial(t, client.Options{Timeout: time.Minute}).Conn
 	err := lockInFiveLines(t.Context(), conn, func(context.Context) error {
 		_, err := recipes.NewMutex(conn, "/locks/billing").TryLock(t.Context())
 		return err
@@ -62,7 +63,7 @@ func lockAndWatchedValue(ctx context.Context, servers string) error {
 func TestExampleOfClientProgramming(t *testing.T) {
 	t.Parallel()
 	e := clienttest.Start(t, 1)
-	conn := e.Dial(t, client.Options{}).Conn
+	conn := e.Dial(t, client.Options{Timeout: time.Minute}).Conn
 	for version := range int32(2) {
 		if err := lockAndWatchedValue(t.Context(), e.ConnectString()); err != nil {
 			t.Fatal(err)

@@ -75,7 +75,8 @@ func TestHoldOnIsolatedServerEndsFirst(t *testing.T) {
 }
 
 func TestHoldSurvivesLossOfEnsembleLeader(t *testing.T) {
-	f := newReplicatedFixture(t)
+	// With these limits a loaded machine causes no further election.
+	f := newReplicatedFixture(t, clienttest.WithConfig("syncLimit", "600"), clienttest.WithConfig("initLimit", "600"))
 	c := f.dial()
 	h := f.hold(recipes.NewMutex(c.Conn, lockPath).Lock)
 	rival := f.enqueue(lockPath, f.mutex().Lock)

@@ -19,10 +19,10 @@ const lockPath = "/locks/a"
 type acquireFunc func(context.Context) (*recipes.Hold, error)
 
 // newReplicatedFixture is like newFixture, with three members. Its admin client may lose its connection.
-func newReplicatedFixture(t *testing.T) *fixture {
+func newReplicatedFixture(t *testing.T, options ...clienttest.Option) *fixture {
 	t.Helper()
 	t.Parallel()
-	return fixtureOn(t, clienttest.Start(t, 3))
+	return fixtureOn(t, clienttest.Start(t, 3, options...))
 }
 
 func fixtureOn(t *testing.T, e *clienttest.Ensemble) *fixture {

@@ -268,7 +268,7 @@ func TestReleaseWakesOneOfThousandWaiters(t *testing.T) {
 	if woken := lists.Load() - waiters; woken != 1 {
 		t.Errorf("%d waiters woke up", woken)
 	}
-	f.ok(c.Conn.Close())
+	f.ok(f.session(c).CloseSession(f.ctx)) // Close would wait for only three seconds
 	for range waiters - 1 {
 		f.fails(<-results, client.ErrClosed)
 	}
