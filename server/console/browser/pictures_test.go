@@ -45,8 +45,9 @@ func TestPictures(t *testing.T) {
 		Voters: 3, Stages: []custom.Spec{stageCalling("schema-check", custom.BeforePrep, gate.pass)},
 		Change: func(_ *servertest.Member, o *server.Options) {
 			o.FS.(*disk.MemFS).Capacity, o.RecentLog = 200e9, func() []byte { return nil }
+			o.Config.Data.Dir, o.Config.Data.LogDir = "/var/lib/troupe", "/var/lib/troupe"
 		},
-		Keys: map[string]string{"console.write": "true", "console.name": "orders-prod", "tickTime": "2000", "dataDir": "/var/lib/troupe"},
+		Keys: map[string]string{"console.write": "true", "console.name": "orders-prod", "tickTime": "2000"},
 	})
 	c := s.connect()
 	s.create(c, "/billing", "", "/orders", "", "/search", "", "/orders/config", "", "/orders/config/limits", limits,
