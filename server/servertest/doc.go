@@ -15,6 +15,9 @@
 // [Timeout]. A test that is about a timeout sets that timeout itself. [Options.Faults] shortens syncLimit, because members must then
 // notice a silent peer.
 //
+// Members in the test's process count a stall of that process as at most a quarter of a second, so one stall expires none of their longer
+// timeouts. Clients and contexts use real time.
+//
 // # Faults
 //
 //	                               in the test's process       processes

@@ -40,8 +40,9 @@ type Ensemble struct {
 	options     Options
 	dir         string
 	network     network
-	notSeparate error    // is why the members share the loopback interface; nil if they have separate hosts
-	releases    []func() // release the reserved ports
+	notSeparate error       // is why the members share the loopback interface; nil if they have separate hosts
+	clock       *stallClock // of the members in the test's process
+	releases    []func()    // release the reserved ports
 }
 
 // Start starts an ensemble and returns when all of its members serve clients.
@@ -70,7 +71,8 @@ func Keys(lines ...string) map[string]string {
 func New(t testing.TB, o Options) *Ensemble {
 	t.Helper()
 	o.Voters = max(o.Voters, 1)
-	e := &Ensemble{t: t, options: o}
+	e := &Ensemble{t: t, options: o, clock: newStallClock()}
+	t.Cleanup(e.clock.stop)
 	size := o.Voters + o.Observers + o.Spares
 	e.createNetwork(size)
 	var err error

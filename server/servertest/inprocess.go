@@ -37,7 +37,7 @@ func startInProcess(m *Member) (instance, error) {
 	}
 	options := m.e.options
 	o := server.Options{
-		Config: conf, FS: m.FS, Stages: options.Stages, Network: m.e.network.links(m),
+		Config: conf, FS: m.FS, Stages: options.Stages, Clock: m.e.clock, Network: m.e.network.links(m),
 		Log: zerolog.New(logWriter{p.log}).Level(zerolog.InfoLevel).With().Timestamp().Logger(),
 	}
 	if options.Faults {
