@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -45,6 +47,8 @@ func TestIdleSessions(t *testing.T) {
 	t.Parallel()
 	tick := *idleTimeout / 10
 	o, pid := servertest.Options{Keys: servertest.Keys(fmt.Sprint("tickTime=", tick.Milliseconds()))}, os.Getpid()
+	clock := engine.RealClock()
+	o.Change = func(_ *servertest.Member, o *server.Options) { clock = o.Clock }
 	if *idleSessions > maxIdleInProcess {
 		o.Program = servertest.Troupe(t)
 	}
@@ -72,7 +76,7 @@ func TestIdleSessions(t *testing.T) {
 	if err := observer.AddWatch(ctx, "/idle", messages.WatchPersistentRecursive); err != nil {
 		t.Fatal(err)
 	}
-	vanished := time.Now()
+	vanished, vanishedUs := time.Now(), clock.MonoUs()
 	for _, c := range idlers {
 		_ = c.Close()
 	}
@@ -90,7 +94,8 @@ func TestIdleSessions(t *testing.T) {
 		if after < *idleTimeout {
 			t.Errorf("session %d expired %v after its last sign of life", i, after)
 		}
-		if after > *idleTimeout+tick+idleSlack {
+		stalled := time.Since(vanished) - time.Duration(clock.MonoUs()-vanishedUs)*time.Microsecond // not counted by the server
+		if after-stalled > *idleTimeout+tick+idleSlack {
 			t.Errorf("session %d expired only %v after its last sign of life", i, after)
 		}
 		if first == 0 || after < first {

@@ -251,14 +251,13 @@ func TestStagesDuringLeadershipTransfers(t *testing.T) {
 
 // The same while leaders stop and come back.
 func TestStagesSurviveTheirLeader(t *testing.T) {
-	t.Parallel()
 	seen := &taps{seen: map[messages.ServerID][]messages.Zxid{}}
 	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: append(everywhere(), seen.stage())})
-	ctx := servertest.Context(t)
 	c := e.Connect()
 	write := func(n int) (end messages.Zxid) {
 		for range n {
 			servertest.Eventually(t, "a write", func() bool {
+				ctx := servertest.Context(t)
 				path, err := c.Create(ctx, "/n-", nil, client.PersistentSequential)
 				if err != nil {
 					return false
