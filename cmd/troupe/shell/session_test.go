@@ -37,12 +37,12 @@ func (c *cast) get(name string) (*Shell, *cmdtest.Output) {
 	return s, out
 }
 
+// The format of times depends on the zone. It is set before any server starts, because every call of time.Now reads it.
+func init() { time.Local = time.UTC }
+
 // TestSession runs the scripts of testdata/session against a server. The step run carries out commands in the shell
 // that as= names; await waits until that shell has printed what its input says.
 func TestSession(t *testing.T) {
-	zone := time.Local
-	time.Local = time.UTC // the form of times depends on it
-	t.Cleanup(func() { time.Local = zone })
 	datadriven.Walk(t, "testdata/session", func(t *testing.T, path string) {
 		c := &cast{t: t, addr: shelltest.StartServer(t), shells: map[string]*Shell{}, out: map[string]*cmdtest.Output{}}
 		defer func() {

@@ -14,11 +14,11 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 )
 
+// The format of times depends on the zone. It is set before any server starts, because every call of time.Now reads it.
+func init() { time.Local = time.UTC }
+
 // TestGolden runs the scripts of testdata/golden: what goes in, and what the commands make of it.
 func TestGolden(t *testing.T) {
-	zone := time.Local
-	time.Local = time.UTC // the form of times depends on it
-	t.Cleanup(func() { time.Local = zone })
 	datadriven.Walk(t, "testdata/golden", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			f := goldenSteps[d.Cmd]
