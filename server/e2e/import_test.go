@@ -119,6 +119,7 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 	t.Parallel()
 	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			dir := fixturetest.Folder(t, "ensemble-3.8.4")
 			e := servertest.New(t, servertest.Options{Voters: 3, Keys: servertest.Keys("reconfigEnabled=true")})
 			for i, number := range []string{"1", "2", "3"} {
