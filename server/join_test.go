@@ -185,7 +185,8 @@ func startWriter(t *testing.T, j *joiner) *writer {
 	ctx, cancel := context.WithCancel(t.Context())
 	w := &writer{client: c, end: cancel}
 	w.done.Go(func() {
-		for ctx.Err() == nil {
+		// Without a pause the writer would take the CPU from the servers of parallel tests.
+		for pace := time.Tick(2 * time.Millisecond); ctx.Err() == nil; <-pace {
 			if err := w.write(t.Context()); err != nil && w.failed == nil {
 				w.failed = err
 			}
