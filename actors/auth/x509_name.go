@@ -27,7 +27,11 @@ var writtenTypes = map[string]string{
 // SubjectName formats a DER-encoded distinguished name, such as a certificate's RawSubject.
 func SubjectName(der []byte) (string, error) {
 	var parts []relativeNameSET
-	if rest, err := asn1.Unmarshal(der, &parts); err != nil || len(rest) > 0 {
+	rest, err := asn1.Unmarshal(der, &parts)
+	if err == nil && len(rest) > 0 {
+		err = fmt.Errorf("unexpected data at byte %d", len(der)-len(rest))
+	}
+	if err != nil {
 		return "", fmt.Errorf("cannot parse the distinguished name in the certificate: %w", err)
 	}
 	var b strings.Builder
