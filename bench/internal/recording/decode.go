@@ -181,6 +181,8 @@ func (o *Op) decodeKeeperResults(record []byte) bool {
 	return true
 }
 
+// statOf limits the size to the range that Read accepts, because a server may report any size.
 func statOf(s messages.Stat) *Stat {
-	return &Stat{Version: s.Version, ACLVersion: s.Aversion, Size: s.DataLength, Children: s.NumChildren, Ephemeral: s.EphemeralOwner != 0}
+	size := min(max(s.DataLength, 0), MaxFrameBytes)
+	return &Stat{Version: s.Version, ACLVersion: s.Aversion, Size: size, Children: s.NumChildren, Ephemeral: s.EphemeralOwner != 0}
 }
