@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // process is a member that runs as a process.
@@ -69,11 +71,10 @@ func (p *process) mode() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, rest, serves := strings.Cut(text, "\nMode: ")
-	if !serves {
+	mode := srvr.Parse(text).Mode
+	if mode == "" {
 		return "", errors.New(strings.TrimSpace(text))
 	}
-	mode, _, _ := strings.Cut(rest, "\n")
 	return mode, nil
 }
 

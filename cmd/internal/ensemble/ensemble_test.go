@@ -177,7 +177,7 @@ func TestServerSample(t *testing.T) {
 	s.parseServer("Zookeeper version: 3.9.4-x: y\nLatency min/avg/max: 0/0.0/0\nReceived: 70\nSent: 9\nConnections: 3\n" +
 		"Outstanding: 0\nZxid: 0x100000007\nMode: leader\nNode count: 5\n")
 	s.parseMonitor("zk_version\t3.9\nzk_learners\t3\nzk_synced_followers\t2\nzk_synced_observers\t1\nzk_avg_latency\t0.5\n")
-	if s.mode != "leader" || s.zxid != "0x100000007" || s.conns != 2 || s.received != 70 || s.learners != 3 || s.synced != 3 {
+	if s.mode != "leader" || s.zxid != "0x100000007" || s.epoch != 1 || s.conns != 2 || s.received != 70 || s.learners != 3 || s.synced != 3 {
 		t.Errorf("read as %+v", s)
 	}
 	s.pid, s.at, s.cpu = 5, time.UnixMilli(10_500), 300*time.Millisecond
@@ -206,9 +206,6 @@ func TestCurrentEpoch(t *testing.T) {
 	port := leader.Listener.Addr().(*net.TCPAddr).Port
 	if epoch := currentEpoch(t.Context(), ensembleServer{AdminPort: port}); epoch != 7 {
 		t.Errorf("the leader's epoch is read as %d", epoch)
-	}
-	if epoch := zxidEpoch("0x600000001"); epoch != 6 {
-		t.Errorf("the zxid's epoch is read as %d", epoch)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/srvr"
 )
 
 // probePatience is how long a server may take to answer. It is shorter than the time between two looks, so that one that
@@ -54,7 +55,7 @@ func sampleServer(server ensembleServer, pid int) serverSample {
 		if text, err := client.FourLetterWord(ctx, server.client(), "mntr"); err == nil {
 			s.parseMonitor(text)
 		}
-		s.epoch = max(zxidEpoch(s.zxid), currentEpoch(ctx, server))
+		s.epoch = max(s.epoch, currentEpoch(ctx, server))
 	}
 	return s
 }
@@ -75,22 +76,14 @@ func sampleAll(servers []ensembleServer, pids []int) []serverSample {
 
 // parseServer reads the answer to srvr.
 func (s *serverSample) parseServer(text string) {
-	for line := range strings.Lines(text) {
-		key, value, ok := strings.Cut(strings.TrimSpace(line), ": ")
-		if !ok {
-			continue
-		}
-		switch key {
-		case "Mode":
-			s.mode = value
-		case "Zxid":
-			s.zxid = value
-		case "Connections":
-			s.conns, _ = strconv.Atoi(value)
-			s.conns = max(s.conns-1, 0) // the question itself is one
-		case "Received":
-			s.received, _ = strconv.ParseInt(value, 10, 64)
-		}
+	r := srvr.Parse(text)
+	s.mode, s.received = r.Mode, r.Received
+	s.conns = int(max(r.Connections-1, 0)) // the query itself is one
+	if r.Mode != "" {
+		s.zxid = r.Zxid.String()
+	}
+	if r.Mode == "leader" {
+		s.epoch = int(r.Zxid.Epoch()) // after an election this is the previous epoch, until the first write
 	}
 }
 
@@ -109,15 +102,6 @@ func (s *serverSample) parseMonitor(text string) {
 			s.synced += n
 		}
 	}
-}
-
-// zxidEpoch is the upper half of a zxid, 0 if there is none. After an election that is the epoch before, until the first write.
-func zxidEpoch(zxid string) int {
-	z, err := strconv.ParseUint(strings.TrimPrefix(zxid, "0x"), 16, 64)
-	if err != nil {
-		return 0
-	}
-	return int(z >> 32)
 }
 
 // currentEpoch asks a leader for its epoch, which only the metrics tell. It is 0 if they don't, as when the admin port is off.
