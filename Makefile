@@ -1,7 +1,7 @@
 # Run `make` without arguments to list the targets. They are only shortcuts: CI runs .ci/run and does not use make.
 
 .DEFAULT_GOAL := help
-.PHONY: help check build test race tidy lint fuzz interop bench cover docker dist clean
+.PHONY: help quick check build test race tidy lint fuzz interop bench cover docker dist clean
 
 FUZZ_SECONDS ?= 60
 BENCH ?= --help
@@ -9,6 +9,9 @@ IMAGE ?= troupe:dev
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+quick: ## test your change and the core, in about a minute
+	@.ci/run quick
 
 check: ## run everything that CI runs (`.ci/run --list` lists the steps)
 	@.ci/run
