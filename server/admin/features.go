@@ -15,6 +15,7 @@ import (
 // belong in server/features.go.
 var ownFeatures = []func(*Server) (feature.Parts, error){
 	(*Server).startPeriods,
+	(*Server).startBackupMetrics,
 	(*Server).startTakeover,
 	(*Server).startStatus,
 	(*Server).closePortsAtStop, // waits for requests that use the features above, after those below have closed their endless streams

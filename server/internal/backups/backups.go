@@ -52,7 +52,7 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
-	return feature.Parts{Stop: schedule.Start(env.Runtime), Metrics: metrics(schedule)}, nil
+	return feature.Parts{Stop: schedule.Start(env.Runtime)}, nil
 }
 
 // NewSchedule returns a schedule that saves the backups of env.Backups in dir. The schedule is not started.

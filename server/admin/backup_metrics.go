@@ -1,21 +1,24 @@
-package backups
+package admin
 
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// metrics returns the metrics of scheduled backups.
-func metrics(schedule *backup.Schedule) []prometheus.Collector {
-	return []prometheus.Collector{
+// startBackupMetrics exports the metrics of scheduled backups, if a schedule is configured.
+func (a *Server) startBackupMetrics() (feature.Parts, error) {
+	env := a.env
+	if env.LastBackup == nil {
+		return feature.Parts{}, nil
+	}
+	return feature.Parts{Metrics: []prometheus.Collector{
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: feature.Namespace, Name: "backup_last_success_timestamp_seconds",
 			Help: "Unix time of the newest backup in backup.dir, or 0 if there is none. The leader saves the backups, so use the maximum across " +
 				"all members.",
 		}, func() float64 {
-			at, ok := schedule.Last()
+			at, ok := env.LastBackup()
 			if !ok {
 				return 0
 			}
@@ -23,6 +26,6 @@ func metrics(schedule *backup.Schedule) []prometheus.Collector {
 		}),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Namespace: feature.Namespace, Name: "backup_failures_total", Help: "Scheduled backups that failed. Each one is retried.",
-		}, func() float64 { return float64(schedule.Failures()) }),
-	}
+		}, func() float64 { return float64(env.BackupFailures()) }),
+	}}, nil
 }
