@@ -21,8 +21,11 @@ func Main(m *testing.M, program func(args []string) (code int)) {
 	if os.Getenv(asProgram) != "" {
 		os.Exit(program(os.Args[1:]))
 	}
-	if signal.Ignored(syscall.SIGHUP) { // as under nohup; child processes must not inherit that
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	// Child processes must not inherit that these are ignored, as under nohup or in the background of a script.
+	for _, s := range []os.Signal{syscall.SIGHUP, syscall.SIGINT} {
+		if signal.Ignored(s) {
+			signal.Notify(make(chan os.Signal, 1), s)
+		}
 	}
 	servertest.Main(m)
 }

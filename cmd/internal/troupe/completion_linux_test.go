@@ -25,8 +25,12 @@ func TestShellsCompletePaths(t *testing.T) {
 		}
 	}
 	// Node names are untrusted, and completion inserts them into a shell command line.
-	got := cmdtest.Self(t, cobra.ShellCompNoDescRequestCmd, "cli", "--server", addr, "get", "/services/").Run().Output
-	if strings.Contains(got, "touch") || !strings.Contains(got, ":25") {
+	var got string
+	servertest.Eventually(t, "paths are offered", func() bool { // completion offers nothing if the server responds slowly
+		got = cmdtest.Self(t, cobra.ShellCompNoDescRequestCmd, "cli", "--server", addr, "get", "/services/").Run().Output
+		return strings.Contains(got, ":25")
+	})
+	if strings.Contains(got, "touch") {
 		t.Errorf("a name that is a command is proposed: %s", got)
 	}
 	dir := t.TempDir()

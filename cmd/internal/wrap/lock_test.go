@@ -87,10 +87,10 @@ func TestFencingTokenLiesBetweenThoseOfOtherHolders(t *testing.T) {
 
 func TestGivingUpLeavesNoNode(t *testing.T) {
 	f := setUp(t, 1)
-	f.script("lock --wait 1ms /l", "exit 3").exits(3, "") // a free lock is taken however short the wait
+	f.script("lock --waitforconnection --wait 1ms /l", "exit 3").exits(3, "") // a free lock is taken however short the wait
 	f.lock()
 	for flags, code := range map[string]int{"--try": 75, "--wait 0": 75, "--wait 500ms": 75, "--try -E 0": 0} {
-		f.script("lock /l "+flags, "exit 3").exits(code, "")
+		f.script("lock --waitforconnection /l "+flags, "exit 3").exits(code, "")
 		f.expectParticipants(1)
 	}
 	p := f.script("lock /l", "exit 3")
@@ -132,7 +132,7 @@ func TestMinHoldKeepsTheLockAfterAFailure(t *testing.T) {
 	p := f.script("lock --min-hold 1h /l", "echo $PPID; exit 3")
 	watchdog := p.number()
 	servertest.Eventually(t, "the job ends", func() bool { return !runs(watchdog) })
-	f.script("lock --try /l", "true").exits(75, "")
+	f.script("lock --waitforconnection --try /l", "true").exits(75, "")
 	p.Signal(syscall.SIGTERM)
 	p.exits(3, "")
 	f.expectParticipants(0)
@@ -161,7 +161,7 @@ func TestLockIsKeptForBackgroundProcesses(t *testing.T) {
 		p := f.script("lock /l", "exec 3<&0; cat <&3 & echo $$; exit 4")
 		pid := p.number()
 		servertest.Eventually(t, "the command exits", func() bool { return !runs(pid) })
-		f.script("lock --try /l", "true").exits(75, "")
+		f.script("lock --waitforconnection --try /l", "true").exits(75, "")
 		finish(p)
 		p.exits(4, "")
 		f.expectParticipants(0)
@@ -172,6 +172,8 @@ func TestCompletionOffersPaths(t *testing.T) {
 	f := setUp(t, 1)
 	f.lock()
 	for _, name := range []string{"lock", "register"} {
-		f.troupe("__completeNoDesc", name, "/z").expect("/zookeeper")
+		servertest.Eventually(t, name+" offers /zookeeper", func() bool { // completion offers nothing if the server responds slowly
+			return strings.HasPrefix(f.troupe("__completeNoDesc", name, "/z").Wait().Stdout, "/zookeeper\n")
+		})
 	}
 }

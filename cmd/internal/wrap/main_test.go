@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// shortSession is the flag for the tests that wait for a session to expire.
-const shortSession = "--timeout=3s"
+// shortSession has the flags for the tests that wait for a session to expire. The short timeout must not limit the first connection.
+const shortSession = "--timeout=3s --waitforconnection"
 
 func TestMain(m *testing.M) { cmdtest.Main(m, troupe.Program{}.Run) }
 
