@@ -54,7 +54,7 @@ func TestLeaderElectionDoesNotStopTheCommand(t *testing.T) {
 	f := setUp(t, 3)
 	p := f.script("lock /l", "echo started; cat")
 	p.expect("started")
-	f.ensemble.Leader().Stop()
+	f.ensemble.Leader().Kill() // Stop would transfer the leadership without an election
 	f.ensemble.AwaitServing()
 	f.expectParticipants(1)
 	f.check(p.Stdin.Close())

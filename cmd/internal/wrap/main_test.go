@@ -34,7 +34,9 @@ type fixture struct {
 func setUp(t *testing.T, members int) *fixture {
 	t.Helper()
 	t.Parallel()
-	f := &fixture{T: t, ctx: servertest.Context(t), ensemble: servertest.Start(t, servertest.Options{Voters: members}), dir: t.TempDir()}
+	// Faults allows a test to kill the leader. No member has to notice a silent peer, so syncLimit stays long.
+	o := servertest.Options{Voters: members, Faults: members > 1, Keys: servertest.Keys("syncLimit=600")}
+	f := &fixture{T: t, ctx: servertest.Context(t), ensemble: servertest.Start(t, o), dir: t.TempDir()}
 	var err error
 	f.conn, err = client.Dial(f.ctx, f.ensemble.ConnectString(), client.Options{Timeout: servertest.Timeout, Wait: true})
 	f.check(err)
