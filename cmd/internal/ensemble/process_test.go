@@ -175,8 +175,8 @@ func TestEnsembleWithoutServers(t *testing.T) {
 }
 
 // TestEnsembleLeftBehind: servers whose ensemble was killed are stopped by the next start; those of a live one are not.
+// The test is not parallel, because a process that another test has just forked would still hold the released lock.
 func TestEnsembleLeftBehind(t *testing.T) {
-	t.Parallel()
 	e := testEnsemble(t, fake, 2, 0, io.Discard)
 	release, err := e.layout.lock()
 	if err != nil {
