@@ -39,8 +39,11 @@ func TestServeRefusesPartialImport(t *testing.T) {
 		}
 	}
 	j.Set("import.allowPartialAt=0x1", "extendedTypesEnabled=false")
+	earlier := len(j.Log()) // of the refused starts
 	j.mustStart()
 	for _, want := range []string{"there is no transaction log", "extendedTypesEnabled=false", "imported ZooKeeper's data"} {
-		j.AwaitLog(want)
+		if !strings.Contains(j.Log()[earlier:], want) {
+			t.Errorf("the log of the last start lacks %q", want)
+		}
 	}
 }

@@ -228,7 +228,6 @@ func manyStages() (stages []custom.Spec) {
 }
 
 func TestPipelineOfEachRole(t *testing.T) {
-	// The long tick keeps the leader in its role on a busy machine.
 	s := open(t, servertest.Options{Voters: 3, Observers: 1, Stages: manyStages()})
 	leader := s.Leader().ID
 	for _, member := range []struct {
