@@ -6,19 +6,18 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // The mirror is killed again and again while the source changes; at the end both are the same.
 func TestMirror(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
-	defer cancel()
-	source, target := start(t, ctx, "feed"), start(t, ctx, "")
-	from, to := connect(t, ctx, source), connect(t, ctx, target)
+	t.Parallel()
+	ctx := servertest.Context(t)
+	source, target := servertest.Standalone(t, "stages=feed"), servertest.Standalone(t)
+	from, to := source.Connect(), target.Connect()
 	create := func(path string) {
 		if _, err := from.Create(ctx, path, []byte(path), client.Persistent); err != nil {
 			t.Fatal(err)
@@ -38,8 +37,8 @@ func TestMirror(t *testing.T) {
 		inner, kill := context.WithCancel(ctx)
 		done := make(chan error, 1)
 		go func() {
-			m := &mirror{path: "/app", place: "/position", feed: []string{source.Server(1).AdminAddress()}}
-			done <- m.run(inner, source.ConnectString(), target.ConnectString())
+			m := &mirror{path: "/app", place: "/position", feed: []string{source.AdminAddress()}}
+			done <- m.run(inner, source.Address(), target.Address())
 		}()
 		for n := range 20 {
 			create(fmt.Sprintf("/app/%d/%d", life, n))
@@ -51,7 +50,7 @@ func TestMirror(t *testing.T) {
 			t.Fatal(err)
 		}
 		if life == 5 { // this one may finish
-			await(t, ctx, func() bool { return listing(t, ctx, from, "/app") == listing(t, ctx, to, "/app") })
+			servertest.Eventually(t, "the mirror catches up", func() bool { return listing(t, ctx, from, "/app") == listing(t, ctx, to, "/app") })
 		}
 		kill()
 		<-done
@@ -60,10 +59,10 @@ func TestMirror(t *testing.T) {
 
 // A mirror of the whole tree leaves alone what is the target's own.
 func TestMirrorOfTheRoot(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
-	defer cancel()
-	source, target := start(t, ctx, "feed"), start(t, ctx, "")
-	from, to := connect(t, ctx, source), connect(t, ctx, target)
+	t.Parallel()
+	ctx := servertest.Context(t)
+	source, target := servertest.Standalone(t, "stages=feed"), servertest.Standalone(t)
+	from, to := source.Connect(), target.Connect()
 	for c, path := range map[*client.Client]string{from: "/here", to: "/only-there"} {
 		if _, err := c.Create(ctx, path, nil, client.Persistent); err != nil {
 			t.Fatal(err)
@@ -72,8 +71,8 @@ func TestMirrorOfTheRoot(t *testing.T) {
 	inner, stop := context.WithCancel(ctx)
 	done := make(chan error, 1)
 	go func() {
-		m := &mirror{path: "/", place: "/position", feed: []string{source.Server(1).AdminAddress()}}
-		done <- m.run(inner, source.ConnectString(), target.ConnectString())
+		m := &mirror{path: "/", place: "/position", feed: []string{source.AdminAddress()}}
+		done <- m.run(inner, source.Address(), target.Address())
 	}()
 	has := func(want ...string) func() bool {
 		return func() bool {
@@ -85,35 +84,15 @@ func TestMirrorOfTheRoot(t *testing.T) {
 			return slices.Equal(names, want)
 		}
 	}
-	await(t, ctx, has("here", "position", "zookeeper"))
+	servertest.Eventually(t, "the mirror copies the tree", has("here", "position", "zookeeper"))
 	if _, err := from.Create(ctx, "/late", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	await(t, ctx, has("here", "late", "position", "zookeeper"))
+	servertest.Eventually(t, "the mirror copies the new node", has("here", "late", "position", "zookeeper"))
 	stop()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
-}
-
-func start(t *testing.T, ctx context.Context, stages string) *server.Embedded {
-	t.Helper()
-	e, err := server.Embed(ctx, server.EmbedOptions{Keys: map[string]string{"stages": stages}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(e.Stop)
-	return e
-}
-
-func connect(t *testing.T, ctx context.Context, e *server.Embedded) *client.Client {
-	t.Helper()
-	c, err := client.Connect(ctx, client.Options{Servers: e.Addresses()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = c.Close() })
-	return c
 }
 
 // listing is a subtree in words; what is not there is the empty word.
@@ -136,15 +115,4 @@ func listing(t *testing.T, ctx context.Context, c *client.Client, path string) s
 		text += listing(t, ctx, c, path+"/"+name)
 	}
 	return text
-}
-
-func await(t *testing.T, ctx context.Context, holds func() bool) {
-	t.Helper()
-	for poll := time.NewTicker(20 * time.Millisecond); !holds(); {
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			t.Fatal("timed out waiting for the mirror to catch up")
-		}
-	}
 }
