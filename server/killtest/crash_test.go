@@ -54,7 +54,7 @@ func TestCrashDisk(t *testing.T) {
 func cutUnderLoad(t *testing.T, m *memServer, changes int, idle <-chan struct{}) {
 	m.fault.CutPower(changes)
 	select {
-	case <-m.Server().Failed():
+	case <-m.Server().Failed(): //nolint:errcheck // any error means that the server has noticed
 	case <-idle:
 	case <-time.After(servertest.Timeout):
 		t.Errorf("the server doesn't notice that its disk is gone; all goroutines:\n%s", stacks())

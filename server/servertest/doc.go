@@ -21,12 +21,12 @@
 // # Faults
 //
 //	                               in the test's process       processes
-//	Member.Kill                    Faults; loses unsynced data always
+//	Member.Kill                    Faults                      always
 //	Member.Pause                   Faults; blocks every actor  always
 //	Partition, Isolate, SlowLink   Faults                      Faults; needs Linux and root, or the test is skipped
 //	DropClients, LimitDisk         not supported               the same
 //	Member.Disk: Hang, Slow        Faults                      not supported
 //	DNS: Set, Hang                 Options.DNS                 not supported
 //
-// A [Proxy] injects faults between a client and any server.
+// Kill also discards unsynced data if the data is in memory. A [Proxy] injects faults between a client and any server.
 package servertest

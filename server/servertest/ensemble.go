@@ -22,6 +22,7 @@ type Options struct {
 	Keys      map[string]string // keys of zoo.cfg for all members; an empty value removes a default
 	Program   *Program          // runs each member as a process; nil runs the members in the test's process
 	Faults    bool              // enables the faults that the package comment lists, and shortens syncLimit to three seconds
+	Panics    bool              // the test causes panics; otherwise a panic in the log of a member fails the test
 
 	// The following fields apply only to members in the test's process.
 
@@ -146,12 +147,12 @@ func (e *Ensemble) Leader() (leader *Member) {
 	return leader
 }
 
-// Follower waits for a leader and returns the first other member that is running.
+// Follower waits for a leader and returns the first other member that is running, and is neither paused nor isolated.
 func (e *Ensemble) Follower() *Member {
 	e.t.Helper()
-	others := e.Running(e.Leader())
+	others := slices.DeleteFunc(e.Running(e.Leader()), func(m *Member) bool { return !m.reachable() })
 	if len(others) == 0 {
-		e.t.Fatal("find a follower: only the leader is running")
+		e.t.Fatal("find a follower: only the leader is reachable")
 	}
 	return others[0]
 }
@@ -159,11 +160,11 @@ func (e *Ensemble) Follower() *Member {
 func (e *Ensemble) findLeader(allServe bool) (*Member, error) {
 	var leaders []*Member
 	for _, m := range e.Running() {
-		if m.paused || m.isolated {
+		if !m.reachable() {
 			continue
 		}
 		mode, err := m.mode()
-		if err != nil && (allServe || errors.Is(err, ErrPermanent)) {
+		if err != nil && m.Running() && (allServe || errors.Is(err, ErrPermanent)) {
 			return nil, err
 		}
 		if mode == "leader" || mode == "standalone" {

@@ -34,13 +34,13 @@ func (m *Member) printLog() {
 	}
 }
 
-// checkLog fails the test if a process has logged a failure that its clients may not have noticed.
+// checkLog fails the test if the member has logged a panic, because supervision hides panics from clients.
 func (m *Member) checkLog() {
-	if m.Program == nil {
+	if m.e.options.Panics {
 		return
 	}
 	for line := range strings.Lines(m.Log()) {
-		if slices.ContainsFunc(m.Program.alarms, func(alarm string) bool { return strings.Contains(line, alarm) }) {
+		if strings.Contains(line, "panicked") || strings.Contains(line, "goroutine ") {
 			m.e.t.Errorf("%v logged: %s", m, line)
 			return
 		}

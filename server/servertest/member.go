@@ -21,7 +21,7 @@ type Member struct {
 	e        *Ensemble
 	ports    ports
 	run      atomic.Pointer[instance] // nil while the member is stopped
-	paused   bool
+	paused   atomic.Bool
 	isolated bool
 }
 
@@ -68,6 +68,9 @@ func (m *Member) address(port int) string {
 // Running reports whether the member was started and has not been stopped or killed. It may be called on any goroutine.
 func (m *Member) Running() bool { return m.run.Load() != nil }
 
+// reachable reports whether the member is running, and is neither paused nor isolated.
+func (m *Member) reachable() bool { return m.Running() && !m.paused.Load() && !m.isolated }
+
 // Start starts the member from its zoo.cfg. It does not wait until the member serves clients.
 func (m *Member) Start() {
 	m.e.t.Helper()
@@ -101,7 +104,7 @@ func (m *Member) discard() { m.end("stop", instance.discard) }
 
 func (m *Member) end(operation string, end func(instance) error) {
 	if run := m.run.Swap(nil); run != nil {
-		m.paused = false
+		m.paused.Store(false)
 		if err := end(*run); err != nil {
 			m.e.t.Errorf("%s %v: %v", operation, m, err)
 		}
@@ -120,14 +123,14 @@ func (m *Member) Restart() {
 func (m *Member) Pause() {
 	m.e.t.Helper()
 	m.e.must(m.instance().pause(true))
-	m.paused = true
+	m.paused.Store(true)
 }
 
 // Resume reverses Pause.
 func (m *Member) Resume() {
 	m.e.t.Helper()
 	m.e.must(m.instance().pause(false))
-	m.paused = false
+	m.paused.Store(false)
 }
 
 func (m *Member) instance() instance {

@@ -15,10 +15,11 @@ import (
 
 // process is a member that runs as a process.
 type process struct {
-	m      *Member
-	cmd    *exec.Cmd
-	exited chan struct{}
-	result error // is set before exited is closed
+	m        *Member
+	cmd      *exec.Cmd
+	stopCode int
+	exited   chan struct{}
+	result   error // is set before exited is closed
 }
 
 func startProcess(m *Member) (instance, error) {
@@ -31,7 +32,7 @@ func startProcess(m *Member) (instance, error) {
 		return nil, err
 	}
 	defer log.Close()
-	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), exited: make(chan struct{})}
+	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), stopCode: m.Program.stopCode, exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = m.Dir(), log, log
 	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}
 	if err := m.StartCommand(p.cmd); err != nil {
@@ -78,13 +79,16 @@ func (p *process) mode() (string, error) {
 	return mode, nil
 }
 
-// stop ignores the exit code, because ZooKeeper exits with 143.
 func (p *process) stop() error {
 	if err := errors.Join(p.pause(false), p.cmd.Process.Signal(syscall.SIGTERM)); err != nil {
 		return err
 	}
 	select {
 	case <-p.exited:
+		// The signal itself ends a process that has not installed its handler yet.
+		if state := p.cmd.ProcessState; state.Exited() && state.ExitCode() != p.stopCode {
+			return fmt.Errorf("the process responded to SIGTERM with %v", state)
+		}
 		return nil
 	case <-time.After(Timeout):
 		return errors.Join(fmt.Errorf("the process did not exit within %v of SIGTERM", Timeout), p.kill())

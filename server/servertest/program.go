@@ -13,9 +13,9 @@ import (
 
 // Program is a server that runs as a process.
 type Program struct {
-	command func(m *Member) ([]string, error)
-	keys    map[string]string // override defaultKeys
-	alarms  []string          // a log line with one of these fails the test
+	command  func(m *Member) ([]string, error)
+	keys     map[string]string // override defaultKeys
+	stopCode int               // the exit code after SIGTERM
 }
 
 // Troupe returns the server of this source tree.
@@ -27,7 +27,6 @@ func Troupe(t testing.TB) *Program {
 // TroupeAt returns the server in another binary, such as a release or a custom build.
 func TroupeAt(binary string) *Program {
 	return &Program{
-		alarms: []string{"panicked", "goroutine "},
 		command: func(m *Member) ([]string, error) {
 			return []string{binary, "serve", m.ConfigFile(), "--log-level", "info", "--log-format", "json"}, nil
 		},
@@ -88,7 +87,8 @@ func ZooKeeper(t testing.TB) *Program {
 		t.Skipf("ZooKeeper is not installed (apt-get install zookeeper default-jre-headless): %v", err)
 	}
 	return &Program{
-		keys: map[string]string{"admin.enableServer": "false"}, // its admin server needs more jars
+		keys:     map[string]string{"admin.enableServer": "false"}, // its admin server needs more jars
+		stopCode: 128 + 15,
 		command: func(m *Member) ([]string, error) {
 			return []string{
 				java, "-Xmx512m", "-Dzookeeper.jmx.log4j.disable=true", "-cp", m.Dir() + ":" + jar + ":" + logJars,

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -60,8 +61,8 @@ func Self(t testing.TB, args ...string) *Process {
 func Command(t testing.TB, name string, args ...string) *Process {
 	t.Helper()
 	cmd := exec.Command(name, args...)
-	cmd.Dir, cmd.WaitDelay = t.TempDir(), servertest.Timeout
-	cmd.Env = []string{asProgram + "=1", "HOME=" + cmd.Dir, "PATH=" + os.Getenv("PATH"), "GORACE=atexit_sleep_ms=0"}
+	cmd.Dir, cmd.WaitDelay = t.TempDir(), servertest.Timeout/2
+	cmd.Env = []string{asProgram + "=1", "HOME=" + cmd.Dir, "PATH=" + os.Getenv("PATH"), "GORACE=atexit_sleep_ms=0 " + os.Getenv("GORACE")}
 	detach(cmd)
 	return &Process{Cmd: cmd, streams: newStreams(), t: t, exited: make(chan struct{})}
 }
@@ -106,8 +107,18 @@ func (p *Process) start(collect func()) *Process {
 		close(p.exited)
 	}()
 	p.t.Cleanup(func() {
-		_, _ = p.Stdin.Close(), p.Cmd.Process.Kill() // the test may have done both
-		if text := p.Wait().Stderr; p.t.Failed() && text != "" {
+		_ = p.Stdin.Close() // the test may have closed it
+		select {
+		case <-p.exited: // its id may already belong to another process
+		default:
+			killGroup(p.Cmd.Process)
+		}
+		result := p.Wait()
+		// The race detector does not change an exit code other than 0.
+		if output := result.Stdout + result.Stderr; strings.Contains(output, "WARNING: DATA RACE") {
+			p.t.Errorf("%q has a data race:\n%s", p.Cmd.Args, output)
+		}
+		if text := result.Stderr; p.t.Failed() && text != "" {
 			const maxBytes = 4000
 			p.t.Logf("the end of the standard error of %q:\n%s", p.Cmd.Args, text[max(0, len(text)-maxBytes):])
 		}

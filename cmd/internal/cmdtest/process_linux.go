@@ -16,6 +16,9 @@ func detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
 
+// killGroup kills a detached process and the descendants that are still in its process group.
+func killGroup(p *os.Process) { _ = syscall.Kill(-p.Pid, syscall.SIGKILL) }
+
 // OpenTerminal opens a pseudo-terminal with 24 rows and 200 columns, and returns its two ends. It skips the test if there is none.
 func OpenTerminal(t testing.TB) (user, program *os.File) {
 	t.Helper()

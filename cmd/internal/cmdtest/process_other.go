@@ -3,9 +3,12 @@
 package cmdtest
 
 import (
+	"os"
 	"os/exec"
 
 	"github.com/troupekeeper/troupe/cmd/internal/process"
 )
 
 func detach(cmd *exec.Cmd) { process.NewSession(cmd) }
+
+func killGroup(p *os.Process) { _ = p.Kill() }
