@@ -92,7 +92,7 @@ func TestReasonsReachEveryMember(t *testing.T) {
 
 func TestFailurePolicyNamesTheStage(t *testing.T) {
 	t.Parallel()
-	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{pathRule("rule", custom.BeforePrep)}})
+	e := servertest.Start(t, servertest.Options{Panics: true, Stages: []custom.Spec{pathRule("rule", custom.BeforePrep)}})
 	_, err := e.Connect().Create(t.Context(), "/rule-panic", nil, client.Persistent)
 	if !errors.Is(err, messages.ErrSystemError) || !strings.Contains(err.Error(), "stage rule: the stage has failed") ||
 		strings.Contains(err.Error(), "private") {

@@ -48,7 +48,9 @@ const backupDir = "/backups"
 func newScheduled(t *testing.T, every config.Schedule, keep config.Retention) *scheduled {
 	t.Helper()
 	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disk.NewFaultFS(disk.NewMemFS())}
-	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock }})
+	e := servertest.Start(t, servertest.Options{
+		Panics: true, Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock },
+	})
 	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
 	s.Schedule = backups.NewSchedule(s.env, backupDir, every, keep)
 	return s

@@ -83,7 +83,7 @@ func (a *sabotaged) Receive(ctx actor.Context) {
 func (s *saboteur) start(t *testing.T, keys ...string) *servertest.Member {
 	t.Helper()
 	change := func(_ *servertest.Member, o *server.Options) { o.Wrap = s.wrapActor }
-	return servertest.Start(t, servertest.Options{Keys: servertest.Keys(keys...), Change: change}).Members[0]
+	return servertest.Start(t, servertest.Options{Panics: true, Keys: servertest.Keys(keys...), Change: change}).Members[0]
 }
 
 func (s *saboteur) wrapActor(name string, inner actor.Actor) actor.Actor {

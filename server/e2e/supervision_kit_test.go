@@ -42,6 +42,7 @@ func newArena(t *testing.T, report *panicReport) *arena {
 	t.Helper()
 	a := &arena{t: t, stopped: make(chan struct{}), report: report, saboteurs: []*saboteur{{}, {}, {}, {}}}
 	a.Ensemble = servertest.Start(t, servertest.Options{
+		Panics: true,
 		Voters: 3, Observers: 1, Keys: servertest.Keys("snapCount=200", "znode.container.checkIntervalMs=100"),
 		Change: func(m *servertest.Member, o *server.Options) { o.Wrap = a.saboteurs[m.ID-1].wrapActor },
 	})

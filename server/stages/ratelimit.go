@@ -22,8 +22,8 @@ func RateLimit() custom.Spec {
 		Help: "Limits the request rate per tenant. Excess requests are delayed, then rejected as throttled (-127).",
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},
-				Help: "How tenants are identified: `path` uses the path element after the prefix, `identity` uses the client's identity, and " +
-					"`client` uses its IP address."},
+				Help: "How tenants are identified: `path` uses the path element after the prefix (of the first operation in a multi or multiRead), " +
+					"`identity` uses the client's identity, and `client` uses its IP address."},
 			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
 				"other paths are not limited."},
 			{Name: "rate", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,

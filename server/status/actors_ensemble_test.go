@@ -89,7 +89,7 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	t.Parallel()
 	var armed atomic.Bool
 	viewer := map[string]string{"admin.viewers": "ip:127.0.0.1"} // otherwise the caller is an admin, who sees all names
-	e := servertest.Start(t, servertest.Options{Keys: viewer, Change: func(_ *servertest.Member, o *server.Options) {
+	e := servertest.Start(t, servertest.Options{Panics: true, Keys: viewer, Change: func(_ *servertest.Member, o *server.Options) {
 		o.Wrap = func(name string, inner actor.Actor) actor.Actor {
 			if name == "prep" {
 				return panicsOnce{inner, &armed}

@@ -37,7 +37,7 @@ func TestCollectorSurvivesAPanic(t *testing.T) {
 			}
 		})
 	}
-	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.Wrap = wrap }})
+	e := servertest.Start(t, servertest.Options{Panics: true, Change: func(_ *servertest.Member, o *server.Options) { o.Wrap = wrap }})
 	servertest.Receive(t, "the collector resumes", resumed)
 	r := await(t, e.Members[0], status.OK, "")
 	metrics := e.Members[0].HTTP(http.MethodGet, "/metrics", "").Body

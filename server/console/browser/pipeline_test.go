@@ -142,7 +142,7 @@ func TestPipelineShowsASlowDisk(t *testing.T) {
 
 func TestPipelineShowsAFailureInTheSupervisionTree(t *testing.T) {
 	var fail atomic.Bool
-	s := open(t, servertest.Options{Stages: []custom.Spec{stageCalling("search-index", custom.BeforePrep, func() {
+	s := open(t, servertest.Options{Panics: true, Stages: []custom.Spec{stageCalling("search-index", custom.BeforePrep, func() {
 		if fail.Swap(false) {
 			panic("the <b>index</b> is corrupt")
 		}
