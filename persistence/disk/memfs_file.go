@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"io/fs"
@@ -54,7 +55,8 @@ func (n *memNode) touch(off, end int64) {
 			continue
 		}
 		var old []byte
-		if s*sectorBytes < int64(len(n.data)) {
+		size := int64(len(n.data))
+		if sector := n.data[min(s*sectorBytes, size):min((s+1)*sectorBytes, size)]; bytes.Count(sector, []byte{0}) < len(sector) {
 			old = make([]byte, sectorBytes)
 			n.at(old, s*sectorBytes)
 		}

@@ -123,7 +123,6 @@ type Log struct {
 	buf      []byte // encoded records, not yet written
 	zeroed   int64  // bytes of cur that hold records or written zeros
 	moved    int64  // bytes of cur that were written back; only with NoSync
-	zeros    []byte
 
 	empty *Segment // a segment without records that a crash left; beginSegment replaces it
 
@@ -197,6 +196,9 @@ func (l *Log) Flush() error {
 	return l.zeroAhead(n)
 }
 
+// zeroSource is shared by all logs. It is never written, so it occupies no physical memory.
+var zeroSource [MaxZeroAheadBytes]byte
+
 // zeroAhead writes the next stretch of zeros when half of the last one is used up.
 // The fsync that follows anyway covers it. Large batches go without: for them the
 // journal is a small part of the cost, and writing twice as much a large one. With
@@ -207,12 +209,7 @@ func (l *Log) zeroAhead(batch int) error {
 	if ahead == 0 || int64(batch) > ahead/8 || l.off+ahead/2 < l.zeroed || l.zeroed >= l.alloc {
 		return nil
 	}
-	length := min(ahead, l.alloc-l.zeroed)
-	if int64(len(l.zeros)) < length {
-		l.zeros = make([]byte, min(ahead, l.alloc)) // segments of tests are far smaller than what is written ahead
-	}
-	stretch := l.zeros[:length]
-	n, err := l.cur.WriteAt(stretch, l.zeroed)
+	n, err := l.cur.WriteAt(zeroSource[:min(ahead, l.alloc-l.zeroed)], l.zeroed)
 	if err != nil {
 		return l.fail(fmt.Errorf("write zeros at offset %d of log segment %s: %w", l.zeroed, l.curPath, err))
 	}
