@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 )
@@ -141,6 +142,9 @@ func (p *Peer) take(b []byte) int {
 	if p.Window >= 0 {
 		n = min(n, p.Window)
 		p.Window -= n
+	}
+	if n > cap(p.toClient)-len(p.toClient) {
+		p.toClient = slices.Grow(p.toClient, max(n, len(p.toClient))) // append grows a large slice by only a quarter
 	}
 	p.toClient = append(p.toClient, b[:n]...)
 	return n

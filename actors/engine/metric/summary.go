@@ -30,12 +30,12 @@ const (
 // summaryState is allocated on the first observation. It keeps two periods, and new values go into the current period. When a new
 // period starts, the counts of the older period are added to the `earlier` field, and its storage is reused.
 type summaryState struct {
+	earlier []uint64   // nil during the first period; the first field, so that the garbage collector scans no further
+	mu      sync.Mutex // synchronizes readers with the start of a period
+
 	min, max, sum, count atomic.Int64
 	current              atomic.Uint32
 	periods              [2][bucketCount]atomic.Uint32
-
-	mu      sync.Mutex // synchronizes readers with the start of a period
-	earlier [bucketCount]uint64
 }
 
 // values returns the state, allocating it if necessary.
@@ -210,7 +210,7 @@ func (s *summaryState) buckets(all bool) (counts []uint64, n uint64) {
 	defer s.mu.Unlock()
 	counts = make([]uint64, bucketCount)
 	if all {
-		copy(counts, s.earlier[:])
+		copy(counts, s.earlier)
 	}
 	for i := range counts {
 		counts[i] += uint64(s.periods[0][i].Load()) + uint64(s.periods[1][i].Load())
@@ -241,6 +241,9 @@ func (s *Summary) BeginPeriod() {
 	}
 	state.mu.Lock()
 	defer state.mu.Unlock()
+	if state.earlier == nil {
+		state.earlier = make([]uint64, bucketCount)
+	}
 	next := 1 - state.current.Load()
 	for i := range state.earlier {
 		state.earlier[i] += uint64(state.periods[next][i].Swap(0))
