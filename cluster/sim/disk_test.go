@@ -25,7 +25,7 @@ type trio struct {
 
 func newTrio(t *testing.T, localSessions bool, stages ...stage.Custom) *trio {
 	e := &trio{t: t}
-	e.World = newWorld(Options{Seed: 1, Log: &e.log, Stages: stages, tune: func(p *plan) {
+	e.World = newWorld(Options{Seed: 1, serverLog: &e.log, Stages: stages, tune: func(p *plan) {
 		*p = plan{
 			voters: 3, tick: 200 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 5, snapCount: 50,
 			segmentBytes: 16 << 10, buffer: 1 << 20, delay: 100 * time.Microsecond, localSessions: localSessions,

@@ -25,7 +25,7 @@ func TestEmptiedMajority(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log bytes.Buffer
-			w := newWorld(Options{Seed: 1, Log: &log, tune: func(p *plan) {
+			w := newWorld(Options{Seed: 1, serverLog: &log, tune: func(p *plan) {
 				*p = plan{
 					voters: 3, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
 					segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond,

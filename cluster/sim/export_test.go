@@ -7,6 +7,9 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 )
 
+// LongFlag is the flag -long.
+var LongFlag = longFlag
+
 // WithOperator returns the options of a run with operator actions.
 func WithOperator(o Options) Options {
 	o.commands = newJoining().commands()

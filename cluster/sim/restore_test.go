@@ -29,7 +29,7 @@ func TestRestoresAmidFaults(t *testing.T) {
 // restoring returns an ensemble whose leader has just been asked to restore a backup.
 func restoring(t *testing.T, seed uint64, voters int, log *bytes.Buffer) (w *World, leader *server) {
 	t.Helper()
-	w = newWorld(Options{Seed: seed, Log: log, tune: func(p *plan) {
+	w = newWorld(Options{Seed: seed, serverLog: log, tune: func(p *plan) {
 		*p = plan{
 			voters: voters, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
 			segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond,
@@ -96,7 +96,10 @@ func TestRestoreThatOnlyAMinorityHas(t *testing.T) {
 	w, leader := restoring(t, 1, 5, &log)
 	first := w.servers[leader.id%messages.ServerID(len(w.servers))]
 	until := func(logged string) {
-		for !strings.Contains(log.String(), logged) && w.step(w.clock.us+1_000_000) {
+		for searched := 0; !bytes.Contains(log.Bytes()[searched:], []byte(logged)); {
+			if searched = log.Len(); !w.step(w.clock.us + 1_000_000) {
+				return
+			}
 		}
 	}
 	w.net.Delay = func(from, to string) time.Duration {

@@ -71,22 +71,25 @@ func TestEnsembles(t *testing.T) {
 //	for from in $first $((first + 2500)); do
 //		GOMAXPROCS=1 ./sim.test -test.run '^TestOperator$' -test.v -seeds 2500 -from $from >sim.$from.out &
 //	done; wait
-func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator) }
+func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21) }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.
-func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth) }
+func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38) }
 
 // TestKeeperOperations runs seeds in which half of the requests are Keeper's operations, and takes the same flags.
 func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
 
-// runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short.
-func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
+// runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short. A sample replaces that
+// default unless -long is set. Choose its seeds so that every event that the statistics count with -long still occurs.
+func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options, sample ...uint64) {
 	t.Helper()
-	first, n := *from, *seeds
+	n, seedAt := *seeds, func(i uint64) uint64 { return *from + i }
 	switch {
 	case *seed != 0:
-		first, n = *seed, 1
+		n, seedAt = 1, func(uint64) uint64 { return *seed }
+	case n == 0 && len(sample) > 0 && !*sim.LongFlag:
+		n, seedAt = uint64(len(sample)), func(i uint64) uint64 { return sample[i] }
 	case n == 0 && testing.Short():
 		n = usual / 2
 	case n == 0:
@@ -111,8 +114,8 @@ func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options) {
 	signal.Notify(stop, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(stop)
 	sum := figures{began: time.Now()}
-	for i := first; i < first+n && len(stop) == 0; i++ {
-		o := kind(sim.Options{Seed: i, Moves: *moves, Tail: *tail, Log: log})
+	for i := uint64(0); i < n && len(stop) == 0; i++ {
+		o := kind(sim.Options{Seed: seedAt(i), Moves: *moves, Tail: *tail, Log: log})
 		r := sim.Run(o)
 		sum.add(&r)
 		if r.Property != "" {

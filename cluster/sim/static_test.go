@@ -73,7 +73,7 @@ type staticStep struct {
 }
 
 func staticWorld(seed uint64, log *bytes.Buffer) *World {
-	return newWorld(Options{Seed: seed, Log: log, tune: func(p *plan) {
+	return newWorld(Options{Seed: seed, serverLog: log, tune: func(p *plan) {
 		*p = plan{
 			voters: 5, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
 			segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond, jitter: time.Millisecond,

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,12 +16,13 @@ import (
 
 // trace remembers the last events and hashes all of them. Events are put into words only when somebody reads them.
 type trace struct {
-	w     *World
-	ring  []event
-	next  int
-	hash  uint64
-	types map[reflect.Type]uint64
-	all   io.Writer // nil, or where every event goes at once
+	w       *World
+	ring    []event
+	next    int
+	hash    uint64
+	types   map[reflect.Type]uint64
+	all     io.Writer // nil, or where every event goes at once
+	verbose bool      // all also receives the actors' messages
 }
 
 type event struct {
@@ -39,8 +41,11 @@ const (
 	fnvPrime = 1099511628211
 )
 
-func newTrace(w *World, size int, all io.Writer) *trace {
-	return &trace{w: w, ring: make([]event, size), hash: fnvBasis, types: map[reflect.Type]uint64{}, all: all}
+func newTrace(w *World, o Options) *trace {
+	return &trace{
+		w: w, ring: make([]event, max(4*o.Tail, 2000)), hash: fnvBasis, types: map[reflect.Type]uint64{},
+		all: cmp.Or(o.serverLog, o.Log), verbose: o.serverLog == nil,
+	}
 }
 
 func (t *trace) mix(v uint64) { t.hash = (t.hash ^ v) * fnvPrime }
@@ -97,7 +102,7 @@ func (t *trace) say(where, format string, args ...any) {
 }
 
 func (t *trace) put(e event) {
-	if t.all != nil {
+	if _, logged := e.msg.(logLine); t.all != nil && (t.verbose || logged || e.msg == nil) {
 		t.write(e)
 	}
 	t.ring[t.next] = e

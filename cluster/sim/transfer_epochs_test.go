@@ -20,7 +20,7 @@ func TestShortEpochsKeepEveryMember(t *testing.T) {
 
 func runShortEpochs(t *testing.T, seed uint64) {
 	var log bytes.Buffer
-	w := newWorld(Options{Seed: seed, Log: &log, tune: func(p *plan) {
+	w := newWorld(Options{Seed: seed, serverLog: &log, tune: func(p *plan) {
 		*p = plan{
 			voters: 3 + 2*int(seed/4%2), observers: int(seed % 2), tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100,
 			snapCount: 1000, segmentBytes: 64 << 10, observerLog: true, buffer: 64 << 10, jitter: time.Duration(seed/2%2) * time.Millisecond,

@@ -15,7 +15,7 @@ import (
 // connected.
 func TestTransferWithASlowLinkToTheObserver(t *testing.T) {
 	var log bytes.Buffer
-	w := newWorld(Options{Seed: 1, Log: &log, tune: func(p *plan) {
+	w := newWorld(Options{Seed: 1, serverLog: &log, tune: func(p *plan) {
 		*p = plan{
 			voters: 3, observers: 1, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
 			segmentBytes: 64 << 10, observerLog: true, buffer: 64 << 10, delay: 100 * time.Microsecond,
@@ -66,7 +66,7 @@ func leadsNow(s *server) bool {
 func TestTransferToAServerThatLosesTheOthers(t *testing.T) {
 	for cut := 0; cut < 1000; cut += 45 {
 		var log bytes.Buffer
-		w := newWorld(Options{Seed: uint64(cut), Log: &log, tune: func(p *plan) {
+		w := newWorld(Options{Seed: uint64(cut), serverLog: &log, tune: func(p *plan) {
 			*p = plan{
 				voters: 3, tick: 500 * time.Millisecond, initLimit: 10, syncLimit: 5, commitLogCount: 100, snapCount: 1000,
 				segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond,

@@ -17,14 +17,23 @@ func TestTriggers(t *testing.T) {
 		}
 	}
 	var all Stats
-	for seed := range uint64(200) {
-		r := Run(Options{Seed: 2000 + seed, Moves: 400, tune: everything})
+	var seeds []uint64
+	if !*longFlag { // The search starts with seeds that have reached everything. A change to the protocol's messages can make it longer.
+		seeds = []uint64{2000, 2001, 2002, 2004, 2021, 2023, 2024, 2030, 2032, 2037, 2043}
+	}
+	for seed := uint64(2000); seed < 2200; seed++ {
+		if !slices.Contains(seeds, seed) {
+			seeds = append(seeds, seed)
+		}
+	}
+	for i, seed := range seeds {
+		r := Run(Options{Seed: seed, Moves: 400, tune: everything})
 		all.Add(r.Stats)
 		if r.Property != "" {
 			t.Fatalf("seed %d violates %s: %s\n%s", r.Seed, r.Property, r.Reason, strings.Join(r.Events, "\n"))
 		}
 		if len(unreached(&all)) == 0 {
-			t.Logf("%d runs\n%s", seed+1, all.String())
+			t.Logf("%d runs\n%s", i+1, all.String())
 			return
 		}
 	}

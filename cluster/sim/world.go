@@ -26,9 +26,10 @@ type Options struct {
 
 	Stages []stage.Custom // in every server's pipeline
 
-	tune     func(*plan) // of tests that are after something
-	commands *commands   // if set, an operator works on the ensemble with them
-	bug      interceptor // a planted bug
+	tune      func(*plan) // of tests that are after something
+	commands  *commands   // if set, an operator works on the ensemble with them
+	bug       interceptor // a planted bug
+	serverLog io.Writer   // replaces Log, and omits the actors' messages, which are expensive to format
 }
 
 // Result is what has come of a run.
@@ -87,8 +88,7 @@ type World struct {
 	events   []string
 }
 
-// Each process that starts has the actor library's register of actors, 1024 maps of 32 parts, so that many processors may use it
-// at once. Here is one: with 32 parts a fifth of all time went into making them.
+// Each server start allocates the actor library's registry, 1,024 maps. With the default of 32 shards each, that takes a fifth of a run.
 func init() { cmap.SHARD_COUNT = 1 }
 
 // Run runs an ensemble and tells what has come of it.
@@ -129,7 +129,7 @@ func newWorld(o Options) *World {
 		leaders: map[uint32]string{}, restores: restores{},
 		tail: o.Tail, stats: newStats(),
 	}
-	w.trace = newTrace(w, max(4*o.Tail, 2000), o.Log)
+	w.trace = newTrace(w, o)
 	w.plan = newPlan(w.rand)
 	w.plan.drawSpares(rand.New(rand.NewPCG(o.Seed, 4)))
 	if o.commands != nil {
