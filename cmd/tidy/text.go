@@ -3,13 +3,16 @@ package main
 import (
 	"go/format"
 	"regexp"
+	"slices"
 	"strings"
 )
 
 // The patterns are put together from pieces so that this file does not find itself.
 var (
-	leftover    = regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|X` + `XX|HA` + `CK)\b`)
-	machinePath = regexp.MustCompile(`/ro` + `ot/|(^|[\s"'` + "`" + `=:(])/(ho` + `me|Us` + `ers)/\w`)
+	leftoverMarks = []string{"TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK"}
+	leftover      = regexp.MustCompile(`\b(` + strings.Join(leftoverMarks, "|") + `)\b`)
+	homeDirs      = []string{"/ro" + "ot/", "/ho" + "me/", "/Us" + "ers/"}
+	machinePath   = regexp.MustCompile(homeDirs[0] + `|(^|[\s"'` + "`" + `=:(])(` + strings.Join(homeDirs[1:], "|") + `)\w`)
 )
 
 // checkGofmt compares each Go file with its formatted form and points at the first line that differs.
@@ -42,17 +45,21 @@ func firstDifference(got, want string) int {
 
 // checkLeftover finds notes to oneself.
 func checkLeftover(t *Tree, _ *Policy) []Finding {
-	return grep(t, "leftover", leftover, "do it, or open an issue and remove the mark.")
+	return grep(t, "leftover", leftoverMarks, leftover, "do it, or open an issue and remove the mark.")
 }
 
 // checkMachinePath finds paths that exist on one machine only.
 func checkMachinePath(t *Tree, _ *Policy) []Finding {
-	return grep(t, "machine-path", machinePath, "use a path relative to the repository, or a temporary directory created at run time.")
+	return grep(t, "machine-path", homeDirs, machinePath,
+		"use a path relative to the repository, or a temporary directory created at run time.")
 }
 
-// grep searches every text file, testdata too.
-func grep(t *Tree, rule string, pattern *regexp.Regexp, advice string) (found []Finding) {
+// grep searches every text file, testdata too. Each match of pattern must contain one of the literals, which are much faster to find.
+func grep(t *Tree, rule string, literals []string, pattern *regexp.Regexp, advice string) (found []Finding) {
 	for _, f := range t.Files {
+		if !slices.ContainsFunc(literals, func(literal string) bool { return strings.Contains(f.Text, literal) }) {
+			continue
+		}
 		for i, line := range f.Lines {
 			if hit := pattern.FindString(line); hit != "" {
 				found = append(found, Finding{f.Path, i + 1, rule, "holds " + strings.TrimSpace(hit) + ": " + advice})

@@ -72,6 +72,7 @@ var example = fstest.MapFS{
 	"a/a.go": {Data: []byte(`package a
 import "example.com/m/a/internal/impl"
 const C, c = 1, 2
+var Table = [...][]int{{1}, {2, 3}}
 type Alias = impl.T
 type base struct{ Promoted map[string][2]int; *base }
 func (base) Value(n int) (err error) { return nil }
@@ -106,6 +107,7 @@ pkg a, type S struct, embedded Alias *a/internal/impl.T
 pkg a, type result struct
 pkg a, type result struct, OK bool
 pkg a, var Linux bool
+pkg a, var Table [2][]int
 pkg a/internal/impl, method (*T) M()
 pkg a/internal/impl, type T struct
 pkg a/internal/impl, type T struct, F int`

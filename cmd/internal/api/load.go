@@ -79,12 +79,30 @@ func (l *loader) check(path string) (*types.Package, error) {
 		if err != nil {
 			return nil, err
 		}
+		ast.Inspect(file, dropElements)
 		files = append(files, file)
 	}
 	config := types.Config{IgnoreFuncBodies: true, Importer: importer{l, s}}
 	checked, err := config.Check(path, l.files, files, nil)
 	l.checked[path] = checked
 	return checked, err
+}
+
+// dropElements empties the composite literals whose type does not depend on their elements. The tables in the dependencies would otherwise
+// take most of the time of the type check.
+func dropElements(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.FuncDecl:
+		return false
+	case *ast.CompositeLit:
+		if array, ok := n.Type.(*ast.ArrayType); ok {
+			if _, counted := array.Len.(*ast.Ellipsis); counted {
+				return false
+			}
+		}
+		n.Elts = nil
+	}
+	return true
 }
 
 // importer resolves the imports of one package.
