@@ -92,7 +92,7 @@ func TestUnstableStageAndItsError(t *testing.T) {
 		}
 	})
 	s.Keys = []custom.Key{{Name: "token", Default: "hunter2"}}
-	e := servertest.Start(t, servertest.Options{Panics: true, Stages: []custom.Spec{s}, Keys: map[string]string{"admin.viewers": "ip:127.0.0.1"}})
+	e := servertest.Start(t, servertest.Options{Panics: true, Stages: []custom.Spec{s}, Keys: servertest.Keys("admin.viewers=ip:127.0.0.1")})
 	c := e.Connect()
 	if _, err := c.Create(t.Context(), "/private", nil, client.Persistent); err != nil {
 		t.Fatal(err)

@@ -286,7 +286,11 @@ func TestThawIsTriedAgain(t *testing.T) {
 		w := newWorld()
 		w.mute = true
 		w.fails["thaw zk2:2181"] = errors.New("no route")
-		time.AfterFunc(30*time.Second, func() { delete(w.fails, "thaw zk2:2181") })
+		w.during = func(Step, zkMember) {
+			if time.Since(w.begun) >= 30*time.Second {
+				delete(w.fails, "thaw zk2:2181")
+			}
+		}
 		if err := w.run(t.Context()); err == nil || !w.serves() || !strings.Contains(err.Error(), "Nothing has changed") {
 			t.Errorf("%v: ZooKeeper is %v", err, w.now)
 		}
@@ -325,7 +329,13 @@ func TestRestartedZooKeeper(t *testing.T) {
 		if err := w.checkStaysDown(t.Context()); err != nil {
 			t.Errorf("it stays gone: %v", err)
 		}
-		time.AfterFunc(time.Second, func() { w.now["zk2:2181"] = Answers })
+		restart := time.Now().Add(time.Second)
+		w.probe = func(ctx context.Context, address string) Sight {
+			if address == "zk2:2181" && !time.Now().Before(restart) {
+				return Sight{Client: address, Presence: Answers}
+			}
+			return w.probeOne(ctx, address)
+		}
 		if err := w.checkStaysDown(t.Context()); err == nil || !strings.Contains(err.Error(), "zk2:2181 is running again") {
 			t.Errorf("it runs again: %v", err)
 		}
