@@ -133,3 +133,44 @@ func TestUnusableLeaderIsSkipped(t *testing.T) {
 		}.run)
 	}
 }
+
+// Server 5 leads but is not established. Server 1 joins it only if that gives it a quorum that the looking voters cannot form themselves.
+func TestLeaderThatNeedsThisServer(t *testing.T) {
+	type ids = []messages.ServerID
+	for name, c := range map[string]struct {
+		following, looking, abstaining ids
+		selfAbstains, joins            bool
+	}{
+		"this server completes the quorum":       {following: ids{4}, joins: true},
+		"two looking servers complete it":        {looking: ids{2}, joins: true},
+		"an abstaining server elects no leader":  {following: ids{4}, looking: ids{2}, abstaining: ids{3}, joins: true},
+		"there is no quorum with this server":    {},
+		"an abstaining server does not count":    {abstaining: ids{2}},
+		"this server abstains":                   {following: ids{4}, selfAbstains: true},
+		"the looking servers can elect a leader": {following: ids{4}, looking: ids{2, 3}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := linked(majorityOf(1, 2, 3, 4, 5))
+			e.Abstain(c.selfAbstains)
+			e.Start(messages.Vote{Epoch: 3, Zxid: ownZxid + 1}, 0)
+			list := notifications{notification(5, messages.Leading, 7, 5, 3, ownZxid)}
+			for _, id := range c.following {
+				list = append(list, notification(id, messages.Following, 7, 5, 4, ownZxid))
+			}
+			for _, id := range c.looking {
+				list = append(list, voteFor(id, id))
+			}
+			for _, id := range c.abstaining {
+				list = append(list, notification(id, messages.Looking, 1, 0, 0, 0))
+			}
+			for _, n := range list {
+				wantNobody(t, e.Notified(n, 1))
+			}
+			if out := e.Tick(e.o.MinNotificationMs); c.joins {
+				wantElected(t, out, messages.Elected{State: messages.Following, Leader: 5, Round: 7})
+			} else {
+				wantNobody(t, out)
+			}
+		})
+	}
+}

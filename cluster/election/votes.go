@@ -179,7 +179,7 @@ func (e *Election) checkLeader() {
 	if e.notification == nil || e.recoveredElsewhere() {
 		return
 	}
-	l := e.establishedLeader(func(messages.ServerID) bool { return false })
+	l := e.establishedLeader(supposeNone)
 	if l != nil && l.From != e.notification.Vote.Leader && l.From != e.reportedLeader {
 		e.reportedLeader = l.From
 		e.out.Elsewhere = &LeaderElsewhere{Leader: l.From}

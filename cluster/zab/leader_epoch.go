@@ -122,6 +122,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	s.heard, s.since = now, now
 	if l.phase == leaderAsks {
 		l.beginEpoch()
+		l.endIfPromisesRepeat()
 		return
 	}
 	if l.phase >= leaderSynchronise {
@@ -135,6 +136,16 @@ func (l *Leader) beginEpoch() {
 	if l.quorum(func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }) && !l.awaitsPromises() {
 		l.phase = leaderBeginsEpoch
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})
+	}
+}
+
+// endIfPromisesRepeat ends the term if the servers that have replied are a quorum only with those that had accepted this epoch before
+// they connected. Their promises never count, because they may have been made to another leader. The next election chooses a higher epoch.
+func (l *Leader) endIfPromisesRepeat() {
+	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
+	replied := func(s *learnerState) bool { return promised(s) || s.phase >= learnerPromised && s.accepted == l.epoch }
+	if !l.quorum(promised) && l.quorum(replied) {
+		l.end("a server that is needed for a quorum had already accepted epoch %d: a new election will choose a higher epoch", l.epoch)
 	}
 }
 

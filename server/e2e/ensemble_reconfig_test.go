@@ -207,10 +207,7 @@ func TestEnsembleGetsWeights(t *testing.T) {
 // can live without those that they began with.
 func TestServerWithoutALineOfItsOwn(t *testing.T) {
 	t.Parallel()
-	// Without the first leader every member is needed. If server 4 leaves an election that it has just completed, it cannot rejoin until
-	// the other two time out.
-	keys := append([]string{"initLimit=50", "syncLimit=50"}, changeable...)
-	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 1, Keys: servertest.Keys(keys...)})
+	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 1, Keys: servertest.Keys(changeable...)})
 	host, port, _ := net.SplitHostPort(e.Members[3].Address())
 	e.Members[3].Set("clientPortAddress="+host, "clientPort="+port)
 	e.Members[3].Restart()
