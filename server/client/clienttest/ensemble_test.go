@@ -11,7 +11,10 @@ import (
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // startSteady starts members that tolerate 30 seconds of silence, so that a loaded machine causes no election.
 func startSteady(t *testing.T, members int) *clienttest.Ensemble {

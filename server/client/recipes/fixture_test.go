@@ -10,7 +10,10 @@ import (
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // fixture is a server and a client with which a test inspects and changes nodes.
 type fixture struct {

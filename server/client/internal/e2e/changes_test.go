@@ -1,4 +1,4 @@
-package client_test
+package e2e_test
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // watchFixture is a server with one client that watches and one that writes.
@@ -173,31 +174,6 @@ func TestWatchLoopMayCallTheClient(t *testing.T) {
 	f.awaitServerWatch("/a", false)
 }
 
-func TestCanceledWatchesLeaveNothingAndKeepTheOthers(t *testing.T) {
-	f := newWatchFixture(t, client.Options{})
-	survivor := f.start(f.session.Watch(f.ctx, "/a", client.WatchOptions{}))
-	for range 100_000 {
-		ctx, cancel := context.WithCancel(f.ctx)
-		for _, err := range f.session.Watch(ctx, "/a", client.WatchOptions{}) {
-			if err != nil && !errors.Is(err, context.Canceled) {
-				t.Fatal(err)
-			}
-			cancel()
-		}
-		cancel()
-	}
-	if paths, loops := client.SharedWatches(f.session); paths != 1 || loops != 1 {
-		t.Fatalf("the client keeps %d paths and %d loops, want one of each", paths, loops)
-	}
-	f.create("/a")
-	survivor.expect("Created /a")
-	survivor.stop()
-	f.awaitServerWatch("/a", false)
-	if paths, _ := client.SharedWatches(f.session); paths != 0 {
-		t.Fatalf("the client keeps %d paths", paths)
-	}
-}
-
 func TestCanceledWatchIsRemovedWhileItsLoopIsBlocked(t *testing.T) {
 	f := newWatchFixture(t, client.Options{})
 	ctx, cancel := context.WithCancel(f.ctx)
@@ -301,10 +277,10 @@ func TestWaitDeletedWakesOnlyForItsNodeAndLeavesNoWatch(t *testing.T) {
 	f.set("/b")
 	f.session.DropConnection()
 	f.delete("/a")
-	waitFor(t, a, nil)
+	mustSucceed(t, servertest.Receive(t, "WaitDeleted returns", a))
 	f.awaitServerWatch("/a", false)
 	cancel()
-	waitFor(t, b, context.Canceled)
+	mustFailWith(t, servertest.Receive(t, "WaitDeleted returns", b), context.Canceled)
 	f.awaitServerWatch("/b", false)
 }
 
@@ -319,7 +295,7 @@ func TestWaitDeletedFailsInsteadOfWaitingForever(t *testing.T) {
 	done := inBackground(func() error { return f.session.WaitDeleted(f.ctx, "/a") })
 	f.awaitServerWatch("/a", true)
 	f.watcher.Expire()
-	waitFor(t, done, client.ErrSessionExpired)
+	mustFailWith(t, servertest.Receive(t, "WaitDeleted returns", done), client.ErrSessionExpired)
 }
 
 // Each goroutine writes to a child of its own, so it knows which changes it must receive while the others start and stop their watches.

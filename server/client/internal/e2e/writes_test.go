@@ -1,9 +1,8 @@
-package client_test
+package e2e_test
 
 import (
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -11,33 +10,14 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
-
-// startSteady starts three members that tolerate 30 seconds of silence, so that a loaded machine causes no election.
-func startSteady(t *testing.T) *clienttest.Ensemble {
-	t.Helper()
-	if os.Getenv("TROUPE_TEST_SERVERS") != "" { // options would skip the test
-		return clienttest.Start(t, 3)
-	}
-	return clienttest.Start(t, 3, clienttest.WithConfig("syncLimit", "600"), clienttest.WithConfig("initLimit", "600"))
-}
-
-func dialKitSession(t *testing.T, e *clienttest.Ensemble, o client.Options) (*clienttest.Client, *client.Client) {
-	t.Helper()
-	o.Timeout = time.Minute
-	c := e.Dial(t, o)
-	session, err := c.Conn.Session(testContext(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c, session
-}
 
 func TestLostReplyToACreateLeavesExactlyOneNode(t *testing.T) {
 	t.Parallel()
 	c, session := dialKitSession(t, startSteady(t), client.Options{Chroot: "/missing/chroot"})
 	for _, mode := range []client.Mode{client.EphemeralSequential, client.PersistentSequential, client.Ephemeral, client.Persistent} {
-		ctx, parent := testContext(t), fmt.Sprint("/parents/", mode)
+		ctx, parent := servertest.Context(t), fmt.Sprint("/parents/", mode)
 		if err := session.CreateParents(ctx, parent+"/n", client.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +45,7 @@ func TestLostReplyToACreateLeavesExactlyOneNode(t *testing.T) {
 func TestLostReplyToAVersionedSetAppliesItOnce(t *testing.T) {
 	t.Parallel()
 	c, session := dialKitSession(t, clienttest.Start(t, 1), client.Options{})
-	ctx := testContext(t)
+	ctx := servertest.Context(t)
 	for unique, want := range map[bool]client.Outcome{true: client.OutcomeDone, false: client.OutcomeUnknown} {
 		path, read, err := session.CreateStat(ctx, fmt.Sprint("/a/b/", unique), nil, client.CreateOptions{Parents: true})
 		if err != nil {
@@ -85,7 +65,7 @@ func TestTooLargeRequestHarmsNoConcurrentWriter(t *testing.T) {
 	e := clienttest.Start(t, 1)
 	for maxRequest, want := range map[int]client.Outcome{0: client.OutcomeNotSent, -1: client.OutcomeUnknown} {
 		_, session := dialKitSession(t, e, client.Options{MaxRequest: maxRequest})
-		ctx := testContext(t)
+		ctx := servertest.Context(t)
 		var writers sync.WaitGroup
 		stop := make(chan struct{})
 		for range 4 {
@@ -113,7 +93,7 @@ func TestTooLargeRequestHarmsNoConcurrentWriter(t *testing.T) {
 func TestConnectSendsLargeRequestsToServersThatAcceptThem(t *testing.T) {
 	t.Parallel()
 	e := clienttest.Start(t, 1, clienttest.WithConfig("jute.maxbuffer", "4194304"))
-	ctx := testContext(t)
+	ctx := servertest.Context(t)
 	c, err := client.Connect(ctx, client.Options{Servers: e.Servers(), Timeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)

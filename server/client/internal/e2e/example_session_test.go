@@ -1,5 +1,5 @@
 //nolint:errcheck // the listings defer Close, as programs do
-package client_test
+package e2e_test
 
 import (
 	"context"
