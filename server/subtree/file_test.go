@@ -1,6 +1,7 @@
 package subtree_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +19,19 @@ const (
 	a    = `{"path":"a","data":"1"}` + "\n"
 	ab   = `{"path":"a/b","dataBase64":"/w==","ctime":"2026-12-20 18:19:16.538Z","mtime":1}` + "\n"
 )
+
+// file returns a File with the given text.
+func file(text string) (*subtree.File, error) {
+	open := func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
+	return subtree.OpenFile(context.Background(), "app.jsonl", open)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // TestFileAsPeopleSaveIt reads an export after editors, sort and other systems have rewritten it.
 func TestFileAsPeopleSaveIt(t *testing.T) {

@@ -1,4 +1,4 @@
-package subtree_test
+package e2e_test
 
 import (
 	"errors"

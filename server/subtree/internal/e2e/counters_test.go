@@ -1,4 +1,4 @@
-package subtree_test
+package e2e_test
 
 import (
 	"testing"
@@ -11,7 +11,8 @@ import (
 func TestWrappedCounters(t *testing.T) {
 	t.Parallel()
 	c := login(start(t), super)
-	text := head + `{"path":".","creates":-1000,"dataVersion":-5,"aclVersion":-7}` + "\n" + `{"nodes":1}` + "\n"
+	text := `{"format":"troupe-export/1","source":"/app"}` + "\n" +
+		`{"path":".","creates":-1000,"dataVersion":-5,"aclVersion":-7}` + "\n" + `{"nodes":1}` + "\n"
 	for _, path := range []string{"/imported", "/copied"} {
 		_, err := compare(t, text, subtree.Place{Client: c, Path: path}).Apply(t.Context(), subtree.ApplyOptions{})
 		must(t, err)

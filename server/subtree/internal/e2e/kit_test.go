@@ -1,4 +1,4 @@
-package subtree_test
+package e2e_test
 
 import (
 	"bytes"
@@ -15,6 +15,8 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/subtree"
 )
+
+func TestMain(m *testing.M) { servertest.Main(m) }
 
 // start starts a server whose superuser has the password "secret".
 func start(t *testing.T) *servertest.Member {

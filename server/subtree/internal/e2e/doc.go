@@ -1,0 +1,2 @@
+// Package e2e tests package subtree against running servers.
+package e2e
