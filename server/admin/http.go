@@ -1,7 +1,8 @@
 package admin
 
 import (
-	"html/template"
+	"fmt"
+	"html"
 	"net/http"
 	"slices"
 	"strings"
@@ -95,35 +96,32 @@ func (h *httpCommands) list(w http.ResponseWriter, r *http.Request) {
 	if !allow(w, r, http.MethodGet, http.MethodHead) {
 		return
 	}
-	type row struct{ Link, Name, Other, Help string }
-	page := struct {
-		Version string
-		Rows    []row
-	}{Version: h.env.Build.Text}
-	for _, about := range command.List() {
-		page.Rows = append(page.Rows, row{
-			Link: h.base + "/" + about.Names[0], Name: about.Names[0],
-			Other: strings.Join(about.Names[1:], ", "), Help: about.Help,
-		})
+	commands := command.List()
+	slices.SortFunc(commands, func(a, b command.Info) int { return strings.Compare(a.Names[0], b.Names[0]) })
+	escape := html.EscapeString
+	var rows strings.Builder
+	for _, c := range commands {
+		fmt.Fprintf(&rows, commandRow, escape(h.base+"/"+c.Names[0]), escape(c.Names[0]), escape(strings.Join(c.Names[1:], ", ")), escape(c.Help))
 	}
-	slices.SortFunc(page.Rows, func(a, b row) int { return strings.Compare(a.Name, b.Name) })
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	if err := commandList.Execute(w, page); err != nil {
+	if _, err := fmt.Fprintf(w, commandList, escape(h.env.Build.Text), rows.String()); err != nil {
 		h.log.Debug().Err(err).Msg("failed to send the command list")
 	}
 }
 
-var commandList = template.Must(template.New("commands").Parse(`<!DOCTYPE html>
+// The list does not use html/template, which calls methods by name. The linker would then keep every exported method in each program that
+// embeds a server.
+const (
+	commandRow  = `<tr><td><a href="%s">%s</a></td><td>%s</td><td>%s</td></tr>` + "\n"
+	commandList = `<!DOCTYPE html>
 <html lang="en">
 <head><meta charset="utf-8"><title>Troupe commands</title></head>
 <body>
 <h1>Commands</h1>
-<p>{{.Version}}</p>
+<p>%s</p>
 <table>
-{{- range .Rows}}
-<tr><td><a href="{{.Link}}">{{.Name}}</a></td><td>{{.Other}}</td><td>{{.Help}}</td></tr>
-{{- end}}
-</table>
+%s</table>
 </body>
 </html>
-`))
+`
+)
