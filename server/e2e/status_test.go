@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"encoding/json"
@@ -14,10 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-func TestMain(m *testing.M) { servertest.Main(m) }
-
-// ask fetches a server's report over HTTP.
-func ask(t *testing.T, m *servertest.Member) *status.Report {
+// statusReport fetches a server's report over HTTP.
+func statusReport(t *testing.T, m *servertest.Member) *status.Report {
 	t.Helper()
 	text := m.HTTP(http.MethodGet, "/status", "").Body
 	var r status.Report
@@ -27,11 +25,11 @@ func ask(t *testing.T, m *servertest.Member) *status.Report {
 	return &r
 }
 
-// await polls until a report has the given verdict and finding.
-func await(t *testing.T, m *servertest.Member, verdict status.Severity, code string) (r *status.Report) {
+// awaitVerdict polls until a report has the given verdict and finding.
+func awaitVerdict(t *testing.T, m *servertest.Member, verdict status.Severity, code string) (r *status.Report) {
 	t.Helper()
 	servertest.Await(t, fmt.Sprintf("%v reports %s with the finding %q", m, verdict, code), func() error {
-		r = ask(t, m)
+		r = statusReport(t, m)
 		has := code == "" || slices.ContainsFunc(r.Findings, func(f status.Finding) bool { return f.Code == code })
 		if r.Verdict != verdict || !has {
 			return fmt.Errorf("it reports %s: %+v", r.Verdict, r.Findings)
@@ -46,7 +44,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1})
 	for _, m := range e.Members {
-		r := await(t, m, status.OK, "")
+		r := awaitVerdict(t, m, status.OK, "")
 		if int(r.Leader) != e.Leader().ID || r.VotersInStep != 3 || r.OneMoreLoss || !r.Writable || len(r.Members) != 4 {
 			t.Errorf("%v reports %+v", m, r)
 		}
@@ -54,7 +52,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 	leader := e.Leader()
 	gone, left := e.Running(leader)[0], e.Running(leader)[1]
 	gone.Stop()
-	r := await(t, left, status.Degraded, status.MemberAway)
+	r := awaitVerdict(t, left, status.Degraded, status.MemberAway)
 	if m := r.Members[gone.ID-1]; m.Answered || m.InSync || m.State != status.Away || m.Problem == "" || m.LagZxids == nil {
 		t.Errorf("the member that is gone: %+v", m)
 	}
@@ -62,7 +60,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 		t.Errorf("with a member gone: %+v", r)
 	}
 	leader.Stop()
-	if r := await(t, left, status.Down, status.NoQuorum); r.Writable || r.Findings[0].Next != "troupe status --watch" {
+	if r := awaitVerdict(t, left, status.Down, status.NoQuorum); r.Writable || r.Findings[0].Next != "troupe status --watch" {
 		t.Errorf("with two members gone: %+v", r)
 	}
 }
@@ -78,7 +76,7 @@ func TestFullDisk(t *testing.T) {
 	for err == nil {
 		_, err = c.Create(ctx, "/n-", make([]byte, 100_000), client.PersistentSequential)
 	}
-	if r := await(t, e.Members[0], status.Down, status.LogFull); r.Writable {
+	if r := awaitVerdict(t, e.Members[0], status.Down, status.LogFull); r.Writable {
 		t.Errorf("after %v clients can write: %+v", err, r)
 	}
 }

@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"compress/gzip"
@@ -28,7 +28,7 @@ func digestOf(t *testing.T, user string) string {
 }
 
 // openAs sends a GET request to the admin port as a test user, and returns the decompressed body.
-func (p page) openAs(user, path string) io.Reader {
+func (p consolePage) openAs(user, path string) io.Reader {
 	p.t.Helper()
 	r, err := http.NewRequestWithContext(p.t.Context(), http.MethodGet, p.base+path, http.NoBody)
 	if err != nil {
@@ -50,7 +50,7 @@ func (p page) openAs(user, path string) io.Reader {
 	return body
 }
 
-func (p page) textAs(user, path string) string {
+func (p consolePage) textAs(user, path string) string {
 	p.t.Helper()
 	text, err := io.ReadAll(p.openAs(user, path))
 	if err != nil {
@@ -60,7 +60,7 @@ func (p page) textAs(user, path string) string {
 }
 
 // openWithRoles starts a server with the operator olga and the admin adam. The client is logged in as ann, who is only a viewer.
-func openWithRoles(t *testing.T) (page, *client.Client) {
+func openWithRoles(t *testing.T) (consolePage, *client.Client) {
 	t.Helper()
 	return openConsole(t, map[string]string{
 		"admin.viewers": digestOf(t, "ann"), "admin.operators": digestOf(t, "olga"), "admin.admins": digestOf(t, "adam"),
@@ -72,9 +72,9 @@ func openWithRoles(t *testing.T) (page, *client.Client) {
 func TestACLsDecideOnEveryRoute(t *testing.T) {
 	t.Parallel()
 	p, c := openWithRoles(t)
-	create(t, c, "/closed", "", creatorOnly)
-	create(t, c, "/closed/private", "") // readable, but its parent cannot be listed
-	create(t, c, "/open", "")
+	createWithACL(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/closed/private", "") // readable, but its parent cannot be listed
+	createWithACL(t, c, "/open", "")
 	for _, lock := range []string{"/closed/private/lock-", "/open/lock-"} {
 		if _, err := c.CreateWith(t.Context(), lock, nil, client.CreateOptions{Mode: client.EphemeralSequential}); err != nil {
 			t.Fatal(err)
@@ -125,7 +125,7 @@ func TestACLsDecideOnEveryRoute(t *testing.T) {
 func TestMetricsHideTheChildrenOfAClosedRoot(t *testing.T) {
 	t.Parallel()
 	p, c := openWithRoles(t)
-	create(t, c, "/customer", "")
+	createWithACL(t, c, "/customer", "")
 	if _, err := c.SetACL(t.Context(), "/", []messages.ACL{creatorOnly}, -1); err != nil {
 		t.Fatal(err)
 	}
@@ -143,8 +143,8 @@ func TestMetricsHideTheChildrenOfAClosedRoot(t *testing.T) {
 func TestChangesHideNamesAndValues(t *testing.T) {
 	t.Parallel()
 	p, c := openWithRoles(t)
-	create(t, c, "/closed", "", creatorOnly)
-	create(t, c, "/open", "")
+	createWithACL(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/open", "")
 	stream := json.NewDecoder(p.openAs("olga", "/console/api/changes?path=/"))
 	next := func() (line console.ChangesLine) {
 		if err := stream.Decode(&line); err != nil {
@@ -153,14 +153,14 @@ func TestChangesHideNamesAndValues(t *testing.T) {
 		return line
 	}
 	next() // the first line confirms that the watch is set
-	create(t, c, "/closed/private", "")
+	createWithACL(t, c, "/closed/private", "")
 	_, err := c.Multi(t.Context(),
 		client.DeleteOp("/open", -1), client.CreateOp("/open", nil, client.CreateOptions{}),
 		client.DeleteOp("/open", -1), client.CreateOp("/open", []byte("private"), client.CreateOptions{ACL: []messages.ACL{creatorOnly}}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	create(t, c, "/last", "")
+	createWithACL(t, c, "/last", "")
 	hidden := 0
 	for last := false; !last; {
 		line := next()

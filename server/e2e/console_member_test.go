@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"encoding/base64"
@@ -69,8 +69,8 @@ func TestPrivateTextOfAnotherMember(t *testing.T) {
 	t.Parallel()
 	s := newMemberSite(t)
 	c := s.other.Connect(asAnn)
-	create(t, c, "/closed", "", creatorOnly)
-	create(t, c, "/closed/private", "")
+	createWithACL(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/closed/private", "")
 	log := zerolog.New(&s.logs[s.other.ID])
 	log.Warn().Str("path", "/closed/private").Msg("quota exceeded")
 	writes := fmt.Sprint("GET /console/api/member/writes?id=", s.other.ID)

@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"net/http"
@@ -12,7 +12,7 @@ import (
 )
 
 // openQuoting starts a server whose stage rejects values that start with "bad", and quotes them in the reason.
-func openQuoting(t *testing.T, keys map[string]string) (page, *client.Client) {
+func openQuoting(t *testing.T, keys map[string]string) (consolePage, *client.Client) {
 	t.Helper()
 	spec := custom.Spec{ID: "quote", Place: custom.BeforePrep, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -32,7 +32,7 @@ func openQuoting(t *testing.T, keys map[string]string) (page, *client.Client) {
 func TestEditorShowsTheReason(t *testing.T) {
 	t.Parallel()
 	p, c := openQuoting(t, map[string]string{"console.write": "true"})
-	create(t, c, "/a", "")
+	createWithACL(t, c, "/a", "")
 	p.wants("node/set", `{"path":"/a","data":"YmFk","version":0}`, http.StatusForbidden,
 		`"error":"setData /a was rejected by stage quote: invalid value bad"`, `"stage":"quote"`, `"code":"NoAuth"`)
 }
@@ -41,8 +41,8 @@ func TestEditorShowsTheReason(t *testing.T) {
 func TestACLsHideReasons(t *testing.T) {
 	t.Parallel()
 	p, c := openQuoting(t, map[string]string{"admin.operators": digestOf(t, "olga"), "admin.admins": digestOf(t, "adam")})
-	create(t, c, "/open", "")
-	create(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/open", "")
+	createWithACL(t, c, "/closed", "", creatorOnly)
 	set := func(path, value string) jute.MultiOp { return client.SetOp(path, []byte(value), -1) }
 	for _, ops := range [][]jute.MultiOp{
 		{set("/open", "bad-public")},

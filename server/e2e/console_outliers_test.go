@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"strings"
@@ -11,13 +11,13 @@ import (
 func TestWarningsAboutLargeNodes(t *testing.T) {
 	t.Parallel()
 	p, c := openWithRoles(t)
-	create(t, c, "/closed", "", creatorOnly)
-	create(t, c, "/closed/private", strings.Repeat("x", 900_000))
-	create(t, c, "/list", "")
+	createWithACL(t, c, "/closed", "", creatorOnly)
+	createWithACL(t, c, "/closed/private", strings.Repeat("x", 900_000))
+	createWithACL(t, c, "/list", "")
 	children := []string{"/list/a", "/list/b", "/list/c"}
 	for i := range children {
 		children[i] += strings.Repeat("n", 400_000)
-		create(t, c, children[i], "")
+		createWithACL(t, c, children[i], "")
 	}
 	const value = "the value of /closed/private has 879 KiB (900000 bytes), close to"
 	const list = "children of /list takes 1.1 MiB (1200103 bytes), so"

@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"os"
@@ -22,7 +22,7 @@ func enqueue(t *testing.T, c *client.Client, stem, name string, acl ...messages.
 }
 
 // lacks fails the test if the response contains the text.
-func (p page) lacks(path, text string) {
+func (p consolePage) lacks(path, text string) {
 	p.t.Helper()
 	if got := p.textAs("bob", "/console/api/"+path); strings.Contains(got, text) {
 		p.t.Errorf("%s reveals %q: %s", path, text, got)
@@ -34,7 +34,7 @@ func TestLockParticipantsHaveNames(t *testing.T) {
 	t.Parallel()
 	p, c := openConsole(t, nil)
 	for _, path := range []string{"/kazoo", "/curator", "/odd", "/work"} {
-		create(t, c, path, "")
+		createWithACL(t, c, path, "")
 	}
 	enqueue(t, c, "/kazoo/0123456789abcdef0123456789abcdef__lock__", "worker 1")
 	enqueue(t, c, "/kazoo/fedcba9876543210fedcba9876543210__lock__", "worker 2")
@@ -70,10 +70,10 @@ func TestNamesRequireTheClientsLogin(t *testing.T) {
 	t.Parallel()
 	m := servertest.Standalone(t, "sasl.users=ann", "sasl.passwords=secret", "sessionRequireClientSASLAuth=true")
 	c := m.Connect(func(o *client.Options) { o.SASL = digestmd5.NewClient(digestmd5.Clients, "ann", "secret") })
-	create(t, c, "/lock", "")
+	createWithACL(t, c, "/lock", "")
 	enqueue(t, c, "/lock/lock-", "worker 1")
 
-	p := page{t: t, base: "http://" + m.AdminAddress()}
+	p := consolePage{t: t, base: "http://" + m.AdminAddress()}
 	p.wants("me", "", 200, `"login_schemes":["sasl"]`)
 	p.lacks("locks", "worker 1")
 	p.lacks("locks?path=/lock", "worker 1")

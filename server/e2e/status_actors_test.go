@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"encoding/json"
@@ -32,7 +32,7 @@ func awaitActors(t *testing.T, m *servertest.Member, member int, holds func(*sta
 	return a
 }
 
-func nodeOf(a *status.Actors, id string) status.ActorNode {
+func actorNode(a *status.Actors, id string) status.ActorNode {
 	if i := slices.IndexFunc(a.Nodes, func(n status.ActorNode) bool { return n.ID == id }); i >= 0 {
 		return a.Nodes[i]
 	}
@@ -44,7 +44,7 @@ func TestActorsOfAStuckStage(t *testing.T) {
 	t.Parallel()
 	var block atomic.Bool
 	entered := make(chan struct{}, 1)
-	gate := stageOf("gate", custom.BeforePrep, func() {
+	gate := callbackStage("gate", custom.BeforePrep, func() {
 		if block.CompareAndSwap(true, false) {
 			entered <- struct{}{}
 			<-t.Context().Done()
@@ -60,7 +60,7 @@ func TestActorsOfAStuckStage(t *testing.T) {
 	a := awaitActors(t, follower, leader.ID, func(a *status.Actors) bool {
 		return a.Bottleneck != nil && a.Bottleneck.Node == "stage-gate" && a.Bottleneck.Cause == "stuck"
 	})
-	if n := nodeOf(a, "stage-gate"); n.State != "stuck" || n.Busy != 1 || n.Place != "before-prep" || len(a.Members) != 3 {
+	if n := actorNode(a, "stage-gate"); n.State != "stuck" || n.Busy != 1 || n.Place != "before-prep" || len(a.Members) != 3 {
 		t.Errorf("the stage: %+v; members: %v", n, a.Members)
 	}
 	other.Stop()
@@ -107,7 +107,7 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	}
 	armed.Store(true)
 	go func() { _, _ = c.Create(t.Context(), "/a", nil, client.Persistent) }() // the panic closes the connection
-	a := awaitActors(t, e.Members[0], 0, func(a *status.Actors) bool { return nodeOf(a, "prep").Restarts == 1 })
+	a := awaitActors(t, e.Members[0], 0, func(a *status.Actors) bool { return actorNode(a, "prep").Restarts == 1 })
 	text, err := json.Marshal(a)
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"fmt"
@@ -14,7 +14,7 @@ func fourVoters(t *testing.T, removeAfter string) (leader, follower *servertest.
 	t.Helper()
 	keys := map[string]string{"reconfigEnabled": "true", "members.removeAfter": removeAfter}
 	e := servertest.Start(t, servertest.Options{Voters: 4, Keys: keys})
-	await(t, e.Leader(), status.OK, "")
+	awaitVerdict(t, e.Leader(), status.OK, "")
 	return e.Leader(), e.Follower()
 }
 
@@ -22,9 +22,9 @@ func TestAutomaticRemovalIsDegraded(t *testing.T) {
 	t.Parallel()
 	leader, follower := fourVoters(t, "1")
 	follower.Stop()
-	await(t, leader, status.Degraded, status.FewVoters)
+	awaitVerdict(t, leader, status.Degraded, status.FewVoters)
 	leader.Restart()
-	if r := await(t, leader, status.Degraded, status.FewVoters); r.Voters != 3 || r.ExpectedVoters != 4 {
+	if r := awaitVerdict(t, leader, status.Degraded, status.FewVoters); r.Voters != 3 || r.ExpectedVoters != 4 {
 		t.Errorf("after a restart: %d of %d voters", r.Voters, r.ExpectedVoters)
 	}
 }
@@ -36,7 +36,7 @@ func TestLeaveEndsInOK(t *testing.T) {
 	if r := leader.HTTP(http.MethodPost, fmt.Sprint("/leave?member=", follower.ID), ""); r.Status != http.StatusOK {
 		t.Fatal(r.Status, r.Body)
 	}
-	if r := await(t, leader, status.OK, ""); r.Voters != 3 || r.ExpectedVoters != 0 {
+	if r := awaitVerdict(t, leader, status.OK, ""); r.Voters != 3 || r.ExpectedVoters != 0 {
 		t.Errorf("%d of %d voters", r.Voters, r.ExpectedVoters)
 	}
 }

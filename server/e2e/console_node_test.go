@@ -1,4 +1,4 @@
-package console_test
+package e2e_test
 
 import (
 	"bytes"
@@ -14,10 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-func TestMain(m *testing.M) { servertest.Main(m) }
-
-// page simulates a console page in a browser.
-type page struct {
+// consolePage simulates a console page in a browser.
+type consolePage struct {
 	t        *testing.T
 	base     string
 	password string // the password of the user ann; "" if not logged in
@@ -25,7 +23,7 @@ type page struct {
 }
 
 // ask sends a request and returns the status and the last line of the response. With a body, the request is a POST.
-func (p page) ask(path, body string) (int, map[string]any) {
+func (p consolePage) ask(path, body string) (int, map[string]any) {
 	p.t.Helper()
 	method, content := http.MethodGet, io.Reader(http.NoBody)
 	if body != "" {
@@ -59,7 +57,7 @@ func (p page) ask(path, body string) (int, map[string]any) {
 }
 
 // wants fails the test unless the response has the given status and contains all the texts.
-func (p page) wants(path, body string, status int, texts ...string) {
+func (p consolePage) wants(path, body string, status int, texts ...string) {
 	p.t.Helper()
 	got, document := p.ask(path, body)
 	text, _ := json.Marshal(document)
@@ -79,13 +77,13 @@ func asAnn(o *client.Options) {
 }
 
 // openConsole starts a standalone server, and returns a page of its console and a client of the user ann.
-func openConsole(t *testing.T, keys map[string]string, stages ...custom.Spec) (page, *client.Client) {
+func openConsole(t *testing.T, keys map[string]string, stages ...custom.Spec) (consolePage, *client.Client) {
 	t.Helper()
 	m := servertest.Start(t, servertest.Options{Keys: keys, Stages: stages}).Members[0]
-	return page{t: t, base: "http://" + m.AdminAddress()}, m.Connect(asAnn)
+	return consolePage{t: t, base: "http://" + m.AdminAddress()}, m.Connect(asAnn)
 }
 
-func create(t *testing.T, c *client.Client, path, value string, acl ...messages.ACL) {
+func createWithACL(t *testing.T, c *client.Client, path, value string, acl ...messages.ACL) {
 	t.Helper()
 	if _, err := c.CreateWith(t.Context(), path, []byte(value), client.CreateOptions{ACL: acl}); err != nil {
 		t.Fatal(err)
@@ -96,8 +94,8 @@ func create(t *testing.T, c *client.Client, path, value string, acl ...messages.
 func TestNodeRequests(t *testing.T) {
 	t.Parallel()
 	p, c := openConsole(t, map[string]string{"console.write": "true"})
-	create(t, c, "/a", "one")
-	create(t, c, "/a/b", "")
+	createWithACL(t, c, "/a", "one")
+	createWithACL(t, c, "/a/b", "")
 	p.wants("node?path=/a", "", 200, `"data":"b25l"`, `"kind":"persistent"`, `"version":0`)
 	p.wants("node?path=/none", "", 404, "NoNode")
 	for _, path := range []string{"a", "/a/", "/a//b", "/../etc", "/%00"} {
@@ -131,8 +129,8 @@ func TestNodeRequests(t *testing.T) {
 func TestNodeRights(t *testing.T) {
 	t.Parallel()
 	p, c := openConsole(t, map[string]string{"console.write": "true"})
-	create(t, c, "/own", "secret value", messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "auth"}})
-	create(t, c, "/own/below", "", messages.WorldACL(messages.PermAll)...)
+	createWithACL(t, c, "/own", "secret value", messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "auth"}})
+	createWithACL(t, c, "/own/below", "", messages.WorldACL(messages.PermAll)...)
 	p.wants("node?path=/own", "", 403, "ip:127.0.0.1", "NoAuth")
 	p.wants("node/set", `{"path":"/own","version":0}`, 403, "ip:127.0.0.1", "NoAuth")
 	p.wants("node/delete", `{"path":"/own/below"}`, 403, "ip:127.0.0.1")
@@ -158,7 +156,7 @@ func TestWritingOff(t *testing.T) {
 	t.Parallel()
 	for _, write := range []string{"true", "false"} {
 		p, c := openConsole(t, map[string]string{"console.write": write})
-		create(t, c, "/a", "one")
+		createWithACL(t, c, "/a", "one")
 		p.reads = write == "true"
 		for route, body := range map[string]string{
 			"set": `{"path":"/a","version":0}`, "create": `{"path":"/b","kind":"persistent"}`, "delete": `{"path":"/a"}`,
@@ -176,7 +174,7 @@ func TestWritingOff(t *testing.T) {
 func TestNodeWait(t *testing.T) {
 	t.Parallel()
 	p, c := openConsole(t, nil)
-	create(t, c, "/a", "one")
+	createWithACL(t, c, "/a", "one")
 	_, node := p.ask("node?path=/a", "")
 	mzxid := node["stat"].(map[string]any)["mzxid"].(string)
 	p.wants("node/wait?path=/a&mzxid=0x1", "", 200, mzxid) // the node has already changed
@@ -198,7 +196,7 @@ func TestNodeWait(t *testing.T) {
 func TestRequiredSchemes(t *testing.T) {
 	t.Parallel()
 	p, c := openConsole(t, map[string]string{"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
-	create(t, c, "/a", "one")
+	createWithACL(t, c, "/a", "one")
 	for _, path := range []string{"node?path=/a", "children?path=/", "find?path=/&value=one", "changes?path=/", "node/below?path=/"} {
 		p.wants(path, "", 403, "digest", "log in")
 	}

@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"net/http"
@@ -39,7 +39,7 @@ func TestCollectorSurvivesAPanic(t *testing.T) {
 	}
 	e := servertest.Start(t, servertest.Options{Panics: true, Change: func(_ *servertest.Member, o *server.Options) { o.Wrap = wrap }})
 	servertest.Receive(t, "the collector resumes", resumed)
-	r := await(t, e.Members[0], status.OK, "")
+	r := awaitVerdict(t, e.Members[0], status.OK, "")
 	metrics := e.Members[0].HTTP(http.MethodGet, "/metrics", "").Body
 	for _, want := range []string{"troupe_actor_panics_total 1\n", `troupe_ensemble_info{ensemble_id="` + r.EnsembleID + `"} 1`} {
 		if !strings.Contains(metrics, want) {

@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"context"
@@ -31,8 +31,8 @@ func awaitResponse(t *testing.T, m *servertest.Member, method, path, want string
 	})
 }
 
-// stageOf returns a stage that calls handle for each batch.
-func stageOf(id string, place custom.Place, handle func()) custom.Spec {
+// callbackStage returns a stage that calls handle for each batch.
+func callbackStage(id string, place custom.Place, handle func()) custom.Spec {
 	return custom.Spec{ID: id, Place: place, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item { handle(); return batch }), nil
 	}}
@@ -43,13 +43,13 @@ func TestLeaderLacksARule(t *testing.T) {
 	var fixed atomic.Bool
 	e := servertest.Start(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
 		if m.ID != 1 || fixed.Load() {
-			o.Stages = []custom.Spec{stageOf("rule", custom.BeforePrep, func() {})}
+			o.Stages = []custom.Spec{callbackStage("rule", custom.BeforePrep, func() {})}
 		}
 	}})
 	if e.Leader().ID != 1 {
 		awaitResponse(t, e.Members[0], http.MethodPost, "/move-leader?to=1", "")
 	}
-	r := await(t, e.Members[1], status.Degraded, status.LeaderLacksStage)
+	r := awaitVerdict(t, e.Members[1], status.Degraded, status.LeaderLacksStage)
 	if s := r.Members[2].Facts.Stages; len(s) != 1 || s[0].Place != "before-prep" || s[0].Policy != "refuse" || s[0].State != "off" {
 		t.Errorf("the stages of a follower are %+v", s)
 	}
@@ -61,20 +61,20 @@ func TestLeaderLacksARule(t *testing.T) {
 	})
 	fixed.Store(true)
 	e.Members[0].Restart()
-	await(t, e.Members[1], status.OK, "")
+	awaitVerdict(t, e.Members[1], status.OK, "")
 	awaitResponse(t, e.Members[1], http.MethodGet, "/metrics", "troupe_ensemble_stage_differences 0\n")
 }
 
 func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
-		s := stageOf("rule", custom.BeforePrep, func() {})
+		s := callbackStage("rule", custom.BeforePrep, func() {})
 		s.Keys = []custom.Key{
 			{Name: "secret", Default: "hunter" + strconv.Itoa(m.ID/3)}, {Name: "file", Default: strconv.Itoa(m.ID), PerMember: true},
 		}
 		o.Stages = []custom.Spec{s}
 	}})
-	await(t, e.Members[0], status.Degraded, status.StagesDiffer)
+	awaitVerdict(t, e.Members[0], status.Degraded, status.StagesDiffer)
 	text := e.Members[0].HTTP(http.MethodGet, "/status", "").Body
 	if !strings.Contains(text, "stage.rule.secret (one value on servers 1, 2; another on server 3)") ||
 		strings.Contains(text, "hunter") || strings.Contains(text, "stage.rule.file") || strings.Contains(text, `"settings"`) {
@@ -86,7 +86,7 @@ func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
 func TestUnstableStageAndItsError(t *testing.T) {
 	t.Parallel()
 	var armed atomic.Bool
-	s := stageOf("rule", custom.BeforePrep, func() {
+	s := callbackStage("rule", custom.BeforePrep, func() {
 		if armed.Load() {
 			panic("hunter2 does not unlock /private/plans")
 		}
@@ -102,7 +102,7 @@ func TestUnstableStageAndItsError(t *testing.T) {
 		t.Fatal(err)
 	}
 	armed.Store(true)
-	for ask(t, e.Members[0]).Members[0].Facts.Stages[0].Failures < 3 {
+	for statusReport(t, e.Members[0]).Members[0].Facts.Stages[0].Failures < 3 {
 		if _, err := c.Set(t.Context(), "/", nil, -1); err == nil {
 			t.Fatal("a write passed the failing stage")
 		}
@@ -129,12 +129,12 @@ func TestFailingConsumer(t *testing.T) {
 	if _, err := e.Connect().Create(t.Context(), "/a", nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	r := await(t, e.Members[0], status.Degraded, status.ConsumerFailing)
+	r := awaitVerdict(t, e.Members[0], status.Degraded, status.ConsumerFailing)
 	if s := r.Members[0].Facts.Stages[0]; !strings.Contains(s.LastError, "the receiver is down") {
 		t.Errorf("the stage is %+v", s)
 	}
 	fixed.Store(true)
-	await(t, e.Members[0], status.OK, "")
+	awaitVerdict(t, e.Members[0], status.OK, "")
 }
 
 // Failed, stuck and differing stages must not block the operations that replace them.
@@ -159,7 +159,7 @@ func TestBrokenStagesDoNotBlockMaintenance(t *testing.T) {
 	}
 	e := servertest.Start(t, servertest.Options{Voters: 4, Observers: 1, Keys: keys, Change: change})
 	s := e.Members[1]
-	await(t, s, status.Degraded, status.StagesDiffer)
+	awaitVerdict(t, s, status.Degraded, status.StagesDiffer)
 	awaitResponse(t, s, http.MethodGet, "/status", "is stuck in a call")
 	for _, m := range e.Members {
 		for _, probe := range []string{"/livez", "/readyz", "/safe-to-stop"} {
@@ -174,7 +174,7 @@ func TestBrokenStagesDoNotBlockMaintenance(t *testing.T) {
 	awaitResponse(t, s, http.MethodPost, "/leave?member=5", "removed")
 	e.Members[3].Stop()
 	servertest.Await(t, "server 4 is removed", func() error {
-		if r := ask(t, s); r.Voters != 3 {
+		if r := statusReport(t, s); r.Voters != 3 {
 			return fmt.Errorf("the findings are %+v", r.Findings)
 		}
 		return nil

@@ -1,4 +1,4 @@
-package status_test
+package e2e_test
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package recovery_test
+package e2e_test
 
 import (
 	"errors"
@@ -21,8 +21,6 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-func TestMain(m *testing.M) { servertest.Main(m) }
-
 // recoverThrough runs a recovery through a survivor, as an operator would.
 func recoverThrough(t *testing.T, m *servertest.Member) (r recovery.Report) {
 	t.Helper()
@@ -43,8 +41,8 @@ func recoverThrough(t *testing.T, m *servertest.Member) (r recovery.Report) {
 	return r
 }
 
-// create creates a node, and retries while the ensemble has no leader.
-func create(t *testing.T, c *client.Client, path string) {
+// createRetrying creates a node, and retries while the ensemble has no leader.
+func createRetrying(t *testing.T, c *client.Client, path string) {
 	t.Helper()
 	ctx := servertest.Context(t)
 	servertest.Await(t, path+" is created", func() error {
@@ -55,8 +53,8 @@ func create(t *testing.T, c *client.Client, path string) {
 	})
 }
 
-// members returns the voters in the configuration that a client reads.
-func members(t *testing.T, c *client.Client) (voters []messages.ServerID) {
+// configuredVoters returns the voters in the configuration that a client reads.
+func configuredVoters(t *testing.T, c *client.Client) (voters []messages.ServerID) {
 	text, _, err := c.Config(servertest.Context(t), false)
 	if err != nil {
 		return nil
@@ -77,7 +75,7 @@ func TestMajorityLost(t *testing.T) {
 	write := func(from, to int) {
 		t.Helper()
 		for i := from; i < to; i++ {
-			create(t, c, "/n"+strconv.Itoa(i))
+			createRetrying(t, c, "/n"+strconv.Itoa(i))
 		}
 	}
 	write(0, 50)
@@ -122,7 +120,7 @@ func TestMajorityLost(t *testing.T) {
 		}
 		m.Restart()
 	}
-	servertest.Eventually(t, "five servers vote", func() bool { return len(members(t, c)) == 5 })
+	servertest.Eventually(t, "five servers vote", func() bool { return len(configuredVoters(t, c)) == 5 })
 	e.Members[0].Stop() // the survivors are no longer needed
 	e.Members[1].Stop()
 	write(110, 120)
@@ -138,7 +136,7 @@ func TestStoppedSurvivor(t *testing.T) {
 	survivor := e.Members[0]
 	c := survivor.Connect()
 	e.Members[1].Stop() // now every quorum includes the survivor
-	create(t, c, "/kept")
+	createRetrying(t, c, "/kept")
 	inspect := func() (*persistence.Stopped, error) {
 		return persistence.Inspect(disk.OSFS{}, survivor.DataDir(), "", func(text string) { t.Log(text) })
 	}
@@ -166,8 +164,8 @@ func TestStoppedSurvivor(t *testing.T) {
 	for range 2 {
 		survivor.Restart()
 		c := survivor.Connect()
-		if data, _, err := c.Get(t.Context(), "/kept"); err != nil || string(data) != "x" || len(members(t, c)) != 1 {
-			t.Errorf("/kept is %q, %v; the members are %v", data, err, members(t, c))
+		if data, _, err := c.Get(t.Context(), "/kept"); err != nil || string(data) != "x" || len(configuredVoters(t, c)) != 1 {
+			t.Errorf("/kept is %q, %v; the members are %v", data, err, configuredVoters(t, c))
 		}
 		survivor.Stop()
 	}
@@ -214,7 +212,7 @@ func TestStoredOrder(t *testing.T) {
 		_, err := os.Stat(filepath.Join(survivor.DataDir(), "troupe", persistence.RecoveryFile))
 		return errors.Is(err, os.ErrNotExist)
 	})
-	if voters := members(t, survivor.Connect()); len(voters) != 3 {
+	if voters := configuredVoters(t, survivor.Connect()); len(voters) != 3 {
 		t.Errorf("the voters are %v", voters)
 	}
 }

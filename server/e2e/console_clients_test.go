@@ -1,4 +1,4 @@
-package clients_test
+package e2e_test
 
 import (
 	"encoding/base64"
@@ -14,20 +14,18 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-func TestMain(m *testing.M) { servertest.Main(m) }
-
-// get queries a member's console API.
-func get[T any](t *testing.T, m *servertest.Member, path string) T {
+// getConsole queries a member's console API.
+func getConsole[T any](t *testing.T, m *servertest.Member, path string) T {
 	t.Helper()
-	answer, found := ask[T](t, m, path)
+	answer, found := queryConsole[T](t, m, path)
 	if !found {
 		t.Fatalf("%s: %v finds nothing", path, m)
 	}
 	return answer
 }
 
-// ask queries a member's console API. found is false for a 404, which can mean that the member has not caught up yet.
-func ask[T any](t *testing.T, m *servertest.Member, path string) (answer T, found bool) {
+// queryConsole queries a member's console API. found is false for a 404, which can mean that the member has not caught up yet.
+func queryConsole[T any](t *testing.T, m *servertest.Member, path string) (answer T, found bool) {
 	t.Helper()
 	r := m.HTTP(http.MethodGet, "/console/api/"+path, "")
 	if r.Status == http.StatusNotFound {
@@ -39,12 +37,12 @@ func ask[T any](t *testing.T, m *servertest.Member, path string) (answer T, foun
 	return answer, true
 }
 
-// await polls until a response satisfies good.
-func await[T any](t *testing.T, m *servertest.Member, path string, good func(T) bool) (response T) {
+// awaitConsole polls until a response satisfies good.
+func awaitConsole[T any](t *testing.T, m *servertest.Member, path string, good func(T) bool) (response T) {
 	t.Helper()
 	servertest.Await(t, fmt.Sprintf("%s of %v is as expected", path, m), func() error {
 		var found bool
-		if response, found = ask[T](t, m, path); !found || !good(response) {
+		if response, found = queryConsole[T](t, m, path); !found || !good(response) {
 			return fmt.Errorf("it is %+v", response)
 		}
 		return nil
@@ -74,7 +72,7 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 		}
 	}
 	for _, m := range e.Members {
-		l := await(t, m, "clients?by=ephemerals", func(l clients.List) bool {
+		l := awaitConsole(t, m, "clients?by=ephemerals", func(l clients.List) bool {
 			return l.Sessions == 3 && l.Gone == 1 && l.Clients[2].Ephemerals == 1
 		})
 		if len(l.Missing) != 0 || l.Matching != 3 {
@@ -89,27 +87,27 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 				t.Errorf("%v tells %+v", m, c)
 			}
 		}
-		if w := get[clients.Watching](t, m, "watchers?path=/"); len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
+		if w := getConsole[clients.Watching](t, m, "watchers?path=/"); len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
 			t.Errorf("%v knows who watches: %+v", m, w)
 		}
-		if b := get[clients.Below](t, m, "watchers?path=/&below=true"); b.Watches != 2 || b.Sessions != 2 {
+		if b := getConsole[clients.Below](t, m, "watchers?path=/&below=true"); b.Watches != 2 || b.Sessions != 2 {
 			t.Errorf("%v counts watches: %+v", m, b)
 		}
-		if b := get[clients.Below](t, m, "watchers?path=/app-1&below=true"); b.Watches != 0 {
+		if b := getConsole[clients.Below](t, m, "watchers?path=/app-1&below=true"); b.Watches != 0 {
 			t.Errorf("%v counts watches elsewhere: %+v", m, b)
 		}
-		s := get[clients.Session](t, m, "session?id="+ids[0].String())
+		s := getConsole[clients.Session](t, m, "session?id="+ids[0].String())
 		if len(s.Paths) != 1 || s.Paths[0] != "/app-1" || len(s.Watched) != 1 || s.Watched[0].Path != "/" {
 			t.Errorf("%v tells of a session: %+v", m, s)
 		}
 	}
-	before := await(t, e.Members[0], "session?id="+ids[2].String(), func(s clients.Session) bool { return s.LeftMs != nil })
-	await(t, e.Members[1], "session?id="+ids[2].String(), func(s clients.Session) bool {
+	before := awaitConsole(t, e.Members[0], "session?id="+ids[2].String(), func(s clients.Session) bool { return s.LeftMs != nil })
+	awaitConsole(t, e.Members[1], "session?id="+ids[2].String(), func(s clients.Session) bool {
 		return s.LeftMs != nil && *s.LeftMs < *before.LeftMs
 	})
 	away := e.Follower()
 	away.Stop()
-	l := await(t, e.Leader(), "clients", func(l clients.List) bool { return len(l.Missing) == 1 })
+	l := awaitConsole(t, e.Leader(), "clients", func(l clients.List) bool { return len(l.Missing) == 1 })
 	if int(l.Missing[0].Member) != away.ID || l.Missing[0].Problem == "" {
 		t.Errorf("a member is away: %+v", l.Missing)
 	}
@@ -140,23 +138,24 @@ func TestEndLetsTheNextOneIn(t *testing.T) {
 		names = append(names, name)
 	}
 	held, _ := holder.Session()
-	l := await(t, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 })
+	l := awaitConsole(t, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 })
 	if first := l.Places[0]; l.Recipe != clients.RecipeLock || "/lock/"+first.Name != names[0] || !first.Holds || l.Places[1].Holds ||
 		first.Client == nil || int(first.Client.Member) != served.ID {
 		t.Errorf("the line is %+v", l)
 	}
-	if all := get[clients.Lines](t, asked, "locks"); len(all.Lines) != 1 || all.Lines[0].Path != "/lock" || all.Lines[0].Length != 2 {
+	if all := getConsole[clients.Lines](t, asked, "locks"); len(all.Lines) != 1 || all.Lines[0].Path != "/lock" || all.Lines[0].Length != 2 {
 		t.Errorf("the lines are %+v", all)
 	}
 	id := clients.ID(held).String()
-	legacy := get[clients.Legacy](t, asked, "session/legacy?id="+id)
+	legacy := getConsole[clients.Legacy](t, asked, "session/legacy?id="+id)
 	if legacy.Ephemerals != 1 || len(legacy.Passes) != 1 || len(legacy.Passes[0].To) != 1 || "/lock/"+legacy.Passes[0].To[0].Name != names[1] {
 		t.Errorf("the session would leave %+v", legacy)
 	}
 	if r := asked.HTTP(http.MethodPost, "/sessions/"+id+"/end", ""); r.Status != http.StatusOK {
 		t.Fatal(r.Status, r.Body)
 	}
-	if l := get[clients.Line](t, asked, "locks?path=/lock"); l.Length != 1 || !l.Places[0].Holds || "/lock/"+l.Places[0].Name != names[1] {
+	l = getConsole[clients.Line](t, asked, "locks?path=/lock")
+	if l.Length != 1 || !l.Places[0].Holds || "/lock/"+l.Places[0].Name != names[1] {
 		t.Errorf("behind the end of the holder's session the line is %+v", l)
 	}
 	servertest.Receive(t, "the client notices that its session has ended", holder.Done())
