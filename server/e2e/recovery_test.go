@@ -122,10 +122,6 @@ func TestMajorityLost(t *testing.T) {
 	}
 	servertest.Eventually(t, "five servers vote", func() bool { return len(configuredVoters(t, c)) == 5 })
 	e.Members[0].Stop() // the survivors are no longer needed
-	// A member that misses two leadership transfers delays the next election by initLimit. A new session proves that it follows again.
-	for _, m := range e.Running() {
-		m.Connect()
-	}
 	e.Members[1].Stop()
 	write(110, 120)
 	if _, err := c.Exists(t.Context(), "/n0"); err != nil {
