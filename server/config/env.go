@@ -39,9 +39,11 @@ func envName(key string) string {
 
 func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 
+var separatorRemover = strings.NewReplacer(".", "", "_", "", "-", "")
+
 // bareName is what is compared: the letters and digits alone.
 func bareName(name string) string {
-	return strings.ToLower(strings.NewReplacer(".", "", "_", "", "-", "").Replace(name))
+	return strings.ToLower(separatorRemover.Replace(name))
 }
 
 var (
