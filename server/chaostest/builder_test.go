@@ -74,7 +74,7 @@ func (b *builder) run(ctx context.Context) {
 }
 
 // pace is the time between two requests.
-func (u *user) pace() time.Duration { return time.Duration(u.rng.IntN(int(2 * thinking))) }
+func (u *user) pace() time.Duration { return time.Duration(u.rng.IntN(int(2 * thinking()))) }
 
 // fresh is a path that was never used.
 func (b *builder) fresh() string {

@@ -52,7 +52,7 @@ func runChaos(t *testing.T, voters, observers int) {
 	e.record = newRecord()
 	c := &chaos{ensemble: e, rng: rng, kinds: map[string]int{}}
 	kinds := e.kinds(*onlyFlag)
-	ctx := testContext(t, *durationFlag+10*servertest.Timeout)
+	ctx := testContext(t, faultDuration()+10*servertest.Timeout)
 	e.StartAll()
 	c.furnish(ctx)
 	defer func() { // the violations may explain why the run has ended early
@@ -91,7 +91,7 @@ func (c *chaos) play(ctx context.Context, kinds []injury) {
 	c.over("warm-up")
 	c.storm(ctx, kinds)
 	c.over("faults")
-	pause(ctx, time.Second)
+	settle(ctx)
 }
 
 // furnish creates the directories and the clients.
@@ -117,7 +117,7 @@ func (c *chaos) furnish(ctx context.Context) {
 
 // storm makes one fault after the other until the time is over or a promise is broken. It leaves all members serving.
 func (c *chaos) storm(ctx context.Context, kinds []injury) {
-	until := time.Now().Add(*durationFlag)
+	until := time.Now().Add(faultDuration())
 	said := time.Now()
 	for time.Now().Before(until) && !c.record.broken() {
 		f, in := draw(c.rng, kinds)

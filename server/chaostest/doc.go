@@ -8,7 +8,8 @@
 // TestChaos draws faults from a seed while many clients work, and checks everything at the end. TestStandaloneChaos does the same with
 // one server. The other tests each cover one subject: TestLeaderKilled and TestSilentLeader measure how long no write is acknowledged,
 // TestSessionsOverLeaderChanges holds idle sessions, TestReconfig replaces all members under load, and TestPowerAndDisk cuts the power
-// and fills the disks. The flags are in flags_test.go.
+// and fills the disks. The flags are in flags_test.go. Without any of them, the tests use less load, fewer faults and smaller disks;
+// -long selects the full size and changes nothing else.
 //
 // TestLockSafety checks the Go client's locks instead of the servers, with contenders in processes of their own. It runs only with the
 // flag -lock-rounds; see server/internal/locktest.

@@ -29,7 +29,7 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 	t.Helper()
 	long := fmt.Sprint(int64(20 * time.Second / *tickFlag))
 	keys := servertest.Keys(fmt.Sprint("tickTime=", tickFlag.Milliseconds()), "initLimit="+long, "syncLimit="+long,
-		"minSessionTimeout=", "preAllocSize=", "admin.enableServer=false")
+		"minSessionTimeout=", "preAllocSize="+sized("1024", ""), "admin.enableServer=false")
 	if o.Faults {
 		keys["initLimit"], keys["syncLimit"] = "25", "5"
 	}

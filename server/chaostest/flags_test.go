@@ -1,9 +1,11 @@
 package chaostest
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -12,7 +14,7 @@ var (
 	targetFlag    = flag.String("target", "troupe", "which servers: troupe or zookeeper")
 	binaryFlag    = flag.String("binary", "", "absolute path of the binary for -target troupe; empty: build it from this source tree")
 	seedFlag      = flag.Uint64("seed", 0, "where chance begins; 0: at the time")
-	durationFlag  = flag.Duration("duration", 7*time.Second, "how long TestChaos makes faults")
+	durationFlag  = flag.Duration("duration", 0, "how long TestChaos makes faults; 0: 2s, or 7s at full size")
 	serversFlag   = flag.Int("servers", 3, "how many voters there are")
 	observersFlag = flag.Int("observers", 0, "how many observers TestChaos has beside them")
 	onlyFlag      = flag.String("faults", "", "the kinds of faults that TestChaos and TestSilentLeader have, with commas between; empty: all")
@@ -23,7 +25,24 @@ var (
 	cutsFlag      = flag.Int("cuts", 2, "how many first starts TestPowerAndDisk cuts off")
 	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime of the servers; tests of silent peers give them up after five")
 	loopbackFlag  = flag.Bool("loopback", false, "use this machine's loopback even if separate hosts can be had")
+	_             = flag.Bool("long", false, "run the tests at full size, as any other flag of this package except -seed does")
 )
+
+// sized returns small for a plain go test, and full if a flag of this package other than -seed is set, as it is for a measurement.
+func sized[T any](small, full T) T {
+	size := small
+	flag.Visit(func(f *flag.Flag) {
+		if f.Name != "seed" && !strings.HasPrefix(f.Name, "test.") {
+			size = full
+		}
+	})
+	return size
+}
+
+func faultDuration() time.Duration { return cmp.Or(*durationFlag, sized(2*time.Second, 7*time.Second)) }
+
+// settle lets the clients work for a moment without a fault.
+func settle(ctx context.Context) { pause(ctx, sized(100*time.Millisecond, time.Second)) }
 
 // startSeed is the seed of a test: the one that was asked for, or a new one.
 func startSeed(t *testing.T) uint64 {

@@ -106,7 +106,7 @@ func (e *ensemble) awaitMember(ctx context.Context, m *servertest.Member, since 
 func (ws *writers) goodWeather(ctx context.Context) (leader *servertest.Member) {
 	ws.e.t.Helper()
 	ws.e.AwaitServing()
-	pause(ctx, time.Second)
+	settle(ctx)
 	ws.forget()
 	ws.e.must(ws.awaitAll(ctx, time.Now()))
 	return ws.e.settledLeader()

@@ -132,9 +132,6 @@ func garble(m *servertest.Member, rng *rand.Rand) (file string, err error) {
 	return file, os.WriteFile(file, data, 0o644)
 }
 
-// diskBytes is the size of a small disk. A server wants some of it to stay free.
-const diskBytes = 160 << 20
-
 // testFullDisk fills the disks of some members. With one of them full the others go on; with all of them full writes
 // end. When there is room again all go on by themselves, or after a restart if they have ended and said why.
 func testFullDisk(t *testing.T, pick func(e *ensemble, leader *servertest.Member) []*servertest.Member) {
@@ -145,7 +142,7 @@ func testFullDisk(t *testing.T, pick func(e *ensemble, leader *servertest.Member
 	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Faults: true, Keys: map[string]string{"preAllocSize": "1024"}})
 	ctx := testContext(t, 6*servertest.Timeout)
 	for _, m := range e.Members {
-		m.LimitDisk(diskBytes)
+		m.LimitDisk(sized[int64](24<<20, 160<<20))
 	}
 	e.StartAll()
 	if err := e.writeOne(ctx, "/before"); err != nil {
@@ -156,6 +153,9 @@ func testFullDisk(t *testing.T, pick func(e *ensemble, leader *servertest.Member
 		e.must(fill(m))
 	}
 	acknowledged := e.writeALot(ctx, len(full) == len(e.Members))
+	if len(full) == len(e.Members) && acknowledged.failed == 0 {
+		t.Error("all disks are full, but no write has failed")
+	}
 	if len(full) < len(e.Members) {
 		if err := e.writeOne(ctx, "/meanwhile"); err != nil {
 			t.Errorf("with the disk of one member full the others don't go on: %v", err)

@@ -105,8 +105,8 @@ func (s *scribe) run(ctx context.Context) {
 	}
 }
 
-// thinking is how long a client waits between two requests, on the average.
-const thinking = 8 * time.Millisecond
+// thinking returns the average time that a client waits between two requests.
+var thinking = sync.OnceValue(func() time.Duration { return sized(20*time.Millisecond, 8*time.Millisecond) })
 
 func (s *scribe) turn(ctx context.Context) {
 	if s.rng.IntN(100) == 0 {

@@ -17,8 +17,6 @@ import (
 )
 
 const (
-	// writeEvery is the time between two writes of a writer.
-	writeEvery = 5 * time.Millisecond
 	// writerTimeout is that of the writers' sessions. A connection that is silent for two thirds of it is given up.
 	writerTimeout = 4 * time.Second
 	// attachPatience is how long a writer waits for a server to take up its session before it tries the next one.
@@ -68,7 +66,7 @@ func (e *ensemble) onlyOnce() func(context.Context, string) (net.Conn, error) {
 
 // run writes until ctx ends.
 func (w *writer) run(ctx context.Context) {
-	tick := time.NewTicker(writeEvery)
+	tick := time.NewTicker(sized(25*time.Millisecond, 5*time.Millisecond))
 	defer tick.Stop()
 	defer w.drop()
 	for ctx.Err() == nil {

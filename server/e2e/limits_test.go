@@ -78,23 +78,26 @@ func TestSlowReader(t *testing.T) {
 
 	highest := 0
 	progress := func() { _ = slow.SetDeadline(time.Now().Add(servertest.Timeout)) } // the deadline limits each step, not the whole test
-	for range 300 {
+	for left := 299; left >= 0; left-- {
 		progress()
 		if _, err := other.Set(servertest.Context(t), "/big", make([]byte, size), -1); err != nil {
 			t.Fatalf("another client beside one that doesn't read: %v", err)
 		}
-		highest = max(highest, heapMB()-before)
+		if left%sized(30, 1) == 0 { // each measurement is a garbage collection
+			highest = max(highest, heapMB()-before)
+		}
 	}
 	if highest > mostMB {
 		t.Errorf("a client that doesn't read costs %d MB of memory", highest)
 	}
 	var length [4]byte
+	var frame []byte
 	for xid := int32(1); xid <= requests; xid++ {
 		progress()
 		if _, err := io.ReadFull(slow, length[:]); err != nil {
 			t.Fatalf("answer %d: %v", xid, err)
 		}
-		frame := make([]byte, binary.BigEndian.Uint32(length[:]))
+		frame = append(frame[:0], make([]byte, binary.BigEndian.Uint32(length[:]))...)
 		if _, err := io.ReadFull(slow, frame); err != nil {
 			t.Fatalf("answer %d: %v", xid, err)
 		}

@@ -14,10 +14,7 @@ import (
 // members must end with the same tree.
 func TestNoMixtureOfRequestsHurtsAnEnsemble(t *testing.T) {
 	const requests, longest = 400, 1_000_000
-	rounds := 8
-	if !*longFlag {
-		rounds = 1
-	}
+	rounds := sized(1, 8)
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("keeper.compatible=true")})
 	looked := make([]int64, len(e.Members))
 	for i := range looked {

@@ -147,7 +147,7 @@ func startCrowd(t *testing.T, address string) *crowd {
 	t.Helper()
 	c := &crowd{stop: make(chan struct{})}
 	for i := range 4 {
-		w := &writer{Client: servertest.Connect(t, address)}
+		w := &writer{Client: servertest.Connect(t, address), pause: sized(10*time.Millisecond, 0)}
 		name := number("/w%d", i)
 		for suffix, mode := range map[string]client.Mode{counterSuffix: client.Persistent, "-eph": client.Ephemeral} {
 			if _, err := w.Create(servertest.Context(t), name+suffix, nil, mode); err != nil {

@@ -34,8 +34,7 @@ type arena struct {
 
 const (
 	arenaObserver = 3
-	arenaWriters  = 2                    // on each member
-	arenaPause    = 5 * time.Millisecond // between the changes of a client: the load is to be there, not to be all there is
+	arenaWriters  = 2 // on each member
 )
 
 func newArena(t *testing.T, report *panicReport) *arena {
@@ -49,8 +48,7 @@ func newArena(t *testing.T, report *panicReport) *arena {
 	for i, m := range a.Members {
 		a.writers = append(a.writers, nil)
 		for j := range arenaWriters {
-			w := &writer{Client: m.Connect()}
-			w.pause = arenaPause
+			w := &writer{Client: m.Connect(), pause: sized(30*time.Millisecond, 5*time.Millisecond)}
 			name := fmt.Sprintf("/w%d%d", m.ID, j)
 			_, err1 := w.Create(servertest.Context(t), name, nil, client.Persistent)
 			_, err2 := w.Create(servertest.Context(t), name+"/w"+counterSuffix, nil, client.Persistent)

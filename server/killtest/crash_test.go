@@ -22,7 +22,7 @@ func TestCrashDisk(t *testing.T) {
 	if err := c.prepare(ctx, m.Address(), 100); err != nil {
 		t.Fatal(err)
 	}
-	rounds, restarts := 5**roundsFlag, 0
+	rounds, restarts := 5*killRounds(), 0
 	for round := range rounds {
 		ctx := servertest.Context(t)
 		if round%30 == 29 {
@@ -109,7 +109,7 @@ func TestCrashFirstStart(t *testing.T) {
 	for changes := 0; ; changes++ {
 		disk := disk.NewMemFS()
 		served := m.startCut(t, disk, changes, nil)
-		for range 6 {
+		for range sized(2, 6) {
 			again := afterPowerCut(disk, c.rng)
 			if err := m.on(again, nil).TryStart(); err != nil {
 				t.Fatalf("seed %d: the power was cut after %d changes, and the next start says: %v\nthe files:\n%s",

@@ -2,6 +2,7 @@ package killtest
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -12,9 +13,6 @@ import (
 
 // filler is a file of somebody else's that fills the disk.
 const filler = "/filler"
-
-// diskBytes is the size of the disk. The server wants 16 MiB to stay free behind its reservations.
-const diskBytes = 64 << 20
 
 // fill leaves so many bytes free.
 func fill(t *testing.T, disk *disk.MemFS, free int64) {
@@ -67,24 +65,27 @@ func (w *writer) readsAll(t *testing.T, ctx context.Context) {
 // there is room again writes are accepted without anybody's help.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
+	// The server keeps an eighth of so small a disk free, so all sizes scale together.
+	unit := int64(sized(64<<10, 1<<20))
+	large := strconv.FormatInt(8*unit>>10, 10)
 	cases := []struct {
 		name string
 		free int64 // when the disk gets filled
 		more settings
 	}{
-		{"segments of 64 KiB", 17 << 20, settings{"preAllocSize": "64"}},
-		{"segments of 8 MiB", 17 << 20, settings{"preAllocSize": "8192"}},
-		{"less than what must stay free", 1 << 20, settings{"preAllocSize": "64"}},
+		{"segments of 64 KiB", 17 * unit, settings{"preAllocSize": "64"}},
+		{"large segments", 17 * unit, settings{"preAllocSize": large}},
+		{"less than what must stay free", unit, settings{"preAllocSize": "64"}},
 		{"nothing at all", 0, settings{"preAllocSize": "64"}},
 		{"snapshots are due", 0, settings{"preAllocSize": "64", "snapCount": "20"}},
-		{"snapshots are due, large segments", 0, settings{"preAllocSize": "8192", "snapCount": "20"}},
+		{"snapshots are due, large segments", 0, settings{"preAllocSize": large, "snapCount": "20"}},
 	}
 	for _, test := range cases {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			ctx := servertest.Context(t)
 			disk := disk.NewMemFS()
-			disk.Capacity = diskBytes
+			disk.Capacity = 64 * unit
 			m := startMemServer(t, disk, test.more)
 			w := newWriter(t, ctx, m)
 			w.write(t, ctx, 5)

@@ -1,6 +1,7 @@
 package killtest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -19,11 +20,22 @@ import (
 )
 
 var (
-	roundsFlag = flag.Int("rounds", 5, "how many times TestKill kills the server")
+	roundsFlag = flag.Int("rounds", 0, "how many times TestKill kills the server; 0: twice, or five times with -long")
+	longFlag   = flag.Bool("long", false, "run more rounds, and fill larger disks; the CI step long sets it")
 	seedFlag   = flag.Uint64("seed", 0, "where chance begins; 0: at the time")
 )
 
 func TestMain(m *testing.M) { servertest.Main(m) }
+
+// sized returns full with the flag -long, and small without it.
+func sized(small, full int) int {
+	if *longFlag {
+		return full
+	}
+	return small
+}
+
+func killRounds() int { return cmp.Or(*roundsFlag, sized(2, 5)) }
 
 // startSeed is the seed of a test: the one that was asked for, or a new one.
 func startSeed() uint64 {
@@ -56,7 +68,7 @@ type killer struct {
 func TestKill(t *testing.T) {
 	t.Parallel()
 	c := newCampaign(startSeed(), strength{keepers: 5, clerks: 3, tellers: 3})
-	t.Logf("seed %d, %d rounds", c.seed, *roundsFlag)
+	t.Logf("seed %d, %d rounds", c.seed, killRounds())
 	k := &killer{campaign: c, Member: newServer(t, servertest.Troupe(t)), t: t, kills: map[string]int{}}
 	if err := k.run(); err != nil {
 		t.Fatal(err)
@@ -79,7 +91,7 @@ func (k *killer) run() error {
 	if err := k.prepare(servertest.Context(k.t), k.Address(), 4000); err != nil {
 		return err
 	}
-	for round := range *roundsFlag {
+	for round := range killRounds() {
 		ctx := servertest.Context(k.t)
 		if err := k.play(ctx); err != nil {
 			return err

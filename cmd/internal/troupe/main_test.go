@@ -1,11 +1,15 @@
 package troupe
 
 import (
+	"flag"
 	"os"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
+
+// The CI step "long" sets this flag.
+var longFlag = flag.Bool("long", false, "run TestFullOutput with the help of every command, not a sample")
 
 func TestMain(m *testing.M) { cmdtest.Main(m, plain.Run) }
 

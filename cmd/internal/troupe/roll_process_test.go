@@ -116,7 +116,10 @@ func startWriting(ctx context.Context, t *testing.T, c *client.Client) <-chan er
 // writeAlways writes until ctx is done. It retries after a connection loss, as clients do, and returns any other error.
 func writeAlways(ctx context.Context, c *client.Client) error {
 	defer c.Close()
+	pace := time.NewTicker(5 * time.Millisecond)
+	defer pace.Stop()
 	for n := 0; ; n++ {
+		<-pace.C
 		start := time.Now()
 		for {
 			_, err := c.Set(ctx, "/rolled", []byte(strconv.Itoa(n)), -1)

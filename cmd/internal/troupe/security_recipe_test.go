@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
@@ -101,8 +102,11 @@ func (r *recipe) address(port string) string { return net.JoinHostPort("localhos
 // awaitHealth waits until all members are in sync. It needs no credentials.
 func (r *recipe) awaitHealth(t *testing.T) {
 	t.Helper()
+	pace := time.NewTicker(250 * time.Millisecond) // each attempt starts a process
+	defer pace.Stop()
 	servertest.Await(t, "all members are in sync", func() error {
 		if out, _ := r.try(t, "troupe status --json --server "+r.address("2181")); !strings.Contains(out, `"voters_in_step": 3`) {
+			<-pace.C
 			return errors.New(out)
 		}
 		return nil

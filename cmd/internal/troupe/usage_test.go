@@ -81,8 +81,10 @@ func TestFullOutput(t *testing.T) {
 	data := &dataFolder{t: t, dir: t.TempDir()}
 	data.fill()
 	lines := map[string]int{"log dump " + data.dir: 2, "snapshot dump " + data.dir: 2, "bench echo -n 100": 1, "help operating": 1}
-	for _, path := range commandPaths(plain.newRoot()) {
-		lines[path+" --help"] = 1
+	for i, path := range commandPaths(plain.newRoot()) {
+		if *longFlag || i%8 == 0 {
+			lines[path+" --help"] = 1
+		}
 	}
 	for line, want := range lines {
 		p := cmdtest.Self(t, strings.Fields(line)...)
