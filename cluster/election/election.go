@@ -89,6 +89,8 @@ type Election struct {
 	notification *messages.Notification // this server's own; nil before the first election
 
 	finalizeAt     int64 // when a quorum's choice becomes final; 0: there is none
+	neededAt       int64 // when this server joins a leader that needs it; 0: there is none
+	lastNeeded     neededJoin
 	resendAt       int64
 	resendWait     int64
 	reported       messages.Zxid // the newer membership that was reported last,
@@ -190,7 +192,7 @@ func (e *Election) Settled(state messages.ServerState, leader messages.ServerID,
 // not ask again.
 func (e *Election) settle(state messages.ServerState, round uint64, vote messages.Vote) {
 	was := e.notification
-	e.looking, e.finalizeAt, e.resendAt, e.reportedLeader = false, 0, 0, 0
+	e.looking, e.finalizeAt, e.neededAt, e.resendAt, e.reportedLeader = false, 0, 0, 0, 0
 	e.notification = e.say(state, round, vote)
 	if was == nil || *was != *e.notification {
 		e.broadcast()
@@ -324,8 +326,10 @@ func (e *Election) flush() Output {
 	e.out = Output{}
 	if e.looking {
 		out.WakeAt = e.resendAt
-		if e.finalizeAt != 0 {
-			out.WakeAt = min(out.WakeAt, e.finalizeAt)
+		for _, at := range []int64{e.finalizeAt, e.neededAt} {
+			if at != 0 {
+				out.WakeAt = min(out.WakeAt, at)
+			}
 		}
 	}
 	return out

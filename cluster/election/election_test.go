@@ -129,7 +129,6 @@ func TestLeaderCheckNeedsTheLeadersOwnNotification(t *testing.T) {
 	wantNobody(t, e.Notified(notification(3, messages.Following, 4, 5, 3, 0), 1))
 	wantNobody(t, e.Notified(notification(4, messages.Following, 4, 5, 3, 0), 1))
 	wantNobody(t, e.Tick(10_000))
-	e.LinkUp(5, 10_000) // restarts the wait for a leader that needs this server
 	// That it says that it follows, or looks, isn't it.
 	wantNobody(t, e.Notified(notification(5, messages.Following, 4, 5, 3, 0), 10_001))
 	wantNobody(t, e.Notified(notification(5, messages.Leading, 4, 5, 2, 0), 10_001)) // of another epoch

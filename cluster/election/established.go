@@ -14,45 +14,24 @@ import (
 // its id. Following a leader is never unsafe, so a disputed server is counted as a follower of any leader, and a disputed leader is
 // joined if there is no other leader.
 func (e *Election) leaderToJoin() *messages.Notification {
-	if l := e.establishedLeader(func(id, _ messages.ServerID) bool { return e.disputed[id] }); l != nil {
+	if l := e.establishedLeader(func(id messages.ServerID) bool { return e.disputed[id] }); l != nil {
 		return l
 	}
 	if len(e.disputed) > 0 {
 		disputed := e.disputed
 		e.disputed = nil
 		defer func() { e.disputed = disputed }()
-		if l := e.establishedLeader(supposeNone); l != nil {
+		if l := e.establishedLeader(func(messages.ServerID) bool { return false }); l != nil {
 			return l
 		}
 	}
-	if l := e.leaderOfOthers(); l != nil {
-		return l
-	}
-	return e.leaderInNeed()
-}
-
-// leaderInNeed returns the notification of a leader that has a quorum only together with the voters that are looking, or nil. If these
-// voters are too few to elect another leader, they and that leader would wait for each other until initLimit expires. The leader is
-// joined only after this server has repeated its vote, because a leader that has just lost its quorum is about to step down.
-func (e *Election) leaderInNeed() *messages.Notification {
-	looks := func(id messages.ServerID) bool {
-		n := e.heard[id]
-		return id == e.o.Self || n != nil && n.State == messages.Looking && n.Vote.Leader != 0 && e.counts(id, n)
-	}
-	if !e.votes() || e.resendWait == e.o.MinNotificationMs || e.quorum(looks) {
-		return nil
-	}
-	// Until a leader is established, its followers may announce a later epoch than it does.
-	return e.establishedLeader(func(id, leader messages.ServerID) bool {
-		n := e.heard[id]
-		return looks(id) || n != nil && n.State == messages.Following && n.Vote.Leader == leader && e.counts(id, n)
-	})
+	return e.leaderOfOthers()
 }
 
 // establishedLeader returns the notification of a server that reports itself as the leader and that a quorum follows, or nil. Reports
 // from its followers alone are not enough, because the followers may not have noticed that their leader has stopped. The supposed
-// function selects the servers that are counted as a leader's followers without such a report.
-func (e *Election) establishedLeader(supposed func(id, leader messages.ServerID) bool) *messages.Notification {
+// function selects the servers that are counted as followers without such a report.
+func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *messages.Notification {
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
 		l := e.heard[leader]
 		if l.State != messages.Leading || l.Vote.Leader != leader || !e.mayLead(leader) || !e.counts(leader, l) || e.mayOutvote(l) {
@@ -74,7 +53,7 @@ func (e *Election) establishedLeader(supposed func(id, leader messages.ServerID)
 			return n != nil && n.Round == e.round && e.counts(id, n) && n.Vote.Leader == leader
 		}
 		or := func(follows func(messages.ServerID) bool) func(messages.ServerID) bool {
-			return func(id messages.ServerID) bool { return supposed(id, leader) || follows(id) }
+			return func(id messages.ServerID) bool { return supposed(id) || follows(id) }
 		}
 		if e.followed(or(epoch)) || (l.Round == e.round && e.followed(or(round))) {
 			return l
@@ -82,8 +61,6 @@ func (e *Election) establishedLeader(supposed func(id, leader messages.ServerID)
 	}
 	return nil
 }
-
-func supposeNone(_, _ messages.ServerID) bool { return false }
 
 // followed reports whether a leader has enough followers for this server to join it: a quorum of the current membership. A proposed
 // membership is ignored, because an abandoned reconfiguration must not keep this server from joining, and following is never unsafe.

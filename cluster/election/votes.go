@@ -10,6 +10,8 @@ import (
 
 // update draws the conclusions from what has been heard. changed says that our own notification is a new one already.
 func (e *Election) update(now int64, changed bool) {
+	neededAt := e.neededAt
+	e.neededAt = 0
 	if !e.looking {
 		e.checkLeader()
 		return
@@ -46,7 +48,9 @@ func (e *Election) update(now int64, changed bool) {
 		e.finalizeAt = 0
 		return
 	}
-	e.conclude(now)
+	if !e.joinIfNeeded(neededAt, now) {
+		e.conclude(now)
+	}
 }
 
 // enter begins a round with the vote that this server would cast alone.
@@ -179,7 +183,7 @@ func (e *Election) checkLeader() {
 	if e.notification == nil || e.recoveredElsewhere() {
 		return
 	}
-	l := e.establishedLeader(supposeNone)
+	l := e.establishedLeader(func(messages.ServerID) bool { return false })
 	if l != nil && l.From != e.notification.Vote.Leader && l.From != e.reportedLeader {
 		e.reportedLeader = l.From
 		e.out.Elsewhere = &LeaderElsewhere{Leader: l.From}

@@ -139,12 +139,13 @@ func (l *Leader) beginEpoch() {
 	}
 }
 
-// endIfPromisesRepeat ends the term if the servers that have replied are a quorum only with those that had accepted this epoch before
-// they connected. Their promises never count, because they may have been made to another leader. The next election chooses a higher epoch.
+// endIfPromisesRepeat ends the term if the connected servers are a quorum only with those that had accepted this epoch before they
+// connected. Their promises never count, because they may have been made to another leader. The next election chooses a higher epoch.
 func (l *Leader) endIfPromisesRepeat() {
 	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
 	replied := func(s *learnerState) bool { return promised(s) || s.phase >= learnerPromised && s.accepted == l.epoch }
-	if !l.quorum(promised) && l.quorum(replied) {
+	mayPromise := func(s *learnerState) bool { return promised(s) || s.phase < learnerPromised && s.accepted < l.epoch }
+	if !l.quorum(mayPromise) && l.quorum(replied) {
 		l.end("a server that is needed for a quorum had already accepted epoch %d: a new election will choose a higher epoch", l.epoch)
 	}
 }
@@ -235,6 +236,7 @@ func (l *Leader) LearnerGone(server messages.ServerID) {
 	l.forget(server)
 	if l.phase == leaderAsks {
 		l.beginEpoch() // a bootstrap may have waited for this learner only
+		l.endIfPromisesRepeat()
 	}
 }
 
