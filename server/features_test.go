@@ -181,6 +181,57 @@ func TestFeatureHasAllFiveParts(t *testing.T) {
 	}
 }
 
+// A more specific pattern replaces a route of the admin server without an error, and with it that route's access rule.
+func TestFeatureRoutesReplaceNoOtherRoute(t *testing.T) {
+	t.Parallel()
+	const planted = "GET /commands/ruok"
+	replacing := func(*command.Environment) (feature.Parts, error) {
+		return feature.Parts{Routes: []feature.Route{{Pattern: planted, Need: access.Viewer, Handler: http.NotFound}}}, nil
+	}
+	var withheld []feature.Route
+	withholdRoutes := func(list []server.Starter) (edited []server.Starter) {
+		for _, start := range slices.Insert(list, 0, new(bell).start, replacing) {
+			edited = append(edited, func(env *command.Environment) (feature.Parts, error) {
+				p, err := start(env)
+				withheld, p.Routes = append(withheld, p.Routes...), nil
+				return p, err
+			})
+		}
+		return edited
+	}
+	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.EditFeatures(withholdRoutes) }})
+	var replaced []string
+	for _, r := range withheld {
+		method, path, found := strings.Cut(r.Pattern, " ")
+		if !found {
+			method, path = http.MethodGet, r.Pattern
+		}
+		if e.Members[0].HTTP(method, path, "").Status != http.StatusNotFound {
+			replaced = append(replaced, r.Pattern)
+		}
+	}
+	if !slices.Equal(replaced, []string{planted}) {
+		t.Errorf("the admin server already serves %q, want only %q", replaced, planted)
+	}
+}
+
+func TestPanicInTheFindingsOfAFeature(t *testing.T) {
+	t.Parallel()
+	panics := func(*command.Environment) (feature.Parts, error) {
+		return feature.Parts{Findings: func() []feature.Finding { panic("/secret") }}, nil
+	}
+	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) {
+		o.EditFeatures(func(list []server.Starter) []server.Starter { return slices.Insert(list, 0, panics) })
+	}})
+	servertest.Await(t, "the status names the feature", func() error {
+		body := e.Members[0].HTTP(http.MethodGet, "/status", "").Body
+		if !strings.Contains(body, "feature_failed") || !strings.Contains(body, t.Name()) || strings.Contains(body, "/secret") {
+			return errors.New(body)
+		}
+		return nil
+	})
+}
+
 // featureTrace records the start and stop of the markers that it inserts before, between and after the features of a list.
 type featureTrace struct {
 	started, stopped []int

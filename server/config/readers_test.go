@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -55,6 +56,9 @@ func fieldOf(t *testing.T, key *keyRow) (group, field string) {
 	return "", ""
 }
 
+// usesConfig matches the files that import this package, or use the configuration of a server or of a feature's environment.
+var usesConfig = regexp.MustCompile(`/server/config"|s\.config\.|env\.Config\b`)
+
 // selectedFields returns the fields, as Group.Field, that Go files under root read. It excludes this package's tables and validation.
 func selectedFields(t *testing.T, root string) map[string]bool {
 	read := map[string]bool{}
@@ -73,7 +77,7 @@ func selectedFields(t *testing.T, root string) map[string]bool {
 			return err
 		}
 		here := filepath.Base(filepath.Dir(path)) == "config"
-		if here || strings.Contains(string(text), `/server/config"`) || strings.Contains(string(text), "s.config.") {
+		if here || usesConfig.Match(text) {
 			return selectedIn(path, text, here, read)
 		}
 		return nil

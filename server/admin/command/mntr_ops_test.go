@@ -28,7 +28,8 @@ func TestEveryOperationIsCounted(t *testing.T) {
 			want = 0
 		}
 		if len(names) != want {
-			t.Errorf("%v counts toward %q, want %d counters; see server/admin/command/mntr_ops.go and engine.OpCounters", op, names, want)
+			t.Errorf("%v counts toward %q, want %d counters: give it an equivalent in opTable, add it to the list uncounted in this test, or, "+
+				"if ZooKeeper counts it, to server/admin/command/mntr_ops.go and engine.OpCounters", op, names, want)
 		}
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"path"
+	"reflect"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -19,7 +22,7 @@ const Namespace = "troupe"
 
 // Parts are what a started feature adds to its server. Every field is optional.
 type Parts struct {
-	Stop    func()                 // is called once, while the actors and the data directory are still available
+	Stop    func()                 // is called once, while the actors and the data directory are available; shutdown waits for it
 	Routes  []Route                // are served on the admin port and to operators on the client port
 	Metrics []prometheus.Collector // are exported at /metrics and in support bundles
 	// Findings returns this server's current problems for the status report. It is called concurrently and must not block.
@@ -113,15 +116,27 @@ func MetricsOf(s *Set) []prometheus.Collector {
 	return s.metrics
 }
 
-// FindingsOf returns the current findings of all features.
+// FindingsOf returns the current findings of all features. A feature that panics is reported as a finding.
 func FindingsOf(s *Set) (all []Finding) {
 	s.mu.Lock()
 	sources := s.findings
 	s.mu.Unlock()
 	for _, find := range sources {
-		all = append(all, find()...)
+		all = append(all, findingsOrPanic(find)...)
 	}
 	return all
+}
+
+func findingsOrPanic(find func() []Finding) (findings []Finding) {
+	defer func() {
+		if recover() != nil { // the value is not reported, because it may name a node
+			name := runtime.FuncForPC(reflect.ValueOf(find).Pointer()).Name()
+			findings = []Finding{{
+				Code: "feature_failed", Degraded: true, Text: "the status check " + path.Base(name) + " panicked", Next: "troupe help troubleshooting",
+			}}
+		}
+	}()
+	return find()
 }
 
 // WriteJSON sends a route's JSON response. It logs a failure to encode the response.
