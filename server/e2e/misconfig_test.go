@@ -136,8 +136,7 @@ func TestHostNamesOfMembers(t *testing.T) {
 	t.Parallel()
 	dns := servertest.NewDNS(t)
 	e := servertest.New(t, servertest.Options{Voters: 3, DNS: dns})
-	dns.Set("s1.test", "127.0.0.1")
-	dns.Set("s3.test", "127.0.0.1")
+	dns.Set("s2.test", "")
 	for _, m := range e.Members {
 		m.Start() // server 2 has no name yet
 	}

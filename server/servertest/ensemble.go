@@ -71,6 +71,9 @@ func Keys(lines ...string) map[string]string {
 // New writes the configuration of an ensemble and starts no member.
 func New(t testing.TB, o Options) *Ensemble {
 	t.Helper()
+	if o.Program != nil && (o.DNS != nil || o.Stages != nil || o.Change != nil) {
+		t.Fatal("start an ensemble: the options DNS, Stages and Change do not apply to processes")
+	}
 	o.Voters = max(o.Voters, 1)
 	e := &Ensemble{t: t, options: o, clock: newStallClock()}
 	t.Cleanup(e.clock.stop)
@@ -85,6 +88,9 @@ func New(t testing.TB, o Options) *Ensemble {
 	}
 	for _, m := range e.Members {
 		m.Configure(e.Founders()...)
+		if o.DNS != nil {
+			o.DNS.Set(m.HostName(), e.network.ip(m))
+		}
 	}
 	return e
 }

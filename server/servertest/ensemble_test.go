@@ -108,7 +108,7 @@ func TestMembersWaitForTheirNames(t *testing.T) {
 	t.Parallel()
 	dns := servertest.NewDNS(t)
 	e := servertest.New(t, servertest.Options{Voters: 2, DNS: dns})
-	dns.Set(e.Members[0].HostName(), "127.0.0.1")
+	dns.Set(e.Members[1].HostName(), "")
 	e.Members[0].Start()
 	e.Members[0].AwaitLog("no such host")
 	dns.Set(e.Members[1].HostName(), "127.0.0.1")

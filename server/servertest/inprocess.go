@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -27,9 +28,14 @@ type inProcess struct {
 }
 
 func startInProcess(m *Member) (instance, error) {
-	conf, _, err := config.Load(m.ConfigFile(), nil, nil)
+	conf, warnings, err := config.Load(m.ConfigFile(), nil, nil)
 	if err != nil {
 		return nil, err
+	}
+	for _, w := range warnings {
+		if strings.HasPrefix(w.Text, "unknown key") {
+			return nil, errors.New(w.String())
+		}
 	}
 	p := &inProcess{m: m}
 	if p.log, err = m.openLog(); err != nil {

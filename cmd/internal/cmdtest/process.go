@@ -111,7 +111,7 @@ func (p *Process) start(collect func()) *Process {
 		select {
 		case <-p.exited: // its id may already belong to another process
 		default:
-			killGroup(p.Cmd.Process)
+			killSession(p.Cmd.Process)
 		}
 		result := p.Wait()
 		// The race detector does not change an exit code other than 0.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"strconv"
 	"syscall"
 	"testing"
 
@@ -16,8 +17,19 @@ func detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// killGroup kills a detached process and the descendants that are still in its process group.
-func killGroup(p *os.Process) { _ = syscall.Kill(-p.Pid, syscall.SIGKILL) }
+// killSession kills a detached process and the descendants that are still in its session.
+func killSession(p *os.Process) {
+	_ = syscall.Kill(-p.Pid, syscall.SIGSTOP) // so that it starts no more children, and keeps its id
+	entries, _ := os.ReadDir("/proc")         // without /proc, only the process group is killed
+	for _, entry := range entries {
+		if pid, err := strconv.Atoi(entry.Name()); err == nil && pid != p.Pid {
+			if session, err := unix.Getsid(pid); err == nil && session == p.Pid {
+				_ = syscall.Kill(pid, syscall.SIGKILL)
+			}
+		}
+	}
+	_ = syscall.Kill(-p.Pid, syscall.SIGKILL)
+}
 
 // OpenTerminal opens a pseudo-terminal with 24 rows and 200 columns, and returns its two ends. It skips the test if there is none.
 func OpenTerminal(t testing.TB) (user, program *os.File) {

@@ -11,4 +11,4 @@ import (
 
 func detach(cmd *exec.Cmd) { process.NewSession(cmd) }
 
-func killGroup(p *os.Process) { _ = p.Kill() }
+func killSession(p *os.Process) { _ = p.Kill() }
