@@ -160,14 +160,23 @@ func startCrowd(t *testing.T, address string) *crowd {
 	return c
 }
 
-// progress waits until each writer has so many more acknowledged writes.
 func (c *crowd) progress(t *testing.T, what string, more int64) {
 	t.Helper()
-	for _, w := range c.writers {
-		goal := w.count.Load() + more
-		servertest.Eventually(t, what, func() bool { return w.count.Load() >= goal || w.Err() != nil })
+	awaitWrites(t, what, c.writers, more)
+}
+
+// awaitWrites waits until each writer has so many more acknowledged writes; with -long, so many times the number of writers.
+func awaitWrites(t *testing.T, what string, writers []*writer, more int64) {
+	t.Helper()
+	var goals []int64
+	for _, w := range writers {
+		goals = append(goals, w.count.Load()+more*sized(1, int64(len(writers))))
+	}
+	for i, w := range writers {
+		event := what + " at " + w.Server()
+		servertest.Eventually(t, event, func() bool { return w.count.Load() >= goals[i] || w.Err() != nil })
 		if err := w.Err(); err != nil {
-			t.Fatalf("%s: a session ended: %v", what, err)
+			t.Fatalf("%s: a session ended: %v", event, err)
 		}
 	}
 }

@@ -66,15 +66,7 @@ func newArena(t *testing.T, report *panicReport) *arena {
 // progress waits until each client on each member has so many more acknowledged writes.
 func (a *arena) progress(what string, more int64) {
 	a.t.Helper()
-	for i, all := range a.writers {
-		for _, w := range all {
-			goal := w.count.Load() + more
-			servertest.Eventually(a.t, fmt.Sprintf("%s at server %d", what, i+1), func() bool { return w.count.Load() >= goal || w.Err() != nil })
-			if err := w.Err(); err != nil {
-				a.t.Fatalf("%s: a session at server %d ended: %v", what, i+1, err)
-			}
-		}
-	}
+	awaitWrites(a.t, what, slices.Concat(a.writers...), more)
 }
 
 // counters of one member at one moment.
