@@ -12,7 +12,7 @@ import (
 
 const (
 	// minParallel is the minimum number of parallel tests that Main runs concurrently.
-	minParallel = 8
+	minParallel = 16
 	// gcPercent lets the heap grow further than the default, because the heap of a test is small and would be collected very often.
 	gcPercent = 400
 )
