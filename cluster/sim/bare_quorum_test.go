@@ -23,7 +23,7 @@ func TestBareQuorumServesWithoutWaitingForATimeout(t *testing.T) {
 
 func runBareQuorum(t *testing.T, seed uint64) {
 	var log bytes.Buffer
-	w := newWorld(Options{Seed: seed, Log: &log, tune: func(p *plan) {
+	w := newWorld(Options{Seed: seed, serverLog: &log, tune: func(p *plan) {
 		*p = plan{
 			voters: 3 + int(seed%3), tick: 2 * time.Second, initLimit: 30, syncLimit: 30, commitLogCount: 100, snapCount: 1000,
 			segmentBytes: 64 << 10, buffer: 64 << 10, delay: 100 * time.Microsecond,

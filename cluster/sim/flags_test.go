@@ -3,4 +3,4 @@ package sim
 import "flag"
 
 // The CI step "long" sets this flag.
-var longFlag = flag.Bool("long", false, "run TestScenarios, TestOperator, TestGrowth and TestTriggers with all their seeds")
+var longFlag = flag.Bool("long", false, "run the tests that use a sample of their seeds with all of them")

@@ -143,3 +143,11 @@ func TestProxy(t *testing.T) {
 }
 
 func TestMain(m *testing.M) { servertest.Main(m) }
+
+func TestMisspelledKeyFailsTheStart(t *testing.T) {
+	t.Parallel()
+	m := servertest.New(t, servertest.Options{Keys: servertest.Keys("tikTime=50")}).Members[0]
+	if err := m.TryStart(); err == nil || !strings.Contains(err.Error(), "did you mean tickTime") {
+		t.Errorf("the start returned %v, want an error that suggests tickTime", err)
+	}
+}
