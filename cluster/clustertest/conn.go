@@ -92,6 +92,8 @@ type pipe struct {
 	bytes    int // in segments
 	cut      int // bytes that are read before the connection breaks; -1: it doesn't
 	queued   bool
+	// busyUntil is when a throttled connection has sent its last segment, in monotonic microseconds.
+	busyUntil int64
 }
 
 // segment is bytes on their way, or the end of the stream.
@@ -99,20 +101,43 @@ type segment struct {
 	bytes []byte
 	due   int64 // monotonic microseconds
 	fin   bool
+	write int // size of the write that it is a part of
 }
 
 // put takes what there is room for.
 func (p *pipe) put(b []byte) int {
 	n := min(len(b), max(p.conn.net.Buffer-p.bytes, 0))
+	size := n
+	if p.path().bytesPerSecond > 0 {
+		size = packetSize
+	}
 	if n > 0 {
-		p.push(segment{bytes: append([]byte(nil), b[:n]...)})
+		for part := range slices.Chunk(slices.Clone(b[:n]), size) {
+			p.push(segment{bytes: part, write: n})
+		}
 	}
 	return n
 }
 
+// packetSize is how many bytes arrive together on a throttled connection.
+const packetSize = 1400
+
+func (p *pipe) path() *state { return p.conn.net.path(p.from.host.name, p.to.host.name) }
+
+// lost reports whether a segment is too large for its path.
+func (p *pipe) lost(s *segment) bool {
+	limit := p.path().maxWrite
+	return limit > 0 && s.write > limit
+}
+
 func (p *pipe) push(s segment) {
 	n := p.conn.net
-	s.due = n.clock.MonoUs() + n.delay(p.from.host.name, p.to.host.name).Microseconds()
+	sent := n.clock.MonoUs()
+	if rate := int64(p.path().bytesPerSecond); rate > 0 {
+		sent = max(sent, p.busyUntil) + int64(len(s.bytes))*1_000_000/rate
+		p.busyUntil = sent
+	}
+	s.due = sent + n.delay(p.from.host.name, p.to.host.name).Microseconds()
 	if k := len(p.segments); k > 0 {
 		s.due = max(s.due, p.segments[k-1].due)
 	}
@@ -144,7 +169,9 @@ func (p *pipe) ready() bool {
 		return to.reads()
 	case len(p.segments) == 0 && p.cut != 0:
 		return false
-	case to.host.vanished || p.from.host.vanished || p.conn.net.path(p.from.host.name, to.host.name).stalled:
+	case to.host.vanished || p.from.host.vanished || p.path().stalled:
+		return false
+	case len(p.segments) > 0 && p.lost(&p.segments[0]):
 		return false
 	case to.closed || !to.alive():
 		return true // thrown away on arrival
@@ -197,7 +224,7 @@ func (p *pipe) next() []byte {
 	var chunk []byte
 	for now := n.clock.MonoUs(); len(p.segments) > 0 && len(chunk) < size; {
 		s := &p.segments[0]
-		if s.fin || s.due > now {
+		if s.fin || s.due > now || p.lost(s) {
 			break
 		}
 		k := min(len(s.bytes), size-len(chunk))

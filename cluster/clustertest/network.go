@@ -23,6 +23,7 @@ type Network struct {
 	clock  engine.Clock
 	rand   *rand.Rand // cuts streams into chunks; nil: what has come arrives at once
 	hosts  map[string]*Host
+	byIP   map[string]*Host
 	conns  []*Conn // those that have not ended on both sides
 	paths  map[path]*state
 	dialed int
@@ -32,7 +33,11 @@ type Network struct {
 type path struct{ from, to string }
 
 // state is what is wrong with it.
-type state struct{ stalled, refused bool }
+type state struct {
+	stalled, refused bool
+	bytesPerSecond   int // of each connection; 0: no limit
+	maxWrite         int // bytes; 0: no limit
+}
 
 // defaultBuffer is about what two sockets hold.
 const defaultBuffer = 128 << 10
@@ -41,6 +46,7 @@ const defaultBuffer = 128 << 10
 // what was under way when a process crashed arrives or not.
 func NewNetwork(steps *actortest.Steps, clock engine.Clock, seed uint64) *Network {
 	n := &Network{Buffer: defaultBuffer, steps: steps, clock: clock, hosts: map[string]*Host{}, paths: map[path]*state{}}
+	n.byIP = map[string]*Host{}
 	if seed != 0 {
 		n.rand = rand.New(rand.NewPCG(seed, 2))
 	}
@@ -52,7 +58,8 @@ func (n *Network) Host(name string) *Host {
 	h := n.hosts[name]
 	if h == nil {
 		h = &Host{net: n, name: name, listeners: map[string]*listener{}}
-		n.hosts[name] = h
+		h.ip = fmt.Sprintf("10.0.%d.%d", len(n.byIP)/250, len(n.byIP)%250+1)
+		n.hosts[name], n.byIP[h.ip] = h, h
 	}
 	return h
 }
@@ -85,7 +92,19 @@ func (n *Network) Partition(side, other []string) {
 	}
 }
 
-// HealAll ends every Stall and every Refuse.
+// Throttle limits the bandwidth of each connection from one host to the other, so that its queue grows. 0 removes the limit.
+func (n *Network) Throttle(from, to string, bytesPerSecond int) {
+	n.path(from, to).bytesPerSecond = bytesPerSecond
+}
+
+// LoseLarge loses the large packets from one host to the other, as a wrong MTU does. A connection stalls at its first write of more than
+// maxBytes, while other connections and new ones work. 0 ends the fault.
+func (n *Network) LoseLarge(from, to string, maxBytes int) {
+	n.path(from, to).maxWrite = maxBytes
+	n.wake()
+}
+
+// HealAll ends every Stall, Refuse, Throttle and LoseLarge.
 func (n *Network) HealAll() {
 	clear(n.paths)
 	n.wake()
@@ -118,6 +137,10 @@ func (n *Network) delay(from, to string) time.Duration {
 
 // Host is one server's place in the network: a link.Network.
 type Host struct {
+	// DNS is how this host's name lookups behave. It may be changed at any time.
+	DNS DNS
+
+	ip        string
 	net       *Network
 	name      string
 	listeners map[string]*listener
@@ -160,8 +183,8 @@ var (
 	errNoHost  = errors.New("no such host")
 )
 
-// Dial implements link.Network.
-func (h *Host) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
+// dial connects to an address whose host is an IP address, or a name that resolves immediately.
+func (h *Host) dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
 	n, life := h.net, h.life
 	end := func(t engine.Transport, err error) {
 		if h.life == life {
@@ -175,6 +198,9 @@ func (h *Host) Dial(address string, timeout time.Duration, done func(engine.Tran
 	if err != nil {
 		fail(0, err)
 		return
+	}
+	if to := n.byIP[name]; to != nil {
+		name, address = to.name, to.name+address[len(name):]
 	}
 	there, back := n.delay(h.name, name), n.delay(name, h.name)
 	n.later(min(there, timeout), func() {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math/rand/v2"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -13,6 +14,16 @@ var LongFlag = longFlag
 // WithOperator returns the options of a run with operator actions.
 func WithOperator(o Options) Options {
 	o.commands = newJoining().commands()
+	return o
+}
+
+// WithLiveness returns the options of a run with permanent faults. The argument faults is a comma-separated list of names, or "" for all.
+func WithLiveness(o Options, faults string) Options {
+	o.liveness = &livenessOptions{}
+	if faults != "" {
+		o.liveness.faults = strings.Split(faults, ",")
+	}
+	o.tune = func(p *plan) { p.drawLiveness(rand.New(rand.NewPCG(o.Seed, 30))) }
 	return o
 }
 

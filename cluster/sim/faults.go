@@ -267,6 +267,7 @@ func (w *World) heal() {
 	for _, s := range w.servers {
 		s.lag = 0
 		s.disk.Capacity = 0
+		s.setDiskFault(diskFault{})
 		if s.life == nil {
 			s.start()
 			continue

@@ -57,6 +57,9 @@ func (v *visit) reply(frame []byte) {
 	if o := v.c.w.operator; o != nil {
 		o.checkSession(v, q, h)
 	}
+	if l := v.c.w.liveness; l != nil {
+		l.replied(v, q, h)
+	}
 	v.last = h.Zxid
 	v.c.last = max(v.c.last, h.Zxid)
 	v.c.w.told = max(v.c.w.told, h.Zxid)

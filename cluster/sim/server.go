@@ -41,6 +41,7 @@ type server struct {
 	configured messages.Membership
 	lag        time.Duration // of its network
 	slowDisk   time.Duration // the longest time that its peer and its learner take for a message
+	diskFault  diskFault     // how its disk blocks
 	standalone bool          // it starts as a standalone server
 	mounted    *disk.MemFS   // the disk with its log, until it serves without, or refuses to; nil: it has its log
 
@@ -60,6 +61,7 @@ type server struct {
 type life struct {
 	process  *process
 	fs       *disk.FaultFS
+	device   device
 	rt       *engine.Runtime
 	store    *persistence.Store
 	board    *cluster.StatusBoard
@@ -129,7 +131,7 @@ func (s *server) start() {
 		s.id, s.configured = s.volume.id, s.volume.members
 	}
 	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}}
-	s.life = l
+	s.life, l.device = l, device{s: s, process: p}
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
 		s.kill("cannot start, its disk is full")
 		s.startIn(time.Second)
@@ -165,7 +167,7 @@ func (s *server) assemble(l *life) (err error) {
 	reg.SkipACL(true) // clients change members
 	p := &s.w.plan
 	l.store, err = persistence.OpenStore(persistence.StoreOptions{
-		FS: watchedFS{l.fs, s}, DataDir: "data", LogDir: "data",
+		FS: watchedFS{deviceFS{l.fs, &l.device}, s}, DataDir: "data", LogDir: "data",
 		NewDatabaseID: random.Uint64() | 1, SegmentBytes: p.segmentBytes, Compress: p.compress,
 		DistrustEmpty: p.distrustEmpty,
 		Notice:        func(text string) { s.w.trace.say(s.name, "notice: %s", text) },
@@ -253,6 +255,7 @@ func (s *server) kill(why string) {
 	}
 	s.w.trace.say(s.name, "%s", why)
 	l.process.dead = true
+	l.device.abandon()
 	if s.vanished {
 		s.host.Vanish()
 	} else {

@@ -24,6 +24,8 @@ var (
 	twice = flag.Bool("twice", false, "run each seed twice: both runs must be the same")
 	all   = flag.String("log", "", "write every event to this file")
 	tail  = flag.Int("tail", 0, "number of events to print for a failure (0 for the default)")
+
+	faults = flag.String("faults", "", "comma-separated names of the permanent faults that TestLiveness uses (empty for all)")
 )
 
 // figures are what many runs came to.
@@ -72,6 +74,12 @@ func TestEnsembles(t *testing.T) {
 //		GOMAXPROCS=1 ./sim.test -test.run '^TestOperator$' -test.v -seeds 2500 -from $from >sim.$from.out &
 //	done; wait
 func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21) }
+
+// TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
+// -faults selects the permanent faults. The statistics show how often each fault took effect.
+func TestLiveness(t *testing.T) {
+	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithLiveness(o, *faults) })
+}
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"runtime/debug"
 	"slices"
@@ -16,35 +15,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/clustertest"
 	"github.com/troupekeeper/troupe/messages"
 )
-
-// Options are what a run is made from.
-type Options struct {
-	Seed  uint64
-	Moves int       // of the world's, in each of which a client or a fault does something; 0: 600
-	Tail  int       // events that a failure tells; 0: 200
-	Log   io.Writer // gets every event as a line, for who wants to see more of a run; may be nil
-
-	Stages []stage.Custom // in every server's pipeline
-
-	tune      func(*plan) // of tests that are after something
-	commands  *commands   // if set, an operator works on the ensemble with them
-	bug       interceptor // a planted bug
-	serverLog io.Writer   // replaces Log, and omits the actors' messages, which are expensive to format
-}
-
-// Result is what has come of a run.
-type Result struct {
-	Seed     uint64
-	Plan     string
-	Property string   // which one was violated; "" if all have held
-	Reason   string   // how
-	Events   []string // the last ones before it, in words
-	Hash     uint64   // of all events
-	Steps    int64    // messages, deliveries and the like
-	Txns     int      // transactions
-	Elapsed  time.Duration
-	Stats    Stats
-}
 
 // World is one run: an ensemble, its clients, and what is done to them.
 type World struct {
@@ -61,6 +31,7 @@ type World struct {
 	clients    []*client
 	history    *history
 	operator   *operator // nil: the run has no operator actions
+	liveness   *liveness // nil: the run has no permanent faults
 	clientView
 
 	leaders      map[uint32]string // by epoch
@@ -107,9 +78,12 @@ func Run(o Options) (res Result) {
 		w.checkGuarantees()
 		res = w.result(o)
 	}()
-	if w.operator != nil {
+	switch {
+	case w.operator != nil:
 		w.operator.work()
-	} else {
+	case o.liveness != nil:
+		w.runLiveness(o.liveness)
+	default:
 		w.live(o.Moves)
 	}
 	return res
