@@ -52,6 +52,8 @@ type peerActor struct {
 	failures failures
 	restore  *restore // the restore in progress, or nil
 	follower follower
+
+	diskMonitor *actor.PID
 }
 
 // Receive implements actor.Actor. It handles the messages that mean the same in every state and passes the rest to the current state.
@@ -82,6 +84,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.state.receive(ctx, m)
 	case *actor.Stopping:
 		a.stop(ctx, m)
+	case *actor.Stopped:
+		a.stopMonitoring(ctx)
 	default:
 		if generation, ok := generationOf(m); ok && generation != a.generation {
 			a.outdated(ctx, m)
@@ -108,7 +112,10 @@ func (a *peerActor) timer(ctx actor.Context, msg any) {
 
 // start opens the ports for other servers, recovers the state on disk, and looks for a leader.
 func (a *peerActor) start(ctx actor.Context) {
-	err := a.loadMembers()
+	err := a.monitorDisk()
+	if err == nil {
+		err = a.loadMembers()
+	}
 	if err == nil {
 		err = a.loadFollowing()
 	}

@@ -107,7 +107,7 @@ func TestMemberDoesNotStartStandaloneWithoutARecord(t *testing.T) {
 		if d.create(1, 1); known {
 			d.must(d.Replicated())
 		}
-		d.files.FS.(*disk.MemFS).Capacity = 1
+		d.files.FS.(*recordingFS).FS.(*disk.MemFS).Capacity = 1
 		if err := d.BeginStandalone(d.r); errors.Is(err, disk.ErrFull) != known {
 			t.Errorf("origin known: %v, but the start on a full disk returned %v", known, err)
 		}

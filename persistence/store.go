@@ -43,7 +43,8 @@ type Store struct {
 	imported  atomic.Uint64 // zxid with which an import by this process has ended; 0: there was none
 	kept      atomic.Int64  // bytes of the files that the last purge has left
 
-	retention retention
+	retention  retention
+	operations *Operations
 
 	prepared atomic.Pointer[Import] // ImportOptions.Prepared, until the first recovery
 
@@ -53,7 +54,8 @@ type Store struct {
 
 // OpenStore opens and locks the folders, and makes them when they are new.
 func OpenStore(o StoreOptions) (*Store, error) {
-	files := &trackedFS{FS: o.FS}
+	recording := &recordingFS{FS: o.FS, ops: &Operations{}}
+	files := &trackedFS{FS: recording}
 	if o.FS != nil {
 		o.FS = files
 	}
@@ -64,13 +66,14 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	recording.dir = dir
 	if o.Notice == nil {
 		o.Notice = func(string) {}
 	}
 	for _, text := range dir.Notices {
 		o.Notice(text)
 	}
-	s := &Store{o: o, dir: dir, files: files, purger: &Purger{
+	s := &Store{o: o, dir: dir, files: files, operations: recording.ops, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
 	}}
 	s.purger.removable = s.removable

@@ -28,6 +28,7 @@ func (s *Server) stop() {
 		s.client.Close()
 	}
 	s.stopActor(s.role)
+	s.stopActor(s.diskMonitor)
 	s.ports.close()
 	s.stopActor(s.commands)
 	if s.stopLoops != nil {

@@ -100,6 +100,7 @@ type Server struct {
 	role             *actor.PID
 	commands         *actor.PID
 	calls            *actor.PID
+	diskMonitor      *actor.PID // nil on a member of an ensemble
 
 	once   sync.Once
 	failed chan error // the first error that ends the server
@@ -323,6 +324,9 @@ func (s *Server) startRole() (err error) {
 
 func (s *Server) startStandalone() (err error) {
 	if err := s.store.Synced(); err != nil { // there is nobody else to copy anything from
+		return err
+	}
+	if err := s.monitorStandaloneDisk(); err != nil {
 		return err
 	}
 	root := s.runtime.System.Root

@@ -41,6 +41,7 @@ type Runtime struct {
 	panics      atomic.Int64
 	shared      sync.Map // by type, see Shared
 	census      census
+	diskStall   atomic.Pointer[DiskStall]
 }
 
 // Shared returns the one T of a server; the first call makes it. It lives as long as the runtime, so it is the place for

@@ -83,6 +83,8 @@ func (a *syncActor) Receive(ctx actor.Context) {
 		a.roll(ctx)
 	case checkDisk:
 		a.check(ctx)
+	case stage.ProbeDisk:
+		a.probe(ctx, m.Idle)
 	case snapshotTaken:
 		a.finishRepair(ctx, m)
 	case stage.Quiesce:
@@ -177,6 +179,16 @@ func (a *syncActor) check(ctx actor.Context) {
 		a.retry(ctx)
 	}
 	a.reportSpace(ctx)
+}
+
+// probe makes an idle disk respond.
+func (a *syncActor) probe(ctx actor.Context, idle time.Duration) {
+	if a.stopped || a.full || a.repair.needed || a.env.NoLog || a.sinceSync() < idle.Microseconds() {
+		return
+	}
+	if err := a.log.Probe(); err != nil {
+		a.logFailed(ctx, fmt.Errorf("failed to sync the transaction log: %w", err))
+	}
 }
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }

@@ -1,5 +1,7 @@
 package stage
 
+import "time"
+
 // EarlyBatch is the batch size, in writes, at which the stages before the log forward a batch without waiting for their mailbox to
 // drain. Otherwise, under load, all writes would travel as one batch. The stages would then be idle during the fsync, and the disk
 // would be idle while the stages process the batch.
@@ -10,6 +12,9 @@ type ReportLocalSessions struct{}
 
 // RollLog requests a new log segment when a snapshot starts, so that the segments covered by the snapshot can be purged later.
 type RollLog struct{}
+
+// ProbeDisk asks the sync stage for an fsync if it has done none for the time Idle. An idle server would otherwise not notice a hung disk.
+type ProbeDisk struct{ Idle time.Duration }
 
 // Resubmit asks the commit processor to send all requests that are waiting for an outcome to the new leader's prep. The commit
 // processor then sends Resubmitted to the request processor.

@@ -46,6 +46,16 @@ var serverMetrics = []metricRow{
 	}),
 	gauge("disk_full", "1 while writes are rejected because the transaction log's disk is nearly full, 0 otherwise.",
 		func(s *metricSources) float64 { return oneIf(s.metrics.DiskFull.Load()) }),
+	gauge("disk_stalled", "1 while a disk operation has been in progress for longer than syncLimit (for snapshots and reads, initLimit), "+
+		"0 otherwise.", func(s *metricSources) float64 {
+		stall := s.env.Runtime.DiskStall()
+		return oneIf(stall.Stalled || stall.BackgroundStalled)
+	}),
+	gauge("disk_oldest_operation_seconds", "Age of the oldest disk operation in progress, or 0 if there is none.",
+		func(s *metricSources) float64 {
+			stall := s.env.Runtime.DiskStall()
+			return max(stall.Age, stall.BackgroundAge).Seconds()
+		}),
 	gauge("snapshot_last_timestamp_seconds", "Unix time at which the newest snapshot was written, or 0 if there is none.",
 		func(s *metricSources) float64 {
 			_, written, ok := s.env.LastSnap()

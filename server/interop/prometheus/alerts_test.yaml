@@ -30,6 +30,7 @@ tests:
       - {series: 'troupe_ensemble_second_leaders{job="troupe",instance="a"}', values: '0x100'}
       - {series: 'troupe_member_excluded{job="troupe",instance="a",server="1",reason="digest_mismatch"}', values: '0x100'}
       - {series: 'troupe_disk_full{job="troupe",instance="a"}', values: '0x100'}
+      - {series: 'troupe_disk_stalled{job="troupe",instance="a"}', values: '0x100'}
     promql_expr_test: [{expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{value: 0, labels: '{}'}]}]
 
   - name: everything is wrong
@@ -172,6 +173,22 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples: [{value: 1, labels: '{alertname="TroupeFewerVotersThanExpected"}'}]
+
+  - name: a disk stalls
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_disk_stalled{job="troupe",instance="a"}', values: '0 1 0x18'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeDiskStalled"}'}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
 
   - name: a disk is full
     interval: 1m

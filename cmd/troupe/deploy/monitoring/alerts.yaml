@@ -116,6 +116,13 @@ groups:
           summary: "Fsync takes {{ $value | humanizeDuration }} on {{ $labels.instance }}, which delays every write."
           action: "Put the transaction log on its own disk (dataLogDir), and check for other disk activity with iostat -x 1"
 
+      - alert: TroupeDiskStalled
+        expr: max_over_time(troupe_disk_stalled{job="troupe"}[2m]) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has stopped responding within the last two minutes."
+          action: "Run troupe status, and check the device with dmesg and iostat -x 1. The server resumes automatically when the disk responds. Do not stop any other member"
+
       - alert: TroupeDiskFull
         expr: troupe_disk_full{job="troupe"} == 1
         labels: {severity: critical}
