@@ -26,6 +26,7 @@ type leaving struct {
 // for the next role.
 func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
+	a.recordEnd(reason)
 	a.restoreInterrupted(reason)
 	a.answerTakeOver(errors.New(reason))
 	a.view.Store(nil)

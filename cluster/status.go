@@ -25,6 +25,8 @@ type PeerStatus struct {
 	Alone     bool                // it is the only member, and was a server that runs alone before it began to follow a ZooKeeper
 	Candidacy *Candidacy          // of the present search; nil: none has begun, or it is over
 
+	LastEnd *RoleEnd // nil if no role has ended yet
+
 	Recovery *messages.RecoveryMark // the last recovery in this server's history; nil: there was none
 
 	Ensemble  messages.EnsembleID // 0 until a quorum has confirmed one

@@ -218,6 +218,6 @@ func (l *Leader) Status() (s LeaderStatus) {
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)
-	s.Proposed, s.Committed = l.proposed, l.committed
+	s.Proposed, s.Committed, s.Durable = l.proposed, l.committed, l.durable
 	return s
 }

@@ -53,6 +53,7 @@ type LeaderStatus struct {
 	PendingSyncs int             // syncs that are not answered yet
 	// Proposed and Committed are the last transactions that were proposed and committed when Learners was collected.
 	Proposed, Committed messages.Zxid
+	Durable             messages.Zxid // the last transaction on the leader's own disk
 }
 
 // LearnerStatus is one learner that is connected to this leader.

@@ -18,7 +18,7 @@ import (
 func (a *Server) probeRoutes() []route {
 	return []route{
 		{pattern: "GET /livez", need: access.Nobody, handler: a.probeHandler("livez", a.prober.Live)},
-		{pattern: "GET /readyz", need: access.Nobody, handler: a.probeHandler("readyz", a.prober.Ready)},
+		{pattern: "GET /readyz", need: access.Nobody, handler: a.probeHandler("readyz", a.prober.ReadyAndResponsive)},
 		{pattern: "GET /safe-to-stop", need: access.Nobody, handler: a.safeToStopRoute, parameters: []string{"member", "wait", "verbose"}},
 		{pattern: "GET /restart", need: access.Viewer, handler: a.restartPlanRoute},
 		{pattern: "POST /restart", need: access.Operator, changes: true, handler: a.restartRoute,

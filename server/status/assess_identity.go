@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
@@ -68,7 +67,7 @@ func (a *assessment) otherServers() {
 			}
 		}
 		for _, r := range f.Refusals {
-			if !a.has(PeerRefused, r.Server) && !a.outsider(r.Server) {
+			if !a.has(PeerRefused, r.Server) && !a.outsider(r.Server) && !a.outsider(id) { // the exclusion is the cause
 				a.find(PeerRefused, Degraded, r.Server, splitHelp, "server %d refuses connections from a server that claims to be server %d: "+
 					"%s", id, r.Server,
 					r.Reason)
@@ -101,37 +100,7 @@ func (a *assessment) awaitsBootstrap() (met, expected int, waits bool) {
 			met, expected = met+1, max(expected, answer.Facts.ExpectedVoters)
 		}
 	}
-	return met, expected, met < expected
-}
-
-// noQuorum adds a finding that too few voters are available. It suggests a recovery only if a recovery is unlikely to create a second
-// leader.
-func (a *assessment) noQuorum() {
-	if a.majorityGone() {
-		a.find(NoQuorum, Down, 0, recoverCommand, "%s: writes are unavailable until enough of them return; start them, or recover without them "+
-			"if they are permanently lost", a.missing())
-		return
-	}
-	a.find(NoQuorum, Down, 0, watchCommand, "%s: writes are unavailable until enough of them return; start them and check the network "+
-		"between the members", a.missing())
-}
-
-// majorityGone reports whether, for at least recoverAfter, no server has had contact with a leader or with any of the missing members.
-func (a *assessment) majorityGone() bool {
-	for _, answer := range a.answers {
-		f := answer.Facts
-		if f == nil {
-			if answer.Earlier || answer.RecentContact {
-				return false
-			}
-			continue
-		}
-		looks := f.State == Looking || f.State == ReadOnly
-		if !looks || f.StateSeconds < int64(recoverAfter/time.Second) || a.foreign(f) || len(f.Refusals)+len(f.SecondLeaders) > 0 {
-			return false
-		}
-	}
-	return true
+	return met, expected, met < expected && a.Leader == 0
 }
 
 func (r *Report) has(code string, member messages.ServerID) bool {

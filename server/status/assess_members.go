@@ -103,9 +103,17 @@ func (a *assessment) checkState(m *Member) {
 		a.exclusion(m)
 		return
 	}
+	l, known := a.learner(m.ID)
 	switch {
+	case f.DiskStalled: // it has its own finding
+	case f.failing() != nil:
+		a.find(roleFails, Degraded, m.ID, troubleshootingHelp, "%s keeps failing to lead or to follow the leader: %s", m.name(), f.Outage.Reason)
+	case known && !l.Connected && f.Leader == a.Leader && f.established():
+		a.find(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
 	case !f.Responsive:
 		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
+	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:
 		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,
@@ -115,7 +123,7 @@ func (a *assessment) checkState(m *Member) {
 	case f.Following != nil:
 		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, but the other servers have their own leader: "+
 			"they took over without it, or their configuration lacks followZookeeper", m.name())
-	case f.State != Leader: // findLeader has already reported a second leader
+	case f.State != Leader || !a.has(TwoLeaders, m.ID):
 		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/tolerance"
 )
 
 // sum aggregates the metrics of all members.
@@ -75,10 +76,14 @@ func (a *assessment) features(m *Member) {
 }
 
 func (a *assessment) disks(f *Facts, name string) {
+	if !tolerance.Working(f.Condition) {
+		a.stalled(f, name)
+		return
+	}
 	if f.LogFull {
 		severity, consequence := Degraded, ""
 		switch {
-		case f.ID == a.Leader || a.Leader != 0 && !a.Writable:
+		case !a.Writable && (f.ID == a.Leader || a.Leader != 0):
 			severity = Down
 		case f.State == Follower && a.OneMoreLoss:
 			consequence = ": it serves reads but does not count toward the quorum, so one more failure would stop writes"
@@ -99,6 +104,22 @@ func (a *assessment) disks(f *Facts, name string) {
 			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}
 	}
+}
+
+// stalled adds the finding for a server whose disk does not respond.
+func (a *assessment) stalled(f *Facts, name string) {
+	severity, consequence := Degraded, "so a quorum cannot rely on that server"
+	symptom := "an operation has been in progress for " + spanOfSeconds(f.DiskWaitSeconds)
+	if f.SnapshotsStalled && !f.DiskStalled {
+		symptom = "a snapshot write or a read does not complete"
+	}
+	switch standalone := len(a.q.Members.Members) == 0; {
+	case standalone && f.DiskStalled && !a.Writable:
+		severity, consequence = Down, "so writes and new sessions are unavailable"
+	case standalone:
+		consequence = "so writes may stop"
+	}
+	a.find(diskStalled, severity, f.ID, troubleshootingHelp, "the disk of %s has stalled: %s, %s", name, symptom, consequence)
 }
 
 func logPath(f *Facts) string {

@@ -131,8 +131,8 @@ func TestFindings(t *testing.T) {
 		{"an observer is gone", observer, func(w *world) { w.gone(4) }, Degraded, "degraded member_away 4", "unreachable"},
 		{"a voter is mute", three, func(w *world) { w.answers[3] = &Answer{ID: 3, Problem: "no response within 2 s"} }, Degraded,
 			"degraded one_more_loss 0, degraded member_silent 3", "does not respond: no response"},
-		{"the leader is mute", three, func(w *world) { w.answers[1] = &Answer{ID: 1, Problem: "no response within 2 s"} }, Down,
-			"down leader_silent 1", "the leader, server 1, does not respond (no response within 2 s)"},
+		{"the leader is mute", three, func(w *world) { w.answers[1] = &Answer{ID: 1, Problem: "no response within 2 s"} }, Degraded,
+			"degraded leader_silent 1", "server 2 cannot reach the leader, server 1 (no response within 2 s)"},
 		{"an election", three, func(w *world) {
 			for id := range w.answers {
 				f := w.facts(id)
@@ -152,7 +152,7 @@ func TestFindings(t *testing.T) {
 		{"a pipeline that hangs", three, func(w *world) { w.facts(3).Responsive = false }, Degraded,
 			"degraded one_more_loss 0, degraded member_stuck 3", "pipeline"},
 		{"a follower behind", three, func(w *world) { w.learner(2).LagSeconds, w.learner(2).LagZxids = 15, 900 }, Degraded,
-			"degraded member_behind 2", "15 s (900 transactions) behind"},
+			"degraded one_more_loss 0, degraded member_behind 2", "15 s (900 transactions) behind"},
 		{"a little behind", three, func(w *world) { w.learner(2).LagSeconds, w.learner(2).LagZxids = 5, 900 }, OK, "", ""},
 		{"another membership", three, func(w *world) { w.facts(2).Membership = strings.Replace(w.members, "version=0", "version=500", 1) },
 			Degraded,

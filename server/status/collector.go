@@ -2,25 +2,21 @@ package status
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime/metrics"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
-	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
-	"github.com/troupekeeper/troupe/server/recovery"
 )
 
 const (
@@ -51,6 +47,7 @@ type Collector struct {
 
 	recorder     recorder
 	actorSamples actorSamples
+	files        bounded[fileFacts]
 
 	mu        sync.Mutex
 	load      *load
@@ -60,13 +57,6 @@ type Collector struct {
 	zxid      messages.Zxid // the last zxid seen in the tree
 	follow    followTrail
 	shortfall shortfall
-}
-
-// disk is a directory whose free space is monitored.
-type disk struct {
-	Disk
-	free  func() (int64, error)
-	trend trend
 }
 
 // Start monitors a server until Close, and handles status calls from other members. metrics returns all metrics in Prometheus format
@@ -85,18 +75,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		c.disks = append(c.disks, disk{Disk: Disk{Holds: "snapshots", Path: absolute(data.Dir)}, free: env.SnapshotFree})
 	}
 	if env.Members != nil {
-		env.Members.Handle(callFacts, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-			f := factsResponse{c.Facts(ctx), feature.FindingsOf(&env.Features)}
-			if f.Following != nil && f.Following.Reason != "" && !r.FromMember(ctx) { // the reason may name a node
-				f.Following.Reason = "see that server's log"
-			}
-			if len(f.Findings) > 0 && !r.FromMember(ctx) {
-				for i := range f.Findings {
-					f.Findings[i].Text, f.Findings[i].Next = "it has the finding "+f.Findings[i].Code, watchCommand
-				}
-			}
-			return json.NewEncoder(answer).Encode(f)
-		})
+		env.Members.Handle(callFacts, c.serveFacts)
 		env.Members.Handle(callBundle, func(ctx context.Context, _ *members.Request, answer io.Writer) error {
 			return c.writePart(ctx, answer)
 		})
@@ -177,139 +156,82 @@ func (c *Collector) sample() {
 	c.follow.sample(c.env.Runtime.Clock.MonoUs(), s.Following)
 	if s.State == messages.Leading && last != 0 {
 		c.trail.sample(c.env.Runtime.Clock.MonoUs(), s.SinceUs, last, s.Learners)
+		c.trail.commitWait(c.env.Runtime.Clock.MonoUs(), s.LeaderStatus)
 	}
 }
 
-func (c *Collector) sampleDisks() {
-	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
-	for i := range c.disks {
-		if free, err := c.disks[i].free(); err == nil {
-			c.addToTrend(&c.disks[i].trend, minute, free)
-		}
-	}
-}
-
-func (c *Collector) addToTrend(t *trend, minute, free int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	t.sample(minute, free)
-}
-
-// Facts returns this server's Facts. It returns within about a second, even if the pipeline hangs.
+// Facts returns this server's Facts. It returns within about a second, even if the pipeline or the disk hangs.
 func (c *Collector) Facts(ctx context.Context) *Facts {
-	c.sample()
-	env, clock := c.env, c.env.Runtime.Clock
-	host, _ := os.Hostname()
-	tree := env.Tree()
-	f := &Facts{
-		Host: host, ClientAddress: env.ClientAddress(), AdminAddress: c.admin.Load().(string), Release: env.Build.Version,
-		Commit: env.Build.Commit, Version: env.Build.Text, Build: env.Build.Module,
-		UptimeSeconds: int64(env.Uptime().Seconds()), State: State(env.State()), Serving: env.View() != nil, Responsive: true,
-		Learners: []Learner{}, Znodes: tree.Nodes, DataBytes: tree.Bytes, Ephemerals: tree.Ephemerals, Sessions: tree.Sessions,
-		Connections: int64(env.Runtime.Conns.Len()), OutstandingRequests: max(env.Runtime.Outstanding(), 0),
-		MemoryBytes: memoryBytes(), Certificates: []Certificate{},
+	env := c.env
+	readFiles := c.files.start(c.readFiles)
+	var watches *int64
+	view := env.View()
+	if view != nil {
+		watches = c.watches(ctx)
 	}
-	f.LogFull = env.Runtime.Metrics.DiskFull.Load()
-	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
-	f.Stages, _ = c.stages()
-	c.identity(f)
+	files := readFiles()
+	c.sample()
+	f := CoreFacts(env) // after the waits, so that it is current
+	f.Watches, f.Responsive = watches, watches != nil || view == nil || view != env.View()
+	f.Disks, f.Certificates = slices.Clone(files.disks), append([]Certificate{}, files.certificates...)
+	f.Host, _ = os.Hostname()
+	f.ClientAddress, f.AdminAddress = env.ClientAddress(), c.admin.Load().(string)
 	if env.SecureAddress != nil {
 		f.SecureClientAddress = env.SecureAddress()
 	}
-	f.StateSeconds = f.UptimeSeconds
+	f.Release, f.Commit, f.Version, f.Build = env.Build.Version, env.Build.Commit, env.Build.Text, env.Build.Module
+	f.UptimeSeconds, f.MemoryBytes = int64(env.Uptime().Seconds()), memoryBytes()
 	f.FilesOpen, f.FilesAllowed = command.OpenFiles()
-	if f.Serving {
-		f.Watches = c.watches(ctx)
-		f.Responsive = f.Watches != nil
-	}
-	for _, e := range env.Certificates.Expires() {
-		f.Certificates = append(f.Certificates, Certificate{UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC()})
-	}
-	if env.LastBackup != nil {
-		f.Backup.Configured, f.Backup.EverySeconds = true, int64(backupInterval(env.Config.Backup)/time.Second)
-		if env.BackupFailures != nil {
-			f.Backup.Failures = env.BackupFailures()
-		}
-		if at, ok := env.LastBackup(); ok {
-			at = at.UTC()
-			f.Backup.LastGood = &at
-		}
+	tree := env.Tree()
+	f.Znodes, f.DataBytes, f.Ephemerals, f.Sessions = tree.Nodes, tree.Bytes, tree.Ephemerals, tree.Sessions
+	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
+	f.Connections, f.OutstandingRequests = int64(env.Runtime.Conns.Len()), max(env.Runtime.Outstanding(), 0)
+	f.Stages, _ = c.stages()
+	f.Keeper, f.Backup = c.keeper(), c.backup()
+	if _, member := env.Ensemble(); member {
+		f.ID, f.ExpectedVoters = env.Members.Self(), c.ExpectedVoters()
+	} else {
+		f.StateSeconds = f.UptimeSeconds
 	}
 	c.measured(f)
-	f.Keeper = c.keeper()
-	if s, ok := env.Ensemble(); ok {
-		now := clock.MonoUs()
-		f.ID, f.Phase, f.Leader, f.Epoch = env.Members.Self(), s.Phase.String(), s.Leader, s.Epoch
-		f.StateSeconds, f.Membership = (now-s.SinceUs)/1e6, s.Members.String()
-		c.mu.Lock()
-		f.Following = c.follow.following(now, s.Following)
-		c.mu.Unlock()
-		if s.State == messages.Leading {
-			c.mu.Lock()
-			f.Learners = c.trail.all(now, c.zxid, s.Learners)
-			c.mu.Unlock()
-		}
-	}
 	return f
 }
 
-// identity adds the server's ensemble id and its conflicts with other servers.
-func (c *Collector) identity(f *Facts) {
-	f.EnsembleID, f.Refusals, f.SecondLeaders = idText(c.env.EnsembleID()), []Refusal{}, []recovery.SecondLeader{}
-	s, ok := c.env.Ensemble()
-	if !ok {
-		return
+// backup returns the state of the scheduled backups.
+func (c *Collector) backup() (b Backup) {
+	env := c.env
+	if env.LastBackup == nil {
+		return b
 	}
-	f.ExpectedVoters, f.ReconfigDisabled = c.ExpectedVoters(), !c.env.Config.Ensemble.ReconfigEnabled
-	f.AwaitsBootstrap = c.env.Config.Join.BootstrapExpect > 0 && s.Ensemble == 0 && s.Candidacy != nil && s.Candidacy.Current == 0
-	if s.Excluded != nil {
-		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason}
+	b.Configured, b.EverySeconds = true, int64(backupInterval(env.Config.Backup)/time.Second)
+	if env.BackupFailures != nil {
+		b.Failures = env.BackupFailures()
 	}
-	for _, r := range c.env.Refusals() {
-		f.Refusals = append(f.Refusals, Refusal{Server: r.Server, EnsembleID: idText(r.Ensemble), Reason: r.Reason})
+	if at, ok := env.LastBackup(); ok {
+		b.LastGood = new(at.UTC())
 	}
-	f.SecondLeaders = append(f.SecondLeaders, c.env.Recovery.SecondLeaders()...)
+	return b
 }
 
-func idText(id messages.EnsembleID) string {
-	if id == 0 {
-		return ""
-	}
-	return id.String()
-}
-
-// measured adds the monitored values: zxid, load and disks.
+// measured adds the values that are monitored over time: zxid, load and lag.
 func (c *Collector) measured(f *Facts) {
-	snapshots, logs := c.env.Sizes()
+	s, member := c.env.Ensemble()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	f.Zxid = c.zxid.String()
-	f.Load = c.load.last(c.env.Runtime.Clock.MonoUs())
-	for i := range c.disks {
-		d := &c.disks[i]
-		one := d.Disk
-		switch one.Holds {
-		case "data":
-			one.UsedBytes = snapshots + logs
-		case "log":
-			one.UsedBytes = logs
-		default:
-			one.UsedBytes = snapshots
+	now := c.env.Runtime.Clock.MonoUs()
+	f.Zxid, f.Load = c.zxid.String(), c.load.last(now)
+	if member {
+		f.Following = c.follow.following(now, s.Following)
+	}
+	if f.State != Leader || s.State != messages.Leading || c.trail.started != s.SinceUs {
+		return
+	}
+	connected := f.Learners
+	f.Learners, f.CommitWaitSeconds = c.trail.all(now, c.zxid, s.Learners), c.trail.commitWait(now, s.LeaderStatus)
+	for _, l := range connected {
+		if i := slices.IndexFunc(f.Learners, func(x Learner) bool { return x.ID == l.ID }); i >= 0 {
+			f.Learners[i].Silent, f.Learners[i].DiskFull = l.Silent, l.DiskFull
 		}
-		free, err := d.free()
-		if err != nil {
-			continue
-		}
-		one.FreeBytes = free
-		one.HistorySeconds = d.trend.history() * 60
-		if growth, known := d.trend.growth(); known {
-			one.GrowthBytesPerHour = &growth
-			if growth > 0 {
-				hours := float64(free) / float64(growth)
-				one.FullInHours = &hours
-			}
-		}
-		f.Disks = append(f.Disks, one)
 	}
 }
 
@@ -342,16 +264,6 @@ func backupInterval(b config.Backup) time.Duration {
 		return s.Interval
 	}
 	return daily
-}
-
-func kindOf(what error) string {
-	switch {
-	case errors.Is(what, tlsconfig.ErrTrust):
-		return Trust
-	case errors.Is(what, tlsconfig.ErrCRL):
-		return Revocations
-	}
-	return Key
 }
 
 // memoryBytes returns the memory that the process holds from the operating system.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
@@ -57,6 +58,13 @@ type Facts struct {
 	Membership   string            `json:"membership"` // in the format of /zookeeper/config; empty if standalone
 	Learners     []Learner         `json:"learners"`   // on a leader, its current and former learners
 
+	command.Condition
+	// CommitWaitSeconds is, on a leader, the age of the oldest proposal that is not committed.
+	CommitWaitSeconds int64            `json:"commit_wait_seconds"`
+	Abstains          bool             `json:"abstains"`             // it is looking for a leader, but does not vote
+	Unresolved        []UnresolvedName `json:"unresolved,omitempty"` // host names of members that it cannot resolve
+	Outage            *Outage          `json:"outage,omitempty"`     // absent if it is serving, or no role has ended yet
+
 	EnsembleID       string                  `json:"ensemble_id"`       // 16 hexadecimal digits; empty if it has none yet
 	Excluded         *Exclusion              `json:"excluded"`          // null unless it is excluded from voting or serving
 	Refusals         []Refusal               `json:"refusals"`          // servers that it is refusing because of their identity
@@ -102,6 +110,23 @@ type Exclusion struct {
 	Reason string `json:"reason"` // includes the remedy
 }
 
+// UnresolvedName is a member's host name that a server cannot resolve.
+type UnresolvedName struct {
+	Server messages.ServerID `json:"server"`
+	Host   string            `json:"host"`
+	Cached bool              `json:"cached"` // the last known addresses are used until the reporting server restarts
+}
+
+// Outage explains why a member has stopped serving, or has failed to start.
+type Outage struct {
+	Seconds     int64             `json:"seconds"`      // time since the first role ended
+	Failures    int               `json:"failures"`     // consecutive attempts to lead or follow that ended before the member served
+	LastSeconds int64             `json:"last_seconds"` // time since the last role ended
+	Leader      messages.ServerID `json:"leader"`       // the leader of that role
+	Reason      string            `json:"reason"`       // why that role ended
+	Cause       string            `json:"cause"`        // different_data, quorum_port, or empty for any other reason
+}
+
 // Refusal is a server whose connections are refused because of its identity.
 type Refusal struct {
 	Server     messages.ServerID `json:"server"`
@@ -118,6 +143,8 @@ type Learner struct {
 	LagZxids    int64             `json:"lag_zxids"`    // transactions that it is missing
 	LagSeconds  int64             `json:"lag_seconds"`  // age of the oldest missing transaction
 	AwaySeconds int64             `json:"away_seconds"` // time since it was last connected
+	Silent      bool              `json:"silent"`       // it is connected, but has missed a heartbeat
+	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
 }
 
 // Load is the recent client load on one server.

@@ -50,7 +50,18 @@ const (
 	HighSequence     = "high_sequence_number"
 )
 
+// More codes of findings. The manual lists them for scripts.
 const (
+	diskStalled     = "disk_stalled"
+	commitsStalled  = "commits_stalled"
+	linkDown        = "link_down"  // two voters have no election link
+	roleFails       = "role_fails" // its attempts to lead or follow keep failing
+	namesUnresolved = "names_unresolved"
+)
+
+const (
+	// recentFailure is how long a failed attempt to lead or follow explains an outage. An attempt may last for initLimit.
+	recentFailure = time.Minute
 	// maxLag is how far a member may lag before it is reported. A healthy member normally lags by milliseconds. After a burst of writes it
 	// may briefly lag by a few seconds.
 	maxLag = 10 * time.Second
@@ -84,6 +95,8 @@ const (
 const bundleCommand = "troupe status --bundle troupe-status.tar.gz"
 
 const (
-	watchCommand   = "troupe status --watch"
-	recoverCommand = "troupe recover --dry-run"
+	watchCommand        = "troupe status --watch"
+	troubleshootingHelp = "troupe help troubleshooting"
+	// recoverCommand shows what may be lost and prompts before it acts. A suggestion never includes --yes.
+	recoverCommand = "troupe recover"
 )

@@ -13,6 +13,7 @@ import (
 type Overview struct {
 	Reduced      bool              `json:"reduced"` // always true
 	Verdict      Severity          `json:"verdict"`
+	Uncertain    bool              `json:"uncertain"`
 	Summary      string            `json:"summary"`
 	Time         time.Time         `json:"time"`
 	Asked        messages.ServerID `json:"asked"`
@@ -41,13 +42,15 @@ type MemberOverview struct {
 // releases or error messages, so an Overview replaces it.
 var publicFindings = map[string]bool{
 	NoQuorum: true, NoLeader: true, TwoLeaders: true, OneMoreLoss: true, NoSpare: true, MemberStuck: true, MemberBehind: true,
-	NoMember: true, FollowsZooKeeper: true, ServersDisagree: true,
+	NoMember: true, FollowsZooKeeper: true, ServersDisagree: true, linkDown: true, commitsStalled: true, namesUnresolved: true,
 }
 
 // publicTexts holds the replacements. The word "it" at the start stands for the member that the finding is about.
 var publicTexts = map[string]string{
 	NotServing:       "it is not serving clients",
-	LeaderSilent:     "it is the leader and does not respond; writes are unavailable",
+	LeaderSilent:     "it is the leader and does not respond to the queried server, but other members still follow it",
+	diskStalled:      "it has a stalled disk",
+	roleFails:        "it keeps failing to lead or to follow the leader",
 	MemberAway:       "it is unreachable",
 	MemberSilent:     "it does not respond",
 	MemberOut:        "it is not following the leader",
@@ -96,6 +99,7 @@ func (r *Report) Overview() *Overview {
 	o := &Overview{
 		Reduced: true, Verdict: r.Verdict, Summary: a.Summary, Time: r.Time, Asked: r.Asked, Leader: r.Leader, Voters: r.Voters,
 		VotersInStep: r.VotersInStep, Writable: r.Writable, OneMoreLoss: r.OneMoreLoss, Findings: a.Findings, Members: []MemberOverview{},
+		Uncertain: r.Uncertain,
 	}
 	for _, m := range r.Members {
 		o.Members = append(o.Members, MemberOverview{

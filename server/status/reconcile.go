@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // View is the response of one server that an operator has named. The views of several servers are compared, because a member's report
@@ -35,16 +38,90 @@ func (r *Report) Reconcile(views []View) {
 		a.find(TwoLeaders, Degraded, 0, splitHelp, "the named servers are not one ensemble: more than one is a leader or standalone (%s)",
 			strings.Join(leaders, " and "))
 	}
-	for i := range r.Findings {
-		if f := &r.Findings[i]; served && f.Next == recoverCommand {
-			f.Next = watchCommand
-			f.Text = "this server has no quorum, but another named server has a leader: check the network between the members"
-			a.conclude()
-		}
-	}
-	if len(r.Findings) > before {
+	if revised := a.reviseQuorum(views, served); revised || len(r.Findings) > before {
 		a.conclude()
 	}
+}
+
+// reviseQuorum corrects the finding of a server without a quorum with what the other named servers report. It returns true if the finding
+// has changed.
+func (a *assessment) reviseQuorum(views []View, served bool) bool {
+	i := slices.IndexFunc(a.Findings, func(f Finding) bool { return f.Code == NoQuorum })
+	if i < 0 || a.Leader != 0 && !a.Uncertain {
+		return false
+	}
+	f := &a.Findings[i]
+	if served && a.Leader == 0 {
+		a.Uncertain, f.Next = true, watchCommand
+		f.Text = "this server has no quorum, but another named server has a leader: check the network between the members"
+		return true
+	}
+	running, rest := a.reachedDirectly(views)
+	if len(running) == 0 || served {
+		return false
+	}
+	a.Uncertain, f.Next = a.Uncertain && a.mayBeQuorum(rest), troubleshootingHelp
+	cause := "check the election ports in the firewall and the addresses in the membership"
+	if _, names, found := strings.Cut(f.Text, unresolvedText); found {
+		names, _, _ = strings.Cut(names, ";")
+		cause = unresolvedText + names
+	}
+	f.Text = fmt.Sprintf("no leader: server %d cannot reach the election port of %s, which this command can reach; %s", a.Asked,
+		serverList(running), cause)
+	return true
+}
+
+// reachedDirectly returns the voters that did not respond to the queried server but have a view of their own, and the voters that
+// responded to neither.
+func (a *assessment) reachedDirectly(views []View) (running, rest []messages.ServerID) {
+	for _, m := range a.Members {
+		switch {
+		case m.Answered || m.Earlier || m.Role != messages.Participant.String():
+		case slices.ContainsFunc(views, func(v View) bool { return v.Report != nil && v.Report.Asked == m.ID }):
+			running = append(running, m.ID)
+		default:
+			rest = append(rest, m.ID)
+		}
+	}
+	return running, rest
+}
+
+// mayBeQuorum reports whether some voters are a quorum. A reduced report has no membership, so a majority is assumed.
+func (a *assessment) mayBeQuorum(ids []messages.ServerID) bool {
+	if f := a.factsOf(a.Report); f != nil {
+		if m, err := messages.ParseMembership(f.Membership); err == nil {
+			if rule, err := quorum.RuleOf(m); err == nil {
+				return rule.Quorum(func(id messages.ServerID) bool { return slices.Contains(ids, id) })
+			}
+		}
+	}
+	return 2*len(ids) > a.Voters
+}
+
+// BetterInformed reports whether r says more about the ensemble than another server's report. A server that sees writes being accepted
+// knows more than one that does not, and so does a server that reaches the leader, or that reaches more members.
+func (r *Report) BetterInformed(other *Report) bool {
+	return slices.Compare(r.knowledge(), other.knowledge()) > 0
+}
+
+// knowledge returns the criteria of BetterInformed in order of importance.
+func (r *Report) knowledge() []int {
+	var writable, certain, leader, answered int
+	if r.Verdict != Down {
+		writable = 1
+	}
+	if !r.Uncertain {
+		certain = 1
+	}
+	for _, m := range r.Members {
+		if m.Answered || m.Earlier {
+			answered++
+			if m.ID == r.Leader {
+				leader = 1
+			}
+		}
+	}
+	return []int{writable, min(answered, 1), certain, leader, answered}
 }
 
 // compare reports how another server's report contradicts this one.
@@ -65,7 +142,7 @@ func (r *Report) difference(other *Report) string {
 	switch {
 	case r.EnsembleID != "" && other.EnsembleID != "" && r.EnsembleID != other.EnsembleID:
 		return fmt.Sprintf("belongs to ensemble %s, not to %s", other.EnsembleID, r.EnsembleID)
-	case r.Leader != 0 && other.Leader != 0 && r.Leader != other.Leader:
+	case r.Writable && other.Writable && r.Leader != 0 && other.Leader != 0 && r.Leader != other.Leader:
 		return fmt.Sprintf("has server %d as its leader, not server %d", other.Leader, r.Leader)
 	case r.roles() != other.roles():
 		return fmt.Sprintf("has the members [%s], not [%s]", other.roles(), r.roles())

@@ -14,7 +14,7 @@ const (
 	OK       Severity = "ok"
 	Note     Severity = "note"
 	Degraded Severity = "degraded" // clients are served, but fault tolerance is reduced, a resource is running out, or a stage is faulty
-	Down     Severity = "down"     // writes are unavailable
+	Down     Severity = "down"     // no write can commit; but see Report.Uncertain
 )
 
 // Report is the health status of an ensemble or a standalone server.
@@ -23,6 +23,8 @@ type Report struct {
 	Summary string            `json:"summary"` // one line
 	Time    time.Time         `json:"time"`    // by the clock of the queried server
 	Asked   messages.ServerID `json:"asked"`   // the queried server; 0 if it is standalone
+	// Uncertain is true if the verdict is down only because the queried server reaches too few voters, which may be serving without it.
+	Uncertain bool `json:"uncertain"`
 	// Reduced is true if the caller has no role, so that only the fields of an Overview are set.
 	Reduced bool `json:"reduced,omitempty"`
 

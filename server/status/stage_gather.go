@@ -6,10 +6,13 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -17,6 +20,30 @@ import (
 // callStages is the name of the call that returns a member's stageDetails by stage id. It is separate from callFacts because it verifies
 // the caller, which can be slow or fail when the network is partitioned.
 const callStages = "status-stages"
+
+// followUpTimeout limits a call that only improves a response.
+const followUpTimeout = 500 * time.Millisecond
+
+// serveFacts handles callFacts. Texts that may name a node are sent only to verified members.
+func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer io.Writer) error {
+	f := factsResponse{c.Facts(ctx), feature.FindingsOf(&c.env.Features)}
+	ctx, cancel := context.WithTimeout(ctx, followUpTimeout) // a failing dial-back must not make this server appear unreachable
+	defer cancel()
+	explains := f.Following != nil && f.Following.Reason != ""
+	if (explains || f.Outage != nil || len(f.Findings) > 0) && !r.FromMember(ctx) {
+		const hidden = "see that server's log"
+		if explains {
+			f.Following.Reason = hidden
+		}
+		if f.Outage != nil {
+			f.Outage.Reason = hidden
+		}
+		for i := range f.Findings {
+			f.Findings[i].Text, f.Findings[i].Next = "it has the finding "+f.Findings[i].Code, watchCommand
+		}
+	}
+	return json.NewEncoder(answer).Encode(f)
+}
 
 func (c *Collector) serveStages(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var details map[string]stageDetails
@@ -29,15 +56,32 @@ func (c *Collector) serveStages(ctx context.Context, r *members.Request, answer 
 // gather queries members concurrently. If inspect is set, it may request a support bundle from a member of an earlier release to find its
 // stages.
 func (c *Collector) gather(ctx context.Context, ids []messages.ServerID, inspect bool) []Answer {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	calls, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answers := make([]Answer, len(ids))
 	var all sync.WaitGroup
 	for i, id := range ids {
-		all.Go(func() { answers[i] = c.query(ctx, id, inspect) })
+		all.Go(func() { answers[i] = c.query(calls, id, inspect) })
 	}
 	all.Wait()
+	if calls.Err() != nil {
+		c.refreshLearners(ctx, answers)
+	}
 	return answers
+}
+
+// refreshLearners queries the leader again after a member has timed out. The leader vouches for such a member, and its first response may
+// be older than the member's failure.
+func (c *Collector) refreshLearners(ctx context.Context, answers []Answer) {
+	ctx, cancel := context.WithTimeout(ctx, followUpTimeout)
+	defer cancel()
+	for _, answer := range answers {
+		if f := answer.Facts; f != nil && f.State == Leader {
+			if now, err := c.FactsOf(ctx, answer.ID); err == nil && now != nil {
+				f.Learners = now.Learners
+			}
+		}
+	}
 }
 
 func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect bool) Answer {
@@ -45,7 +89,7 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 	if err != nil {
 		return Answer{
 			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),
-			RecentContact: c.recentContact(id),
+			RecentContact: c.recentContact(id), Stopped: refused(err),
 		}
 	}
 	f := r.Facts
@@ -67,12 +111,23 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 	return Answer{ID: id, Facts: f}
 }
 
+// refused reports whether a call failed because no process listens on the member's port. The error of a call is text.
+func refused(err error) bool {
+	return strings.Contains(err.Error(), "connection refused") || strings.Contains(err.Error(), "actively refused") // the latter on Windows
+}
+
 // Redact returns a copy of a report without the node names that the caller in ctx may not see. A report must pass through Redact before
 // it leaves the server.
 func (c *Collector) Redact(ctx context.Context, r *Report) *Report {
 	visible := visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
 	shown := *r
 	shown.Findings = redactPaths(r.Findings, visible)
+	shown.Findings = slices.Clone(shown.Findings)
+	for i := range shown.Findings {
+		if f := &shown.Findings[i]; f.Code == roleFails {
+			f.Text, _ = visible.Line(f.Text)
+		}
+	}
 	shown.Members = slices.Clone(r.Members)
 	for i := range shown.Members {
 		m := &shown.Members[i]
@@ -83,6 +138,10 @@ func (c *Collector) Redact(ctx context.Context, r *Report) *Report {
 		facts.Stages = slices.Clone(facts.Stages)
 		for n := range facts.Stages {
 			facts.Stages[n].LastError, _ = visible.Line(facts.Stages[n].LastError)
+		}
+		if facts.Outage != nil {
+			facts.Outage = new(*facts.Outage)
+			facts.Outage.Reason, _ = visible.Line(facts.Outage.Reason)
 		}
 		m.Facts = &facts
 	}

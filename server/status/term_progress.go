@@ -14,6 +14,7 @@ type trail struct {
 	started  int64 // start of the term
 	passed   []passed
 	learners map[messages.ServerID]seen
+	pending  passed // a proposal that was not committed at the last sample, and when it was first seen
 }
 
 type (
@@ -44,6 +45,17 @@ func (t *trail) sample(now, started int64, last messages.Zxid, learners []zab.Le
 		t.passed = t.passed[:copy(t.passed, t.passed[trailKept:])]
 	}
 	t.passed = append(t.passed, passed{now, last})
+}
+
+// commitWait returns how many seconds the leader has at least been waiting for a commit. It must be called at every sample.
+func (t *trail) commitWait(now int64, s zab.LeaderStatus) int64 {
+	switch {
+	case s.Committed >= s.Proposed:
+		t.pending = passed{now, 0}
+	case s.Committed >= t.pending.zxid:
+		t.pending = passed{now, s.Proposed}
+	}
+	return (now - t.pending.us) / 1e6
 }
 
 // all returns the learners in ascending order of id. connected lists those that were connected at the last sample.

@@ -110,7 +110,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 			return nil
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
-		if !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
+		if !m.LinksMissing && !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
 			return final(fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err))
 		}
 		return err

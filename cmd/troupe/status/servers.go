@@ -15,11 +15,11 @@ import (
 	"github.com/troupekeeper/troupe/server/status"
 )
 
-// viewTimeout bounds the query to each server in --server. The server itself waits up to two seconds for the other members.
-const viewTimeout = 3 * time.Second
+// viewTimeout bounds the query to each server in --server. The server itself waits up to 2.5 s for the other members.
+const viewTimeout = 4 * time.Second
 
 // fetch gets a report from any member and compares it with the view of each server in --server, because both sides of a split ensemble
-// may look healthy. If the first server has no quorum, a server on the other side of the partition may have a more complete report.
+// may look healthy. In a partition, the report of the best-informed server is used.
 func (c *command) fetch(ctx context.Context) (*status.Report, error) {
 	var views []status.View
 	var both sync.WaitGroup
@@ -27,7 +27,7 @@ func (c *command) fetch(ctx context.Context) (*status.Report, error) {
 	r, err := report(ctx, c.port)
 	both.Wait()
 	for _, v := range views {
-		if c.port.Admin == "" && v.Report != nil && (err != nil || r.Verdict == status.Down && v.Report.Verdict != status.Down) {
+		if c.port.Admin == "" && v.Report != nil && (err != nil || v.Report.BetterInformed(r)) {
 			r, err = v.Report, nil
 		}
 	}

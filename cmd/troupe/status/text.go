@@ -14,7 +14,7 @@ import (
 
 // write prints a report in human-readable form: the health status, suggested commands, and then the metrics.
 func (c *command) write(w io.Writer, r *status.Report) {
-	fmt.Fprintf(w, "%s: %s\n", r.Verdict, printable(headline(r)))
+	fmt.Fprintf(w, "%s: %s\n", verdict(r), printable(headline(r)))
 	c.findings(w, r.Findings)
 	if len(r.Members) == 0 { // the server has no ensemble yet
 		return
@@ -30,6 +30,14 @@ func (c *command) write(w io.Writer, r *status.Report) {
 	for _, line := range metricLines(r) {
 		fmt.Fprintln(w, printable(line))
 	}
+}
+
+// verdict returns the first word of the output. A server that cannot tell whether the others are serving must not claim an outage.
+func verdict(r *status.Report) string {
+	if r.Uncertain {
+		return "unknown"
+	}
+	return string(r.Verdict)
 }
 
 // headline returns the first finding with the report's severity, or the summary if there is none.

@@ -61,7 +61,7 @@ func (c *command) reportFrame(ctx context.Context) frame {
 	f := frame{line: changes(r, err), write: func(w io.Writer) { c.write(w, r) }}
 	if f.key = f.line; err != nil {
 		r = &status.Report{Verdict: status.Down, Summary: "no member reports its status: " + err.Error(), Time: time.Now().UTC(),
-			Findings: []status.Finding{}, Members: []status.Member{}}
+			Uncertain: true, Findings: []status.Finding{}, Members: []status.Member{}}
 		f.write = func(w io.Writer) {
 			fmt.Fprintf(w, "unknown: no member reports its status\n%s\n", printable(err.Error()))
 		}
@@ -87,7 +87,7 @@ func changes(r *status.Report, failed error) string {
 	if failed != nil {
 		return "unknown: no member reports its status\n"
 	}
-	text := fmt.Sprintf("%s: ", r.Verdict)
+	text := fmt.Sprintf("%s: ", verdict(r))
 	if r.Leader != 0 {
 		text += fmt.Sprintf("leader is server %d, ", r.Leader)
 	}

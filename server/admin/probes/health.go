@@ -3,6 +3,7 @@ package probes
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -11,7 +12,11 @@ import (
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/tolerance"
 )
 
 const (
@@ -23,7 +28,7 @@ const (
 
 // Live checks whether this server is alive. While the server is serving, each pipeline stage must process a probe message in time. The
 // log writer is not probed, because a restart does not help with a slow disk. While the server is not serving, it counts as alive if
-// loading its data from disk is making progress, or if the actor that manages its role responds.
+// loading its data from disk is making progress, if it is waiting for its disk, or if the actor that manages its role responds.
 func (p *Prober) Live() []Check { return p.live.get(p.alive) }
 
 func (p *Prober) alive() []Check {
@@ -32,7 +37,7 @@ func (p *Prober) alive() []Check {
 		if v == nil {
 			return []Check{p.roleCheck()}
 		}
-		checks := p.stageChecks(v)
+		checks := p.stageChecks(v, p.timeout)
 		if now := p.env.View(); !Failed(checks) || now != nil && now.Generation == v.Generation {
 			return checks
 		}
@@ -40,7 +45,7 @@ func (p *Prober) alive() []Check {
 	}
 }
 
-func (p *Prober) stageChecks(v *actors.View) []Check {
+func (p *Prober) stageChecks(v *actors.View, timeout time.Duration) []Check {
 	stages := []struct {
 		name string
 		pid  *actor.PID
@@ -53,7 +58,7 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 		}
 		checks = append(checks, Check{Name: s.name})
 		c := &checks[len(checks)-1]
-		all.Go(func() { c.Err = p.touch(s.pid) })
+		all.Go(func() { c.Err = p.touch(s.pid, timeout) })
 	}
 	all.Wait()
 	return checks
@@ -61,10 +66,10 @@ func (p *Prober) stageChecks(v *actors.View) []Check {
 
 // touch waits until an actor processes a Touch message. The actor library itself replies to that message, so this works for every kind
 // of actor.
-func (p *Prober) touch(pid *actor.PID) error {
-	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, p.timeout).Result()
+func (p *Prober) touch(pid *actor.PID, timeout time.Duration) error {
+	_, err := p.env.Runtime.System.Root.RequestFuture(pid, &actor.Touch{}, timeout).Result()
 	if errors.Is(err, actor.ErrTimeout) {
-		return fmt.Errorf("did not process a message within %v; see the server log", p.timeout)
+		return fmt.Errorf("did not process a message within %v; see the server log", timeout)
 	}
 	return err
 }
@@ -74,16 +79,22 @@ func (p *Prober) roleCheck() Check {
 	if p.recovering(recoveryTimeout) {
 		return Check{Name: "recovery"}
 	}
+	if !tolerance.Working(p.env.Condition()) {
+		return Check{Name: "disk-wait"}
+	}
 	name := engine.StandaloneActor
 	if p.env.Board != nil {
 		name = engine.PeerActor
 	}
-	err := p.touch(p.env.Runtime.System.NewLocalPID(name))
+	err := p.touch(p.env.Runtime.System.NewLocalPID(name), p.timeout)
 	if errors.Is(err, actor.ErrDeadLetter) { // not spawned yet, because the admin ports open first
 		err = nil
 	}
 	if err != nil && p.recovering(recoveryTimeout) {
 		return Check{Name: "recovery"}
+	}
+	if stall := p.env.Runtime.DiskStall(); err != nil && max(stall.Age, stall.BackgroundAge) >= p.timeout/2 {
+		return Check{Name: "disk-wait"} // the actor writes files itself, and a new process would wait for the same disk
 	}
 	return Check{Name: name, Err: err}
 }
@@ -103,9 +114,10 @@ var (
 	errReadOnly         = errors.New("no leader: serving only read-only clients")
 	errLeaderNotServing = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
 	errDiskFull         = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
+	errFollowersFull    = errors.New("too few followers have disk space for the transaction log: writes and new sessions are rejected")
 )
 
-// Ready checks whether the server would serve any client that connects now.
+// Ready checks whether the server would serve any client that connects now. It never blocks.
 func (p *Prober) Ready() []Check {
 	v := p.env.View()
 	if v == nil {
@@ -119,18 +131,56 @@ func (p *Prober) Ready() []Check {
 		checks = append(checks, Check{name, err})
 	}
 	if p.env.Board != nil {
-		add("quorum", v.Role == stage.RoleReadOnly, errReadOnly)
+		if v.Role == stage.RoleReadOnly {
+			add("quorum", true, errReadOnly)
+		} else {
+			add("quorum", followersFull(p.env.Board.Status()), errFollowersFull)
+		}
 		add("clients", v.Role == stage.RoleLeader && !p.env.Config.Ensemble.LeaderServes, errLeaderNotServing)
 	}
-	add("disk", p.env.Runtime.Metrics.DiskFull.Load(), errDiskFull)
-	return checks
+	return append(checks, Check{"disk", p.diskProblem()})
+}
+
+// ReadyAndResponsive is like Ready, but also fails if a stage of the pipeline hangs, in which case it takes as long as Live.
+func (p *Prober) ReadyAndResponsive() []Check {
+	checks := p.Ready()
+	if Failed(checks) {
+		return checks
+	}
+	return append(checks, slices.DeleteFunc(slices.Clone(p.Live()), func(c Check) bool { return c.Err == nil })...)
+}
+
+// diskProblem returns an error if this server cannot log transactions.
+func (p *Prober) diskProblem() error {
+	if c := p.env.Condition(); c.DiskStalled {
+		return fmt.Errorf("the disk has stalled: an operation has been in progress for %d s", c.DiskWaitSeconds)
+	}
+	if p.env.Runtime.Metrics.DiskFull.Load() {
+		return errDiskFull
+	}
+	return nil
+}
+
+// followersFull reports whether a leader rejects writes because its followers with free space are no quorum.
+func followersFull(s cluster.Status) bool {
+	if !slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.DiskFull }) {
+		return false
+	}
+	rule, err := quorum.RuleOf(s.Members)
+	return err == nil && !rule.Quorum(func(id messages.ServerID) bool {
+		return id == s.ID || slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.ID == id && l.Synced && !l.DiskFull })
+	})
 }
 
 func (p *Prober) whyIdle() error {
 	s, member := p.env.Ensemble()
 	switch {
+	case p.env.Condition().DiskStalled:
+		return p.diskProblem()
 	case !member, p.recovering(time.Second):
 		return errRecovering
+	case s.Excluded != nil && s.State == messages.Looking:
+		return fmt.Errorf("this server does not vote (%s); see troupe status", s.Excluded.Kind)
 	case s.State == messages.Looking:
 		return errNoLeader
 	case s.Leader == s.ID:

@@ -5,95 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
-	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/members"
 )
-
-// Standing is the state of all members at one moment, as seen by the leader.
-type Standing struct {
-	Leader  messages.ServerID `json:"leader"` // 0 if standalone
-	Members []Member          `json:"members"`
-	// NoQuorum means that no quorum is in sync with the leader, which may therefore have been replaced.
-	NoQuorum bool `json:"no_quorum,omitempty"`
-}
-
-// Member is the state of one member.
-type Member struct {
-	ID         messages.ServerID `json:"id"`
-	Role       string            `json:"role"`             // participant or observer
-	InStep     bool              `json:"in_step"`          // it responds and has all transactions committed before the check
-	SafeToStop bool              `json:"safe_to_stop"`     // a quorum stays in sync without it
-	Reason     string            `json:"reason,omitempty"` // why it is not safe to stop
-}
-
-// member returns the member with the given id, or nil.
-func (s *Standing) member(id messages.ServerID) *Member {
-	for i := range s.Members {
-		if s.Members[i].ID == id {
-			return &s.Members[i]
-		}
-	}
-	return nil
-}
-
-// judge applies the ensemble's quorum rule to decide which members are safe to stop.
-func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.ServerID]bool) (*Standing, error) {
-	rule, err := quorum.RuleOf(m)
-	if err != nil {
-		return nil, err
-	}
-	s := &Standing{Leader: leader, NoQuorum: !rule.Quorum(func(id messages.ServerID) bool { return inSync[id] })}
-	for _, one := range m.Members {
-		stays := func(id messages.ServerID) bool { return id != one.ID && inSync[id] }
-		x := Member{ID: one.ID, Role: one.Role.String(), InStep: inSync[one.ID], SafeToStop: rule.Quorum(stays)}
-		if !x.SafeToStop {
-			x.Reason = reason(one.ID, rule, stays, inSync)
-		}
-		s.Members = append(s.Members, x)
-	}
-	return s, nil
-}
-
-// reason explains why a member is needed and lists the voters that are not in sync.
-func reason(id messages.ServerID, rule quorum.Rule, stays func(messages.ServerID) bool, inSync map[messages.ServerID]bool) string {
-	var left, missing []messages.ServerID
-	for _, v := range rule.Voters() {
-		switch {
-		case stays(v):
-			left = append(left, v)
-		case v != id && !inSync[v]:
-			missing = append(missing, v)
-		}
-	}
-	text := fmt.Sprintf("writes would stop without server %d: ", id)
-	if len(left) == 0 {
-		text += "no other voter is in sync"
-	} else {
-		text += fmt.Sprintf("of %d voters, only %s would be in sync, which is not a quorum", len(rule.Voters()), servers(left))
-	}
-	if len(missing) > 0 {
-		text += "; unreachable or lagging: " + servers(missing)
-	}
-	return text
-}
-
-// servers formats ids as "server 1" or "servers 1, 2".
-func servers(ids []messages.ServerID) string {
-	text := make([]string, len(ids))
-	for i, id := range ids {
-		text[i] = fmt.Sprint(id)
-	}
-	if len(ids) == 1 {
-		return "server " + text[0]
-	}
-	return "servers " + strings.Join(text, ", ")
-}
 
 const (
 	// syncTimeout is how long learners may take to reply to a heartbeat and acknowledge the committed transactions.
@@ -117,31 +35,43 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	// Only learners that reply to two consecutive heartbeats count as in sync. One heartbeat is not enough, for two reasons. A learner may
 	// reply and then fail while the leader is still waiting for another learner. And a leader process that resumes after a suspension
 	// first reads old replies, which look new.
-	s, answered, err := p.heartbeat(ctx, syncTimeout, nil)
-	if err == nil {
-		s, answered, err = p.heartbeat(ctx, confirmTimeout, answered)
-	}
+	first, err := p.heartbeat(ctx, syncTimeout, nil)
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range s.Learners { // a voter that does not log proposals cannot be part of a quorum
-		if m, _ := s.Members.Member(l.ID); m.Role == messages.Participant && (l.DiskFull || l.Observer) {
-			answered[l.ID] = false
-		}
+	last, err := p.heartbeat(ctx, confirmTimeout, first.inSync)
+	if err != nil {
+		return nil, err
 	}
-	return judge(s.Members, s.ID, answered)
+	s, ask := last.status, map[messages.ServerID]bool{last.status.ID: true}
+	for _, id := range s.Members.Voters() {
+		ask[id] = ask[id] || last.inSync[id]
+	}
+	conditions, stuck := p.conditions(ctx, ask)
+	s.Learners = slices.DeleteFunc(slices.Clone(s.Learners), func(l zab.LearnerStatus) bool { return stuck[l.ID] })
+	if stuck[s.ID] || p.env.Runtime.Metrics.DiskFull.Load() {
+		return nil, fmt.Errorf("the leader, server %d, does not accept writes: its disk is full or its pipeline does not respond", s.ID)
+	}
+	return Judge(s, last.askedUs, last.zxid, conditions)
 }
 
-// heartbeat sends a new heartbeat and waits until all connected learners have replied or the timeout has passed. It returns the members
-// that are in sync. If the among argument is not nil, only the learners in it are considered.
-func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool,
-) (s cluster.Status, inSync map[messages.ServerID]bool, err error) {
-	asked := p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader's timestamps have millisecond resolution
+// round is the result of a heartbeat.
+type round struct {
+	status  cluster.Status
+	askedUs int64         // when the heartbeat was requested
+	zxid    messages.Zxid // the transaction that the voters must have logged
+	inSync  map[messages.ServerID]bool
+}
+
+// heartbeat sends a new heartbeat and waits until this leader and all connected learners are in sync, or the timeout has passed. If the
+// among argument is not nil, only the members in it are considered.
+func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool) (r round, err error) {
+	r.askedUs = p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader's timestamps have millisecond resolution
 	first, v := p.env.Board.Status(), p.env.View()
 	if v == nil || !leads(first) {
-		return s, nil, errNotLeading
+		return r, errNotLeading
 	}
-	committed := v.LastZxid()
+	r.zxid = max(v.LastZxid(), first.Proposed) // if commits have stalled, every voter has the last committed transaction
 	// A sync request makes the leader send a heartbeat immediately. The reply to the sync itself is ignored.
 	p.env.Runtime.System.Root.Send(v.Leader, &messages.SyncRequests{Items: []messages.SyncRequest{{}}})
 	deadline := time.NewTimer(timeout)
@@ -154,17 +84,19 @@ func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map
 		case <-deadline.C:
 			over = true
 		case <-ctx.Done():
-			return s, nil, ctx.Err()
+			return r, ctx.Err()
 		}
-		s = p.env.Board.Status()
+		s := p.env.Board.Status()
 		if !leads(s) || s.Epoch != first.Epoch {
-			return s, nil, errNotLeading
+			return r, errNotLeading
 		}
 		if among != nil {
 			s.Learners = slices.DeleteFunc(slices.Clone(s.Learners), func(l zab.LearnerStatus) bool { return !among[l.ID] })
 		}
-		if inSync, all := followersInSync(s, asked, committed); all || over {
-			return s, inSync, nil
+		inSync, all := followersInSync(s, r.askedUs, r.zxid)
+		if all && (inSync[s.ID] || among != nil && !among[s.ID]) || over {
+			r.status, r.inSync = s, inSync
+			return r, nil
 		}
 	}
 }
@@ -173,12 +105,12 @@ func leads(s cluster.Status) bool {
 	return s.State == messages.Leading && s.Phase == zab.PhaseBroadcast
 }
 
-// followersInSync returns the members that are in sync: the leader, and each learner that has replied since the check started and has
-// all transactions committed before the check. The second result reports whether every connected learner is in sync.
-func followersInSync(s cluster.Status, asked int64, committed messages.Zxid) (inSync map[messages.ServerID]bool, all bool) {
-	inSync, all = map[messages.ServerID]bool{s.ID: true}, true
+// followersInSync returns the members that are in sync: the leader if it has logged the transaction zxid, and each learner that has logged
+// it and has replied since the check started. The second result reports whether every connected learner is in sync.
+func followersInSync(s cluster.Status, asked int64, zxid messages.Zxid) (inSync map[messages.ServerID]bool, all bool) {
+	inSync, all = map[messages.ServerID]bool{s.ID: s.Durable >= zxid}, true
 	for _, l := range s.Learners {
-		inSync[l.ID] = l.Synced && l.HeardUs >= asked && (l.Observer || l.Acked >= committed)
+		inSync[l.ID] = l.Synced && l.HeardUs >= asked && (l.Observer || l.Acked >= zxid)
 		all = all && inSync[l.ID]
 	}
 	return inSync, all
@@ -215,7 +147,7 @@ type standingResult struct {
 
 const (
 	// leaderTimeout is how long the leader may take to respond.
-	leaderTimeout = syncTimeout + 3*time.Second
+	leaderTimeout = syncTimeout + conditionTimeout + 3*time.Second
 	// processTimeout is the timeout for the members to report on themselves. Members normally respond immediately, so the timeout matters
 	// only for unreachable members.
 	processTimeout = time.Second
@@ -246,6 +178,8 @@ func (p *Prober) askLeader(ctx context.Context, leader messages.ServerID) (*Stan
 			"manually restart another member with this release and make it the leader (troupe cli move-leader ID)", leader)}
 	case err != nil:
 		return nil, fmt.Errorf("failed to get the sync state of the members from the leader, server %d: %w", leader, err)
+	case !s.ConditionsChecked:
+		return p.refine(ctx, s), nil
 	}
 	return s, nil
 }

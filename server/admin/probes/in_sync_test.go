@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/command"
 )
 
 // TestJudge checks that the ensemble's quorum rule decides which members are safe to stop.
@@ -39,7 +40,11 @@ func TestJudge(t *testing.T) {
 		for _, id := range c.inStep {
 			inStep[id] = true
 		}
-		s, err := judge(m, 1, inStep)
+		conditions := map[messages.ServerID]command.Condition{}
+		for _, id := range c.inStep {
+			conditions[id] = command.Condition{}
+		}
+		s, err := judge(m, 1, inStep, conditions)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,6 +73,7 @@ func TestInSync(t *testing.T) {
 		return zab.LearnerStatus{ID: id, Synced: synced, HeardUs: heard, Acked: acked}
 	}
 	s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1}}
+	s.Durable = committed
 	s.Learners = []zab.LearnerStatus{learner(2, true, asked, committed), learner(3, true, asked+1, committed+1)}
 	if got, all := followersInSync(s, asked, committed); !all || !got[1] || !got[2] || !got[3] {
 		t.Errorf("%v, all %v", got, all)

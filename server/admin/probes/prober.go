@@ -26,6 +26,7 @@ type Prober struct {
 const (
 	standingCall   = "standing"    // handled by the leader; returns Standing
 	processCall    = "process"     // returns process
+	conditionCall  = "condition"   // returns condition
 	restartCall    = "restart"     // takes restartRequest, returns process
 	moveLeaderCall = "move-leader" // takes and returns Move
 	zxidCall       = "zxid"        // returns the last applied zxid
@@ -39,6 +40,7 @@ func New(env *command.Environment) *Prober {
 	}
 	handle(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
 	handle(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
+	handle(env.Members, conditionCall, func(context.Context, struct{}) (any, error) { return p.condition(), nil })
 	handle(env.Members, restartCall, func(ctx context.Context, o restartRequest) (any, error) { return p.restartSelf(ctx, o) })
 	handle(env.Members, moveLeaderCall, func(ctx context.Context, m Move) (any, error) { return p.moveLeader(ctx, m) })
 	handle(env.Members, zxidCall, func(context.Context, struct{}) (any, error) { return p.appliedZxid() })

@@ -108,16 +108,7 @@ func (p *Prober) CheckStop(id messages.ServerID) error {
 	if err != nil {
 		return err
 	}
-	m := s.member(id)
-	switch {
-	case m == nil && s.NoQuorum:
-		return fmt.Errorf("the leader, server %d, cannot reach a quorum, so its member list may be outdated", s.Leader)
-	case m == nil:
-		return nil // no quorum depends on a server that is not a member
-	case !m.SafeToStop:
-		return errors.New(m.Reason)
-	}
-	return nil
+	return s.CheckStop(id)
 }
 
 type restartRequest struct {

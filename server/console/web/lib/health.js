@@ -59,7 +59,7 @@ export async function refreshHealth() {
   stop();
   const status = result.error instanceof Failure ? result.error.status : 0;
   const rejected = [401, 403, 429].includes(status);
-  if (result.report) publish({ verdict: result.report.verdict, report: result.report, at: Date.now() });
+  if (result.report) publish({ verdict: verdictOf(result.report), report: result.report, at: Date.now() });
   else publish({ ...state, verdict: rejected ? "unknown" : "lost", error: result.error });
   // Repeating a wrong password would lock the user out.
   if (status !== 401 && listeners.size) timer = setTimeout(refreshHealth, document.hidden || rejected ? hiddenRefreshMs : refreshMs);
@@ -92,6 +92,9 @@ export function useHealth() {
   }, []);
   return state;
 }
+
+/** A server that cannot tell whether the others serve does not claim an outage. @param {Report} report @returns {Verdict} */
+export const verdictOf = (report) => (report.uncertain ? "unknown" : report.verdict);
 
 /** @type {Record<Verdict, string>} */
 export const verdictWords = { ok: "Healthy", degraded: "Degraded", down: "Down", lost: "No response", unknown: "Unknown" };

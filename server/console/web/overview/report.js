@@ -4,7 +4,8 @@ import { latency, noun, span, visible } from "../lib/format.js";
 
 /**
  * The response of /console/api/overview, as defined in server/status.
- * @typedef {{verdict: "ok" | "degraded" | "down", summary: string, time: string, asked: number, leader: number, epoch: number, voters: number,
+ * @typedef {{verdict: "ok" | "degraded" | "down", uncertain?: boolean, summary: string, time: string,
+ *   asked: number, leader: number, epoch: number, voters: number,
  *   voters_in_step: number, writable: boolean, znodes: number, connections: number, reads_per_second: number, writes_per_second: number,
  *   read_p99_ms: number | null, write_p99_ms: number | null, fsync_p99_ms: number | null, disk_full_in_hours: number | null,
  *   ensemble_id: string, backup: {configured: boolean, last_good: string | null}, findings: Finding[], members: Member[]}} Report

@@ -2,7 +2,7 @@
 
 import { CopyButton } from "../lib/copy.js";
 import { span, time, visible } from "../lib/format.js";
-import { Health, useHealth } from "../lib/health.js";
+import { Health, useHealth, verdictOf } from "../lib/health.js";
 import { to } from "../lib/route.js";
 import { Problem } from "../lib/widgets.js";
 import { Charts } from "../overview/charts.js";
@@ -21,7 +21,7 @@ export function Overview() {
   return html`
     ${error && html`<${Lost} report=${report} error=${error} at=${at} />`}
     <div class=${error ? "overview old" : "overview"}>
-      <${Verdict} report=${report} current=${verdict === report.verdict} />
+      <${Verdict} report=${report} current=${!error && verdict === verdictOf(report)} />
       <${Figures} report=${report} />
       <${Members} report=${report} />
       <${Charts} />
@@ -50,11 +50,12 @@ const severities = /** @type {Record<string, string>} */ ({ down: "Critical", de
 /** @param {{report: Report, current: boolean}} props current is false if the report is out of date */
 function Verdict({ report, current }) {
   const { findings } = report;
-  const outcome = report.writable ? "Clients are being served, but the ensemble needs attention." : "Writes are unavailable.";
+  const outage = report.uncertain ? "This server cannot tell whether the other members accept writes." : "Writes are unavailable.";
+  const outcome = report.writable ? "Clients are being served, but the ensemble needs attention." : outage;
   const summary = report.verdict === "ok" ? sentence(report.summary) : outcome;
   return html`<section class="notice verdict ${current ? looks[report.verdict] : ""}" aria-label="Health status">
     <div class="finding">
-      <h1 role="status"><${Health} verdict=${current ? report.verdict : "unknown"} /></h1>
+      <h1 role="status"><${Health} verdict=${current ? verdictOf(report) : "unknown"} /></h1>
       <span class="what">${!current && "Last report: "}${summary}</span>
     </div>
     ${findings.map((finding, i) => html`<${Finding} finding=${finding} report=${report} repeated=${finding.next === findings[i - 1]?.next} />`)}

@@ -1,0 +1,26 @@
+package cluster
+
+import "github.com/troupekeeper/troupe/messages"
+
+// RoleEnd records why a server's last role ended, so that status can explain why the server does not serve.
+type RoleEnd struct {
+	Reason string
+	Leader messages.ServerID // the leader of that role, which may be this server
+	// Failures counts the consecutive roles that ended before they served clients. It is 0 if the last role served.
+	Failures int
+	FirstUs  int64 // when the first role ended since the server last served, in monotonic microseconds
+	LastUs   int64 // when the last role ended
+}
+
+// recordEnd records the end of the current role. It must be called before the view is withdrawn.
+func (a *peerActor) recordEnd(reason string) {
+	now := a.m.rt.Clock.MonoUs()
+	end := &RoleEnd{Reason: reason, Leader: a.status.Leader, FirstUs: now, LastUs: now}
+	if a.view.Load() == nil {
+		end.Failures = 1
+		if last := a.status.LastEnd; last != nil {
+			end.Failures, end.FirstUs = last.Failures+1, last.FirstUs
+		}
+	}
+	a.status.LastEnd = end
+}

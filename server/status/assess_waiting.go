@@ -1,0 +1,338 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/tolerance"
+)
+
+// This file names the reason why an ensemble accepts no writes. Callers without a role see these texts, so they contain no paths and no
+// error messages. The findings of the individual members have the details.
+
+// waits adds the finding for an ensemble in which no leader has a quorum.
+func (a *assessment) waits(v tolerance.Voters) {
+	if !a.rule.Quorum(a.available) {
+		a.noQuorum()
+		return
+	}
+	a.Uncertain = a.rule.Quorum(a.unseen)
+	cause, next := a.electionFailure(v)
+	if cause == "" {
+		a.find(NoLeader, Down, 0, watchCommand, "no leader%s: writes are unavailable until the members elect one%s", a.lookingFor(),
+			aside(a.hindrances()))
+		return
+	}
+	a.find(NoLeader, Down, 0, next, "no leader%s: %s", a.lookingFor(), cause)
+}
+
+// available reports whether a member responds and may vote.
+func (a *assessment) available(id messages.ServerID) bool {
+	return a.responds(id) && a.hindrance(id) == ""
+}
+
+// unseen reports whether a member may be serving in a quorum that the queried server cannot see.
+func (a *assessment) unseen(id messages.ServerID) bool {
+	return !a.responds(id) && !a.answers[id].Stopped
+}
+
+// exclusionTexts describes the kinds of exclusion.
+var exclusionTexts = map[cluster.ExclusionKind]string{
+	cluster.ExcludedNewDirectory:   "a new data directory that is not admitted yet",
+	cluster.ExcludedReplaced:       "a data directory that was replaced by another one",
+	cluster.ExcludedOlderEnsemble:  "data of a newer ensemble, while an older ensemble lists the same address",
+	cluster.ExcludedDigest:         "data that differs from that of other members (tree digest)",
+	cluster.ExcludedStandaloneData: "standalone data that is kept because the ensemble may lack it",
+}
+
+// hindrance returns what a responding member has that keeps it from voting, or "".
+func (a *assessment) hindrance(id messages.ServerID) string {
+	switch f := a.answers[id].Facts; {
+	case f == nil:
+		return ""
+	case !tolerance.Working(f.Condition):
+		return "a stalled disk"
+	case f.Excluded != nil:
+		return cmp.Or(exclusionTexts[cluster.ExclusionKind(f.Excluded.Kind)], "an excluded data directory ("+f.Excluded.Kind+")")
+	case a.foreign(f):
+		return "the data of a different ensemble (the ensemble ids differ)"
+	case f.LogFull:
+		return "a full disk"
+	case f.Abstains:
+		return "missing or incomplete data (db.autocreate), and therefore no vote"
+	}
+	return ""
+}
+
+// hindrances describes the voters that respond but cannot vote, or returns "".
+func (a *assessment) hindrances() string {
+	var order, parts []string
+	by := map[string][]messages.ServerID{}
+	for _, id := range a.rule.Voters() {
+		if text := a.hindrance(id); text != "" {
+			if by[text] = append(by[text], id); len(by[text]) == 1 {
+				order = append(order, text)
+			}
+		}
+	}
+	for _, text := range order {
+		verb := " has "
+		if len(by[text]) > 1 {
+			verb = " each have "
+		}
+		parts = append(parts, serverList(by[text])+verb+text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// noQuorum adds a finding that too few voters are available.
+func (a *assessment) noQuorum() {
+	silent := slices.DeleteFunc(slices.Clone(a.rule.Voters()), a.responds)
+	hindered := a.hindrances()
+	if len(silent) == 0 {
+		a.find(NoQuorum, Down, 0, a.remedy(), "all voters respond, but too few can vote: %s", hindered)
+		return
+	}
+	state := fmt.Sprintf("%d of %d voters do not respond (%s)", len(silent), a.Voters, idList(silent))
+	if hindered != "" {
+		state = hindered + ", and " + state
+	}
+	state += aside(a.unresolved())
+	next, advice := watchCommand, "start them"
+	a.Uncertain = a.rule.Quorum(a.unseen)
+	switch {
+	case a.majorityGone() || a.guardWaits():
+		next, advice = recoverCommand, "start them, or recover without them if they are permanently lost"
+	case a.unresolved() != "":
+		advice = "restore DNS, and start them if they are not running"
+	case slices.ContainsFunc(silent, a.unseen):
+		advice = "start them, or check the network between the members"
+	}
+	if a.Uncertain {
+		a.find(NoQuorum, Down, 0, next, "server %d has no quorum and cannot tell whether the others have one: %s; %s", a.Asked, state, advice)
+		return
+	}
+	a.find(NoQuorum, Down, 0, next, "%s: writes are unavailable until enough of them return; %s", state, advice)
+}
+
+// guardWaits reports whether enough voters respond for a quorum, but some of them may vote only after an absent voter has returned. The
+// absent voters are no quorum then, so a recovery cannot create a second leader.
+func (a *assessment) guardWaits() bool {
+	return a.Leader == 0 && a.rule.Quorum(func(id messages.ServerID) bool { return a.available(id) || a.lacksData(id) })
+}
+
+// lacksData reports whether a voter has no vote only because it has lost its data.
+func (a *assessment) lacksData(id messages.ServerID) bool {
+	f := a.answers[id].Facts
+	if f == nil || f.LogFull || a.foreign(f) || !tolerance.Working(f.Condition) {
+		return false
+	}
+	if f.Excluded != nil {
+		return f.Excluded.Kind == string(cluster.ExcludedNewDirectory)
+	}
+	return f.Abstains
+}
+
+// remedy returns the command for an ensemble whose voters all respond, but too few can vote.
+func (a *assessment) remedy() string {
+	if a.guardWaits() && slices.ContainsFunc(a.rule.Voters(), a.available) {
+		return recoverCommand
+	}
+	return inspectCommand(a.rule.Voters()[slices.IndexFunc(a.rule.Voters(), func(id messages.ServerID) bool { return !a.available(id) })])
+}
+
+// majorityGone reports whether, for at least recoverAfter, no server has had contact with a leader or with any of the missing members.
+func (a *assessment) majorityGone() bool {
+	for _, answer := range a.answers {
+		f := answer.Facts
+		if f == nil {
+			if answer.Earlier || answer.RecentContact {
+				return false
+			}
+			continue
+		}
+		looks := f.State == Looking || f.State == ReadOnly
+		if !looks || f.StateSeconds < int64(recoverAfter/time.Second) || a.foreign(f) || len(f.Refusals)+len(f.SecondLeaders) > 0 ||
+			f.LogFull || !tolerance.Working(f.Condition) {
+			return false
+		}
+	}
+	return true
+}
+
+// electionFailure explains why enough available voters have no leader, and returns the command to run next. The cause is "" if nothing
+// unusual is known, as in an ordinary election.
+func (a *assessment) electionFailure(v tolerance.Voters) (cause, next string) {
+	responding := a.respondingVoters()
+	for _, f := range responding {
+		if o := f.failing(); o != nil && o.Cause == causeOtherHistory {
+			return fmt.Sprintf("server %d and another member have different data under the same zxids", f.ID), inspectCommand(f.ID)
+		}
+	}
+	for _, f := range responding {
+		if i := slices.IndexFunc(f.Refusals, func(r Refusal) bool { return a.available(r.Server) }); i >= 0 && a.available(f.ID) {
+			return fmt.Sprintf("server %d refuses server %d because of the identity of its data directory, which may be a copy or belong to "+
+				"another member", f.ID, f.Refusals[i].Server), inspectCommand(f.Refusals[i].Server)
+		}
+	}
+	if text := a.differentVoters(responding); text != "" {
+		return text, "troupe help membership"
+	}
+	if !v.CanElect(a.available) {
+		return linksDown(v.Unlinked(a.available)) + aside(a.unresolved()), troubleshootingHelp
+	}
+	return a.synchronization(responding)
+}
+
+// respondingVoters returns the Facts of the voters that have reported them, in ascending order of id.
+func (a *assessment) respondingVoters() (all []*Facts) {
+	for _, id := range a.rule.Voters() {
+		if f := a.answers[id].Facts; f != nil {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+// differentVoters describes the first two members that disagree on the voters, or returns "".
+func (a *assessment) differentVoters(responding []*Facts) string {
+	for _, f := range responding {
+		m, err := messages.ParseMembership(f.Membership)
+		if err == nil && len(m.Members) > 0 && a.available(f.ID) && !slices.Equal(m.Voters(), a.rule.Voters()) {
+			return fmt.Sprintf("the membership lists differ: server %d has the voters %s, but server %d has %s", a.Asked,
+				idList(a.rule.Voters()), f.ID, idList(m.Voters()))
+		}
+	}
+	return ""
+}
+
+// synchronization explains why an elected leader is not established, or returns "" if no leader was elected.
+func (a *assessment) synchronization(responding []*Facts) (cause, next string) {
+	var failed *Facts
+	for _, f := range responding {
+		o := f.failing()
+		if o != nil && o.Cause == causeQuorumPort {
+			return fmt.Sprintf("server %d is elected, but server %d cannot connect to its quorum port%s", o.Leader, f.ID,
+				aside(a.unresolved())), inspectCommand(f.ID)
+		}
+		if o != nil && o.Leader != 0 && (failed == nil || failed.Outage.Leader == failed.ID) { // a learner's reason is more specific
+			failed = f
+		}
+	}
+	if failed != nil {
+		return fmt.Sprintf("server %d is elected, but synchronization with its followers keeps failing%s", failed.Outage.Leader,
+			aside(a.hindrances())), inspectCommand(failed.ID)
+	}
+	if a.leader != nil {
+		return fmt.Sprintf("server %d still acts as the leader, but too few voters follow it", a.Leader), watchCommand
+	}
+	for _, f := range responding {
+		if f.State == Leader && !f.established() {
+			return fmt.Sprintf("server %d is elected and has been synchronizing its followers for %s; writes resume when a quorum has its data",
+				f.ID, spanOfSeconds(f.StateSeconds)), watchCommand
+		}
+	}
+	return "", ""
+}
+
+// failing returns a server's outage if its attempts to lead or follow keep failing, and otherwise nil. One failure is common during an
+// election.
+func (f *Facts) failing() *Outage {
+	if o := f.Outage; o != nil && (o.Failures > 1 || o.Failures == 1 && o.Cause != "") && o.LastSeconds < int64(recentFailure/time.Second) {
+		return o
+	}
+	return nil
+}
+
+// unresolved describes the host names that keep a responding member from dialing another one, or returns "".
+func (a *assessment) unresolved() string {
+	return a.describeNames(func(n UnresolvedName) bool { return !n.Cached })
+}
+
+// names adds a finding if the name of a running member does not resolve. Kubernetes removes the name of a pod that is down, so the name of
+// a member that does not respond is only a symptom.
+func (a *assessment) names() {
+	if text := a.describeNames(func(n UnresolvedName) bool { return a.responds(n.Server) && !n.Cached }); text != "" {
+		a.find(namesUnresolved, Degraded, 0, troubleshootingHelp, "%s, so some members cannot connect to each other", text)
+	} else if text := a.describeNames(func(n UnresolvedName) bool { return a.responds(n.Server) }); text != "" {
+		a.find(namesUnresolved, Note, 0, troubleshootingHelp, "%s: the members use the last known addresses, but a member that is restarted "+
+			"cannot rejoin until DNS works", text)
+	}
+}
+
+// unresolvedText precedes a list of host names.
+const unresolvedText = "DNS does not resolve "
+
+// describeNames describes the selected host names that any responding member cannot resolve, or returns "".
+func (a *assessment) describeNames(selected func(UnresolvedName) bool) string {
+	var hosts []string
+	for _, answer := range a.answers {
+		if answer.Facts == nil {
+			continue
+		}
+		for _, n := range answer.Facts.Unresolved {
+			if selected(n) {
+				hosts = append(hosts, n.Host)
+			}
+		}
+	}
+	if len(hosts) == 0 {
+		return ""
+	}
+	slices.Sort(hosts)
+	return unresolvedText + strings.Join(slices.Compact(hosts), ", ")
+}
+
+// lookingFor describes how long the members have been without a leader.
+func (a *assessment) lookingFor() string {
+	longest := int64(-1)
+	for _, answer := range a.answers {
+		if f := answer.Facts; f != nil && (f.State == Looking || f.State == ReadOnly) {
+			longest = max(longest, f.StateSeconds)
+		}
+		if f := answer.Facts; f != nil && f.Outage != nil {
+			longest = max(longest, f.Outage.Seconds)
+		}
+	}
+	if longest < 2 {
+		return ""
+	}
+	return " for " + spanOfSeconds(longest)
+}
+
+// linksDown describes pairs of voters without an election link.
+func linksDown(pairs [][2]messages.ServerID) string {
+	text := fmt.Sprintf("servers %d and %d cannot reach each other's election port", pairs[0][0], pairs[0][1])
+	for _, pair := range pairs[1:] {
+		text += fmt.Sprintf(", nor can %d and %d", pair[0], pair[1])
+	}
+	return text
+}
+
+// aside formats an addition to a finding, which may be empty.
+func aside(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "; " + text
+}
+
+func idList(ids []messages.ServerID) string {
+	text := make([]string, len(ids))
+	for i, id := range ids {
+		text[i] = fmt.Sprint(id)
+	}
+	return strings.Join(text, ", ")
+}
+
+func serverList(ids []messages.ServerID) string {
+	if len(ids) == 1 {
+		return "server " + idList(ids)
+	}
+	return "servers " + idList(ids)
+}

@@ -1,0 +1,77 @@
+package status
+
+import (
+	"errors"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+)
+
+// disk is a directory whose free space is monitored.
+type disk struct {
+	Disk
+	free  func() (int64, error)
+	trend trend
+}
+
+// fileFacts holds the facts that are read from the file system.
+type fileFacts struct {
+	disks        []Disk
+	certificates []Certificate
+}
+
+func (c *Collector) sampleDisks() {
+	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
+	for i := range c.disks {
+		if free, err := c.disks[i].free(); err == nil {
+			c.addToTrend(&c.disks[i].trend, minute, free)
+		}
+	}
+}
+
+func (c *Collector) addToTrend(t *trend, minute, free int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t.sample(minute, free)
+}
+
+// readFiles measures the disks and checks the certificate files. It blocks while a disk hangs, so it holds no lock during I/O.
+func (c *Collector) readFiles() (f fileFacts) {
+	snapshots, logs := c.env.Sizes()
+	used := map[string]int64{"data": snapshots + logs, "log": logs, "snapshots": snapshots}
+	for i := range c.disks {
+		d := &c.disks[i]
+		if free, err := d.free(); err == nil {
+			f.disks = append(f.disks, c.describe(d, used[d.Holds], free))
+		}
+	}
+	for _, e := range c.env.Certificates.Expires() {
+		f.certificates = append(f.certificates, Certificate{UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC()})
+	}
+	return f
+}
+
+// describe combines a measurement of a disk with its trend.
+func (c *Collector) describe(d *disk, used, free int64) Disk {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	one := d.Disk
+	one.UsedBytes, one.FreeBytes, one.HistorySeconds = used, free, d.trend.history()*60
+	if growth, known := d.trend.growth(); known {
+		one.GrowthBytesPerHour = &growth
+		if growth > 0 {
+			one.FullInHours = new(float64(free) / float64(growth))
+		}
+	}
+	return one
+}
+
+func kindOf(what error) string {
+	switch {
+	case errors.Is(what, tlsconfig.ErrTrust):
+		return Trust
+	case errors.Is(what, tlsconfig.ErrCRL):
+		return Revocations
+	}
+	return Key
+}

@@ -1,0 +1,88 @@
+package status
+
+import (
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/recovery"
+)
+
+// CoreFacts returns the facts that decide whether an ensemble accepts writes and which failures it survives. It reads only values that the
+// server has published, so it never blocks, and the simulation can call it. A Collector adds the values that it measures over time.
+func CoreFacts(env *command.Environment) *Facts {
+	f := &Facts{
+		State: State(env.State()), Serving: env.View() != nil, Responsive: true, LogFull: env.Runtime.Metrics.DiskFull.Load(),
+		Condition: env.Condition(), EnsembleID: idText(env.EnsembleID()),
+		Learners: []Learner{}, Refusals: []Refusal{}, SecondLeaders: []recovery.SecondLeader{},
+	}
+	s, ok := env.Ensemble()
+	if !ok {
+		return f
+	}
+	now := env.Runtime.Clock.MonoUs()
+	f.ID, f.Phase, f.Leader, f.Epoch = s.ID, s.Phase.String(), s.Leader, s.Epoch
+	f.StateSeconds, f.Membership = (now-s.SinceUs)/1e6, s.Members.String()
+	f.ExpectedVoters, f.ReconfigDisabled = env.Config.Join.BootstrapExpect, !env.Config.Ensemble.ReconfigEnabled
+	f.AwaitsBootstrap = f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s)
+	f.Abstains = s.Candidacy != nil && s.Candidacy.Abstains
+	if s.Excluded != nil {
+		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason}
+	}
+	for _, r := range env.Refusals() {
+		f.Refusals = append(f.Refusals, Refusal{Server: r.Server, EnsembleID: idText(r.Ensemble), Reason: r.Reason})
+	}
+	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
+	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) {
+		f.Outage = &Outage{
+			Seconds: (now - end.FirstUs) / 1e6, Failures: end.Failures, Leader: end.Leader, Reason: end.Reason, Cause: causeOf(end.Reason),
+			LastSeconds: (now - end.LastUs) / 1e6,
+		}
+	}
+	for _, l := range s.Learners {
+		f.Learners = append(f.Learners, Learner{
+			ID: l.ID, Connected: true, Synced: l.Synced, Zxid: l.Acked.String(), LagZxids: missing(l.Acked, s.Committed),
+			Silent: now-l.HeardUs > silenceLimit(env).Microseconds(), DiskFull: l.DiskFull,
+		})
+	}
+	return f
+}
+
+// awaitsFirstLeader reports whether a server has never had an established leader. A quorum may have elected one that still waits.
+func awaitsFirstLeader(s cluster.Status) bool {
+	if s.State == messages.Looking {
+		return s.Candidacy != nil && s.Candidacy.Current == 0
+	}
+	return s.Epoch == 0 && s.Following == nil
+}
+
+// silenceLimit returns the time after which a learner has missed a heartbeat. The leader sends one every half tick.
+func silenceLimit(env *command.Environment) time.Duration {
+	return env.Config.Session.Tick/2 + time.Second
+}
+
+func idText(id messages.EnsembleID) string {
+	if id == 0 {
+		return ""
+	}
+	return id.String()
+}
+
+// The values of Outage.Cause.
+const (
+	causeOtherHistory = "different_data"
+	causeQuorumPort   = "quorum_port"
+)
+
+// causeOf classifies the reason for the end of a role. The reason is text, because it may have come from the leader over a link.
+func causeOf(reason string) string {
+	switch {
+	case strings.Contains(reason, "different data under the same zxids"):
+		return causeOtherHistory
+	case strings.Contains(reason, "the link to the leader is down") && strings.Contains(reason, "dial"):
+		return causeQuorumPort
+	}
+	return ""
+}
