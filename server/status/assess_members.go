@@ -128,11 +128,11 @@ func (a *assessment) checkState(m *Member) {
 			spanOfSeconds(f.StateSeconds))
 	}
 	if m.Role == "" {
-		a.find(NoMember, Degraded, m.ID, "troupe cli config", "%s is not a member of the ensemble that it follows", m.name())
+		a.find(NoMember, Degraded, m.ID, inspectCommand(m.ID), "%s is not a member of the ensemble that it follows", m.name())
 	}
 	// A server in leader election learns of a reconfiguration once it finds the leader.
 	if a.leader != nil && f.established() && f.Membership != a.leader.Membership {
-		a.find(Memberships, Degraded, m.ID, "troupe cli config", "%s has a different membership than the leader: %s instead of %s", m.name(),
+		a.find(Memberships, Degraded, m.ID, inspectCommand(m.ID), "%s has a different membership than the leader: %s instead of %s", m.name(),
 			versionOf(f.Membership), versionOf(a.leader.Membership))
 	}
 }

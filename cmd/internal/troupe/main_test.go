@@ -9,7 +9,7 @@ import (
 )
 
 // The CI step "long" sets this flag.
-var longFlag = flag.Bool("long", false, "run TestFullOutput with the help of every command, not a sample")
+var longFlag = flag.Bool("long", false, "run all cases of TestFullOutput and TestSuggestedCommandsResolve, not a sample")
 
 func TestMain(m *testing.M) { cmdtest.Main(m, plain.Run) }
 

@@ -77,16 +77,6 @@ func Add(cmd *cobra.Command, changes bool) *Flags {
 	return f
 }
 
-// Target returns the flags of cmd that select the ensemble, for use in a suggested follow-up command. It returns "" if none is set.
-func Target(cmd *cobra.Command) (flags string) {
-	for _, name := range []string{"context", "server", "admin"} {
-		if f := cmd.Flags().Lookup(name); f.Changed {
-			flags += fmt.Sprintf(" --%s %s", name, f.Value)
-		}
-	}
-	return flags
-}
-
 // HTTP returns the options for admin requests, with credentials from flags, environment variables and contexts. It prints warnings to
 // standard error.
 func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {

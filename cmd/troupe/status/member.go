@@ -123,6 +123,7 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("follows", "ZooKeeper at %s, epoch %d: %s for %s", orDash(z.Leader), z.Epoch, z.Phase, seconds(z.PhaseSeconds))
 		add("writes", "%d waiting for ZooKeeper", z.Waiting)
 	}
+	rows = append(rows, conditionRows(f)...)
 	add("ensemble id", "%s", orDash(f.EnsembleID))
 	add("host", "%s", f.Host)
 	add("admin address", "%s", orDash(f.AdminAddress))
@@ -149,6 +150,23 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 		add("certificate", "%s for %s expires %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
 	}
 	return append(rows, stageRows(f)...)
+}
+
+// conditionRows returns a member's own membership list, and the details that explain why it does not serve.
+func conditionRows(f *status.Facts) (rows [][2]string) {
+	for line := range strings.FieldsSeq(f.Membership) {
+		rows = append(rows, [2]string{"membership", line})
+	}
+	for _, id := range f.Unlinked {
+		rows = append(rows, [2]string{"election link", fmt.Sprintf("none to server %d", id)})
+	}
+	for _, name := range f.Unresolved {
+		rows = append(rows, [2]string{"unresolved name", name.Host})
+	}
+	if o := f.Outage; o != nil {
+		rows = append(rows, [2]string{"last role ended", fmt.Sprintf("%s ago: %s", status.Span(time.Duration(o.LastSeconds)*time.Second), o.Reason)})
+	}
+	return rows
 }
 
 func growth(d status.Disk) string {

@@ -48,7 +48,7 @@ With --actors, it shows the actors of one member instead: their rates, queues an
 supervision tree. It then exits with 0 if the member has reported them. See troupe help actors.
 
 Exit codes: 0 ok; 1 degraded: clients are served, but fault tolerance is reduced, a resource is running out, or a stage has
-failed or differs between members; 2 down, or no member responds.`
+failed or differs between members; 2 down: no write can commit, or unknown: too few members respond to tell.`
 
 // New returns the status command.
 func New() *cobra.Command {
@@ -148,10 +148,13 @@ func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
 	return r, port.Get(ctx, "/status", nil, r)
 }
 
-// next appends the flags that select the ensemble to a suggested troupe command.
+// next adds the flags that select the ensemble and log in to a suggested troupe command.
 func (c *command) next(command string) string {
 	if !strings.HasPrefix(command, "troupe ") || strings.HasPrefix(command, "troupe help ") {
 		return command
+	}
+	if rest, ok := strings.CutPrefix(command, "troupe cli "); ok { // later flags would belong to the shell's command
+		return "troupe cli" + c.target + " " + rest
 	}
 	return command + c.target
 }

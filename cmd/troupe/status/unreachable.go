@@ -28,7 +28,11 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	out := c.cmd.ErrOrStderr()
 	var refused *adminport.Error
 	if errors.As(err, &refused) && (refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden) {
-		fmt.Fprintf(out, "unknown: %s\n  next: troupe status%s --auth digest:USER\n", messages.Printable(err.Error()), c.target)
+		login := " --auth digest:USER"
+		if strings.Contains(c.target, " --auth ") { // the command prompts for the password again
+			login = ""
+		}
+		fmt.Fprintf(out, "unknown: %s\n  next: troupe status%s%s\n", messages.Printable(err.Error()), messages.Printable(c.target), login)
 		return exitDown
 	}
 	if errors.As(err, new(*client.SASLError)) {
