@@ -49,6 +49,7 @@ type peerActor struct {
 	generation int // identifies the current role or pipeline; never reused
 	// delay before the next election; grows each time the server stops leading or following before it has served clients
 	backoff  time.Duration
+	lastTerm termNotes
 	failures failures
 	restore  *restore // the restore in progress, or nil
 	follower follower
@@ -69,6 +70,10 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.newerMembers(ctx, m)
 	case election.ProposedElsewhere:
 		a.heardOfMembers(ctx, m)
+	case election.PassedOver:
+		a.lastTerm.passedOver = m.IDs
+	case election.LeaderGone:
+		a.leaderGone(ctx, m)
 	case election.LeaderPlace:
 		a.unlisted = m.Line
 	case serverMet:

@@ -91,6 +91,7 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
 	start.AwaitFollower, start.Bootstrap = a.follower.awaited, !a.identity.Member && !a.identity.known.Confirmed
+	start.Stalled, a.lastTerm = a.lastTerm.stalled, termNotes{}
 	// Founding members that discovered each other with --join start at slightly different times, so their first election waits for the
 	// founder that starts last.
 	founder := a.m.SeekVote && a.epochs.current == 0 && a.members.Current().Version == 0
@@ -98,6 +99,20 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 		start.PatienceMs = importTimeout.Milliseconds()
 	}
 	return start
+}
+
+// termNotes is what an election and the role that follows it pass to each other. Each search starts with the zero value.
+type termNotes struct {
+	passedOver []messages.ServerID // see election.PassedOver
+	stalled    bool                // see election.Start
+}
+
+// leaderGone ends a role that is still waiting for its leader. A role that has clients continues, because it may be about to read the
+// announcement of a leadership transfer, and otherwise loses its link.
+func (a *peerActor) leaderGone(ctx actor.Context, m election.LeaderGone) {
+	if s, ok := a.state.(*joining); ok && !a.follows() {
+		s.leave(ctx, m.Reason, false)
+	}
 }
 
 // importTimeout is how long members that have just imported ZooKeeper's data wait for each other in their first election. Any majority

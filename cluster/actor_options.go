@@ -157,6 +157,7 @@ func (m *member) electionOptions() election.Options {
 	}
 	// Rounds of a later process are beyond those of an earlier one, so that nobody takes an old notification for a new one.
 	o.FirstRound = m.Self.Incarnation
+	o.SyncLimitMs = m.Tick.Milliseconds() * int64(m.SyncLimit)
 	return o
 }
 

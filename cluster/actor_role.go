@@ -51,7 +51,7 @@ func (a *peerActor) stateOf(m *messages.Elected) messages.ServerState {
 
 // settled reports this server's role to the election actor once the role is decided.
 func (a *peerActor) settled(ctx actor.Context) {
-	ctx.Send(a.election, election.RoleSettled{State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current})
+	ctx.Send(a.election, election.RoleSettled{State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current, Established: a.lostAt == 0})
 }
 
 // begin spawns the leader or learner actor. The argument from is the role's starting point: the state on disk or, after a leadership
@@ -79,7 +79,7 @@ func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
 		Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.recovery, Identity: identity,
 	}
 	props := zab.NewLeaderActor(r.env, ctx.Self(), r.generation, zab.LeaderStart{
-		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: last,
+		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: last, PassedOver: r.lastTerm.passedOver,
 	})
 	if r.pid, err = ctx.SpawnNamed(props, "leader-"+strconv.Itoa(r.generation)); err != nil {
 		return err
@@ -140,6 +140,7 @@ func (r *role) receive(ctx actor.Context, msg any, leave leaveFunc) {
 		r.recordMismatch(m.err)
 		leave(ctx, m.err.Error(), true)
 	case *zab.RoleEnded:
+		r.lastTerm.stalled = m.Stalled
 		leave(ctx, m.Reason, false)
 	case childFailed:
 		leave(ctx, m.String(), true)

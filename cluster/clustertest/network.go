@@ -118,6 +118,9 @@ func (n *Network) Reachable(from, to string) bool {
 	return !n.Host(from).vanished && !n.Host(to).vanished && !n.path(from, to).stalled && !n.path(to, from).stalled
 }
 
+// Impaired reports whether the path from one host to the other has any fault.
+func (n *Network) Impaired(from, to string) bool { return *n.path(from, to) != state{} }
+
 // Conns are the connections that have not ended on both sides, in the order in which they were dialled.
 func (n *Network) Conns() []*Conn { return slices.Clone(n.conns) }
 

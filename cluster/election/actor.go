@@ -94,8 +94,12 @@ func (a *electionActor) Receive(ctx actor.Context) {
 		a.core.Abstain(m.Abstain)
 		a.core.Patience(m.PatienceMs)
 		a.core.awaited, a.core.bootstrap = m.AwaitFollower, m.Bootstrap
+		a.core.term.stalled = m.Stalled
 		a.do(ctx, a.core.Start(m.Vote, a.now()))
 	case RoleSettled:
+		if m.Established {
+			a.core.established()
+		}
 		a.do(ctx, a.core.Settled(m.State, m.Leader, m.Epoch, m.Zxid))
 	case Designate:
 		a.core.Designate(m.ID)
@@ -166,6 +170,12 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 	}
 	if out.Place != nil {
 		ctx.Send(a.o.Peer, *out.Place)
+	}
+	if len(out.passedOver) > 0 {
+		ctx.Send(a.o.Peer, PassedOver{IDs: out.passedOver})
+	}
+	if out.gone != nil {
+		ctx.Send(a.o.Peer, *out.gone)
 	}
 	if out.Elected != nil {
 		ctx.Send(a.o.Peer, out.Elected)

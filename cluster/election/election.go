@@ -23,6 +23,8 @@ type Options struct {
 	// FirstRound is where the count of rounds begins. It should differ from one run of the process to the next, so that a
 	// server that comes back never takes a notification about its former run for one about this election.
 	FirstRound uint64
+	// SyncLimitMs is how long a follower waits for a silent leader. It determines how long a leader that keeps failing is avoided.
+	SyncLimitMs int64
 }
 
 // DefaultOptions are ZooKeeper's but for a shorter FinalizeWaitMs.
@@ -88,6 +90,11 @@ type Election struct {
 	overEpoch    uint32                 // of the last of them
 	notification *messages.Notification // this server's own; nil before the first election
 
+	term          term
+	suspicion     suspicion
+	formerLeader  messages.ServerID // the leader of the last role, if that role served and did not time out; otherwise 0
+	lateVoteUntil int64             // see awaitsBetterVote; 0: this search has not waited
+
 	finalizeAt     int64 // when a quorum's choice becomes final; 0: there is none
 	neededAt       int64 // when this server joins a leader that needs it; 0: there is none
 	lastNeeded     neededJoin
@@ -109,6 +116,9 @@ type Output struct {
 	Mixed     *FollowingMixed
 	Place     *LeaderPlace // of the elected leader, if the members that this server knows don't have it
 	WakeAt    int64        // monotonic ms when Tick is due, replacing the former one; 0: not before the next input
+
+	gone       *LeaderGone
+	passedOver []messages.ServerID // with Elected, if this server leads
 }
 
 // Send is a notification for one server.
@@ -123,7 +133,7 @@ func New(o Options) *Election {
 		panic(err)
 	}
 	return &Election{
-		o: o, round: o.FirstRound, since: -1,
+		o: o, round: o.FirstRound, since: -1, suspicion: suspicion{suspects: map[messages.ServerID]suspect{}},
 		met:      map[messages.ServerID]bool{},
 		up:       map[messages.ServerID]bool{},
 		disputed: map[messages.ServerID]bool{},
@@ -136,6 +146,9 @@ func New(o Options) *Election {
 func (e *Election) Start(vote messages.Vote, now int64) Output {
 	vote.Leader = e.o.Self
 	e.looking, e.own, e.reported, e.reportedMembers, e.mixed = true, vote, 0, nil, false
+	e.lateVoteUntil = 0
+	e.reviewTerm(now)
+	e.chooseSuspects()
 	// Those who have a leader are asked anew: it may have died since they spoke of it, or since it spoke itself.
 	maps.DeleteFunc(e.heard, func(_ messages.ServerID, n *messages.Notification) bool { return n.State != messages.Looking })
 	e.enter(e.round + 1)
@@ -245,6 +258,8 @@ func (e *Election) LinkDown(id messages.ServerID, now int64) Output {
 	delete(e.up, id)
 	delete(e.heard, id)
 	delete(e.disputed, id)
+	delete(e.suspicion.suspects, id)
+	delete(e.suspicion.suspects, e.o.Self) // the other server may return without its data
 	e.update(now, false)
 	return e.flush()
 }
@@ -295,7 +310,10 @@ func (e *Election) SetProposal(b KnownProposal) { e.known = b }
 // Designate lets the votes of the next election name a server: this one's history, that one's id. It is for a leader that
 // transfers its leadership, when the designated server has all that the others have. If it hasn't, its own notification shows
 // so and the vote is given up.
-func (e *Election) Designate(leader messages.ServerID) { e.designated = leader }
+func (e *Election) Designate(leader messages.ServerID) {
+	e.designated = leader
+	delete(e.suspicion.suspects, leader)
+}
 
 // Looking tells whether an election is going on.
 func (e *Election) Looking() bool { return e.looking }
@@ -324,9 +342,10 @@ func (e *Election) broadcast() {
 func (e *Election) flush() Output {
 	out := e.out
 	e.out = Output{}
-	if e.looking {
+	out.WakeAt = e.term.goneAt
+	if s := &e.suspicion; e.looking {
 		out.WakeAt = e.resendAt
-		for _, at := range []int64{e.finalizeAt, e.neededAt} {
+		for _, at := range []int64{e.finalizeAt, e.neededAt, s.splitAt, s.pardonAt, s.avoidAt} {
 			if at != 0 {
 				out.WakeAt = min(out.WakeAt, at)
 			}

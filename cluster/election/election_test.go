@@ -152,8 +152,8 @@ func TestCandidateMustStandForItself(t *testing.T) {
 	if e.notification.Vote.Leader != 3 {
 		t.Fatalf("votes %+v", e.notification.Vote)
 	}
-	wantNobody(t, e.Tick(10_000))
-	wantElected(t, e.Notified(notification(3, messages.Looking, 1, 3, 3, messages.MakeZxid(3, 9)), 10_001),
+	wantNobody(t, e.Tick(2*splitVoteMs))
+	wantElected(t, e.Notified(notification(3, messages.Looking, 1, 3, 3, messages.MakeZxid(3, 9)), 2*splitVoteMs),
 		messages.Elected{State: messages.Following, Leader: 3, Round: 1})
 }
 

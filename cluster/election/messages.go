@@ -44,6 +44,8 @@ type (
 		AwaitFollower messages.ServerID
 		// Bootstrap is true if this server has never been a member and knows of no ensemble.
 		Bootstrap bool
+		// Stalled is true if the last role ended because replication between the leader and its learners had stopped.
+		Stalled bool
 	}
 	// RoleSettled tells what this server is now, so that servers which are looking can be told. It is sent when a role
 	// begins and when its epoch is established. Epoch is the leader's, before it is established that of the
@@ -53,6 +55,8 @@ type (
 		Leader messages.ServerID
 		Epoch  uint32
 		Zxid   messages.Zxid
+		// Established is true if the role has finished its synchronization.
+		Established bool
 	}
 	// SetMembers is the membership by which votes are counted. Rules are the current one's and, while a reconfiguration
 	// is proposed and not committed, the proposed one's too: a quorum must be one by all of them. Version and Text are of

@@ -28,7 +28,7 @@ type neededJoin struct {
 // had before the current input.
 func (e *Election) joinIfNeeded(dueAt, now int64) bool {
 	l := e.leaderInNeed()
-	if l == nil {
+	if l == nil || e.avoids(l, now) {
 		return false
 	}
 	attempt := neededJoin{leader: l.From, round: l.Round, delayMs: minNeededDelayMs}
@@ -43,18 +43,18 @@ func (e *Election) joinIfNeeded(dueAt, now int64) bool {
 		return false
 	}
 	e.lastNeeded = attempt
-	e.decide(l.Vote, l.Round)
+	e.decide(l.Vote, l.Round, now)
 	return true
 }
 
-// leaderInNeed returns the notification of a leader that needs this server for a quorum, or nil. It returns nil during a bootstrap, where
-// a server with data must be able to outvote an empty leader, and ignores a leader with other members, which may have split off.
+// leaderInNeed returns the notification of a leader that needs this server for a quorum, or nil. It ignores a leader with other
+// members, which may have split off.
 func (e *Election) leaderInNeed() *messages.Notification {
 	looks := func(id messages.ServerID) bool {
 		n := e.heard[id]
 		return id == e.o.Self || n != nil && n.State == messages.Looking && n.Vote.Leader != 0 && e.counts(id, n)
 	}
-	if e.bootstrap || !e.votes() || e.quorum(looks) {
+	if !e.casts() || e.quorum(looks) {
 		return nil
 	}
 	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
@@ -64,10 +64,22 @@ func (e *Election) leaderInNeed() *messages.Notification {
 			return n != nil && n.State != messages.Looking && n.Vote.Leader == leader && n.Members == e.members && e.counts(id, n)
 		}
 		l := e.heard[leader]
-		if l.State == messages.Leading && l.Vote.Epoch != 0 && follows(leader) && e.mayLead(leader) &&
+		if l.State == messages.Leading && (l.Vote.Epoch != 0 && !e.bootstrap || !e.dataMayWait(leader)) && follows(leader) && e.mayLead(leader) &&
 			e.followed(func(id messages.ServerID) bool { return follows(id) || looks(id) }) {
 			return l
 		}
 	}
 	return nil
+}
+
+// dataMayWait reports whether a connected voter that has not joined a first leader may have data. That voter must be able to outvote an
+// empty leader in the next election, so this server does not help to establish the leader.
+func (e *Election) dataMayWait(leader messages.ServerID) bool {
+	return e.own.Epoch != 0 || e.own.Zxid != 0 || slices.ContainsFunc(e.rules[0].Voters(), func(id messages.ServerID) bool {
+		n := e.heard[id]
+		if n == nil || n.State != messages.Looking {
+			return e.up[id] && (n == nil || n.Vote.Leader != leader)
+		}
+		return n.Vote.Leader == 0 || n.Vote.Epoch != 0 || n.Vote.Zxid != 0
+	})
 }

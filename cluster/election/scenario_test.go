@@ -16,16 +16,16 @@ import (
 //
 //	ensemble 1 2 3 [observers=(4)] [groups=(1-2,3-4)] [weights=(3:0)]   servers, none of which runs
 //	boot 1 2 … [epoch=E] [zxid=E.C] [abstain=yes]   processes start, with that on disk, link up with those that run, and look for
-//	                    a leader; abstaining they have lost their data
+//	                    a leader; abstaining they have lost their data; with bootstrap=yes they have never been members
 //	crash 1 …           processes end, and their links break
 //	hang 1 …            processes do nothing any more, and their links stay up
-//	look 1 … [epoch=E] [zxid=E.C]     roles end, and their servers look for a leader
+//	look 1 … [epoch=E] [zxid=E.C] [stalled=yes]     roles end, and their servers look for a leader
 //	establish E         the leader's epoch is established: those who are settled say so from now on
 //	cut 1-2 …, heal 1-2 …
 //	members 1 … rule=(1,2) [proposed=(2,3)] [version=N]      the shell sets the membership
 //	designate 1 … leader=2
 //	say from=3 to=1 state=following leader=2 [epoch=E] [zxid=E.C] round=R [config=N]   a notification made by hand
-//	run MS              time passes
+//	run MS [quiet=yes]  time passes; quietly, only the resulting state is printed
 //	state               what each server says
 //
 // Each prints what changes in what the servers say, at which millisecond.
@@ -133,15 +133,22 @@ func (s *electionScene) play(t *testing.T, d *datadriven.TestData) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.run(int64(ms))
-	case "state":
-		for _, id := range s.ids() {
-			if n := s.nodes[id]; n.core != nil && n.told != "" {
-				s.tell("%d: %s", id, n.told)
-			}
+		if s.run(int64(ms)); d.HasArg("quiet") {
+			s.out.Reset()
+			s.printState()
 		}
+	case "state":
+		s.printState()
 	default:
 		t.Fatalf("unknown command %s", d.Cmd)
+	}
+}
+
+func (s *electionScene) printState() {
+	for _, id := range s.ids() {
+		if n := s.nodes[id]; n.core != nil && n.told != "" {
+			s.tell("%d: %s", id, n.told)
+		}
 	}
 }
 
@@ -159,6 +166,7 @@ func (s *electionScene) start(t *testing.T, d *datadriven.TestData) {
 			s.boot(id, o)
 		}
 		n.core.Abstain(d.HasArg("abstain"))
+		n.core.term.stalled, n.core.bootstrap = d.HasArg("stalled"), d.HasArg("bootstrap")
 		s.look(id)
 	}
 }
@@ -175,6 +183,7 @@ func (s *electionScene) establish(t *testing.T, d *datadriven.TestData) {
 		}
 		n.history.Epoch = uint32(epoch)
 		last := n.core.notification
+		n.core.established()
 		s.apply(n, n.core.Settled(last.State, last.Vote.Leader, uint32(epoch), n.history.Zxid))
 	}
 }

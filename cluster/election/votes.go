@@ -14,10 +14,13 @@ func (e *Election) update(now int64, changed bool) {
 	e.neededAt = 0
 	if !e.looking {
 		e.checkLeader()
+		e.watchLeader(now)
 		return
 	}
-	if round := e.highestRound(); round > e.round {
-		e.enter(round)
+	candidate := e.proposal.Leader
+	splitAt, pardonAt := e.expireSuspicion(now)
+	if resigned := e.chooseSuspects(); resigned || e.highestRound() > e.round {
+		e.enter(max(e.highestRound(), e.round+1))
 		changed = true
 	}
 	if e.raise() {
@@ -39,9 +42,9 @@ func (e *Election) update(now int64, changed bool) {
 		e.finalizeAt = 0
 		return
 	}
-	if l := e.leaderToJoin(); l != nil {
+	if l := e.leaderToJoin(); l != nil && !e.avoids(l, now) && (l.From != e.proposal.Leader || !e.awaitsBetterVote(now)) {
 		e.out.Place = e.unlistedLeader(l)
-		e.decide(l.Vote, l.Round)
+		e.decide(l.Vote, l.Round, now)
 		return
 	}
 	if e.waitForZooKeeper() {
@@ -51,13 +54,17 @@ func (e *Election) update(now int64, changed bool) {
 	if !e.joinIfNeeded(neededAt, now) {
 		e.conclude(now)
 	}
+	if candidate != e.proposal.Leader {
+		splitAt = 0
+	}
+	e.watchSuspicion(splitAt, pardonAt, now)
 }
 
 // enter begins a round with the vote that this server would cast alone.
 func (e *Election) enter(round uint64) {
 	e.round = round
 	e.proposal = messages.Vote{}
-	if !e.votes() {
+	if !e.casts() {
 		return
 	}
 	if slices.ContainsFunc(e.rules, func(rule quorum.Rule) bool { return rule.MayLead(e.o.Self) }) {
@@ -86,7 +93,7 @@ func (e *Election) highestRound() (round uint64) {
 
 // raise adopts the best vote of this round.
 func (e *Election) raise() (raised bool) {
-	if !e.votes() {
+	if !e.casts() {
 		return false
 	}
 	for _, id := range slices.Sorted(maps.Keys(e.heard)) {
@@ -103,7 +110,7 @@ func (e *Election) raise() (raised bool) {
 // itself that its history is an older one. Votes tell of histories that their sender may know from hearsay.
 func (e *Election) credible(vote messages.Vote) bool {
 	switch {
-	case !e.mayLead(vote.Leader):
+	case !e.mayLead(vote.Leader) || e.suspicion.passesOver(vote.Leader):
 		return false
 	case vote.Leader == e.o.Self:
 		return vote == e.own
@@ -220,8 +227,12 @@ func (e *Election) conclude(now int64) {
 		e.finalizeAt = max(e.finalizeAt, now+max(e.o.FinalizeWaitMs, 1))
 		return
 	}
+	if e.awaitsBetterVote(now) {
+		e.finalizeAt = max(e.finalizeAt, min(now+max(e.o.FinalizeWaitMs, 1), e.lateVoteUntil))
+		return
+	}
 	if e.unanimous(now) || now >= e.finalizeAt {
-		e.decide(e.proposal, e.round)
+		e.decide(e.proposal, e.round, now)
 	}
 }
 
@@ -265,16 +276,16 @@ func (e *Election) unanimous(now int64) bool {
 }
 
 // decide ends the election. round is the one that the leader was elected in; ours never goes back.
-func (e *Election) decide(vote messages.Vote, round uint64) {
+func (e *Election) decide(vote messages.Vote, round uint64, now int64) {
 	state := messages.Following
 	switch {
 	case vote.Leader == e.o.Self:
-		state = messages.Leading
+		state, e.out.passedOver = messages.Leading, e.suspicion.passedOver
 	case !e.isVoter(e.o.Self):
 		state = messages.Observing
 	}
 	e.round = max(e.round, round)
-	e.designated = 0
+	e.designated, e.term = 0, term{leader: vote.Leader, round: round, began: now}
 	e.out.Elected = &messages.Elected{State: state, Leader: vote.Leader, Round: round}
 	e.settle(state, round, vote)
 }
@@ -290,6 +301,9 @@ func (e *Election) counts(id messages.ServerID, n *messages.Notification) bool {
 
 // votes tells whether this server casts a vote.
 func (e *Election) votes() bool { return e.isVoter(e.o.Self) && !e.abstains }
+
+// casts is like votes, but is false while this server passes over itself.
+func (e *Election) casts() bool { return e.votes() && !e.suspicion.passesOver(e.o.Self) }
 
 func (e *Election) isVoter(id messages.ServerID) bool {
 	return slices.ContainsFunc(e.rules, func(rule quorum.Rule) bool { return rule.Votes(id) }) ||

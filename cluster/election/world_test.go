@@ -157,6 +157,12 @@ func (w *electionWorld) apply(n *electionNode, out Output) {
 			w.doubts(n, out.Elsewhere)
 		}
 	}
+	if out.gone != nil && w.tell != nil {
+		w.tell("%d: is told that %s", n.id, out.gone.Reason)
+	}
+	if len(out.passedOver) > 0 && w.tell != nil {
+		w.tell("%d: has passed over %v", n.id, out.passedOver)
+	}
 	if out.Elected != nil {
 		n.outcome = out.Elected
 		if w.elected != nil {

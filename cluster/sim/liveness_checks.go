@@ -42,7 +42,22 @@ type probe struct {
 	writes    int   // that were acknowledged
 	sentAt    int64 // when the last acknowledged write was sent
 	writtenAt int64 // when it was acknowledged
+	excusedAt int64 // when another probe last wrote through a leader that this probe's server is cut off from
 	nextAt    int64
+}
+
+func (p *probe) waitingSince() int64 { return max(p.writtenAt, p.excusedAt) }
+
+func (l *liveness) isProbe(c *client) bool {
+	return slices.ContainsFunc(l.probes, func(p *probe) bool { return p.client == c })
+}
+
+// cutOff reports whether the link between a server and a leader is faulty. If that leader commits with other members, they are a healthy
+// majority too, and no member can tell which end of the link is at fault. The leader then stays, and the server need not serve.
+func (l *liveness) cutOff(s *server, leader messages.ServerID) bool {
+	return slices.ContainsFunc(l.faulty, func(other *server) bool {
+		return other.id == leader && (l.net.Impaired(s.name, other.name) || l.net.Impaired(other.name, s.name))
+	})
 }
 
 func (l *liveness) newProbe(s *server) *probe {
@@ -93,8 +108,11 @@ func (l *liveness) replied(v *visit, q question, h jute.ReplyHeader) {
 		return
 	}
 	for _, p := range l.probes {
+		if h.Err == messages.ErrOK && v.s.up() && p.healthy && l.cutOff(p.always, v.s.life.board.Status().Leader) && l.isProbe(v.c) {
+			p.excusedAt = l.clock.us
+		}
 		if p.client == v.c && h.Err == messages.ErrOK {
-			l.stats.longest("% of the bound without a write", 100*(l.clock.us-p.writtenAt)/l.bound().Microseconds())
+			l.stats.longest("% of the bound without a write", 100*(l.clock.us-p.waitingSince())/l.bound().Microseconds())
 			p.writes, p.sentAt, p.writtenAt = p.writes+1, q.at, l.clock.us
 		}
 	}
@@ -122,7 +140,7 @@ func (l *liveness) checkLag(v *visit, q question, read messages.Zxid) {
 func (l *liveness) checkProgress() {
 	bound := l.bound()
 	for _, p := range l.probes {
-		if p.healthy && l.clock.us-p.writtenAt > bound.Microseconds() {
+		if p.healthy && l.clock.us-p.waitingSince() > bound.Microseconds() {
 			l.fail(majorityServes, "%s has acknowledged no write for %v, although %v are healthy; serving: %v",
 				p.always.name, bound, l.names(l.isHealthy), l.names((*server).serving))
 		}

@@ -66,6 +66,8 @@ type LeaderStart struct {
 	Members           LeaderMembers
 	Accepted, Current uint32
 	Last              messages.Zxid
+	// PassedOver lists the servers that the election has rejected as leaders. A newer history on one of them does not end the term.
+	PassedOver []messages.ServerID
 }
 
 // NewLeaderActor makes the props of the leader. generation is that of the role: it stands in all that the peer is told.
@@ -155,6 +157,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
+	a.core.passedOver = s.PassedOver
 	a.look(ctx, now)
 }
 

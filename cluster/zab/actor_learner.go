@@ -288,5 +288,6 @@ func (a *learnerActor) end(ctx actor.Context, reason string) {
 	if a.link != nil {
 		ctx.Send(a.link, link.Close{Reason: reason})
 	}
-	ctx.Send(a.peer, &RoleEnded{Generation: a.generation, Reason: reason})
+	stalled := a.links != nil && a.env.now()-a.pongMoved > max(a.env.Limits.SyncLimit/2, a.env.Limits.Tick)
+	ctx.Send(a.peer, &RoleEnded{Generation: a.generation, Reason: reason, Stalled: stalled})
 }

@@ -61,7 +61,8 @@ type Leader struct {
 	epoch    uint32 // that this leader begins; 0 until it is known
 	last     messages.Zxid
 
-	learners map[messages.ServerID]*learnerState
+	learners   map[messages.ServerID]*learnerState
+	passedOver []messages.ServerID // see LeaderStart
 
 	outstanding []messages.Proposal // proposed and not committed, consecutive
 	proposed    messages.Zxid
@@ -158,6 +159,8 @@ type (
 	RoleEnded struct {
 		Generation int
 		Reason     string
+		// Stalled is true if an established leader could not commit its proposals, or a learner was no longer exchanging heartbeats.
+		Stalled bool
 	}
 	// BeginSync tells a learner's handler to synchronise it, and that everything later will come by the broadcast.
 	BeginSync struct {
@@ -238,9 +241,10 @@ func (l *Leader) end(format string, args ...any) {
 	if l.phase == leaderEnded {
 		return
 	}
+	stalled := l.phase == leaderBroadcasts && l.committed < l.proposed
 	l.phase = leaderEnded
 	l.reason = fmt.Sprintf(format, args...)
-	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason})
+	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Stalled: stalled})
 }
 
 func (l *Leader) send(to LeaderTarget, server messages.ServerID, msg any) {

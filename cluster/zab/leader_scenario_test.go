@@ -29,6 +29,8 @@ var leaderCommands = commands[leaderScene]{
 	"roster":   (*leaderScene).defineRoster,
 	"recovery": (*leaderScene).defineRecovery,
 	"join":     (*leaderScene).join,
+	// passed-over IDS: the election has rejected these servers as leaders.
+	"passed-over": forServers(func(r *leaderScene, _ *step, id messages.ServerID) { r.l.passedOver = append(r.l.passedOver, id) }),
 
 	// Discovery and synchronization.
 	"connect": func(r *leaderScene, s *step) { r.connect(r.learnersOf(s)...) },
