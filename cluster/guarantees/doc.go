@@ -12,8 +12,11 @@
 //
 // Stored (stored.go) checks G6, that no acknowledged write is destroyed. It needs no History, but reads servers and data directories.
 //
-// The checks need no search for an order, because every reply has a zxid that places it in the service's own order. They verify that this
-// order agrees with real time and with the contents of the replies (nodes.go).
+// CheckStatus (status.go) checks L4, that the health status and the probes are true. It needs no History either, but compares the answers
+// of every server with probe writes, and with the effect of a stop that they declare harmless.
+//
+// The checks of a History need no search for an order, because every reply has a zxid that places it in the service's own order. They
+// verify that this order agrees with real time and with the contents of the replies (nodes.go).
 //
 // A violation is reported only if no correct service could have sent the replies. A write without a reply may or may not have taken
 // effect, so each such write makes the checks more lenient. A workload gets the most out of them if it writes unique values and reads
