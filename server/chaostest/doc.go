@@ -11,6 +11,9 @@
 // and fills the disks. The flags are in flags_test.go. Without any of them, the tests use less load, fewer faults and smaller disks;
 // -long selects the full size and changes nothing else.
 //
+// TestStatusIsTrue holds one fault at a time, and compares the health status, /readyz and /safe-to-stop of every member with probe writes
+// and with the effect of a stop (L4). By default it checks only a healthy ensemble.
+//
 // TestLockSafety checks the Go client's locks instead of the servers, with contenders in processes of their own. It runs only with the
 // flag -lock-rounds; see server/internal/locktest.
 //
