@@ -15,8 +15,9 @@ import (
 // livenessOptions select what happens in liveness mode.
 type livenessOptions struct {
 	faults []string // names of the permanent faults to draw from; nil: all
-	// observe, if set, is called after each period, while the faults last.
-	observe func(*liveness)
+	// observe, if set, is called when the faults have begun, and again when they have been held for all periods. Only the second call may
+	// harm the healthy majority.
+	observe func(l *liveness, held time.Duration)
 }
 
 // liveness is the phase of a run in which the faults are permanent.
@@ -63,11 +64,13 @@ func (w *World) runLiveness(o *livenessOptions) {
 	}
 	l.chooseMajority()
 	l.begin(o.faults)
-	for i := 0; i < periods && !w.failed(); i++ {
-		l.proceed(l.bound())
-		if o.observe != nil && !w.failed() {
-			o.observe(l)
-		}
+	held, began := periods*l.bound(), w.clock.us
+	if o.observe != nil {
+		o.observe(l, 0)
+	}
+	l.proceed(held - time.Duration(w.clock.us-began)*time.Microsecond)
+	if o.observe != nil {
+		o.observe(l, held)
 	}
 	l.conclude()
 	l.endFaults()

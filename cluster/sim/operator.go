@@ -24,6 +24,8 @@ type commands struct {
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
 	// backup requests a backup from a server that considers itself the leader, and reports the last zxid in the backup.
 	backup func(leader *server, done func(messages.Zxid, error))
+	// checkStatus, if set, examines the health status after the last procedure. All members serve before and after it.
+	checkStatus func(*World)
 }
 
 // operator performs the procedures in the manual, and makes common mistakes, while faults and client requests continue. It performs one
@@ -132,6 +134,9 @@ func (o *operator) work() {
 		o.perform(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
 	}
 	o.calm()
+	if o.commands.checkStatus != nil {
+		o.commands.checkStatus(o.World)
+	}
 	o.farewell()
 }
 

@@ -73,12 +73,14 @@ func TestEnsembles(t *testing.T) {
 //	for from in $first $((first + 2500)); do
 //		GOMAXPROCS=1 ./sim.test -test.run '^TestOperator$' -test.v -seeds 2500 -from $from >sim.$from.out &
 //	done; wait
-func TestOperator(t *testing.T) { runSeeds(t, 24, sim.WithOperator, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21) }
+func TestOperator(t *testing.T) {
+	runSeeds(t, 24, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithOperator(o)) }, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21)
+}
 
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
-	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithLiveness(o, *faults) })
+	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) })
 }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
