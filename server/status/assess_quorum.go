@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -142,7 +143,7 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	case !a.OneMoreLoss || a.spares(v.Reliable):
 	case a.spares(a.rule.Votes):
 		a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",
-			a.VotersInStep, a.Voters, aside(a.hindrances()))
+			a.VotersInStep, a.Voters, aside(cmp.Or(a.hindrances(), a.cutOff())))
 	case a.Voters == 1:
 		a.find(NoSpare, Note, 0, "troupe help deployment", "server %d is the only voter, so its failure would stop writes: use three or five "+
 			"voters to survive a failure", a.Leader)
@@ -150,6 +151,19 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 		a.find(NoSpare, Note, 0, "troupe help deployment", "even with all %d voters up, a single failure would stop writes: use three or five "+
 			"voters to survive a failure", a.Voters)
 	}
+}
+
+// cutOff describes the first running voter that lacks a connection to the leader or to the queried server, or returns "".
+func (a *assessment) cutOff() string {
+	for _, id := range a.rule.Voters() {
+		if a.vouched(id) {
+			return fmt.Sprintf("server %d follows the leader, but does not respond to server %d", id, a.Asked)
+		}
+		if f := a.answers[id].Facts; f != nil && !a.inBroadcast(id) && !f.Linked(a.Leader) {
+			return fmt.Sprintf("server %d cannot reach the leader", id)
+		}
+	}
+	return ""
 }
 
 // commits adds a finding if the leader's proposals are not being committed.

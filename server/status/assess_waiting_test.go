@@ -49,7 +49,7 @@ func TestHeadlines(t *testing.T) {
 			w.survivor(30)
 			w.answers[1].Stopped, w.answers[3].Stopped = true, true
 		}, Down, "writes are unavailable"},
-		"the leader vouches for a follower": {three, func(w *world) { w.silent(3); w.looks(2, 30) }, Degraded, "one more failure"},
+		"the leader vouches for a follower": {three, func(w *world) { w.silent(3); w.looks(2, 30) }, Degraded, "server 3 follows the leader"},
 		"the leader misses its heartbeats": {three, func(w *world) { w.silent(3); w.learner(3).Silent = true; w.looks(2, 30) },
 			Down, "still acts as the leader"},
 		"a deposed leader responds": {five, func(w *world) {
@@ -64,7 +64,7 @@ func TestHeadlines(t *testing.T) {
 		"a snapshot hangs":                 {three, func(w *world) { w.facts(3).SnapshotsStalled = true }, Degraded, "stalled disk"},
 		"commits stall":                    {three, func(w *world) { w.facts(1).CommitWaitSeconds = 15 }, Degraded, "waiting for 15 s"},
 		"a follower serves no clients":     {three, func(w *world) { w.facts(3).Serving = false }, Degraded, "one more failure"},
-		"the followers have no link":       {three, func(w *world) { w.facts(3).Unlinked = []int{2} }, Degraded, "no new leader could be elected"},
+		"the followers have no link":       {three, func(w *world) { w.facts(3).Unlinked = []int{2} }, Degraded, "no new leader could"},
 		"no election links": {three, func(w *world) { w.allLook(); w.facts(1).Unlinked, w.facts(3).Unlinked = []int{2, 3}, []int{2} },
 			Down, "servers 1 and 2 cannot reach each other's election port, nor can 1 and 3"},
 		"DNS is down": {three, func(w *world) {
@@ -79,8 +79,9 @@ func TestHeadlines(t *testing.T) {
 		}, Down, "the ensemble ids differ"},
 		"standalone data": {three, func(w *world) { w.allLook(); w.gone(1); w.facts(3).Excluded = &Exclusion{Kind: "standalone_data"} },
 			Down, "server 3 has standalone data"},
-		"different lists":       {three, func(w *world) { w.allLook(); w.facts(3).Membership = five + "version=0" }, Down, "membership lists differ"},
-		"a copy":                {three, func(w *world) { w.allLook(); w.facts(1).Refusals = []Refusal{{Server: 3}} }, Down, "may be a copy"},
+		"different lists": {three, func(w *world) { w.allLook(); w.facts(3).Membership = five + "version=0" }, Down, "membership lists differ"},
+		"a copy": {three, func(w *world) { w.allLook(); w.facts(1).Refusals = []Refusal{{Server: 3}} },
+			Down, "may be a copy"},
 		"a blocked quorum port": {three, fails(causeQuorumPort), Down, "server 3 cannot connect to its quorum port"},
 		"another history":       {three, fails(causeOtherHistory), Down, "different data under the same zxids"},
 		"failing to sync":       {three, fails(""), Down, "synchronization with its followers keeps failing"},

@@ -148,7 +148,8 @@ func requireTLS(t *testing.T, m *servertest.Member) func() []string {
 	m.Set("secureClientPort=0", "secureClientPortAddress=127.0.0.1", "ssl.trustStore.location="+ca.Trust(),
 		"ssl.keyStore.location="+ca.Store(certtest.Named("server", "127.0.0.1")))
 	return func() []string {
-		return []string{"--server", m.Server().SecureClientAddress(), "--tls-trust-store", trust, "--tls-key-store", ca.Store(certtest.Named("ann"))}
+		key := ca.Store(certtest.Named("ann"))
+		return []string{"--server", m.Server().SecureClientAddress(), "--tls-trust-store", trust, "--tls-key-store", key}
 	}
 }
 

@@ -164,7 +164,8 @@ func conditionRows(f *status.Facts) (rows [][2]string) {
 		rows = append(rows, [2]string{"unresolved name", name.Host})
 	}
 	if o := f.Outage; o != nil {
-		rows = append(rows, [2]string{"last role ended", fmt.Sprintf("%s ago: %s", status.Span(time.Duration(o.LastSeconds)*time.Second), o.Reason)})
+		age := status.Span(time.Duration(o.LastSeconds) * time.Second)
+		rows = append(rows, [2]string{"last role ended", age + " ago: " + o.Reason})
 	}
 	return rows
 }

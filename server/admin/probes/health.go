@@ -110,7 +110,7 @@ func (p *Prober) recovering(within time.Duration) bool {
 
 var (
 	errRecovering       = errors.New("recovering the state from disk")
-	errNoLeader         = errors.New("no leader has been elected: a majority of the voters must be running and able to reach each other")
+	errNoLeader         = errors.New("this server has no leader: a majority of the voters must be running and able to reach each other")
 	errReadOnly         = errors.New("no leader: serving only read-only clients")
 	errLeaderNotServing = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
 	errDiskFull         = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
