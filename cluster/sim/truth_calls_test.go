@@ -114,8 +114,8 @@ func (q *asking) call(from *server, id messages.ServerID, size int, timeout time
 			}
 		})
 	}
-	q.calls++
-	port := callPort + q.calls
+	q.serial++
+	port := callPort + q.serial
 	if l := to.life; l != nil {
 		listener, _ = to.host.Listen(to.address(port)) // the port is new
 		listener.Start(func(t engine.Transport) {

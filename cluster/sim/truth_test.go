@@ -67,7 +67,6 @@ type deployment struct {
 	wait      func(time.Duration)
 	misreport func(*server, *command.Environment) // plants a bug; may be nil
 	writers   []*probeWriter
-	calls     int
 	skipped   time.Duration
 }
 
