@@ -18,11 +18,13 @@ type livenessOptions struct {
 	// observe, if set, is called when the faults have begun, and again when they have been held for all periods. Only the second call may
 	// harm the healthy majority.
 	observe func(l *liveness, held time.Duration)
+	bug     interceptor // a planted bug that acts while the faults last, or nil
 }
 
 // liveness is the phase of a run in which the faults are permanent.
 type liveness struct {
 	*World
+	planted         interceptor
 	healthy, faulty []*server
 	oldCopies       map[*server]medium
 	stale           *staleMachine // nil: there is none
@@ -52,7 +54,7 @@ func (p *plan) syncTime() time.Duration { return time.Duration(p.syncLimit) * p.
 
 // runLiveness goes through the phases of a run in liveness mode.
 func (w *World) runLiveness(o *livenessOptions) {
-	l := &liveness{World: w, oldCopies: map[*server]medium{}}
+	l := &liveness{World: w, planted: o.bug, oldCopies: map[*server]medium{}}
 	defer func() {
 		for _, s := range w.servers {
 			s.kill("is killed at the end of the run") // this ends the goroutines of blocked turns
@@ -168,6 +170,10 @@ func (l *liveness) begin(names []string) {
 	if names != nil && len(machine)+len(dns) != len(names) {
 		l.fail("harness", "%q contains an unknown fault", names)
 	}
+	for _, s := range l.servers {
+		l.probes = append(l.probes, l.newProbe(s))
+	}
+	l.pass(50 * time.Millisecond) // a probe may get no session at a member that is already faulty
 	l.liveness = l
 	l.trace.say("world", "the healthy members are %v", l.names(l.isHealthy))
 	apply := func(f permanentFault, s *server) {
@@ -190,9 +196,6 @@ func (l *liveness) begin(names []string) {
 		for range pick(l.rand, 1, 1, 2) {
 			apply(pick(l.rand, machine...), s)
 		}
-	}
-	for _, s := range l.servers {
-		l.probes = append(l.probes, l.newProbe(s))
 	}
 }
 

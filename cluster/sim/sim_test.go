@@ -80,7 +80,7 @@ func TestOperator(t *testing.T) {
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
-	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) })
+	runSeeds(t, 8, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) })
 }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator

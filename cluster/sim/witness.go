@@ -52,6 +52,9 @@ func (a *recorder) Receive(ctx actor.Context) {
 	if w.bug != nil && w.bug(a, ctx) {
 		return
 	}
+	if l := w.liveness; l != nil && l.planted != nil && l.planted(a, ctx) {
+		return
+	}
 	var given []messages.Delivery
 	if d, ok := msg.(*messages.Deliveries); ok && a.kind == "final" {
 		given = slices.Clone(d.Items) // final gives the list back

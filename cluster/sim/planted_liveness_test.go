@@ -1,0 +1,64 @@
+package sim
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/cluster/election"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Each checker of the liveness mode finds a bug from what clients see, in a run that passes without the bug.
+func TestPlantedBugsInLiveness(t *testing.T) {
+	for _, c := range []struct {
+		name, promise, reason, fault string
+		bug                          interceptor
+	}{
+		{"a candidate that cannot lead is never passed over", majorityServes, "no write", "lost large packets", forgetFailedTerms},
+		{"a learner keeps serving after it has lost its leader", slowIsFailed, "a read returned", "cut links", keepServing},
+	} {
+		t.Run(c.promise+"/"+c.name, func(t *testing.T) {
+			for seed := uint64(1); seed <= 200; seed++ {
+				o := WithLiveness(Options{Seed: seed}, c.fault)
+				o.liveness.bug = c.bug
+				r := Run(o)
+				if r.Property != c.promise || !strings.Contains(r.Reason, c.reason) {
+					continue
+				}
+				t.Logf("seed %d: %s", seed, r.Reason)
+				o.liveness.bug = nil
+				if r = Run(o); r.Property != "" {
+					t.Errorf("seed %d violates %s without the bug: %s", seed, r.Property, r.Reason)
+				}
+				return
+			}
+			t.Errorf("no seed violates %s", c.promise)
+		})
+	}
+}
+
+// forgetFailedTerms starts every search as a bootstrap, in which no candidate is suspected.
+func forgetFailedTerms(a *recorder, ctx actor.Context) bool {
+	m, ok := ctx.Message().(election.Start)
+	if !ok || m.Bootstrap {
+		return false
+	}
+	m.Bootstrap = true
+	ctx.Send(ctx.Self(), m)
+	return true
+}
+
+// keepServing hides from a faulty learner's peer everything that would make it close its client connections.
+func keepServing(a *recorder, ctx actor.Context) bool {
+	if !a.s.serving() || a.l.board.Status().State == messages.Leading || a.s.w.liveness.isHealthy(a.s) {
+		return false
+	}
+	switch ctx.Message().(type) {
+	case *zab.RoleEnded, election.LeaderElsewhere:
+		return true
+	}
+	return false
+}
