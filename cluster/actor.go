@@ -70,12 +70,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.newerMembers(ctx, m)
 	case election.ProposedElsewhere:
 		a.heardOfMembers(ctx, m)
-	case election.PassedOver:
-		a.lastTerm.passedOver = m.IDs
-	case election.LeaderGone:
-		a.leaderGone(ctx, m)
-	case election.LeaderPlace:
-		a.unlisted = m.Line
+	case election.PassedOver, election.LeaderGone, election.LeaderPlace:
+		a.aboutLeader(ctx, m)
 	case serverMet:
 		a.serverMet(ctx, m)
 	case retryRoster, retryListening, spaceCheck, followCheck:

@@ -107,6 +107,18 @@ type termNotes struct {
 	stalled    bool                // see election.Start
 }
 
+// aboutLeader handles what the election reports about a leader, besides the outcome itself.
+func (a *peerActor) aboutLeader(ctx actor.Context, msg any) {
+	switch m := msg.(type) {
+	case election.PassedOver:
+		a.lastTerm.passedOver = m.IDs
+	case election.LeaderGone:
+		a.leaderGone(ctx, m)
+	case election.LeaderPlace:
+		a.unlisted = m.Line
+	}
+}
+
 // leaderGone ends a role that is still waiting for its leader. A role that has clients continues, because it may be about to read the
 // announcement of a leadership transfer, and otherwise loses its link.
 func (a *peerActor) leaderGone(ctx actor.Context, m election.LeaderGone) {

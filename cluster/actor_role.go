@@ -51,7 +51,9 @@ func (a *peerActor) stateOf(m *messages.Elected) messages.ServerState {
 
 // settled reports this server's role to the election actor once the role is decided.
 func (a *peerActor) settled(ctx actor.Context) {
-	ctx.Send(a.election, election.RoleSettled{State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current, Established: a.lostAt == 0})
+	ctx.Send(a.election, election.RoleSettled{
+		State: a.status.State, Leader: a.status.Leader, Epoch: a.epochs.current, Established: a.lostAt == 0,
+	})
 }
 
 // begin spawns the leader or learner actor. The argument from is the role's starting point: the state on disk or, after a leadership

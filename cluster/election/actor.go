@@ -90,12 +90,7 @@ func (a *electionActor) Receive(ctx actor.Context) {
 			a.heard(ctx, m)
 		}
 	case Start:
-		a.core.Over(m.Over, m.Vote.Epoch)
-		a.core.Abstain(m.Abstain)
-		a.core.Patience(m.PatienceMs)
-		a.core.awaited, a.core.bootstrap = m.AwaitFollower, m.Bootstrap
-		a.core.term.stalled = m.Stalled
-		a.do(ctx, a.core.Start(m.Vote, a.now()))
+		a.start(ctx, m)
 	case RoleSettled:
 		if m.Established {
 			a.core.established()
@@ -125,6 +120,15 @@ func (a *electionActor) Receive(ctx actor.Context) {
 	default:
 		a.rt.Unexpected(ctx, &a.log)
 	}
+}
+
+func (a *electionActor) start(ctx actor.Context, m Start) {
+	a.core.Over(m.Over, m.Vote.Epoch)
+	a.core.Abstain(m.Abstain)
+	a.core.Patience(m.PatienceMs)
+	a.core.awaited, a.core.bootstrap = m.AwaitFollower, m.Bootstrap
+	a.core.term.stalled = m.Stalled
+	a.do(ctx, a.core.Start(m.Vote, a.now()))
 }
 
 func (a *electionActor) now() int64 { return a.rt.Clock.MonoUs() / 1000 }
