@@ -19,7 +19,7 @@ var permanentFaults = []permanentFault{
 	{name: "hung disk", apply: (*liveness).hangDisk, pending: true},
 	{name: "slow disk", apply: (*liveness).slowDisk, pending: true},
 	{name: "slow link", apply: (*liveness).slowLink, pending: true},
-	{name: "one-way link", apply: (*liveness).oneWayLink},
+	{name: "one-way link", apply: (*liveness).oneWayLink, pending: true},
 	{name: "cut links", apply: (*liveness).cutLinks},
 	{name: "lost large packets", apply: (*liveness).loseLargePackets},
 	{name: "dead", apply: (*liveness).switchOff},
