@@ -37,6 +37,7 @@ type peerActor struct {
 	listeners []*peerPort
 	retrying  bool // a retry to open a listener is scheduled
 
+	names         memberNames
 	clientsAt     string // the client address in this server's server line
 	clientsLogged link.LogLimit
 
@@ -74,7 +75,7 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.aboutLeader(ctx, m)
 	case serverMet:
 		a.serverMet(ctx, m)
-	case retryRoster, retryListening, spaceCheck, followCheck:
+	case retryRoster, retryListening, refreshNames, ownNameResolved, spaceCheck, followCheck:
 		a.timer(ctx, m)
 	case election.FollowingMixed:
 		a.followingMixed(ctx, m)
@@ -104,6 +105,10 @@ func (a *peerActor) timer(ctx actor.Context, msg any) {
 	case retryListening:
 		a.retrying = false
 		a.updateListeners(ctx)
+	case refreshNames:
+		a.refreshNames(ctx)
+	case ownNameResolved:
+		a.updateListeners(ctx)
 	case spaceCheck:
 		a.checkSpace(ctx, m)
 	case followCheck:
@@ -121,6 +126,7 @@ func (a *peerActor) start(ctx actor.Context) {
 		err = a.loadFollowing()
 	}
 	if err == nil {
+		a.resolveNames(ctx)
 		a.loadIdentity(ctx)
 		err = a.startListening(ctx)
 	}

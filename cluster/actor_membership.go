@@ -92,6 +92,7 @@ func (a *peerActor) tellMembers(ctx actor.Context) bool {
 	ctx.Send(a.election, election.SetMembers{
 		Rules: rules, Version: current.Version, Text: current.String(), Others: others, Proposal: a.proposal(),
 	})
+	a.resolveNames(ctx)
 	a.updateListeners(ctx)
 	return true
 }

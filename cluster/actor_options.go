@@ -55,7 +55,7 @@ type Options struct {
 	ObserverReconnectDelay time.Duration
 	ObserverElectionDelay  time.Duration
 
-	ElectionDial    time.Duration // to open a connection for elections; 0: 500 ms
+	ElectionDial    time.Duration // to open a connection for elections or to the leader; 0: 500 ms
 	ElectionSilence time.Duration // for which a member may be silent on it, 1.5 s or more; 0: 2 s
 	LeaderDial      time.Duration // for which a learner tries to connect to an elected leader; 0: 1.5 s
 
@@ -122,6 +122,7 @@ func (m *member) environment() *zab.Environment {
 	return &zab.Environment{
 		Runtime: m.rt, Self: m.Self, Network: m.Network, Store: m.Store, Status: m.Board, Limits: l,
 		SnapshotFactor: m.SnapshotFactor, ObserverLog: m.ObserverLog, LeaderDial: cmp.Or(m.LeaderDial, leaderDial),
+		DialTimeout: m.ElectionDial,
 	}
 }
 

@@ -122,7 +122,15 @@ func (a *peerActor) moveClients(ctx actor.Context) {
 	if a.m.MoveClients == nil || !a.m.Reconfig || at == "" || at == a.clientsAt {
 		return
 	}
-	if err := a.m.MoveClients(own); err != nil {
+	own, ready, err := a.resolveClientAddress(own)
+	if !ready {
+		a.retryLater(ctx)
+		return
+	}
+	if err == nil {
+		err = a.m.MoveClients(own)
+	}
+	if err != nil {
 		if a.clientsLogged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
 			a.log.Error().Err(err).Str("address", at).Msg("failed to listen on the new client address; keeping the old one and retrying")
 		}
@@ -163,7 +171,7 @@ func (a *peerActor) wantListener(ctx actor.Context, w *peerPort, d openPort, inE
 		a.m.Failed(fmt.Errorf("failed to bind the election port after %d attempts (electionPortBindRetry): %w", a.m.ElectionTries, err))
 		return
 	}
-	if w.logged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
+	if !a.awaitsFirstLookup(d.address) && w.logged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
 		a.log.Error().Err(err).Msg("failed to listen on this server's member address; retrying")
 	}
 	a.retryLater(ctx)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
@@ -61,6 +62,7 @@ type StatusBoard struct {
 	phase    atomic.Uint32
 	contacts atomic.Pointer[map[messages.ServerID]Contact]
 	refusals atomic.Pointer[[]Refusal]
+	names    atomic.Pointer[dns.Cache]
 	// Following is for the actor that follows a ZooKeeper ensemble; nil in it: nobody does.
 	Following atomic.Pointer[zookeeper.Status]
 }

@@ -223,6 +223,7 @@ func (s *Server) connectCalls(self link.Identity, network link.Network) (*actor.
 	pid, err := root.SpawnNamed(props, "calls")
 	if err == nil {
 		s.calls = pid
+		s.members.ShareNames(network)
 		s.members.Connect(root, pid)
 	}
 	return pid, err

@@ -148,6 +148,10 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 	if c.Process, err = s.process(); err != nil {
 		return 0, m, err
 	}
+	if err := s.openNetwork(); err != nil {
+		return 0, m, err
+	}
+	s.members.ShareNames(s.ports.network)
 	if line.Addresses[0].Host, err = s.ownHost(ctx, line.Addresses[0].Host); err != nil {
 		return 0, m, err
 	}
@@ -164,9 +168,6 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 		c.Line.ID = messages.ServerID(s.config.Ensemble.MyID)
 	}
 	c.Listen()
-	if err := s.openNetwork(); err != nil {
-		return 0, m, err
-	}
 	if err := s.listenForCalls(line.Addresses[0], c); err != nil {
 		return 0, m, err
 	}
@@ -278,7 +279,8 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 	log := s.log.With().Str("component", "join").Logger()
 	var waitLog join.Calm
 	for {
-		addresses, err := net.DefaultResolver.LookupHost(ctx, name)
+		r := s.members.Lookup(ctx, name)
+		addresses, err := r.Values, r.Err
 		if err == nil {
 			if outside && slices.ContainsFunc(addresses, local) {
 				log.Warn().Msgf("%s resolves to %s here, which other machines cannot reach: set join.address or quorumListenOnAllIPs=true",
@@ -286,6 +288,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 			}
 			if host == "" {
 				name = fullName(ctx, name, addresses)
+				s.members.Lookup(ctx, name) // binding the ports does not wait for a slow lookup
 			}
 			return name, nil
 		}

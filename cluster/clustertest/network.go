@@ -156,6 +156,9 @@ func (h *Host) Name() string { return h.name }
 
 // Listen implements link.Network. The address must be on this host.
 func (h *Host) Listen(address string) (engine.Acceptor, error) {
+	if port, ok := strings.CutPrefix(address, h.ip+":"); ok {
+		address = h.name + ":" + port
+	}
 	name, err := split(address)
 	switch {
 	case err != nil:

@@ -24,45 +24,20 @@ type TCPOptions struct {
 	Resolver *net.Resolver
 }
 
-// ownLookup is how long the name of a server's own host may take to be resolved. Who listens is the peer's actor, which has
-// other things to do; it tries again.
-const ownLookup = 250 * time.Millisecond
-
-// own is the address to listen on for a host and port of this server's own line. Errors wrap the net.DNSError.
-func (o TCPOptions) own(address string) (string, error) {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil || host == "" || net.ParseIP(host) != nil {
-		return address, err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), ownLookup)
-	defer cancel()
-	resolver := o.Resolver
-	if resolver == nil {
-		resolver = net.DefaultResolver
-	}
-	found, err := resolver.LookupHost(ctx, host)
-	if err != nil {
-		return "", fmt.Errorf("listen on %s for other servers: %w", address, err)
-	}
-	return net.JoinHostPort(found[0], port), nil
-}
-
 // DefaultTCPOptions notice within seconds that the other side's machine is gone.
 func DefaultTCPOptions() TCPOptions {
 	return TCPOptions{KeepAlive: 5 * time.Second, UnackedLimit: 15 * time.Second}
 }
 
 // NewTCP is the real network, unencrypted: it belongs into a network that nobody else can reach.
-func NewTCP(o TCPOptions) Network { return tcpNetwork{o} }
+func NewTCP(o TCPOptions) Network {
+	n := tcpNetwork{o}
+	return newSystemNetwork(o.Resolver, n.listen, n.dial)
+}
 
 type tcpNetwork struct{ opts TCPOptions }
 
-// Listen implements Network.
-func (n tcpNetwork) Listen(address string) (engine.Acceptor, error) {
-	address, err := n.opts.own(address)
-	if err != nil {
-		return nil, err
-	}
+func (n tcpNetwork) listen(address string) (engine.Acceptor, error) {
 	return engine.ListenTCPFor("other servers", address, func(c *net.TCPConn) (engine.Transport, error) {
 		n.opts.apply(c)
 		if n.opts.SASL != nil {
@@ -72,9 +47,8 @@ func (n tcpNetwork) Listen(address string) (engine.Acceptor, error) {
 	})
 }
 
-// Dial implements Network.
-func (n tcpNetwork) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
-	dialTCP(address, timeout, n.opts, func(ctx context.Context, c *net.TCPConn) (engine.Transport, error) {
+func (n tcpNetwork) dial(address, resolved string, timeout time.Duration, done func(engine.Transport, error)) {
+	dialTCP(address, resolved, timeout, n.opts, func(ctx context.Context, c *net.TCPConn) (engine.Transport, error) {
 		if err := n.opts.SASL.dial(ctx, address, c); err != nil {
 			_ = c.Close()
 			return nil, err
@@ -85,14 +59,14 @@ func (n tcpNetwork) Dial(address string, timeout time.Duration, done func(engine
 
 // dialTCP connects on a goroutine of its own and prepares the connection there, all within the timeout. prepare owns the
 // connection, also when it fails.
-func dialTCP(address string, timeout time.Duration, o TCPOptions,
+func dialTCP(address, resolved string, timeout time.Duration, o TCPOptions,
 	prepare func(context.Context, *net.TCPConn) (engine.Transport, error), done func(engine.Transport, error),
 ) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		var t engine.Transport
-		c, err := (&net.Dialer{KeepAlive: -1, Resolver: o.Resolver}).DialContext(ctx, "tcp", address)
+		c, err := (&net.Dialer{KeepAlive: -1}).DialContext(ctx, "tcp", resolved)
 		if err == nil {
 			tcp := c.(*net.TCPConn)
 			o.apply(tcp)

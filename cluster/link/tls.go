@@ -67,7 +67,8 @@ func NewTLS(o TLSOptions) (Network, error) {
 		}
 		o.Source = source
 	}
-	return tlsNetwork{o}, nil
+	n := tlsNetwork{o}
+	return newSystemNetwork(o.TCP.Resolver, n.listen, n.dial), nil
 }
 
 type tlsNetwork struct{ opts TLSOptions }
@@ -86,12 +87,7 @@ func (o TLSOptions) source() (*tlsconfig.Source, error) {
 	})
 }
 
-// Listen implements Network.
-func (n tlsNetwork) Listen(address string) (engine.Acceptor, error) {
-	address, err := n.opts.TCP.own(address)
-	if err != nil {
-		return nil, err
-	}
+func (n tlsNetwork) listen(address string) (engine.Acceptor, error) {
 	config := n.opts.Source.ZooKeeperServer()
 	return engine.ListenTCPFor("other servers", address, func(c *net.TCPConn) (engine.Transport, error) {
 		n.opts.TCP.apply(c)
@@ -102,13 +98,12 @@ func (n tlsNetwork) Listen(address string) (engine.Acceptor, error) {
 	})
 }
 
-// Dial implements Network.
-func (n tlsNetwork) Dial(address string, timeout time.Duration, done func(engine.Transport, error)) {
+func (n tlsNetwork) dial(address, resolved string, timeout time.Duration, done func(engine.Transport, error)) {
 	if n.opts.DialPlain {
-		NewTCP(n.opts.TCP).Dial(address, timeout, done)
+		tcpNetwork{n.opts.TCP}.dial(address, resolved, timeout, done)
 		return
 	}
-	dialTCP(address, timeout, n.opts.TCP, func(ctx context.Context, c *net.TCPConn) (engine.Transport, error) {
+	dialTCP(address, resolved, timeout, n.opts.TCP, func(ctx context.Context, c *net.TCPConn) (engine.Transport, error) {
 		conn, err := n.greet(ctx, address, c)
 		if err != nil {
 			err = fmt.Errorf("TLS: %w", tlsWords(err))

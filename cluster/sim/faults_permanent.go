@@ -28,8 +28,8 @@ var permanentFaults = []permanentFault{
 	{name: "restart loop", apply: (*liveness).restartRepeatedly},
 	{name: "old copy", apply: (*liveness).returnWithOldCopy},
 	{name: "earlier ensemble", apply: (*liveness).returnFromEarlierEnsemble},
-	{name: "no DNS", apply: (*liveness).stopDNS, dns: true, pending: true},
-	{name: "slow DNS", apply: (*liveness).slowDNS, dns: true, pending: true},
+	{name: "no DNS", apply: (*liveness).stopDNS, dns: true},
+	{name: "slow DNS", apply: (*liveness).slowDNS, dns: true},
 }
 
 func (l *liveness) hangDisk(s *server) {

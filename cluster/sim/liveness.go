@@ -54,6 +54,7 @@ func (p *plan) syncTime() time.Duration { return time.Duration(p.syncLimit) * p.
 
 // runLiveness goes through the phases of a run in liveness mode.
 func (w *World) runLiveness(o *livenessOptions) {
+	w.resolves = true
 	l := &liveness{World: w, planted: o.bug, oldCopies: map[*server]medium{}}
 	defer func() {
 		for _, s := range w.servers {

@@ -202,7 +202,7 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 		Self: link.Identity{
 			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | nonce>>44,
 		},
-		Membership: s.configured, Reconfig: p.reconfig, Network: s.host, QuorumAcceptor: quorum, ElectionAcceptor: election,
+		Membership: s.configured, Reconfig: p.reconfig, Network: s.network(l), QuorumAcceptor: quorum, ElectionAcceptor: election,
 		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit,
 		CommitLogCount: p.commitLogCount, SnapshotFactor: p.snapshotFactor, ObserverLog: p.observerLog,
 		MaxSnapSyncs: p.syncsAtOnce, MaxDiffSyncs: p.syncsAtOnce,

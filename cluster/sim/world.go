@@ -31,6 +31,7 @@ type World struct {
 	clients    []*client
 	history    *history
 	operator   *operator // nil: the run has no operator actions
+	resolves   bool      // servers look up host names
 	liveness   *liveness // nil: the run has no permanent faults
 	clientView
 

@@ -206,7 +206,7 @@ func (a *learnerActor) dial(ctx actor.Context) {
 		return
 	}
 	a.spawnLink(ctx, link.New(a.env.Runtime, uint64(a.env.Self.ID), link.Dial{
-		Network: a.env.Network, Address: a.start.Leader.At(uint64(a.dialled)), Timeout: 500 * time.Millisecond, Owner: ctx.Self(),
+		Network: a.env.Network, Address: a.start.Leader.At(uint64(a.dialled)), Timeout: a.env.dialTimeout(), Owner: ctx.Self(),
 		Options: link.LearningOptions(), Gate: a.env.Self.Gate,
 		Hello: messages.Hello{
 			Protocol: messages.LinkProtocol, Purpose: messages.ForLearning, From: a.env.Self.ID, To: a.leader,

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -22,12 +23,16 @@ type Environment struct {
 	SnapshotFactor float64
 	// LeaderDial is how long a learner keeps trying to connect to an elected leader, which may not be listening yet.
 	LeaderDial time.Duration
+	// DialTimeout is how long one of those attempts may take. If it is 0, the timeout is 500 ms.
+	DialTimeout time.Duration
 	// ObserverLog specifies whether an observer keeps a transaction log.
 	ObserverLog bool
 }
 
 // now returns the monotonic time in milliseconds.
 func (e *Environment) now() int64 { return e.Runtime.Clock.MonoUs() / 1000 }
+
+func (e *Environment) dialTimeout() time.Duration { return cmp.Or(e.DialTimeout, 500*time.Millisecond) }
 
 // checkInterval is how often leaders and learners check their timeouts. It is short enough that a silent leader is replaced a fraction
 // of a second after syncLimit.

@@ -70,7 +70,8 @@ var (
 	plumbing      = filesOf("actors", "actors/engine", "actors/engine/metric", "actors/engine/timeline", "actors/stage", "actors/custom",
 		"actors/internal/family")
 	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/readahead", "actors/security/tlsconfig",
-		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay")
+		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay",
+		"actors/security/dns")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
 		"server/client/clienttest", "server/servertest", "cmd/internal/cmdtest")

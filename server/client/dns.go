@@ -13,8 +13,9 @@ import (
 const (
 	// lookupHeadStart is how long the client waits for the addresses of one server before it also looks up the next server.
 	lookupHeadStart = 100 * time.Millisecond
-	// minLookupTimeout gives a lookup time to succeed even if the session timeout is short. A slow lookup delays no other server.
-	minLookupTimeout = 2 * time.Second
+	// minLookupTimeout gives a lookup time to succeed even if the session timeout is short and two name servers are dead, each of which
+	// costs 5 s. A slow lookup delays no other server.
+	minLookupTimeout = 12 * time.Second
 )
 
 // target is one address of one of Options.Servers.

@@ -84,7 +84,7 @@ var ensembleTimingGroup = &keyGroup{
 			func(c *Config) any { return &c.Ensemble.NotificationMax }, "Maximum time in milliseconds that a server waits for votes during a "+
 				"leader election.").raise(1, "60000"),
 		keyMeasure("cnxTimeout", "5000", unitMillis, 1, func(c *Config) any { return &c.Ensemble.ConnectTimeout },
-			"Timeout in milliseconds for opening a connection to another member's election port.").means("500"),
+			"Timeout in milliseconds for opening a connection to another member's election port, or to the leader.").means("500"),
 		keyMeasure("quorumCnxnTimeoutMs", "-1", unitMillis, -1,
 			func(c *Config) any { return &c.Ensemble.QuorumConnTimeout },
 			"Read timeout in milliseconds for election connections. Values below 1500 are raised to 1500. If it is explicitly set to -1, the "+

@@ -102,13 +102,27 @@ func (c *Config) quorumAdmit(server sasl.Mechanism, hosts func() []string) func(
 func (c *Config) admitPrincipal(principal string, hosts []string) error {
 	name, _, _ := strings.Cut(principal, "@")
 	_, host, _ := strings.Cut(name, "/")
-	is := func(member string) bool {
-		return strings.EqualFold(host, member) || c.Kerberos.CanonicalDNS && strings.EqualFold(host, gssapi.CanonicalHost(member))
-	}
-	if host == "" || !slices.ContainsFunc(hosts, is) {
+	if host == "" || !c.isMemberHost(host, hosts) {
 		return fmt.Errorf("%w: the host of principal %s is not a member of the ensemble", sasl.ErrRefused, principal)
 	}
 	return nil
+}
+
+// isMemberHost reports whether host is one of the members' hosts or, with kerberos.canonicalizeHostNames, the canonical name of one. It
+// looks up all members concurrently, even after a match, so that their names are known if this server must dial them without DNS.
+func (c *Config) isMemberHost(host string, members []string) bool {
+	found := slices.ContainsFunc(members, func(member string) bool { return strings.EqualFold(host, member) })
+	if !c.Kerberos.CanonicalDNS {
+		return found
+	}
+	canonical := make(chan string, len(members))
+	for _, member := range members {
+		go func() { canonical <- gssapi.CanonicalHost(member) }()
+	}
+	for i := 0; i < len(members) && !found; i++ {
+		found = strings.EqualFold(host, <-canonical)
+	}
+	return found
 }
 
 // validateQuorumSASL checks that the settings let the servers connect to each other. An inconsistent setting is an error, but it is

@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/members"
@@ -176,7 +177,7 @@ func (c *Candidate) presence() (p Presence) {
 
 // query exchanges presences with the server at an election address.
 func (c *Candidate) query(ctx context.Context, address string) Sighting {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	t, own, challenge := token(c.Token), c.presence(), rand.Text()
 	response, err := ask[sealedPresence](ctx, c.Calls, address, callLook, sealedPresence{own, t.seal(kindQuery, challenge, own)})
@@ -194,18 +195,18 @@ func (c *Candidate) query(ctx context.Context, address string) Sighting {
 
 // queryHost queries all addresses of one host.
 func (c *Candidate) queryHost(ctx context.Context, host string) []Sighting {
-	ctx, cancel := context.WithTimeout(ctx, 3*queryTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, 3*queryTimeout)
 	defer cancel()
 	name, port, err := net.SplitHostPort(host)
 	if err != nil {
 		name, port = strings.Trim(host, "[]"), ""
 	}
-	addresses, err := net.DefaultResolver.LookupHost(ctx, name)
-	if err != nil {
-		var dns *net.DNSError
-		return []Sighting{{Host: host, Problem: err.Error(), Unresolved: errors.As(err, &dns) && dns.IsNotFound}}
+	// A name that no longer exists counts as unresolved despite its last known addresses, because its pod may have been removed.
+	found, failure := c.Calls.Lookup(ctx, name), new(net.DNSError)
+	if absent := errors.As(found.Err, &failure) && failure.IsNotFound; absent || len(found.Values) == 0 {
+		return []Sighting{{Host: host, Problem: found.Err.Error(), Unresolved: absent}}
 	}
-	own, _ := net.DefaultResolver.LookupHost(ctx, c.Line.Addresses[0].Host)
+	addresses, own := found.Values, c.Calls.Lookup(ctx, c.Line.Addresses[0].Host).Values
 	list := make([]Sighting, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
@@ -69,6 +70,7 @@ type Calls struct {
 	o        Options
 	root     *actor.RootContext
 	actor    atomic.Pointer[actor.PID]
+	names    atomic.Pointer[dns.Cache]
 	ctx      context.Context //nolint:containedctx // it bounds the handlers by the server's lifetime
 	stop     context.CancelFunc
 	mu       sync.RWMutex
@@ -215,6 +217,9 @@ func (c *Calls) dial(ctx context.Context, to link.Destination, m *messages.Call,
 	pid := c.actor.Load()
 	if pid == nil {
 		return nil, fmt.Errorf("cannot call %s yet: this server is still starting", peer)
+	}
+	if err := c.awaitName(ctx, to.Address); err != nil {
+		return nil, fmt.Errorf("%s: %w", peer, err)
 	}
 	s := newStream(ctx, peer)
 	s.called = true

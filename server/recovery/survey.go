@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -66,7 +67,7 @@ func queryAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addre
 func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
 	var others sync.WaitGroup
 	defer others.Wait()
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	var byClient, byAdmin *State
 	others.Go(func() { byClient = queryClientPort(ctx, a) })

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // DNS is a name server for one test. Its methods may be called on any goroutine.
@@ -14,6 +15,8 @@ type DNS struct {
 	conn  net.PacketConn
 	hosts sync.Map // the net.IP of each name, which ends with a dot
 	hung  atomic.Bool
+	code  atomic.Uint32
+	delay atomic.Int64
 }
 
 // NewDNS starts a name server that knows no names. It stops when the test ends.
@@ -35,6 +38,20 @@ func (d *DNS) Set(name, ip string) { d.hosts.Store(name+".", net.ParseIP(ip).To4
 // Hang makes the server ignore all queries, or respond to them again.
 func (d *DNS) Hang(hung bool) { d.hung.Store(hung) }
 
+// Response codes for Fail.
+const (
+	DNSWorking       = 0
+	DNSServerFailure = 2
+	DNSNoSuchName    = 3
+	DNSRefused       = 5
+)
+
+// Fail makes the server respond to all queries with an error code, until it is called with DNSWorking.
+func (d *DNS) Fail(code uint8) { d.code.Store(uint32(code)) }
+
+// Slow delays every response.
+func (d *DNS) Slow(delay time.Duration) { d.delay.Store(int64(delay)) }
+
 // Resolver returns a resolver that queries only this server.
 func (d *DNS) Resolver() *net.Resolver {
 	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -50,14 +67,14 @@ func (d *DNS) serve() {
 			return
 		}
 		if response := d.respond(query[:size]); response != nil && !d.hung.Load() {
-			_, _ = d.conn.WriteTo(response, from)
+			time.AfterFunc(time.Duration(d.delay.Load()), func() { _, _ = d.conn.WriteTo(response, from) })
 		}
 	}
 }
 
 // respond returns the response to a query in the format of RFC 1035, or nil if the query is truncated.
 func (d *DNS) respond(query []byte) []byte {
-	const headerSize, typeA, noSuchName = 12, 1, 3
+	const headerSize, typeA = 12, 1
 	name, end := "", headerSize
 	for ; end < len(query) && query[end] != 0; end += 1 + int(query[end]) {
 		name += string(query[end+1:min(end+1+int(query[end]), len(query))]) + "."
@@ -68,9 +85,12 @@ func (d *DNS) respond(query []byte) []byte {
 	response := append([]byte(nil), query[:end]...)
 	copy(response[2:], []byte{0x84, 0x80, 0, 1, 0, 0, 0, 0, 0, 0}) // an authoritative response with one question
 	known, _ := d.hosts.Load(name)
+	code := byte(d.code.Load())
 	switch ip, _ := known.(net.IP); {
+	case code != DNSWorking:
+		response[3] |= code
 	case ip == nil:
-		response[3] |= noSuchName
+		response[3] |= DNSNoSuchName
 	case binary.BigEndian.Uint16(query[end-4:]) == typeA:
 		response[7] = 1
 		response = append(append(response, 0xC0, headerSize, 0, typeA, 0, 1, 0, 0, 0, 0, 0, 4), ip...)

@@ -26,7 +26,7 @@
 //	Partition, Isolate, SlowLink   Faults                      Faults; needs Linux and root, or the test is skipped
 //	DropClients, LimitDisk         not supported               the same
 //	Member.Disk: Hang, Slow        Faults                      not supported
-//	DNS: Set, Hang                 Options.DNS                 not supported
+//	DNS: Set, Hang, Fail, Slow     Options.DNS                 not supported
 //
 // Kill also discards unsynced data if the data is in memory. A [Proxy] injects faults between a client and any server.
 package servertest

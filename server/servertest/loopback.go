@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
@@ -83,7 +84,11 @@ func (n *loopback) links(m *Member) link.Network {
 		return link.NewTCP(options)
 	}
 	n.update(func() { delete(n.disconnected, m) })
-	return proxiedLinks{link.NewTCP(options), n, m}
+	proxied := proxiedLinks{link.NewTCP(options), n, m}
+	if n.resolver == nil {
+		return proxied
+	}
+	return link.Resolving(proxied, engine.RealClock(), dns.Background(n.resolver.LookupHost))
 }
 
 func (n *loopback) disconnect(m *Member) { n.update(func() { n.disconnected[m] = true }) }

@@ -18,6 +18,7 @@ const reverseLookupTimeout = 3 * time.Second
 // checkServerHost checks that a server's certificate names the host that was dialed. If remote is not nil, the certificate may instead
 // name that address or, if the host is itself an address, one of its reverse DNS names.
 func (s *Source) checkServerHost(ctx context.Context, c *x509.Certificate, host string, remote net.Addr) error {
+	s.prefetchReverseNames()
 	if s.o.SkipHostname || s.names(c, host) {
 		return nil
 	}
@@ -40,6 +41,7 @@ func (s *Source) checkServerHost(ctx context.Context, c *x509.Certificate, host 
 
 // checkClientHost checks that a client's certificate names a known host or the source of the connection.
 func (s *Source) checkClientHost(ctx context.Context, chain []*x509.Certificate, remote net.Addr) error {
+	s.prefetchReverseNames()
 	if !s.o.CheckClient || len(chain) == 0 {
 		return nil // ClientAuth decides whether a certificate is required
 	}
@@ -68,7 +70,7 @@ func (s *Source) checkClientHost(ctx context.Context, chain []*x509.Certificate,
 func (s *Source) namesReverse(ctx context.Context, c *x509.Certificate, address string) (matches bool, found string) {
 	ctx, cancel := context.WithTimeout(ctx, reverseLookupTimeout)
 	defer cancel()
-	names, err := s.lookup(ctx, bareHost(address))
+	names, err := s.reverseNames(ctx, bareHost(address))
 	if err != nil {
 		return false, "reverse DNS lookup failed: " + err.Error()
 	}
@@ -88,15 +90,20 @@ func confirmedNames(ctx context.Context, r resolver, address string) (confirmed 
 	if len(names) == 0 {
 		return nil, err
 	}
+	complete := true
 	for _, name := range names {
-		if addresses, err := r.LookupIP(ctx, "ip", name); err == nil && slices.ContainsFunc(addresses, net.ParseIP(address).Equal) {
+		addresses, err := r.LookupIP(ctx, "ip", name)
+		if complete = complete && err == nil; err == nil && slices.ContainsFunc(addresses, net.ParseIP(address).Equal) {
 			confirmed = append(confirmed, name)
 		}
 	}
-	if len(confirmed) == 0 {
-		return nil, fmt.Errorf("%s does not resolve back to %s", strings.Join(names, ", "), address)
+	if len(confirmed) > 0 {
+		return confirmed, nil
 	}
-	return confirmed, nil
+	if err = fmt.Errorf("%s does not resolve back to %s", strings.Join(names, ", "), address); complete {
+		err = movedError{err}
+	}
+	return nil, err
 }
 
 // bareHost removes brackets, an IPv6 zone and a trailing dot.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 )
@@ -24,6 +25,7 @@ type Source struct {
 	lists   *watched[[]*revocation.List]
 	revoked *revocation.Checker
 	lookup  func(ctx context.Context, address string) ([]string, error)
+	reverse *dns.Cache                  // of lookup; nil unless the peers are members
 	omitted atomic.Pointer[func(error)] // see ReportOmitted
 }
 
@@ -32,6 +34,9 @@ func New(o Options) (s *Source, err error) {
 	s = &Source{o: o, lookup: func(ctx context.Context, address string) ([]string, error) {
 		return confirmedNames(ctx, net.DefaultResolver, address)
 	}}
+	if o.Members && o.ReverseLookup && !o.SkipHostname {
+		s.reverse = dns.NewCache(dns.Clock{}, dns.Background(s.lookupForCache))
+	}
 	if s.o.MinVersion, s.o.MaxVersion, err = fitVersions(o.MinVersion, o.MaxVersion, o.CipherSuites); err != nil {
 		return nil, err
 	}

@@ -40,6 +40,7 @@ func survey(ctx context.Context, conf *config.Config, access adminport.Options, 
 	if err != nil {
 		return nil, fmt.Errorf("recover: failed to start querying the members: %w", err)
 	}
+	calls.ShareNames(network)
 	calls.Connect(rt.System.Root, pid)
 	states := recovery.Survey(ctx, calls, adminPorts(conf, access), addresses)
 	_ = rt.System.Root.StopFuture(pid).Wait() // the remaining connections are no longer needed

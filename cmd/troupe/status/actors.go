@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/status"
 )
@@ -56,7 +57,7 @@ func (c *command) memberID(ctx context.Context) (string, error) {
 }
 
 func (c *command) fetchActors(ctx context.Context, member string) (*status.Actors, error) {
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	port, err := adminport.Find(ctx, c.port)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/status"
@@ -44,7 +45,7 @@ func (c *command) views(ctx context.Context) []status.View {
 	if err != nil || len(servers) < 2 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, viewTimeout)
 	defer cancel()
 	views, addresses := make([]status.View, len(servers)), make([][]string, len(servers))
 	var all sync.WaitGroup
@@ -84,9 +85,9 @@ func ownMode(r *status.Report) status.State {
 // resolve returns the IP addresses of a server, each with its port.
 func resolve(ctx context.Context, server string) (addresses []string) {
 	host, port, _ := net.SplitHostPort(server)
-	ips, _ := net.DefaultResolver.LookupHost(ctx, host) // a server that cannot be resolved does not respond either
+	ips, _ := net.DefaultResolver.LookupIPAddr(ctx, host) // a server that cannot be resolved does not respond either
 	for _, ip := range ips {
-		addresses = append(addresses, net.JoinHostPort(ip, port))
+		addresses = append(addresses, net.JoinHostPort(ip.String(), port))
 	}
 	return addresses
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/mattn/go-isatty"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/status"
@@ -138,7 +139,7 @@ func exit(r *status.Report) error {
 }
 
 func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	port, err := adminport.Find(ctx, o)
 	if err != nil {

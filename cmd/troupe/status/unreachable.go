@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -96,7 +97,7 @@ func (c *command) probeClientPorts(ctx context.Context) []probeResult {
 }
 
 func probeClientPort(ctx context.Context, server string) probeResult {
-	ctx, cancel := context.WithTimeout(ctx, fourLetterTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, fourLetterTimeout)
 	defer cancel()
 	text, err := client.FourLetterWord(ctx, server, "srvr")
 	if err != nil {

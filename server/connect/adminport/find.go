@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 )
@@ -131,7 +132,7 @@ func findDefault(ctx context.Context, c *http.Client, servers []string, anyEnsem
 
 // first tries all servers concurrently and returns the first port that is found, or nil and the error for each server.
 func first(ctx context.Context, servers []string, try func(context.Context, string) (*Port, error)) (*Port, []error) {
-	ctx, cancel := context.WithTimeout(ctx, findTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, findTimeout)
 	defer cancel()
 	errs := make([]error, len(servers))
 	found := make(chan *Port, len(servers))

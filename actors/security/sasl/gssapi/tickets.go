@@ -101,10 +101,11 @@ func (t *tickets) find(service types.PrincipalName, realm string) (*ticket, erro
 		return found, nil
 	}
 	var kdc *client.Client
+	conf := withKDCAddresses(t.conf, kdcHosts, owner.realm, realm)
 	if name := owner.name.PrincipalNameString(); t.keys != nil {
-		kdc = client.NewWithKeytab(name, owner.realm, t.keys.load(), t.conf, client.DisablePAFXFAST(true))
+		kdc = client.NewWithKeytab(name, owner.realm, t.keys.load(), conf, client.DisablePAFXFAST(true))
 	} else {
-		kdc = client.NewWithPassword(name, owner.realm, "", t.conf)
+		kdc = client.NewWithPassword(name, owner.realm, "", conf)
 	}
 	defer kdc.Destroy()
 	grant, err := t.login(kdc, owner)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/takeover"
@@ -159,7 +160,7 @@ func (c *command) checkStandalone(ctx context.Context, out io.Writer) (bool, err
 	if c.zookeeper == "" || strings.Contains(c.zookeeper, ",") {
 		return false, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	s := probe(ctx, c.zookeeper)
 	if s.Mode != "standalone" {

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -108,7 +109,7 @@ func (m *migration) probeAll(ctx context.Context, of []zkMember, timeout time.Du
 // settingsOf returns the numeric settings in a member's reply to the four-letter word conf, which ZooKeeper rejects unless it is
 // whitelisted.
 func settingsOf(ctx context.Context, address string) map[string]int64 {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	text, _ := client.FourLetterWord(ctx, address, "conf") // an error leaves the result empty, which the caller handles
 	all := map[string]int64{}

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect"
@@ -118,7 +119,7 @@ func (env *Env) adminOf(ctx context.Context, server string) (admin, error) {
 	var conf struct {
 		ClientPort int `json:"client_port"`
 	}
-	probeCtx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
+	probeCtx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
 	defer cancel()
 	if err := found.ask(probeCtx, http.MethodGet, "configuration", nil, &conf); err != nil {
 		return admin{}, err

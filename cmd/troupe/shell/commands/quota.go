@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -66,7 +67,7 @@ func (env *Env) warnUnenforced(ctx context.Context) {
 	const key = "enforceQuota"
 	text := "hard limits are enforced only by servers that have " + key + "=true"
 	if env.Admin != "" {
-		ctx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
+		ctx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
 		defer cancel()
 		settings := map[string]any{}
 		server, err := env.findAdmin(ctx, false)

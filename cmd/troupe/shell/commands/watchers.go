@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+
+	"github.com/troupekeeper/troupe/actors/security/dns"
 )
 
 // watchesOf returns the number of watches, from all clients, that cover a node. This requires an admin server. It returns nil if no
@@ -13,7 +15,7 @@ func (env *Env) watchesOf(ctx context.Context, place string) *int {
 	if env.Admin == "" || name != "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, adminProbeTimeout)
+	ctx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
 	defer cancel()
 	server, err := env.findAdmin(ctx, false)
 	if err != nil {

@@ -1,0 +1,103 @@
+package e2e_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+func createAt(t *testing.T, m *servertest.Member, path string) {
+	t.Helper()
+	if _, err := m.Connect().Create(servertest.Context(t), path, nil, client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Every member becomes leader once, so followers must reach members whose names they have never dialed.
+func TestLeaderChangesWithoutDNS(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(*servertest.DNS){
+		"server failure": func(d *servertest.DNS) { d.Fail(servertest.DNSServerFailure) },
+		"refused":        func(d *servertest.DNS) { d.Fail(servertest.DNSRefused) },
+		"no such name":   func(d *servertest.DNS) { d.Fail(servertest.DNSNoSuchName) },
+		"hanging":        func(d *servertest.DNS) { d.Hang(true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dns, boards := servertest.NewDNS(t), map[int]*cluster.StatusBoard{}
+			e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Faults: true, Change: func(m *servertest.Member, o *server.Options) {
+				o.Tune = func(c *cluster.Options) { boards[m.ID] = c.Board }
+			}})
+			fault(dns)
+			for _, m := range e.Members {
+				makeLeader(t, e, m)
+				e.AwaitServing()
+			}
+			servertest.Eventually(t, "calls reach all members", func() bool {
+				return e.Members[0].HTTP(http.MethodGet, "/safe-to-stop", "").Status == http.StatusOK
+			})
+			e.Leader().Kill()
+			e.AwaitServing()
+			createAt(t, e.Follower(), "/a")
+			if name != "hanging" { // the resolver takes many seconds to give up
+				servertest.Eventually(t, "server 1 reports that it uses a cached address", func() bool {
+					unresolved := boards[1].UnresolvedNames()
+					return len(unresolved) > 0 && len(unresolved[0].Cached) == 1 && strings.Contains(unresolved[0].Problem, unresolved[0].Host)
+				})
+			}
+		})
+	}
+}
+
+func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
+	t.Parallel()
+	dns := servertest.NewDNS(t)
+	dns.Slow(700 * time.Millisecond)
+	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns})
+	moved := e.Leader()
+	moved.Stop()
+	e.AwaitServing()
+	dns.Set(moved.HostName(), "127.0.0.3")
+	moved.Start()
+	e.AwaitServing()
+	makeLeader(t, e, moved)
+	e.AwaitServing()
+	createAt(t, e.Follower(), "/a")
+}
+
+// A member's name disappears, and a server of another ensemble with the same id takes over its address.
+func TestLastKnownAddressBelongsToAnotherEnsemble(t *testing.T) {
+	t.Parallel()
+	dns := servertest.NewDNS(t)
+	var board *cluster.StatusBoard
+	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Change: func(m *servertest.Member, o *server.Options) {
+		if m.ID == 3 {
+			o.Tune = func(c *cluster.Options) { board = c.Board }
+		}
+	}})
+	gone := e.Members[0]
+	createAt(t, gone, "/ours")
+	gone.Stop()
+	dns.Set(gone.HostName(), "")
+	servertest.Eventually(t, "server 3 uses the last known address", func() bool {
+		unresolved := board.UnresolvedNames()
+		return len(unresolved) == 1 && len(unresolved[0].Cached) == 1
+	})
+
+	other := servertest.New(t, servertest.Options{Voters: 2})
+	for _, m := range other.Members {
+		line, _, _ := strings.Cut(strings.Replace(gone.ServerLine(), gone.HostName(), "127.0.0.1", 1), ";")
+		m.Set(line + ";" + other.Members[0].Address())
+	}
+	other.StartAll()
+	servertest.Eventually(t, "server 3 forgets the address", func() bool { return len(board.UnresolvedNames()[0].Cached) == 0 })
+	e.AwaitServing()
+	createAt(t, e.Follower(), "/later")
+	createAt(t, other.Members[0], "/ours") // fails if the data of the ensembles has been mixed
+}
