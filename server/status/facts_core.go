@@ -34,6 +34,9 @@ func CoreFacts(env *command.Environment) *Facts {
 	for _, r := range env.Refusals() {
 		f.Refusals = append(f.Refusals, Refusal{Server: r.Server, EnsembleID: idText(r.Ensemble), Reason: r.Reason})
 	}
+	for _, n := range env.Board.UnresolvedNames() {
+		f.Unresolved = append(f.Unresolved, UnresolvedName{Server: n.Server, Host: n.Host, Cached: len(n.Cached) > 0})
+	}
 	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
 	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) {
 		f.Outage = &Outage{
