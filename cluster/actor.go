@@ -55,7 +55,7 @@ type peerActor struct {
 	restore  *restore // the restore in progress, or nil
 	follower follower
 
-	diskMonitor *actor.PID
+	diskMonitor, stallGuard *actor.PID
 }
 
 // Receive implements actor.Actor. It handles the messages that mean the same in every state and passes the rest to the current state.
@@ -73,6 +73,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.heardOfMembers(ctx, m)
 	case election.PassedOver, election.LeaderGone, election.LeaderPlace:
 		a.aboutLeader(ctx, m)
+	case election.Withdrawn:
+		a.withdrawn(ctx)
 	case serverMet:
 		a.serverMet(ctx, m)
 	case retryRoster, retryListening, refreshNames, ownNameResolved, spaceCheck, followCheck:

@@ -112,10 +112,13 @@ func (a *peerActor) startListening(ctx actor.Context) (err error) {
 		Contact: func(id messages.ServerID, up bool) {
 			a.m.Board.PutContact(id, Contact{Up: up, AtMs: a.m.rt.Clock.WallMs()})
 		},
+		Elsewhere:   func(id messages.ServerID) { a.m.Board.otherLeader.Store(uint32(id)) },
+		Withdrawing: func() { a.m.Board.withdrawn.Store(true) },
 	}), "election")
 	if err != nil {
 		return err
 	}
+	ctx.Send(a.stallGuard, electionStarted{a.election})
 	a.listeners = []*peerPort{
 		{name: "electionlistener", target: link.SetTarget{Purpose: messages.ForElection, Target: a.election},
 			port: func(at messages.MemberAddress) int { return at.ElectionPort }},
@@ -156,14 +159,18 @@ func (a *peerActor) holdClients(ctx actor.Context, reason string) {
 }
 
 func (a *peerActor) rejectClients(ctx actor.Context, reason, rejection string) {
-	o := a.m.Actors.Conn
+	a.m.rejectClients(ctx, reason, rejection)
+}
+
+func (m *member) rejectClients(ctx actor.Context, reason, rejection string) {
+	o := m.Actors.Conn
 	o.RejectReason = rejection
-	links := stage.Links{Commands: a.m.Commands, LastZxid: func() messages.Zxid { return 0 }}
-	for _, l := range a.m.Listeners {
+	links := stage.Links{Commands: m.Commands, LastZxid: func() messages.Zxid { return 0 }}
+	for _, l := range m.Listeners {
 		if reason != "" {
 			ctx.Send(l, connection.Hold{Reason: reason})
 		}
-		ctx.Send(l, connection.Serve{Links: links, Options: o, Auth: a.m.Auth})
+		ctx.Send(l, connection.Serve{Links: links, Options: o, Auth: m.Auth})
 	}
 }
 
@@ -172,7 +179,7 @@ func (a *peerActor) become(state messages.ServerState, leader messages.ServerID)
 	if s := &a.status; s.State != state || s.SinceUs == 0 {
 		s.State, s.SinceUs, s.Candidacy = state, a.m.rt.Clock.MonoUs(), nil
 	}
-	a.status.Leader = leader
+	a.status.Leader, a.status.Lagging = leader, false
 }
 
 // show publishes what this server is doing, for commands and metrics.

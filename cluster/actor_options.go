@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -84,7 +85,9 @@ type Options struct {
 	Board         *StatusBoard // what commands and metrics read
 	Progress      func(persistence.Progress)
 	Ready         func()
-	Failed        func(error)
+	// Lagging, if not nil, is called when a pipeline runs without serving clients because its data is too old. It is for the simulation.
+	Lagging func(*actors.View)
+	Failed  func(error)
 }
 
 // MembershipFiles are configuration files that name the members. What goes wrong with them costs the files, not the membership.

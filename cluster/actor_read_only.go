@@ -45,6 +45,10 @@ type readOnly struct {
 
 // serveReads lets clients in that are content with reads.
 func (a *peerActor) serveReads(ctx actor.Context, disk *persistence.Recovered) {
+	if a.m.rt.DiskStall().Stalled { // this server would not notice the next leader
+		a.armReadOnly(ctx)
+		return
+	}
 	a.generation++
 	shared := tree.NewShared(disk.Tree)
 	base := stage.Env{

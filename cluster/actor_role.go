@@ -86,6 +86,7 @@ func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
 	if r.pid, err = ctx.SpawnNamed(props, "leader-"+strconv.Itoa(r.generation)); err != nil {
 		return err
 	}
+	ctx.Send(r.stallGuard, leaderStarted{r.pid})
 	r.admitLearners(ctx, r.pid)
 	return nil
 }
@@ -102,6 +103,7 @@ func (r *role) learn(ctx actor.Context, from zab.LearnerStart) (err error) {
 		}
 		from.Config, from.Proposed = r.members.Current().Version, r.members.Proposed().Version
 	}
+	from.Linked = r.linked
 	props := zab.NewLearnerActor(r.env, ctx.Self(), r.generation, r.status.State == messages.Observing, from)
 	r.pid, err = ctx.SpawnNamed(props, "learner-"+strconv.Itoa(r.generation))
 	return err
@@ -166,7 +168,7 @@ func (r *role) leaderActive(ctx actor.Context, m *zab.LeaderActive) stage.Links 
 // learnerActive records the epoch and membership that this server has received from its leader. The result keeps is false if that
 // membership assigns this server a different role than the one it is running.
 func (r *role) learnerActive(ctx actor.Context, m *zab.LearnerActive) (links stage.Links, keeps bool) {
-	r.epochs = epochs{accepted: m.Epoch, current: m.Epoch}
+	r.epochs, r.status.Lagging = epochs{accepted: m.Epoch, current: m.Epoch}, m.Lagging
 	r.membersUnsent = r.members.LeaderFound() || r.membersUnsent
 	r.inEffect(ctx, m.Committed)
 	r.noteEarlierLeader(m.Epoch)

@@ -42,15 +42,19 @@ type serving struct {
 func (s *serving) established(ctx actor.Context, admit func()) {
 	s.state = s
 	ctx.Send(s.pid, zab.PipelineReady{Links: s.pipeline.Links})
-	admit()
-	s.view.Store(&actors.View{Links: s.pipeline.Links, Role: s.base.Role, Tree: s.base.Tree, Generation: s.generation})
-	s.log.Info().Stringer("role", s.base.Role).Uint32("epoch", s.base.Epoch).Stringer("zxid", s.base.Tree.LastZxid()).
-		Int64("ms", s.m.now()-s.lookedAt).Msg("serving")
+	if s.status.Lagging {
+		s.setLagging(ctx, true)
+	} else {
+		admit()
+		s.view.Store(s.newView())
+		s.log.Info().Stringer("role", s.base.Role).Uint32("epoch", s.base.Epoch).Stringer("zxid", s.base.Tree.LastZxid()).
+			Int64("ms", s.m.now()-s.lookedAt).Msg("serving")
+	}
 	s.measureAvailable()
 	s.show()
 	s.settled(ctx)
 	s.restored()
-	if s.m.Ready != nil {
+	if s.m.Ready != nil && !s.status.Lagging {
 		s.m.Ready()
 	}
 }
@@ -103,6 +107,8 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 			return
 		}
 		s.leaderElsewhere(ctx, m)
+	case *zab.LearnerLags:
+		s.setLagging(ctx, m.Lagging)
 	case leaderReplaced:
 		s.leave(ctx, m.reason(), false)
 	default:

@@ -73,6 +73,8 @@ func generationOf(msg any) (generation int, ok bool) {
 		return m.Generation, true
 	case *zab.LearnerActive:
 		return m.Generation, true
+	case *zab.LearnerLags:
+		return m.Generation, true
 	case *zab.RoleEnded:
 		return m.Generation, true
 	case *zab.LeadershipTransferred:
@@ -115,9 +117,9 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
 		// The role is ending, so these messages get no reply. Without a reply, the role's actor sends no acknowledgment to other servers.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
-		treeDiffers, takeOverRejected, *zab.TreeDiffers, *zab.SaveFeatures:
+		treeDiffers, takeOverRejected, *zab.TreeDiffers, *zab.SaveFeatures, *zab.LearnerLags:
 		// The role has already ended.
-	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
+	case stage.Quiet, transferTimeout, transferLags, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
 		// These messages do not concern a child of this state, and this state has no log to close.

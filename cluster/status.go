@@ -23,6 +23,7 @@ type PeerStatus struct {
 	Looking   int64               // how many have begun
 	SinceUs   int64               // when the state began, monotonic microseconds
 	ReadOnly  bool                // it looks, and serves reads meanwhile
+	Lagging   bool                // it follows a leader, but serves no clients because its data is more than syncLimit old
 	Alone     bool                // it is the only member, and was a server that runs alone before it began to follow a ZooKeeper
 	Candidacy *Candidacy          // of the present search; nil: none has begun, or it is over
 
@@ -50,6 +51,8 @@ type Status struct {
 	PeerStatus
 	zab.LeaderStatus
 	Phase zab.Phase
+	// OtherLeader is a server that a quorum has followed since this server's last role began, and that is not its leader; 0 if none is known.
+	OtherLeader messages.ServerID
 	// Following is how this server follows a ZooKeeper ensemble; nil: it doesn't, or no longer does.
 	Following *zookeeper.Status
 }
@@ -63,6 +66,9 @@ type StatusBoard struct {
 	contacts atomic.Pointer[map[messages.ServerID]Contact]
 	refusals atomic.Pointer[[]Refusal]
 	names    atomic.Pointer[dns.Cache]
+	// The election writes these two, because the peer may be blocked on the disk.
+	withdrawn   atomic.Bool // the role has ended for other servers, and the peer has not noticed yet
+	otherLeader atomic.Uint32
 	// Following is for the actor that follows a ZooKeeper ensemble; nil in it: nobody does.
 	Following atomic.Pointer[zookeeper.Status]
 }
@@ -95,6 +101,9 @@ func (b *StatusBoard) Contact(id messages.ServerID) (c Contact, ok bool) {
 // state the role begins at discovery, and what an earlier leader has put up comes down.
 func (b *StatusBoard) PutPeer(s PeerStatus) {
 	if old := b.peer.Load(); old == nil || old.State != s.State {
+		if s.State != messages.Looking {
+			b.otherLeader.Store(0)
+		}
 		b.leader.Store(nil)
 		b.PutPhase(zab.PhaseDiscovery)
 	}
@@ -111,6 +120,9 @@ func (b *StatusBoard) PutPhase(p zab.Phase) { b.phase.Store(uint32(p)) }
 func (b *StatusBoard) Status() (s Status) {
 	if p := b.peer.Load(); p != nil {
 		s.PeerStatus = *p
+	}
+	if s.OtherLeader = messages.ServerID(b.otherLeader.Load()); b.withdrawn.Load() {
+		s.State, s.Leader, s.Epoch, s.ReadOnly, s.Lagging = messages.Looking, 0, 0, false, false
 	}
 	if s.State != messages.Looking {
 		s.Phase = zab.Phase(b.phase.Load())

@@ -21,3 +21,20 @@ func (s *Server) monitorStandaloneDisk() (err error) {
 	}.Start(s.runtime)
 	return err
 }
+
+// stalledStopTimeout is how long Stop waits for the role if the disk is already stalled.
+const stalledStopTimeout = time.Second
+
+// stopRole stops the role, and reports whether it has abandoned a disk operation. Every acknowledged write is already durable.
+func (s *Server) stopRole() (abandoned bool) {
+	if s.role == nil {
+		return false
+	}
+	timeout := stopPatience
+	if stall := s.runtime.DiskStall(); stall.Stalled || stall.BackgroundStalled {
+		timeout = stalledStopTimeout
+	}
+	stopped := s.stopActorWithin(s.role, timeout)
+	stall := s.runtime.DiskStall()
+	return !stopped && stall.Age+stall.BackgroundAge > 0
+}

@@ -265,31 +265,39 @@ func (s *Server) Serving() (role stage.Role, ok bool) {
 const transferPoll = 2 * time.Millisecond
 
 // MoveLeader transfers leadership, while this server has it, to another voter; 0: to the one that is furthest. It returns
-// when this server follows that one. Clients stay connected and no request fails.
+// when this server follows that one. Clients stay connected and no request fails. If this server's disk is too slow to take part, its own
+// clients are disconnected, and MoveLeader returns when a quorum follows the successor.
 func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
 	begun := make(chan error, 1)
 	s.runtime.System.Root.Send(s.role, zab.TransferLeadership{To: to, Done: func(err error) { begun <- err }})
-	select {
-	case err := <-begun:
-		if err != nil {
-			return err
-		}
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 	poll := time.NewTicker(transferPoll)
 	defer poll.Stop()
+	accepted, deadline := false, s.o.Clock.MonoUs()+zab.TransferLimit.Microseconds()
 	for {
 		st := s.board.Status()
-		if st.Phase == zab.PhaseBroadcast && st.State != messages.Looking && st.State != messages.Leading && (to == 0 || st.Leader == to) {
+		leader := st.OtherLeader
+		follows := st.Phase == zab.PhaseBroadcast && st.State != messages.Looking && st.State != messages.Leading
+		if follows {
+			leader = st.Leader
+		}
+		if leader != 0 && (to == 0 || leader == to) && (accepted && follows || s.o.Clock.MonoUs() > deadline && s.leftBehind(st)) {
 			return nil
 		}
 		select {
+		case err := <-begun:
+			if accepted = err == nil; !accepted {
+				return err
+			}
 		case <-poll.C:
 		case <-ctx.Done():
 			return fmt.Errorf("timed out waiting for the successor to become leader: %w", ctx.Err())
 		}
 	}
+}
+
+// leftBehind reports whether this server is not going to follow a successor soon.
+func (s *Server) leftBehind(st cluster.Status) bool {
+	return st.State == messages.Looking || s.runtime.DiskStall().Age > 0
 }
 
 // transferPatience is how long a server that stops may take to transfer its leadership.

@@ -27,7 +27,7 @@ func (s *Server) stop() {
 	if s.listener == nil && s.client != nil {
 		s.client.Close()
 	}
-	s.stopActor(s.role)
+	abandoned := s.stopRole()
 	s.stopActor(s.diskMonitor)
 	s.ports.close()
 	s.stopActor(s.commands)
@@ -37,7 +37,8 @@ func (s *Server) stop() {
 	if s.runtime != nil {
 		s.runtime.System.Shutdown()
 	}
-	if s.store != nil {
+	// During a stall a write may still complete, so the directory stays locked until the process exits.
+	if s.store != nil && !abandoned {
 		if err := s.store.Close(); err != nil {
 			s.log.Warn().Err(err).Msg("failed to unlock the data directory")
 		}
@@ -45,9 +46,12 @@ func (s *Server) stop() {
 }
 
 // stopActor stops an actor with its children and waits until all of them are gone.
-func (s *Server) stopActor(pid *actor.PID) {
+func (s *Server) stopActor(pid *actor.PID) { s.stopActorWithin(pid, stopPatience) }
+
+// stopActorWithin is like stopActor, and reports whether the actor has stopped in time.
+func (s *Server) stopActorWithin(pid *actor.PID, timeout time.Duration) bool {
 	if pid == nil {
-		return
+		return true
 	}
 	gone := make(chan struct{})
 	watcher := s.runtime.System.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -62,9 +66,11 @@ func (s *Server) stopActor(pid *actor.PID) {
 	}))
 	select {
 	case <-gone:
-	case <-time.After(stopPatience):
-		s.log.Warn().Str("actor", pid.Id).Dur("after", stopPatience).Msg("an actor did not stop in time and was abandoned")
+		return true
+	case <-time.After(timeout):
+		s.log.Warn().Str("actor", pid.Id).Dur("after", timeout).Msg("an actor did not stop in time and was abandoned")
 		s.runtime.System.Root.Stop(watcher)
+		return false
 	}
 }
 

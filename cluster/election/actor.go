@@ -23,6 +23,10 @@ type ActorOptions struct {
 	Spawn func(m link.Destination, election *actor.PID) *actor.Props
 	// Contact hears when the link to a server comes up, and when it is lost; nil: nobody does.
 	Contact func(id messages.ServerID, up bool)
+	// Elsewhere, if not nil, is called for each LeaderElsewhere, which a blocked peer actor cannot publish.
+	Elsewhere func(leader messages.ServerID)
+	// Withdrawing, if not nil, is called before each Withdrawn, for the same reason.
+	Withdrawing func()
 }
 
 // respawnPause is how long a member goes without an electionpeer when that has failed: one that fails at once each
@@ -98,6 +102,8 @@ func (a *electionActor) Receive(ctx actor.Context) {
 		a.do(ctx, a.core.Settled(m.State, m.Leader, m.Epoch, m.Zxid))
 	case Designate:
 		a.core.Designate(m.ID)
+	case DiskStalled:
+		a.do(ctx, a.core.setStalled(m.Stalled, a.now()))
 	case SetMembers:
 		a.setMembers(ctx, m)
 	case electionWake:
@@ -166,6 +172,12 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 			ctx.Send(l.pid, s.Notification)
 		}
 	}
+	if out.withdrawn {
+		if a.o.Withdrawing != nil {
+			a.o.Withdrawing()
+		}
+		ctx.Send(a.o.Peer, Withdrawn{})
+	}
 	if out.Newer != nil {
 		ctx.Send(a.o.Peer, *out.Newer)
 	}
@@ -188,6 +200,9 @@ func (a *electionActor) do(ctx actor.Context, out Output) {
 		ctx.Send(a.o.Peer, *out.Mixed)
 	}
 	if out.Elsewhere != nil {
+		if a.o.Elsewhere != nil {
+			a.o.Elsewhere(out.Elsewhere.Leader)
+		}
 		ctx.Send(a.o.Peer, *out.Elsewhere)
 	}
 	if a.timer != nil {

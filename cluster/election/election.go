@@ -77,6 +77,8 @@ type Election struct {
 
 	awaited messages.ServerID // see Start.AwaitFollower
 
+	stalled, awaitsStart bool // see withdraw.go
+
 	bootstrap    bool  // see Start.Bootstrap
 	abstains     bool  // see Start.Abstain
 	patienceMs   int64 // see Start.PatienceMs
@@ -119,6 +121,7 @@ type Output struct {
 
 	gone       *LeaderGone
 	passedOver []messages.ServerID // with Elected, if this server leads
+	withdrawn  bool
 }
 
 // Send is a notification for one server.
@@ -144,7 +147,7 @@ func New(o Options) *Election {
 
 // Start begins an election. vote.Epoch and vote.Zxid are what this server has on disk. now is monotonic ms, here and below.
 func (e *Election) Start(vote messages.Vote, now int64) Output {
-	vote.Leader = e.o.Self
+	vote.Leader, e.awaitsStart = e.o.Self, false
 	e.looking, e.own, e.reported, e.reportedMembers, e.mixed = true, vote, 0, nil, false
 	e.lateVoteUntil = 0
 	e.reviewTerm(now)
@@ -190,6 +193,9 @@ func (e *Election) stale(n *messages.Notification) bool {
 func (e *Election) Settled(state messages.ServerState, leader messages.ServerID, epoch uint32, zxid messages.Zxid) Output {
 	if state == messages.Looking {
 		panic("election: Settled called with the state Looking")
+	}
+	if e.withdrawn() {
+		return e.flush()
 	}
 	round := e.round
 	if e.notification != nil && !e.looking && e.notification.Vote.Leader == leader {

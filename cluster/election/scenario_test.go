@@ -111,6 +111,10 @@ func (s *electionScene) play(t *testing.T, d *datadriven.TestData) {
 		for _, id := range scanIDs(t, d) {
 			s.nodes[id].hung = true
 		}
+	case "stall", "unstall":
+		for _, id := range scanIDs(t, d) {
+			s.apply(s.nodes[id], s.nodes[id].core.setStalled(d.Cmd == "stall", s.now))
+		}
 	case "establish":
 		s.establish(t, d)
 	case "cut", "heal":

@@ -37,6 +37,10 @@ func (e *Election) update(now int64, changed bool) {
 		e.resendAt = now + e.resendWait
 		e.broadcast()
 	}
+	if e.withdrawn() {
+		e.observeLeader()
+		return
+	}
 	e.hearOfMembers()
 	if e.awaitsFollower() || e.waitForMembers(now) {
 		e.finalizeAt = 0
@@ -300,7 +304,7 @@ func (e *Election) counts(id messages.ServerID, n *messages.Notification) bool {
 }
 
 // votes tells whether this server casts a vote.
-func (e *Election) votes() bool { return e.isVoter(e.o.Self) && !e.abstains }
+func (e *Election) votes() bool { return e.isVoter(e.o.Self) && !e.abstains && !e.withdrawn() }
 
 // casts is like votes, but is false while this server passes over itself.
 func (e *Election) casts() bool { return e.votes() && !e.suspicion.passesOver(e.o.Self) }

@@ -89,6 +89,15 @@ func (w *World) looked(s *server) {
 	}
 }
 
+// lagging is called when a pipeline runs without serving clients. Its tree is checked like any other.
+func (w *World) lagging(s *server, view *actors.View) {
+	w.stats.add("lagged")
+	if l := s.life; l.tree != view.Tree {
+		l.tree, l.epoch = view.Tree, l.board.Status().Epoch
+		w.established(s, view, l.epoch, false)
+	}
+}
+
 // established checks what a server begins a role with. A leader's history is the history so far: all that was ever applied
 // in earlier epochs, and what it has beyond that is committed now. A learner's is a part of it.
 func (w *World) established(s *server, view *actors.View, epoch uint32, kept bool) {

@@ -16,7 +16,7 @@ type permanentFault struct {
 }
 
 var permanentFaults = []permanentFault{
-	{name: "hung disk", apply: (*liveness).hangDisk, pending: true},
+	{name: "hung disk", apply: (*liveness).hangDisk},
 	{name: "slow disk", apply: (*liveness).slowDisk, pending: true},
 	{name: "slow link", apply: (*liveness).slowLink, pending: true},
 	{name: "one-way link", apply: (*liveness).oneWayLink, pending: true},

@@ -208,7 +208,7 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 		MaxSnapSyncs: p.syncsAtOnce, MaxDiffSyncs: p.syncsAtOnce,
 		ReadOnlyMode: p.readOnly, LeaderRefuses: p.leaderRefuses, LastCounter: p.lastCounter,
 		Actors: &l.options, Auth: reg, Store: l.store, Listeners: []*actor.PID{l.listener, s.admission(l)}, Board: l.board,
-		Failed: func(err error) { s.mustEnd(l, err) },
+		Failed: func(err error) { s.mustEnd(l, err) }, Lagging: func(view *actors.View) { s.w.lagging(s, view) },
 	}
 	if op := s.w.operator; op != nil {
 		if o.SeekVote = p.joins; !p.joins { // with --join a server has waited for the others before it became a member

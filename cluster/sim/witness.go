@@ -78,7 +78,7 @@ func (a *recorder) check(msg any, given []messages.Delivery) {
 		if given != nil {
 			w.applied(a.s, given)
 		}
-	case engine.StandaloneActor:
+	case engine.StandaloneActor, "stallguard":
 		w.looked(a.s)
 	case engine.PeerActor:
 		if m, ok := msg.(*zab.Finished); ok {

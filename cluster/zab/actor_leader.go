@@ -130,9 +130,11 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case TransferOver:
 		a.core.TransferOver()
 	case *messages.DiskSpace:
-		if m.Full {
+		if a.core.stall.full = m.Full; m.Full {
 			a.core.DiskFull(now)
 		}
+	case DiskStalled:
+		a.diskStalled(ctx, m)
 	case TransferLeadership:
 		a.transferLeadership(m, now)
 	case ConfirmLeadership:
@@ -158,11 +160,12 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
 	a.core.passedOver = s.PassedOver
+	a.core.stall.resignations = a.recentResignations(now).count
 	a.look(ctx, now)
 }
 
 func (a *leaderActor) look(ctx actor.Context, now int64) {
-	a.core.Tick(now)
+	a.tick(now)
 	a.core.compareDigests(now)
 	a.core.maintainFeatures()
 	a.publishStatus()
@@ -188,6 +191,7 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 	case *messages.EpochAck:
 		a.core.EpochAck(w.server, m, now)
 	case *messages.NewLeaderAck:
+		a.core.dropIfOutdated(w.server)
 		a.core.NewLeaderAck(w.server, m, now)
 	case *messages.RosterAck:
 		a.core.rosterSaved(w.server, m, now)

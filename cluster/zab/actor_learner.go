@@ -28,6 +28,8 @@ type (
 		Link       *actor.PID
 		// Committed is the change of members in its history that the leader was not sure of; Version 0: there is none.
 		Committed messages.Membership
+		// Lagging is true if the data is already too old to serve. LearnerLags reports when that changes.
+		Lagging bool
 	}
 )
 
@@ -74,6 +76,7 @@ type learnerActor struct {
 	timer        engine.Timer
 	over         bool
 	diskFull     bool
+	age          dataAge
 
 	syncedInMemory bool // it has acknowledged a history that is not on its disk
 
@@ -100,6 +103,8 @@ type LearnerStart struct {
 	// ZooKeeper makes the actor that stands for the leader of a ZooKeeper ensemble, instead of a link; nil: one of this server's own
 	// ensemble leads. It is called before the learner changes State.
 	ZooKeeper func(owner *actor.PID) *actor.Props
+	// Linked, if not nil, is called with the link to the leader, so that the link can be closed while the learner is blocked on the disk.
+	Linked func(link *actor.PID)
 }
 
 // NewLearnerActor makes the props of the learner. generation is that of the role: it stands in all that the peer is told.
@@ -224,6 +229,10 @@ func (a *learnerActor) spawnLink(ctx actor.Context, props *actor.Props) {
 func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 	a.link, a.digests.expected = m.Link, m.Credentials != nil
 	a.heard, a.pongMoved = a.env.now(), a.env.now()
+	a.age.currentAt = a.heard // the leader decides later where the history that it sends will end
+	if a.start.Linked != nil && a.start.ZooKeeper == nil {
+		a.start.Linked(m.Link)
+	}
 	accepted, err := a.env.Store.TellsEpoch(a.start.Accepted, a.last())
 	if err != nil {
 		a.end(ctx, err.Error())
@@ -261,6 +270,8 @@ func (a *learnerActor) look(ctx actor.Context) {
 		a.end(ctx, "disk space may be available again; resynchronizing with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
 		a.end(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
+	case a.links != nil && a.age.check(&a.env.Limits, a.links.LastZxid(), now):
+		ctx.Send(a.peer, &LearnerLags{Generation: a.generation, Lagging: a.age.lagging})
 	}
 }
 

@@ -94,6 +94,9 @@ func (a *learnerActor) ping(ctx actor.Context, m *messages.Ping) {
 	if a.link == nil {
 		return
 	}
+	if a.start.ZooKeeper == nil {
+		a.age.heartbeat(m, a.env.now())
+	}
 	ctx.Send(a.link, &messages.Pong{Server: a.env.Self.ID, Beat: m.Beat, DiskFull: a.diskFull})
 	if a.links != nil {
 		ctx.Send(a.links.Sessions, session.TakeTouches{})

@@ -45,7 +45,12 @@ func TestLearnerActorScenarios(t *testing.T) {
 		},
 		// pipeline: the peer has started the stages.
 		"pipeline": func(r *diskScene, _ *step) {
-			r.learner.links = &stage.Links{Sync: actor.NewPID("", "log"), Commit: actor.NewPID("", "commit"), Sessions: actor.NewPID("", "tracker")}
+			learner := r.learner
+			learner.pongMoved = env.now()
+			learner.links = &stage.Links{
+				Sync: actor.NewPID("", "log"), Commit: actor.NewPID("", "commit"), Sessions: actor.NewPID("", "tracker"),
+				LastZxid: func() messages.Zxid { return learner.core.applied },
+			}
 		},
 	}
 	for name, message := range learnerMessages {
@@ -86,8 +91,10 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 		header := messages.TxnHeader{Zxid: m.Version, Op: messages.OpReconfig}
 		return &messages.Propose{Items: []messages.Proposal{{Header: header, Body: messages.ReconfigTxn(m)}}}
 	},
-	"commit":        func(_ *diskScene, s *step) any { return &messages.Commit{Zxid: s.zxid("zxid", 0)} },
-	"ping":          func(_ *diskScene, s *step) any { return &messages.Ping{Heard: uint64(s.number("heard", 0))} },
+	"commit": func(_ *diskScene, s *step) any { return &messages.Commit{Zxid: s.zxid("zxid", 0)} },
+	"ping": func(_ *diskScene, s *step) any {
+		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
+	},
 	"members-saved": func(*diskScene, *step) any { return &MembersSaved{} },
 	"disk-space":    func(_ *diskScene, s *step) any { return &messages.DiskSpace{Full: s.flag("full")} },
 }
@@ -135,7 +142,7 @@ func (r *diskScene) start(s *step, env Environment) {
 	r.learner = &learnerActor{
 		env: &env, peer: actor.NewPID("", "peer"), link: actor.NewPID("", "leader"), leader: 1, start: start, state: start.State,
 		observer: start.inMemory(), core: NewLearner(2, start.Accepted, start.Current, last),
-		digests: learnerDigests{expected: s.flag("digests")},
+		digests: learnerDigests{expected: s.flag("digests")}, age: dataAge{currentAt: env.now()},
 	}
 }
 
@@ -206,7 +213,9 @@ func (r *diskScene) deliver(s *step, msg any) {
 		case *AdoptMembers:
 			text += " " + membersText(m.Current) + when(m.Proposed.Version != 0, ", proposed %s", membersText(m.Proposed))
 		case *LearnerActive:
-			text += fmt.Sprintf(" epoch %d, tree at %s", m.Epoch, zxidText(m.State.Tree.LastZxid()))
+			text += fmt.Sprintf(" epoch %d, tree at %s", m.Epoch, zxidText(m.State.Tree.LastZxid())) + when(m.Lagging, ", lagging")
+		case *LearnerLags:
+			text += fmt.Sprintf(" %v", m.Lagging)
 		case *RoleEnded:
 			if strings.Contains(m.Reason, disktest.ErrIO.Error()) { // the details belong to package persistence
 				text = "RoleEnded (a write has failed)"

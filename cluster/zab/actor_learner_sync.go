@@ -273,6 +273,10 @@ func (a *learnerActor) measure() {
 }
 
 func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
+	if a.start.ZooKeeper == nil {
+		a.age.lagging = a.start.InPlace == nil // a learner without clients starts under the stricter limit
+		a.age.check(&a.env.Limits, a.last(), a.env.now())
+	}
 	state := a.state
 	a.state = nil
 	a.env.Status.PutPhase(PhaseBroadcast)
@@ -280,6 +284,6 @@ func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
 		a.measure()
 	}
 	ctx.Send(a.peer, &LearnerActive{
-		Generation: a.generation, Epoch: m.Epoch, State: state, Link: a.link, Committed: a.proposed,
+		Generation: a.generation, Epoch: m.Epoch, State: state, Link: a.link, Committed: a.proposed, Lagging: a.age.lagging,
 	})
 }

@@ -54,6 +54,10 @@ type Leader struct {
 
 	confirmations []confirmation // oldest first
 
+	progressLog progressLog
+	stall       leaderStall
+	lagged      map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
+
 	phase    leaderPhase
 	began    int64
 	accepted uint32 // this server's own
@@ -110,6 +114,7 @@ type learnerState struct {
 	beat     uint64
 	full     bool // its disk is
 	sync     syncProgress
+	lag      learnerLag
 }
 
 // follows tells whether the broadcast reaches it, at once or collected for later.
@@ -204,7 +209,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		self: self, limits: o, rules: m.Rules, members: m.Current, text: m.Current.String(),
 		recovery: m.Recovery, accepted: accepted, current: current, last: last, began: now, ticked: now, pinged: now,
 		learners: map[messages.ServerID]*learnerState{}, slots: syncSlots{kinds: map[messages.ServerID]syncKind{}},
-		proposed: last, committed: last, durable: last, window: history{base: last},
+		proposed: last, committed: last, durable: last, window: history{base: last}, lagged: map[messages.ServerID]bool{},
 	}
 	if m.Proposed.Version != 0 {
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}

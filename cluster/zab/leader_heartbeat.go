@@ -160,8 +160,11 @@ func (l *Leader) Tick(now int64) {
 			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
 		}
 	}
+	elapsed := now - l.ticked
 	l.ticked = now
 	l.checkLearners(now)
+	l.checkProgress(elapsed, now)
+	l.finishTransfer()
 	if now-l.pinged >= l.limits.Tick/2 && l.phase != leaderEnded {
 		l.beat(now)
 	}

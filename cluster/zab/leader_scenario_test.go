@@ -48,6 +48,7 @@ var leaderCommands = commands[leaderScene]{
 	}),
 	// synced IDS [epoch=E]: NewLeaderAck.
 	"synced": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
+		r.l.dropIfOutdated(id)
 		r.l.NewLeaderAck(id, &messages.NewLeaderAck{Epoch: s.epoch("epoch", r.l.Epoch())}, r.now)
 	}),
 	"disconnect": forServers(func(r *leaderScene, _ *step, id messages.ServerID) { r.l.LearnerGone(id) }),
@@ -107,6 +108,7 @@ var leaderCommands = commands[leaderScene]{
 		s.printf("%d: %v", id, r.l.HeardWithin(id, r.now, s.number("ms", 0)))
 	}),
 	"wait": (*leaderScene).wait,
+	"load": (*leaderScene).load,
 	// sleep ms=N: time passes, and the leader does not check its timeouts.
 	"sleep": func(r *leaderScene, s *step) { r.now += s.number("ms", 0) },
 	// stall ms=N: time passes, and only then does the leader check its timeouts.
@@ -141,7 +143,15 @@ var leaderCommands = commands[leaderScene]{
 	"serves":        func(r *leaderScene, _ *step) { r.l.Serves(r.now) },
 	"transfer-over": func(r *leaderScene, _ *step) { r.l.TransferOver() },
 	"disk-full":     func(r *leaderScene, _ *step) { r.l.DiskFull(r.now) },
-	"restore":       func(r *leaderScene, s *step) { s.refused(r.l.Finish(r.now)) },
+	// disk-stalled ms=N: the oldest disk operation has this age; 0 ends the stall.
+	"disk-stalled": func(r *leaderScene, s *step) { r.l.diskStalled(s.number("ms", 0)) },
+	// own [applied=Z] [full] [resignations=N]: the leader's actor reports the state of its own server.
+	"own": func(r *leaderScene, s *step) {
+		own := &r.l.stall
+		own.serves, own.applied = s.has("applied"), s.zxid("applied", 0)
+		own.full, own.resignations = s.flag("full"), int(s.number("resignations", 0))
+	},
+	"restore": func(r *leaderScene, s *step) { s.refused(r.l.Finish(r.now)) },
 
 	"state":  (*leaderScene).printState,
 	"status": (*leaderScene).printStatus,

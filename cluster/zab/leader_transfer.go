@@ -144,9 +144,9 @@ func (l *Leader) PrepHeld(owners []messages.SessionOwnership) {
 	}
 }
 
-// finishTransfer ends the term once everything is committed and durable on both this server and the successor.
+// finishTransfer ends the term once everything is committed and durable on the successor and, if possible, on this server.
 func (l *Leader) finishTransfer() {
-	if !l.transfer.held || l.phase != leaderBroadcasts || l.committed != l.proposed || l.durable != l.proposed {
+	if !l.transfer.held || l.phase != leaderBroadcasts || l.committed != l.proposed || l.awaitsOwnLog() {
 		return
 	}
 	if to := l.transfer.to; to != l.self && (!l.maySucceed(to) || l.learners[to].acked != l.proposed) {

@@ -185,6 +185,8 @@ func (p *Prober) moveLeader(ctx context.Context, m Move) (Move, error) {
 		return m, fmt.Errorf("leadership transfer failed: %w", err)
 	}
 	s, _ := p.env.Ensemble()
-	m.To = s.Leader
+	if m.To = s.Leader; (m.To == 0 || m.To == m.From) && s.OtherLeader != 0 { // this server's disk keeps it from following
+		m.To = s.OtherLeader
+	}
 	return m, nil
 }

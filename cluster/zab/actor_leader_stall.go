@@ -1,0 +1,63 @@
+package zab
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+)
+
+type (
+	// DiskStalled notifies the leader of the age of a stalled disk operation, repeatedly. An age of 0 ends the stall. A leader whose term
+	// has ended closes its links and sends LeaderEnded to ReplyTo.
+	DiskStalled struct {
+		Age     time.Duration
+		ReplyTo *actor.PID
+	}
+	// LeaderEnded is the reply to DiskStalled.
+	LeaderEnded struct{ Leader *actor.PID }
+)
+
+// resignationMemoryMs is the time after its last resignation at which a server returns to the normal limit for commits.
+const resignationMemoryMs = 10 * 60_000
+
+// resignations holds leaderStall.resignations between the terms of one process. Only the current leader actor uses it.
+type resignations struct {
+	count int
+	at    int64
+}
+
+func (a *leaderActor) recentResignations(now int64) *resignations {
+	r := engine.Shared(a.env.Runtime, func() *resignations { return &resignations{} })
+	if now-r.at > resignationMemoryMs {
+		r.count = 0
+	}
+	return r
+}
+
+// tick gives the core its measurements, and lets it check its limits.
+func (a *leaderActor) tick(now int64) {
+	stall := &a.core.stall
+	if a.links != nil && a.links.LastZxid != nil {
+		stall.serves, stall.applied = true, a.links.LastZxid()
+	}
+	was := stall.reason
+	a.core.Tick(now)
+	if stall.reason != was {
+		a.log.Warn().Msg("giving up the leadership: " + stall.reason)
+	}
+	if stall.slowCommits {
+		stall.slowCommits = false
+		*a.recentResignations(now) = resignations{count: min(stall.resignations+1, maxResignations), at: now}
+	}
+}
+
+func (a *leaderActor) diskStalled(ctx actor.Context, m DiskStalled) {
+	a.core.diskStalled(m.Age.Milliseconds())
+	if _, ended := a.core.Ended(); ended && m.Age > 0 {
+		a.flush(ctx)
+		a.tellHandlers(ctx, Drain{})
+		ctx.Send(m.ReplyTo, LeaderEnded{ctx.Self()})
+	}
+}
