@@ -17,8 +17,8 @@ type permanentFault struct {
 
 var permanentFaults = []permanentFault{
 	{name: "hung disk", apply: (*liveness).hangDisk},
-	{name: "slow disk", apply: (*liveness).slowDisk, pending: true},
-	{name: "slow link", apply: (*liveness).slowLink, pending: true},
+	{name: "slow disk", apply: (*liveness).slowDisk},
+	{name: "slow link", apply: (*liveness).slowLink},
 	{name: "one-way link", apply: (*liveness).oneWayLink, pending: true},
 	{name: "cut links", apply: (*liveness).cutLinks},
 	{name: "lost large packets", apply: (*liveness).loseLargePackets},
