@@ -13,6 +13,8 @@ export INTEROP_TMP=$CI_TEMP
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
 export RELEASE=5323b840ca48db382cca17c330813a0f8e519a45
+# A commit that predates ensemble ids and directory ids. Members must survive a rollback to it.
+export WITHOUT_IDENTITIES=8733bd23247d76af8e88cee9ee2671f87718fe62
 
 # The packager is a separate Go module, which the pattern ./... does not include.
 export PACKAGER=cmd/troupe/deploy/build/packager
@@ -40,8 +42,10 @@ count_skipped_in() { count_skipped "$(sed -n 's/.* \([0-9][0-9]*\) skipped.*/\1/
 # online reports whether the Go module proxy responds.
 online() { (cd "$CI_TEMP" && timeout 30 go list -m github.com/rs/zerolog@latest) >/dev/null 2>&1; }
 
+has_commit() { git rev-parse -q --verify "$1^{commit}" >/dev/null; }
+
 # need_commit skips the step in a clone that lacks a commit.
-need_commit() { git rev-parse -q --verify "$1^{commit}" >/dev/null || skip "this clone lacks commit ${1:0:7}"; }
+need_commit() { has_commit "$1" || skip "this clone lacks commit ${1:0:7}"; }
 
 # need_tool builds a Go program into CI_TEMP, or skips the step if there is no network.
 need_tool() { # package@version
@@ -66,6 +70,13 @@ source_files() { # pathspec...
 
 # build_troupe builds the static binary, CI_TEMP/troupe, as it is shipped. All steps of a run share it.
 build_troupe() { [ -x "$CI_TEMP/troupe" ] || CGO_ENABLED=0 go build -trimpath -o "$CI_TEMP/troupe" ./cmd/troupe; }
+
+# build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT. All steps of a run share it.
+build_commit() { # commit
+	[ ! -x "$CI_TEMP/troupe-$1" ] || return 0
+	extract "$1" "$CI_TEMP/$1"
+	(cd "$CI_TEMP/$1" && CGO_ENABLED=0 go build -trimpath -o "$CI_TEMP/troupe-$1" ./cmd/troupe)
+}
 
 # check_go_tests runs a command that prints the verbose output of go test. It shows the failed and the skipped tests, counts the
 # skipped ones, and ends the step as skipped if no test ran. The whole output is in CI_TEMP/STEP.out.

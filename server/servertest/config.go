@@ -31,7 +31,7 @@ func (m *Member) ServerLine() string {
 	if m.Observer {
 		role = "observer"
 	}
-	return fmt.Sprintf("server.%d=%s:%d:%d:%s;%s", m.ID, host, m.ports.quorum, m.ports.election, role, m.Address())
+	return fmt.Sprintf("server.%d=%s:%d:%d:%s;%s", m.MyID, host, m.ports.quorum, m.ports.election, role, m.Address())
 }
 
 // HostName returns the name under which the other members know this one if Options.DNS is set.
@@ -57,7 +57,7 @@ func (m *Member) Configure(members ...*Member) {
 		for _, other := range members {
 			maps.Copy(keys, Keys(other.ServerLine()))
 		}
-		m.e.must(os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.ID), 0o644))
+		m.e.must(os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.MyID), 0o644))
 	}
 	m.e.must(os.WriteFile(m.ConfigFile(), nil, 0o644))
 	m.setKeys(keys)

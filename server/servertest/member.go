@@ -14,6 +14,7 @@ import (
 // Member is one server of an ensemble. Its addresses and its data outlast restarts.
 type Member struct {
 	ID       int
+	MyID     int      // is the server id that Configure and ServerLine use; it starts as ID
 	Observer bool     // selects the role in ServerLine
 	Program  *Program // is used by the next Start; nil runs the member in the test's process
 	FS       disk.FS  // holds the data of a member in the test's process; a test may replace it while the member is stopped
@@ -38,7 +39,7 @@ type instance interface {
 
 func newMember(e *Ensemble, id int) *Member {
 	o := e.options
-	m := &Member{ID: id, Observer: id > o.Voters && id <= o.Voters+o.Observers, Program: o.Program, FS: disk.NewMemFS(), e: e}
+	m := &Member{ID: id, MyID: id, Observer: id > o.Voters && id <= o.Voters+o.Observers, Program: o.Program, FS: disk.NewMemFS(), e: e}
 	if o.OnDisk {
 		m.FS = disk.OSFS{}
 	}

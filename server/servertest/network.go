@@ -61,7 +61,7 @@ func (m *Member) LimitDisk(bytes int64) {
 	if m.OnHost(func() { err = mountTmpfs(m.DataDir(), bytes) }); err != nil {
 		m.e.t.Skipf("this test needs a small file system: %v", err)
 	}
-	m.OnHost(func() { err = os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.ID), 0o644) })
+	m.OnHost(func() { err = os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.MyID), 0o644) })
 	m.e.must(err)
 }
 

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -69,8 +70,8 @@ var (
 	startEnv    = os.Environ()
 )
 
-// ZooKeeper returns Debian's ZooKeeper, and skips the test if that is not installed.
-func ZooKeeper(t testing.TB) *Program {
+// ZooKeeper returns Debian's ZooKeeper, and skips the test if that is not installed. The options override the JVM's defaults.
+func ZooKeeper(t testing.TB, jvmOptions ...string) *Program {
 	t.Helper()
 	const (
 		jar     = "/usr/share/java/zookeeper.jar"
@@ -90,10 +91,12 @@ func ZooKeeper(t testing.TB) *Program {
 		keys:     map[string]string{"admin.enableServer": "false"}, // its admin server needs more jars
 		stopCode: 128 + 15,
 		command: func(m *Member) ([]string, error) {
-			return []string{
-				java, "-Xmx512m", "-Dzookeeper.jmx.log4j.disable=true", "-cp", m.Dir() + ":" + jar + ":" + logJars,
+			// The class path is the same for all members, so that they can share an archive of classes.
+			logConfig := filepath.Join(m.Dir(), "log4j.properties")
+			return slices.Concat([]string{java, "-Xmx512m"}, jvmOptions, []string{
+				"-Dzookeeper.jmx.log4j.disable=true", "-Dlog4j.configuration=file:" + logConfig, "-cp", jar + ":" + logJars,
 				"org.apache.zookeeper.server.quorum.QuorumPeerMain", m.ConfigFile(),
-			}, os.WriteFile(filepath.Join(m.Dir(), "log4j.properties"), []byte(logging), 0o644)
+			}), os.WriteFile(logConfig, []byte(logging), 0o644)
 		},
 	}
 }

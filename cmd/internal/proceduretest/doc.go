@@ -1,0 +1,23 @@
+// Package proceduretest runs operators' procedures on Troupe processes and on real ZooKeeper, and compares the outcomes. It checks
+// promise L3: where ZooKeeper serves with all acknowledged data after a procedure, Troupe does too, or the manual's page of differences
+// gives the reason and the one command that resolves it.
+//
+//	go test ./cmd/internal/proceduretest -long -run 'Procedures/troupe'
+//	go test ./cmd/internal/proceduretest -long -run 'Procedures/zookeeper/wiped' -v
+//	.ci/run procedures
+//
+// The table is in procedures_test.go. A procedure uses only what an operator has with both servers: it edits, copies and deletes files,
+// and starts, stops and kills processes (operator_test.go). Clients observe the outcome (clients_test.go):
+//
+//   - Every running member serves in its configured role, and commits a write.
+//   - A member that serves has every acknowledged write, unless the procedure itself has discarded that write.
+//   - All members have the same nodes.
+//   - The same holds after the leader and as many other voters as the ensemble can spare are killed.
+//
+// A row that names a difference must leave Troupe waiting. The headline of troupe status must then name the cause, and the command that
+// it suggests must be the documented one. The test runs that command as printed, and then checks the outcome (differences_test.go).
+// The exception is the reset of a member, which the status describes in words: the test runs the manual's command on the stopped member.
+//
+// The rollbacks need the binaries of earlier versions, which the flags -released and -without-identities name. ZooKeeper runs the same
+// steps without a change of version. A kill does not discard unsynced data; server/killtest and the simulation cover that.
+package proceduretest

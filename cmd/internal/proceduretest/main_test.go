@@ -1,0 +1,98 @@
+//go:build linux
+
+package proceduretest
+
+import (
+	"flag"
+	"path/filepath"
+	"testing"
+
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+var (
+	longFlag     = flag.Bool("long", false, "run the procedures")
+	binaryFlag   = flag.String("binary", "", "absolute path of the troupe binary; empty: build it from this source tree")
+	releasedFlag = flag.String("released", "", "absolute path of the binary of the last release")
+	ancientFlag  = flag.String("without-identities", "", "absolute path of a binary that predates ensemble ids and directory ids")
+)
+
+func TestMain(m *testing.M) { servertest.Main(m) }
+
+// target is a server on which the procedures run.
+type target struct {
+	program *servertest.Program
+	binary  string // runs the operator commands; empty for ZooKeeper
+}
+
+func (t target) isZooKeeper() bool { return t.binary == "" }
+
+func TestProcedures(t *testing.T) {
+	if !*longFlag {
+		t.Skip("starts hundreds of processes: pass -long")
+	}
+	t.Run("troupe", func(t *testing.T) {
+		binary := *binaryFlag
+		if binary == "" {
+			binary = servertest.Binary(t)
+		}
+		runAll(t, target{servertest.TroupeAt(binary), binary})
+	})
+	t.Run("zookeeper", func(t *testing.T) { runAll(t, target{program: quickZooKeeper(t)}) })
+}
+
+func runAll(t *testing.T, on target) {
+	earlier := []struct{ flag, binary string }{{"released", *releasedFlag}, {"without-identities", *ancientFlag}}
+	for _, p := range procedures {
+		if !p.rollsBack || on.isZooKeeper() {
+			t.Run(p.name, func(t *testing.T) { p.run(t, on, on.program) })
+			continue
+		}
+		for _, version := range earlier {
+			t.Run(p.name+", "+version.flag, func(t *testing.T) {
+				if version.binary == "" {
+					t.Skipf("needs the binary of an earlier version: pass -%s", version.flag)
+				}
+				p.run(t, on, servertest.TroupeAt(version.binary))
+			})
+		}
+	}
+}
+
+func (p procedure) run(t *testing.T, on target, earlier *servertest.Program) {
+	t.Parallel()
+	o := newOperator(t, on, earlier, p)
+	if !p.stopped {
+		o.start(o.listed...)
+		o.check()
+	}
+	p.steps(o)
+	if p.differs != nil && !on.isZooKeeper() {
+		o.resolve(p.differs)
+	}
+	if p.zooKeeperLosesData && on.isZooKeeper() {
+		return
+	}
+	o.check()
+	o.checkRoles()
+	if o.killMinority() {
+		o.check()
+	}
+}
+
+// quickZooKeeper returns ZooKeeper with options for short runs, in which the start of the JVM takes most of the CPU time. The run of one
+// member creates an archive of the classes, which all later runs share.
+func quickZooKeeper(t *testing.T) *servertest.Program {
+	archive := filepath.Join(t.TempDir(), "classes.jsa")
+	with := func(options ...string) *servertest.Program {
+		return servertest.ZooKeeper(t, append(options, "-XX:+IgnoreUnrecognizedVMOptions", "-Xmx64m", "-XX:+UseSerialGC", "-XX:-UsePerfData",
+			"-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=10",
+			"-Dzookeeper.forceSync=no", // a follower that is stopped does not wait for its log
+		)...)
+	}
+	e := servertest.New(t, servertest.Options{Voters: 2, Program: with()})
+	e.Members[0].Program = with("-XX:ArchiveClassesAtExit=" + archive)
+	e.StartAll().Members[0].Connect().Abandon()
+	e.StopAll()
+	return with("-XX:SharedArchiveFile=" + archive)
+}
