@@ -55,7 +55,7 @@ func (a *peerActor) publishFeatures() {
 	for _, m := range a.members.Current().Members {
 		features := known.Own
 		if m.ID != a.m.Self.ID {
-			features = roster.Features(known.Entries).Of(m.ID)
+			features = roster.Features(known.Entries).Assumed(m.ID)
 		}
 		if common &= features; features&messages.FeatureKeeperEnabled == 0 {
 			a.status.KeeperBlockers = append(a.status.KeeperBlockers, KeeperBlocker{m.ID, features})

@@ -18,6 +18,10 @@ import (
 //	                             ← UpToDate
 //
 // The leader therefore has the lists of a quorum before it is established, and a learner has the leader's list before it serves clients.
+//
+// A server usually becomes a member before it first connects. Once all members have Keeper's extensions on, the list records that a new
+// member is assumed to have them too (roster.NewMembers). Every member has that entry long before a reconfiguration, so no order of
+// messages, restart or leader change turns the flags off. The assumption ends with the new member's promise, before it receives any data.
 
 // featuresFlag is a bit in the Incarnation field of a learner's Hello, which cannot be extended with new fields. It announces support for
 // MemberFeatures. A leader of an earlier release takes the bit for part of the incarnation, which it compares only with that of the
@@ -74,10 +78,12 @@ func (l *Leader) maintainFeatures() {
 		}
 	})
 	for _, e := range f.current { // the id of a former member may be given to a server with other features
-		if _, member := l.members.Member(e.Server); !member && l.change == nil && e.Server != l.self && l.learners[e.Server] == nil {
+		_, member := l.members.Member(e.Server)
+		if !member && l.change == nil && e.Server != l.self && e.Server != roster.NewMembers && l.learners[e.Server] == nil {
 			l.enterFeatures(e.Server, 0)
 		}
 	}
+	l.enterFeatures(roster.NewMembers, l.featuresOfNewMembers())
 	if !slices.Equal(f.current, f.published) {
 		f.published = f.current
 		l.send(ToPeer, 0, &SaveFeatures{Entries: f.current})
@@ -88,6 +94,16 @@ func (l *Leader) maintainFeatures() {
 			l.send(ToLearner, s.id, featureList(f.current))
 		}
 	})
+}
+
+// featuresOfNewMembers returns Keeper's features if all members have them, and otherwise 0.
+func (l *Leader) featuresOfNewMembers() messages.Features {
+	const keeper = messages.FeatureKeeperRelease | messages.FeatureKeeperEnabled
+	lacks := func(m messages.Member) bool { return l.features.current.Assumed(m.ID)&keeper != keeper }
+	if l.features.own&keeper != keeper || slices.ContainsFunc(l.members.Members, lacks) {
+		return 0
+	}
+	return keeper
 }
 
 func (l *Leader) enterFeatures(server messages.ServerID, features messages.Features) {

@@ -77,6 +77,33 @@ func TestKeeperFlagsFollowTheMembership(t *testing.T) {
 	awaitKeeperFlags(t, e, true)
 }
 
+func TestKeeperFlagsStayOnWhileMembersAreAdded(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{
+		Voters: 3, Spares: 2, Keys: servertest.Keys(append([]string{"keeper.compatible=true"}, changeable...)...),
+	})
+	awaitKeeperFlags(t, e, true)
+	voter, observer := e.Members[3], e.Members[4]
+	observer.Observer = true
+	absent := e.Follower()
+	absent.Stop()
+	reconfigure(t, e.Leader().Connect(), client.Reconfig{Joining: observer.ServerLine()})
+	absent.Restart()
+	voter.Configure(e.Members[:4]...)
+	voter.Restart()
+	reconfigure(t, e.Leader().Connect(), client.Reconfig{Joining: voter.ServerLine()})
+	e.Leader().Restart()
+	for _, m := range e.Running() {
+		if version := firstAPIVersion(t, m); version != "2" || strings.Contains(m.Log(), "feature flags are off") {
+			t.Errorf("%v has turned the flags off, and now reports API version %s", m, version)
+		}
+	}
+	observer.Configure(e.Members...)
+	observer.Set("keeper.compatible=false")
+	observer.Restart()
+	awaitKeeperFlags(t, e, false)
+}
+
 func TestKeeperWordsMoveTheLeader(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("keeper.compatible=true")})

@@ -34,6 +34,14 @@ func (f Features) with(e messages.FeatureEntry) Features {
 // Of returns the features of a server, or 0 if they are unknown.
 func (f Features) Of(server messages.ServerID) messages.Features { return f.entry(server).Features }
 
+// NewMembers is the id of the entry that holds the features which a member is assumed to have until it first connects.
+const NewMembers messages.ServerID = 0
+
+// Assumed returns the features of a server or, if they are unknown, those of the entry NewMembers.
+func (f Features) Assumed(server messages.ServerID) messages.Features {
+	return cmp.Or(f.Of(server), f.Of(NewMembers))
+}
+
 // Write returns the list with the features that a server has in the given epoch. The entry gets a higher version than all others.
 func (f Features) Write(server messages.ServerID, features messages.Features, epoch uint32) Features {
 	version := messages.MakeZxid(epoch, 0)
