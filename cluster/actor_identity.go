@@ -231,7 +231,7 @@ func (a *peerActor) identifySearch(last messages.Zxid) {
 		next.Member, next.SupersededBy = true, 0
 		if e, _ := roster.Entry(next.Roster, a.m.Self.ID); next.Roster.Confirmed && e.Version.Epoch() < mark.Epoch {
 			e.Directory, e.Admitted = next.Directory, true
-			next.Roster = roster.Write(next.Roster, e, mark.Epoch)
+			next.Roster = a.forgetReturning(roster.Write(next.Roster, e, mark.Epoch), mark)
 		}
 		if err := a.storeIdentity(next); err != nil {
 			a.identityNotStored(err)

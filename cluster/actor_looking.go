@@ -80,6 +80,7 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 	abstain := !a.m.Store.MayVote() || !a.mayVote()
 	a.status.Candidacy = &Candidacy{
 		Accepted: a.epochs.accepted, Current: a.epochs.current, Last: last, Abstains: abstain, Proposed: a.members.Proposed(),
+		Standalone: a.identity.standalone,
 	}
 	a.show()
 	a.log.Info().Uint32("epoch", a.epochs.current).Stringer("zxid", last).Msg("looking for a leader")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -88,6 +89,19 @@ func (a *peerActor) finishRecovery(disk *persistence.Recovered) error {
 	a.recoverMembers(disk.Tree)
 	a.noteRecovery(disk)
 	return err
+}
+
+// forgetReturning removes the data directories of the survivors that are not in the recovered membership from a roster. The roster had
+// kept those survivors from voting. They now synchronize with the recovered history, and are then added back as members.
+func (a *peerActor) forgetReturning(r messages.Roster, mark *messages.RecoveryMark) messages.Roster {
+	for _, id := range mark.Survivors {
+		if _, member := a.members.Current().Member(messages.ServerID(id)); !member {
+			e, _ := roster.Entry(r, messages.ServerID(id))
+			e.Directory, e.Admitted = 0, false
+			r = roster.Write(r, e, mark.Epoch)
+		}
+	}
+	return r
 }
 
 // noteRecovery reads the mark of the last recovery.

@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 )
 
 // PeerStatus is what the peer actor tells of this server.
@@ -44,6 +45,7 @@ type Candidacy struct {
 	Last              messages.Zxid // where its history ends
 	Abstains          bool          // it has lost data, and doesn't vote
 	Proposed          messages.Membership
+	Standalone        *persistence.StandaloneRun // nil unless its history ends with standalone transactions
 }
 
 // Status is all of it, as of about one moment. It is a value and shares nothing that changes.

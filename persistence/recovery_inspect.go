@@ -24,6 +24,8 @@ type Stopped struct {
 	Identity Identity
 	Kept     Memberships            // the memberships as the server last stored them, including the addresses of former members
 	Mark     *messages.RecoveryMark // mark of the last recovery from quorum loss; nil if there was none
+	// Standalone is nil unless the history ends with transactions that the server committed standalone.
+	Standalone *StandaloneRun
 
 	store *Store
 	lock  io.Closer
@@ -43,10 +45,22 @@ func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stoppe
 	if err == nil {
 		s.Identity, _, err = readIdentity(fsys, s.store.dir.EpochDir)
 	}
+	if err == nil {
+		err = s.readStandalone(t)
+	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
+}
+
+func (s *Stopped) readStandalone(t *tree.Tree) error {
+	s.store.identity.Store(&s.Identity)
+	run, _, err := s.store.findRun(&Recovered{Tree: t})
+	if run != nil && s.Last > run.After {
+		s.Standalone = run
+	}
+	return err
 }
 
 // LoadStopped is like Inspect, but also returns the tree that the server would start with. It returns an error if the end of the log is

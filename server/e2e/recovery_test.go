@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -214,5 +215,40 @@ func TestStoredOrder(t *testing.T) {
 	})
 	if voters := configuredVoters(t, survivor.Connect()); len(voters) != 3 {
 		t.Errorf("the voters are %v", voters)
+	}
+}
+
+// TestRecoveryBringsBackExcludedMembers starts one member with a copy of another member's data directory, and one with a directory that
+// has been replaced. Two more members are lost, so no election can succeed.
+func TestRecoveryBringsBackExcludedMembers(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 5, OnDisk: true})
+	data := func(i int) string { return filepath.Join(e.Members[i].DataDir(), "troupe") }
+	replaced := filepath.Join(t.TempDir(), "replaced")
+	e.Members[2].Stop()
+	if err := os.Rename(data(2), replaced); err != nil {
+		t.Fatal(err)
+	}
+	e.Members[2].Restart()
+	createRetrying(t, e.Members[0].Connect(), "/kept")
+	e.StopAll()
+	if err := errors.Join(os.RemoveAll(data(1)), os.CopyFS(data(1), os.DirFS(data(0))), os.RemoveAll(data(2)),
+		os.Rename(replaced, data(2))); err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range e.Members[:3] {
+		m.Start()
+	}
+	e.Members[2].AwaitLog("was replaced by")
+	servertest.Eventually(t, "the report has the data of three members", func() bool {
+		var r recovery.Report
+		_ = json.Unmarshal([]byte(e.Members[0].HTTP("GET", "/recovery", "").Body), &r) // the result shows a failure
+		return r.Possible && r.Servers[1].LastZxid != "" && r.Servers[2].LastZxid != ""
+	})
+	recoverThrough(t, e.Members[0])
+	c := e.Members[2].Connect()
+	servertest.Eventually(t, "three servers vote", func() bool { return len(configuredVoters(t, c)) == 3 })
+	if _, err := c.Exists(t.Context(), "/kept"); err != nil {
+		t.Error(err)
 	}
 }

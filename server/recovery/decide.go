@@ -25,7 +25,9 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 		text := err.Error()
 		return Report{Obstacle: strings.ToUpper(text[:1]) + text[1:]}, nil
 	}
-	if d.report.Obstacle = cmp.Or(d.leaderObstacle(), d.unsettled(), d.majorityObstacle(), d.dataObstacle()); d.report.Obstacle != "" {
+	obstacle := cmp.Or(d.leaderObstacle(), d.unsettled(), d.majorityObstacle(), d.unreachableObstacle(), d.unidentifiedObstacle(0),
+		d.dataObstacle())
+	if d.report.Obstacle = obstacle; obstacle != "" {
 		return d.report, nil
 	}
 	o, obstacle := d.order(nowMs)
@@ -37,6 +39,7 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 	for i := range d.report.Servers {
 		s := &d.report.Servers[i]
 		_, s.Stays = o.Members.Member(s.ID)
+		s.Rejoins = !s.Stays && d.rejoins(s.ID)
 	}
 	return d.report, o
 }
@@ -179,7 +182,7 @@ func (d *decision) survives(s *State) bool {
 
 // mayVote reports whether a server could help to elect a leader. If its data is unknown, it is assumed to be intact.
 func (d *decision) mayVote(s *State) bool {
-	return s.earlier || s.partial || d.survives(s) && s.Excluded == ""
+	return s.earlier || s.partial || d.survives(s) && s.Excluded == "" && !d.leftBehind(s)
 }
 
 // findBest chooses the server with the best data among current and former members. A server with a digest mismatch is the last resort.
@@ -190,7 +193,7 @@ func (d *decision) findBest() {
 		if s != d.state(s.ID) || !d.survives(s) || s.unseen {
 			continue
 		}
-		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), prefer(s, best, d.isMember)) > 0 {
+		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), compareStandalone(s, best), prefer(s, best, d.isMember)) > 0 {
 			best = s
 		}
 	}
@@ -215,10 +218,6 @@ func prefer(a, b *State, has func(*State) bool) int {
 		return 1
 	}
 	return -1
-}
-
-func compareHistories(a, b *State) int {
-	return cmp.Or(cmp.Compare(a.Current, b.Current), cmp.Compare(a.Last, b.Last))
 }
 
 // quorum reports whether the servers that satisfy the given predicate are enough to elect a leader.
@@ -319,12 +318,6 @@ func (d *decision) electionAdvice() string {
 			"; check firewalls, host names, certificates and the servers' logs"
 	}
 	return "They may have only just connected: try again in a moment, or check their logs"
-}
-
-// unreachableRemedy returns the advice for a running member that the survivors cannot reach.
-func unreachableRemedy(s *State) string {
-	return fmt.Sprintf("Server %d responds at %s, but the others cannot reach its election port: repair the connection or, if it has lost "+
-		"its data, stop it", s.ID, s.answeredAt())
 }
 
 // missing describes the writes that may exist only on the lost servers, or returns "" if no such writes are possible.

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 )
 
 // of returns the states of an ensemble's servers. There is one survivor for each value in last, which is the counter of its last zxid.
@@ -69,7 +71,7 @@ func TestDecide(t *testing.T) {
 				return
 			}
 			if m := order.Mark; m.Epoch < 6+messages.RecoveryGap || m.LastZxid != c.states[c.dataOf-1].Last || !m.Survived(c.dataOf) ||
-				len(m.Survivors)+len(m.Lost) != len(r.Servers) || order.Members.Version != messages.MakeZxid(m.Epoch, 1) {
+				len(order.Members.Members)+len(m.Lost) != len(r.Servers) || order.Members.Version != messages.MakeZxid(m.Epoch, 1) {
 				t.Errorf("ordered %+v", order)
 			}
 		})
@@ -169,5 +171,56 @@ func TestEpochsOfRecoveriesDiffer(t *testing.T) {
 	}
 	if epoch, ok := firstEpoch(1<<31-2, 1, 0); ok {
 		t.Errorf("epoch %d makes zxids negative", epoch)
+	}
+}
+
+// TestRespondingMemberIsNotGivenUp checks members that respond at a client port, but are too few for a majority.
+func TestRespondingMemberIsNotGivenUp(t *testing.T) {
+	for want, seen := range map[string]State{"Server 2 responds at h:2181": idle(2), "A server responds at h:2181": idle(0)} {
+		if r, order := Decide(append(of(5, 7), seen), 3); order != nil || !strings.Contains(r.Obstacle, want) {
+			t.Errorf("the survivor decided %+v, want %q", r, want)
+		}
+		r, order := Decide(of(5, 7), 3)
+		if r.Confirm([]State{seen}); r.Possible || !strings.Contains(r.Obstacle, want) {
+			t.Errorf("the command decided %+v, want %q", r, want)
+		}
+		if seen.ID != 0 && !strings.Contains(r.Obstacle, "connection refused") {
+			t.Errorf("%q does not name the cause", r.Obstacle)
+		}
+		if obstacle, _ := Recheck(order, append(of(5, 7), seen, seen)); !strings.Contains(obstacle, want) {
+			t.Errorf("the stored order meets %q, want %q", obstacle, want)
+		}
+	}
+}
+
+func TestExcludedMembersRejoin(t *testing.T) {
+	for kind, rejoins := range map[cluster.ExclusionKind]bool{
+		cluster.ExcludedNewDirectory: true, cluster.ExcludedReplaced: true, cluster.ExcludedDigest: false,
+	} {
+		states := of(3, 9, 7)
+		states[1].Excluded = kind
+		r, order := Decide(states, 3)
+		if order == nil || len(order.Mark.Lost) != 2 || order.Mark.Survived(2) != rejoins || r.Servers[1].Rejoins != rejoins ||
+			order.Mark.Survived(3) {
+			t.Errorf("%s: decided %+v and ordered %+v", kind, r, order)
+		}
+	}
+}
+
+func TestStandaloneTransactionsDoNotCount(t *testing.T) {
+	for _, c := range []struct {
+		servers int
+		left    uint32 // server 2 ran standalone from this transaction to 100; server 1 is at 7
+		voters  []messages.ServerID
+	}{{5, 5, []messages.ServerID{1}}, {3, 5, []messages.ServerID{1}}, {5, 7, []messages.ServerID{1}}, {5, 8, []messages.ServerID{1, 2}}} {
+		states := of(c.servers, 7, 100)
+		states[1].Standalone = &persistence.StandaloneRun{After: messages.MakeZxid(5, c.left), Epoch: 5}
+		r, order := Decide(states, 3)
+		if order == nil || !slices.Equal(order.Members.Voters(), c.voters) || r.DataOf != c.voters[len(c.voters)-1] {
+			t.Fatalf("%+v: decided %+v", c, r)
+		}
+		if obstacle, _ := Recheck(order, states); obstacle != "" {
+			t.Errorf("%+v: the order meets %q", c, obstacle)
+		}
 	}
 }

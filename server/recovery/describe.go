@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -34,10 +35,13 @@ func (d *decision) row(id messages.ServerID) Server {
 	case s.queryErr != nil:
 		r.Error = s.queryErr.Error()
 	case s.unseen, s.partial:
-		r.State = s.State
+		r.State, r.Error = s.State, s.cause
 	default:
 		r.State, r.CurrentEpoch, r.AcceptedEpoch, r.LastZxid, r.DataLost = s.State, s.Current, s.Accepted, s.Last.String(), d.empty(s)
 		r.LastTime, r.Excluded, r.Serving = timeOf(s.LastMs), s.Excluded, s.Leader != 0 && !s.Syncing
+		if r.Excluded == "" && d.best != nil && s != d.best && d.keepsStandalone(s) {
+			r.Excluded = cluster.ExcludedStandaloneData
+		}
 		if s.Mark != nil {
 			r.Recovery = s.Mark.Epoch
 		}

@@ -53,12 +53,17 @@ func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle st
 		Earlier: d.best.Mark.Forks(),
 	}}
 	for _, m := range d.members.With(own).Members {
-		if s := d.state(m.ID); s != d.best && (!d.survives(s) || s.Excluded != "") {
-			o.Mark.Lost = append(o.Mark.Lost, lineOf(m))
-			continue
+		s := d.state(m.ID)
+		if d.stays(s) {
+			o.Members.Members = append(o.Members.Members, d.reachable(m))
+		} else {
+			o.Mark.Lost = append(o.Mark.Lost, lineOf(d.reachable(m)))
 		}
-		o.Members.Members = append(o.Members.Members, d.reachable(m))
-		o.Mark.Survivors = append(o.Mark.Survivors, int(m.ID))
+		// The leader accepts a survivor with its old data, and adds a lost member back once it is in sync. A server without any promise is
+		// accepted anyway.
+		if d.stays(s) || d.rejoins(m.ID) && (s.Accepted != 0 || s.Excluded == cluster.ExcludedReplaced) {
+			o.Mark.Survivors = append(o.Mark.Survivors, int(m.ID))
+		}
 	}
 	o.Members.Version = messages.MakeZxid(epoch, 1)
 	o.Mark.GivenUp = d.givenUp(o.Mark.Lost, own)

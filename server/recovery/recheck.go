@@ -23,13 +23,17 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 	if obstacle := d.unsettled(); obstacle != "" {
 		return obstacle, true
 	}
-	return cmp.Or(d.majorityObstacle(), d.superseded(order)), false
+	// A server has no credentials with which to identify the others, so the survivors themselves may be among the unidentified servers.
+	return cmp.Or(d.majorityObstacle(), d.unreachableObstacle(), d.unidentifiedObstacle(d.reporting()), d.superseded(order)), false
 }
 
 // superseded describes a server whose data should be used instead of this server's, or returns "" if there is none. If two servers have
 // equal data and each holds a recovery order, the order with the higher epoch wins.
 func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
+	if own := d.state(messages.ServerID(order.Mark.Server)); own != nil && own.Last == ordered.Last {
+		ordered.Standalone = own.Standalone
+	}
 	for i := range d.states {
 		s := &d.states[i]
 		if !d.survives(s) || !intact(s) || int(s.ID) == order.Mark.Server {
@@ -46,7 +50,7 @@ func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 }
 
 // Confirm merges the result of a Survey from another machine into a survivor's report. The recovery becomes impossible if that machine
-// reaches a leader or a majority that the survivor cannot reach.
+// reaches a leader, or a member with data that the survivor cannot reach.
 func (r *Report) Confirm(seen []State) {
 	if !r.Possible {
 		return
@@ -58,15 +62,17 @@ func (r *Report) Confirm(seen []State) {
 		}
 	}
 	var cutOff *State
-	for i, s := range seen {
-		row := slices.IndexFunc(r.Servers, func(x Server) bool { return x.ID == s.ID && x.State == Lost })
+	ensemble := decision{report: Report{Ensemble: r.Ensemble}}
+	for _, s := range seen {
+		row := slices.IndexFunc(r.Servers, func(x Server) bool { return x.ID == s.ID && (x.State == Lost || x.State == Running) })
 		if row >= 0 && s.queryErr == nil {
 			r.Servers[row].State, r.Servers[row].LastHeard = Running, nil
-			if !s.Abstains {
-				cutOff = &seen[i]
+			if !s.Abstains && !ensemble.otherEnsemble(&s) && cutOff == nil {
+				s.cause = cmp.Or(r.Servers[row].Error, s.cause)
+				cutOff = &s
 			}
 		}
-		if row >= 0 || s.hasLeader() { // for the other servers, the survivor has better information
+		if row >= 0 || s.hasLeader() || s.ID == 0 { // for the other servers, the survivor has better information
 			states = append(states, s)
 		}
 	}
@@ -78,6 +84,10 @@ func (r *Report) Confirm(seen []State) {
 		r.Obstacle, r.Leader = cmp.Or(d.leaderObstacle(), d.unsettled()), d.report.Leader
 	case cutOff != nil && d.quorum(d.mayVote):
 		r.Obstacle = majorityPresent + unreachableRemedy(cutOff)
+	case cutOff != nil:
+		r.Obstacle = notLost + unreachableRemedy(cutOff)
+	case d.unidentifiedObstacle(0) != "":
+		r.Obstacle = d.unidentifiedObstacle(0)
 	default:
 		return
 	}
@@ -87,7 +97,7 @@ func (r *Report) Confirm(seen []State) {
 		if s := d.state(row.ID); s != nil && s.hasLeader() {
 			row.State = s.State
 		}
-		row.Stays = false
+		row.Stays, row.Rejoins = false, false
 	}
 }
 
@@ -109,16 +119,17 @@ func (r *Report) membership() messages.Membership {
 }
 
 // Pending compares this report with the outcome that an earlier report announced, and describes what has not happened yet. It returns
-// "" once one of the remaining servers is the leader with the recovered history and the others are in sync with it.
+// "" once one of the remaining servers is the leader with the recovered history and the others, including those that rejoin,
+// are members and in sync with it.
 func (r *Report) Pending(announced *Report) string {
 	previousRelease := r.Members == "" // that release reports neither Serving nor Recovery
 	leads := false
 	for _, was := range announced.Servers {
-		if !was.Stays {
+		if !was.Stays && (!was.Rejoins || was.State == Stopped) {
 			continue
 		}
 		i := slices.IndexFunc(r.Servers, func(now Server) bool { return now.ID == was.ID })
-		if i < 0 {
+		if i < 0 || r.Servers[i].Role == formerRole {
 			return fmt.Sprintf("server %d is not a member", was.ID)
 		}
 		now := r.Servers[i]

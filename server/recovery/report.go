@@ -45,7 +45,7 @@ type Server struct {
 	Role          string            `json:"role"` // participant, observer or former
 	Client        string            `json:"client,omitempty"`
 	State         string            `json:"state"`
-	Error         string            `json:"error,omitempty"`      // why it counts as lost
+	Error         string            `json:"error,omitempty"`      // why its election port did not respond
 	LastHeard     *time.Time        `json:"last_heard,omitempty"` // when another server last had contact with a lost one, if known
 	CurrentEpoch  uint32            `json:"current_epoch,omitempty"`
 	AcceptedEpoch uint32            `json:"accepted_epoch,omitempty"`
@@ -57,6 +57,8 @@ type Server struct {
 	Excluded cluster.ExclusionKind `json:"excluded,omitempty"` // why it does not vote although it has data
 	Serving  bool                  `json:"serving,omitempty"`  // it has a leader and has finished synchronizing
 	Recovery uint32                `json:"recovery,omitempty"` // the epoch of the last recovery in its history
+	// Rejoins means that it cannot vote yet, but would copy the recovered data and then be added back automatically.
+	Rejoins bool `json:"rejoins,omitempty"`
 }
 
 // State is a server's report about itself, which members exchange.
@@ -79,12 +81,15 @@ type State struct {
 	Excluded cluster.ExclusionKind  `json:"excluded,omitempty"` // why it does not vote although it may have data
 	Syncing  bool                   `json:"syncing,omitempty"`  // Leader is elected, but this server is not serving yet
 	Ordered  uint32                 `json:"ordered,omitempty"`  // the epoch of a stored order that it is about to run
+	// Standalone is nil unless its history ends with transactions that it committed standalone.
+	Standalone *persistence.StandaloneRun `json:"standalone,omitempty"`
 	// Asked marks a server that the operator specified. Its ensemble is the one to recover.
 	Asked bool `json:"-"`
 
 	at       Address // where it responded; zero if it was not queried over the network
 	partial  bool    // only the client or admin port responded; just State and, if it is serving, Last are known
 	queryErr error   // why it did not report its state
+	cause    string  // why its election port did not respond, if partial is set
 	earlier  bool    // it cannot report its state because it runs an earlier release
 	unseen   bool    // the operator vouches for its data
 }
@@ -93,7 +98,7 @@ type State struct {
 func StateOf(id messages.ServerID, f *persistence.Stopped) State {
 	s := State{
 		ID: id, State: Stopped, Accepted: f.Accepted, Current: f.Current, Last: f.Last, LastMs: f.LastMs, Abstains: f.DataLost,
-		Ensemble: f.Identity.Roster.Ensemble, Mark: f.Mark, Asked: true,
+		Ensemble: f.Identity.Roster.Ensemble, Mark: f.Mark, Standalone: f.Standalone, Asked: true,
 		Line: ownLine(id, f.Members, f.Proposed, f.Kept.Configured, latest(f.Kept.Former)),
 	}
 	if len(f.Members.Members) > 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/internal/clientport"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/srvr"
 )
@@ -86,6 +87,12 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 	others.Wait()
 	earlier := errors.Is(err, members.ErrEarlierRelease)
 	if found := cmp.Or(byClient, byAdmin); found != nil && (found.hasLeader() || !earlier) {
+		if byAdmin != nil {
+			found.ID = byAdmin.ID
+		}
+		if a.Election != "" {
+			found.cause = members.Problem(err, queryTimeout)
+		}
 		return *found
 	}
 	return State{ID: a.ID, queryErr: err, earlier: earlier, at: a}
@@ -124,27 +131,54 @@ func parseSrvr(a Address, text string) *State {
 	return s
 }
 
-// query returns the state that a current member reports on its admin port, or nil if the server on that port does not identify itself
-// as the member. Former addresses are not queried, because the HTTP client may send credentials and the address may have a new owner.
+// query returns the state that a server reports in response to operator requests, or nil if no server identifies itself as the one at
+// that address. Former addresses are not queried, because the HTTP client may send credentials and the address may have a new owner.
 func (p AdminPorts) query(ctx context.Context, a Address) *State {
-	if p.HTTP == nil || a.Former || a.ID == 0 {
+	if p.HTTP == nil || a.Former {
 		return nil
+	}
+	var byClientPort *State
+	var other sync.WaitGroup
+	if a.Client != "" && !a.Guessed { // unlike srvr, this also works on a TLS port and reveals the server's id
+		other.Go(func() {
+			if port, err := adminport.FindClientPort(ctx, adminport.Options{Servers: a.Client, HTTP: p.HTTP}); err == nil {
+				byClientPort = identify(ctx, port, a, a.Client)
+			}
+		})
+	}
+	byAdminPort := p.queryAdminPort(ctx, a)
+	other.Wait()
+	return cmp.Or(byClientPort, byAdminPort)
+}
+
+func (p AdminPorts) queryAdminPort(ctx context.Context, a Address) *State {
+	if a.ID == 0 { // the host is not known to be a member's, so a port that the operator has not named gets no credentials
+		ctx = clientport.Anonymously(ctx)
 	}
 	at := net.JoinHostPort(a.host(), p.Port)
 	port, err := adminport.Find(ctx, adminport.Options{Admin: fmt.Sprintf("%s://%s", p.Scheme, at), HTTP: p.HTTP})
+	if err != nil {
+		return nil
+	}
+	return identify(ctx, port, a, at)
+}
+
+// identify returns the state of the server behind a port, whose address is at. It returns nil if that is not the server that a describes.
+func identify(ctx context.Context, port *adminport.Port, a Address, at string) *State {
 	var identity struct {
 		Self    messages.ServerID
 		Clients []string
 	}
-	if err != nil || port.Get(ctx, "/members", nil, &identity) != nil || identity.Self != a.ID {
+	if port.Get(ctx, "/members", nil, &identity) != nil || identity.Self == 0 || identity.Self != a.ID && a.ID != 0 && !port.IsClientPort() {
 		return nil
 	}
-	if _, number, err := net.SplitHostPort(a.Client); err == nil && !a.Guessed &&
+	// The admin port on a host may belong to another member, or to a server with the same id in another ensemble.
+	if _, number, err := net.SplitHostPort(a.Client); err == nil && !a.Guessed && !port.IsClientPort() &&
 		!slices.ContainsFunc(identity.Clients, func(c string) bool { return strings.HasSuffix(c, ":"+number) }) {
-		return nil // a server with the same id in another ensemble
+		return nil
 	}
 	a.Client = at
-	s := &State{ID: a.ID, State: Running, partial: true, at: a}
+	s := &State{ID: identity.Self, State: Running, partial: true, at: a}
 	if ready, err := port.Do(ctx, http.MethodGet, "/readyz", nil, nil); err == nil {
 		_ = ready.Body.Close()
 		s.State = "ready"

@@ -23,7 +23,8 @@ import (
 const long = `Recovers an ensemble that has permanently lost a majority of its servers. The command compares the surviving servers and
 reports which one has the newest data and which writes may be missing. After you confirm, the survivors become the ensemble, with that
 server's data. Clients keep their sessions. The command first contacts every current and former member at every known address, from
-this machine and from the survivor. If any member has a leader, or a majority responds, the command changes nothing and reports why.
+this machine and from the survivor. If any member has a leader, if a majority can elect one, or if a running member cannot be
+reached at its election port, the command changes nothing and reports why.
 
 The lost servers cannot rejoin with their old data. A server that returns with an empty data directory copies the data and votes again.
 Before you recover, make sure that the lost servers are off. If a majority of the old ensemble is still running and is only cut off from the

@@ -16,12 +16,15 @@ import (
 // show prints the recovery report. If the next argument is true, no confirmation prompt follows, so the report also explains how to
 // proceed.
 func show(w io.Writer, r *recovery.Report, next bool) {
-	var stay, lost []string
+	var stay, rejoin, lost []string
 	for _, s := range r.Servers {
-		if s.Stays {
-			stay = append(stay, strconv.Itoa(int(s.ID)))
-		} else {
-			lost = append(lost, strconv.Itoa(int(s.ID)))
+		switch id := strconv.Itoa(int(s.ID)); {
+		case s.Stays:
+			stay = append(stay, id)
+		case s.Rejoins:
+			rejoin = append(rejoin, id)
+		default:
+			lost = append(lost, id)
 		}
 	}
 	if r.Possible {
@@ -54,9 +57,14 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		missing = r.Missing
 	}
 	fmt.Fprintf(w, "\nPossibly lost: %s.\n", messages.Printable(missing))
-	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d. The other servers cannot rejoin with their "+
-		"old data: %s.\n",
-		servers(stay), r.DataOf, strings.Join(lost, ", "))
+	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d.", servers(stay), r.DataOf)
+	if len(rejoin) > 0 {
+		fmt.Fprintf(w, " Then %s will copy that data and be added back.", servers(rejoin))
+	}
+	if len(lost) > 0 {
+		fmt.Fprintf(w, " The other servers cannot rejoin with their old data: %s.", strings.Join(lost, ", "))
+	}
+	fmt.Fprintln(w)
 	if next {
 		fmt.Fprintln(w, "Nothing was changed. To recover, run the command without --dry-run on a terminal, or with --yes.")
 	}
