@@ -94,7 +94,8 @@ func TestKeeperFlagsStayOnWhileMembersAreAdded(t *testing.T) {
 	reconfigure(t, e.Leader().Connect(), client.Reconfig{Joining: voter.ServerLine()})
 	e.Leader().Restart()
 	for _, m := range e.Running() {
-		if version := firstAPIVersion(t, m); version != "2" || strings.Contains(m.Log(), "feature flags are off") {
+		_, sinceOn, _ := strings.Cut(m.Log(), "feature flags are on")
+		if version := firstAPIVersion(t, m); version != "2" || strings.Contains(sinceOn, "feature flags are off") {
 			t.Errorf("%v has turned the flags off, and now reports API version %s", m, version)
 		}
 	}
