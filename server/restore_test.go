@@ -153,3 +153,40 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 		t.Errorf("the member that was away has the old data: %v", err)
 	}
 }
+
+func TestRestoreChecksEveryMember(t *testing.T) {
+	t.Parallel()
+	e := servertest.New(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys(superDigest)})
+	small, observer := disk.NewMemFS(), e.Members[3]
+	small.Capacity, observer.FS = 48<<20, small
+	backup := get(e.StartAll().Leader(), "/backup").Body
+	for _, path := range []string{"/restore?dry_run", "/restore"} {
+		if r := post(e.Members[0], path, backup); r.Status != 507 || !strings.Contains(r.Body, "on server 4 has") {
+			t.Errorf("%s: %d %s", path, r.Status, r.Body)
+		}
+	}
+	observer.Stop()
+	if r := post(e.Members[0], "/restore?dry_run", backup); r.Status != 200 || !strings.Contains(r.Body, "server 4 was not checked") {
+		t.Errorf("%d %s", r.Status, r.Body)
+	}
+}
+
+// TestRestoreEndsIfTheLeaderHangs checks that a restore reports its outcome while its leader is still blocked.
+func TestRestoreEndsIfTheLeaderHangs(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys(superDigest)})
+	leader, follower := e.Leader(), e.Follower()
+	backup := get(leader, "/backup").Body
+	c := follower.Connect()
+	if _, err := c.Create(servertest.Context(t), "/kept", nil, client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	leader.Disk().Hang()
+	defer leader.Disk().Release()
+	go func() { _, _ = c.Create(t.Context(), "/blocked", nil, client.Persistent) }() // only its effect on the leader's log matters
+	if r := post(follower, "/restore", backup); r.Status != 503 || !strings.Contains(r.Body, "nothing was restored") {
+		t.Fatalf("%d %s", r.Status, r.Body)
+	}
+	leader.Disk().Release()
+	servertest.Await(t, "the previous data is served", func() error { _, err := c.Exists(servertest.Context(t), "/kept"); return err })
+}

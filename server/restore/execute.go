@@ -52,23 +52,24 @@ func (s *Service) leads() bool {
 }
 
 // execute performs a restore on the leader. It returns a nil Outcome for a dry run.
-func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*Outcome, error) {
+func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, p *progress) (*Outcome, error) {
 	if !s.leads() {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
-	if !s.busy.CompareAndSwap(false, true) {
+	if !s.current.CompareAndSwap(nil, p) {
 		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is in progress; wait for it to finish"))
 	}
-	defer s.busy.Store(false)
+	defer s.current.Store(nil)
 	begun := s.o.Clock.MonoUs()
-	outcome, err := s.steps(ctx, q, r, emit)
+	outcome, err := s.steps(ctx, q, r, p)
 	if outcome != nil && !outcome.Already {
 		outcome.Seconds = float64((s.o.Clock.MonoUs()-begun)/1000) / 1000
 	}
 	return outcome, err
 }
 
-func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*Outcome, error) {
+func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *progress) (*Outcome, error) {
+	emit := p.emit
 	unchanged := func(err error) error { return fmt.Errorf("nothing was restored: %w", err) }
 	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
 		return nil, unchanged(err)
@@ -81,19 +82,25 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 		return from.done, nil
 	}
 	restored, info := from.tree, from.info
-	if restored.HasExcessCreates() && !s.o.Keeper.Upgraded() {
-		return nil, problem(http.StatusConflict, unchanged(errLongSequences))
-	}
-	if err := s.checkFreeSpace(int64(info.DataSize+nodeBytes*info.Nodes) + s.presentBytes()); err != nil {
+	warnings, err := s.check(ctx, from)
+	if err != nil {
 		return nil, unchanged(err)
 	}
 	view := s.o.View()
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
-	emit(&Report{Phase: PhaseCompare, Backup: &Backup{
+	zxid := s.restoreZxid(view, info.Zxid)
+	first := &Report{Phase: PhaseCompare, Warnings: warnings, Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
-	}})
+	}}
+	if !q.DryRun {
+		p.announce(zxid)
+		if first.Zxid = zxid.String(); s.o.Clients != nil {
+			first.Clients = s.o.Clients()
+		}
+	}
+	emit(first)
 	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
 	go func() { compared <- compare(view.Tree, restored) }()
 	if q.DryRun {
@@ -113,7 +120,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 	}
 	emit(&Report{Phase: PhasePrepare, Saved: saved})
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
-	was, err := s.replace(view, restored, info.Zxid, outcome, emit)
+	was, err := s.replace(view, restored, zxid, outcome, p)
 	if err != nil {
 		return nil, err
 	}
@@ -126,6 +133,18 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, emi
 			outcome.Zxid, outcome.Saved.File, err))
 	}
 	return outcome, nil
+}
+
+// check returns an error unless the members can hold the restored state. The warnings name the members that could not be checked.
+func (s *Service) check(ctx context.Context, from *source) (warnings []string, err error) {
+	if from.tree.HasExcessCreates() && !s.o.Keeper.Upgraded() {
+		return nil, problem(http.StatusConflict, errLongSequences)
+	}
+	bytes := int64(from.info.DataSize + nodeBytes*from.info.Nodes)
+	if err := s.checkFreeSpace(bytes + s.presentBytes()); err != nil {
+		return nil, err
+	}
+	return checkMembers(askAll[capacity](ctx, s, callCapacity, nil), s.o.Members.Self(), bytes)
 }
 
 // checkFreeSpace returns an error if the disk has too little free space for the restore.
@@ -162,33 +181,43 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
-func (s *Service) replace(
-	view *actors.View, restored *tree.Tree, newest messages.Zxid, outcome *Outcome, emit func(*Report),
-) (*tree.Tree, error) {
+// restoreZxid returns the zxid for the restore of a backup that ends at newest.
+func (s *Service) restoreZxid(view *actors.View, newest messages.Zxid) messages.Zxid {
 	view.Tree.Read(func(t *tree.Tree) {
 		if t.ForkedAfter(newest) {
 			newest = messages.MakeZxid(newest.Epoch()+unknownEpochs, 0)
 		}
 	})
-	zxid := persistence.RestoreZxid(s.o.Epoch(), newest)
 	if view.Role == stage.RoleStandalone {
-		zxid = persistence.RestoreZxidAlone(view.LastZxid(), newest)
+		return persistence.RestoreZxidAlone(view.LastZxid(), newest)
 	}
+	return persistence.RestoreZxid(s.o.Epoch(), newest)
+}
+
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
+func (s *Service) replace(view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress) (*tree.Tree, error) {
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
-	p, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
+	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
-	defer p.Abort()
-	emit(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
+	defer with.Abort()
+	// Another leader may have told the caller in the meantime that nothing was restored.
+	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
+		return nil, problem(http.StatusServiceUnavailable, errLeadershipLost)
+	}
+	p.emit(&Report{Phase: PhaseReplace, Zxid: outcome.Zxid})
 	type answer struct {
 		was *tree.Tree
 		err error
 	}
 	answers := make(chan answer, 1)
-	s.o.Root.Send(s.o.Role, actors.ReplaceState{With: p, Done: func(was *tree.Tree, err error) { answers <- answer{was, err} }})
+	s.o.Root.Send(s.o.Role, actors.ReplaceState{With: with, Done: func(was *tree.Tree, err error) { answers <- answer{was, err} }})
 	a := <-answers
+	p.advance(replacing, decided)
+	if a.err != nil && a.was != nil && !errors.Is(a.err, actors.ErrRestoreLost) {
+		a.err = undecidedError{a.err}
+	}
 	return a.was, a.err
 }
 

@@ -26,11 +26,19 @@ type Report struct {
 	Outcome *Outcome `json:"outcome,omitempty"`
 	Error   string   `json:"error,omitempty"`
 	Status  int      `json:"status,omitempty"` // HTTP status that accompanies Error
-	// Zxid is the zxid of the restore. It is sent just before the data is replaced, so that GET /restore can later report whether that
+	// Zxid is the zxid of the restore. It is sent before the data is replaced, so that GET /restore can later report whether that
 	// happened.
 	Zxid string `json:"restore_zxid,omitempty"`
 	// WaitSeconds is the expected maximum remaining duration of PhaseWait.
 	WaitSeconds int `json:"wait_seconds,omitempty"`
+	// Clients accompanies Zxid. It lists the members' client addresses, at which the outcome can be queried if the connection is lost.
+	Clients []string `json:"clients,omitempty"`
+	// Warnings names the members whose disk space and memory could not be checked.
+	Warnings []string `json:"warnings,omitempty"`
+	// Heartbeats indicates that a report, which may be otherwise empty, follows every few seconds.
+	Heartbeats bool `json:"heartbeats,omitempty"`
+	// Undecided accompanies Error if the restore may still have taken effect.
+	Undecided bool `json:"undecided,omitempty"`
 }
 
 // Backup describes the state being restored.
@@ -107,9 +115,10 @@ func (r *Report) Add(next *Report) {
 	if next.Zxid != "" {
 		r.Zxid = next.Zxid
 	}
+	r.Clients, r.Warnings = append(r.Clients, next.Clients...), append(r.Warnings, next.Warnings...)
 }
 
 // Fail records the error that ended the restore.
 func (r *Report) Fail(err error) {
-	r.Error, r.Status = err.Error(), statusOf(err)
+	r.Error, r.Status, r.Undecided = err.Error(), statusOf(err), errors.As(err, new(undecidedError))
 }

@@ -31,6 +31,7 @@ const (
 	// not perform the restore, because it would move counters backward.
 	callSupersede = "supersede"
 	callRestored  = "restored"
+	callCapacity  = "restore.capacity"
 )
 
 // Options connect a Service to its server.
@@ -51,14 +52,16 @@ type Options struct {
 	Keeper  *stage.Keeper
 	// Connect opens a session on this server, retrying until the context is done. If it is nil, a restore does not wait for new sessions.
 	Connect func(context.Context) (*client.Client, error)
+	Stalled func() bool     // reports whether this server's disk has stalled; may be nil
+	Clients func() []string // returns the members' client addresses; may be nil
 }
 
 // Service restores backups. It is safe for concurrent use.
 type Service struct {
-	o    Options
-	busy atomic.Bool
-	mu   sync.Mutex
-	last done
+	o       Options
+	current atomic.Pointer[progress] // nil unless this server is performing a restore
+	mu      sync.Mutex
+	last    done
 }
 
 // New creates a server's Service and registers its handlers for calls from other members.
@@ -67,6 +70,7 @@ func New(o Options) *Service {
 	o.Members.Handle(callRestore, s.serveRestore)
 	o.Members.Handle(callSupersede, s.serveRestore)
 	o.Members.Handle(callRestored, s.serveRestored)
+	o.Members.Handle(callCapacity, s.serveCapacity)
 	return s
 }
 
@@ -98,50 +102,27 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 	}
 	defer answer.Close()
 	in := json.NewDecoder(bufio.NewReader(answer))
-	for last := (*Report)(nil); ; {
+	for sum, last := (&Report{}), (*Report)(nil); ; {
 		report := &Report{}
 		switch err := in.Decode(report); {
-		case errors.Is(err, io.EOF) && last != nil:
+		case errors.Is(err, io.EOF) && last != nil && r.DryRun:
 			return last, nil
 		case errors.Is(err, members.ErrEarlierRelease):
 			return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: the leader, %w; upgrade it, or transfer "+
 				"leadership to a member that runs this release", err))
 		case err != nil:
-			return last, err
+			return s.resolve(ctx, sum, err, onReport)
+		case report.Undecided:
+			return s.resolve(ctx, sum, errors.New(report.Error), onReport)
 		case report.Error != "":
 			return last, &Error{report.Status, errors.New(report.Error)}
 		}
 		last = report
-		onReport(report)
+		sum.Add(report)
+		if onReport(report); report.Outcome != nil {
+			return last, nil
+		}
 	}
-}
-
-// Restored reports whether the restore with the given zxid is part of the ensemble's history.
-func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error) {
-	leader, ok := s.o.Leader()
-	if !ok {
-		return false, problem(http.StatusServiceUnavailable, backup.ErrNoLeader)
-	}
-	return members.Ask[bool](ctx, s.o.Members, leader, callRestored, zxid)
-}
-
-// serveRestored handles callRestored. Only a serving leader responds, because its history is committed.
-func (s *Service) serveRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
-	var zxid messages.Zxid
-	if err := r.Read(&zxid); err != nil {
-		return err
-	}
-	if !s.leads() {
-		return backup.ErrNoLeader
-	}
-	restored, err := s.o.Store.Replaced(zxid)
-	if err == nil && restored && s.sessionDelay() > 0 {
-		err = s.trySession(ctx, reportInterval)
-	}
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(answer).Encode(restored)
 }
 
 // serveRestore handles a member's restore request on the leader.
@@ -151,13 +132,19 @@ func (s *Service) serveRestore(ctx context.Context, r *members.Request, answer i
 		return err
 	}
 	out := json.NewEncoder(answer)
-	emit := func(report *Report) { _ = out.Encode(report) } // a caller that has disconnected must not affect the restore
-	outcome, err := s.execute(ctx, &q, r, emit)
-	switch {
+	p := &progress{send: func(report *Report) { _ = out.Encode(report) }} // a caller that has disconnected must not affect the restore
+	watching, stop := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() { s.watch(watching, p) })
+	defer watcher.Wait()
+	defer stop()
+	outcome, err := s.execute(ctx, &q, r, p)
+	switch last := (&Report{Outcome: outcome}); {
 	case err != nil:
-		emit(&Report{Error: err.Error(), Status: statusOf(err)})
+		last.Fail(err)
+		p.emit(last)
 	case outcome != nil:
-		emit(&Report{Outcome: outcome})
+		p.emit(last)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
@@ -172,16 +173,23 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silence := time.AfterFunc(uploadSilence, func() { cancel(errSilent) })
+	defer silence.Stop()
+	lost := func(err error) error {
+		return fmt.Errorf("the connection was lost (%w)", cmp.Or(context.Cause(ctx), err))
+	}
 	var body io.Reader
 	if r.input != nil {
-		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p}
+		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p, silence: silence}
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
 	if err != nil {
 		if errors.As(err, new(*adminport.Error)) || dryRun {
 			return nil, err
 		}
-		return nil, r.unknownOutcome(err)
+		return nil, r.unknownOutcome(lost(err))
 	}
 	defer resp.Body.Close()
 	sum, in := &restore.Report{}, json.NewDecoder(resp.Body)
@@ -195,11 +203,19 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 		case err != nil && dryRun:
 			return nil, fmt.Errorf("the response from %s was interrupted: %w", r.port, err)
 		case err != nil:
-			return r.pollOutcome(sum, err)
+			return r.pollOutcome(sum, lost(err), outcomeTimeout)
+		case next.Undecided:
+			return r.pollOutcome(sum, errors.New(next.Error), undecidedTimeout)
 		case next.Error != "":
 			return nil, errors.New(next.Error)
 		}
 		sum.Add(&next)
+		if silence.Stop(); next.Heartbeats { // an earlier release is silent during long phases
+			silence.Reset(reportSilence)
+		}
+		for _, text := range next.Warnings {
+			fmt.Fprintln(r.cmd.ErrOrStderr(), "warning:", messages.Printable(text))
+		}
 		if next.WaitSeconds == 0 {
 			phase.Show("%s", sum.Phase)
 			continue
@@ -220,63 +236,14 @@ type uploadReader struct {
 	in          io.Reader
 	sent, total int64
 	p           *screen.Progress
+	silence     *time.Timer
 }
 
 // Read implements io.Reader.
 func (s *uploadReader) Read(b []byte) (int, error) {
 	n, err := s.in.Read(b)
 	s.sent += int64(n)
+	s.silence.Reset(uploadSilence)
 	showBytes(s.p, "sending", s.sent, s.total)
 	return n, err
-}
-
-// outcomeTimeout is how long to wait for the ensemble to have a leader that knows the outcome of a restore and accepts sessions.
-const outcomeTimeout = 2 * time.Minute
-
-// pollOutcome determines the outcome of a restore after the connection was lost. A restore includes a leader election, so the members
-// may be unable to respond at first.
-func (r *restoreRun) pollOutcome(sum *restore.Report, cause error) (*restore.Report, error) {
-	if sum.Zxid == "" {
-		return nil, r.unknownOutcome(cause)
-	}
-	ctx, stop := context.WithTimeout(context.Background(), outcomeTimeout)
-	defer stop()
-	for pause := time.NewTicker(time.Second); ; {
-		var resp struct{ Restored bool }
-		port, err := r.flags.Port(ctx, r.cmd)
-		if err == nil {
-			err = port.Get(ctx, "/restore", url.Values{"zxid": {sum.Zxid}}, &resp)
-		}
-		switch {
-		case err == nil && resp.Restored:
-			sum.Outcome = &restore.Outcome{Zxid: sum.Zxid}
-			if sum.Saved != nil {
-				sum.Outcome.Saved = *sum.Saved
-			}
-			if sum.Backup != nil {
-				sum.Outcome.BackupZxid = sum.Backup.Zxid
-			}
-			return sum, nil
-		case err == nil:
-			return nil, errors.New("nothing was restored: the server performing the restore failed, and the ensemble continues with its previous " +
-				"data; try again")
-		}
-		select {
-		case <-pause.C:
-		case <-ctx.Done():
-			return nil, r.unknownOutcome(cause)
-		}
-	}
-}
-
-// unknownOutcome returns an error that explains how to check whether the restore succeeded. A restore is atomic, so the ensemble has
-// either the previous data or the restored data.
-func (r *restoreRun) unknownOutcome(cause error) error {
-	what := "--at '" + r.flags.at + "'"
-	if r.file != "" {
-		what = shellQuote(r.file)
-	}
-	return fmt.Errorf("the connection was lost (%w). The ensemble has either its previous data or the restored data, never a mixture. To "+
-		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
-		cause, what, r.flags.Servers)
 }

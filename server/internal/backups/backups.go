@@ -2,7 +2,9 @@ package backups
 
 import (
 	"context"
+	"net"
 	"path"
+	"strconv"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -32,6 +34,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		Members: env.Members, Root: system.Root, Role: system.NewLocalPID(role), View: env.View, Leader: s.leader, Epoch: s.epoch,
 		Store: env.Store, FS: env.FS, Dir: path.Join(env.Config.Data.Dir, "troupe", "backups"), Archive: env.Config.Backup.Dir,
 		Clock: env.Runtime.Clock, Release: env.Build.Version, Backups: env.Backups, Keeper: env.Keeper, Connect: s.connect,
+		Stalled: func() bool { return env.Runtime.DiskStall().Stalled }, Clients: s.clients,
 	})
 	return feature.Parts{Stop: env.Backups.TrackTimelines(env.Runtime)}, nil
 }
@@ -89,6 +92,24 @@ func (s server) leader() (id messages.ServerID, ok bool) {
 	}
 	st := s.Board.Status()
 	return st.Leader, st.State != messages.Looking && st.Leader != 0
+}
+
+// clients returns the addresses at which other machines reach the members' client ports.
+func (s server) clients() (all []string) {
+	status, _ := s.Ensemble()
+	for _, m := range status.Members.Members {
+		host, port := m.ClientAddress, m.ClientPort
+		if port == 0 {
+			host, port = m.SecureAddress, m.SecurePort
+		}
+		if host == "" || net.ParseIP(host).IsUnspecified() {
+			host = m.Addresses[0].Host
+		}
+		if port != 0 {
+			all = append(all, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	return all
 }
 
 // epoch returns 0 on a standalone server.

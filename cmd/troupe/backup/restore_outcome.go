@@ -1,0 +1,89 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/restore"
+)
+
+const (
+	// uploadSilence is how long a server may neither read the backup nor respond.
+	uploadSilence = 30 * time.Second
+	// reportSilence is how long a server that sends heartbeats may be silent. It exceeds the time in which a member notices that the leader
+	// is silent.
+	reportSilence = 15 * time.Second
+
+	// outcomeTimeout is how long to wait for a leader that knows the outcome of a restore.
+	outcomeTimeout = 30 * time.Second
+	// undecidedTimeout replaces outcomeTimeout if a member has already waited. That member may be cut off from the others.
+	undecidedTimeout = 8 * time.Second
+	// sessionsTimeout replaces outcomeTimeout once the data is known to be restored.
+	sessionsTimeout = 2 * time.Minute
+
+	outcomeQueryTimeout = 3 * time.Second
+	outcomeInterval     = 300 * time.Millisecond
+)
+
+var errSilent = errors.New("the server has stopped responding")
+
+// pollOutcome determines the outcome of a restore whose server has not reported it. It queries the members in turn, because that server
+// may be hung. A restore includes a leader election, so the members may be unable to respond at first.
+func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.Duration) (*restore.Report, error) {
+	given, err := r.flags.HTTP(r.cmd)
+	if sum.Zxid == "" || err != nil {
+		return nil, r.unknownOutcome(cause)
+	}
+	targets := []adminport.Options{given}
+	for _, address := range sum.Clients {
+		targets = append(targets, adminport.Options{Servers: address, HTTP: given.HTTP})
+	}
+	pause := time.NewTicker(outcomeInterval)
+	defer pause.Stop()
+	for i, began := 0, time.Now(); time.Since(began) < timeout; i++ {
+		switch restored, err := queryOutcome(targets[i%len(targets)], sum.Zxid); {
+		case restore.AwaitsSessions(err):
+			timeout = sessionsTimeout
+		case err != nil:
+		case restored:
+			sum.Outcome = sum.KnownOutcome()
+			return sum, nil
+		default:
+			return nil, errors.New("nothing was restored: the server performing the restore failed, and the ensemble continues with its previous " +
+				"data; try again")
+		}
+		<-pause.C
+	}
+	if timeout == sessionsTimeout {
+		return nil, fmt.Errorf("the data was restored at %s, but the ensemble does not accept new sessions yet; see troupe status", sum.Zxid)
+	}
+	return nil, r.unknownOutcome(cause)
+}
+
+func queryOutcome(o adminport.Options, zxid string) (restored bool, err error) {
+	ctx, stop := context.WithTimeout(context.Background(), outcomeQueryTimeout)
+	defer stop()
+	port, err := adminport.Find(ctx, o)
+	if err != nil {
+		return false, err
+	}
+	var resp struct{ Restored bool }
+	err = port.Get(ctx, "/restore", url.Values{"zxid": {zxid}}, &resp)
+	return resp.Restored, err
+}
+
+// unknownOutcome returns an error that explains how to check whether the restore succeeded. A restore is atomic, so the ensemble has
+// either the previous data or the restored data.
+func (r *restoreRun) unknownOutcome(cause error) error {
+	what := "--at '" + r.flags.at + "'"
+	if r.file != "" {
+		what = shellQuote(r.file)
+	}
+	return fmt.Errorf("%w. The ensemble has either its previous data or the restored data, never a mixture. To "+
+		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
+		cause, what, r.flags.Servers)
+}
