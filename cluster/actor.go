@@ -71,6 +71,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.newerMembers(ctx, m)
 	case election.ProposedElsewhere:
 		a.heardOfMembers(ctx, m)
+	case MemberMoved:
+		a.memberMoved(ctx, m)
 	case election.PassedOver, election.LeaderGone, election.LeaderPlace:
 		a.aboutLeader(ctx, m)
 	case election.Withdrawn:
@@ -128,6 +130,7 @@ func (a *peerActor) start(ctx actor.Context) {
 		err = a.loadFollowing()
 	}
 	if err == nil {
+		a.loadMoves()
 		a.resolveNames(ctx)
 		a.loadIdentity(ctx)
 		err = a.startListening(ctx)

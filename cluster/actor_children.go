@@ -189,6 +189,7 @@ func (a *peerActor) show() {
 	if s.Epoch = a.epochs.current; s.State == messages.Looking {
 		s.Epoch = 0
 	}
+	s.Moved = a.members.moves.lines
 	a.publishFeatures()
 	a.m.Board.PutPeer(*s)
 }

@@ -125,5 +125,5 @@ func (a *peerActor) yieldToOlderEnsemble(disk *persistence.Recovered) (*persiste
 		}
 	}
 	id.known = messages.Roster{}
-	return disk, a.storeIdentity(persistence.Identity{Directory: id.Directory})
+	return disk, a.storeIdentity(persistence.Identity{Directory: id.Directory, Renewal: id.Renewal})
 }

@@ -30,6 +30,10 @@ type Options struct {
 	BootstrapExpect int
 	// SeekVote lets this server follow without a vote while it is an observer, because it is to get one.
 	SeekVote bool
+	// Joined means that this server became a member with --join, and not from a configured list.
+	Joined bool
+	// Moved lists the members, including this one, that are known to run at other addresses than the stored membership has.
+	Moved []messages.Member
 	// Files keeps the configuration files in step with the members, for people and for the next start; nil: there are none.
 	Files MembershipFiles
 	// MoveClients lets clients connect where a line of this server says, which has a client port, and no longer where it was. It is

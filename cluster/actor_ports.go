@@ -118,6 +118,7 @@ func (a *peerActor) updateListeners(ctx actor.Context) {
 // configuration says; a line without a client port changes nothing.
 func (a *peerActor) moveClients(ctx actor.Context) {
 	own, _ := a.members.Current().Member(a.m.Self.ID)
+	own = a.members.moves.apply(own)
 	at := own.Client()
 	if a.m.MoveClients == nil || !a.m.Reconfig || at == "" || at == a.clientsAt {
 		return

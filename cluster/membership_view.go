@@ -16,6 +16,7 @@ type MembershipView struct {
 	heard  messages.Membership // proposed members that others have acknowledged, while this server looks for a leader
 	logged string              // whom this server's history ends with
 	seeks  bool                // this server is an observer that is to have a vote
+	moves  moves
 }
 
 // NewMembershipView makes the view of a server at its start. configured is what its configuration says, stored what it has last
@@ -79,6 +80,7 @@ func (r *MembershipView) Commit(m messages.Membership) (news bool) {
 		is, member := m.Member(r.self)
 		r.seeks = r.seeks && !(member && was.ID == r.self && was.Role == messages.Participant && is.Role == messages.Observer)
 		r.kept.Former = formerPlaces(r.kept.Former, r.kept.Current, m)
+		r.moves.settle(r.self, r.kept.Current, m)
 		r.kept.Current = m
 	}
 	if r.kept.Proposed.Version <= r.kept.Current.Version {
@@ -143,7 +145,7 @@ func (r *MembershipView) counted() []messages.Membership {
 func (r *MembershipView) Entries(id messages.ServerID) (lines []messages.Member) {
 	for _, m := range r.reach() {
 		if found, ok := m.Member(id); ok {
-			lines = append(lines, found)
+			lines = append(lines, r.moves.apply(found))
 		}
 	}
 	return lines[:min(len(lines), 2)]
@@ -151,6 +153,9 @@ func (r *MembershipView) Entries(id messages.ServerID) (lines []messages.Member)
 
 // Former are places at which a server was before it was moved, the latest first.
 func (r *MembershipView) Former(id messages.ServerID) []messages.MemberAddress {
+	if r.moves.skipFormer {
+		return nil
+	}
 	m, _ := r.kept.Former.Member(id)
 	return m.Addresses
 }

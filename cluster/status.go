@@ -36,6 +36,8 @@ type PeerStatus struct {
 	Directory messages.DirectoryID
 	Excluded  *Exclusion // nil unless this server is kept from voting or serving
 
+	Moved []messages.Member // the new addresses of members, until a reconfiguration has put them into Members
+
 	KeeperBlockers []KeeperBlocker // members that are not known to have keeper.compatible=true
 }
 

@@ -23,6 +23,9 @@ type Identity struct {
 	// Directory is the directory that wrote the record. The store sets it.
 	Directory messages.DirectoryID `json:"directory"`
 	Roster    messages.Roster      `json:"roster"`
+	// Renewal distinguishes a directory that has moved to a new address from the copy that it may have left behind. Directory is the
+	// database id XOR Renewal.
+	Renewal uint64 `json:"renewal,omitempty"`
 	// AdmittedAs is the server id under which the directory was last admitted; 0 if it never was.
 	AdmittedAs messages.ServerID `json:"admitted_as"`
 	// Member is true once the directory has been used by an ensemble member. It is false for empty, imported, restored and standalone
@@ -44,7 +47,7 @@ func (s *Store) EnsembleID() messages.EnsembleID { return s.identity.Load().Rost
 
 // SetIdentity durably replaces the directory's identity. It writes nothing if the file is up to date. Only one goroutine may call it.
 func (s *Store) SetIdentity(id Identity) error {
-	id.Directory = messages.DirectoryID(s.dir.DatabaseID)
+	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	text, err := json.Marshal(id)
 	if err != nil || string(text) == s.identityText {
 		return err
@@ -63,7 +66,7 @@ func (s *Store) loadIdentity() error {
 	if err != nil {
 		return err
 	}
-	directory := messages.DirectoryID(s.dir.DatabaseID)
+	directory := messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	if text, err := json.Marshal(id); found && err == nil {
 		s.identityText = string(text)
 	}
@@ -73,7 +76,7 @@ func (s *Store) loadIdentity() error {
 	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}
 	}
-	id.Directory = directory
+	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	id.Trusted = id.Trusted || s.dir.permitted
 	s.identity.Store(&id)
 	if err := s.SetIdentity(id); !errors.Is(err, disk.ErrFull) { // on a full disk the server still starts, and writes the file later

@@ -148,7 +148,8 @@ func (p *quorumPorts) close() {
 
 // memberHosts are the hosts of the members, by the configuration and by what is in effect.
 func (s *Server) memberHosts() (hosts []string) {
-	for _, members := range [][]messages.Member{s.config.Ensemble.Membership.Members, s.board.Status().Members.Members} {
+	now := s.board.Status()
+	for _, members := range [][]messages.Member{s.config.Ensemble.Membership.Members, now.Members.Members, now.Moved} {
 		for _, m := range members {
 			for _, a := range m.Addresses {
 				hosts = append(hosts, a.Host)
@@ -188,7 +189,7 @@ func (s *Server) startPeer() (err error) {
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
 		Actors: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
-		Board:    s.board,
+		Board: s.board, Joined: c.Join.Joined, Moved: s.o.moved,
 		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
 	}

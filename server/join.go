@@ -17,6 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
@@ -28,14 +29,15 @@ import (
 
 // Join finds the ensemble for a configuration that has the "join" setting, and returns the options to pass to New. It blocks until the
 // server is a member of an ensemble or ctx is done. The membership is stored in the data directory, so later starts do not need the
-// other servers. If "join" is not set, the options are returned unchanged.
+// other servers, unless "join.address" has changed. For a server that never joins, the options are returned unchanged.
 func Join(ctx context.Context, o Options) (Options, error) {
 	o = o.complete()
 	if !o.Config.Pending() {
-		return o, nil
+		return moveIfNeeded(ctx, o)
 	}
 	text, err := disk.ReadSmallFile(o.FS, o.Config.JoinedPath(), joinedLimit)
-	if errors.Is(err, fs.ErrNotExist) {
+	first := errors.Is(err, fs.ErrNotExist)
+	if first {
 		text, err = findAndRemember(ctx, o)
 	}
 	if err != nil {
@@ -48,23 +50,44 @@ func Join(ctx context.Context, o Options) (Options, error) {
 		return o, err
 	}
 	joined, err := o.Config.AsJoined(id, string(text))
-	if err == nil {
-		o.Config = joined
+	if err != nil {
+		return o, err
 	}
-	return o, err
+	if o.Config = joined; first {
+		return o, nil
+	}
+	return moveIfNeeded(ctx, o)
+}
+
+// newCandidate returns a server that is not a member yet, and the candidate that queries other servers for it.
+func newCandidate(o Options) (*Server, *join.Candidate, error) {
+	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
+	j := o.Config.Join
+	token, err := o.Config.JoinToken()
+	return s, &join.Candidate{
+		Hosts: j.Hosts, Observer: j.Observer, BootstrapExpect: j.BootstrapExpect, Token: token, Clock: o.Clock, Log: s.joinLog(),
+	}, err
+}
+
+// startCalls starts the parts of a server that make calls, and returns the function that stops them.
+func (s *Server) startCalls() (stop func()) {
+	s.startRuntime()
+	s.members = newCalls(0)
+	return func() {
+		s.closeCalls()
+		s.stopActor(s.listener)
+		s.stopLoops()
+		s.runtime.System.Shutdown()
+	}
 }
 
 // findAndRemember finds the ensemble, stores it, and returns the contents of the "joined" file.
 func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
-	s := &Server{o: o, config: o.Config, log: o.Log, started: time.Now(), failed: make(chan error, 1), board: &cluster.StatusBoard{}}
-	j := o.Config.Join
-	token, err := o.Config.JoinToken()
+	s, c, err := newCandidate(o)
 	if err != nil {
 		return nil, err
 	}
-	c := &join.Candidate{
-		Hosts: j.Hosts, Observer: j.Observer, BootstrapExpect: j.BootstrapExpect, Token: token, Clock: o.Clock, Log: s.joinLog(),
-	}
+	j := o.Config.Join
 	if _, err := s.prepareImport(); err != nil {
 		return nil, err
 	}
@@ -135,14 +158,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 	}
 	line := s.ownLine(ports)
 	ports.Close()
-	s.startRuntime()
-	s.members = newCalls(0)
-	defer func() {
-		s.closeCalls()
-		s.stopActor(s.listener)
-		s.stopLoops()
-		s.runtime.System.Shutdown()
-	}()
+	defer s.startCalls()()
 	stopProbes := s.serveEarlyProbes("waiting to join an ensemble", c.Waits)
 	defer stopProbes()
 	if c.Process, err = s.process(); err != nil {
@@ -168,7 +184,7 @@ func (s *Server) findEnsemble(ctx context.Context, c *join.Candidate) (id messag
 		c.Line.ID = messages.ServerID(s.config.Ensemble.MyID)
 	}
 	c.Listen()
-	if err := s.listenForCalls(line.Addresses[0], c); err != nil {
+	if err := s.listenForCalls(line.Addresses[0], c.Watch); err != nil {
 		return 0, m, err
 	}
 	return c.Find(ctx)
@@ -315,7 +331,7 @@ func fullName(ctx context.Context, name string, addresses []string) string {
 }
 
 // listenForCalls accepts calls on this server's election port before it is a member.
-func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) error {
+func (s *Server) listenForCalls(at messages.MemberAddress, wrap func(engine.Acceptor) engine.Acceptor) error {
 	self := link.Identity{Incarnation: 1}
 	pid, err := s.connectCalls(self, s.ports.network)
 	if err != nil {
@@ -337,7 +353,7 @@ func (s *Server) listenForCalls(at messages.MemberAddress, c *join.Candidate) er
 		return config.ListenError("join.address", address, err)
 	}
 	targets := []link.SetTarget{{Purpose: messages.ForCalls, Target: pid}}
-	props := link.NewListener(s.runtime, c.Watch(acceptor), self, targets, link.DefaultListenerOptions())
+	props := link.NewListener(s.runtime, wrap(acceptor), self, targets, link.DefaultListenerOptions())
 	s.listener, err = s.runtime.System.Root.SpawnNamed(props, "listener")
 	return err
 }

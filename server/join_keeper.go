@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -39,6 +40,7 @@ func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error
 		Open: c.Ensemble.ReconfigEnabled, Token: token, Log: s.joinLog(),
 		Audit: s.audit.Server, BootstrapExpect: j.BootstrapExpect, Shrunk: s.admin.VotersRemoved,
 	}
+	stopRelocator := s.startRelocator(h)
 	h.Listen()
 	keeps, votes := c.KeepsPlace()
 	line, known := s.ownMember()
@@ -48,12 +50,27 @@ func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error
 		stop = k.Reconciler().Start(s.runtime)
 	}
 	p.Stop = func() {
+		stopRelocator()
 		stop() // stop the reconciler first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
 			s.leaveVote(h)
 		}
 	}
 	return p, nil
+}
+
+// startRelocator lets members move to new addresses, if the membership can change.
+func (s *Server) startRelocator(h *join.Host) (stop func()) {
+	if !h.Open {
+		return func() {}
+	}
+	system := s.runtime.System
+	h.Relocator = &join.Relocator{
+		Host: h, Identity: s.store.Identity,
+		Linked: func(id messages.ServerID) bool { c, _ := s.board.Contact(id); return c.Up },
+		Peer:   func(m cluster.MemberMoved) { system.Root.Send(system.NewLocalPID(cluster.PeerName()), m) },
+	}
+	return h.Relocator.Start(s.runtime)
 }
 
 // ownMember returns this server's membership entry. It prefers the stored membership to the configuration, because the other members

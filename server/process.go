@@ -89,7 +89,8 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	}
 	TuneRuntime()
 	o.Log, o.RecentLog, o.warnings = log.logger, log.recent.Lines, log.warnings.Lines
-	if o, err = joinUntil(stop, o); err != nil || o.Config.Pending() {
+	o, stopped, err := joinUntil(stop, o)
+	if err != nil || stopped {
 		return err
 	}
 	s, err := New(o)
@@ -114,10 +115,10 @@ func bannerOutput(log *logOutput, s *Server) io.Writer {
 	return io.Discard
 }
 
-// joinUntil finds the ensemble of a server that is configured to join one. If stop is closed first, it returns the options unchanged.
-func joinUntil(stop <-chan struct{}, o Options) (Options, error) {
-	if !o.Config.Pending() {
-		return o, nil
+// joinUntil finds the ensemble of a server that is configured to join one, or that has moved. It gives up when stop is closed.
+func joinUntil(stop <-chan struct{}, o Options) (joined Options, stopped bool, err error) {
+	if !o.Config.Joining() {
+		return o, false, nil
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -128,11 +129,10 @@ func joinUntil(stop <-chan struct{}, o Options) (Options, error) {
 		case <-ctx.Done():
 		}
 	}()
-	joined, err := Join(ctx, o)
-	if err != nil && ctx.Err() != nil {
-		return o, nil
+	if joined, err = Join(ctx, o); err != nil && ctx.Err() != nil {
+		return o, true, nil
 	}
-	return joined, err
+	return joined, false, err
 }
 
 // serveUntil starts the server and stops it when stop is closed.

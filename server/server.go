@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -61,6 +62,8 @@ type Options struct {
 
 	restoreInput *userfile.Input // the open file that Restore names; nil unless Serve has opened it
 	warnings     func() []byte   // returns the latest warnings as JSON lines; nil unless Serve has opened the log
+
+	moved []messages.Member // set by Join; see cluster.Options.Moved
 
 	editFeatures func([]starter) []starter // lets tests change the list of features; may be nil
 }

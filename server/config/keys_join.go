@@ -17,8 +17,8 @@ var joinGroup = &keyGroup{
 				"with server.N lines. Automatic member removal never reduces the number of voters below this value. 0 means not "+
 				"set.").ours().upTo(messages.MaxServerID - 1),
 		keyText("join.address", "", func(c *Config) any { return &c.Join.Address },
-			"Address that a joining server advertises to the other members: host, host:quorumPort:electionPort or :quorumPort:electionPort.").ours().
-			means("<host name>:2888:3888"),
+			"Address that a joining server advertises to the other members: host, host:quorumPort:electionPort or :quorumPort:electionPort. A "+
+				"member that starts with a new value moves to that address.").ours().means("<host name>:2888:3888"),
 		keyText("join.token", "", func(c *Config) any { return &c.Join.Token },
 			"Secret of at least 16 characters that a server must have to join the ensemble, replace a member or bootstrap an ensemble with "+
 				"this server. Set the same token on all servers, at every start. The token is never sent over the network. It does not replace "+

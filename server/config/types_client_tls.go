@@ -201,7 +201,7 @@ func (c *Config) X509Scheme() (*auth.X509, error) {
 // validateClientTLS checks the settings that a TLS client port requires.
 func (l *loader) validateClientTLS() {
 	c, t := l.cfg, &l.cfg.ClientTLS
-	if self, ok := c.Ensemble.Self(); ok && self.SecurePort != 0 && self.SecurePort != c.Client.SecurePort {
+	if self, ok := c.Ensemble.Self(); ok && !c.Join.Joined && self.SecurePort != 0 && self.SecurePort != c.Client.SecurePort {
 		l.fail("secureClientPort", fmt.Sprintf("conflicts with the server.%d line, which sets the TLS client port to %d; remove one of the "+
 			"two", self.ID, self.SecurePort))
 	}

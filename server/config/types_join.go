@@ -219,6 +219,7 @@ func (l *loader) applyJoin() {
 				return "has no effect without reconfigEnabled=true"
 			})
 		}
+		l.warnIf("join.address", func(string) string { return "has no effect, because the server.N lines specify this server's address" })
 		l.checkListedBootstrap()
 		return
 	}
@@ -226,6 +227,7 @@ func (l *loader) applyJoin() {
 		l.readJoined()
 	}
 	if !c.Joining() {
+		l.warnIf("join.address", func(string) string { return "has no effect without join: this server runs standalone" })
 		if j.BootstrapExpect > 1 {
 			l.fail("bootstrapExpect", "this server cannot discover the other members and would run standalone: add --join or server.N lines")
 		}

@@ -259,7 +259,7 @@ func (l *loader) validateClientPort() {
 		return
 	}
 	self, ok := c.Ensemble.Self()
-	if !ok || self.ClientPort == 0 || !c.IsSet("clientPort") {
+	if !ok || self.ClientPort == 0 || !c.IsSet("clientPort") || c.Join.Joined { // a server that has joined updates its own line
 		return
 	}
 	address := anyAddress(self.ClientAddress)

@@ -43,6 +43,7 @@ type Candidate struct {
 
 	mu         sync.Mutex
 	bootstrap  Bootstrap
+	move       *Move // replaces bootstrap if this server is a member that has moved
 	waits      string
 	overhearAt int64 // see watchedTransport
 	waitLog    Calm
@@ -103,7 +104,7 @@ func (c *Candidate) Find(ctx context.Context) (id messages.ServerID, m messages.
 		case d.Fails != "":
 			return 0, m, errors.New(d.Fails)
 		case d.Enter != "":
-			id, m, err = c.enter(ctx, d.Enter, at(round, d.Enter).Challenge)
+			id, m, err = c.enter(ctx, c.bootstrap.Request(), d.Enter, at(round, d.Enter).Challenge)
 			var p problem
 			if err == nil || errors.As(err, &p) && p.final {
 				return id, m, err
@@ -130,10 +131,11 @@ func (c *Candidate) pause(ctx context.Context) {
 }
 
 // enter asks a member to admit this server. The challenge is from that member's presence.
-func (c *Candidate) enter(ctx context.Context, address, challenge string) (id messages.ServerID, m messages.Membership, err error) {
+func (c *Candidate) enter(ctx context.Context, r Request, address, challenge string,
+) (id messages.ServerID, m messages.Membership, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	t, r := token(c.Token), c.bootstrap.Request()
+	t := token(c.Token)
 	request := sealedRequest{r, t.seal(kindRequest, challenge, r)}
 	response, err := ask[sealedAnswer](ctx, c.Calls, address, callEnter, request)
 	a, mismatch := unseal(t, kindAnswer, request.Seal.replyChallenge(), response.Answer, response.Seal)
@@ -157,7 +159,11 @@ func (c *Candidate) enter(ctx context.Context, address, challenge string) (id me
 // runRound queries every address of every host, and the other servers that this one has learned of.
 func (c *Candidate) runRound(ctx context.Context) []Sighting {
 	var addresses []string
-	c.decide(func(b *Bootstrap, _ int64) { addresses = b.Addresses() })
+	c.decide(func(b *Bootstrap, _ int64) {
+		if addresses = b.Addresses(); c.move != nil {
+			addresses = c.move.addresses()
+		}
+	})
 	results := make([][]Sighting, len(c.Hosts)+len(addresses))
 	var all sync.WaitGroup
 	for i, host := range c.Hosts {
@@ -171,16 +177,25 @@ func (c *Candidate) runRound(ctx context.Context) []Sighting {
 }
 
 func (c *Candidate) presence() (p Presence) {
-	c.decide(func(b *Bootstrap, _ int64) { p = b.Presence() })
+	c.decide(func(b *Bootstrap, _ int64) {
+		if p = b.Presence(); c.move != nil {
+			p = c.move.presence()
+		}
+	})
 	return p
 }
 
 // query exchanges presences with the server at an election address.
 func (c *Candidate) query(ctx context.Context, address string) Sighting {
+	return exchange(ctx, c.Calls, token(c.Token), c.presence(), address)
+}
+
+// exchange sends a presence to the server at an election address, and returns the verified response.
+func exchange(ctx context.Context, calls *members.Calls, t token, own Presence, address string) Sighting {
 	ctx, cancel := dns.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	t, own, challenge := token(c.Token), c.presence(), rand.Text()
-	response, err := ask[sealedPresence](ctx, c.Calls, address, callLook, sealedPresence{own, t.seal(kindQuery, challenge, own)})
+	challenge := rand.Text()
+	response, err := ask[sealedPresence](ctx, calls, address, callLook, sealedPresence{own, t.seal(kindQuery, challenge, own)})
 	p, mismatch := unseal(t, kindPresence, challenge, response.Presence, response.Seal)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):

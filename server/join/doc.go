@@ -12,5 +12,8 @@
 // With a join token, servers prove to each other that they have the token before they bootstrap an ensemble or admit a server (see
 // token.go).
 //
+// A member that starts with a new address locates the others before it takes part in elections (see Move), and the leader then stores the
+// address (see Relocator).
+//
 // Bootstrap, Reconciler, Plan and PlanLeave do no I/O, so the simulation runs them unchanged.
 package join

@@ -39,6 +39,9 @@ type Host struct {
 	// Token is the join token that a server must have to be admitted. If it is empty, any server is admitted.
 	Token string
 
+	// Relocator handles members that move to new addresses. It may be nil.
+	Relocator *Relocator
+
 	gate    *gate
 	turn    chan struct{}                // serializes changes and guards the following fields
 	leaving map[messages.ServerID]uint64 // processes that were allowed to stop and will exit shortly
@@ -58,7 +61,12 @@ const (
 func (h *Host) Listen() {
 	h.turn, h.leaving, h.lost = make(chan struct{}, 1), map[messages.ServerID]uint64{}, map[messages.ServerID]messages.Zxid{}
 	h.gate = newGate(h.Token, h.Log)
-	handleLook(h.Calls, h.gate, func(Presence) Presence { return PresenceOf(h.Process, h.Status(), h.Open) })
+	handleLook(h.Calls, h.gate, func(by Presence) Presence {
+		if by.Place != nil && h.Relocator != nil {
+			return h.Relocator.asked(by)
+		}
+		return PresenceOf(h.Process, h.Status(), h.Open)
+	})
 	h.Calls.Handle(callEnter, h.serveEnter)
 	h.Calls.Handle(callLeave, func(ctx context.Context, r *members.Request, w io.Writer) error {
 		var d Departure
@@ -79,7 +87,11 @@ func handleLook(calls *members.Calls, g *gate, own func(by Presence) Presence) {
 				return err
 			}
 		}
-		return json.NewEncoder(w).Encode(g.respond(query, r.Remote, own(query.Presence)))
+		by := query.Presence
+		if by.Place != nil {
+			by = g.verified(query, r.Remote)
+		}
+		return json.NewEncoder(w).Encode(g.respond(query, r.Remote, own(by)))
 	})
 }
 

@@ -25,6 +25,20 @@ type Presence struct {
 	Waiting  *waitingState       `json:"waiting,omitempty"`  // nil if it is a member
 	// Challenge is the value for which the next request for admission must be sealed. It is empty if the server has no join token.
 	Challenge string `json:"challenge,omitempty"`
+	// Place is set in the queries of members that locate each other after a move, and in the responses to those queries.
+	Place *place `json:"place,omitempty"`
+}
+
+// place is the information that members exchange when some of them move to new addresses. It is immutable.
+type place struct {
+	Line    string `json:"line,omitempty"`    // its new line, as in server.N=; empty if the membership has its addresses
+	Started bool   `json:"started,omitempty"` // it takes part in elections
+	Copy    bool   `json:"copy,omitempty"`    // it has seen another process run as the same member, and will never start
+
+	Directory messages.DirectoryID   `json:"directory,omitempty"`
+	Entries   []messages.RosterEntry `json:"entries,omitempty"` // its roster
+	Linked    []int                  `json:"linked,omitempty"`  // the members to which it has an election link
+	Peers     []string               `json:"peers,omitempty"`   // the new election addresses of other members
 }
 
 // revision is this release's Presence.Revision.

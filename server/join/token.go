@@ -139,6 +139,15 @@ func (g *gate) respond(query sealedPresence, remote string, own Presence) sealed
 	return sealedPresence{own, g.token.seal(kindPresence, query.Seal.challenge(), own)}
 }
 
+// verified returns the presence in a query, or an empty one if the sender lacks this server's token.
+func (g *gate) verified(query sealedPresence, remote string) Presence {
+	by, mismatch := unseal(g.token, kindQuery, query.Seal.challenge(), query.Presence, query.Seal)
+	if mismatch != "" && g.token != "" {
+		g.logRefusal(remote, mismatch)
+	}
+	return by
+}
+
 // admit returns the request if this server has no token, or if the request is sealed for the current challenge.
 func (g *gate) admit(q sealedRequest, remote string) (Request, error) {
 	if g.token == "" {

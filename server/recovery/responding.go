@@ -1,15 +1,26 @@
 package recovery
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 // A member that responds is not lost. If its data cannot be compared, there is no recovery. If only the rules for data directories keep
 // it from voting, it becomes a member again after the recovery.
+
+// ReportWaiting makes a member that has data, but waits for the others before it loads that data, respond to surveys.
+func ReportWaiting(calls *members.Calls, id messages.ServerID) {
+	calls.Handle(stateCall, func(_ context.Context, _ *members.Request, answer io.Writer) error {
+		return json.NewEncoder(answer).Encode(State{ID: id, State: Running})
+	})
+}
 
 // unreachableObstacle describes a member that responds only at its client or admin port, or returns "" if there is none.
 func (d *decision) unreachableObstacle() string {

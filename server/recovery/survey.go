@@ -78,6 +78,9 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 		s, err = members.AskAt[State](ctx, calls, a.Election, stateCall, nil)
 	}
 	switch {
+	case err == nil && s.State == Running:
+		a.Client = a.Election
+		return State{ID: s.ID, State: Running, partial: true, cause: "it is waiting to move to a new address", at: a}
 	case err == nil:
 		s.at = a
 		return s

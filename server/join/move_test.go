@@ -1,0 +1,75 @@
+package join
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// movedMember returns member id of three, which has moved from oldN to newN.
+func movedMember(t *testing.T, id messages.ServerID) *Move {
+	t.Helper()
+	stored, err := messages.ParseMembership("server.1=old1:1:2\nserver.2=old2:1:2\nserver.3=old3:1:2\nversion=100000000")
+	line, lineErr := messages.ParseMember(id, fmt.Sprintf("new%d:1:2", id))
+	if err != nil || lineErr != nil {
+		t.Fatal(err, lineErr)
+	}
+	return &Move{Process: uint64(id), Line: line, Members: stored, Ensemble: 7, Directory: 10 + messages.DirectoryID(id)}
+}
+
+func TestMoveStep(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(second *Sighting)
+		want   string // "start", "enter", or a part of the reason to wait
+	}{
+		"a quorum":           {func(*Sighting) {}, "start"},
+		"a leader":           {func(s *Sighting) { s.Presence.Leader = 3 }, "enter"},
+		"no response":        {func(s *Sighting) { s.Presence = Presence{} }, "servers [2 3] respond neither"},
+		"another ensemble":   {func(s *Sighting) { s.Presence.Ensemble, s.Presence.Leader = 8, 2 }, "servers [2 3] respond neither"},
+		"an earlier release": {func(s *Sighting) { s.Presence.Place = nil }, "earlier release"},
+		"another token":      {func(s *Sighting) { *s = Sighting{wrongToken: true, Problem: "different join token"} }, "different join token"},
+		"the original":       {func(s *Sighting) { s.Presence.ID = 1 }, "is a copy"},
+		"another copy":       {func(s *Sighting) { s.Presence.Place.Copy = true }, "is a copy"},
+		"a link":             {func(s *Sighting) { s.Presence.Place.Linked = []int{1} }, "still connected"},
+		"a replacement": {func(s *Sighting) {
+			s.Presence.Leader, s.Presence.Place.Entries = 2, []messages.RosterEntry{{Server: 1, Directory: 99, Version: 1}}
+		}, "was replaced"},
+	} {
+		m, second := movedMember(t, 1), Sighting{Address: "new2:2", Presence: movedMember(t, 2).presence()}
+		c.change(&second)
+		if d := m.step([]Sighting{second}, 0); d.start {
+			t.Errorf("%s: it does not wait for the third member", name)
+		}
+		d := m.step([]Sighting{second}, 2*moveListenMs)
+		if d.start != (c.want == "start") || (d.enter != "") != (c.want == "enter") || d.waits != "" && !strings.Contains(d.waits, c.want) {
+			t.Errorf("%s: decided %+v, want %q", name, d, c.want)
+		}
+	}
+}
+
+// A copy must not take over when the original is restarted.
+func TestCopyNeverStarts(t *testing.T) {
+	m, original, leader := movedMember(t, 1), movedMember(t, 1).presence(), movedMember(t, 2).presence()
+	original.Process, leader.Leader = 99, 2
+	m.step([]Sighting{{Address: "old1:2", Presence: original}}, 0)
+	if d := m.step([]Sighting{{Address: "old2:2", Presence: leader}}, 2*moveListenMs); d.waits == "" || !m.presence().Place.Copy {
+		t.Errorf("decided %+v", d)
+	}
+}
+
+func TestLeaderMovesOnlyAdmittedDirectories(t *testing.T) {
+	second := movedMember(t, 2)
+	s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, State: messages.Leading, Members: second.Members}, Phase: zab.PhaseBroadcast}
+	roster := messages.Roster{Entries: []messages.RosterEntry{{Server: 2, Directory: 12}}}
+	for directory, want := range map[messages.DirectoryID]int{12: 1, 99: 0} {
+		p := second.presence()
+		p.Place.Started, p.Place.Directory = true, directory
+		if dial, commit := relocations(s, roster, []Sighting{{Presence: p}}); len(dial) != want || len(commit) != want {
+			t.Errorf("directory %v: dials %v and commits %v", directory, dial, commit)
+		}
+	}
+}
