@@ -193,7 +193,8 @@ func (d *decision) findBest() {
 		if s != d.state(s.ID) || !d.survives(s) || s.unseen {
 			continue
 		}
-		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), compareStandalone(s, best), prefer(s, best, d.isMember)) > 0 {
+		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), compareStandalone(s, best),
+			prefer(s, best, d.isMember)) > 0 {
 			best = s
 		}
 	}
