@@ -236,14 +236,16 @@ type uploadReader struct {
 	in          io.Reader
 	sent, total int64
 	p           *screen.Progress
-	silence     *time.Timer
+	silence     *time.Timer // restarted by each read; may be nil
 }
 
 // Read implements io.Reader.
 func (s *uploadReader) Read(b []byte) (int, error) {
 	n, err := s.in.Read(b)
 	s.sent += int64(n)
-	s.silence.Reset(uploadSilence)
+	if s.silence != nil {
+		s.silence.Reset(uploadSilence)
+	}
 	showBytes(s.p, "sending", s.sent, s.total)
 	return n, err
 }
