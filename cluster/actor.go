@@ -64,9 +64,7 @@ func (a *peerActor) Receive(ctx actor.Context) {
 	case *actor.Started:
 		a.start(ctx)
 	case election.Restarted:
-		if a.tellMembers(ctx) {
-			a.state.receive(ctx, m)
-		}
+		a.electionRestarted(ctx, m)
 	case election.NewerMembers:
 		a.newerMembers(ctx, m)
 	case election.ProposedElsewhere:
@@ -77,9 +75,9 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.aboutLeader(ctx, m)
 	case election.Withdrawn:
 		a.withdrawn(ctx)
-	case serverMet:
-		a.serverMet(ctx, m)
-	case retryRoster, retryListening, refreshNames, ownNameResolved, spaceCheck, followCheck:
+	case serverMet, serverPresent:
+		a.otherServer(ctx, m)
+	case retryRoster, claimCheck, retryListening, refreshNames, ownNameResolved, spaceCheck, followCheck:
 		a.timer(ctx, m)
 	case election.FollowingMixed:
 		a.followingMixed(ctx, m)
@@ -101,11 +99,21 @@ func (a *peerActor) Receive(ctx actor.Context) {
 	}
 }
 
+// electionRestarted sends a new election actor what it needs, and forgets what the previous one has reported.
+func (a *peerActor) electionRestarted(ctx actor.Context, m election.Restarted) {
+	clear(a.identity.attendance.members)
+	if a.tellMembers(ctx) {
+		a.state.receive(ctx, m)
+	}
+}
+
 // timer handles the timers that do not belong to one state.
 func (a *peerActor) timer(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case retryRoster:
 		a.retryRoster(ctx)
+	case claimCheck:
+		a.checkClaims(ctx)
 	case retryListening:
 		a.retrying = false
 		a.updateListeners(ctx)

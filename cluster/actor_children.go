@@ -107,8 +107,10 @@ func (a *peerActor) permanent(child *actor.PID) bool {
 
 func (a *peerActor) startListening(ctx actor.Context) (err error) {
 	a.holdClients(ctx, "")
+	self, root := ctx.Self(), a.m.rt.System.Root
 	a.election, err = ctx.SpawnNamed(election.NewActor(a.m.rt, election.ActorOptions{
 		Self: a.m.Self, Peer: ctx.Self(), Core: a.m.electionOptions(), Spawn: a.m.spawnElectionPeer,
+		Present: func(id messages.ServerID, members string) { root.Send(self, serverPresent{id, members}) },
 		Contact: func(id messages.ServerID, up bool) {
 			a.m.Board.PutContact(id, Contact{Up: up, AtMs: a.m.rt.Clock.WallMs()})
 		},

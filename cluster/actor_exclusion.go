@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -9,17 +8,16 @@ import (
 	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
 )
 
 // An excluded server keeps running and looks for a leader, so that status can reach it and troupe recover can use its data.
 //
 //	kind             votes                follows a leader              ends
-//	new_directory    no                   yes                           when a quorum has admitted the directory
+//	new_directory    only in a roll call  yes                           when a quorum or a roll call has admitted the directory
 //	digest_mismatch  unless outvoted      retries every digestBackoff   when its tree matches a leader's
 //	standalone_data  no                   retries every digestBackoff   by an operator, or when a leader continues its history
 //	replaced         no                   no                            by an operator
-//	older_ensemble   no                   no                            by an operator, or by itself if its tree is empty
+//	older_ensemble   no                   no                            see actor_older_ensemble.go
 
 // digestBackoff is the time before a server whose tree differs tries again, with a tree that is reloaded from disk.
 const digestBackoff = 5 * time.Second
@@ -30,21 +28,15 @@ func (a *peerActor) exclusion(c *messages.Credentials) *Exclusion {
 	standing := roster.StandingOf(c, id.known)
 	switch {
 	case id.SupersededBy != 0:
-		return &Exclusion{ExcludedOlderEnsemble, fmt.Sprintf("server %d belongs to ensemble %v, but the older ensemble %v lists it as a "+
-			"member. To join the older ensemble, stop this server and %s. To keep this server's data instead, stop the older ensemble's servers, "+
-			"stop this server and remove %s", c.Server, id.Roster.Ensemble, id.SupersededBy, roster.ResetRemedy, a.identityFile())}
+		return a.olderEnsemble()
 	case standing == roster.Replaced:
-		return &Exclusion{ExcludedReplaced, roster.ReplacedError(c, id.known).Error()}
+		return &Exclusion{Kind: ExcludedReplaced, Reason: roster.ReplacedError(c, id.known).Error()}
 	case id.forked != "":
-		return &Exclusion{ExcludedStandaloneData, a.standaloneReason(id.forked)}
+		return &Exclusion{Kind: ExcludedStandaloneData, Reason: a.standaloneReason(id.forked)}
 	case id.differs != "":
-		return &Exclusion{ExcludedDigest, id.differs}
+		return &Exclusion{Kind: ExcludedDigest, Reason: id.differs}
 	case standing == roster.New:
-		return &Exclusion{ExcludedNewDirectory, fmt.Sprintf("the data directory of server %d is new to ensemble %v; the server can vote only "+
-			"after a majority of the other members has elected a leader and admitted the directory. If that majority is lost permanently, see "+
-			"troupe recover. If the only other member with data has been serving standalone, stop this server, %s, create an empty file named "+
-			"initialize in dataDir, and start it again",
-			c.Server, id.known.Ensemble, roster.ResetRemedy)}
+		return a.newDirectory()
 	}
 	return nil
 }
@@ -104,26 +96,4 @@ func (r *role) digestMismatch(ctx actor.Context, m *zab.TreeDiffers, leave leave
 	if !m.Outvoted { // no backoff if outvoted: the others must learn immediately that this leader is not a candidate
 		r.backoff = digestBackoff
 	}
-}
-
-// yieldToOlderEnsemble resets this server if an older ensemble lists it as a member and its own tree is empty, so that it joins the
-// older ensemble as a new member. It returns the on-disk state to continue with.
-func (a *peerActor) yieldToOlderEnsemble(disk *persistence.Recovered) (*persistence.Recovered, error) {
-	id := &a.identity
-	if id.SupersededBy == 0 || !disk.Disposable() {
-		return disk, nil
-	}
-	a.log.Warn().Stringer("ensemble", id.SupersededBy).
-		Msg("this server's own ensemble holds no nodes; discarding it to join the older ensemble")
-	disk, err := a.m.Store.Clear(disk)
-	if err != nil {
-		return nil, err
-	}
-	for _, file := range []string{persistence.CurrentEpochFile, persistence.AcceptedEpochFile} {
-		if err := a.epochs.save(a.m.Store, file, 0); err != nil {
-			return disk, err
-		}
-	}
-	id.known = messages.Roster{}
-	return disk, a.storeIdentity(persistence.Identity{Directory: id.Directory, Renewal: id.Renewal})
 }

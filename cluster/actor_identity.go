@@ -31,6 +31,10 @@ type identity struct {
 	known messages.Roster
 	empty bool // the directory held no transaction when the last search started
 	gate  *gate
+
+	attendance attendance
+	claims     claims
+
 	// saving is a roster update from the leader that could not be written yet.
 	saving *zab.SaveRoster
 
@@ -79,8 +83,11 @@ func (g *gate) Check(peer *messages.Credentials) (err error) {
 // loadIdentity publishes the stored identity. It runs before the first link is accepted.
 func (a *peerActor) loadIdentity(ctx actor.Context) {
 	self, root := ctx.Self(), a.m.rt.System.Root
-	stored := a.m.Store.Identity()
+	stored := a.distinguishCopy(a.m.Store.Identity())
 	a.identity = identity{Identity: stored, known: stored.Roster, gate: &gate{report: func(m serverMet) { root.Send(self, m) }}}
+	a.identity.attendance = attendance{credentials: map[messages.ServerID]*messages.Credentials{}, members: map[messages.ServerID]string{}}
+	a.identity.claims = claims{seen: map[claimant]int64{}, stoppedAt: a.m.now()}
+	a.watchClaims(ctx)
 	a.m.Self.Gate, a.env.Self.Gate = a.identity.gate, a.identity.gate
 	a.publishIdentity()
 }
@@ -89,6 +96,9 @@ func (a *peerActor) credentials() *messages.Credentials {
 	id, self := &a.identity, a.m.Self.ID
 	soleVoter := id.Roster.Confirmed && slices.Equal(a.members.Current().Voters(), []messages.ServerID{self})
 	trusted := id.Trusted && id.standalone == nil // standalone data must not outvote an existing ensemble
+	if e, _ := roster.Entry(id.known, self); id.Indispensable && id.AdmittedAs == self && e.Directory == id.Directory && e.Admitted {
+		trusted = true // this does not change the standing of an admitted directory, but shows a roll call that its history is complete
+	}
 	return &messages.Credentials{
 		Server: self, Directory: id.Directory, Roster: id.known, Empty: id.empty, Trusted: trusted || soleVoter || a.follows(),
 		Admitted: id.AdmittedAs == self, Member: id.Member && (id.AdmittedAs == 0 || id.AdmittedAs == self),
@@ -110,7 +120,7 @@ func (a *peerActor) publishIdentity() {
 	} else {
 		id.gate.barred.Store(nil)
 	}
-	if s.Excluded != nil && (was == nil || was.Kind != s.Excluded.Kind) {
+	if s.Excluded != nil && (was == nil || was.Kind != s.Excluded.Kind || was.Command != s.Excluded.Command) {
 		a.logExclusion(s.Excluded)
 	}
 }
@@ -141,22 +151,27 @@ func (a *peerActor) serverMet(ctx actor.Context, m serverMet) {
 	if a.follows() {
 		return // this server has no vote and belongs to no ensemble until the takeover
 	}
-	superseded := id.Roster.Confirmed && id.SupersededBy == 0 && roster.Supersedes(peer, a.credentials())
-	merged := roster.Merge(id.known, peer.Roster)
-	if !superseded && roster.Equal(merged, id.known) {
+	if m.err == nil {
+		id.attendance.credentials[peer.Server] = peer
+	}
+	if a.adoptSuccessor(ctx, peer) {
 		return
 	}
 	voted, barred := a.mayVote(), a.barred()
-	if id.known = merged; superseded {
-		id.SupersededBy = peer.Roster.Ensemble
+	merged := roster.Merge(id.known, peer.Roster)
+	if !a.judgeClaim(peer) && roster.Equal(merged, id.known) {
+		return
 	}
+	id.known = merged
+	a.watchClaims(ctx)
 	a.publishIdentity()
 	a.show()
 	if voted != a.mayVote() || barred != a.barred() {
 		a.standingChanged(ctx)
 	}
+	a.attendanceChanged(ctx)
 	if next := id.Identity; next.Roster.Confirmed {
-		next.Roster = merged
+		next.Roster = id.known
 		if err := a.storeIdentity(next); err != nil {
 			a.identityNotStored(err)
 		}
@@ -178,7 +193,7 @@ func (r *role) saveRoster(ctx actor.Context, m *zab.SaveRoster, leave leaveFunc)
 		r.replicated() // the first leader publishes the roster only after a quorum has its history
 	}
 	next := id.Identity
-	next.Roster = roster.Merge(update, id.known)
+	next.Roster, next.Indispensable = roster.Merge(update, id.known), next.Indispensable && r.indispensable()
 	if err := r.storeIdentity(next); err != nil {
 		r.identityNotStored(err)
 		if id.saving == nil {
@@ -211,6 +226,7 @@ func (a *peerActor) synchronized(onDisk bool) {
 		a.replicated()
 	}
 	next := id.Identity
+	next.Indispensable = onDisk && !a.follows() && a.indispensable()
 	if onDisk && !a.follows() && next.AdmittedAs != a.m.Self.ID {
 		next.Member, next.Trusted = true, next.Trusted || roster.StandingOf(a.credentials(), id.known) == roster.New
 	}
@@ -228,7 +244,7 @@ func (a *peerActor) identifySearch(last messages.Zxid) {
 	// before.
 	if mark := a.recovery; mark != nil && mark.Epoch == a.epochs.current && mark.Server == int(a.m.Self.ID) {
 		next := id.Identity
-		next.Member, next.SupersededBy = true, 0
+		next.Member, next.SupersededBy, next.OlderDisplaced = true, 0, false
 		if e, _ := roster.Entry(next.Roster, a.m.Self.ID); next.Roster.Confirmed && e.Version.Epoch() < mark.Epoch {
 			e.Directory, e.Admitted = next.Directory, true
 			next.Roster = a.forgetReturning(roster.Write(next.Roster, e, mark.Epoch), mark)
@@ -250,8 +266,12 @@ func (a *peerActor) bootstrapExpect() int {
 
 // leaderIdentity returns the identity that a leader starts with. digest is the digest of this server's tree.
 func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
-	if !a.mayVote() {
+	rollCall := a.callsRoll()
+	if !a.mayVote() && !rollCall {
 		return nil, errors.New(a.status.Excluded.Reason)
+	}
+	if a.identity.attendance.answering && !a.mayLeadRollCall() {
+		return nil, errors.New("this server lacks the ensemble's data, so another server must lead")
 	}
 	// Survivors learn the recovered membership from a vote, before they have the recovered history. If a survivor became leader before
 	// receiving that history, the data chosen for the recovery would be discarded.
@@ -263,9 +283,15 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	if _, err := io.ReadFull(a.m.rt.Random, b[:]); err != nil {
 		return nil, fmt.Errorf("generate an ensemble id: %w", err)
 	}
+	origin := roster.Seeded
+	if a.identity.Member {
+		origin = roster.Upgraded
+	} else if a.identity.empty {
+		origin = roster.Empty
+	}
 	return &zab.LeaderIdentity{
-		Credentials: *a.credentials(), NewID: messages.EnsembleID(binary.BigEndian.Uint64(b[:]) | 1), NowMs: a.m.rt.Clock.WallMs(),
-		Expect: a.bootstrapExpect(), Digest: digest, Features: a.features(), Standalone: a.identity.standalone,
+		Credentials: *a.credentials(), NewID: roster.NewID(binary.BigEndian.Uint64(b[:]), origin), NowMs: a.m.rt.Clock.WallMs(),
+		Expect: a.bootstrapExpect(), Digest: digest, Features: a.features(), Standalone: a.identity.standalone, RollCall: rollCall,
 	}, nil
 }
 

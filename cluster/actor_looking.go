@@ -91,6 +91,7 @@ func (a *peerActor) beginSearch(ctx actor.Context, last messages.Zxid) election.
 			"named initialize in dataDir and restart")
 	}
 	start := election.Start{Vote: messages.Vote{Leader: a.m.Self.ID, Zxid: last, Epoch: a.epochs.current}, Abstain: abstain}
+	a.answerRollCall(&start)
 	start.AwaitFollower, start.Bootstrap = a.follower.awaited, !a.identity.Member && !a.identity.known.Confirmed
 	start.Stalled, a.lastTerm = a.lastTerm.stalled, termNotes{}
 	// Founding members that discovered each other with --join start at slightly different times, so their first election waits for the

@@ -213,6 +213,29 @@ func (a *peerActor) newerMembers(ctx actor.Context, m election.NewerMembers) {
 	}
 }
 
+// joinEditedMembers returns to the configured members once another server uses them too. A recovered membership keeps its version when
+// the configurations are edited, so a server that was added by such an edit may have adopted the previous list, which does not include it.
+func (a *peerActor) joinEditedMembers(ctx actor.Context, text string) {
+	edited := a.m.Membership
+	if _, listed := edited.Member(a.m.Self.ID); a.m.Reconfig || !listed || a.members.IsMember() {
+		return
+	}
+	edited.Version = a.members.Current().Version
+	theirs, err := messages.ParseMembership(text)
+	if err != nil || theirs.Version != edited.Version || !slices.Equal(theirs.Voters(), edited.Voters()) {
+		return
+	}
+	if _, listed := theirs.Member(a.m.Self.ID); !listed {
+		return
+	}
+	a.members.Replace(edited)
+	if err := a.keep(); err != nil {
+		a.log.Error().Err(err).Msg("failed to persist the membership")
+	}
+	a.tellMembers(ctx)
+	a.show()
+}
+
 // heardOfMembers notes members that another server has acknowledged, while this one looks for a leader: they may be needed to
 // find one.
 func (a *peerActor) heardOfMembers(ctx actor.Context, m election.ProposedElsewhere) {
@@ -269,8 +292,10 @@ func (a *peerActor) inEffect(ctx actor.Context, m messages.Membership) bool {
 	if err := a.keep(); err != nil {
 		a.log.Error().Err(err).Msg("failed to persist the membership")
 	}
+	a.noteIndispensable()
 	a.tellMembers(ctx)
 	a.follow()
+	a.attendanceChanged(ctx)
 	return true
 }
 

@@ -28,6 +28,8 @@ const (
 type Exclusion struct {
 	Kind   ExclusionKind
 	Reason string // includes the remedy
+	// Command resolves the exclusion. It is "" if the exclusion may end by itself, or if the remedy is not a command.
+	Command string
 }
 
 // Refusal records that a link with another server was refused because of that server's ensemble id or data directory.

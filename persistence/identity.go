@@ -35,6 +35,11 @@ type Identity struct {
 	Trusted bool `json:"trusted"`
 	// SupersededBy is an older ensemble that lists this server as a member; 0 if none is known.
 	SupersededBy messages.EnsembleID `json:"superseded_by,omitempty"`
+	// OlderDisplaced is true if the remaining servers of that older ensemble are too few to elect a leader. Earlier releases ignore it.
+	OlderDisplaced bool `json:"older_displaced,omitempty"`
+	// Indispensable is true if no transaction could be committed without this directory when it last served, for example because it ran
+	// standalone. Earlier releases ignore it.
+	Indispensable bool `json:"indispensable,omitempty"`
 	// Features lists the last known features of the ensemble's servers. Earlier releases ignore it.
 	Features []messages.FeatureEntry `json:"features,omitempty"`
 }

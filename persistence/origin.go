@@ -110,6 +110,12 @@ func (s *Store) BeginStandalone(r *Recovered) error {
 	if !s.promised() {
 		return nil
 	}
+	if id := s.Identity(); id.AdmittedAs != 0 {
+		id.Indispensable = true
+		if err := s.SetIdentity(id); err != nil && !errors.Is(err, disk.ErrFull) {
+			return err
+		}
+	}
 	run, recorded, err := s.findRun(r)
 	if err != nil || recorded {
 		return err

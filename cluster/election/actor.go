@@ -27,6 +27,8 @@ type ActorOptions struct {
 	Elsewhere func(leader messages.ServerID)
 	// Withdrawing, if not nil, is called before each Withdrawn, for the same reason.
 	Withdrawing func()
+	// Present is called when a server starts to take part in elections or changes its membership, and with "" when it stops. It may be nil.
+	Present func(id messages.ServerID, members string)
 }
 
 // respawnPause is how long a member goes without an electionpeer when that has failed: one that fails at once each
@@ -56,6 +58,7 @@ type electionActor struct {
 	links   map[messages.ServerID]electionLink
 	pauses  map[messages.ServerID]engine.Timer // until a failed one is spawned again
 	timer   engine.Timer
+	present presence
 }
 
 // electionKept outlives a failure of the actor: no round is entered twice, and no name is used twice.
@@ -81,7 +84,7 @@ func NewActor(rt *engine.Runtime, o ActorOptions) *actor.Props {
 			PrivateChildren: engine.PrivateChildren{Runtime: rt}, rt: rt, o: o, kept: kept, core: New(core),
 			log:     rt.Log.With().Str("component", "election").Logger(),
 			members: map[messages.ServerID]link.Destination{}, links: map[messages.ServerID]electionLink{},
-			pauses: map[messages.ServerID]engine.Timer{},
+			pauses: map[messages.ServerID]engine.Timer{}, present: presence{report: o.Present},
 		}
 	})
 }
@@ -141,6 +144,7 @@ func (a *electionActor) now() int64 { return a.rt.Clock.MonoUs() / 1000 }
 
 // heard takes what an electionpeer says.
 func (a *electionActor) heard(ctx actor.Context, msg any) {
+	a.present.note(msg)
 	switch m := msg.(type) {
 	case *messages.Notification:
 		a.do(ctx, a.core.Notified(m, a.now()))
@@ -281,6 +285,7 @@ func (a *electionActor) ended(ctx actor.Context, pid *actor.PID) {
 			continue
 		}
 		delete(a.links, id)
+		a.present.note(PeerDown{ID: id})
 		a.do(ctx, a.core.LinkDown(id, a.now()))
 		if _, wanted := a.members[id]; wanted && l.ending {
 			a.spawn(ctx, id)

@@ -47,3 +47,20 @@ func WithGrowth(o Options) Options {
 	}
 	return WithOperator(o)
 }
+
+// WithProcedures returns the options of a run in which the operator only works on data directories and server.N lines.
+func WithProcedures(o Options) Options {
+	o.tune = func(p *plan) {
+		r := rand.New(rand.NewPCG(o.Seed, 21))
+		if p.joins {
+			p.joins, p.removeAfter, p.reconfig, p.distrustEmpty = false, 0, r.IntN(2) == 0, r.IntN(2) == 0
+		}
+		p.procedures, p.growth, p.bootstrapExpect = nil, growth{}, p.voters
+		for len(p.procedures) < 3 {
+			if next := pick(r, fileProcedures()...); next.fits == nil || next.fits(p) {
+				p.procedures = append(p.procedures, next.name)
+			}
+		}
+	}
+	return WithOperator(o)
+}

@@ -7,26 +7,32 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // lastShared returns the newest transaction of the history that a running server has in its log or in a snapshot.
-func (w *World) lastShared(s *server) (last messages.Zxid, err error) {
+func (w *World) lastShared(s *server) (messages.Zxid, error) {
+	return w.lastSharedOn(s.disk, s.life.store.Dir())
+}
+
+// lastSharedOn is like lastShared for any disk with the given layout.
+func (w *World) lastSharedOn(d *disk.MemFS, dir *persistence.DataDir) (last messages.Zxid, err error) {
 	note := func(zxid uint64) {
 		if _, known := w.history.index[messages.Zxid(zxid)]; known {
 			last = max(last, messages.Zxid(zxid))
 		}
 	}
-	dir := s.life.store.Dir()
-	files, err := snapshot.List(s.disk, dir.SnapshotDir)
+	files, err := snapshot.List(d, dir.SnapshotDir)
 	if err != nil {
 		return 0, err
 	}
 	for _, f := range files {
 		note(f.Zxid)
 	}
-	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: s.disk, Dir: dir.LogDir, AnyStart: true})
+	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: d, Dir: dir.LogDir, AnyStart: true})
 	if err != nil {
 		return 0, err
 	}

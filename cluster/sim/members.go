@@ -165,7 +165,11 @@ func (w *World) membersOf(s *server) {
 // history, and it must go by it. Most of such mistakes are put right by the next change, and are not seen at the end.
 func (w *World) goesByItsTree(s *server, committed messages.Zxid) {
 	m, err := messages.ParseMembership(w.history.at(messages.ConfigPath, min(s.applied, committed)).data)
-	if is := s.life.board.Status().Members; err == nil && w.plan.reconfig && m.Version > is.Version && !w.failed() {
+	is := s.life.board.Status().Members
+	if o := w.operator; o != nil && o.edited && is.Version == 0 {
+		return // an edited configuration overrides the stored membership
+	}
+	if err == nil && w.plan.reconfig && m.Version > is.Version && !w.failed() {
 		w.fail("members", "%s leads with membership version %v, but version %v was committed", s.name, is.Version, m.Version)
 	}
 }

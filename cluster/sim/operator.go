@@ -36,6 +36,7 @@ type operator struct {
 	invariants
 	growing
 	commands *commands
+	edited   bool // the operator has edited the server.N lines, so the membership may be newer than the tree's
 }
 
 func newOperator(w *World, c *commands) *operator {
@@ -53,7 +54,7 @@ func joined(p *plan) bool { return p.joins }
 func listed(p *plan) bool { return !p.joins }
 
 func procedures() []procedure {
-	return []procedure{
+	return append([]procedure{
 		{"empty a disk", nil, (*operator).emptyDisk},
 		{"mount a replaced directory", nil, (*operator).mountReplaced},
 		{"mount an older copy", nil, (*operator).mountOlderCopy},
@@ -69,7 +70,7 @@ func procedures() []procedure {
 		{"recover despite a leader", nil, (*operator).recoverDespiteLeader},
 		{"back up a deposed leader", nil, (*operator).backupDeposed},
 		{"restore", nil, (*operator).restoreWithoutFollower},
-	}
+	}, fileProcedures()...)
 }
 
 // operatorFaults may happen at any time in a run with an operator, even in the middle of a procedure.

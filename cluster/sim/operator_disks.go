@@ -108,7 +108,7 @@ func (o *operator) swapDisks() {
 	b := o.otherThan(a)
 	swap := func(action string) {
 		b.kill("is killed to change its disk")
-		o.mount(b, o.mount(a, medium{b.volume, b.disk}, action), action)
+		o.put(b, o.mount(a, medium{&volume{}, b.disk}, action).disk, action)
 	}
 	swap("another member's disk mounted")
 	o.offerQuorum(a)

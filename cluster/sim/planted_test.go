@@ -52,6 +52,16 @@ var plantedBugs = []plantedBug{
 		}),
 	},
 	{
+		name: "the only voter forgets that it has every write", invariant: guardsYield, procedure: "resize with a full stop",
+		plant: beforeStart(func(s *server, o *cluster.Options) {
+			id := o.Store.Identity()
+			id.Indispensable = false
+			if err := o.Store.SetIdentity(id); err != nil {
+				s.w.fail("harness", "%v", err)
+			}
+		}),
+	},
+	{
 		name: "bootstrapExpect is ignored", invariant: bootstrapOnce,
 		plant: beforeStart(func(_ *server, o *cluster.Options) { o.BootstrapExpect = 0 }),
 	},

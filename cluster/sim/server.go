@@ -39,6 +39,7 @@ type server struct {
 	rate   int64 // of its clock
 	// configured is what its configuration says of the members.
 	configured messages.Membership
+	portOffset int           // added to its quorum and election ports
 	lag        time.Duration // of its network
 	slowDisk   time.Duration // the longest time that its peer and its learner take for a message
 	diskFault  diskFault     // how its disk blocks
@@ -94,7 +95,7 @@ func (s *server) address(port int) string { return fmt.Sprintf("%s:%d", s.name, 
 
 // ownLine returns the server's entry in a membership, as a voter.
 func (s *server) ownLine() messages.Member {
-	at := messages.MemberAddress{Host: s.name, QuorumPort: quorumPort, ElectionPort: electionPort}
+	at := messages.MemberAddress{Host: s.name, QuorumPort: quorumPort + s.portOffset, ElectionPort: electionPort + s.portOffset}
 	return messages.Member{ID: s.id, Addresses: []messages.MemberAddress{at}, ClientAddress: s.name, ClientPort: clientPort}
 }
 
@@ -189,11 +190,11 @@ func (s *server) assemble(l *life) (err error) {
 
 // startPeer starts the server as a member of an ensemble. The argument nonce distinguishes processes that start at the same time.
 func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
-	quorum, err := s.host.Listen(s.address(quorumPort))
+	quorum, err := s.host.Listen(s.address(quorumPort + s.portOffset))
 	if err != nil {
 		return err
 	}
-	election, err := s.host.Listen(s.address(electionPort))
+	election, err := s.host.Listen(s.address(electionPort + s.portOffset))
 	if err != nil {
 		return err
 	}

@@ -87,6 +87,10 @@ func TestLiveness(t *testing.T) {
 // start in the same way.
 func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38) }
 
+// TestProcedures runs seeds in which the operator only works on data directories and server.N lines, and takes the same flags. TestOperator
+// mixes these procedures with the others.
+func TestProcedures(t *testing.T) { runSeeds(t, 40, sim.WithProcedures, 1, 2, 3, 4) }
+
 // TestKeeperOperations runs seeds in which half of the requests are Keeper's operations, and takes the same flags.
 func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
 

@@ -49,6 +49,7 @@ type Leader struct {
 
 	recovery *messages.RecoveryMark // nil: the ensemble never lost its majority
 	roster   leaderRoster
+	roll     rollCall
 	digests  leaderDigests
 	features leaderFeatures
 
@@ -216,6 +217,7 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 	}
 	if id := m.Identity; id != nil {
 		l.roster = leaderRoster{LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{}}
+		l.roll.open = id.RollCall
 		l.features = leaderFeatures{own: id.Features.Own, current: id.Features.Entries}
 		l.digests = leaderDigests{
 			own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
@@ -264,8 +266,11 @@ func (l *Leader) each(f func(*learnerState)) {
 }
 
 // quorum tells whether the servers for which has holds are a quorum under all rules. This server is always one of them,
-// if it votes.
+// if it votes. During a roll call only all voters together are a quorum.
 func (l *Leader) quorum(has func(*learnerState) bool) bool {
+	if l.roll.open {
+		return l.everyVoter(has)
+	}
 	for _, rule := range l.rules {
 		ok := rule.Quorum(func(id messages.ServerID) bool {
 			if id == l.self {

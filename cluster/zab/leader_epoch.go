@@ -52,6 +52,9 @@ func (l *Leader) discover() {
 	for _, s := range l.learners {
 		l.epoch = max(l.epoch, s.accepted)
 	}
+	if l.roll.open {
+		l.epoch = max(l.epoch, l.last.Epoch()+rollCallGap)
+	}
 	l.epoch++
 	l.phase = leaderPromises
 	l.send(ToPeer, 0, &SaveEpoch{File: persistence.AcceptedEpochFile, Epoch: l.epoch})
@@ -132,9 +135,11 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	}
 }
 
-// beginEpoch makes the new epoch this server's own once a quorum has promised to follow it. A bootstrap needs more promises.
+// beginEpoch makes the new epoch this server's own once a quorum has promised to follow it. A bootstrap and a roll call need more
+// promises.
 func (l *Leader) beginEpoch() {
-	if l.quorum(func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }) && !l.awaitsPromises() {
+	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
+	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() {
 		l.phase = leaderBeginsEpoch
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})
 	}
@@ -234,6 +239,7 @@ func (l *Leader) upToDate(ready []*learnerState) {
 // LearnerGone forgets a learner whose link has broken. What it has acknowledged it has, but it counts again only when it
 // has come back.
 func (l *Leader) LearnerGone(server messages.ServerID) {
+	l.endIfVoterLeft(server)
 	l.forget(server)
 	if l.phase == leaderAsks {
 		l.beginEpoch() // a bootstrap may have waited for this learner only

@@ -155,7 +155,9 @@ func (l *Leader) left(now int64) {
 }
 
 // counts tells whether a learner is counted in decisions.
-func (l *Leader) counts(s *learnerState) bool { return !s.observer && !s.isNew && l.voter(s.id) }
+func (l *Leader) counts(s *learnerState) bool {
+	return !s.observer && (!s.isNew || l.standsIn(s)) && l.voter(s.id)
+}
 
 // missedBootstrap reports whether a learner is a voter whose directory has no data and is not admitted yet. It may have promised epochs
 // during failed attempts to bootstrap the ensemble.

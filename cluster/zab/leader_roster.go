@@ -26,6 +26,8 @@ type LeaderIdentity struct {
 	Features messages.MemberFeatures
 	// Standalone is nil unless this server's history ends with standalone transactions that no quorum has.
 	Standalone *persistence.StandaloneRun
+	// RollCall is true if too few admitted directories are left for a quorum, and every voter is present (leader_roll_call.go).
+	RollCall bool
 }
 
 type (
@@ -73,7 +75,7 @@ func (l *Leader) identify(s *learnerState) bool {
 		return false
 	}
 	r.current = roster.Merge(r.current, s.credentials.Roster)
-	if roster.StandingOf(&r.Credentials, r.current) != roster.Voting {
+	if own := roster.StandingOf(&r.Credentials, r.current); own == roster.Replaced || own == roster.New && !l.roll.open {
 		l.end("this server's data directory has not been admitted to ensemble %v", r.current.Ensemble)
 		return false
 	}
@@ -116,13 +118,19 @@ func (l *Leader) maintainRoster() {
 	if r.LeaderIdentity == nil || l.phase < leaderSynchronise || l.phase == leaderEnded {
 		return
 	}
-	if !r.proposed && !l.proposeID() {
+	if !r.proposed && !l.proposeID() || l.roll.open && !l.continueRollCall() {
 		return
 	}
 	if r.saved == r.published.Serial && r.saved != 0 && roster.Equal(r.current, r.published.Roster) {
 		l.completeChanges()
 	}
 	l.enterMembers()
+	l.publishRoster()
+}
+
+// publishRoster has the current roster stored on this server and on the learners.
+func (l *Leader) publishRoster() {
+	r := &l.roster
 	l.updateStandings()
 	if r.published.Serial == 0 || !roster.Equal(r.current, r.published.Roster) {
 		r.published = messages.RosterUpdate{Serial: r.published.Serial + 1, Roster: r.current}
@@ -211,11 +219,16 @@ func (l *Leader) enterMembers() {
 			// The entry is written even if an earlier leader wrote an identical entry, because a quorum must store it after this
 			// synchronization.
 			s.entered = true
-			e, _ := roster.Entry(r.current, s.id)
-			e.Directory, e.Admitted = s.credentials.Directory, false
-			r.current = roster.Write(r.current, e, l.epoch)
+			l.enter(s.id, s.credentials.Directory)
 		}
 	})
+}
+
+// enter starts the admission of a directory. From then on the previous directory counts as replaced.
+func (l *Leader) enter(server messages.ServerID, directory messages.DirectoryID) {
+	e, _ := roster.Entry(l.roster.current, server)
+	e.Directory, e.Admitted = directory, false
+	l.roster.current = roster.Write(l.roster.current, e, l.epoch)
 }
 
 func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID) {
@@ -229,7 +242,7 @@ func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID)
 // must be durable before any write is acknowledged.
 func (l *Leader) rosterSettled() bool {
 	r := &l.roster
-	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
+	return !l.roll.open && r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
 }
 
 // admitted reports whether a synchronized learner may start to serve. It ensures that a follower that serves clients also counts toward

@@ -174,6 +174,7 @@ func forServers(f func(*leaderScene, *step, messages.ServerID)) func(*leaderScen
 //	leader MEMBERS [version=Z] [accepted=E] [current=E] [last=Z]
 //	  [proposed=(IDS)]                      the last transaction is a reconfiguration to these voters
 //	  [CREDENTIALS] [expect=N]              the leader maintains a roster; a new ensemble gets the id 9, and the tree's digest is 1
+//	  [roll-call]                           the term starts with a roll call
 //	  [standalone-after=Z]                  the leader has committed the transactions after Z standalone
 //	  [features=N] [list=(…)]               the leader maintains a list of features
 //	  [recovered]                           the tree has the mark that the command recovery has defined
@@ -187,7 +188,7 @@ func (r *leaderScene) elect(s *step) {
 	m := leaderMembers(s.t, scanMembers(s, s.zxid("version", 0)), proposed)
 	if c := r.scanCredentials(s, 1); c != nil {
 		m.Identity = &LeaderIdentity{
-			Credentials: *c, NewID: 9, NowMs: 1234, Expect: int(s.number("expect", 0)), Digest: 1,
+			Credentials: *c, NewID: 9, NowMs: 1234, Expect: int(s.number("expect", 0)), Digest: 1, RollCall: s.flag("roll-call"),
 			Features: messages.MemberFeatures{Own: messages.Features(s.number("features", 0)), Entries: scanFeatures(s)},
 		}
 	}

@@ -5,6 +5,7 @@
 //
 //   - Servers with different confirmed ensemble ids never share an election link or a leader-learner link.
 //   - A directory that takes over a server id votes only after it has synchronized with an established leader, and after a quorum that
-//     does not include it has stored the change. Every later quorum includes one of those servers.
+//     does not include it has stored the change. Every later quorum includes one of those servers. Without such a quorum, every
+//     voter must synchronize and store the change (roll.go).
 //   - A server that has stored the change refuses links with the replaced directory.
 package roster

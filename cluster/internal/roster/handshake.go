@@ -44,21 +44,3 @@ func ReplacedError(c *messages.Credentials, r messages.Roster) error {
 	return fmt.Errorf("data directory %v of server %d was replaced by %v and cannot vote again; stop that server. To add it back as a new "+
 		"member, %s", c.Directory, c.Server, e.Directory, ResetRemedy)
 }
-
-// Supersedes reports whether this server (own) must stop serving because the other server belongs to an older ensemble that lists this
-// server's address.
-//
-// It returns false if this server's ensemble has admitted a directory at the other server's address. In that case the other server is
-// running on an old or wrong volume, and one wrong volume must not stop a healthy ensemble.
-func Supersedes(other, own *messages.Credentials) bool {
-	if !Conflict(own.Roster, other.Roster) || other.Roster.CreatedMs >= own.Roster.CreatedMs {
-		return false
-	}
-	self, _ := Entry(own.Roster, own.Server)
-	if listed, _ := Entry(other.Roster, own.Server); self.Address == "" || listed.Address != self.Address {
-		return false
-	}
-	here, _ := Entry(own.Roster, other.Server)
-	there, _ := Entry(other.Roster, other.Server)
-	return here.Directory == 0 || here.Address != there.Address
-}

@@ -86,7 +86,7 @@ func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
 	switch {
 	case !r.Confirmed, e.Directory == c.Directory && e.Admitted:
 		return Voting
-	case e.Directory != 0 && e.Directory != c.Directory && c.Admitted:
+	case e.Directory != 0 && e.Directory != c.Directory && c.Admitted && !swapped(c, e, r):
 		return Replaced
 	case c.Trusted:
 		return Voting
@@ -96,4 +96,11 @@ func StandingOf(c *messages.Credentials, r messages.Roster) Standing {
 		return Voting
 	}
 	return New
+}
+
+// swapped reports whether the leader that gave a server id to another directory (e) moved this directory to another id. The directory
+// was then not replaced, and it is new if it returns to its former id.
+func swapped(c *messages.Credentials, e messages.RosterEntry, r messages.Roster) bool {
+	uses := slices.DeleteFunc(slices.Clone(r.Entries), func(other messages.RosterEntry) bool { return other.Directory != c.Directory })
+	return len(uses) == 1 && uses[0].Version.Epoch() == e.Version.Epoch()
 }

@@ -90,7 +90,7 @@ func TestCheckIsTheSameOnBothSides(t *testing.T) {
 	}
 }
 
-func TestSupersedes(t *testing.T) {
+func TestClaims(t *testing.T) {
 	older := member(2, ensemble(7, 100, "a", 11, 12, 13))
 	for name, c := range map[string]struct {
 		own  messages.Roster
@@ -102,7 +102,7 @@ func TestSupersedes(t *testing.T) {
 		"a volume of an ensemble on other machines": {ensemble(8, 200, "b", 21), false},
 		"the other ensemble is newer":               {ensemble(8, 50, "a", 21), false},
 	} {
-		if got := Supersedes(older, member(1, c.own)); got != c.want {
+		if got := Claims(older, member(1, c.own)); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

@@ -85,7 +85,7 @@ func TestAdmittedDirectoryWithoutASuccessorIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestSupersedesComparesAgeAndAddresses(t *testing.T) {
+func TestClaimsComparesAgeAndAddresses(t *testing.T) {
 	older := ensemble(7, 100, "a", 11, 12)
 	moved := messages.RosterEntry{Server: 2, Address: "elsewhere:2888:3888", Directory: 22, Admitted: true}
 	unaddressed := messages.RosterEntry{Server: 1, Directory: 21, Admitted: true}
@@ -99,7 +99,7 @@ func TestSupersedesComparesAgeAndAddresses(t *testing.T) {
 		"the other id is in use elsewhere":  {older, Write(ensemble(8, 200, "a", 21), moved, 2), true},
 		"neither has this server's address": {Write(older, unaddressed, 2), Write(ensemble(8, 200, "a"), unaddressed, 2), false},
 	} {
-		if got := Supersedes(member(2, c.other), member(1, c.own)); got != c.want {
+		if got := Claims(member(2, c.other), member(1, c.own)); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
