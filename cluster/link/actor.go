@@ -240,9 +240,6 @@ func (a *linkActor) deliver(ctx actor.Context, msgs []any, err error) {
 	} else if errors.Is(err, ErrRejected) {
 		a.flush(ctx) // this side's credentials let the other side log the reason too
 	}
-	if a.dial != nil {
-		a.dial.discardIfForeign(a.core.presented)
-	}
 	a.fail(ctx, zerolog.WarnLevel, err.Error())
 }
 

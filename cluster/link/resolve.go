@@ -46,20 +46,28 @@ func Names(n Network) *dns.Cache {
 	return nil
 }
 
-// discardIfForeign forgets the last known addresses of a dialed server if they have led to a server of another ensemble, which happens
-// when a pod's address is reused. The retries would disturb that ensemble, and calls do not check the ensemble id.
-func (d *Dial) discardIfForeign(peer *messages.Credentials) {
+// checkStaleAddress returns an error if a last known address has led to a server that may belong to another ensemble, which happens when
+// a pod's address is reused. An empty server would be taken for a member that has lost its disk. If it is one, it connects by itself. If
+// the server has another ensemble id, the address is forgotten, because calls do not check that id.
+func (d *Dial) checkStaleAddress(peer *messages.Credentials) (err error) {
 	names := Names(d.Network)
-	if names == nil || peer == nil || !peer.Roster.Confirmed {
-		return
+	if names == nil || !peer.Roster.Confirmed && !peer.Empty {
+		return nil
 	}
-	if own := d.Gate.Credentials().Roster; own.Confirmed && own.Ensemble != peer.Roster.Ensemble {
-		for address := range strings.SplitSeq(d.Address, addressSeparator) {
-			if host, _, ok := splitName(address); ok {
-				names.Discard(host)
-			}
+	if own := d.Gate.Credentials().Roster; !own.Confirmed || own.Ensemble == peer.Roster.Ensemble {
+		return nil
+	}
+	for address := range strings.SplitSeq(d.Address, addressSeparator) {
+		host, _, _ := splitName(address)
+		if r := names.Peek(host); r.Err == nil || len(r.Values) == 0 {
+			continue
 		}
+		if peer.Roster.Confirmed {
+			names.Discard(host)
+		}
+		err = fmt.Errorf("%s does not resolve, and the server at its last known address does not have this ensemble's id", host)
 	}
+	return err
 }
 
 // dialFunc connects to resolved, which is one ip:port of address. Errors, TLS and SASL use the host name in address.

@@ -88,6 +88,8 @@ type Stream struct {
 	gate       Gate                  // nil: identities are not checked
 	introduced bool                  // accepted: this side has sent its credentials, and awaits the other side's
 	presented  *messages.Credentials // by the other side; nil if it has none
+	// checkDialed checks the credentials of a dialed server before this side reveals its own. It may be nil.
+	checkDialed func(*messages.Credentials) error
 
 	in   []byte // the beginning of a frame; all that has come while nothing is read
 	msgs []any  // what Bytes gave last

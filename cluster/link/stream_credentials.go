@@ -41,6 +41,11 @@ func (l *Stream) credentials(c *messages.Credentials) error {
 	if c.Server != l.peer.From {
 		return fmt.Errorf("server %d expected the credentials of server %d and received those of server %d", l.own.From, l.peer.From, c.Server)
 	}
+	if l.checkDialed != nil {
+		if err := l.checkDialed(c); err != nil {
+			return fmt.Errorf("link %w: %w", ErrRejected, err)
+		}
+	}
 	l.presented = c
 	if l.dialled {
 		if err := l.put(l.gate.Credentials()); err != nil {

@@ -95,7 +95,10 @@ func TestLastKnownAddressBelongsToAnotherEnsemble(t *testing.T) {
 		line, _, _ := strings.Cut(strings.Replace(gone.ServerLine(), gone.HostName(), "127.0.0.1", 1), ";")
 		m.Set(line + ";" + other.Members[0].Address())
 	}
-	other.StartAll()
+	other.Members[0].Start() // it is empty until its own ensemble has a quorum
+	e.Members[2].AwaitLog("does not have this ensemble's id")
+	other.Members[1].Start()
+	other.AwaitServing()
 	servertest.Eventually(t, "server 3 forgets the address", func() bool { return len(board.UnresolvedNames()[0].Cached) == 0 })
 	e.AwaitServing()
 	createAt(t, e.Follower(), "/later")
