@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -17,6 +19,19 @@ func createAt(t *testing.T, m *servertest.Member, path string) {
 	if _, err := m.Connect().Create(servertest.Context(t), path, nil, client.Persistent); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// knowEachOther reports whether all election links are up and all names have been resolved, which may happen after the first election.
+func knowEachOther(e *servertest.Ensemble, peers map[int]*cluster.Options) bool {
+	for id, peer := range peers {
+		for _, m := range e.Members {
+			contact, _ := peer.Board.Contact(messages.ServerID(m.ID))
+			if m.ID != id && !contact.Up || len(link.Names(peer.Network).Peek(m.HostName()).Values) == 0 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // Every member becomes leader once, so followers must reach members whose names they have never dialed.
@@ -30,10 +45,11 @@ func TestLeaderChangesWithoutDNS(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			dns, boards := servertest.NewDNS(t), map[int]*cluster.StatusBoard{}
+			dns, peers := servertest.NewDNS(t), map[int]*cluster.Options{}
 			e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Faults: true, Change: func(m *servertest.Member, o *server.Options) {
-				o.Tune = func(c *cluster.Options) { boards[m.ID] = c.Board }
+				o.Tune = func(c *cluster.Options) { peers[m.ID] = c }
 			}})
+			servertest.Eventually(t, "all members know each other", func() bool { return knowEachOther(e, peers) })
 			fault(dns)
 			for _, m := range e.Members {
 				makeLeader(t, e, m)
@@ -47,7 +63,7 @@ func TestLeaderChangesWithoutDNS(t *testing.T) {
 			createAt(t, e.Follower(), "/a")
 			if name != "hanging" { // the resolver takes many seconds to give up
 				servertest.Eventually(t, "server 1 reports that it uses a cached address", func() bool {
-					unresolved := boards[1].UnresolvedNames()
+					unresolved := peers[1].Board.UnresolvedNames()
 					return len(unresolved) > 0 && len(unresolved[0].Cached) == 1 && strings.Contains(unresolved[0].Problem, unresolved[0].Host)
 				})
 			}
