@@ -46,13 +46,13 @@ const (
 	responded
 )
 
-func (q *asking) environment(s *server) *command.Environment {
-	l, p, c := s.life, &q.plan, config.Default()
+func (d *deployment) environment(s *server) *command.Environment {
+	l, p, c := s.life, &d.plan, config.Default()
 	c.Session.Tick, c.Ensemble.InitLimit, c.Ensemble.SyncLimit = p.tick, p.initLimit, p.syncLimit
 	c.Ensemble.LeaderServes, c.Ensemble.ReconfigEnabled = !p.leaderRefuses, p.reconfig
 	env := &command.Environment{Config: c, Runtime: l.rt, View: l.view.Load, Board: l.board, Store: l.store}
-	if q.misreport != nil {
-		q.misreport(s, env)
+	if d.misreport != nil {
+		d.misreport(s, env)
 	}
 	return env
 }

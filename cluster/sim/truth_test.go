@@ -79,6 +79,10 @@ type probeWriter struct {
 	sentXid      int32
 	wanted       bool // it has not succeeded since the last call of Probe began
 	acknowledged bool
+	ready        func() bool
+	// wasReady is true if the server was ready when it acknowledged a write since the last question. Without it, a member that keeps
+	// joining and dropping out could be between two roles at every question, and would appear never to be ready.
+	wasReady bool
 }
 
 const probeCheckInterval = 20 * time.Millisecond
@@ -99,7 +103,7 @@ func (d *deployment) check(o guarantees.StatusOptions) {
 
 func (d *deployment) startWriters() {
 	for _, s := range d.servers {
-		p := &probeWriter{client: d.newClient(s)}
+		p := &probeWriter{client: d.newClient(s), ready: func() bool { return d.ready(s) }}
 		p.idle, p.timeout = true, int32(40*d.plan.tick.Milliseconds())
 		d.writers = append(d.writers, p)
 		p.work()
@@ -122,7 +126,7 @@ func (p *probeWriter) work() {
 	switch sent := p.sentOn; {
 	case sent != nil && len(sent.asked) == 0:
 		if _, committed := w.history.xids[p.sentIn][p.sentXid]; committed {
-			p.acknowledged, p.wanted = true, false
+			p.acknowledged, p.wanted, p.wasReady = true, false, p.wasReady || p.ready()
 		}
 		if p.sentOn = nil; v == sent {
 			v.closing = true
@@ -161,15 +165,19 @@ func (d *deployment) Probe(wait time.Duration) (servers []int) {
 	return servers
 }
 
+func (d *deployment) ready(s *server) bool {
+	return s.up() && !probes.Failed(probes.New(d.environment(s)).Ready())
+}
+
 func (d *deployment) Ask() (answers []guarantees.Answer) {
 	q, pending := &asking{deployment: d, standings: map[*life]*pendingStanding{}}, 0
-	for _, s := range d.servers {
-		l := s.life
-		if l == nil || l.process.paused {
+	for _, p := range d.writers {
+		s, l, wasReady := p.always, p.always.life, p.wasReady
+		if p.wasReady = false; l == nil || l.process.paused {
 			continue
 		}
 		pending++
-		a := guarantees.Answer{Server: int(s.id), Ready: !probes.Failed(probes.New(q.environment(s)).Ready())}
+		a := guarantees.Answer{Server: int(s.id), Ready: wasReady || d.ready(s)}
 		answered := afterAll(2, func() {
 			if pending--; s.life == l {
 				d.trace.say("operator", "receives %+v", a)
