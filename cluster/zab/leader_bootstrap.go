@@ -3,6 +3,7 @@ package zab
 import (
 	"fmt"
 
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -68,6 +69,17 @@ func (l *Leader) awaitsPromises() bool {
 // awaitsCopies reports whether the first leader has data that a quorum does not have yet.
 func (l *Leader) awaitsCopies() bool {
 	return l.neverMember() && l.last != 0 && !l.quorum(func(s *learnerState) bool { return s.phase >= learnerSynced })
+}
+
+// addedWithoutData reports whether this server was added to an existing ensemble and has never had its history. It may vote, but must not
+// lead: after configurations were edited, such servers can be a quorum without any of the former members.
+func (l *Leader) addedWithoutData() bool {
+	r := &l.roster
+	e, listed := roster.Entry(r.current, l.self)
+	if !listed {
+		return r.current.Confirmed && (l.current == 0 || r.Credentials.Empty)
+	}
+	return r.current.Confirmed && l.current == 0 && e.Version.Epoch() > r.current.Epoch
 }
 
 // endIfForked ends the term of a former member that has run standalone, if a learner shows that the ensemble continued in the meantime.

@@ -79,6 +79,10 @@ func (l *Leader) identify(s *learnerState) bool {
 		l.end("this server's data directory has not been admitted to ensemble %v", r.current.Ensemble)
 		return false
 	}
+	if l.addedWithoutData() {
+		l.end("this server was added to ensemble %v and has none of its data, so a member that has the data must lead", r.current.Ensemble)
+		return false
+	}
 	l.updateStandings()
 	return l.learners[s.id] == s
 }
