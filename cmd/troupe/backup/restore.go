@@ -39,7 +39,7 @@ FILE may be a pipe or "-" (standard input, which requires --yes or --dry-run), a
 --path restores only one subtree, node by node, and keeps sessions and their ephemeral nodes. If a subtree restore is interrupted, run the
 command again to resume it.
 
-Exit codes: 0 restored, or previewed with --dry-run; 1 not restored; 2 usage error.`
+Exit codes: 0 restored, or previewed with --dry-run; 1 not restored, or the outcome is not known; 2 usage error.`
 
 type restoreFlags struct {
 	*operate.Flags
@@ -100,6 +100,8 @@ type restoreRun struct {
 	query url.Values      // selects the point in time
 	input *userfile.Input // the contents of file
 	info  backup.Info     // its header
+
+	ensemble string // the id of the ensemble behind port; "" if unknown
 }
 
 // selectSource determines what to restore. It opens and checks a backup file before any server is contacted.
@@ -150,6 +152,7 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	r.ensemble = ensembleAt(ctx, r.port)
 	result, err := r.request(ctx, false)
 	if err != nil {
 		return err

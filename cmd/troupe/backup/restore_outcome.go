@@ -38,10 +38,7 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.
 	if sum.Zxid == "" || err != nil {
 		return nil, r.unknownOutcome(cause)
 	}
-	targets := []adminport.Options{given}
-	for _, address := range sum.Clients {
-		targets = append(targets, adminport.Options{Servers: address, HTTP: given.HTTP})
-	}
+	targets := outcomeTargets(given, sum.Clients, r.ensemble)
 	pause := time.NewTicker(outcomeInterval)
 	defer pause.Stop()
 	for i, began := 0, time.Now(); time.Since(began) < timeout; i++ {
@@ -64,12 +61,45 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.
 	return nil, r.unknownOutcome(cause)
 }
 
-func queryOutcome(o adminport.Options, zxid string) (restored bool, err error) {
+// outcomeTarget is a server that may know the outcome of a restore.
+type outcomeTarget struct {
+	adminport.Options
+	ensemble string // the id that the server must report; "" for a server that the operator has specified
+}
+
+// outcomeTargets returns the servers to query. From this machine, a member's address may lead to another ensemble, for example if the
+// command uses a tunnel. That ensemble would report that nothing was restored, so the addresses are used only with an ensemble id.
+func outcomeTargets(given adminport.Options, members []string, ensemble string) []outcomeTarget {
+	targets := []outcomeTarget{{Options: given}}
+	if ensemble == "" {
+		return targets
+	}
+	for _, address := range members {
+		targets = append(targets, outcomeTarget{adminport.Options{Servers: address, HTTP: given.HTTP}, ensemble})
+	}
+	return targets
+}
+
+// ensembleAt returns the ensemble id of a server, or "" if it does not report one in time.
+func ensembleAt(ctx context.Context, port *adminport.Port) string {
+	ctx, stop := context.WithTimeout(ctx, outcomeQueryTimeout)
+	defer stop()
+	var resp struct{ Ensemble string }
+	if port.Get(ctx, "/restore", url.Values{"ensemble": {""}}, &resp) != nil {
+		return ""
+	}
+	return resp.Ensemble
+}
+
+func queryOutcome(target outcomeTarget, zxid string) (restored bool, err error) {
 	ctx, stop := context.WithTimeout(context.Background(), outcomeQueryTimeout)
 	defer stop()
-	port, err := adminport.Find(ctx, o)
+	port, err := adminport.Find(ctx, target.Options)
 	if err != nil {
 		return false, err
+	}
+	if target.ensemble != "" && ensembleAt(ctx, port) != target.ensemble {
+		return false, fmt.Errorf("%s is not a member of ensemble %s", port, target.ensemble)
 	}
 	var resp struct{ Restored bool }
 	err = port.Get(ctx, "/restore", url.Values{"zxid": {zxid}}, &resp)
