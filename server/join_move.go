@@ -167,8 +167,8 @@ func (m *mover) move(ctx context.Context, address messages.MemberAddress) (err e
 	if id.Roster.Confirmed {
 		move.Ensemble = id.Roster.Ensemble
 	}
-	if id.AdmittedAs == line.ID {
-		move.Directory = id.Directory
+	if admitted := id.AdmittedAs == line.ID; admitted || id.Trusted {
+		move.Directory, move.Renewed = id.Directory, !admitted
 	}
 	c.Calls, c.Observer = s.members, c.Observer && line.Role == messages.Observer
 	c.ListenForMove(move)
@@ -220,7 +220,7 @@ func (m *mover) record(move *join.Move, committed messages.Membership) error {
 	}
 	if !move.Empty {
 		// Without a leader, no directory can be admitted. The quorum that has responded would know if this directory had been replaced.
-		trusted := committed.Version == 0 && (move.Directory != 0 || m.stored.Identity.Trusted)
+		trusted := committed.Version == 0 && move.Directory != 0
 		if err := m.rememberMembers(m.members); err != nil {
 			return err
 		}

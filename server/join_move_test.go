@@ -10,14 +10,16 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // joinedWithSpares bootstraps an ensemble of n members that holds the node /kept, and returns as many spare machines.
-func joinedWithSpares(t *testing.T, n int) (old, spare []*joiner) {
-	all := newJoiners(t, 2*n, fmt.Sprint("bootstrapExpect=", n), "join.token=0123456789abcdef")
+func joinedWithSpares(t *testing.T, n int, keys ...string) (old, spare []*joiner) {
+	all := newJoiners(t, 2*n, append(keys, fmt.Sprint("bootstrapExpect=", n), "join.token=0123456789abcdef")...)
 	old, spare = all[:n], all[n:]
 	mustStartAll(t, old, joinAddresses(old)...)
 	old[0].mustWrite("/kept")
@@ -79,6 +81,74 @@ func TestAllMembersMoveAtOnce(t *testing.T) {
 	moved[0].mustWrite("/moved")
 	moved[1].Restart()
 	moved[1].mustHave("/moved")
+}
+
+// The second member stops twice after it has recorded its move, and before it takes part in an election. The members use TLS.
+func TestInterruptedMoveResumes(t *testing.T) {
+	t.Parallel()
+	authority := certtest.New(t, "servers")
+	old, moved := joinedWithSpares(t, 2, "sslQuorum=true", "ssl.quorum.trustStore.location="+authority.Trust(),
+		"ssl.quorum.keyStore.location="+authority.Store(certtest.Named("server", "127.0.0.1")))
+	for i, j := range old {
+		j.Stop()
+		j.copyTo(moved[i], moved)
+	}
+	started := make(chan error, 1)
+	go func() { started <- moved[0].TryStart() }()
+	for range 2 {
+		if _, err := server.Join(servertest.Context(t), moved[1].fastOptions(moved)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	startMoved(t, moved[1:], moved)
+	if err := servertest.Receive(t, "the first member starts", started); err != nil {
+		t.Fatal(err)
+	}
+	moved[0].mustHave("/kept")
+}
+
+func (j *joiner) fastOptions(hosts []*joiner) server.Options {
+	o := j.options(joinAddresses(hosts)...)
+	o.Clock = fastClock{engine.RealClock()}
+	return o
+}
+
+// An observer moves together with the only voter, or stays behind and learns the voter's new address.
+func TestMoveWithAnObserver(t *testing.T) {
+	t.Parallel()
+	for name, movers := range map[string]int{"moves": 2, "stays": 1} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			all := newJoiners(t, 4)
+			members, spare := all[:2], all[2:]
+			members[0].mustStart(members[0].joinAddress())
+			members[1].Set("peerType=observer")
+			members[1].mustStart(members[0].joinAddress())
+			members[0].mustWrite("/kept")
+			var started sync.WaitGroup
+			for i := range movers {
+				members[i].Stop()
+				members[i].copyTo(spare[i], spare[:1])
+				members[i] = spare[i]
+			}
+			for _, j := range members[:movers] {
+				started.Go(func() {
+					if err := j.TryStart(); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			if started.Wait(); t.Failed() {
+				t.FailNow()
+			}
+			members[0].mustWrite("/moved")
+			servertest.Eventually(t, "the new addresses are stored", func() bool {
+				text := members[0].env().Board.Status().Members.String()
+				return strings.Contains(text, members[0].ownAddress()+":participant") && strings.Contains(text, members[1].ownAddress()+":observer")
+			})
+			members[1].mustHave("/moved")
+		})
+	}
 }
 
 // TestMembersMoveOneAtATime covers a move through a leader (three voters) and a move that needs the moved member's vote (two voters).

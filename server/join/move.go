@@ -14,7 +14,7 @@ import (
 // The member queries the hosts to join and the stored addresses. It takes no part in elections until one of these holds:
 //
 //   - A member has a leader. The leader then changes the address, as if this server replaced the member.
-//   - A quorum of the voters responds. This server then starts with their addresses, and a Relocator has the change committed.
+//   - A quorum of voters with data responds. This server then starts with their addresses, and a Relocator has the change committed.
 //
 // A moved directory cannot be distinguished from a copy, so the member never starts once it has seen another process with its id.
 type Move struct {
@@ -23,8 +23,9 @@ type Move struct {
 	Members  messages.Membership // the stored membership
 	Ensemble messages.EnsembleID // 0 if the data directory has no confirmed id
 	Entries  []messages.RosterEntry
-	// Directory is the id of the data directory, or 0 if the directory was never admitted as this member.
+	// Directory is the id of the data directory, or 0 if the directory may not vote as this member.
 	Directory messages.DirectoryID
+	Renewed   bool // it votes without admission, as after an interrupted move, so Entries may list its previous id
 	Empty     bool // there is no data, so only a leader can let this server start
 	Ordered   bool // troupe recover has stored an order, so no quorum is expected
 
@@ -109,6 +110,7 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 		return d
 	}
 	responds := map[messages.ServerID]bool{m.Line.ID: !m.Empty}
+	excluded := map[messages.ServerID]bool{}
 	for _, s := range found {
 		p := s.Presence
 		if line, ok := movedLine(p); ok {
@@ -118,6 +120,7 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 			d.enter = s.Address
 		}
 		responds[p.ID] = p.Place != nil // an earlier release would never learn the new address
+		excluded[p.ID] = p.Excluded
 	}
 	if d.enter != "" {
 		return d
@@ -128,8 +131,11 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 			missing = append(missing, int(o.ID))
 		}
 	}
+	// This server will vote with a new directory id, which the others cannot check. A quorum must therefore confirm that the directory was
+	// not replaced, and a member that has lost its own data would not know.
 	rule, err := quorum.RuleOf(newest)
-	enough := err == nil && rule.Quorum(func(id messages.ServerID) bool { return responds[id] })
+	enough := err == nil && rule.Quorum(func(id messages.ServerID) bool { return responds[id] && !excluded[id] }) ||
+		!slices.ContainsFunc(newest.Voters(), func(id messages.ServerID) bool { return !responds[id] })
 	_, member := newest.Member(m.Line.ID)
 	switch {
 	case m.Empty || !member:
@@ -173,7 +179,8 @@ func (m *Move) obstacle(round, found []Sighting) string {
 		return fmt.Sprintf("server %d of this ensemble was found running at %s, so this data directory is a copy. To move that member, stop "+
 			"both servers, copy the directory again and start this server. To clone an ensemble, use troupe serve --restore", m.Line.ID, m.original)
 	}
-	latest := entryOf(m.Entries, m.Line.ID)
+	stored := entryOf(m.Entries, m.Line.ID)
+	latest := stored
 	for _, s := range found {
 		p := s.Presence
 		switch {
@@ -188,7 +195,8 @@ func (m *Move) obstacle(round, found []Sighting) string {
 			latest = e
 		}
 	}
-	if m.Directory != 0 && latest.Directory != 0 && latest.Directory != m.Directory {
+	own := latest.Directory == m.Directory || m.Renewed && latest.Directory == stored.Directory
+	if m.Directory != 0 && latest.Directory != 0 && !own {
 		return fmt.Sprintf("the data directory of server %d was replaced by another one: to replace that member again, stop this server and "+
 			"empty its dataDir and dataLogDir", m.Line.ID)
 	}

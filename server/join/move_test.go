@@ -31,6 +31,7 @@ func TestMoveStep(t *testing.T) {
 		"no response":        {func(s *Sighting) { s.Presence = Presence{} }, "servers [2 3] respond neither"},
 		"another ensemble":   {func(s *Sighting) { s.Presence.Ensemble, s.Presence.Leader = 8, 2 }, "servers [2 3] respond neither"},
 		"an earlier release": {func(s *Sighting) { s.Presence.Place = nil }, "earlier release"},
+		"a lost disk":        {func(s *Sighting) { s.Presence.Excluded = true }, "servers [3] respond neither"},
 		"another token":      {func(s *Sighting) { *s = Sighting{wrongToken: true, Problem: "different join token"} }, "different join token"},
 		"the original":       {func(s *Sighting) { s.Presence.ID = 1 }, "is a copy"},
 		"another copy":       {func(s *Sighting) { s.Presence.Place.Copy = true }, "is a copy"},
@@ -47,6 +48,36 @@ func TestMoveStep(t *testing.T) {
 		d := m.step([]Sighting{second}, 2*moveListenMs)
 		if d.start != (c.want == "start") || (d.enter != "") != (c.want == "enter") || d.waits != "" && !strings.Contains(d.waits, c.want) {
 			t.Errorf("%s: decided %+v, want %q", name, d, c.want)
+		}
+	}
+}
+
+// If every voter responds, no absent server can know of a replacement. An absent observer does not matter.
+func TestMoveWithAllVotersPresent(t *testing.T) {
+	m := movedMember(t, 1)
+	m.Members = m.Members.With(messages.Member{ID: 4, Role: messages.Observer, Addresses: []messages.MemberAddress{{Host: "old4"}}})
+	var round []Sighting
+	for _, id := range []messages.ServerID{2, 3} {
+		other := movedMember(t, id)
+		other.Empty = true
+		round = append(round, Sighting{Presence: other.presence()})
+	}
+	m.step(round, 0)
+	if d := m.step(round, 2*moveListenMs); !d.start {
+		t.Errorf("decided %+v", d)
+	}
+}
+
+// An interrupted move has changed the id of the directory from 5 to 11.
+func TestInterruptedMoveNoticesAReplacement(t *testing.T) {
+	for listed, want := range map[messages.DirectoryID]bool{5: true, 11: true, 99: false} {
+		m, second := movedMember(t, 1), movedMember(t, 2)
+		m.Renewed, m.Entries = true, []messages.RosterEntry{{Server: 1, Directory: 5, Version: 1}}
+		second.Entries = []messages.RosterEntry{{Server: 1, Directory: listed, Version: 2}}
+		round := []Sighting{{Presence: second.presence()}}
+		m.step(round, 0)
+		if d := m.step(round, 2*moveListenMs); d.start != want {
+			t.Errorf("with directory %v in the roster, decided %+v", listed, d)
 		}
 	}
 }
@@ -70,6 +101,30 @@ func TestLeaderMovesOnlyAdmittedDirectories(t *testing.T) {
 		p.Place.Started, p.Place.Directory = true, directory
 		if dial, commit := relocations(s, roster, []Sighting{{Presence: p}}); len(dial) != want || len(commit) != want {
 			t.Errorf("directory %v: dials %v and commits %v", directory, dial, commit)
+		}
+	}
+}
+
+func TestRunningMemberKeepsItsAddress(t *testing.T) {
+	second := movedMember(t, 2)
+	s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, Leader: 1, Members: second.Members}}
+	for name, c := range map[string]struct {
+		atOldAddress Presence
+		want         bool
+	}{
+		"the original":         {Presence{Process: 99, ID: 2, Leader: 1}, true},
+		"the same process":     {Presence{Process: 2, ID: 2, Leader: 1}, false},
+		"another member":       {Presence{Process: 3, ID: 3, Leader: 1}, false},
+		"a replaced directory": {Presence{Process: 99, ID: 2, Excluded: true}, false},
+	} {
+		look := func(address string) (Presence, error) {
+			if address != "old2:2" {
+				t.Errorf("%s: queried %s", name, address)
+			}
+			return c.atOldAddress, nil
+		}
+		if got := stillRuns(s, second.presence(), look); got != c.want {
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }

@@ -93,9 +93,18 @@ func (r *Relocator) step(ctx context.Context, now int64) {
 		return
 	}
 	round, own := make([]Sighting, len(targets)), r.presence(s)
+	look := func(address string) (Presence, error) {
+		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+		defer cancel()
+		return Look(ctx, h.Calls, address)
+	}
 	var all sync.WaitGroup
 	for i, address := range targets {
-		all.Go(func() { round[i] = exchange(ctx, h.Calls, token(h.Token), own, address) })
+		all.Go(func() {
+			if seen := exchange(ctx, h.Calls, token(h.Token), own, address); !stillRuns(s, seen.Presence, look) {
+				round[i] = seen
+			}
+		})
 	}
 	all.Wait()
 	s = h.Status()
@@ -115,6 +124,18 @@ func (r *Relocator) step(ctx context.Context, now int64) {
 	if err != nil {
 		r.waitLog.Say(&h.Log, now, "the new addresses of members are not stored yet: "+err.Error())
 	}
+}
+
+// stillRuns reports whether a server claims to be a member that has moved, although another process follows this server's leader as that
+// member at the stored address. Any server may announce a move, so the rule for requests to join applies: a running member keeps its place.
+func stillRuns(s cluster.Status, mover Presence, look func(address string) (Presence, error)) bool {
+	line, moved := movedLine(mover)
+	stored, member := s.Members.Member(mover.ID)
+	if !moved || !member || s.Leader == 0 || len(stored.Addresses) == 0 || slices.Equal(line.Addresses, stored.Addresses) {
+		return false
+	}
+	p, err := look(electionAddress(stored))
+	return err == nil && p.ID == mover.ID && p.Process != mover.Process && p.Leader == s.Leader && p.Ensemble == s.Ensemble && !p.Excluded
 }
 
 // relocations returns the lines at which this server should dial other members, and the server.N lines that a leader should commit.
