@@ -286,7 +286,7 @@ func (a *peerActor) leaderIdentity(digest uint64) (*zab.LeaderIdentity, error) {
 	origin := roster.Seeded
 	if a.identity.Member {
 		origin = roster.Upgraded
-	} else if a.identity.empty {
+	} else if a.identity.empty || a.m.Store.FromZooKeeper() { // an import needs no command, so it may be repeated by accident
 		origin = roster.Empty
 	}
 	return &zab.LeaderIdentity{

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -172,4 +173,27 @@ func TestImportBesideAnEnsembleInUse(t *testing.T) {
 	if _, err := c.Set(ctx, "/ours", nil, 0); err != nil {
 		t.Errorf("the ensemble's data: %v", err)
 	}
+}
+
+// Two members lose Troupe's data while the third is down, and import ZooKeeper's old files again without any command. That is no
+// deliberate rebuild, so they stop serving when the third returns.
+func TestSecondImportStopsForTheOlderEnsemble(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(fixturetest.Folder(t, "ensemble-3.8.4"), "2", "data")
+	e := newIdentified(t)
+	for _, m := range e.Members {
+		copyDir(t, dir, m.FS, m.DataDir())
+	}
+	e.StartAll()
+	e.create(0, "/kept")
+	e.StopAll()
+	for _, m := range e.Members[1:] {
+		m.FS = disk.NewMemFS()
+		copyDir(t, dir, m.FS, m.DataDir())
+		m.Start()
+	}
+	e.AwaitServing()
+	e.Members[0].Start()
+	e.awaitExcluded(1, cluster.ExcludedOlderEnsemble)
+	e.awaitExcluded(2, cluster.ExcludedOlderEnsemble)
 }
