@@ -54,7 +54,10 @@ func (r *Roll) Obstacle() string {
 		return fmt.Sprintf("the data that %s had is missing, and that is a majority, so the remaining data may lack acknowledged writes",
 			Servers(lost))
 	}
-	if left := r.quorumOf(r.leftBehind); left != nil && slices.ContainsFunc(r.Voters(), r.stayed) {
+	// Once a voter is known to have moved, a voter whose address is a wildcard may have moved or stayed.
+	mayHaveStayed := func(id messages.ServerID) bool { return !r.moved(id) }
+	partlyMoved := slices.ContainsFunc(r.Voters(), r.moved) && slices.ContainsFunc(r.Voters(), mayHaveStayed)
+	if left := r.quorumOf(r.leftBehind); left != nil && partlyMoved {
 		return fmt.Sprintf("%s have both new addresses and new data directories, and that is a majority, so their predecessors may still be "+
 			"serving at the former addresses", Servers(left))
 	}
@@ -86,8 +89,8 @@ func (r *Roll) complete() bool {
 	})
 }
 
-// leftBehind reports whether a voter's admitted directory may still be in use, because it is not present and no longer competes for the
-// voter's address.
+// leftBehind reports whether a voter's admitted directory may still be in use, because it is not present and is not known to compete for
+// the voter's address.
 func (r *Roll) leftBehind(id messages.ServerID) bool {
 	e, _ := Entry(r.Roster, id)
 	elsewhere := func(other messages.ServerID) bool {
@@ -95,7 +98,7 @@ func (r *Roll) leftBehind(id messages.ServerID) bool {
 		recorded, _ := Entry(r.Roster, other)
 		return c != nil && c.Directory == e.Directory && recorded.Directory != e.Directory
 	}
-	return e.Directory != 0 && !r.votes(id) && r.moved(id) && !slices.ContainsFunc(r.Voters(), elsewhere) && !r.complete()
+	return e.Directory != 0 && !r.votes(id) && !r.stayed(id) && !slices.ContainsFunc(r.Voters(), elsewhere) && !r.complete()
 }
 
 // stayed reports whether a voter is at the address at which the roster has recorded it.
