@@ -114,6 +114,9 @@ func (a *peerActor) startListening(ctx actor.Context) (err error) {
 		Contact: func(id messages.ServerID, up bool) {
 			a.m.Board.PutContact(id, Contact{Up: up, AtMs: a.m.rt.Clock.WallMs()})
 		},
+		TimedOut: func(id messages.ServerID) {
+			a.m.Board.PutContact(id, Contact{TimedOut: true, AtMs: a.m.rt.Clock.WallMs()})
+		},
 		Elsewhere:   func(id messages.ServerID) { a.m.Board.otherLeader.Store(uint32(id)) },
 		Withdrawing: func() { a.m.Board.withdrawn.Store(true) },
 	}), "election")

@@ -81,6 +81,8 @@ type StatusBoard struct {
 type Contact struct {
 	Up   bool
 	AtMs int64 // when it came up or, if it isn't up, when it was lost: milliseconds since 1970
+	// TimedOut is true if the link was lost although neither side closed it. A process that ends closes its links.
+	TimedOut bool
 }
 
 // PutContact is for the election: when such a connection comes up, and when it is lost.

@@ -23,6 +23,8 @@ type ActorOptions struct {
 	Spawn func(m link.Destination, election *actor.PID) *actor.Props
 	// Contact hears when the link to a server comes up, and when it is lost; nil: nobody does.
 	Contact func(id messages.ServerID, up bool)
+	// TimedOut, if not nil, is called instead of Contact for a link that is lost although neither side closed it.
+	TimedOut func(id messages.ServerID)
 	// Elsewhere, if not nil, is called for each LeaderElsewhere, which a blocked peer actor cannot publish.
 	Elsewhere func(leader messages.ServerID)
 	// Withdrawing, if not nil, is called before each Withdrawn, for the same reason.
@@ -154,7 +156,11 @@ func (a *electionActor) heard(ctx actor.Context, msg any) {
 	case PeerDisputed:
 		a.do(ctx, a.core.Dispute(m.ID, m.Disputed, a.now()))
 	case PeerDown:
-		a.contact(m.ID, false)
+		if m.TimedOut && a.o.TimedOut != nil {
+			a.o.TimedOut(m.ID)
+		} else {
+			a.contact(m.ID, false)
+		}
 		a.do(ctx, a.core.LinkDown(m.ID, a.now()))
 		if l, found := a.links[m.ID]; found && l.member.Address == "" {
 			a.end(ctx, m.ID) // an unknown peer that has left

@@ -275,7 +275,7 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	switch {
 	case a.up:
 		a.log.Info().Msg("election link down: " + m.Reason)
-		ctx.Send(a.election, PeerDown{ID: a.member.ID})
+		ctx.Send(a.election, PeerDown{ID: a.member.ID, TimedOut: timedOut(m.Reason)})
 	case a.answeredRequest(m.Reason):
 	case a.logLimit.Allow(m.Reason, a.rt.Clock.MonoUs()):
 		level := zerolog.InfoLevel
@@ -289,4 +289,11 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	}
 	a.link, a.up, a.asksDialBack, a.asked = nil, false, false, false
 	a.goOn(ctx)
+}
+
+// timedOut reports whether the reason for the end of an established link is that the other side was silent. When the kernel gives up
+// first, it reports a timeout or the last ICMP error, which is "connection refused" for a firewall that rejects packets.
+func timedOut(reason string) bool {
+	return strings.Contains(reason, "has been silent") || strings.Contains(reason, "timed out") ||
+		strings.Contains(reason, "connection refused")
 }

@@ -15,7 +15,10 @@ type (
 	// PeerUp tells that the link to a member is up. What it is sent from now on goes out.
 	PeerUp struct{ ID messages.ServerID }
 	// PeerDown tells that it is down. Every *messages.Notification of that link was handed on before it.
-	PeerDown struct{ ID messages.ServerID }
+	PeerDown struct {
+		ID       messages.ServerID
+		TimedOut bool // neither side closed the link
+	}
 	// PeerDisputed tells between these two that another process says that it is this member, too, or, with false, that it
 	// doesn't any more. Its vote counts only where nobody can be elected by it.
 	PeerDisputed struct {

@@ -142,7 +142,7 @@ func (s *Service) state() State {
 	}
 	for _, m := range now.Members.Members {
 		if c, ok := s.o.Board.Contact(m.ID); ok {
-			a.Contacts[m.ID] = Contact(c)
+			a.Contacts[m.ID] = Contact{Up: c.Up, AtMs: c.AtMs}
 		}
 	}
 	return a

@@ -24,7 +24,7 @@ type Answer struct {
 	Facts   *Facts // nil if it did not respond
 	Problem string // why it did not respond
 	Earlier bool   // it runs a release that does not support the call
-	// Stopped is true if its machine refused the connection and its election link is down, so it is presumably not running.
+	// Stopped is true if its machine refused the connection and its election link was closed or never up, so it is presumably not running.
 	Stopped bool
 	// RecentContact is true if the queried server was connected to this member within the last minute.
 	RecentContact bool

@@ -52,6 +52,29 @@ func (a *assessment) exclusion(m *Member) {
 	}
 }
 
+// rollCallSeconds is how long the voters may look for a leader before a roll call is no longer expected. A member of an earlier release
+// takes no part in one, and does not say so.
+const rollCallSeconds = 10
+
+// asksForRecovery reports whether a voter has found that only a recovery can end its exclusion.
+func (a *assessment) asksForRecovery() bool {
+	return a.Leader == 0 &&
+		slices.ContainsFunc(a.respondingVoters(), func(f *Facts) bool { return f.Excluded != nil && f.Excluded.Command == recoverCommand })
+}
+
+// awaitsRollCall reports whether voters that all respond may be about to admit their new data directories without an operator.
+func (a *assessment) awaitsRollCall() bool {
+	var needed, active bool
+	for _, f := range a.respondingVoters() {
+		if !a.available(f.ID) && !a.lacksData(f.ID) || f.failing() != nil {
+			return false
+		}
+		needed = needed || f.Excluded != nil
+		active = active || f.State == Leader || f.StateSeconds < rollCallSeconds
+	}
+	return needed && active && a.Leader == 0 && !a.asksForRecovery()
+}
+
 // otherServers adds findings for servers that a member has refused to connect to or has detected as a second leader. Most of these
 // servers are not members, so they would not otherwise appear in the report.
 func (a *assessment) otherServers() {

@@ -65,10 +65,10 @@ func TestFindingsOfIdentityAndSize(t *testing.T) {
 			f := w.facts(3)
 			f.State, f.Leader, f.Epoch, f.Membership = Leader, 3, 6, "server.3=zk3:2888:3888:participant;2181\nversion=5"
 		}, "degraded two_leaders 3, degraded one_more_loss 0, degraded memberships_differ 3", "both may accept writes"},
-		"a digest differs": {func(w *world) { w.looks(3, 5).Excluded = &Exclusion{"digest_mismatch", "the remedy"} },
+		"a digest differs": {func(w *world) { w.looks(3, 5).Excluded = &Exclusion{Kind: "digest_mismatch", Reason: "the remedy"} },
 			"degraded digest_mismatch 3, degraded one_more_loss 0",
 			"server 3 (zk3:2181) has a different tree digest and serves no clients: the remedy"},
-		"a follower that is not admitted": {func(w *world) { w.facts(3).Excluded = &Exclusion{"new_directory", "the remedy"} },
+		"a follower that is not admitted": {func(w *world) { w.facts(3).Excluded = &Exclusion{Kind: "new_directory", Reason: "the remedy"} },
 			"degraded one_more_loss 0, degraded member_excluded 3", "does not vote: the remedy"},
 		"as many voters as expected": {func(w *world) { w.facts(3).ExpectedVoters = 3 }, "", ""},
 		"too few voters":             {func(w *world) { w.facts(3).ExpectedVoters = 5 }, "degraded few_voters 0", "3 of 5 expected voters"},

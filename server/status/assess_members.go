@@ -112,6 +112,9 @@ func (a *assessment) checkState(m *Member) {
 		a.find(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
 	case !f.Responsive:
 		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
+	case f.Lagging && f.Leader == a.Leader && !a.has(MemberBehind, m.ID):
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients, because its data is more than syncLimit old: "+
+			"check its disk and its link to the leader", m.name())
 	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
 		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():

@@ -153,11 +153,14 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	}
 }
 
-// cutOff describes the first running voter that lacks a connection to the leader or to the queried server, or returns "".
+// cutOff describes the first running voter that lags, or lacks a connection to the leader or to the queried server, or returns "".
 func (a *assessment) cutOff() string {
 	for _, id := range a.rule.Voters() {
 		if a.vouched(id) {
 			return fmt.Sprintf("server %d follows the leader, but does not respond to server %d", id, a.Asked)
+		}
+		if f := a.answers[id].Facts; f != nil && f.Lagging {
+			return fmt.Sprintf("server %d is more than syncLimit behind the leader", id)
 		}
 		if f := a.answers[id].Facts; f != nil && !a.inBroadcast(id) && !f.Linked(a.Leader) {
 			return fmt.Sprintf("server %d cannot reach the leader", id)

@@ -36,8 +36,12 @@ func (a *assessment) available(id messages.ServerID) bool {
 	return a.responds(id) && a.hindrance(id) == ""
 }
 
-// unseen reports whether a member may be serving in a quorum that the queried server cannot see.
+// unseen reports whether a member may be serving in a quorum that the queried server cannot see. A member that serves under
+// another ensemble id counts too, because the queried server may be the one with the wrong data.
 func (a *assessment) unseen(id messages.ServerID) bool {
+	if f := a.answers[id].Facts; f != nil {
+		return a.foreign(f) && f.established()
+	}
 	return !a.responds(id) && !a.answers[id].Stopped
 }
 
@@ -94,6 +98,11 @@ func (a *assessment) hindrances() string {
 func (a *assessment) noQuorum() {
 	silent := slices.DeleteFunc(slices.Clone(a.rule.Voters()), a.responds)
 	hindered := a.hindrances()
+	if len(silent) == 0 && a.awaitsRollCall() {
+		a.find(NoLeader, Down, 0, watchCommand, "no leader%s: too few data directories are admitted, but all voters respond and are "+
+			"looking for the member with the newest data", a.lookingFor())
+		return
+	}
 	if len(silent) == 0 {
 		a.find(NoQuorum, Down, 0, a.remedy(), "all voters respond, but too few can vote: %s", hindered)
 		return
@@ -140,7 +149,7 @@ func (a *assessment) lacksData(id messages.ServerID) bool {
 
 // remedy returns the command for an ensemble whose voters all respond, but too few can vote.
 func (a *assessment) remedy() string {
-	if a.guardWaits() && slices.ContainsFunc(a.rule.Voters(), a.available) {
+	if a.asksForRecovery() || a.guardWaits() && slices.ContainsFunc(a.rule.Voters(), a.available) {
 		return recoverCommand
 	}
 	return inspectCommand(a.rule.Voters()[slices.IndexFunc(a.rule.Voters(), func(id messages.ServerID) bool { return !a.available(id) })])

@@ -71,6 +71,21 @@ func TestHeadlines(t *testing.T) {
 			w.silent(1, 3)
 			w.looks(2, 30).Unresolved = []UnresolvedName{{Server: 1, Host: "zk1"}, {Server: 3, Host: "zk3"}}
 		}, "", "DNS does not resolve zk1, zk3"},
+		"DNS keeps running members apart": {three, func(w *world) {
+			w.allLook()
+			w.facts(1).Unlinked, w.facts(3).Unlinked = []int{2, 3}, []int{2}
+			w.facts(3).Unresolved = []UnresolvedName{{Server: 1, Host: "zk1"}, {Server: 2, Host: "zk2", Cached: true}}
+		}, Down, "no leader for 30 s: servers 1 and 2 cannot reach each other's election port, nor can 1 and 3, nor can 2 and 3; " +
+			"DNS does not resolve zk1"},
+		"a follower lags": {three, func(w *world) { w.facts(3).Serving, w.facts(3).Lagging = false, true },
+			Degraded, "server 3 is more than syncLimit behind"},
+		"one of five lags": {five, func(w *world) { w.facts(3).Serving, w.facts(3).Lagging = false, true },
+			Degraded, "its data is more than syncLimit old"},
+		"it sees one member of another ensemble": {five, func(w *world) {
+			w.silent(3, 4)
+			w.answers[5] = &Answer{ID: 5, Stopped: true}
+			w.looks(2, 30).EnsembleID, w.facts(1).EnsembleID = "a", "b"
+		}, "", "server 1 has the data of a different ensemble"},
 		"two members abstain": {three, func(w *world) { w.allLook(); w.facts(1).Abstains, w.facts(3).Abstains = true, true },
 			Down, "all voters respond, but too few can vote: servers 1, 3 each have missing or incomplete data"},
 		"different ensembles": {three, func(w *world) {
@@ -132,5 +147,28 @@ func TestViewsOfIsolatedMembers(t *testing.T) {
 	r.Reconcile([]View{{Report: r}, {Report: isolated(3)}})
 	if r.Verdict != Down || r.Uncertain || !strings.Contains(r.Summary, "cannot reach the election port of server 3") {
 		t.Errorf("%s, uncertain %v: %s", r.Verdict, r.Uncertain, r.Summary)
+	}
+}
+
+// TestRollCall checks that a recovery is suggested only if voters with new data directories will not elect a leader by themselves.
+func TestRollCall(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(w *world)
+		next   string
+	}{
+		"the last voter has just started": {func(w *world) { w.facts(3).StateSeconds = 1 }, watchCommand},
+		"a leader synchronizes":           {func(w *world) { w.facts(2).State, w.facts(2).Phase = Leader, "synchronization" }, watchCommand},
+		"a voter rules it out": {func(w *world) {
+			w.facts(3).StateSeconds, w.facts(3).Excluded.Command = 1, recoverCommand
+		}, recoverCommand},
+		"it does not happen": {func(*world) {}, recoverCommand},
+	} {
+		w := newWorld(t, three)
+		w.allLook()
+		w.facts(1).Excluded, w.facts(3).Excluded = &Exclusion{Kind: "new_directory"}, &Exclusion{Kind: "new_directory"}
+		c.change(w)
+		if r := w.assess(t); r.Verdict != Down || r.Findings[0].Next != c.next {
+			t.Errorf("%s: %s, next %q:\n%s", name, r.Verdict, r.Findings[0].Next, texts(r))
+		}
 	}
 }

@@ -62,6 +62,7 @@ type Facts struct {
 	// CommitWaitSeconds is, on a leader, the age of the oldest proposal that is not committed.
 	CommitWaitSeconds int64            `json:"commit_wait_seconds"`
 	Abstains          bool             `json:"abstains"`             // it is looking for a leader, but does not vote
+	Lagging           bool             `json:"lagging"`              // it follows a leader, but its data is too old to serve clients
 	Unresolved        []UnresolvedName `json:"unresolved,omitempty"` // host names of members that it cannot resolve
 	Outage            *Outage          `json:"outage,omitempty"`     // absent if it is serving, or no role has ended yet
 
@@ -108,6 +109,8 @@ type factsResponse struct {
 type Exclusion struct {
 	Kind   string `json:"kind"`   // a cluster.ExclusionKind
 	Reason string `json:"reason"` // includes the remedy
+	// Command resolves the exclusion. It is absent if the exclusion may end by itself, or if the remedy is not a command.
+	Command string `json:"command,omitempty"`
 }
 
 // UnresolvedName is a member's host name that a server cannot resolve.

@@ -27,9 +27,9 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.StateSeconds, f.Membership = (now-s.SinceUs)/1e6, s.Members.String()
 	f.ExpectedVoters, f.ReconfigDisabled = env.Config.Join.BootstrapExpect, !env.Config.Ensemble.ReconfigEnabled
 	f.AwaitsBootstrap = f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s)
-	f.Abstains = s.Candidacy != nil && s.Candidacy.Abstains
+	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
 	if s.Excluded != nil {
-		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason}
+		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason, Command: s.Excluded.Command}
 	}
 	for _, r := range env.Refusals() {
 		f.Refusals = append(f.Refusals, Refusal{Server: r.Server, EnsembleID: idText(r.Ensemble), Reason: r.Reason})

@@ -89,7 +89,7 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 	if err != nil {
 		return Answer{
 			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),
-			RecentContact: c.recentContact(id), Stopped: refused(err) && !c.linked(id),
+			RecentContact: c.recentContact(id), Stopped: refused(err) && !c.mayBeRunning(id),
 		}
 	}
 	f := r.Facts
@@ -116,13 +116,14 @@ func refused(err error) bool {
 	return strings.Contains(err.Error(), "connection refused") || strings.Contains(err.Error(), "actively refused") // the latter on Windows
 }
 
-// linked reports whether the election link to a member is up. That member is then running, even if a firewall rejects new connections.
-func (c *Collector) linked(id messages.ServerID) bool {
+// mayBeRunning reports whether the election link to a member is up or has timed out. A process that ends closes its links, so a refused
+// connection may then come from a firewall.
+func (c *Collector) mayBeRunning(id messages.ServerID) bool {
 	if c.env.Board == nil {
 		return false
 	}
 	contact, _ := c.env.Board.Contact(id)
-	return contact.Up
+	return contact.Up || contact.TimedOut
 }
 
 // Redact returns a copy of a report without the node names that the caller in ctx may not see. A report must pass through Redact before
