@@ -119,8 +119,9 @@ func (l *liveness) pause(s *server) {
 
 // repeat calls f at random intervals of up to limit, until the faults end.
 func (l *liveness) repeat(limit time.Duration, f func()) {
+	l.repeating = true
 	l.later(l.between(limit/4, limit), func() {
-		if l.liveness == l {
+		if l.liveness == l && l.repeating {
 			f()
 			l.repeat(limit, f)
 		}

@@ -28,6 +28,7 @@ type liveness struct {
 	healthy, faulty []*server
 	oldCopies       map[*server]medium
 	stale           *staleMachine // nil: there is none
+	repeating       bool          // a fault keeps changing; clearing this leaves its machine as it is
 	probes          []*probe
 	acknowledged    []acknowledgment // in zxid order
 }

@@ -204,7 +204,8 @@ func (q *asking) report(s *server, done func(*status.Report)) {
 			if o != responded {
 				contact, known := l.board.Contact(id)
 				recent := known && (contact.Up || l.process.WallMs()-contact.AtMs < time.Minute.Milliseconds())
-				answers[i] = status.Answer{ID: id, Problem: "no response", Stopped: o == refused && !contact.Up, RecentContact: recent}
+				stopped := o == refused && !contact.Up && !contact.TimedOut && !q.excuseFirewall(s, q.machine(s, id))
+				answers[i] = status.Answer{ID: id, Problem: "no response", Stopped: stopped, RecentContact: recent}
 			}
 			gathered()
 		})

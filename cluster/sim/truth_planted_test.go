@@ -40,13 +40,19 @@ func TestPlantedBugsInStatus(t *testing.T) {
 	}
 }
 
-// runHeldFault checks the status of a healthy ensemble, injects one fault, and checks the status again, with a stop of the leader.
-func runHeldFault(voters int, fault func(*World, []*server), misreport func(*server, *command.Environment)) *World {
+// newCalmWorld returns an ensemble that serves and has no faults.
+func newCalmWorld(voters int) *World {
 	w := newWorld(Options{Seed: 1, Tail: 1, tune: func(p *plan) {
 		p.drawLiveness(rand.New(rand.NewPCG(1, 1)))
 		p.voters, p.observers, p.spares, p.reconfig, p.readOnly = voters, 0, 0, false, false
 	}})
 	w.calm()
+	return w
+}
+
+// runHeldFault checks the status of a healthy ensemble, injects one fault, and checks the status again, with a stop of the leader.
+func runHeldFault(voters int, fault func(*World, []*server), misreport func(*server, *command.Environment)) *World {
+	w := newCalmWorld(voters)
 	d := &deployment{World: w, wait: w.pass, misreport: misreport}
 	d.check(guarantees.StatusOptions{Detection: w.statusDetection(), Healthy: true})
 	if leader := slices.IndexFunc(w.servers, (*server).leads); !w.failed() {

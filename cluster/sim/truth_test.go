@@ -32,6 +32,9 @@ func WithStatusCheck(o Options) Options {
 		options := guarantees.StatusOptions{Detection: l.statusDetection(), Held: held, StopLeader: l.rand.IntN(2) == 0}
 		if held > 0 { // a stop ends the healthy majority, so it comes last
 			options.Rand = l.rand
+			if l.repeating { // no answer can foresee the next crash of a member that is in sync, which would be a second failure
+				l.repeating, options.Held = false, 0
+			}
 		}
 		d.check(options)
 		if held > 0 && l.rand.IntN(2) == 0 && d.loseServingMember() {
@@ -186,6 +189,7 @@ func (d *deployment) Ask() (answers []guarantees.Answer) {
 		})
 		q.report(s, func(r *status.Report) {
 			readReport(&a, r)
+			d.excuseOutdated(&a)
 			answered()
 		})
 		all := ids(s)
@@ -207,6 +211,7 @@ func (d *deployment) Ask() (answers []guarantees.Answer) {
 func (d *deployment) Stop(servers []int, crash bool) {
 	d.dismissWriters()
 	d.wait = d.pass // the healthy members may be no majority any more
+	d.endLatentFaults()
 	for _, s := range d.servers {
 		if !slices.Contains(servers, int(s.id)) {
 			continue
