@@ -216,8 +216,12 @@ func (l *Leader) checkLearners(now int64) {
 // Status lists the learners and what they wait for. HeardUs is in milliseconds here.
 func (l *Leader) Status() (s LeaderStatus) {
 	l.each(func(x *learnerState) {
+		acked := x.acked
+		if x.observer && x.phase == learnerUp { // it acknowledges nothing, and is sent each transaction when that commits
+			acked = l.committed
+		}
 		s.Learners = append(s.Learners, LearnerStatus{
-			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: x.acked, HeardUs: x.heard, DiskFull: x.full,
+			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: acked, HeardUs: x.heard, DiskFull: x.full,
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)
