@@ -120,6 +120,11 @@ func (a *assessment) quorum() {
 func (a *assessment) leaderSilent() {
 	a.Writable = true
 	learners := slices.DeleteFunc(a.ids(), func(id messages.ServerID) bool { return a.answers[id].Facts == nil || !a.inBroadcast(id) })
+	if learners = slices.DeleteFunc(learners, func(id messages.ServerID) bool { return id == a.Asked }); len(learners) == 0 {
+		a.find(LeaderSilent, Degraded, a.Leader, watchCommand, "server %d still follows the leader, server %d, but gets no status from it (%s): "+
+			"the leader may have just failed, or the link between the two is slow", a.Asked, a.Leader, a.answers[a.Leader].Problem)
+		return
+	}
 	a.find(LeaderSilent, Degraded, a.Leader, watchCommand, "server %d cannot reach the leader, server %d (%s), but that leader is still "+
 		"followed by %s: check the network between the two, unless the leader has just failed", a.Asked, a.Leader,
 		a.answers[a.Leader].Problem, serverList(learners))

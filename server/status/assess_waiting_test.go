@@ -55,7 +55,7 @@ func TestHeadlines(t *testing.T) {
 		"a deposed leader responds": {five, func(w *world) {
 			w.silent(3, 4, 5)
 			w.facts(1).Learners, w.facts(2).Leader, w.facts(2).Epoch = nil, 5, 8
-		}, Degraded, "cannot reach the leader, server 5"},
+		}, Degraded, "server 2 still follows the leader, server 5, but gets no status"},
 		"followers of a server that looks": {three, func(w *world) { w.looks(1, 1) }, Down, "no leader"},
 		"a follower's disk hangs":          {three, func(w *world) { w.stalls(3) }, Degraded, "server 3 has a stalled disk"},
 		"the leader's disk hangs":          {three, func(w *world) { w.stalls(1) }, Degraded, "server 1 has a stalled disk"},
