@@ -99,9 +99,11 @@ func (a *peerActor) credentials() *messages.Credentials {
 	if e, _ := roster.Entry(id.known, self); id.Indispensable && id.AdmittedAs == self && e.Directory == id.Directory && e.Admitted {
 		trusted = true // this does not change the standing of an admitted directory, but shows a roll call that its history is complete
 	}
+	// An admission is void if the ensemble id that it came with is never confirmed.
+	admitted := id.AdmittedAs == self && id.known.Confirmed && id.known.Ensemble == id.Roster.Ensemble
 	return &messages.Credentials{
 		Server: self, Directory: id.Directory, Roster: id.known, Empty: id.empty, Trusted: trusted || soleVoter || a.follows(),
-		Admitted: id.AdmittedAs == self, Member: id.Member && (id.AdmittedAs == 0 || id.AdmittedAs == self),
+		Admitted: admitted, Member: id.Member && (id.AdmittedAs == 0 || id.AdmittedAs == self),
 	}
 }
 
@@ -127,6 +129,9 @@ func (a *peerActor) publishIdentity() {
 
 // storeIdentity makes a changed identity durable and then applies it.
 func (a *peerActor) storeIdentity(next persistence.Identity) error {
+	if next.Roster.Ensemble != a.identity.Roster.Ensemble {
+		next.AdmittedAs = 0
+	}
 	if e, _ := roster.Entry(next.Roster, a.m.Self.ID); e.Directory == next.Directory && e.Admitted {
 		next.AdmittedAs, next.Member, next.Trusted = a.m.Self.ID, true, false
 	}

@@ -101,7 +101,8 @@ func (a *peerActor) mayLeadRollCall() bool {
 // answerRollCall lets a server that would abstain take part in an election for a roll call. Without a history that counts, it supports
 // any other candidate.
 func (a *peerActor) answerRollCall(start *election.Start) {
-	answering := start.Abstain && a.callsRoll()
+	start.RollCall = a.callsRoll()
+	answering := start.Abstain && start.RollCall
 	if a.identity.attendance.answering = answering; !answering {
 		return
 	}

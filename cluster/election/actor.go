@@ -137,7 +137,7 @@ func (a *electionActor) start(ctx actor.Context, m Start) {
 	a.core.Over(m.Over, m.Vote.Epoch)
 	a.core.Abstain(m.Abstain)
 	a.core.Patience(m.PatienceMs)
-	a.core.awaited, a.core.bootstrap = m.AwaitFollower, m.Bootstrap
+	a.core.awaited, a.core.bootstrap, a.core.rollCall = m.AwaitFollower, m.Bootstrap, m.RollCall
 	a.core.term.stalled = m.Stalled
 	a.do(ctx, a.core.Start(m.Vote, a.now()))
 }

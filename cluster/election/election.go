@@ -80,6 +80,7 @@ type Election struct {
 	stalled, awaitsStart bool // see withdraw.go
 
 	bootstrap    bool  // see Start.Bootstrap
+	rollCall     bool  // see Start.RollCall
 	abstains     bool  // see Start.Abstain
 	patienceMs   int64 // see Start.PatienceMs
 	mixed        bool  // that another member follows a ZooKeeper was told in this search

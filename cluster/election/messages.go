@@ -47,6 +47,8 @@ type (
 		AwaitFollower messages.ServerID
 		// Bootstrap is true if this server has never been a member and knows of no ensemble.
 		Bootstrap bool
+		// RollCall is true if the next term needs every voter and the newest history, so that no candidate may be passed over.
+		RollCall bool
 		// Stalled is true if the last role ended because replication between the leader and its learners had stopped.
 		Stalled bool
 	}

@@ -12,7 +12,7 @@ import (
 // history. A server therefore suspects a candidate that has wasted a term or an election, and passes over it while the other connected
 // voters are a quorum. That is as safe as a broken link to the candidate, because any quorum has every committed transaction.
 //
-// Nothing is suspected during a bootstrap, where one server may have the only copy of the data.
+// Nothing is suspected during a bootstrap or a roll call, where one server may have the only copy of the data.
 
 const (
 	// suspectScore is the score at which a candidate is passed over. A failure that took time adds that much, and a quick one adds 1.
@@ -72,7 +72,7 @@ func (e *Election) chooseSuspects() bool {
 	s := &e.suspicion
 	resigned := s.passesOver(e.o.Self)
 	s.passedOver = nil
-	if e.bootstrap || !e.votes() {
+	if e.bootstrap || e.rollCall || !e.votes() {
 		return resigned
 	}
 	ids := slices.Sorted(maps.Keys(s.suspects))

@@ -16,6 +16,9 @@ import (
 // guardsYield is the name of that promise in Result.Property.
 const guardsYield = "L3"
 
+// maxClockSkew exceeds the difference between two machines' wall clocks, from which the ages of ensemble ids are taken.
+const maxClockSkew = 30 * time.Second
+
 // onFiles returns a procedure that starts with all members in sync, and during which no fault destroys data.
 func onFiles(name string, fits func(*plan) bool, run func(*operator)) procedure {
 	return procedure{name, fits, func(o *operator) {
@@ -252,6 +255,7 @@ func (o *operator) replaceDuringDowngrade() {
 			o.fail("harness", "%v", err)
 		}
 	}
+	o.pass(maxClockSkew)
 	o.ensemble = 0 // the new directories may create another id before they meet an old one
 	o.startAll()
 	o.mustServe("disks were replaced during a downgrade")

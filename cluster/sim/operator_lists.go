@@ -48,7 +48,9 @@ func (o *operator) changeAddresses() {
 // addMachine adds a machine with an empty disk that is switched off.
 func (o *operator) addMachine(id messages.ServerID) *server {
 	s := o.newServer(id, o.rand)
-	s.disk, s.off = disk.NewMemFS(), true
+	if s.off = true; o.counted[id] != nil { // with db.autocreate=false, only an id that is new to the ensemble gets an initialize file
+		s.disk = disk.NewMemFS()
+	}
 	return s
 }
 
@@ -121,7 +123,7 @@ func (o *operator) rebuild() {
 	o.history, o.leaders, o.restores = newHistory(o.World), map[uint32]string{}, restores{}
 	o.invariants = newInvariants()
 	o.plan.growth.enabled = false
-	o.pass(30 * time.Second) // an ensemble's age comes from a wall clock, and the clocks differ by less than this
+	o.pass(maxClockSkew)
 	o.startAll()
 	o.mustServe("the rebuild")
 

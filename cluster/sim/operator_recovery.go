@@ -14,8 +14,9 @@ import (
 
 // recoveryOrder is an order to continue after quorum loss.
 type recoveryOrder struct {
-	fork    messages.Zxid // the last transaction of the history that the chosen server has
-	mayLose bool          // the operator was warned that acknowledged writes may be lost
+	fork    messages.Zxid       // the last transaction of the history that the chosen server has
+	mayLose bool                // the operator was warned that acknowledged writes may be lost
+	stays   []messages.ServerID // the servers that were members and responded
 }
 
 // reachable returns the servers that respond to the operator. Partitions between servers do not affect the operator's connections.
@@ -86,6 +87,11 @@ func (o *operator) recoverMajority() {
 		}
 		o.switchOn(s)
 	}
+	for _, s := range survivors { // members.removeAfter may have removed a survivor before the recovery, which then leaves it out
+		if o.recovered != before && !slices.Contains(o.recoveries[o.recovered].stays, s.id) {
+			o.mount(s, emptyMedium(), "disk emptied")
+		}
+	}
 }
 
 func holdsNoNode(d *disk.MemFS) bool {
@@ -127,7 +133,11 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 			o.fail("durability", "the recovery keeps %v, but the survivor %s has logged the committed %v", fork, other.name, has)
 		}
 	}
-	o.recoveries[order.Mark.Epoch] = recoveryOrder{fork: fork, mayLose: mayLose}
+	var stays []messages.ServerID
+	for _, id := range order.Mark.Survivors {
+		stays = append(stays, messages.ServerID(id))
+	}
+	o.recoveries[order.Mark.Epoch] = recoveryOrder{fork: fork, mayLose: mayLose, stays: stays}
 	o.trace.say("operator", "orders %s to recover in epoch %d; its history is shared up to %v", s.name, order.Mark.Epoch, fork)
 	if cutPower {
 		s.cutWithin(o.rand.IntN(30))

@@ -321,7 +321,9 @@ func (w *World) farewell() {
 			}
 		}
 	}
-	w.await("all sessions have expired", w.plan.waitTimeout(), func() bool { sessions, _ := w.history.open(); return sessions == 0 })
+	// The expiries may use up an epoch, and the next one restarts the timeouts of the remaining sessions.
+	timeout := w.plan.waitTimeout() + 40*w.plan.tick
+	w.await("all sessions have expired", timeout, func() bool { sessions, _ := w.history.open(); return sessions == 0 })
 	// Of a client that has vanished before it had a session nothing is ever heard: that takes its own time.
 	w.await("all connections are closed", w.plan.waitTimeout(), func() bool {
 		for _, s := range w.servers {

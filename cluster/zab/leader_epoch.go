@@ -101,7 +101,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 		return
 	}
 	if m.CurrentEpoch > l.current || (m.CurrentEpoch == l.current && m.Last > l.last && l.current != l.epoch) {
-		if !l.counts(s) || slices.Contains(l.passedOver, s.id) {
+		if !l.counts(s) || !l.roll.open && slices.Contains(l.passedOver, s.id) {
 			drop := &DropLearner{Reason: "its history is newer than the leader's"}
 			if s.credentials != nil && !s.credentials.Member {
 				drop.Foreign = m.Last // its data does not come from this ensemble, and it can report that
