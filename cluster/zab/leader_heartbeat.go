@@ -151,7 +151,7 @@ func (l *Leader) Tick(now int64) {
 		l.checkQuorum(now)
 		l.left(now)
 		l.checkTransfer(now)
-	case leaderDiscovers, leaderPromises:
+	case leaderDiscovers:
 		if now-l.began > l.limits.EpochWait {
 			l.end("no quorum of followers connected within %d ms", now-l.began)
 		}
