@@ -42,6 +42,7 @@ type peerActor struct {
 	clientsLogged link.LogLimit
 
 	view     *atomic.Pointer[actors.View]
+	gate     *clientGate
 	status   PeerStatus
 	lookedAt int64 // when the last search for a leader started, in monotonic milliseconds
 	// when the current outage began: the start of the first search since this server last served clients, in monotonic milliseconds

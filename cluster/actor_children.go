@@ -25,7 +25,8 @@ func NewPeer(rt *engine.Runtime, o Options, view *atomic.Pointer[actors.View]) *
 	m := &member{Options: o, rt: rt}
 	return rt.PinnedProps(engine.PeerActor, func() actor.Actor {
 		a := &peerActor{m: m, env: m.environment(), view: view, log: rt.Log.With().Str("component", "peer").Logger()}
-		a.state = &halted{a}
+		a.state, a.gate = &halted{a}, &clientGate{m: m, view: view}
+		a.env.Outdated = a.gate.setOutdated
 		a.SupervisorStrategy = engine.NewSupervisor(rt, a.classOf, a.failed)
 		return a
 	})
@@ -167,7 +168,7 @@ func (a *peerActor) rejectClients(ctx actor.Context, reason, rejection string) {
 	a.m.rejectClients(ctx, reason, rejection)
 }
 
-func (m *member) rejectClients(ctx actor.Context, reason, rejection string) {
+func (m *member) rejectClients(ctx actor.SenderContext, reason, rejection string) {
 	o := m.Actors.Conn
 	o.RejectReason = rejection
 	links := stage.Links{Commands: m.Commands, LastZxid: func() messages.Zxid { return 0 }}

@@ -1,12 +1,12 @@
 package cluster
 
 import (
-	"time"
+	"sync"
+	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors"
-	"github.com/troupekeeper/troupe/cluster/zab"
 )
 
 const reasonLagging = "this server's data is more than syncLimit behind the leader"
@@ -28,31 +28,47 @@ func (s *serving) setLagging(ctx actor.Context, lagging bool) {
 		}
 		return
 	}
+	if !s.gate.open(s.newView(), func() { s.admitClients(ctx, s.base.Role, s.pipeline) }) {
+		return // a later message from the learner is waiting
+	}
 	s.log.Info().Stringer("zxid", s.base.Tree.LastZxid()).Msg("serving: this server has caught up with the leader")
-	s.admitClients(ctx, s.base.Role, s.pipeline)
-	s.view.Store(s.newView())
 	if s.m.Ready != nil {
 		s.m.Ready()
 	}
 }
 
-// transferLags is the timer message that stops serving clients during a leadership transfer.
-type transferLags struct{ transfer *transfer }
+// clientGate disconnects the clients when the data is too old. It does not need the peer, whose messages may queue up behind any number
+// of disk operations that are each too short to count as a stall.
+type clientGate struct {
+	m    *member
+	view *atomic.Pointer[actors.View]
 
-// limitTransferLag arms transferLags if syncLimit is shorter than a transfer may take. The successor may commit in that time, while no
-// learner measures this server's lag.
-func (a *peerActor) limitTransferLag(ctx actor.Context, t *transfer) {
-	if limit := a.m.Tick * time.Duration(a.m.SyncLimit+1); limit < zab.TransferLimit {
-		self, root := ctx.Self(), a.m.rt.System.Root
-		a.m.rt.Clock.After(limit, func() { root.Send(self, transferLags{t}) })
+	mu       sync.Mutex
+	outdated int // the roles up to this generation must not serve
+}
+
+// setOutdated implements zab.Environment.Outdated.
+func (g *clientGate) setOutdated(generation int, outdated bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !outdated {
+		g.outdated = min(g.outdated, generation-1)
+		return
+	}
+	g.outdated = max(g.outdated, generation)
+	if view := g.view.Load(); view != nil && view.Generation <= generation && g.view.CompareAndSwap(view, nil) {
+		g.m.rejectClients(g.m.rt.System.Root, reasonLagging, reasonLagging)
 	}
 }
 
-// lags disconnects the clients if this is the transfer that the timer is for. The transfer itself continues.
-func (t *transfer) lags(ctx actor.Context, a *peerActor, m transferLags) {
-	if m.transfer == t {
-		t.lagged = true
-		a.view.Store(nil)
-		a.m.rejectClients(ctx, reasonLagging, reasonLagging)
+// open calls admit and publishes the view, unless the role's data is outdated. It reports whether it did.
+func (g *clientGate) open(view *actors.View, admit func()) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if view.Generation <= g.outdated {
+		return false
 	}
+	admit()
+	g.view.Store(view)
+	return true
 }

@@ -42,11 +42,9 @@ type serving struct {
 func (s *serving) established(ctx actor.Context, admit func()) {
 	s.state = s
 	ctx.Send(s.pid, zab.PipelineReady{Links: s.pipeline.Links})
-	if s.status.Lagging {
+	if s.status.Lagging || !s.gate.open(s.newView(), admit) {
 		s.setLagging(ctx, true)
 	} else {
-		admit()
-		s.view.Store(s.newView())
 		s.log.Info().Stringer("role", s.base.Role).Uint32("epoch", s.base.Epoch).Stringer("zxid", s.base.Tree.LastZxid()).
 			Int64("ms", s.m.now()-s.lookedAt).Msg("serving")
 	}

@@ -119,7 +119,7 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
 		treeDiffers, takeOverRejected, *zab.TreeDiffers, *zab.SaveFeatures, *zab.LearnerLags:
 		// The role has already ended.
-	case stage.Quiet, transferTimeout, transferLags, readOnlyDue, lookAgain:
+	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
 		// These messages do not concern a child of this state, and this state has no log to close.

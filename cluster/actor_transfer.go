@@ -25,7 +25,6 @@ type transfer struct {
 	to     messages.ServerID           // the successor
 	zxid   messages.Zxid               // this server's last zxid
 	owners []messages.SessionOwnership // session owners to hand to the successor
-	lagged bool                        // this server has disconnected its clients, because it lags
 }
 
 // transferTimeout is the timer message that aborts an unfinished leadership transfer.
@@ -47,7 +46,7 @@ type transferDraining struct {
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
 	next := &transferDraining{
-		peerActor: s.peerActor, transfer: &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes, lagged: s.status.Lagging},
+		peerActor: s.peerActor, transfer: &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes},
 		left: children{},
 	}
 	s.admitLearners(ctx, nil)
@@ -64,7 +63,6 @@ func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred)
 	}
 	self, root, late := ctx.Self(), s.m.rt.System.Root, transferTimeout{next.transfer}
 	s.m.rt.Clock.After(zab.TransferLimit, func() { root.Send(self, late) })
-	s.limitTransferLag(ctx, next.transfer)
 	s.state = next
 }
 
@@ -108,8 +106,6 @@ func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 		if m.transfer == t {
 			t.leave(ctx, a, reasonTransferTimeout, false)
 		}
-	case transferLags:
-		t.lags(ctx, a, m)
 	case childFailed:
 		t.leave(ctx, a, m.String(), true)
 	default:
@@ -186,8 +182,6 @@ func (s *transferJoining) receive(ctx actor.Context, msg any) {
 		if m.transfer == s.transfer {
 			s.leave(ctx, reasonTransferTimeout, false)
 		}
-	case transferLags:
-		s.lags(ctx, s.peerActor, m)
 	default:
 		s.role.receive(ctx, msg, s.leave)
 	}
@@ -228,7 +222,7 @@ func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Lin
 // keepClients sends the pipeline's new stages to the client connections. The server's role before the transfer is passed in `was`. With
 // leaderServes=no, the new leader disconnects its clients, and the old leader has no clients. Neither has a server that was lagging.
 func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
-	if s.startedBy.lagged || s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
+	if s.view.Load() == nil || s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
 		for _, l := range s.m.Listeners {
 			ctx.Send(l, connection.Hold{Reason: "leadership was transferred"})
 		}

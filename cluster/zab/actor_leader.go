@@ -328,9 +328,11 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 		case *RoleEnded:
 			m.Generation = a.generation
 			a.measureEnd()
+			a.env.expire(a.generation, a.env.Limits.Tick/2)
 		case *LeadershipTransferred:
 			m.Generation = a.generation
 			a.transfer.Answer(nil)
+			a.env.expire(a.generation, a.env.Limits.transferLagLimit())
 		case *Finished:
 			m.Generation = a.generation
 		case *SaveMembers:

@@ -271,6 +271,7 @@ func (a *learnerActor) look(ctx actor.Context) {
 	case a.links != nil && now-a.pongMoved > limit:
 		a.end(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
 	case a.links != nil && a.age.check(&a.env.Limits, a.links.LastZxid(), now):
+		a.env.setOutdated(a.generation, a.age.lagging)
 		ctx.Send(a.peer, &LearnerLags{Generation: a.generation, Lagging: a.age.lagging})
 	}
 }
@@ -299,6 +300,7 @@ func (a *learnerActor) end(ctx actor.Context, reason string) {
 	if a.link != nil {
 		ctx.Send(a.link, link.Close{Reason: reason})
 	}
+	a.env.expire(a.generation, a.env.Limits.Tick/2)
 	stalled := a.links != nil && a.env.now()-a.pongMoved > max(a.env.Limits.SyncLimit/2, a.env.Limits.Tick)
 	ctx.Send(a.peer, &RoleEnded{Generation: a.generation, Reason: reason, Stalled: stalled})
 }

@@ -66,6 +66,7 @@ func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.Tran
 		return err
 	}
 	a.over = true
+	a.env.expire(a.generation, a.age.currentAt+a.env.Limits.transferLagLimit()-a.env.now())
 	ctx.Send(a.peer, &LeadershipTransferred{Generation: a.generation, To: m.To, Zxid: m.Zxid, Homes: m.Homes})
 	return nil
 }

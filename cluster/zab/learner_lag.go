@@ -18,6 +18,9 @@ type LearnerLags struct {
 // one tick.
 func (o *Limits) lagLimit() int64 { return max(o.SyncLimit+o.Tick/2, 2*o.Tick) }
 
+// transferLagLimit replaces lagLimit during a leadership transfer, so that the transfer has at least syncLimit on a healthy learner.
+func (o *Limits) transferLagLimit() int64 { return o.lagLimit() + o.Tick }
+
 // dataAge is a learner's measurement. Times are in monotonic milliseconds.
 type dataAge struct {
 	currentAt int64 // the tree has everything that was committed at this time
