@@ -39,12 +39,14 @@ type device struct {
 	process *process
 	running *turn   // nil unless a turn that can block is running
 	blocked []*turn // oldest first
+
+	pausedAt int64 // when a permanent fault last suspended the process
 }
 
 // turn is one turn of a pinned actor on a faulty disk.
 type turn struct {
 	actor  string
-	since  int64     // when it blocked
+	since  int64     // when it blocked, plus the time for which the process has been suspended since
 	resume chan bool // false: the process has ended
 	paused chan any  // receives nil when the turn blocks or ends, or the reason of its panic
 	waits  int
@@ -132,6 +134,13 @@ func (d *device) wait(fsync bool) {
 func (d *device) abandon() {
 	for len(d.blocked) > 0 {
 		d.continueTurn(d.blocked[0], false)
+	}
+}
+
+// resumed excludes the suspension that has just ended from the age of the blocked turns, because a server cannot blame its disk for it.
+func (d *device) resumed() {
+	for _, t := range d.blocked {
+		t.since += d.s.w.clock.us - max(d.pausedAt, t.since)
 	}
 }
 

@@ -9,22 +9,21 @@ import (
 
 // permanentFault is a fault that lasts until endFaults.
 type permanentFault struct {
-	name    string
-	apply   func(l *liveness, s *server)
-	dns     bool // it affects the healthy machines too
-	pending bool // the servers do not survive it yet, so it is used only on request
+	name  string
+	apply func(l *liveness, s *server)
+	dns   bool // it affects the healthy machines too
 }
 
 var permanentFaults = []permanentFault{
 	{name: "hung disk", apply: (*liveness).hangDisk},
 	{name: "slow disk", apply: (*liveness).slowDisk},
 	{name: "slow link", apply: (*liveness).slowLink},
-	{name: "one-way link", apply: (*liveness).oneWayLink, pending: true},
+	{name: "one-way link", apply: (*liveness).oneWayLink},
 	{name: "cut links", apply: (*liveness).cutLinks},
 	{name: "lost large packets", apply: (*liveness).loseLargePackets},
 	{name: "dead", apply: (*liveness).switchOff},
 	{name: "paused", apply: (*liveness).pause},
-	{name: "pause loop", apply: (*liveness).pauseRepeatedly, pending: true},
+	{name: "pause loop", apply: (*liveness).pauseRepeatedly},
 	{name: "restart loop", apply: (*liveness).restartRepeatedly},
 	{name: "old copy", apply: (*liveness).returnWithOldCopy},
 	{name: "earlier ensemble", apply: (*liveness).returnFromEarlierEnsemble},
@@ -112,8 +111,8 @@ func (l *liveness) switchOff(s *server) {
 }
 
 func (l *liveness) pause(s *server) {
-	if s.up() {
-		s.life.process.paused, l.stoodStill = true, l.clock.us
+	if s.up() && !s.life.process.paused {
+		s.life.process.paused, s.life.device.pausedAt, l.stoodStill = true, l.clock.us, l.clock.us
 	}
 }
 
@@ -132,6 +131,7 @@ func (l *liveness) pauseRepeatedly(s *server) {
 	l.repeat(l.plan.syncTime()*pick[time.Duration](l.rand, 1, 2, 4), func() {
 		if l.stoodStill = l.clock.us; s.up() && s.life.process.paused {
 			l.trace.say(s.name, "resumes")
+			s.life.device.resumed()
 			s.life.process.resume()
 		} else {
 			l.trace.say(s.name, "is suspended")

@@ -162,7 +162,7 @@ func (l *liveness) begin(names []string) {
 	var machine, dns []permanentFault
 	for _, f := range permanentFaults {
 		switch {
-		case names == nil && f.pending || names != nil && !slices.Contains(names, f.name):
+		case names != nil && !slices.Contains(names, f.name):
 		case f.dns:
 			dns = append(dns, f)
 		default:

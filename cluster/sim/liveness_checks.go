@@ -147,15 +147,24 @@ func (l *liveness) checkProgress() {
 	}
 }
 
-// checkStalledLeader checks that no healthy member names a leader whose log has been stalled for too long. The leader has the time of
-// one leadership transfer to give up.
+// stallLimit returns how long a member may follow a leader whose log is stalled. That leader starts a transfer after syncLimit, or steps
+// down after three times syncLimit if it knows no healthy quorum. With a faulty link, it may find that quorum at the last moment, and the
+// member may notice the end of the term only by its own lag.
+func (l *liveness) stallLimit(leader *server) time.Duration {
+	if slices.ContainsFunc(l.healthy, func(s *server) bool { return l.cutOff(s, leader.id) }) {
+		return 3*l.plan.syncTime() + zab.TransferLimit + l.lagLimit()
+	}
+	return max(l.plan.syncTime()+zab.TransferLimit, 3*l.plan.syncTime()) + 2*l.plan.tick
+}
+
+// checkStalledLeader checks that no healthy member names a leader whose log has been stalled for too long.
 func (l *liveness) checkStalledLeader() {
 	for _, s := range l.faulty {
-		if !s.up() {
+		if !s.up() || s.life.process.paused {
 			continue
 		}
 		stalled := s.life.device.blockedFor(stage.NameSync)
-		if stalled <= l.lagLimit()+zab.TransferLimit {
+		if stalled <= l.stallLimit(s) {
 			continue
 		}
 		for _, other := range l.healthy {
