@@ -1,13 +1,14 @@
 package sim
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/cluster/election"
-	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -51,14 +52,16 @@ func forgetFailedTerms(a *recorder, ctx actor.Context) bool {
 	return true
 }
 
-// keepServing hides from a faulty learner's peer everything that would make it close its client connections.
+// keepServing hides from a faulty learner and its peer everything that would make them close the client connections.
 func keepServing(a *recorder, ctx actor.Context) bool {
 	if !a.s.serving() || a.l.board.Status().State == messages.Leading || a.s.w.liveness.isHealthy(a.s) {
 		return false
 	}
 	switch ctx.Message().(type) {
-	case *zab.RoleEnded, election.LeaderElsewhere:
+	case link.Down:
+		return a.kind == "learner"
+	case election.LeaderElsewhere:
 		return true
 	}
-	return false
+	return reflect.TypeOf(ctx.Message()).Name() == "learnerLook" // the learner's timer
 }
