@@ -39,7 +39,7 @@ func (p *Prober) asLeader(ctx context.Context) (*Standing, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, err := p.heartbeat(ctx, confirmTimeout, first.inSync)
+	last, err := p.heartbeat(ctx, confirmTimeout, &first)
 	if err != nil {
 		return nil, err
 	}
@@ -63,15 +63,19 @@ type round struct {
 	inSync  map[messages.ServerID]bool
 }
 
-// heartbeat sends a new heartbeat and waits until this leader and all connected learners are in sync, or the timeout has passed. If the
-// among argument is not nil, only the members in it are considered.
-func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, among map[messages.ServerID]bool) (r round, err error) {
+// heartbeat sends a new heartbeat and waits until this leader and all connected learners are in sync, or the timeout has passed. If there
+// was an earlier round, only the members that were in sync then are considered, and they need not log a newer transaction.
+func (p *Prober) heartbeat(ctx context.Context, timeout time.Duration, earlier *round) (r round, err error) {
 	r.askedUs = p.env.Runtime.Clock.MonoUs() / 1000 * 1000 // the leader's timestamps have millisecond resolution
 	first, v := p.env.Board.Status(), p.env.View()
 	if v == nil || !leads(first) {
 		return r, errNotLeading
 	}
 	r.zxid = max(v.LastZxid(), first.Proposed) // if commits have stalled, every voter has the last committed transaction
+	var among map[messages.ServerID]bool
+	if earlier != nil {
+		r.zxid, among = earlier.zxid, earlier.inSync
+	}
 	// A sync request makes the leader send a heartbeat immediately. The reply to the sync itself is ignored.
 	p.env.Runtime.System.Root.Send(v.Leader, &messages.SyncRequests{Items: []messages.SyncRequest{{}}})
 	deadline := time.NewTimer(timeout)
