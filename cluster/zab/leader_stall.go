@@ -88,6 +88,10 @@ func (l *Leader) stalled(factor int64) string {
 		return "a disk operation has not returned within syncLimit"
 	case l.durable < p.before(backlog).committed && p.now-l.stall.fullAt > backlog:
 		return "the transaction log is more than twice syncLimit behind the commits"
+	case factor == hardStallFactor && l.durable < p.before(limit).proposed && p.now-l.stall.fullAt > limit &&
+		!l.everyVoter(func(s *learnerState) bool { return s.phase == learnerUp }):
+		// The commits never get ahead of a log that the quorum needs. The missing voters may be able to form a faster quorum.
+		return "a proposal has not been logged within three times syncLimit"
 	case l.stall.serves && l.stall.applied < p.before(limit).committed:
 		return "committed transactions have not been applied within syncLimit"
 	}
