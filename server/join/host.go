@@ -286,10 +286,17 @@ func (h *Host) taken(ctx context.Context, r Request, s cluster.Status) map[messa
 		asked, cancel := context.WithTimeout(ctx, presenceTimeout)
 		p, err := Look(asked, h.Calls, electionAddress(m))
 		cancel()
-		taken[m.ID] = err == nil && p.Process != r.Process || errors.Is(err, members.ErrEarlierRelease) ||
-			err != nil && r.Standing != Following && h.staysConnected(ctx, m.ID)
+		silent := err != nil || answeredByOther(m.ID, r, p)
+		taken[m.ID] = !silent && p.Process != r.Process || errors.Is(err, members.ErrEarlierRelease) ||
+			silent && r.Standing != Following && h.staysConnected(ctx, m.ID)
 	}
 	return taken
+}
+
+// answeredByOther reports whether p, the response from the stored address of the member whose id a request claims, comes from a server
+// with another id. Such a response does not show that the member is running.
+func answeredByOther(member messages.ServerID, r Request, p Presence) bool {
+	return member == r.ID && p.Process != r.Process && p.ID != 0 && p.ID != member
 }
 
 // staysConnected reports whether a member that did not respond to a query stays connected to the leader for presenceTimeout. If so, the

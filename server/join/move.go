@@ -123,6 +123,9 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 		excluded[p.ID] = p.Excluded
 	}
 	if d.enter != "" {
+		if d.waits = m.occupied(newest); d.waits != "" {
+			d.enter = ""
+		}
 		return d
 	}
 	var missing []int
@@ -147,6 +150,18 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 			"start them. If a majority is permanently lost, stop this server and run troupe recover with its data directory", missing)
 	}
 	return d
+}
+
+// occupied returns the reason to wait if the new address is stored for another member, or "". A leader would reject the request.
+func (m *Move) occupied(stored messages.Membership) string {
+	_, member := stored.Member(m.Line.ID)
+	for _, o := range stored.Members {
+		if member && o.ID != m.Line.ID && sameAddress(m.Line, o) {
+			return fmt.Sprintf("%s is the stored address of server %d: move that member first. If the two exchange their addresses, move "+
+				"one of them to an unused address first", m.Line.Addresses[0], o.ID)
+		}
+	}
+	return ""
 }
 
 // collect returns the responses of the other servers of this ensemble, and the newest membership that any of them knows.
@@ -176,8 +191,10 @@ func (m *Move) collect(round []Sighting, now int64) (found []Sighting, newest me
 // obstacle returns the reason why this server must not take the member's place, or "" if there is none.
 func (m *Move) obstacle(round, found []Sighting) string {
 	if m.original != "" {
-		return fmt.Sprintf("server %d of this ensemble was found running at %s, so this data directory is a copy. To move that member, stop "+
-			"both servers, copy the directory again and start this server. To clone an ensemble, use troupe serve --restore", m.Line.ID, m.original)
+		return fmt.Sprintf("server %d of this ensemble was found running at %s, so one of the two data directories is a copy. This server "+
+			"waits even after that one has stopped. If this directory has the member's latest data, stop that server permanently and "+
+			"restart this one. Otherwise, to move the member, stop both servers, copy the directory again and start this server. To "+
+			"clone an ensemble, use troupe serve --restore", m.Line.ID, m.original)
 	}
 	stored := entryOf(m.Entries, m.Line.ID)
 	latest := stored
@@ -187,7 +204,8 @@ func (m *Move) obstacle(round, found []Sighting) string {
 		case p.Place == nil:
 			continue
 		case p.Place.Copy:
-			return fmt.Sprintf("server %d at %s is a copy of a running member, so this server may be one too: stop that server", p.ID, s.Address)
+			return fmt.Sprintf("server %d at %s has found another process with its id, so one of the two is a copy, and this server "+
+				"may be one too: stop the copy. If the server at %[2]s has the member's latest data, restart it afterwards", p.ID, s.Address)
 		case slices.Contains(p.Place.Linked, int(m.Line.ID)):
 			return fmt.Sprintf("server %d is still connected to another process that runs as server %d: stop that process", p.ID, m.Line.ID)
 		}

@@ -92,6 +92,63 @@ func TestCopyNeverStarts(t *testing.T) {
 	}
 }
 
+// Only the operator knows which of two directories has the latest data, so every waiting server names the restart.
+func TestCopyAdviceNamesTheRestart(t *testing.T) {
+	m, surplus := movedMember(t, 1), movedMember(t, 1).presence()
+	surplus.Process = 99
+	m.step([]Sighting{{Address: "new2:2", Presence: surplus}}, 0)
+	second := movedMember(t, 2)
+	round := []Sighting{{Address: "new2:2", Presence: second.presence()}}
+	if d := m.step(round, 2*moveListenMs); !strings.Contains(d.waits, "restart this") {
+		t.Errorf("server 1 decided %+v", d)
+	}
+	d := second.step([]Sighting{{Address: "new1:2", Presence: m.presence()}}, 0)
+	if !strings.Contains(d.waits, "If the server at new1:2 has the member's latest data, restart it") {
+		t.Errorf("server 2 decided %+v", d)
+	}
+}
+
+func TestMembersExchangeAddresses(t *testing.T) {
+	stored, err := messages.ParseMembership("server.1=a:1:2;3\nserver.2=b:1:2;3\nserver.3=c:1:2;3\nversion=100000000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, second := stored.Members[0], stored.Members[1]
+	first.Addresses, second.Addresses = second.Addresses, first.Addresses
+	want := stored.With(first).With(second)
+	got, err := stored.Change(readdress([]messages.Member{first, second}, stored.Version), messages.ChangeRules{}, stored.Version+1)
+	if err != nil || got.Lines() != want.Lines() {
+		t.Errorf("got %v, %v, want %v", got, err, want)
+	}
+}
+
+func TestMoveToAStoredAddressWaitsWhileThereIsALeader(t *testing.T) {
+	m, leader := movedMember(t, 1), movedMember(t, 3).presence()
+	m.Line.Addresses, leader.Leader = m.Members.Members[1].Addresses, 3
+	round := []Sighting{{Address: "new3:2", Presence: leader}}
+	if d := m.step(round, 0); d.enter != "" || !strings.Contains(d.waits, "address of server 2") {
+		t.Errorf("decided %+v", d)
+	}
+}
+
+func TestAnsweredByOther(t *testing.T) {
+	for name, c := range map[string]struct {
+		member   messages.ServerID
+		response Presence
+		want     bool
+	}{
+		"another member":          {1, Presence{Process: 2, ID: 2}, true},
+		"the original":            {1, Presence{Process: 99, ID: 1}, false},
+		"a server without an id":  {1, Presence{Process: 99}, false},
+		"the requester":           {1, Presence{Process: 1, ID: 1}, false},
+		"the requester's address": {2, Presence{Process: 3, ID: 3}, false},
+	} {
+		if got := answeredByOther(c.member, Request{Process: 1, ID: 1}, c.response); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
 func TestLeaderMovesOnlyAdmittedDirectories(t *testing.T) {
 	second := movedMember(t, 2)
 	s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, State: messages.Leading, Members: second.Members}, Phase: zab.PhaseBroadcast}

@@ -118,12 +118,22 @@ func (r *Relocator) step(ctx context.Context, now int64) {
 	release, err := h.wait(ctx)
 	if err == nil {
 		defer release()
-		c := messages.MembershipChange{Joining: strings.Join(commit, ","), Expected: int64(s.Members.Version)}
-		err = h.change(ctx, c, "members have moved to new addresses")
+		err = h.change(ctx, readdress(commit, s.Members.Version), "members have moved to new addresses")
 	}
 	if err != nil {
 		r.waitLog.Say(&h.Log, now, "the new addresses of members are not stored yet: "+err.Error())
 	}
+}
+
+// readdress returns the change that replaces the lines of members. Each of them leaves and joins in the same change, because a joining
+// line is rejected while another member still has its address. The ids and roles in the resulting membership are unchanged.
+func readdress(lines []messages.Member, version messages.Zxid) messages.MembershipChange {
+	var leaving, joining []string
+	for _, line := range lines {
+		leaving = append(leaving, fmt.Sprint(line.ID))
+		joining = append(joining, fmt.Sprintf("server.%d=%s", line.ID, line))
+	}
+	return messages.MembershipChange{Leaving: strings.Join(leaving, ","), Joining: strings.Join(joining, ","), Expected: int64(version)}
 }
 
 // stillRuns reports whether a server claims to be a member that has moved, although another process follows this server's leader as that
@@ -138,11 +148,11 @@ func stillRuns(s cluster.Status, mover Presence, look func(address string) (Pres
 	return err == nil && p.ID == mover.ID && p.Process != mover.Process && p.Leader == s.Leader && p.Ensemble == s.Ensemble && !p.Excluded
 }
 
-// relocations returns the lines at which this server should dial other members, and the server.N lines that a leader should commit.
+// relocations returns the lines at which this server should dial other members, and the lines that a leader should commit.
 //
 // While there is a leader, only the data directory that the roster lists can move a member. A copy that has started elsewhere has another
 // directory id.
-func relocations(s cluster.Status, roster messages.Roster, round []Sighting) (dial []messages.Member, commit []string) {
+func relocations(s cluster.Status, roster messages.Roster, round []Sighting) (dial, commit []messages.Member) {
 	changed := map[messages.ServerID]messages.Member{}
 	for _, own := range s.Moved {
 		if own.ID == s.ID {
@@ -166,7 +176,7 @@ func relocations(s cluster.Status, roster messages.Roster, round []Sighting) (di
 	for _, stored := range s.Members.Members {
 		line, moved := changed[stored.ID]
 		if line.Role = stored.Role; moved && !line.Equal(stored) {
-			commit = append(commit, fmt.Sprintf("server.%d=%s", line.ID, line))
+			commit = append(commit, line)
 		}
 	}
 	return dial, commit
