@@ -133,13 +133,18 @@ func (e *Election) withheld() []messages.ServerID {
 }
 
 // splitsVote reports whether a quorum without this server's candidate is looking, and has no better candidate. If they still elect no
-// leader, some of them cannot reach the candidate.
+// leader, some of them cannot reach the candidate. A voter that elected this server before it changed its vote counts as looking.
 func (e *Election) splitsVote() bool {
 	candidate := e.proposal.Leader
 	return candidate != 0 && candidate != e.o.Self && e.quorum(func(id messages.ServerID) bool {
 		n := e.heard[id]
-		return id == e.o.Self || id != candidate && n != nil && n.State == messages.Looking && n.Vote.Leader != 0 && e.counts(id, n) &&
-			!e.better(n.Vote, e.proposal)
+		if id == e.o.Self || id == candidate || n == nil || !e.counts(id, n) {
+			return id == e.o.Self
+		}
+		if n.State != messages.Looking {
+			return n.Round == e.round && n.Vote.Leader == e.o.Self
+		}
+		return n.Vote.Leader != 0 && !e.better(n.Vote, e.proposal)
 	})
 }
 
