@@ -51,7 +51,9 @@ func TestBusyPeerServesNoOldData(t *testing.T) {
 	isolate := func(w *World, s *server) {
 		w.net.Partition([]string{s.name}, w.names(func(other *server) bool { return other != s }))
 	}
-	transfer := func(w *World, _ *server) { w.servers[slices.IndexFunc(w.servers, (*server).leads)].transferLeadership(0) }
+	transfer := func(w *World, _ *server) {
+		w.servers[slices.IndexFunc(w.servers, (*server).leads)].transferLeadership(0)
+	}
 	for name, c := range map[string]struct {
 		leader bool
 		event  func(*World, *server)
