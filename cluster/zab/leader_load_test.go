@@ -52,7 +52,7 @@ func scanRates(s *step, key string) map[messages.ServerID]int64 {
 	rates := map[messages.ServerID]int64{}
 	for _, text := range s.list(key) {
 		id, percent, _ := strings.Cut(text, ":")
-		rates[messages.ServerID(s.parseNumber(id))] = int64(s.parseNumber(percent))
+		rates[messages.ServerID(s.parseNumber(id))] = s.parseNumber(percent)
 	}
 	return rates
 }
