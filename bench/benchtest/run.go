@@ -5,11 +5,13 @@ package benchtest
 import (
 	"context"
 	"net"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/server/freeport"
 )
 
 // Run runs a scenario and fails the test if the run cannot be completed.
@@ -32,15 +34,10 @@ func Config(address string) load.Config {
 	return cfg
 }
 
-// Nobody returns an address on which no server listens.
+// Nobody returns an address on which no server listens. Its port is reserved, so that no concurrent test gets it.
 func Nobody(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
+	return "127.0.0.1:" + strconv.Itoa(freeport.ForTest(t, 1)[0])
 }
 
 // EachClient listens until the test ends. It passes each connection to the handler and closes it afterwards.
