@@ -31,6 +31,15 @@ func (d *deployment) excuseOutdated(a *guarantees.Answer) {
 	}
 }
 
+// allowForGroups adapts an answer to the checker, which derives the failures that ok claims from a majority. With groups and weights, the
+// report claims only what its field OneMoreLoss states.
+func (d *deployment) allowForGroups(a *guarantees.Answer) {
+	if a.Verdict == "ok" && len(d.members().Groups) > 0 {
+		d.stats.add("status: ok with groups claims at most one failure")
+		a.Verdict = "degraded"
+	}
+}
+
 // endLatentFaults ends the faults between two followers that their election link survives. No other traffic uses that path until one of
 // them leads.
 func (d *deployment) endLatentFaults() {

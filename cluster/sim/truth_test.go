@@ -190,6 +190,7 @@ func (d *deployment) Ask() (answers []guarantees.Answer) {
 		q.report(s, func(r *status.Report) {
 			readReport(&a, r)
 			d.excuseOutdated(&a)
+			d.allowForGroups(&a)
 			answered()
 		})
 		all := ids(s)

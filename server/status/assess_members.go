@@ -117,6 +117,9 @@ func (a *assessment) checkState(m *Member) {
 			"check its disk and its link to the leader", m.name())
 	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
 		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
+	case f.Unsteady && f.Leader == a.Leader && f.established() && !a.has(MemberBehind, m.ID):
+		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s was more than syncLimit behind the leader a moment ago, and does not count as "+
+			"in sync yet", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:
 		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,

@@ -16,6 +16,8 @@ type Condition struct {
 	DiskStalled bool `json:"disk_stalled"`
 	// SnapshotsStalled is true if a snapshot write or a read hangs. The server still logs transactions, but could not take a new role.
 	SnapshotsStalled bool `json:"snapshots_stalled"`
+	// Unsteady is true for twice syncLimit after the server was lagging. A member on a slow link is in sync only between large writes.
+	Unsteady bool `json:"unsteady,omitempty"`
 	// Unlinked lists the voters to which this server has no election link.
 	Unlinked []int `json:"unlinked,omitempty"`
 }
@@ -28,6 +30,7 @@ func (env *Environment) Condition() (c Condition) {
 	if !member || !s.Voter() {
 		return c
 	}
+	c.Unsteady = env.Runtime.Clock.MonoUs() < s.UnsteadyUntilUs && s.State != messages.Leading
 	for _, id := range s.Members.Voters() {
 		if contact, _ := env.Board.Contact(id); id != s.ID && !contact.Up {
 			c.Unlinked = append(c.Unlinked, int(id))

@@ -29,6 +29,8 @@ func TestJudgeConditions(t *testing.T) {
 		"an unknown condition":  {func(_ *cluster.Status, c conditions) { delete(c, 3) }, []messages.ServerID{2, 3}, "could not elect"},
 		"a stalled disk": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{DiskStalled: true} },
 			[]messages.ServerID{3}, "stalled disk: server 3"},
+		"a member that has just caught up": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{Unsteady: true} },
+			[]messages.ServerID{3}, "lagging: server 3"},
 		"no link between the followers": {func(_ *cluster.Status, c conditions) { c[2] = command.Condition{Unlinked: []int{3}} },
 			[]messages.ServerID{2, 3}, "between servers 2, 3"},
 	} {

@@ -27,7 +27,9 @@ type Voters struct {
 }
 
 // Reliable reports whether a quorum can rely on a voter.
-func (v Voters) Reliable(id messages.ServerID) bool { return v.InSync(id) && Working(v.Conditions[id]) }
+func (v Voters) Reliable(id messages.ServerID) bool {
+	return v.InSync(id) && Working(v.Conditions[id]) && !v.Conditions[id].Unsteady
+}
 
 // Survives reports whether writes would continue after the loss of a server.
 func (v Voters) Survives(lost messages.ServerID) bool {
