@@ -26,7 +26,7 @@ func NewPeer(rt *engine.Runtime, o Options, view *atomic.Pointer[actors.View]) *
 	return rt.PinnedProps(engine.PeerActor, func() actor.Actor {
 		a := &peerActor{m: m, env: m.environment(), view: view, log: rt.Log.With().Str("component", "peer").Logger()}
 		a.state, a.gate = &halted{a}, &clientGate{m: m, view: view}
-		a.env.Outdated = a.gate.setOutdated
+		a.env.Gate = a.gate
 		a.SupervisorStrategy = engine.NewSupervisor(rt, a.classOf, a.failed)
 		return a
 	})

@@ -48,8 +48,8 @@ type clientGate struct {
 	outdated int // the roles up to this generation must not serve
 }
 
-// setOutdated implements zab.Environment.Outdated.
-func (g *clientGate) setOutdated(generation int, outdated bool) {
+// SetOutdated implements zab.Gate.
+func (g *clientGate) SetOutdated(generation int, outdated bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !outdated {

@@ -27,21 +27,27 @@ type Environment struct {
 	DialTimeout time.Duration
 	// ObserverLog specifies whether an observer keeps a transaction log.
 	ObserverLog bool
-	// Outdated is called when the data of a role becomes too old to serve, or is recent enough again. The peer is notified too, but it
-	// may be waiting for a slow disk. Outdated must not block, is called on any goroutine, and may be nil.
-	Outdated func(generation int, outdated bool)
+	// Gate may be nil.
+	Gate Gate
+}
+
+// Gate keeps clients from reading data that is too old.
+type Gate interface {
+	// SetOutdated is called when the data of a role becomes too old to serve, or is recent enough again. The peer is notified too, but it
+	// may be waiting for a slow disk. SetOutdated must not block, and is called on any goroutine.
+	SetOutdated(generation int, outdated bool)
 }
 
 func (e *Environment) setOutdated(generation int, outdated bool) {
-	if e.Outdated != nil {
-		e.Outdated(generation, outdated)
+	if e.Gate != nil {
+		e.Gate.SetOutdated(generation, outdated)
 	}
 }
 
 // expire declares the data of a role that has ended outdated after ms milliseconds. The peer has usually acted by then.
 func (e *Environment) expire(generation int, ms int64) {
-	if e.Outdated != nil {
-		e.Runtime.Clock.After(time.Duration(max(ms, 0))*time.Millisecond, func() { e.Outdated(generation, true) })
+	if e.Gate != nil {
+		e.Runtime.Clock.After(time.Duration(max(ms, 0))*time.Millisecond, func() { e.Gate.SetOutdated(generation, true) })
 	}
 }
 

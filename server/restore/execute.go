@@ -91,13 +91,13 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
 	zxid := s.restoreZxid(view, info.Zxid)
-	first := &Report{Phase: PhaseCompare, Warnings: warnings, Backup: &Backup{
+	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
 	}}
 	if !q.DryRun {
 		p.announce(zxid)
 		if first.Zxid = zxid.String(); s.o.Clients != nil {
-			first.Clients = s.o.Clients()
+			first.Clients = optional(s.o.Clients())
 		}
 	}
 	emit(first)

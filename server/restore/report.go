@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"time"
@@ -32,9 +33,10 @@ type Report struct {
 	// WaitSeconds is the expected maximum remaining duration of PhaseWait.
 	WaitSeconds int `json:"wait_seconds,omitempty"`
 	// Clients accompanies Zxid. It lists the members' client addresses, at which the outcome can be queried if the connection is lost.
-	Clients []string `json:"clients,omitempty"`
+	// This list and the next are pointers, so that reports stay comparable.
+	Clients *[]string `json:"clients,omitempty"`
 	// Warnings names the members whose disk space and memory could not be checked.
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings *[]string `json:"warnings,omitempty"`
 	// Heartbeats indicates that a report, which may be otherwise empty, follows every few seconds.
 	Heartbeats bool `json:"heartbeats,omitempty"`
 	// Undecided accompanies Error if the restore may still have taken effect.
@@ -115,10 +117,18 @@ func (r *Report) Add(next *Report) {
 	if next.Zxid != "" {
 		r.Zxid = next.Zxid
 	}
-	r.Clients, r.Warnings = append(r.Clients, next.Clients...), append(r.Warnings, next.Warnings...)
+	r.Clients, r.Warnings = cmp.Or(next.Clients, r.Clients), cmp.Or(next.Warnings, r.Warnings)
 }
 
 // Fail records the error that ended the restore.
 func (r *Report) Fail(err error) {
 	r.Error, r.Status, r.Undecided = err.Error(), statusOf(err), errors.As(err, new(undecidedError))
+}
+
+// optional returns a pointer to a list, or nil if the list is empty.
+func optional(list []string) *[]string {
+	if len(list) == 0 {
+		return nil
+	}
+	return &list
 }

@@ -216,7 +216,7 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 		if silence.Stop(); next.Heartbeats { // an earlier release is silent during long phases
 			silence.Reset(reportSilence)
 		}
-		for _, text := range next.Warnings {
+		for _, text := range listOf(next.Warnings) {
 			fmt.Fprintln(r.cmd.ErrOrStderr(), "warning:", messages.Printable(text))
 		}
 		if next.WaitSeconds == 0 {

@@ -38,7 +38,7 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.
 	if sum.Zxid == "" || err != nil {
 		return nil, r.unknownOutcome(cause)
 	}
-	targets := outcomeTargets(given, sum.Clients, r.ensemble)
+	targets := outcomeTargets(given, listOf(sum.Clients), r.ensemble)
 	pause := time.NewTicker(outcomeInterval)
 	defer pause.Stop()
 	for i, began := 0, time.Now(); time.Since(began) < timeout; i++ {
@@ -116,4 +116,12 @@ func (r *restoreRun) unknownOutcome(cause error) error {
 	return fmt.Errorf("%w. The ensemble has either its previous data or the restored data, never a mixture. To "+
 		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
 		cause, what, r.flags.Servers)
+}
+
+// listOf returns an optional list of a report.
+func listOf(list *[]string) []string {
+	if list == nil {
+		return nil
+	}
+	return *list
 }
