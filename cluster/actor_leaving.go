@@ -32,6 +32,7 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	a.view.Store(nil)
 	a.holdClients(ctx, "the server is looking for a leader")
 	a.admitLearners(ctx, nil)
+	ctx.Send(a.stallGuard, roleStopping{})
 	if a.status.State == messages.Observing {
 		next.delay = a.m.observerDelay()
 	}

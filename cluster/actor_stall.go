@@ -29,6 +29,7 @@ type (
 	electionStarted struct{ pid *actor.PID }
 	leaderStarted   struct{ pid *actor.PID }
 	leaderLinked    struct{ pid *actor.PID }
+	roleStopping    struct{} // a stopping leader no longer replies, and does not terminate while a sync sender waits for the disk
 )
 
 // stallGuard keeps its state across a restart.
@@ -79,6 +80,8 @@ func (g *stallGuard) Receive(ctx actor.Context) {
 		ctx.Watch(m.pid)
 	case leaderLinked:
 		g.link = m.pid
+	case roleStopping:
+		g.leader = nil
 	case zab.LeaderEnded:
 		g.leaderEnded(m.Leader)
 	case *actor.Terminated:

@@ -81,3 +81,28 @@ func TestBusyPeerServesNoOldData(t *testing.T) {
 		})
 	}
 }
+
+// A leader with a hung disk cannot terminate while it synchronizes a learner. It must still stop announcing that it leads.
+func TestLeaderWithdrawsDespiteAHungSyncSender(t *testing.T) {
+	w, report := threeVoters(t, 100*time.Millisecond)
+	defer report()
+	w.plan.commitLogCount = 1
+	for _, s := range w.servers {
+		s.start()
+	}
+	if w.await("all members serve", w.plan.waitTimeout(), func() bool { return len(w.names((*server).serving)) == 3 }); w.failed() {
+		return
+	}
+	w.probe()
+	i := slices.IndexFunc(w.servers, (*server).leads)
+	leader, late := w.servers[i], w.servers[(i+1)%3]
+	late.kill("is killed")
+	w.servers = slices.DeleteFunc(w.servers, func(s *server) bool { return s == late })
+	w.probe()
+	w.servers = append(w.servers, late)
+	leader.setDiskFault(diskFault{hung: true, all: true})
+	late.start()
+	w.clients = append(w.clients, w.newClient(leader)) // its session cannot be committed, so a transfer times out
+	w.await("the leader steps down", w.plan.waitTimeout(), func() bool { return !leader.serving() })
+	w.await("the other members serve", time.Second, func() bool { return len(w.names((*server).serving)) == 2 && late.serving() })
+}
