@@ -18,6 +18,7 @@ func TestReverseNamesOfMembersSurviveDNSFailures(t *testing.T) {
 		s.reverse = dns.NewCache(dns.Clock{}, dns.Background(s.lookupForCache))
 		respond := func(err error, names ...string) {
 			<-time.After(time.Second)
+			synctest.Wait() // the previous lookup has read s.lookup
 			s.lookup = func(context.Context, string) ([]string, error) { return names, err }
 		}
 		check := func() error {
