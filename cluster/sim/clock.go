@@ -104,6 +104,8 @@ type process struct {
 	dead   bool
 	paused bool
 	held   []func()
+
+	resumedAt int64 // when it last continued after a suspension; 0 if it never has
 }
 
 // Schedule implements actor.Dispatcher.
@@ -122,6 +124,7 @@ func (l *process) run(fn func()) {
 }
 
 func (l *process) resume() {
+	l.resumedAt = l.w.clock.us
 	l.paused = false
 	held := l.held
 	l.held = nil

@@ -130,7 +130,11 @@ func (l *liveness) checkLag(v *visit, q question, read messages.Zxid) {
 	missed := l.acknowledged[i]
 	lag := time.Duration(q.at-missed.at) * time.Microsecond
 	l.stats.longest("% of syncLimit that a read lagged", int64(100*lag/l.plan.syncTime()))
-	if lag > l.lagLimit() {
+	switch resumed := v.s.life != nil && l.clock.us-v.s.life.process.resumedAt < l.plan.tick.Microseconds()/2; {
+	case lag <= l.lagLimit():
+	case resumed: // reads do not consult the clock, so they can overtake the timer that was due during the suspension
+		l.stats.add("limit: an old read just after a suspension")
+	default:
 		v.errorf(slowIsFailed, "a read returned the state at %v, but %v had been acknowledged %v before it was sent; syncLimit is %v",
 			read, missed.zxid, lag, l.plan.syncTime())
 	}
