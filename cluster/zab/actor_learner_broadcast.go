@@ -66,7 +66,9 @@ func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.Tran
 		return err
 	}
 	a.over = true
-	a.env.expire(a.generation, a.age.currentAt+a.env.Limits.transferLagLimit()-a.env.now())
+	if a.start.ZooKeeper == nil { // ZooKeeper has stopped at a takeover, so the data is current however long that has taken
+		a.env.expire(a.generation, a.age.currentAt+a.env.Limits.transferLagLimit()-a.env.now())
+	}
 	ctx.Send(a.peer, &LeadershipTransferred{Generation: a.generation, To: m.To, Zxid: m.Zxid, Homes: m.Homes})
 	return nil
 }
