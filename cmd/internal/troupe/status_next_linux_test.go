@@ -113,6 +113,9 @@ func TestSuggestedCommandsResolve(t *testing.T) {
 			if _, err := survivor.Connect().Create(servertest.Context(t), "/kept", nil, 0); err != nil {
 				t.Fatal(err)
 			}
+			// A follower may apply a write before it has logged it. After this restart, the survivor has synchronized its log.
+			survivor.Restart()
+			e.AwaitServing()
 			e.StopAll()
 			survivor.Start()
 			for _, id := range c.wiped {
