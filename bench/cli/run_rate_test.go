@@ -14,16 +14,16 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// pacedWorkload writes a workload with two measured phases, and returns its file name. The settings apply to the second phase.
-func pacedWorkload(t *testing.T, settings string) string {
+// pacedWorkload writes a workload with two measured phases, and returns its file name. The arguments apply to the second phase.
+func pacedWorkload(t *testing.T, duration, settings string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "paced.yaml")
 	text := fmt.Sprintf(`tree: {t: {children: 5}}
 clients: {a: {count: 2}}
 phases:
   - {name: first, run: [{clients: a, steps: [{op: set, tree: t}]}]}
-  - {name: second, duration: 50ms, run: [{clients: a, %s, mix: [{op: get, tree: t}]}]}
-`, settings)
+  - {name: second, duration: %s, run: [{clients: a, %s, mix: [{op: get, tree: t}]}]}
+`, duration, settings)
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ phases:
 func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 	t.Parallel()
 	address, file := servertest.Standalone(t).Address(), filepath.Join(t.TempDir(), "a.json")
-	workload := pacedWorkload(t, "rate: 10000000, window: 1")
+	workload := pacedWorkload(t, "250ms", "rate: 10000000, window: 1") // a backlog of up to 100 ms is tolerated
 	at, out, err := executeSoon("run", workload, "-s", address, "--json", file)
 	if err == nil || !strings.Contains(err.Error(), "paced/second: the rate was not reached") {
 		t.Fatalf("%v: %s", err, out)
@@ -50,7 +50,7 @@ func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 func TestFindRateVariesTheWorkloadsPacedPhase(t *testing.T) {
 	t.Parallel()
 	address, file := servertest.Standalone(t).Address(), filepath.Join(t.TempDir(), "a.json")
-	out, err := execute("run", pacedWorkload(t, "rate: 1500"), "-s", address, "--find-rate", "max=1us", "--json", file)
+	out, err := execute("run", pacedWorkload(t, "50ms", "rate: 1500"), "-s", address, "--find-rate", "max=1us", "--json", file)
 	if err == nil || !strings.Contains(err.Error(), "no rate met") {
 		t.Fatalf("%v: %s", err, out)
 	}

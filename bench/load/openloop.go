@@ -92,11 +92,17 @@ func (r *run) addOpenLoop(res *Result) {
 		t.busy = max(t.busy, l.busy())
 		delays.Merge(p.delays)
 	}
-	if !r.warmed { // the backlog starts empty and grows by one round trip even if the server keeps up
-		t.growth -= int64(r.cfg.Rate * res.Main().MinUS / 1e6)
+	if !r.warmed {
+		t.growth = growthFromEmpty(t.growth, res)
 	}
 	o.LimitedBy, o.GeneratorBusy, o.SendDelay = t.limit(), t.busy, figure.Summarise("send", delays)
 	res.OpenLoop = o
+}
+
+// growthFromEmpty returns the part of a backlog that counts against a run that started without one. The backlog grows by one round trip
+// even if the server keeps up, but that does not explain operations that were never sent.
+func growthFromEmpty(backlog int64, res *Result) int64 {
+	return max(backlog-int64(res.Rate*res.Main().MinUS/1e6), min(backlog, res.Unsent))
 }
 
 // busy returns the share of the measured time in which the loop did not wait for sockets.
@@ -119,10 +125,8 @@ type Schedule struct {
 
 // AddOpenLoop sets res.OpenLoop for the measurement that has just ended. The result's Rate and Unsent must be set.
 func (c *Control) AddOpenLoop(res *Result, s Schedule) {
-	t := paceTotals{
-		rate: res.Rate, seconds: res.Seconds, growth: s.Backlog - int64(res.Rate*res.Main().MinUS/1e6), unsent: res.Unsent,
-		busy: c.loop.busy(), windowLimit: LimitServer,
-	}
+	t := paceTotals{rate: res.Rate, seconds: res.Seconds, unsent: res.Unsent, busy: c.loop.busy(), windowLimit: LimitServer}
+	t.growth = growthFromEmpty(s.Backlog, res)
 	t.blocked = res.Seconds * (1 - t.busy) // operations remain unsent only if the windows are full
 	smallWindow := s.Slots > 0 && float64(s.Slots) < min(amplePipeline, res.Rate*autoWindowTime.Seconds())
 	if smallWindow {

@@ -5,6 +5,8 @@ package load
 import (
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/bench/figure"
 )
 
 func TestOpenWindow(t *testing.T) {
@@ -55,6 +57,15 @@ func TestMissedRateNamesItsLimit(t *testing.T) {
 		r := Result{Rate: 1000, OpenLoop: &OpenLoop{LimitedBy: c.totals.limit()}}
 		if (r.RateErr() == nil) != (c.note == "") || !strings.Contains(r.Notes(), c.note) {
 			t.Errorf("%s: error %v, notes %q", c.name, r.RateErr(), r.Notes())
+		}
+	}
+}
+
+func TestSlowRoundTripDoesNotExcuseUnsentOperations(t *testing.T) {
+	res := &Result{Rate: 1000, Latency: []figure.Latency{{MinUS: 40_000}}}
+	for unsent, want := range map[int64]int64{0: 10, 48: 48} {
+		if res.Unsent = unsent; growthFromEmpty(50, res) != want {
+			t.Errorf("with %d unsent operations, the growth is %d, want %d", unsent, growthFromEmpty(50, res), want)
 		}
 	}
 }
