@@ -41,7 +41,7 @@ func (d *deployment) allowForGroups(a *guarantees.Answer) {
 }
 
 // endLatentFaults ends the faults between two followers that their election link survives. No other traffic uses that path until one of
-// them leads.
+// them leads. A firewall that stops only new connections is latent on every path that has its connections.
 func (d *deployment) endLatentFaults() {
 	for _, from := range d.servers {
 		for _, to := range d.servers {
@@ -50,6 +50,8 @@ func (d *deployment) endLatentFaults() {
 				d.net.Refuse(from.name, to.name, false)
 				d.net.Throttle(from.name, to.name, 0)
 				d.net.LoseLarge(from.name, to.name, 0)
+			} else if from.serving() && to.leads() {
+				d.net.Refuse(from.name, to.name, false)
 			}
 		}
 	}
