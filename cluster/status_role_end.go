@@ -1,11 +1,16 @@
 package cluster
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // RoleEnd records why a server's last role ended, so that status can explain why the server does not serve.
 type RoleEnd struct {
 	Reason string
 	Leader messages.ServerID // the leader of that role, which may be this server
+	CutOff bool              // the leader had stopped responding, so it may have considered this server absent while it still served
 	// Failures counts the consecutive roles that ended before they served clients. It is 0 if the last role served.
 	Failures int
 	FirstUs  int64 // when the first role ended since the server last served, in monotonic microseconds
@@ -16,6 +21,7 @@ type RoleEnd struct {
 func (a *peerActor) recordEnd(reason string) {
 	now := a.m.rt.Clock.MonoUs()
 	end := &RoleEnd{Reason: reason, Leader: a.status.Leader, FirstUs: now, LastUs: now}
+	end.CutOff = strings.Contains(reason, "has been silent")
 	if a.view.Load() == nil {
 		end.Failures = 1
 		if last := a.status.LastEnd; last != nil {

@@ -66,3 +66,24 @@ func TestOperatorDecisionDuringAnElectionIsFinal(t *testing.T) {
 		}
 	}
 }
+
+// A member serves for syncLimit after it was cut off, so a short removeAfter can expire before it notices.
+func TestRemovalOfAMemberThatWasCutOffIsNotFinal(t *testing.T) {
+	for _, cutOff := range []bool{false, true} {
+		status := cluster.Status{Phase: zab.PhaseBroadcast}
+		status.ID, status.State, status.Members.Members = 2, messages.Following, []messages.Member{{ID: 1}, {ID: 2}}
+		var requests []Request
+		r := &Reconciler{
+			Seeks: true, RemoveAfter: time.Second, Status: func() cluster.Status { return status },
+			Enter: func(_ context.Context, q Request, _ func(Answer)) { requests = append(requests, q) },
+		}
+		r.step(t.Context(), 10_000)
+		status.State, status.LastEnd, status.Members.Members = messages.Looking, &cluster.RoleEnd{CutOff: cutOff}, status.Members.Members[:1]
+		r.step(t.Context(), 10_250)
+		status.State = messages.Following
+		r.step(t.Context(), 10_500)
+		if len(requests) != 1 || requests[0].Removed == cutOff {
+			t.Errorf("cut off: %v; it requests %+v", cutOff, requests)
+		}
+	}
+}
