@@ -21,7 +21,7 @@ type Disk struct {
 	failed bool
 }
 
-// Hang blocks each fsync of a file until Release is called.
+// Hang blocks each fsync of a file or directory until Release is called.
 func (d *Disk) Hang() { d.syncs.close() }
 
 // Release reverses Hang.
@@ -30,7 +30,7 @@ func (d *Disk) Release() { d.syncs.open() }
 // Hung reports whether Hang is blocking an fsync now.
 func (d *Disk) Hung() bool { return d.syncs.isClosed() && d.waiting.Load() > 0 }
 
-// Slow adds a delay to each fsync of a file. Zero removes it.
+// Slow adds a delay to each fsync. Zero removes it.
 func (d *Disk) Slow(delay time.Duration) { d.delay.Store(int64(delay)) }
 
 // fail makes all further fsyncs fail.
@@ -58,8 +58,14 @@ type faultyFile struct {
 	disk *Disk
 }
 
-func (f faultyFile) Sync() error {
-	d := f.disk
+func (f faultyFile) Sync() error { return f.disk.sync(f.File.Sync) }
+
+// SyncDir implements disk.FS.
+func (d *Disk) SyncDir(dir string) error {
+	return d.sync(func() error { return d.FS.SyncDir(dir) })
+}
+
+func (d *Disk) sync(fsync func() error) error {
 	if d.syncs.isClosed() {
 		d.waiting.Add(1)
 		d.syncs.pass()
@@ -71,5 +77,5 @@ func (f faultyFile) Sync() error {
 	if d.failed {
 		return errors.New("the test has killed this server")
 	}
-	return f.File.Sync()
+	return fsync()
 }
