@@ -56,7 +56,7 @@ type peerActor struct {
 	restore  *restore // the restore in progress, or nil
 	follower follower
 
-	diskMonitor, stallGuard *actor.PID
+	diskMonitor, stallGuard, epochPreparer *actor.PID
 }
 
 // Receive implements actor.Actor. It handles the messages that mean the same in every state and passes the rest to the current state.
@@ -132,6 +132,9 @@ func (a *peerActor) timer(ctx actor.Context, msg any) {
 // start opens the ports for other servers, recovers the state on disk, and looks for a leader.
 func (a *peerActor) start(ctx actor.Context) {
 	err := a.monitorDisk()
+	if err == nil {
+		err = a.startEpochPreparer(ctx)
+	}
 	if err == nil {
 		err = a.loadMembers()
 	}

@@ -103,7 +103,8 @@ func (a *peerActor) isElection(child string) bool { return a.election != nil && 
 
 // permanent tells whether a child outlives roles.
 func (a *peerActor) permanent(child *actor.PID) bool {
-	return a.isElection(child.Id) || slices.ContainsFunc(a.listeners, func(w *peerPort) bool { return w.has(child.Id) })
+	return a.isElection(child.Id) || a.epochPreparer != nil && a.epochPreparer.Id == child.Id ||
+		slices.ContainsFunc(a.listeners, func(w *peerPort) bool { return w.has(child.Id) })
 }
 
 func (a *peerActor) startListening(ctx actor.Context) (err error) {

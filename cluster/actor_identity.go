@@ -230,6 +230,9 @@ func (a *peerActor) synchronized(onDisk bool) {
 	if onDisk {
 		a.replicated()
 	}
+	if onDisk && !a.follows() {
+		a.m.rt.System.Root.Send(a.epochPreparer, epochEstablished(a.epochs.current))
+	}
 	next := id.Identity
 	next.Indispensable = onDisk && !a.follows() && a.indispensable()
 	if onDisk && !a.follows() && next.AdmittedAs != a.m.Self.ID {

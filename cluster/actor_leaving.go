@@ -38,6 +38,9 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	}
 	a.become(messages.Looking, 0)
 	a.show()
+	if next.tree != nil {
+		a.m.Store.KeepLog()
+	}
 	next.peerActor, next.left, next.full = a, a.stopChildren(ctx), endedByFullDisk(reason)
 	if next.disk != nil && next.disk.Full != nil { // the tree may contain transactions that are not in the log
 		a.closeLog(next.disk)

@@ -19,13 +19,16 @@ const (
 	CurrentEpochFile  = "currentEpoch"  // the epoch of the history that this server holds
 )
 
+// maxEpochFile is the maximum size of an epoch file in bytes.
+const maxEpochFile = 64
+
 // ReadEpoch returns the number in an epoch file; ok is false if the file does not
 // exist, as on a server that never took part in an ensemble. A file that holds
 // anything else than what WriteEpoch writes is a *disk.DamageError: a server that
 // forgets what it promised can let two leaders be elected.
 func ReadEpoch(fsys disk.FS, dir, name string) (epoch uint32, ok bool, err error) {
 	file := path.Join(dir, name)
-	b, err := disk.ReadSmallFile(fsys, file, 64)
+	b, err := disk.ReadSmallFile(fsys, file, maxEpochFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, false, nil
 	}
@@ -45,12 +48,13 @@ func ReadEpoch(fsys disk.FS, dir, name string) (epoch uint32, ok bool, err error
 // WriteEpoch replaces an epoch file. When it returns the new value is durable; a
 // crash before leaves the old one.
 func WriteEpoch(fsys disk.FS, dir, name string, epoch uint32) error {
-	line := checkedLine(strconv.FormatUint(uint64(epoch), 10))
-	if err := disk.WriteFileAtomic(fsys, path.Join(dir, name), []byte(line)); err != nil {
+	if err := disk.WriteFileAtomic(fsys, path.Join(dir, name), []byte(epochLine(epoch))); err != nil {
 		return fmt.Errorf("write epoch %d: %w", epoch, err)
 	}
 	return nil
 }
+
+func epochLine(epoch uint32) string { return checkedLine(strconv.FormatUint(uint64(epoch), 10)) }
 
 // checkedLine adds a checksum to a line of text, so that a person can read the file
 // and a flipped bit cannot make it another number.
@@ -97,7 +101,14 @@ func (s *Store) MayVote() bool { return s.dir.MayVote() }
 // Synced tells, durably, that it has all that its leader has.
 func (s *Store) Synced() error { return s.dir.Synced() }
 
-// SetEpoch replaces one of them, durably.
+// SetEpoch durably replaces an epoch file. It needs one fsync if PrepareEpoch has prepared the epoch, and otherwise two.
 func (s *Store) SetEpoch(name string, epoch uint32) error {
-	return WriteEpoch(s.o.FS, s.dir.EpochDir, name, epoch)
+	temp := s.takePrepared(epoch)
+	if temp == "" {
+		return WriteEpoch(s.o.FS, s.dir.EpochDir, name, epoch)
+	}
+	if err := disk.Publish(s.o.FS, temp, path.Join(s.dir.EpochDir, name)); err != nil {
+		return fmt.Errorf("write epoch %d: %w", epoch, err)
+	}
+	return nil
 }

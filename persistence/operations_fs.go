@@ -7,7 +7,7 @@ import (
 )
 
 // recordingFS records every call that can block in Operations. Writes to the transaction log and to the small files, such as the epochs,
-// are foreground operations. Snapshots, reads and deletions are background operations.
+// are foreground operations. Snapshots, prepared epochs, reads and deletions are background operations.
 type recordingFS struct {
 	disk.FS
 	ops *Operations
@@ -16,7 +16,7 @@ type recordingFS struct {
 
 func (w *recordingFS) background(name string) bool {
 	d := w.dir
-	if d == nil || name == d.SnapshotDir {
+	if d == nil || name == d.SnapshotDir || isPreparedEpoch(name) {
 		return true
 	}
 	return name != d.LogDir && name != d.EpochDir && path.Dir(name) != d.LogDir && path.Dir(name) != d.EpochDir

@@ -41,6 +41,7 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 		progress = func(Progress) {}
 	}
 	s.files.runDeferred()
+	s.closeKeptLog()
 	start := clock()
 	t, err := s.importZooKeeper(clock, progress)
 	var skipped *skippedSnapshot
@@ -176,6 +177,10 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 
 func (s *Store) resume(kept *tree.Tree) (*Recovered, error) {
 	kept.CloseSnapshot() // the role may have ended while one was being written
+	if r, err := s.resumeKeptLog(kept); r != nil || err != nil {
+		return r, err
+	}
+	s.closeKeptLog()
 	r := &Recovered{Tree: kept, SnapshotZxid: kept.LastZxid()}
 	end, err := s.replay(r, func(Progress) {})
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -23,6 +24,11 @@ type logTail struct {
 // A second goroutine reads and decodes ahead, which is about half of the work. It reads to the end of the log even if a transaction
 // cannot be applied, so its disk operations never depend on goroutine scheduling.
 func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
+	return s.replayUntil(r, math.MaxUint64, progress)
+}
+
+// replayUntil is like replay, but stops after the transaction last. That avoids searching the reserved space of an open log for records.
+func (s *Store) replayUntil(r *Recovered, last uint64, progress func(Progress)) (logTail, error) {
 	reader, err := txnlog.OpenReader(txnlog.ReaderOptions{
 		FS: s.o.FS, Dir: s.dir.LogDir, DatabaseID: s.dir.DatabaseID, After: uint64(r.SnapshotZxid),
 	})
@@ -31,7 +37,7 @@ func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
 	}
 	defer reader.Close()
 	var replayer tree.Replayer
-	records := readahead.Start(func(b *logBatch) bool { return b.fill(reader) })
+	records := readahead.Start(func(b *logBatch) bool { return b.fill(reader, last) })
 	for batch := range records.Full {
 		if err == nil {
 			err = r.apply(batch, &replayer, progress)
@@ -68,7 +74,7 @@ const (
 )
 
 // fill reads the next batch and reports whether more batches follow.
-func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
+func (b *logBatch) fill(reader *txnlog.Reader, last uint64) (more bool) {
 	clear(b.items)
 	b.items, b.bodies, b.err = b.items[:0], b.bodies[:0], nil
 	defer func() { b.done, b.total = reader.Progress() }()
@@ -88,6 +94,9 @@ func (b *logBatch) fill(reader *txnlog.Reader) (more bool) {
 			item.err = fmt.Errorf("the record has zxid %#x, but its transaction has zxid %v", rec.Zxid, item.header.Zxid)
 		}
 		b.items = append(b.items, item)
+		if rec.Zxid == last {
+			return false
+		}
 	}
 	return true
 }

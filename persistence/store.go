@@ -50,6 +50,10 @@ type Store struct {
 
 	identity     atomic.Pointer[Identity]
 	identityText string // what the file holds
+
+	nextEpochs preparedEpochs
+	keepsLog   atomic.Bool                // see KeepLog
+	keptLog    atomic.Pointer[txnlog.Log] // the open log between two roles; otherwise nil
 }
 
 // OpenStore opens and locks the folders, and makes them when they are new.
@@ -89,9 +93,11 @@ func OpenStore(o StoreOptions) (*Store, error) {
 // Dir tells where the files are.
 func (s *Store) Dir() *DataDir { return s.dir }
 
-// Close completes a deferred repair (see Guard.Defer) and unlocks the directories.
+// Close completes a deferred repair (see Guard.Defer), closes a log that KeepLog has kept open, and unlocks the directories.
 func (s *Store) Close() error {
 	s.files.runDeferred()
+	s.closeKeptLog()
+	s.discardPrepared(func(preparedEpoch) bool { return true })
 	return s.dir.Close()
 }
 

@@ -388,7 +388,7 @@ func (a *syncActor) stop() {
 	if !a.env.NoLog && a.repair.guard.Defer(a.env.Tree, a.repair.logged.Items()) {
 		return
 	}
-	if err := a.log.Close(); err != nil {
+	if err := a.repair.guard.Release(); err != nil {
 		a.env.Log.Error().Err(err).Msg("failed to close the transaction log; the next start will recover what was written")
 	}
 }

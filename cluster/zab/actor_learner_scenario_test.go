@@ -4,7 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,7 +39,10 @@ func TestLearnerActorScenarios(t *testing.T) {
 		"fail": func(r *diskScene, s *step) {
 			r.faults.Inject(disk.Fault{Op: disk.OpWrite, Pattern: s.text("file"), Err: disktest.ErrIO})
 		},
-		"disk": func(r *diskScene, s *step) { s.printf("%s", r.durable(s)) },
+		// fail-directory-sync: every later fsync of a directory fails.
+		"fail-directory-sync": func(r *diskScene, _ *step) { r.faults.Inject(disk.Fault{Op: disk.OpSyncDir, Err: disktest.ErrIO}) },
+		"disk":                func(r *diskScene, s *step) { s.printf("%s", r.durable(s)) },
+		"power-failures":      (*diskScene).powerFailures,
 		// wait ms=N: time passes, and then the learner checks its timeouts.
 		"wait": func(r *diskScene, s *step) {
 			clock.Advance(time.Duration(s.number("ms", 0))*time.Millisecond, func() {})
@@ -119,6 +125,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 // start reads:
 //
 //	learner [log=(Z,…)] [accepted=E]
+//	  [prepared=E] the files for that epoch were written in advance
 //	  [nodes]      the transactions in the log create nodes; by default they only open sessions
 //	  [full]       the disk has no space for a synchronization
 //	  [digests]    the leader's release compares digests
@@ -132,6 +139,9 @@ func (r *diskScene) start(s *step, env Environment) {
 	start := LearnerStart{Last: last, Current: last.Epoch(), Accepted: s.epoch("accepted", last.Epoch()), State: state}
 	s.must(errors.Join(state.Log.Sync(), store.SetEpoch(persistence.AcceptedEpochFile, start.Accepted),
 		store.SetEpoch(persistence.CurrentEpochFile, start.Current)))
+	if epoch := s.epoch("prepared", 0); epoch != 0 {
+		s.must(store.PrepareEpoch(epoch))
+	}
 	if s.flag("full") {
 		state.Full = store.Shortage(state.Log, 0)
 	}
@@ -183,8 +193,21 @@ func snapshotChunk(_ *diskScene, s *step) any {
 }
 
 // durable describes the state that a restart after a power failure would find.
-func (r *diskScene) durable(s *step) string {
-	store, state := openStore(s, r.memory.CrashClone(nil))
+func (r *diskScene) durable(s *step) string { return describeDisk(s, r.memory.CrashClone(nil)) }
+
+// powerFailures prints the different states that power failures leave if they keep random parts of the unsynced changes.
+func (r *diskScene) powerFailures(s *step) {
+	states := map[string]bool{}
+	for seed := range uint64(30) {
+		states[describeDisk(s, r.memory.CrashClone(rand.New(rand.NewPCG(seed, 0))))] = true
+	}
+	for _, state := range slices.Sorted(maps.Keys(states)) {
+		s.printf("%s", state)
+	}
+}
+
+func describeDisk(s *step, fs disk.FS) string {
+	store, state := openStore(s, fs)
 	accepted, err1 := store.Epoch(persistence.AcceptedEpochFile)
 	current, err2 := store.Epoch(persistence.CurrentEpochFile)
 	s.must(errors.Join(err1, err2, state.Log.Close(), store.Close()))

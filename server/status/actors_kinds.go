@@ -74,6 +74,7 @@ var actorKinds = map[string]actorKind{
 	"snapshotter":   {"snapshotter", kindSupport, false, restarts, "Writes snapshots and purges old files."},
 	"diskmonitor":   {"disk monitor", kindSupport, false, restarts, "Measures the age of the disk operations in progress."},
 	"stallguard":    {"stall guard", kindSupport, false, restarts, "Withdraws this member from the ensemble while its disk is stalled."},
+	"epochpreparer": {"epoch preparer", kindSupport, false, resumes, "Writes the files for the next election in advance."},
 	"sweeper":       {"sweeper", kindSupport, false, restarts, "Deletes empty containers and expired TTL nodes."},
 	"commands":      {"four-letter words", kindSupport, false, restarts, "Answers four-letter words."},
 	"election":      {"election", kindSupport, false, restarts, "Elects the leader."},
