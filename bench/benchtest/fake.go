@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 var be = binary.BigEndian
@@ -20,6 +21,7 @@ type Fake struct {
 	listener net.Listener // of the first address
 	Mu       sync.Mutex
 	Nodes    map[string][]byte
+	versions map[string]int32
 	zxid     int64
 	Requests int
 	Pings    int
@@ -38,6 +40,7 @@ type Fake struct {
 func StartFake(t *testing.T, spoil func(n int, op int32, answer []byte) []byte) *Fake {
 	t.Helper()
 	f := &Fake{Nodes: make(map[string][]byte), Watchers: make(map[string][]net.Conn), EventKind: wire.EventDataChanged, Spoil: spoil}
+	f.versions = make(map[string]int32)
 	f.listener, _ = f.Listen(t)
 	return f
 }
@@ -217,6 +220,11 @@ func (f *Fake) execute(op int32, record []byte) (code int32, out []byte) {
 		return wire.CodeNodeExists, nil
 	case op != wire.OpCreate.Code() && !exists:
 		return wire.CodeNoNode, nil
+	case op == wire.OpSet.Code():
+		if want := int32(be.Uint32(rest[len(rest)-4:])); want != -1 && want != f.versions[path] {
+			return int32(messages.ErrBadVersion), nil
+		}
+		f.versions[path]++
 	}
 	if op == wire.OpCreate.Code() || op == wire.OpSet.Code() {
 		data = append([]byte(nil), rest[4:4+int(be.Uint32(rest))]...)
@@ -227,10 +235,19 @@ func (f *Fake) execute(op int32, record []byte) (code int32, out []byte) {
 		return wire.CodeOK, wire.AppendString(nil, path)
 	case wire.OpDelete.Code():
 		delete(f.Nodes, path)
+		delete(f.versions, path)
 		return wire.CodeOK, nil
 	case wire.OpGet.Code():
-		return wire.CodeOK, append(wire.AppendString(nil, string(data)), StatRecord(len(data))...)
+		return wire.CodeOK, append(wire.AppendString(nil, string(data)), f.stat(path)...)
 	default:
-		return wire.CodeOK, StatRecord(len(data))
+		return wire.CodeOK, f.stat(path)
 	}
+}
+
+// stat returns a node's encoded Stat, with its data length and its version.
+func (f *Fake) stat(path string) []byte {
+	const versionOffset = 32
+	b := StatRecord(len(f.Nodes[path]))
+	be.PutUint32(b[versionOffset:], uint32(f.versions[path]))
+	return b
 }

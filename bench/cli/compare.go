@@ -30,6 +30,7 @@ type compareFlags struct {
 	cfg       compare.Config
 	troupe    string
 	arguments []string
+	baseline  string
 	only      string
 	out       string
 	noInstall bool
@@ -47,6 +48,7 @@ at a time, with the same configuration file. The report shows ratios and their s
 If ZooKeeper is missing and the command runs as root, ZooKeeper is installed with apt-get.
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill and startup measurements are then skipped, and the leader is killed a few times.
+The report then shows the pause, the disconnected clients and the failed requests.
 With --both, standalone servers are compared first, then ensembles.
 Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
@@ -69,6 +71,8 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
 	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
 	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
+	set.BoolVar(&f.cfg.KillsOnly, "kills-only", false, "run only the warm-up and the leader kills; requires --ensemble")
+	set.StringVar(&f.baseline, "baseline", "", "another troupe binary to measure in the same rounds, such as an earlier release")
 	set.StringSliceVar(&f.cfg.Workloads, "workloads", compare.StandardWorkloads(),
 		"comma-separated names of bundled workloads or workload files, or none")
 	set.BoolVar(&f.cfg.WorkloadsOnly, "workloads-only", false, "run only the warm-up and the workloads")
@@ -125,6 +129,9 @@ func (f *compareFlags) run(c *cobra.Command) error {
 	defer stop()
 	if slices.Equal(f.cfg.Workloads, []string{"none"}) {
 		f.cfg.Workloads = nil
+	}
+	if f.both && f.cfg.KillsOnly {
+		return wrongUse(errors.New("--kills-only cannot be combined with --both, because a standalone server has no leader"))
 	}
 	if err := f.subjects(); err != nil {
 		return err
@@ -217,6 +224,14 @@ func (f *compareFlags) subjects() error {
 			return err
 		}
 		f.cfg.Subjects = append(f.cfg.Subjects, peer)
+	}
+	if f.baseline != "" {
+		baseline, err := subject.Troupe(f.baseline)
+		if err != nil {
+			return err
+		}
+		baseline.Name = "Baseline"
+		f.cfg.Subjects = append(f.cfg.Subjects, baseline)
 	}
 	if only != "zookeeper" {
 		own, err := subject.Troupe(f.troupe, f.arguments...)

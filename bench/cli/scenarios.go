@@ -181,7 +181,9 @@ func failoverCommand() *cobra.Command {
 		Use: "failover", Short: "Write continuously and report outages while you kill servers", Args: cobra.NoArgs,
 		Long: `Each client writes every 5 ms while you kill and restart servers. For each outage, the report shows
 how long no client could write and how long it took until all could write again. Clients resume their
-sessions on the next server in the list. The run fails if a session or an acknowledged write is lost.`,
+sessions on the next server in the list. The report counts these disconnects and the failed requests,
+separately for surviving and killed servers. The run fails if a session is lost, or if a reply shows
+that a write was lost, repeated or reordered.`,
 		Example: "  troupe bench failover -s 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 -d 2m --html failover.html",
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -212,6 +214,7 @@ sessions on the next server in the list. The run fails if a session or an acknow
 	f.cfg.Duration = time.Minute
 	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "how long to run")
 	c.Flags().IntVarP(&clients, "clients", "c", 0, "number of writing clients; 0 means one per server, and at least 3")
+	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "writes that a client sends together; above 1, their order is checked too")
 	c.Flags().DurationVar(&threshold, "longer-than", threshold, "minimum gap between a client's writes that counts as an outage")
 	return c
 }

@@ -16,13 +16,16 @@ import (
 var be = binary.BigEndian
 
 // Client is a synchronous connection for the few calls outside the measured load: creating parent znodes, checking whether a server is
-// up, and writing during a failover. Each call waits for its reply.
+// up, and writing during a failover. Each call waits for its reply, unless it is queued.
 type Client struct {
 	conn    net.Conn
 	xid     int32
 	zxid    int64                // highest zxid seen; sent when the session is resumed
 	session wire.ConnectResponse // zero until a session has been opened
 	buf     []byte
+	// answered is the xid of the last request whose reply was awaited, and queued holds the requests that have not been sent.
+	answered int32
+	queued   []byte
 	// timeoutMS is the session timeout to request, in milliseconds. Zero means sessionTimeoutMS.
 	timeoutMS int32
 	// Diagnose makes the client probe a server that does not reply to the handshake, to find out whether it speaks another protocol. The
@@ -60,7 +63,7 @@ func (c *Client) attach(conn net.Conn, address string, timeout time.Duration) er
 	if err != nil {
 		return err
 	}
-	c.conn, c.xid = conn, 0
+	c.conn, c.xid, c.answered, c.queued = conn, 0, 0, nil
 	if err = c.greet(timeout); err == nil {
 		err = c.Access.logIn(conn, address, timeout)
 	}
@@ -144,18 +147,35 @@ func (c *Client) frame() (body []byte, err error) {
 	return c.buf, err
 }
 
-// Call sends one request and waits for its reply.
+// Call sends one request and waits for its reply. No other request may be pending.
 func (c *Client) Call(op wire.Op, timeout time.Duration, record func([]byte) []byte) (code int32, answer []byte, err error) {
+	c.answered = c.xid // After an error, earlier requests are abandoned.
+	c.Queue(op, record)
+	return c.Receive(op, timeout)
+}
+
+// Queue adds a request to those that the next call of Receive sends together. The function record, if any, appends its body.
+func (c *Client) Queue(op wire.Op, record func([]byte) []byte) {
 	c.xid++
-	b, start := wire.BeginFrame(nil, c.xid, op)
+	b, start := wire.BeginFrame(c.queued, c.xid, op)
 	if record != nil {
 		b = record(b)
 	}
+	c.queued = wire.EndFrame(b, start)
+}
+
+// Receive sends the queued requests and waits for the reply to the oldest pending one, whose operation is op. A reply to any other request
+// is a [wire.ErrWrongAnswer]. The answer is valid until the next call.
+func (c *Client) Receive(op wire.Op, timeout time.Duration) (code int32, answer []byte, err error) {
+	c.answered++
 	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return 0, nil, err
 	}
-	if _, err := c.conn.Write(wire.EndFrame(b, start)); err != nil {
-		return 0, nil, fmt.Errorf("%s: %w", op, err)
+	if len(c.queued) > 0 {
+		_, err := c.conn.Write(c.queued)
+		if c.queued = c.queued[:0]; err != nil {
+			return 0, nil, fmt.Errorf("%s: %w", op, err)
+		}
 	}
 	body, err := c.frame()
 	if err != nil {
@@ -165,8 +185,8 @@ func (c *Client) Call(op wire.Op, timeout time.Duration, record func([]byte) []b
 	if err != nil {
 		return 0, nil, fmt.Errorf("parse the reply to %s: %w", op, err)
 	}
-	if h.Xid != c.xid {
-		return 0, nil, fmt.Errorf("%w: reply to %s has xid %d, want %d", wire.ErrWrongAnswer, op, h.Xid, c.xid)
+	if h.Xid != c.answered {
+		return 0, nil, fmt.Errorf("%w: reply to %s has xid %d, want %d", wire.ErrWrongAnswer, op, h.Xid, c.answered)
 	}
 	c.zxid = max(c.zxid, h.Zxid)
 	return h.Code, answer, nil

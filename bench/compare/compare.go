@@ -28,6 +28,8 @@ type Sample struct {
 	Result *load.Result `json:"result,omitempty"`
 	// Phases replaces Result for a workload, whose Value is the total time of these phases in seconds.
 	Phases []*load.Result `json:"phases,omitempty"`
+	// ForeignCores is a lower bound of the CPU usage of other programs, for a measurement without a Result or Phases. Zero means unknown.
+	ForeignCores float64 `json:"foreign_cores,omitempty"`
 }
 
 // Comparison is everything a comparison measured.
@@ -44,6 +46,8 @@ type Comparison struct {
 	Workloads []string `json:"workloads,omitempty"`
 	// Unanswered lists the measurements that received no answer within the measured time. They have no sample.
 	Unanswered []Attempt `json:"unanswered,omitempty"`
+	// Kills lists the leader kills of all subjects. Files of earlier releases have none.
+	Kills []Kill `json:"kills,omitempty"`
 	// HideGoals omits the project's goals from the text and from the HTML report.
 	HideGoals bool `json:"-"`
 }
@@ -70,7 +74,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.WorkloadsOnly {
+	if cfg.WorkloadsOnly || cfg.KillsOnly {
 		cfg.IdleSessions, cfg.FillKeys = 0, 0
 	}
 	c := &comparer{cfg: cfg, workloads: workloads, out: &Comparison{
@@ -84,6 +88,9 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 		c.out.Subjects = append(c.out.Subjects, s.Name)
 		c.out.Versions[s.Name] = s.Version
 	}
+	if cfg.KillsOnly {
+		workloads = nil
+	}
 	for _, w := range workloads {
 		c.out.Workloads = append(c.out.Workloads, w.Name)
 	}
@@ -93,7 +100,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 
 // round measures each subject once, and the limits of the machine before and after them.
 func (c *comparer) round(ctx context.Context, round int) error {
-	if c.cfg.WorkloadsOnly {
+	if c.cfg.WorkloadsOnly || c.cfg.KillsOnly {
 		return c.turns(ctx, round)
 	}
 	for _, step := range []func(context.Context, int) error{c.ceilings, c.disk, c.turns, c.halfCeiling} {
@@ -150,6 +157,9 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 		}
 		if c.cfg.WorkloadsOnly {
 			return c.runWorkloads(ctx, servers, round)
+		}
+		if c.cfg.KillsOnly {
+			return c.outages(ctx, servers, round)
 		}
 		if c.several() {
 			return c.ensembleTurn(ctx, servers, round)

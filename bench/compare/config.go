@@ -40,6 +40,8 @@ type Config struct {
 	Workloads []string
 	// WorkloadsOnly skips all other measurements. The servers are still warmed up.
 	WorkloadsOnly bool
+	// KillsOnly skips all measurements except the leader kills, which require an ensemble. The servers are still warmed up.
+	KillsOnly bool
 	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
 	// Say is called with each status line. Progress has the same meaning as in [load.Config].
@@ -80,6 +82,10 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid number of watchers %d: must be 0 to %d", c.Watchers, load.SessionsMax-1)
 	case c.Kills < 0 || c.Kills > 100:
 		return fmt.Errorf("invalid number of kills %d: must be 0 to 100", c.Kills)
+	case c.KillsOnly && c.WorkloadsOnly:
+		return errors.New("only leader kills and only workloads are requested: choose one of the two")
+	case c.KillsOnly && (c.Ensemble < 3 || c.Kills == 0):
+		return errors.New("nothing to measure: only leader kills are requested, which require an ensemble and at least one kill")
 	case c.WorkloadsOnly && len(c.Workloads) == 0:
 		return errors.New("nothing to measure: only workloads are requested, but none is selected")
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/baseline"
-	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -129,76 +128,4 @@ func (c *comparer) keep(m loadMeasure, subject string, round int, r *load.Result
 			c.add(m.inSyncs, subject, round, m.value(r)/s.Value, nil)
 		}
 	}
-}
-
-const (
-	// outageLimit is how long an ensemble may take to serve writes again.
-	outageLimit = time.Minute
-	// outageCalm is how long clients write undisturbed before the next kill.
-	outageCalm = time.Second
-)
-
-// outages kills the leader several times while a client at each server writes,
-// and starts it again each time.
-func (c *comparer) outages(ctx context.Context, servers *subject.Servers, round int) error {
-	if _, err := servers.Await(ctx); err != nil {
-		return err
-	}
-	o, err := failover.Start(c.config(servers.Addresses(), nil), len(servers.Members))
-	if err != nil {
-		return err
-	}
-	var first, all []float64
-	for kill := 1; kill <= c.cfg.Kills && err == nil; kill++ {
-		var times failover.Times
-		if times, err = c.outage(ctx, servers, o); err != nil {
-			err = fmt.Errorf("leader kill %d: %w", kill, err)
-		}
-		first = append(first, float64(times.Any)/float64(time.Millisecond))
-		all = append(all, float64(times.All)/float64(time.Millisecond))
-	}
-	if err := errors.Join(err, o.Stop()); err != nil {
-		return err
-	}
-	c.addMedian(measureOutageAny, servers.Subject.Name, round, first)
-	c.addMedian(measureOutageAll, servers.Subject.Name, round, all)
-	c.add(measureOutageLongest, servers.Subject.Name, round, figure.Of(all).High, nil)
-	return nil
-}
-
-// outage lets the clients write for a moment, kills the leader, waits until all
-// can write again, and brings the server back.
-func (c *comparer) outage(ctx context.Context, servers *subject.Servers, o *failover.Outage) (failover.Times, error) {
-	timer := time.NewTimer(outageCalm)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-		return failover.Times{}, ctx.Err()
-	}
-	o.Mark()
-	if _, err := o.Recovered(ctx, outageLimit); err != nil {
-		return failover.Times{}, err
-	}
-	leader, err := servers.Await(ctx)
-	if err != nil {
-		return failover.Times{}, err
-	}
-	if err := servers.Kill(leader, o.Mark); err != nil {
-		return failover.Times{}, err
-	}
-	times, err := o.Recovered(ctx, outageLimit)
-	if err != nil {
-		return failover.Times{}, err
-	}
-	if err := servers.StartMember(leader); err != nil {
-		return failover.Times{}, err
-	}
-	_, err = servers.Await(ctx)
-	return times, err
-}
-
-// addMedian keeps the median of several figures, and all of them.
-func (c *comparer) addMedian(measure, subject string, round int, values []float64) {
-	c.addSample(Sample{Measure: measure, Subject: subject, Round: round, Value: figure.Of(values).Median, Values: values})
 }

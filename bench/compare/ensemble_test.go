@@ -153,6 +153,10 @@ func TestCompareAnEnsemble(t *testing.T) {
 			t.Errorf("%s: %v", m, v)
 		}
 	}
+	if len(c.Kills) != 1 || c.Kills[0].Member != 1 || c.Kills[0].Surviving != (ClientGroup{Clients: 8}) ||
+		c.Kills[0].Killed.Disconnected != 4 || c.Kills[0].Killed.FailedRequests < 4 || c.Kills[0].Writes == 0 {
+		t.Errorf("kills %+v, want one that disconnects only the 4 clients of member 1", c.Kills)
+	}
 	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "get w32 c8 was retried") {
 		t.Errorf("notes %q", c.Notes)
 	}
@@ -160,7 +164,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 	if err := c.WriteText(&b); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median latency"} {
+	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median latency", KillsTitle} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())
 		}
@@ -207,6 +211,8 @@ func TestConfigErrorsNameTheRange(t *testing.T) {
 		"watchers -1: must be 0 to":            func(c *Config) { c.Watchers = -1 },
 		"kills 101: must be 0 to 100":          func(c *Config) { c.Kills = 101 },
 		"duration 1ms: must be at least 100ms": func(c *Config) { c.Measure = time.Millisecond },
+		"require an ensemble":                  func(c *Config) { c.KillsOnly = true },
+		"choose one of the two":                func(c *Config) { c.KillsOnly, c.WorkloadsOnly = true, true },
 		"at least one server":                  func(c *Config) { c.Subjects = nil },
 		"idle sessions -1: must be 0 to 10000": func(c *Config) { c.IdleSessions = -1 },
 	} {

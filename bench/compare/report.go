@@ -53,6 +53,9 @@ func sampleMedian(s Sample) (float64, bool) {
 }
 
 func sampleForeign(s Sample) (float64, bool) {
+	if s.ForeignCores > 0 {
+		return s.ForeignCores, true
+	}
 	if s.Result == nil {
 		return phasesForeign(s)
 	}
@@ -115,6 +118,9 @@ func (r Row) Text(subject int) string {
 	if r.Subjects[subject].Rounds == 0 && r.unanswered[subject] {
 		return noAnswer
 	}
+	if r.Unit == unitCount && r.Subjects[subject].Rounds == 1 {
+		return figure.Count(r.Subjects[subject].Median)
+	}
 	return r.Subjects[subject].String()
 }
 
@@ -135,6 +141,9 @@ func (c *Comparison) Tables() []Table {
 	var tables []Table
 	for _, v := range views {
 		tables = append(tables, c.table(v))
+	}
+	if len(c.Kills) > 0 {
+		tables = append(tables, c.killsTable())
 	}
 	return tables
 }

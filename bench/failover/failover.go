@@ -21,7 +21,7 @@ const reportInterval = 250 * time.Millisecond
 
 // Run lets clients write for cfg.Duration and reports every outage that blocked a client for longer than threshold. The caller is
 // responsible for killing servers. If ctx is canceled, Run stops early and reports the results so far. It returns both the report and
-// an error if a session or an acknowledged write was lost.
+// an error if a session was lost or a reply was wrong.
 func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Duration) (*Report, error) {
 	if threshold < 2*outageBeat {
 		return nil, fmt.Errorf("invalid outage threshold %v: must be at least %v, twice the interval between writes", threshold, 2*outageBeat)
@@ -34,19 +34,19 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 	if err := scenario.Prepare(ctx, cfg); err != nil {
 		return nil, err
 	}
-	o, err := Start(cfg, clients)
+	o, err := start(cfg, clients, func(o *Outage) {
+		o.tracker, o.unattributed = newTracker(clients, threshold, time.Now()), make([]Losses, len(cfg.Servers))
+	})
 	if err != nil {
 		return nil, err
 	}
-	o.mu.Lock()
-	o.tracker = newTracker(clients, threshold, time.Now())
-	o.mu.Unlock()
 	interrupted := o.watch(ctx, cfg)
 	o.mu.Lock()
 	report := o.tracker.finish(time.Now())
 	o.mu.Unlock()
-	report.Servers, report.Interrupted = cfg.Servers, interrupted
-	return report, o.Stop()
+	err = o.Stop()
+	report.Servers, report.Window, report.Interrupted, report.Impact = cfg.Servers, cfg.Window, interrupted, &o.impact
+	return report, err
 }
 
 // watch reports progress until the run ends. It returns true if the run ended early, because ctx was canceled or a client failed.

@@ -51,7 +51,7 @@ func TestFailOverReportsAKill(t *testing.T) {
 	second, shut := f.Listen(t)
 	cfg := f.Config()
 	cfg.Servers = append(cfg.Servers, second.Addr().String())
-	cfg.Duration = time.Hour
+	cfg.Duration, cfg.Window = time.Hour, 1
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	kill := sync.OnceFunc(shut)
@@ -72,6 +72,9 @@ func TestFailOverReportsAKill(t *testing.T) {
 	}
 	if !r.Interrupted || r.Writes <= killedAt || r.Clients != 2 || len(r.Course) == 0 {
 		t.Errorf("%+v", r)
+	}
+	if want := (Impact{Killed: Losses{Disconnects: 1, FailedRequests: 1}}); *r.Impact != want {
+		t.Errorf("got %+v, want %+v", *r.Impact, want)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 const (
@@ -29,11 +30,12 @@ const (
 	// outageReply is how long a write may take before its client goes on to
 	// the next server.
 	outageReply = 5 * time.Second
+	// maxWindow keeps the replies to a batch within the socket's buffer, because a client reads none until it has sent the batch.
+	maxWindow = 1000
 )
 
-// Outage is a few clients that write while servers fail. Each has a session
-// and a key of its own, writes every 5 ms unless it waits for an answer, and
-// resumes its session at the next server when its connection breaks.
+// Outage is a set of clients that write while servers fail. Each has its own session and key, sends a window of writes every 5 ms unless
+// it is waiting for a reply, and resumes its session on the next server when its connection breaks.
 type Outage struct {
 	cfg     load.Config
 	writers []*writer
@@ -47,6 +49,9 @@ type Outage struct {
 	fatal error
 
 	tracker *tracker // of a fail-over; nil if outages are marked instead
+	// unattributed holds each server's losses until they are added to impact. It is nil if outages are marked.
+	unattributed []Losses
+	impact       Impact
 }
 
 // Times says how long after a mark a write begun after it was
@@ -58,12 +63,18 @@ type Times struct {
 
 // Start opens sessions of that many clients, spread over the servers of
 // cfg, and lets them write to keys that exist already. Stop it in any case.
-func Start(cfg load.Config, clients int) (*Outage, error) {
+func Start(cfg load.Config, clients int) (*Outage, error) { return start(cfg, clients, nil) }
+
+// start calls prepare, unless it is nil, before the first write.
+func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	if clients < 1 || clients > cfg.Keys.Count {
 		return nil, fmt.Errorf("invalid number of clients %d: must be 1 to %d, because each needs its own key", clients, cfg.Keys.Count)
+	}
+	if cfg.Window > maxWindow {
+		return nil, fmt.Errorf("invalid window %d: must be 1 to %d", cfg.Window, maxWindow)
 	}
 	// A value must have room for its number.
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)
@@ -78,11 +89,14 @@ func Start(cfg load.Config, clients int) (*Outage, error) {
 		}
 		o.writers = append(o.writers, w)
 	}
+	if prepare != nil {
+		prepare(o)
+	}
 	o.Mark()
 	for i, w := range o.writers {
 		o.wait.Go(func() {
 			if err := w.run(); err != nil {
-				o.fail(fmt.Errorf("client %d: %w", i, err))
+				o.fail(w, fmt.Errorf("client %d: %w", i, err))
 			}
 		})
 	}
@@ -104,6 +118,7 @@ func (o *Outage) acknowledged(w *writer, begun time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	w.trouble = nil
+	w.counts.Writes++
 	if o.tracker != nil {
 		o.tracker.wrote(int(w.key), time.Now())
 	}
@@ -117,9 +132,13 @@ func (o *Outage) acknowledged(w *writer, begun time.Time) {
 }
 
 // fail notes that a client cannot go on.
-func (o *Outage) fail(err error) {
+func (o *Outage) fail(w *writer, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if errors.Is(err, wire.ErrWrongAnswer) {
+		w.counts.WrongReplies++
+		o.impact.WrongReplies++
+	}
 	up := o.fatal != nil || !slices.Contains(o.took, 0)
 	if o.fatal = errors.Join(o.fatal, err); !up {
 		close(o.up)
@@ -167,8 +186,7 @@ func (o *Outage) troubles() error {
 	return all
 }
 
-// Stop ends the clients. The error says that one lost its session, or that its
-// key cannot be read or does not hold its last acknowledged write or a later one.
+// Stop stops the clients. The error reports that a client lost its session, received a wrong reply or could not read its key back.
 func (o *Outage) Stop() error {
 	close(o.stop)
 	o.wait.Wait()

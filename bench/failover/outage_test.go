@@ -19,7 +19,7 @@ func startOutage(t *testing.T) (f *benchtest.Fake, o *Outage, shut []func()) {
 	t.Helper()
 	f = benchtest.StartFake(t, nil)
 	cfg := f.Config()
-	cfg.Servers = nil
+	cfg.Servers, cfg.Window = nil, 1
 	for range 3 {
 		l, close := f.Listen(t)
 		cfg.Servers, shut = append(cfg.Servers, l.Addr().String()), append(shut, close)
@@ -31,6 +31,13 @@ func startOutage(t *testing.T) (f *benchtest.Fake, o *Outage, shut []func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { // After a failed test, the fake would wait for the clients forever.
+		select {
+		case <-o.stop:
+		default:
+			_ = o.Stop()
+		}
+	})
 	if _, err := o.Recovered(context.Background(), time.Minute); err != nil {
 		t.Fatal(err)
 	}

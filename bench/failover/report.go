@@ -27,6 +27,9 @@ type Report struct {
 	Interrupted bool    `json:"interrupted,omitempty"`
 	// ServerVersion lists the distinct programs and versions of the servers. The command sets it if the servers report them.
 	ServerVersion string `json:"server_version,omitempty"`
+	// Window is the number of writes that a client sends together. Files of earlier releases have no Window and no Impact.
+	Window int     `json:"window,omitempty"`
+	Impact *Impact `json:"impact,omitempty"`
 }
 
 // Break is one outage.
@@ -63,6 +66,11 @@ func (f *Report) WriteText(w io.Writer) error {
 			all = fmt.Sprintf("some clients had not recovered when the run ended %.0f ms later", k.AllMS)
 		}
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
+	}
+	if i := f.Impact; i != nil {
+		fmt.Fprintf(&b, "surviving servers: %d disconnects, %d failed requests\n", i.Surviving.Disconnects, i.Surviving.FailedRequests)
+		fmt.Fprintf(&b, "killed servers: %d disconnects, %d failed requests\n", i.Killed.Disconnects, i.Killed.FailedRequests)
+		fmt.Fprintf(&b, "wrong replies: %d\n", i.WrongReplies)
 	}
 	if f.ServerVersion != "" {
 		fmt.Fprintf(&b, "server: %s\n", f.ServerVersion)

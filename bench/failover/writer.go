@@ -3,13 +3,12 @@
 package failover
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/client"
-	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -18,12 +17,16 @@ type writer struct {
 	outage   *Outage
 	client   client.Client
 	key      uint32
-	at       int    // index of the current server, or of the next server to try
-	sent     uint64 // sequence number of the last write sent
-	acked    uint64 // sequence number of the last write acknowledged
-	failures int    // failed attempts since the last successful write
-	backoff  int    // ticks to skip before the next attempt
-	trouble  error  // why the writer is disconnected; guarded by Outage.mu
+	at       int // index of the current server, or of the next server to try
+	history  history
+	pending  []request
+	failures int         // failed attempts since the last successful write
+	backoff  int         // ticks to skip before the next attempt
+	recalled atomic.Bool // set until the writer has written on its first server again
+
+	// These fields are guarded by Outage.mu.
+	trouble error // why the writer is disconnected
+	counts  Counts
 }
 
 // run writes until the measurement stops, and then verifies the writer's key.
@@ -40,52 +43,57 @@ func (w *writer) run() error {
 			w.backoff--
 			continue
 		}
-		err := w.writeOnce()
-		if errors.Is(err, wire.ErrRefusedSession) || errors.Is(err, wire.ErrWrongAnswer) {
+		switch err := w.writeBatch(); {
+		case isFatal(err):
 			return err
-		}
-		if err != nil {
+		case err != nil:
 			w.tryNextServer(err)
+		case w.recalled.Load():
+			w.returnToFirstServer()
 		}
 	}
 }
 
-// writeOnce resumes the session if necessary, and performs one write.
-func (w *writer) writeOnce() error {
-	cfg := &w.outage.cfg
-	if !w.client.IsOpen() {
-		if err := w.client.Dial(cfg.Servers[w.at], outageDial); err != nil {
+func isFatal(err error) bool {
+	return errors.Is(err, wire.ErrRefusedSession) || errors.Is(err, wire.ErrWrongAnswer)
+}
+
+// writeBatch sends one batch of requests and waits for their replies.
+func (w *writer) writeBatch() error {
+	if err := w.connect(); err != nil {
+		return err
+	}
+	begun := time.Now()
+	w.queueBatch()
+	for len(w.pending) > 0 {
+		r := w.pending[0]
+		if err := w.receive(); err != nil {
 			return err
 		}
+		if r.op == wire.OpSet && !r.conflicts {
+			w.failures = 0
+			w.outage.acknowledged(w, begun)
+		}
 	}
-	w.sent++
-	begun := time.Now()
-	code, answer, err := w.client.Call(wire.OpSet, outageReply, func(b []byte) []byte {
-		b = wire.AppendString(b, cfg.Keys.Path(w.key))
-		b = binary.BigEndian.AppendUint32(b, uint32(cfg.Keys.ValueBytes))
-		b = keyspace.AppendValue(b, w.key, w.sent, cfg.Keys.ValueBytes)
-		return binary.BigEndian.AppendUint32(b, ^uint32(0))
-	})
-	switch {
-	case err != nil:
-		return err
-	case code == wire.CodeSessionExpired:
-		return fmt.Errorf("%w: set: %s", wire.ErrRefusedSession, wire.CodeName(code))
-	case code != wire.CodeOK:
-		return fmt.Errorf("set: %s", wire.CodeName(code))
-	}
-	if err := wire.CheckStat(answer, cfg.Keys.ValueBytes); err != nil {
-		return fmt.Errorf("%w: %w", wire.ErrWrongAnswer, err)
-	}
-	w.acked, w.failures = w.sent, 0
-	w.outage.acknowledged(w, begun)
 	return nil
 }
 
-// tryNextServer closes the connection and selects the next server. After all servers have failed, the writer backs off.
+// connect resumes the session if the writer has no connection.
+func (w *writer) connect() error {
+	if w.client.IsOpen() {
+		return nil
+	}
+	w.history.interrupt()
+	return w.client.Dial(w.outage.cfg.Servers[w.at], outageDial)
+}
+
+// tryNextServer gives up the connection and its pending requests, and selects the next server. After all servers have failed, the writer
+// backs off.
 func (w *writer) tryNextServer(why error) {
 	if w.client.IsOpen() {
 		w.client.HangUp()
+		w.outage.disconnected(w)
+		w.pending = nil
 	}
 	servers := len(w.outage.cfg.Servers)
 	w.at = (w.at + 1) % servers
@@ -97,46 +105,34 @@ func (w *writer) tryNextServer(why error) {
 	w.outage.mu.Unlock()
 }
 
-// check reads the key and verifies that it holds the last acknowledged write, or a later write that was sent but not acknowledged.
-func (w *writer) check() error {
-	if w.acked == 0 {
-		return nil
+// returnToFirstServer is called right after a successful batch, so it cannot hide that the server has closed the connection.
+func (w *writer) returnToFirstServer() {
+	first := int(w.key) % len(w.outage.cfg.Servers)
+	if w.at == first {
+		w.recalled.Store(false)
+		return
 	}
-	keys := w.outage.cfg.Keys
-	answer, err := w.read()
-	if err == nil {
-		err = wire.CheckData(answer, w.key, keys.ValueBytes)
-	}
-	if err != nil {
-		return fmt.Errorf("read back %s: %w", keys.Path(w.key), err)
-	}
-	if got := keyspace.ValueSeq(answer[4:]); got < w.acked || got > w.sent {
-		return fmt.Errorf("%w: %s holds write %d, want a write between %d (last acknowledged) and %d (last sent)",
-			wire.ErrWrongAnswer, keys.Path(w.key), got, w.acked, w.sent)
-	}
-	return nil
+	w.client.HangUp()
+	w.at = first
 }
 
-// read gets the key from the first server that replies successfully.
-func (w *writer) read() (answer []byte, err error) {
-	cfg := &w.outage.cfg
-	for range cfg.Servers {
-		if !w.client.IsOpen() {
-			err = w.client.Dial(cfg.Servers[w.at], outageDial)
-		}
-		var code int32
-		if w.client.IsOpen() {
-			code, answer, err = w.client.Call(wire.OpGet, outageReply, func(b []byte) []byte {
-				return append(wire.AppendString(b, cfg.Keys.Path(w.key)), 0)
-			})
-		}
-		if err == nil && code != wire.CodeOK {
-			err = errors.New(wire.CodeName(code))
+// check reads the key from the first server that replies, and verifies it against the history.
+func (w *writer) check() (err error) {
+	if w.history.seen == 0 {
+		return nil
+	}
+	for range w.outage.cfg.Servers {
+		if err = w.connect(); err == nil {
+			w.queueGet()
+			err = w.receive()
 		}
 		if err == nil {
-			return answer, nil
+			return nil
+		}
+		if isFatal(err) {
+			break
 		}
 		w.tryNextServer(err)
 	}
-	return nil, err
+	return fmt.Errorf("read back %s: %w", w.outage.cfg.Keys.Path(w.key), err)
 }

@@ -5,6 +5,8 @@ package page
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/compare"
@@ -28,6 +30,13 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		p.Picture = append(p.Picture, bars)
 		p.Sections = append(p.Sections,
 			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}})
+		if last := len(tables) - 1; tables[last].Title == compare.KillsTitle {
+			kills := killBars(c, name, tables[last])
+			p.Picture = append(p.Picture, kills)
+			p.Sections = append(p.Sections,
+				Section{Title: name + ": leader kills", Tables: []Table{comparedTable(c, tables[last])}, Drawings: []chart.Drawing{kills}})
+			tables = tables[:last]
+		}
 		if runs := runsOf(c); len(runs) > 0 {
 			p.Sections = append(p.Sections, Section{Title: name + ": throughput over time and latency distribution", Drawings: runs})
 		}
@@ -102,6 +111,20 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 			bar.Values, bar.Texts = append(bar.Values, v), append(bar.Texts, chart.Short(f.Median))
 		}
 		b.Rows = append(b.Rows, bar)
+	}
+	return b
+}
+
+// killBars draws the rows of the table of leader kills in which less is better.
+func killBars(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
+	t.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(row compare.Row) bool { return !row.Lower })
+	b := barsOf(c, name+": clients during leader kills", t)
+	b.Note = "totals of all rounds; each row has its own scale"
+	b.Names = b.Names[:len(c.Subjects)] // These rows have no limit.
+	for i := range b.Rows {
+		if group, measure, ok := strings.Cut(b.Rows[i].Label, ": "); ok { // The whole label does not fit on one line.
+			b.Rows[i].Label, b.Rows[i].Unit = group, measure+", "+t.Rows[i].Unit
+		}
 	}
 	return b
 }

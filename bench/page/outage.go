@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/failover"
+	"github.com/troupekeeper/troupe/bench/figure"
 )
 
 // OfFailOver shows the outages of a run in which servers were killed.
@@ -58,5 +59,22 @@ func OfFailOver(f *failover.Report) *Page {
 		section.Drawings = append(section.Drawings, bars)
 	}
 	p.Sections = append(p.Sections, section)
+	if f.Impact != nil {
+		p.Sections = append(p.Sections, impactSection(f))
+	}
 	return p
+}
+
+func impactSection(f *failover.Report) Section {
+	row := func(name string, l failover.Losses) []string {
+		return []string{name, figure.Count(float64(l.Disconnects)), figure.Count(float64(l.FailedRequests))}
+	}
+	return Section{
+		Title: "Disconnects and failed requests",
+		Text:  []string{fmt.Sprintf("Writes in flight per client: %d. Wrong replies: %d.", f.Window, f.Impact.WrongReplies)},
+		Tables: []Table{{
+			Head: []string{"clients of", "disconnects", "failed requests"},
+			Rows: [][]string{row("surviving servers", f.Impact.Surviving), row("killed servers", f.Impact.Killed)},
+		}},
+	}
 }

@@ -116,11 +116,21 @@ func TestPageOfFailOver(t *testing.T) {
 		t.Error("a page without outages does not say so")
 	}
 	f.Breaks = []failover.Break{{AtSeconds: 1, NobodyMS: 231, AllMS: 260, Clients: 3}, {AtSeconds: 2, AllMS: 90, Clients: 1, Lasting: true}}
+	f.Impact = &failover.Impact{Surviving: failover.Losses{FailedRequests: 4321}, WrongReplies: 2}
 	text := checkPage(t, OfFailOver(f))
-	for _, want := range []string{"231 ms", "1 of 3", "not by the end of the run"} {
+	for _, want := range []string{"4,321", "Wrong replies: 2", "231 ms", "1 of 3", "not by the end of the run"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the page", want)
 		}
+	}
+}
+
+func TestPageOfLeaderKills(t *testing.T) {
+	c := exampleComparison(3)
+	c.Kills = []compare.Kill{{Subject: "ZooKeeper", Surviving: compare.ClientGroup{Clients: 8, Disconnected: 8, FailedRequests: 4321}}}
+	p := OfComparisons(c)
+	if text := checkPage(t, p); strings.Count(text, compare.KillsTitle) != 1 || !strings.Contains(text, "4,321") || len(p.Picture) != 2 {
+		t.Errorf("want the table of kills once, and its chart in the picture:\n%s", text)
 	}
 }
 

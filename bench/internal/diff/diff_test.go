@@ -154,6 +154,9 @@ func TestOtherFormats(t *testing.T) {
 		"time to recover ms 200 (100..300)": failover.Report{
 			Seconds: 1, Writes: 5, Course: []int64{5}, Breaks: []failover.Break{{AllMS: 100}, {AllMS: 300}},
 		},
+		"surviving servers: disconnects count 7": failover.Report{
+			Seconds: 1, Writes: 5, Course: []int64{5}, Impact: &failover.Impact{Surviving: failover.Losses{Disconnects: 7}},
+		},
 		"get at 1,000 ops/s 7.00 7.00": grow.Growth{
 			Subjects: []string{"S"}, Points: []grow.Point{{Curve: "znodes", Subject: "S", Size: 1000, Metric: "get", Unit: "ops/s", Value: 7}},
 		},

@@ -21,6 +21,7 @@ func (r *Run) addComparison(c *compare.Comparison) {
 	r.addMachine(c.Machine)
 	r.addSubjects(c.Subjects, c.Versions, c.Notes)
 	r.set("compare", "servers", max(1, c.Ensemble))
+	r.addKillLoad(c)
 	for _, line := range c.Warnings() {
 		r.warnings = append(r.warnings, strings.TrimPrefix(line, "warning: "))
 	}
@@ -58,6 +59,17 @@ func (r *Run) addComparison(c *compare.Comparison) {
 				r.add(m)
 			}
 		}
+	}
+}
+
+// addKillLoad records the load during the leader kills. Earlier releases record only the times, and had one client on each member.
+func (r *Run) addKillLoad(c *compare.Comparison) {
+	const scope = "leader kills"
+	if len(c.Kills) > 0 {
+		r.set(scope, "clients", c.Kills[0].Surviving.Clients+c.Kills[0].Killed.Clients)
+		r.set(scope, "kills", len(c.Kills)/max(1, len(c.Subjects)))
+	} else if slices.ContainsFunc(c.Samples, func(s compare.Sample) bool { return strings.HasPrefix(s.Measure, "leader killed: ") }) {
+		r.set(scope, "clients", c.Ensemble)
 	}
 }
 
@@ -118,6 +130,7 @@ func (r *Run) addFailover(f *failover.Report) {
 	r.describe("started %s", f.Began)
 	r.describe("servers %s", strings.Join(f.Servers, ","))
 	r.set(group, "clients", f.Clients)
+	r.set(group, "window", max(1, f.Window))
 	r.set(group, "outage threshold in ms", f.ThresholdMS)
 	if f.Interrupted {
 		r.warn("%s was interrupted after %.1f s", group, f.Seconds)
@@ -132,6 +145,14 @@ func (r *Run) addFailover(f *failover.Report) {
 	}
 	all := []metric{
 		single("throughput", "ops/s", higher, float64(f.Writes)/f.Seconds, rates), single("outages", "count", "", float64(len(f.Breaks)), nil),
+	}
+	if i := f.Impact; i != nil {
+		count := func(name string, n int64) { all = append(all, single(name, "count", lower, float64(n), nil)) }
+		count("surviving servers: disconnects", i.Surviving.Disconnects)
+		count("surviving servers: failed requests", i.Surviving.FailedRequests)
+		count("killed servers: disconnects", i.Killed.Disconnects)
+		count("killed servers: failed requests", i.Killed.FailedRequests)
+		count("wrong replies", i.WrongReplies)
 	}
 	for _, b := range f.Breaks {
 		if b.Lasting {
