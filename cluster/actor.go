@@ -50,11 +50,12 @@ type peerActor struct {
 	epochs     epochs
 	generation int // identifies the current role or pipeline; never reused
 	// delay before the next election; grows each time the server stops leading or following before it has served clients
-	backoff  time.Duration
-	lastTerm termNotes
-	failures failures
-	restore  *restore // the restore in progress, or nil
-	follower follower
+	backoff   time.Duration
+	lastTerm  termNotes
+	postponed []any // messages that need the state looking, which follows the current one
+	failures  failures
+	restore   *restore // the restore in progress, or nil
+	follower  follower
 
 	diskMonitor, stallGuard, epochPreparer *actor.PID
 }

@@ -160,9 +160,12 @@ func (a *peerActor) admitClients(ctx actor.Context, role stage.Role, pipeline *a
 	}
 }
 
+const reasonLooking = "the server is looking for a leader"
+
 // holdClients closes all clients' connections. New ones may ask four-letter words, and get no session.
 func (a *peerActor) holdClients(ctx actor.Context, reason string) {
-	a.rejectClients(ctx, reason, "the server is looking for a leader")
+	a.gate.endSuspension()
+	a.rejectClients(ctx, reason, reasonLooking)
 }
 
 func (a *peerActor) rejectClients(ctx actor.Context, reason, rejection string) {

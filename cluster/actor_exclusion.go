@@ -74,6 +74,8 @@ func (a *peerActor) standingChanged(ctx actor.Context) {
 		if s.next == nil {
 			a.search(ctx, s.disk)
 		}
+	case *transferLooking:
+		s.leave(ctx, "this server has gained or lost its vote", false)
 	case interface {
 		leave(ctx actor.Context, reason string, failed bool)
 	}:

@@ -85,10 +85,12 @@ func (a *peerActor) awaitFollower(ctx actor.Context, id messages.ServerID) {
 	case *endingReads:
 		s.next = nil
 		a.search(ctx, s.disk)
+	case *leaving:
+		s.rejoin = nil
 	case *transferDraining:
-		s.leave(ctx, a, reason, false)
+		s.leave(ctx, reason, false)
 	case *transferLooking:
-		s.leave(ctx, a, reason, false)
+		s.leave(ctx, reason, false)
 	case interface {
 		leave(ctx actor.Context, reason string, failed bool)
 	}:

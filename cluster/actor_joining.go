@@ -86,7 +86,7 @@ func (s *joining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
 	}
 	s.backoff = 0
 	next := &serving{role: s.role, service: service{pipeline, base}}
-	next.established(ctx, func() { s.admitClients(ctx, base.Role, pipeline) })
+	next.established(ctx, func(bool) { s.admitClients(ctx, base.Role, pipeline) })
 }
 
 // leave implements leaveFunc. The role never served clients, so the backoff grows.

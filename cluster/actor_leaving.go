@@ -20,24 +20,17 @@ type leaving struct {
 	tree  *tree.Shared           // a tree that recovery may reuse, or nil
 	delay time.Duration          // delay before the next search, in addition to the backoff
 	full  bool                   // the role ended because the disk is full
+	// rejoin is the election whose leader this server follows again without a search, or nil. That leader may be waiting for it, and
+	// another election could pass over a longer history, such as a restore.
+	rejoin *messages.Elected
 }
 
 // endRole closes the client connections and stops all actors of the role. The argument next holds the data that the role leaves behind
 // for the next role.
 func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
-	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
-	a.recordEnd(reason)
-	a.restoreInterrupted(reason)
-	a.answerTakeOver(errors.New(reason))
+	next.delay = a.withdrawRole(ctx, reason)
 	a.view.Store(nil)
-	a.holdClients(ctx, "the server is looking for a leader")
-	a.admitLearners(ctx, nil)
-	ctx.Send(a.stallGuard, roleStopping{})
-	if a.status.State == messages.Observing {
-		next.delay = a.m.observerDelay()
-	}
-	a.become(messages.Looking, 0)
-	a.show()
+	a.holdClients(ctx, reasonLooking)
 	if next.tree != nil {
 		a.m.Store.KeepLog()
 	}
@@ -48,6 +41,24 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 	}
 	a.state = next
 	next.proceed(ctx)
+}
+
+// withdrawRole announces that this server has no role, and returns the delay before its next search.
+func (a *peerActor) withdrawRole(ctx actor.Context, reason string) (delay time.Duration) {
+	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
+	if a.status.State != messages.Looking {
+		a.recordEnd(reason)
+	}
+	a.restoreInterrupted(reason)
+	a.answerTakeOver(errors.New(reason))
+	a.admitLearners(ctx, nil)
+	ctx.Send(a.stallGuard, roleStopping{})
+	if a.status.State == messages.Observing {
+		delay = a.m.observerDelay()
+	}
+	a.become(messages.Looking, 0)
+	a.show()
+	return delay
 }
 
 func (s *leaving) receive(ctx actor.Context, msg any) {
@@ -84,6 +95,10 @@ func (s *leaving) proceed(ctx actor.Context) {
 	}
 	if s.full && !s.follows() {
 		s.awaitSpace(ctx, s.disk)
+	}
+	if s.rejoin != nil && !s.barred() {
+		s.join(ctx, s.rejoin, s.disk)
+		return
 	}
 	if pause := s.backoff + s.delay; pause > 0 {
 		s.pauseFor(ctx, pause, s.disk)

@@ -33,6 +33,10 @@ func (a *peerActor) look(ctx actor.Context, disk *persistence.Recovered) {
 	s := &looking{a, disk}
 	a.state = s
 	a.search(ctx, disk)
+	for _, msg := range a.postponed {
+		ctx.Send(ctx.Self(), msg)
+	}
+	a.postponed = nil
 }
 
 func (s *looking) receive(ctx actor.Context, msg any) {
@@ -124,8 +128,13 @@ func (a *peerActor) aboutLeader(ctx actor.Context, msg any) {
 // leaderGone ends a role that is still waiting for its leader. A role that has clients continues, because it may be about to read the
 // announcement of a leadership transfer, and otherwise loses its link.
 func (a *peerActor) leaderGone(ctx actor.Context, m election.LeaderGone) {
-	if s, ok := a.state.(*joining); ok && !a.follows() {
-		s.leave(ctx, m.Reason, false)
+	switch s := a.state.(type) {
+	case *joining:
+		if !a.follows() {
+			s.leave(ctx, m.Reason, false)
+		}
+	case *transferJoining:
+		s.loseLeader(ctx, m.Reason)
 	}
 }
 

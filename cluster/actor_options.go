@@ -48,6 +48,9 @@ type Options struct {
 	SyncLimit int           // ticks for which a member may be silent, or behind
 	EpochWait time.Duration // for which a new leader waits for a quorum's epochs; 0: 2 s, but not more than InitLimit
 
+	// HoldClients is how long clients stay connected at most while this server has no leader; 0: they are disconnected at once.
+	HoldClients time.Duration
+
 	CommitLogCount int     // committed transactions kept in memory for learners that come back
 	MaxSnapSyncs   int     // learners that are sent a snapshot at a time; 0: no limit
 	MaxDiffSyncs   int     // learners that are sent a part of the log at a time; 0: no limit

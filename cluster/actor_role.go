@@ -56,19 +56,19 @@ func (a *peerActor) settled(ctx actor.Context) {
 	})
 }
 
-// begin spawns the leader or learner actor. The argument from is the role's starting point: the state on disk or, after a leadership
-// transfer, a running pipeline.
+// begin spawns the leader or learner actor. The argument from is the role's starting point: the state on disk or a
+// running pipeline.
 func (r *role) begin(ctx actor.Context, from zab.LearnerStart) error {
 	if r.barred() {
 		return errors.New(r.status.Excluded.Reason)
 	}
 	if r.status.State == messages.Leading {
-		return r.lead(ctx, from.Last)
+		return r.lead(ctx, from)
 	}
 	return r.learn(ctx, from)
 }
 
-func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
+func (r *role) lead(ctx actor.Context, from zab.LearnerStart) error {
 	rules, err := r.members.Rules()
 	if err != nil {
 		return err
@@ -81,7 +81,8 @@ func (r *role) lead(ctx actor.Context, last messages.Zxid) error {
 		Current: r.members.Current(), Proposed: r.members.Proposed(), Rules: rules, Recovery: r.recovery, Identity: identity,
 	}
 	props := zab.NewLeaderActor(r.env, ctx.Self(), r.generation, zab.LeaderStart{
-		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: last, PassedOver: r.lastTerm.passedOver,
+		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: from.Last, PassedOver: r.lastTerm.passedOver,
+		InPlace: from.InPlace,
 	})
 	if r.pid, err = ctx.SpawnNamed(props, "leader-"+strconv.Itoa(r.generation)); err != nil {
 		return err

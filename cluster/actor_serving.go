@@ -39,7 +39,7 @@ type serving struct {
 
 // established publishes the role and its pipeline. The admit function notifies the client listeners. It is called before the view is
 // published, so that a client that sees the view and connects is served.
-func (s *serving) established(ctx actor.Context, admit func()) {
+func (s *serving) established(ctx actor.Context, admit func(hasClients bool)) {
 	s.state = s
 	ctx.Send(s.pid, zab.PipelineReady{Links: s.pipeline.Links})
 	if s.status.Lagging || !s.gate.open(s.newView(), admit) {
@@ -108,7 +108,9 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 	case *zab.LearnerLags:
 		s.setLagging(ctx, m.Lagging)
 	case leaderReplaced:
-		s.leave(ctx, m.reason(), false)
+		s.loseLeader(ctx, m.reason())
+	case *zab.RoleEnded:
+		s.roleEnded(ctx, m, s.loseLeader, s.leave)
 	default:
 		s.role.receive(ctx, msg, s.leave)
 	}
@@ -126,14 +128,14 @@ func (m leaderReplaced) reason() string {
 }
 
 // leaderElsewhere gives a learner time to read its leader's last message. After a leadership transfer, other servers may announce the
-// successor before that message arrives, and leaving the role would disconnect the clients.
+// successor before that message arrives, and this server would then miss the transfer.
 func (s *serving) leaderElsewhere(ctx actor.Context, m election.LeaderElsewhere) {
 	if m.Leader == s.status.Leader {
 		return
 	}
 	replaced := leaderReplaced{s.generation, m.Leader}
 	if s.status.State == messages.Leading {
-		s.leave(ctx, replaced.reason(), false)
+		s.loseLeader(ctx, replaced.reason())
 		return
 	}
 	self, root := ctx.Self(), s.m.rt.System.Root

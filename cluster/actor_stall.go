@@ -146,10 +146,8 @@ func (a *peerActor) withdrawn(ctx actor.Context) {
 		leave(ctx actor.Context, reason string, failed bool)
 	}:
 		s.leave(ctx, reasonDiskStalled, false)
-	case *transferDraining:
-		s.leave(ctx, a, reasonDiskStalled, false)
-	case *transferLooking:
-		s.leave(ctx, a, reasonDiskStalled, false)
+	case *leaving:
+		s.rejoin = nil
 	case *looking:
 		a.search(ctx, s.disk)
 	case *readOnly:

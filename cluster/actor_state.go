@@ -23,8 +23,8 @@ import (
 //	endingReads       LOOKING      the read-only pipeline is stopping
 //	joining           the role     the leader or learner actor runs discovery and synchronization; clients wait
 //	serving           the role     broadcast; a pipeline serves clients
-//	transferDraining  the role     leadership transfer: the old role finishes, and clients stay connected
-//	transferLooking   LOOKING      an election makes the successor the leader
+//	transferDraining  the role     transfer or failover: the old role finishes, and clients stay connected
+//	transferLooking   LOOKING      an election determines the successor
 //	transferJoining   the role     discovery and synchronization with the successor
 //	replacing         LEADING      restore: the old role has finished, and its state is being replaced
 //	leaving           LOOKING      all actors of a role are stopping
@@ -35,7 +35,8 @@ import (
 // "The role" is LEADING, FOLLOWING or OBSERVING. The transitions are:
 //
 //	halted → looking → joining → serving                                        normal startup
-//	serving → transferDraining → transferLooking → transferJoining → serving    leadership transfer
+//	serving → transferDraining → transferLooking → transferJoining → serving    leadership transfer or failover
+//	transferJoining → transferDraining                                          the successor fails too
 //	serving → replacing → looking                                               a backup is restored
 //	joining, serving, transfer… → leaving → (pausing →) looking                 a role or a transfer ends or fails
 //	looking → readOnly → endingReads → looking, or joining                      no leader is found for a while
@@ -119,7 +120,7 @@ func (a *peerActor) outdated(ctx actor.Context, msg any) {
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, finishFailed, leaveRole, leaderReplaced,
 		treeDiffers, takeOverRejected, *zab.TreeDiffers, *zab.SaveFeatures, *zab.LearnerLags:
 		// The role has already ended.
-	case stage.Quiet, transferTimeout, readOnlyDue, lookAgain:
+	case stage.Quiet, stage.Tail, transferTimeout, holdExpired, drainDelayOver, readOnlyDue, lookAgain:
 		// The state that waited for these messages has ended.
 	case *actor.Terminated, childFailed, *actor.Stopping:
 		// These messages do not concern a child of this state, and this state has no log to close.

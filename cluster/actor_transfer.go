@@ -2,80 +2,107 @@ package cluster
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // This file changes the leader without disconnecting clients. On every server, the stages that clients depend on keep running, while
-// the other stages and the leader or learner actor stop. All servers then vote for the same successor, and the running stages are
-// linked to the new role's stages. If the transfer fails or takes too long on a server, that server disconnects its clients, as in any
-// other leader change.
+// the other stages and the leader or learner actor stop. After an election, the running stages are linked to the new role's stages.
+//
+// In a planned transfer the old leader has finished its work, and all servers vote for the successor that it has named. A transfer that
+// fails or takes too long continues as a failover (actor_failover.go).
 
-// transfer is a leadership transfer in progress on this server.
+// transfer is a change of leader in progress on this server.
 type transfer struct {
 	service
-	to     messages.ServerID           // the successor
-	zxid   messages.Zxid               // this server's last zxid
+	to     messages.ServerID           // the planned successor; 0 in a failover
+	zxid   messages.Zxid               // the end of this server's log
+	tail   []messages.Proposal         // the part of the log that the tree lacks
 	owners []messages.SessionOwnership // session owners to hand to the successor
+
+	holding  bool // the clients are suspended, and the timer for holdExpired is running
+	expired  bool // that timer has fired
+	attempts int  // roles that have ended since the clients were suspended
 }
 
-// transferTimeout is the timer message that aborts an unfinished leadership transfer.
+// transferTimeout is the timer message that ends the planned part of a leadership transfer.
 type transferTimeout struct{ transfer *transfer }
 
 const reasonTransferTimeout = "leadership transfer timed out: no new leader was established in time"
 
-// transferDraining is the state in which the old role and its role-specific stages finish and stop. The sync and commit stages finish
+// transferDraining is the state in which the old role and its role-specific stages stop. The commit, final and sync stages then finish
 // their pending work.
 type transferDraining struct {
 	*peerActor
 	*transfer
-	left  children
-	quiet int // how many of the sync and commit stages have finished
+	left    children
+	delayed bool // the timer for drainDelayOver is running
 }
+
+// drainDelayOver is the timer message that ends the delay before the search.
+type drainDelayOver struct{ state *transferDraining }
 
 // beginTransfer handles the leader's last message, which names the successor. On the old leader the message comes from its own leader
 // actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
-	next := &transferDraining{
-		peerActor: s.peerActor, transfer: &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes},
-		left: children{},
-	}
+	t := &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes}
 	s.admitLearners(ctx, nil)
-	ctx.Send(s.pipeline.Links.Request, stage.HoldWrites{})
-	ctx.Send(s.pipeline.Links.Sync, stage.Quiesce{To: ctx.Self()})
-	ctx.Send(s.pipeline.Links.Commit, stage.Quiesce{To: ctx.Self()})
-	for _, pid := range append(s.pipeline.Leave(ctx), s.pid) {
-		next.left.add(pid)
-	}
+	s.drain(ctx, t, 0)
 	if s.status.State == messages.Leading {
 		ctx.Send(s.pid, zab.Drain{}) // the leader actor stops once the learners have read everything it sent
 	} else {
 		ctx.Stop(s.pid)
 	}
-	self, root, late := ctx.Self(), s.m.rt.System.Root, transferTimeout{next.transfer}
-	s.m.rt.Clock.After(zab.TransferLimit, func() { root.Send(self, late) })
-	s.state = next
+	s.after(ctx, zab.TransferLimit, transferTimeout{t})
+}
+
+// drain stops the role-specific stages. The caller must make the leader or learner actor stop.
+func (r *role) drain(ctx actor.Context, t *transfer, delay time.Duration) {
+	next := &transferDraining{peerActor: r.peerActor, transfer: t, left: children{}, delayed: delay > 0}
+	ctx.Send(t.pipeline.Links.Request, stage.HoldWrites{})
+	for _, pid := range append(t.pipeline.Leave(ctx), r.pid) {
+		next.left.add(pid)
+	}
+	if next.delayed {
+		r.after(ctx, delay, drainDelayOver{next})
+	}
+	r.state = next
+}
+
+// after sends a message to the peer itself.
+func (a *peerActor) after(ctx actor.Context, delay time.Duration, msg any) {
+	self, root := ctx.Self(), a.m.rt.System.Root
+	a.m.rt.Clock.After(delay, func() { root.Send(self, msg) })
 }
 
 func (s *transferDraining) receive(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case *actor.Terminated:
-		s.left.remove(m.Who)
-		s.proceed(ctx)
+		if s.left[m.Who.Id] {
+			s.left.remove(m.Who)
+			s.proceed(ctx)
+		}
+	case drainDelayOver:
+		if m.state == s {
+			s.delayed = false
+			s.proceed(ctx)
+		}
 	case stage.Quiet:
-		s.quiet++
-		s.proceed(ctx)
+		ctx.Send(s.pipeline.Links.Sync, stage.QueryTail{To: ctx.Self()})
+	case stage.Tail:
+		s.drained(ctx, m)
 	case election.Restarted:
-		s.settled(ctx)
+		if s.status.State != messages.Looking {
+			s.settled(ctx)
+		}
 	default:
 		s.transfer.receive(ctx, msg, s.peerActor)
 	}
@@ -85,27 +112,53 @@ func (s *transferDraining) class(child string) (engine.FailureClass, bool) {
 	return s.pipeline.Class(child)
 }
 
-// proceed starts the election once the old role has stopped and the tree has reached the transfer's zxid.
-func (s *transferDraining) proceed(ctx actor.Context) {
-	if len(s.left) > 0 || s.quiet < 2 {
-		return
-	}
-	if last := s.base.Tree.LastZxid(); last != s.zxid {
-		s.leave(ctx, s.peerActor, fmt.Sprintf("the tree is at zxid %v, but leadership was transferred at %v", last, s.zxid), true)
-		return
-	}
-	next := &transferLooking{s.peerActor, s.transfer}
-	s.state = next
-	next.electSuccessor(ctx)
+// leave implements leaveFunc.
+func (s *transferDraining) leave(ctx actor.Context, reason string, failed bool) {
+	s.transfer.leave(ctx, s.peerActor, reason, failed)
 }
 
-// receive handles the messages that are common to all transfer states.
+// proceed lets the tree apply what is committed, once the old role can send nothing more.
+func (s *transferDraining) proceed(ctx actor.Context) {
+	if len(s.left) == 0 && !s.delayed {
+		ctx.Send(s.pipeline.Links.Commit, stage.Quiesce{To: ctx.Self()})
+	}
+}
+
+// drained starts the election.
+func (s *transferDraining) drained(ctx actor.Context, m stage.Tail) {
+	last := s.base.Tree.LastZxid()
+	if n := len(m.Items); n > 0 {
+		last = m.Items[n-1].Header.Zxid
+	}
+	switch {
+	case m.Err != nil:
+		s.leave(ctx, m.Err.Error(), false)
+	case s.to != 0 && (last != s.zxid || len(m.Items) > 0):
+		s.leave(ctx, fmt.Sprintf("the tree is at zxid %v, but leadership was transferred at %v", s.base.Tree.LastZxid(), s.zxid), true)
+	case s.to == 0 && s.members.Proposed().Version != 0: // only a recovery from disk checks that the log has it
+		s.leave(ctx, "a reconfiguration was in progress", true)
+	default:
+		s.zxid, s.tail = last, m.Items
+		next := &transferLooking{s.peerActor, s.transfer}
+		s.state = next
+		next.electSuccessor(ctx)
+	}
+}
+
+// receive handles the messages that are common to the states without a role.
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	switch m := msg.(type) {
 	case transferTimeout:
-		if m.transfer == t {
+		if m.transfer == t && t.to != 0 && !t.hold(ctx, a, a.m.now()-zab.TransferLimit.Milliseconds()) {
 			t.leave(ctx, a, reasonTransferTimeout, false)
 		}
+	case holdExpired:
+		if m.transfer == t {
+			t.leave(ctx, a, reasonHoldExpired, false)
+		}
+	case Recover:
+		a.postponed = append(a.postponed, m)
+		t.leave(ctx, a, "an operator has requested a recovery", false)
 	case childFailed:
 		t.leave(ctx, a, m.String(), true)
 	default:
@@ -113,12 +166,12 @@ func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	}
 }
 
-// leave aborts the transfer.
+// leave aborts the transfer and disconnects the clients.
 func (t *transfer) leave(ctx actor.Context, a *peerActor, reason string, failed bool) {
 	a.endRole(ctx, reason, &leaving{tree: t.tree(failed)})
 }
 
-// transferLooking is the state in which an election makes the successor the leader.
+// transferLooking is the state in which an election determines the successor.
 type transferLooking struct {
 	*peerActor
 	*transfer
@@ -126,8 +179,10 @@ type transferLooking struct {
 
 func (s *transferLooking) electSuccessor(ctx actor.Context) {
 	start := s.beginSearch(ctx, s.zxid)
-	start.Over = s.status.Round
-	ctx.Send(s.election, election.Designate{ID: s.to})
+	if s.to != 0 {
+		start.Over = s.status.Round
+		ctx.Send(s.election, election.Designate{ID: s.to})
+	}
 	ctx.Send(s.election, start)
 }
 
@@ -137,8 +192,16 @@ func (s *transferLooking) receive(ctx actor.Context, msg any) {
 		s.electSuccessor(ctx)
 	case *messages.Elected:
 		s.elected(ctx, m)
+	case readOnlyDue:
+		if m.search == s.status.Looking && s.to == 0 {
+			s.postponed = append(s.postponed, readOnlyDue{m.search + 1})
+			s.leave(ctx, "no leader was found, and read-only mode is enabled", false)
+		}
 	default:
-		s.transfer.receive(ctx, msg, s.peerActor)
+		planned := s.to != 0
+		if s.transfer.receive(ctx, msg, s.peerActor); planned && s.to == 0 && s.state == state(s) {
+			s.electSuccessor(ctx) // any leader will do now
+		}
 	}
 }
 
@@ -146,90 +209,7 @@ func (s *transferLooking) class(child string) (engine.FailureClass, bool) {
 	return s.pipeline.Class(child)
 }
 
-// elected starts the role that the election has assigned, reusing the running pipeline.
-func (s *transferLooking) elected(ctx actor.Context, m *messages.Elected) {
-	s.become(s.stateOf(m), m.Leader)
-	if s.base.NoLog != s.m.noLog(s.status.State) { // the log on disk would have a gap before this role's transactions
-		s.leave(ctx, s.peerActor, "a reconfiguration changed whether this server keeps a transaction log", false)
-		return
-	}
-	next := &transferJoining{s.newRole(ctx, m), s.transfer}
-	s.base.Tree.Read(func(t *tree.Tree) { next.digest = t.ReplicatedDigest() })
-	s.state = next
-	if err := next.begin(ctx, zab.LearnerStart{InPlace: &s.pipeline.Links, Last: s.zxid}); err != nil {
-		next.leave(ctx, err.Error(), true)
-	}
-}
-
-// transferJoining is the state in which discovery and synchronization with the successor run while clients stay connected.
-type transferJoining struct {
-	role
-	*transfer
-}
-
-func (s *transferJoining) receive(ctx actor.Context, msg any) {
-	switch m := msg.(type) {
-	case *zab.LeaderActive:
-		s.serve(ctx, m.Epoch, s.leaderActive(ctx, m))
-	case *zab.LearnerActive:
-		links, keeps := s.learnerActive(ctx, m)
-		if !keeps {
-			s.leave(ctx, reasonOtherRole, false)
-			return
-		}
-		s.serve(ctx, m.Epoch, links)
-	case transferTimeout:
-		if m.transfer == s.transfer {
-			s.leave(ctx, reasonTransferTimeout, false)
-		}
-	default:
-		s.role.receive(ctx, msg, s.leave)
-	}
-}
-
-func (s *transferJoining) class(child string) (engine.FailureClass, bool) {
-	if class, ok := s.role.class(child); ok {
-		return class, ok
-	}
-	return s.pipeline.Class(child)
-}
-
 // leave implements leaveFunc.
-func (s *transferJoining) leave(ctx actor.Context, reason string, failed bool) {
+func (s *transferLooking) leave(ctx actor.Context, reason string, failed bool) {
 	s.transfer.leave(ctx, s.peerActor, reason, failed)
-}
-
-// serve links the waiting pipeline to the new role's stages.
-func (s *transferJoining) serve(ctx actor.Context, epoch uint32, links stage.Links) {
-	was, base := s.base.Role, s.base
-	if err := zab.CheckSuccession(base.Epoch, epoch); err != nil {
-		s.leave(ctx, err.Error(), false)
-		return
-	}
-	links.Commands = s.m.Commands
-	base.Role, base.Epoch, base.Links, base.DiskFull = stageRole(s.status.State), epoch, links, false
-	base.Ensemble = s.ensemble()
-	base.SessionOwners = s.owners
-	if err := s.pipeline.Switch(ctx, base, s.generation); err != nil {
-		s.leave(ctx, err.Error(), true)
-		return
-	}
-	s.base.Role, s.base.Epoch = base.Role, epoch
-	next := &serving{role: s.role, service: s.service, startedBy: s.transfer}
-	next.established(ctx, func() { next.keepClients(ctx, was) })
-}
-
-// keepClients sends the pipeline's new stages to the client connections. The server's role before the transfer is passed in `was`. With
-// leaderServes=no, the new leader disconnects its clients, and the old leader has no clients. Neither has a server that was lagging.
-func (s *serving) keepClients(ctx actor.Context, was stage.Role) {
-	if s.view.Load() == nil || s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader) {
-		for _, l := range s.m.Listeners {
-			ctx.Send(l, connection.Hold{Reason: "leadership was transferred"})
-		}
-		s.admitClients(ctx, s.base.Role, s.pipeline)
-		return
-	}
-	for _, l := range s.m.Listeners {
-		ctx.Send(l, stage.Relink{Links: s.pipeline.Links, Role: s.base.Role, Epoch: s.base.Epoch})
-	}
 }

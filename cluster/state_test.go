@@ -17,7 +17,7 @@ func TestEachStateAnswersATransferOfLeadership(t *testing.T) {
 	for _, s := range []state{
 		&halted{a}, &looking{peerActor: a}, &pausing{peerActor: a}, &readOnly{peerActor: a}, &endingReads{peerActor: a},
 		&joining{role: role{peerActor: a}}, &serving{role: role{peerActor: a}}, &leaving{peerActor: a},
-		&transferDraining{peerActor: a, transfer: under}, &transferLooking{a, under}, &transferJoining{role{peerActor: a}, under},
+		&transferDraining{peerActor: a, transfer: under}, &transferLooking{a, under}, &transferJoining{role: role{peerActor: a}, transfer: under},
 	} {
 		answers := 0
 		s.receive(nil, zab.TransferLeadership{Done: func(err error) {

@@ -22,7 +22,7 @@ func (a *peerActor) recordEnd(reason string) {
 	now := a.m.rt.Clock.MonoUs()
 	end := &RoleEnd{Reason: reason, Leader: a.status.Leader, FirstUs: now, LastUs: now}
 	end.CutOff = strings.Contains(reason, "has been silent")
-	if a.view.Load() == nil {
+	if _, serving := a.state.(*serving); a.view.Load() == nil && (!serving || a.status.Lagging || a.m.rt.DiskStall().Stalled) {
 		end.Failures = 1
 		if last := a.status.LastEnd; last != nil {
 			end.Failures, end.FirstUs = last.Failures+1, last.FirstUs

@@ -11,6 +11,8 @@ const (
 	FeatureKeeperRelease
 	// FeatureKeeperEnabled means that the member has the setting keeper.compatible.
 	FeatureKeeperEnabled
+	// FeatureSessionMoves means that a leader accepts SessionMoves. It appears only in MemberFeatures.Own.
+	FeatureSessionMoves
 )
 
 // FeatureEntry holds the last known features of a server.
@@ -24,6 +26,6 @@ type FeatureEntry struct {
 // MemberFeatures is exchanged between a leader and a learner that has announced support for it. The leader sends it before LeaderInfo and
 // after each change. The learner replies to the first one, before its EpochAck.
 type MemberFeatures struct {
-	Own     Features       // of the learner; 0 from the leader
+	Own     Features       // of the sender
 	Entries []FeatureEntry // sorted by server id, and never modified
 }

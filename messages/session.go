@@ -97,3 +97,18 @@ type SessionInfo struct {
 	Session SessionID
 	Timeout int32
 }
+
+// SessionMove records that a client has reattached its session at a server.
+type SessionMove struct {
+	Position Zxid // the leader's epoch, and the number of the move within that epoch
+	Session  SessionID
+	Server   ServerID
+}
+
+// SessionMoves holds all moves with a position above After and up to Last. A learner sends its latest ones before its EpochAck, to a leader
+// that has announced FeatureSessionMoves. The leader replies with those that the learner lacks, and then sends each new one.
+type SessionMoves struct {
+	After, Last Zxid // both 0 from a learner that has no list
+	InPlace     bool // the learner has kept its pipeline, and does not wait for the leader's TreeDigest
+	Items       []SessionMove
+}

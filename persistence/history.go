@@ -49,7 +49,7 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 		}
 	}
 	if err == nil {
-		err = s.refuseTruncation(r, after)
+		err = s.refuseTruncation(r.Log, after)
 	}
 	if err == nil {
 		err = s.saveAside(r)
@@ -63,8 +63,17 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 	return s.Recover(clock, nil)
 }
 
+// TruncateLog removes the transactions after a zxid from a log that stays open. The tree must not contain them.
+func (s *Store) TruncateLog(log *txnlog.Log, after messages.Zxid) error {
+	err := s.refuseTruncation(log, after)
+	if err == nil {
+		_, err = log.TruncateAfter(uint64(after))
+	}
+	return err
+}
+
 // refuseTruncation returns an error if the truncation would remove transactions that this server knows to be committed.
-func (s *Store) refuseTruncation(r *Recovered, after messages.Zxid) error {
+func (s *Store) refuseTruncation(log *txnlog.Log, after messages.Zxid) error {
 	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
 	if err != nil {
 		return err
@@ -74,7 +83,7 @@ func (s *Store) refuseTruncation(r *Recovered, after messages.Zxid) error {
 			after, files[0].Path, OtherHistory)
 	}
 	first, err := s.nextLogged(after)
-	if last := messages.Zxid(r.Log.LastZxid()); err == nil && first != 0 && first.Epoch() < last.Epoch() {
+	if last := messages.Zxid(log.LastZxid()); err == nil && first != 0 && first.Epoch() < last.Epoch() {
 		err = fmt.Errorf("the leader requested truncation after %v, but %v was committed before epoch %d started: %s",
 			after, first, last.Epoch(), OtherHistory)
 	}

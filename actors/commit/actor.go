@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -48,6 +49,8 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		ctx.Send(a.env.Final, m)
 	case stage.Relink:
 		a.env.Relink(m)
+	case *failover.CatchUp:
+		a.catchUp(ctx, m)
 	case stage.Resubmit:
 		a.resubmit(ctx)
 	case engine.Drained:
@@ -96,9 +99,18 @@ func (a *commitActor) measure(items []messages.Proposal) {
 
 func (a *commitActor) flush(ctx actor.Context) { a.env.Dispatch(ctx, a.env.Final, a.core.Flush()) }
 
+func (a *commitActor) catchUp(ctx actor.Context, m *failover.CatchUp) {
+	a.noteArrival(0)
+	if conns := a.core.catchUp(m, func(c messages.ConnID) bool { return a.env.Conns.PID(c) != nil }); len(conns) > 0 {
+		ctx.Send(a.env.Request, failover.Abandoned{Conns: conns})
+	}
+	a.env.Metrics.Commits.Add(int64(len(m.Items)))
+	a.flush(ctx)
+	ctx.Send(a.env.Final, stage.Quiesce{To: m.To})
+}
+
 func (a *commitActor) resubmit(ctx actor.Context) {
-	alive := func(c messages.ConnID) bool { return a.env.Conns.PID(c) != nil }
-	for part := range messages.Batches(a.core.Resubmit(alive), (*messages.Request).Size) {
+	for part := range messages.Batches(a.core.resubmitAfterCatchUp(), (*messages.Request).Size) {
 		ctx.Send(a.env.Writes, &messages.Requests{Items: part})
 	}
 	ctx.Send(a.env.Request, stage.Resubmitted{})

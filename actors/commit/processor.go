@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -31,6 +32,10 @@ type Processor struct {
 	out       *messages.Deliveries                 // nil: no batch has been begun
 	lastOut   int                                  // size of the last batch, for the capacity of the next one
 	tally     tally
+
+	// The connections that were given up since the last catch-up, and those of them that the request processor does not know of.
+	abandoned      map[messages.ConnID]bool
+	newlyAbandoned []failover.AbandonedConn
 }
 
 // sessionQueue holds one session's requests from its oldest request in flight on. The first one always has a request id.
@@ -50,6 +55,8 @@ type queuedRequest struct {
 	request messages.Request
 	outcome *messages.Completion // how the request was completed without a transaction, if that is known before its turn
 	sent    int64                // as in messages.Requests
+
+	failovers int // leaders that failed while it waited
 }
 
 type earlyRejection struct {

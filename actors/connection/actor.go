@@ -39,6 +39,7 @@ type connActor struct {
 	relayed   bool        // the pending output includes a relay.Output
 
 	handshake engine.Timer
+	suspended *suspension // nil unless the server has lost its leader
 	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
 	step      runningStep
@@ -101,6 +102,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.closeOnRequest(m)
 	case stage.Relink:
 		a.relinked(ctx, m)
+	case Suspend, *suspension:
+		a.receiveSuspension(ctx)
 	case handshakeLate:
 		a.handshakeLate(ctx)
 	case evictSessionless:
@@ -148,6 +151,7 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 
 func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
 	a.links = m.Links
+	a.endSuspension()
 	a.send(ctx, a.core.Relinked())
 }
 
@@ -265,7 +269,8 @@ func (a *connActor) drained(ctx actor.Context) {
 	if a.stopping {
 		return
 	}
-	if batch := a.core.TakeRequests(); batch != nil {
+	if a.suspended == nil && a.core.batch != nil {
+		batch := a.core.TakeRequests()
 		n := int64(len(batch.Items))
 		a.counted += n
 		a.rt.CountOutstanding(n)
@@ -328,6 +333,7 @@ func (a *connActor) finish(ctx actor.Context) {
 	if a.handshake != nil { // nil if the actor failed before it was started
 		a.handshake.Stop()
 	}
+	a.endSuspension()
 	a.endStep()
 	a.endRelay()
 	a.stranger.leave()

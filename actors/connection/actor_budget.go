@@ -18,7 +18,8 @@ func (a *connActor) flow(ctx actor.Context) {
 		pending = a.out.Bytes + a.core.waiting()
 	}
 	pause := a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
-		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full()
+		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full() ||
+		a.suspendedInputFull()
 	if a.core.backlogged() {
 		if !pause && !a.resuming {
 			a.resuming = true

@@ -128,8 +128,8 @@ func (a *listenerActor) Receive(ctx actor.Context) {
 		engine.Limited(a.Rt).On(&a.log, zerolog.ErrorLevel, "accept").Err(m.err).Msg("temporarily unable to accept connections")
 	case Serve:
 		a.start(ctx)
-	case stage.Relink:
-		a.relink(ctx, m)
+	case stage.Relink, Suspend:
+		a.tellConnections(ctx, m)
 	case Hold:
 		for _, child := range ctx.Children() {
 			ctx.Send(child, &messages.CloseConn{Reason: m.Reason})
@@ -154,8 +154,8 @@ func (a *listenerActor) started(ctx actor.Context) {
 	}
 }
 
-// relink tells all connections of a change behind the stages that they know.
-func (a *listenerActor) relink(ctx actor.Context, m stage.Relink) {
+// tellConnections notifies all connections of a change behind the stages that they know.
+func (a *listenerActor) tellConnections(ctx actor.Context, m any) {
 	if a.kept.serve == nil {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -112,6 +113,9 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 				return i, fmt.Errorf("failed to apply transaction %v: %w", d.Proposal.Header.Zxid, err)
 			}
 		case d.Refusal != nil:
+			if d.Refusal.Err == failover.ErrOutcomeLost {
+				d.Refusal = f.reconstruct(&d.Request)
+			}
 			if c := f.conns[d.Request.Conn]; c == nil || !f.holdBack(c, d) {
 				f.completeWithoutTxn(&d.Request, d.Refusal)
 			}

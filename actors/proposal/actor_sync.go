@@ -89,6 +89,10 @@ func (a *syncActor) Receive(ctx actor.Context) {
 		a.finishRepair(ctx, m)
 	case stage.Quiesce:
 		a.quiesce(ctx, m)
+	case stage.QueryTail:
+		ctx.Send(m.To, a.tail(ctx))
+	case stage.TruncateTail:
+		ctx.Send(m.To, a.truncateTail(ctx, m.After))
 	case stage.Relink:
 		a.env.Relink(m)
 		a.full = a.full || len(a.waiting) > 0
@@ -270,15 +274,6 @@ func (a *syncActor) markDurable(ctx actor.Context) {
 	}
 	if err := a.log.Mark(); err != nil {
 		a.logFailed(ctx, err)
-	}
-}
-
-// quiesce replies once everything is on disk. It does not reply while transactions wait for space or for a repair. In that case the
-// leadership transfer times out.
-func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
-	a.sync(ctx)
-	if !a.stopped && len(a.waiting) == 0 && !a.repair.needed {
-		ctx.Send(m.To, stage.Quiet{Stage: stage.NameSync})
 	}
 }
 

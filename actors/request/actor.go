@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
@@ -121,18 +122,10 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.connClosed(m)
 	case *messages.SessionClosed:
 		a.core.SessionClosed(m)
-	case stage.HoldWrites:
-		a.flush(ctx)
-		a.core.Hold()
-	case stage.Relink:
-		// All requests read so far must reach the commit processor before the commit processor resubmits its waiting requests to the new
-		// leader.
-		a.flush(ctx)
-		a.env.Relink(m)
-		a.core.Resubmit()
-		ctx.Send(a.env.Commit, stage.Resubmit{})
-	case stage.Resubmitted:
-		a.core.Resubmitted()
+	case stage.SessionsMoved:
+		a.core.sessionsMoved(m)
+	case stage.HoldWrites, stage.CatchUp, failover.Abandoned, stage.Relink, stage.Resubmitted:
+		a.changeLeader(ctx)
 	case *messages.SessionsExpired:
 		a.core.Expired(m)
 	case *messages.UpgradeRefused:
@@ -145,6 +138,31 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.stalled(ctx)
 	default:
 		a.throttled(ctx)
+	}
+}
+
+// changeLeader handles the steps of a change of leader. Before each step, the requests that were read so far go to the commit processor.
+func (a *requestActor) changeLeader(ctx actor.Context) {
+	a.flush(ctx)
+	switch m := ctx.Message().(type) {
+	case stage.HoldWrites:
+		a.core.Hold()
+	case stage.CatchUp:
+		a.core.catchUp(m)
+		a.flush(ctx)
+	case failover.Abandoned:
+		for _, c := range m.Conns {
+			a.core.detach(c)
+		}
+	case stage.Relink:
+		a.env.Relink(m)
+		if touches := a.core.lostTouches(); touches != nil {
+			ctx.Send(a.env.Leader, touches)
+		}
+		a.core.Resubmit()
+		ctx.Send(a.env.Commit, stage.Resubmit{})
+	case stage.Resubmitted:
+		a.core.Resubmitted()
 	}
 }
 

@@ -45,6 +45,10 @@ type Processor struct {
 	out          messages.Outbox
 	passed       int64  // requests ever sent to the commit processor
 	last         [2]int // sizes of the last batches of requests and writes, for the capacity of the next ones
+
+	closing       map[messages.SessionID]messages.ConnID // connections that have requested the end of their session
+	moved         map[messages.ConnID]movedSession       // see moves.go
+	repeatTouches bool
 }
 
 // prepState says whether writes go to prep.
@@ -60,7 +64,8 @@ const (
 func New(lookup sessionLookup, firstID messages.SessionID, password newPassword) *Processor {
 	return &Processor{
 		lookup: lookup, password: password, nextID: firstID, longest: messages.MaxTxnBytes,
-		bound: map[messages.SessionID]messages.ConnID{},
+		bound: map[messages.SessionID]messages.ConnID{}, closing: map[messages.SessionID]messages.ConnID{},
+		moved: map[messages.ConnID]movedSession{},
 	}
 }
 
@@ -136,6 +141,7 @@ func (p *Processor) pass(r *messages.Request) {
 		if r.Op == messages.OpCloseSession && p.bound[r.Session] == r.Conn {
 			// The connection sends nothing more, and ends with the answer. That may come after the session has ended (prep.ending).
 			delete(p.bound, r.Session)
+			p.closing[r.Session] = r.Conn
 		}
 	}
 	p.toCommit(r)
@@ -257,6 +263,7 @@ func (p *Processor) newID() messages.SessionID {
 func (p *Processor) Revalidated(m *messages.Revalidated) {
 	if ask := p.revalidating[m.Session]; ask != nil && ask.Conn == m.Conn {
 		delete(p.revalidating, m.Session)
+		delete(p.moved, m.Conn) // the earlier moves precede this one
 	}
 	if p.bound[m.Session] != m.Conn {
 		return // meanwhile another connection has the session, or this one has ended
@@ -285,6 +292,10 @@ func (p *Processor) answerHandshake(conn messages.ConnID, session messages.Sessi
 
 // ConnClosed forgets a connection. Its session lives on without one.
 func (p *Processor) ConnClosed(m *messages.ConnClosed) {
+	delete(p.moved, m.Conn)
+	if p.closing[m.Session] == m.Conn {
+		delete(p.closing, m.Session)
+	}
 	if p.bound[m.Session] == m.Conn {
 		delete(p.bound, m.Session)
 		delete(p.revalidating, m.Session)
@@ -294,6 +305,7 @@ func (p *Processor) ConnClosed(m *messages.ConnClosed) {
 // SessionClosed closes the connection of a session that has ended. When the client itself has closed the session, final
 // closes the connection.
 func (p *Processor) SessionClosed(m *messages.SessionClosed) {
+	delete(p.closing, m.Session)
 	if p.locals.forget(m.Session) {
 		p.out = p.out.To(messages.SlotLocal, m)
 	}

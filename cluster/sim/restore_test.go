@@ -76,7 +76,7 @@ func (w *World) endWithout(t *testing.T, log *bytes.Buffer, victims ...*server) 
 // The leader dies at successive steps of a restore.
 func TestRestoreInterrupted(t *testing.T) {
 	outcomes := map[bool]int{}
-	for cut := 0; cut < 1400; cut += 200 {
+	for cut := 0; cut < 2100; cut += 300 {
 		var log bytes.Buffer
 		w, leader := restoring(t, uint64(cut), 3, &log)
 		for range cut {

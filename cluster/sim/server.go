@@ -204,7 +204,7 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | nonce>>44,
 		},
 		Membership: s.configured, Reconfig: p.reconfig, Network: s.network(l), QuorumAcceptor: quorum, ElectionAcceptor: election,
-		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit,
+		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit, HoldClients: 5 * time.Second,
 		CommitLogCount: p.commitLogCount, SnapshotFactor: p.snapshotFactor, ObserverLog: p.observerLog,
 		MaxSnapSyncs: p.syncsAtOnce, MaxDiffSyncs: p.syncsAtOnce,
 		ReadOnlyMode: p.readOnly, LeaderRefuses: p.leaderRefuses, LastCounter: p.lastCounter,

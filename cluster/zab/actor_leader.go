@@ -14,7 +14,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/pack"
 )
 
 type (
@@ -68,6 +67,8 @@ type LeaderStart struct {
 	Last              messages.Zxid
 	// PassedOver lists the servers that the election has rejected as leaders. A newer history on one of them does not end the term.
 	PassedOver []messages.ServerID
+	// InPlace is the pipeline if it has kept running since the last role, and otherwise nil. Its tree may end before Last.
+	InPlace *stage.Links
 }
 
 // NewLeaderActor makes the props of the leader. generation is that of the role: it stands in all that the peer is told.
@@ -159,7 +160,10 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
-	a.core.passedOver = s.PassedOver
+	a.core.passedOver, a.core.moves = s.PassedOver, a.env.moves()
+	if s.InPlace != nil {
+		a.core.startBehind(s.InPlace.LastZxid())
+	}
 	a.core.stall.resignations = a.recentResignations(now).count
 	a.look(ctx, now)
 }
@@ -197,6 +201,8 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.rosterSaved(w.server, m, now)
 	case *messages.MemberFeatures:
 		a.core.featuresReported(w.server, m)
+	case *messages.SessionMoves:
+		a.core.movesReported(w.server, m)
 	case *messages.DigestMismatch:
 		a.core.learnerDiffers(w.server, m.Own)
 	case syncPlanned:
@@ -291,6 +297,10 @@ func (a *leaderActor) revalidate(ctx actor.Context, m *messages.Revalidate) {
 }
 
 func (a *leaderActor) revalidated(ctx actor.Context, m *messages.Revalidated) {
+	if m.Valid {
+		a.core.sessionMoved(m.Session, m.Server)
+		a.flush(ctx)
+	}
 	if m.Server == 0 {
 		ctx.Send(a.links.Request, m)
 		return
@@ -310,87 +320,4 @@ func (a *leaderActor) ready(ctx actor.Context, m PipelineReady) {
 	for _, s := range waiting {
 		a.deliver(ctx, s)
 	}
-}
-
-func (a *leaderActor) flush(ctx actor.Context) {
-	if a.core == nil {
-		return
-	}
-	for _, s := range a.core.Flush() {
-		a.deliver(ctx, s)
-	}
-}
-
-func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
-	switch s.To {
-	case ToPeer:
-		switch m := s.Msg.(type) {
-		case *RoleEnded:
-			m.Generation = a.generation
-			a.measureEnd()
-			a.env.expire(a.generation, a.env.Limits.Tick/2)
-		case *LeadershipTransferred:
-			m.Generation = a.generation
-			a.transfer.Answer(nil)
-			a.env.expire(a.generation, a.env.Limits.transferLagLimit())
-		case *Finished:
-			m.Generation = a.generation
-		case *SaveMembers:
-			m.Generation = a.generation
-		case *SaveRoster:
-			m.Generation = a.generation
-		case *SaveFeatures:
-			m.Generation = a.generation
-		case *TreeDiffers:
-			m.Generation = a.generation
-		case *SaveEpoch:
-			m.Generation = a.generation
-		case *LeaderActive:
-			m.Generation = a.generation
-			a.publishStatus()
-		}
-		ctx.Send(a.peer, s.Msg)
-	case ToCommit, ToPrep:
-		switch {
-		case a.links == nil:
-			a.waiting = append(a.waiting, s)
-		case s.To == ToPrep:
-			a.sendToPrep(ctx, s.Msg)
-		case s.Msg == digestQuery{}:
-			ctx.Send(a.links.Commit, stage.DigestQuery{To: ctx.Self()})
-		default:
-			if m, ok := s.Msg.(*messages.Committed); ok {
-				m.Sent = a.env.Runtime.Clock.MonoUs()
-			}
-			ctx.Send(a.links.Commit, s.Msg)
-		}
-	default:
-		if _, ok := s.Msg.(*LearnerReady); ok {
-			if a.links == nil {
-				a.waiting = append(a.waiting, s) // the learner's clients would find nobody here yet
-				return
-			}
-			a.publishStatus()
-		}
-		if h := a.handlers[s.Server]; h != nil {
-			ctx.Send(h, a.encoded(s.Msg))
-		}
-	}
-}
-
-// encoded makes frames of what goes to several learners, once.
-func (a *leaderActor) encoded(msg any) any {
-	switch msg.(type) {
-	case *messages.Propose, *messages.Inform:
-	default:
-		return msg
-	}
-	if msg != a.packedMsg {
-		frames, err := pack.Encode(nil, msg)
-		if err != nil {
-			panic("leader: " + err.Error()) // what was proposed is within all limits
-		}
-		a.packedMsg, a.packed = msg, frames
-	}
-	return link.Packed{Frames: a.packed}
 }

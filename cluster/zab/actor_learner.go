@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -30,6 +31,8 @@ type (
 		Committed messages.Membership
 		// Lagging is true if the data is already too old to serve. LearnerLags reports when that changes.
 		Lagging bool
+		// Unapplied is the end of the leader's history that the tree of a running pipeline lacks.
+		Unapplied []messages.Proposal
 	}
 )
 
@@ -61,9 +64,9 @@ type learnerActor struct {
 
 	// In place.
 	unacknowledged *messages.NewLeader // to be acknowledged when the log is quiet
-	unapplied      []messages.Proposal // of the leader's, and not in this server's tree yet
 	unappliedBytes int
-	established    *messages.UpToDate // to be followed when the tree is quiet
+
+	leaderKeepsMoves bool
 
 	saving    *messages.Propose   // holds a change of members, which the peer is to keep first
 	proposed  messages.Membership // the change in the leader's history
@@ -89,7 +92,8 @@ type learnerActor struct {
 
 // LearnerStart is what a learner begins with.
 type LearnerStart struct {
-	InPlace           *stage.Links // the pipeline goes on; its state ends at last
+	InPlace           *stage.Links        // the pipeline goes on; its log ends at Last
+	Unapplied         []messages.Proposal // the end of that log, which its tree lacks
 	Last              messages.Zxid
 	Accepted, Current uint32
 	Config            messages.Zxid    // version of the current membership
@@ -138,7 +142,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		*messages.ProposedMembers, *messages.NewLeader, *messages.UpToDate:
 		a.heard = a.env.now()
 		if err := a.synchronise(ctx, m); err != nil {
-			a.end(ctx, err.Error())
+			a.endRole(ctx, &RoleEnded{Reason: err.Error(), Rejoin: errors.Is(err, errNotInPlace)})
 		}
 		a.heard = a.env.now() // with a large tree a step may outlast initLimit, while the leader's messages wait in the mailbox
 	case PipelineReady:
@@ -169,6 +173,10 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 	case *messages.RosterUpdate, *messages.RosterAck, *messages.DigestQuery, *messages.TreeDigest, stage.Digest,
 		*messages.MemberFeatures:
 		a.identity(ctx, m)
+	case *messages.SessionMoves:
+		a.sessionsMoved(ctx, a.env.moves().merge(m, a.env.Self.ID))
+	case stage.Tail:
+		a.truncatedInPlace(ctx, m)
 	case link.Up:
 		a.linkUp(ctx, m)
 	case link.Down:
@@ -246,7 +254,7 @@ func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 // linkDown tries again while the leader may not listen for learners yet; a link that was up and broke ends the role.
 func (a *learnerActor) linkDown(ctx actor.Context, m link.Down) {
 	if a.link != nil || a.env.now()-a.began > a.env.LeaderDial.Milliseconds() {
-		a.end(ctx, "the link to the leader is down: "+m.Reason)
+		a.loseLeader(ctx, "the link to the leader is down: "+m.Reason)
 		return
 	}
 	self, root := ctx.Self(), a.env.Runtime.System.Root
@@ -264,12 +272,12 @@ func (a *learnerActor) look(ctx actor.Context) {
 	switch {
 	case a.link == nil, a.start.ZooKeeper != nil: // that actor looks for the next leader by itself
 	case now-a.heard > limit:
-		a.end(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
+		a.loseLeader(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
 	case a.links == nil && a.syncedInMemory && a.start.State.Full.Over(now*1000):
 		// A new directory is not admitted from memory, so it gets no sync stage that would notice the free space.
 		a.end(ctx, "disk space may be available again; resynchronizing with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
-		a.end(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
+		a.loseLeader(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
 	case a.links != nil && a.age.check(&a.env.Limits, a.links.LastZxid(), now):
 		a.env.setOutdated(a.generation, a.age.lagging)
 		ctx.Send(a.peer, &LearnerLags{Generation: a.generation, Lagging: a.age.lagging})
@@ -292,15 +300,26 @@ func (a *learnerActor) stop() {
 	}
 }
 
+// end ends the role and its pipeline.
 func (a *learnerActor) end(ctx actor.Context, reason string) {
+	a.endRole(ctx, &RoleEnded{Reason: reason})
+}
+
+// loseLeader ends the role. Clients can wait for the next leader, unless this one has not reported where sessions have moved.
+func (a *learnerActor) loseLeader(ctx actor.Context, reason string) {
+	a.endRole(ctx, &RoleEnded{Reason: reason, Resumable: a.env.moves().last != 0 && a.start.ZooKeeper == nil && !a.start.inMemory()})
+}
+
+func (a *learnerActor) endRole(ctx actor.Context, m *RoleEnded) {
 	if a.over {
 		return
 	}
 	a.over = true
 	if a.link != nil {
-		ctx.Send(a.link, link.Close{Reason: reason})
+		ctx.Send(a.link, link.Close{Reason: m.Reason})
 	}
-	a.env.expire(a.generation, a.env.Limits.Tick/2)
-	stalled := a.links != nil && a.env.now()-a.pongMoved > max(a.env.Limits.SyncLimit/2, a.env.Limits.Tick)
-	ctx.Send(a.peer, &RoleEnded{Generation: a.generation, Reason: reason, Stalled: stalled})
+	a.env.suspend(a.generation, max(min(a.heard, a.pongMoved), a.began))
+	m.Generation = a.generation
+	m.Stalled = a.links != nil && a.env.now()-a.pongMoved > max(a.env.Limits.SyncLimit/2, a.env.Limits.Tick)
+	ctx.Send(a.peer, m)
 }

@@ -45,7 +45,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		err = a.inform(ctx, m)
 	case *messages.RemoteCompletions:
 		ctx.Send(a.links.Commit, &messages.Completions{Items: mergeCarriers(m.Items)})
-	case *messages.Revalidated:
+	case *messages.Revalidated, stage.SessionsMoved:
 		ctx.Send(a.links.Request, m)
 	case *messages.TransferLeadership:
 		err = a.leadershipTransferred(ctx, m)
@@ -67,7 +67,7 @@ func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.Tran
 	}
 	a.over = true
 	if a.start.ZooKeeper == nil { // ZooKeeper has stopped at a takeover, so the data is current however long that has taken
-		a.env.expire(a.generation, a.age.currentAt+a.env.Limits.transferLagLimit()-a.env.now())
+		a.env.expire(a.generation, a.age.currentAt)
 	}
 	ctx.Send(a.peer, &LeadershipTransferred{Generation: a.generation, To: m.To, Zxid: m.Zxid, Homes: m.Homes})
 	return nil

@@ -70,12 +70,14 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
 		syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
+	case *messages.SessionMoves:
+		a.toLeader(ctx, m)
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
 		a.syncProgress(ctx, m)
 	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
-	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList:
+	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList, movesForLearner:
 		ctx.Send(a.link, forLink(m))
 	case *BeginSync:
 		a.beginSync(ctx, m)
@@ -118,8 +120,11 @@ func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 
 // forLink returns the form in which a message from the leader is sent to the learner.
 func forLink(msg any) any {
-	if list, ok := msg.(featureList); ok {
-		return &messages.MemberFeatures{Entries: list}
+	switch m := msg.(type) {
+	case featureList:
+		return &messages.MemberFeatures{Own: messages.FeatureSessionMoves, Entries: m}
+	case movesForLearner:
+		return m.SessionMoves
 	}
 	return msg
 }

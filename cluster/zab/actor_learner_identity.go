@@ -28,7 +28,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 		ctx.Send(a.link, m)
 	case *messages.MemberFeatures:
 		if own := a.start.Features; !a.featuresSent {
-			a.featuresSent = true
+			a.featuresSent, a.leaderKeepsMoves = true, m.Own&messages.FeatureSessionMoves != 0
 			ctx.Send(a.link, &own)
 		}
 		ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})
@@ -46,7 +46,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	}
 }
 
-// verifyTree compares the synchronized tree with the leader's before the learner adopts the leader's epoch. After a leadership transfer
+// verifyTree compares the synchronized tree with the leader's before the learner adopts the leader's epoch. In place
 // this check is skipped, because the pipeline owns the tree. The periodic comparison checks the tree instead.
 func (a *learnerActor) verifyTree(ctx actor.Context, m *messages.NewLeader) error {
 	if !a.digests.expected || a.start.InPlace != nil || a.last() != m.Last {

@@ -33,10 +33,7 @@ func (a *learnerActor) synchronise(ctx actor.Context, msg any) error {
 		return a.upToDate(ctx, m)
 	}
 	if a.start.InPlace != nil {
-		if _, ok := msg.(*messages.HistoryCheck); ok {
-			return nil // this server has followed the successor's own leader until now
-		}
-		return a.inPlace(ctx, msg)
+		return a.synchronizeInPlace(ctx, msg)
 	}
 	switch m := msg.(type) {
 	case *messages.HistoryCheck:
@@ -61,39 +58,7 @@ func (a *learnerActor) last() messages.Zxid {
 	return a.state.Tree.LastZxid()
 }
 
-// inPlaceMost is how many bytes of transactions wait for a new leader in place.
-const inPlaceMost = 16 << 20
-
-// InPlace takes what the new leader has beyond the history at which leadership was transferred. It goes to the log at once. The
-// tree, which clients read, gets it only when the new leader is established: until then another one may come, and cut it off.
-func (a *learnerActor) inPlace(ctx actor.Context, msg any) error {
-	m, ok := msg.(*messages.History)
-	if !ok {
-		return fmt.Errorf("unexpected %T: the new leader's history differs from this server's, which ends at %v; a full resynchronization is "+
-			"required",
-			msg, a.start.Last)
-	}
-	for i := range m.Items {
-		z := m.Items[i].Header.Zxid
-		if !z.Follows(a.start.Last) {
-			return fmt.Errorf("the new leader's transaction %v does not follow %v", z, a.start.Last)
-		}
-		a.start.Last = z
-		m.Items[i].Ticket = 0 // this server has asked the new leader for nothing yet
-		a.unappliedBytes += len(m.Items[i].Encoded)
-	}
-	if a.unappliedBytes > inPlaceMost {
-		return fmt.Errorf("this server is %d bytes behind the new leader, which is too much to buffer; a full resynchronization is required",
-			a.unappliedBytes)
-	}
-	a.unapplied = append(a.unapplied, m.Items...)
-	a.writeDown(ctx, a.start.InPlace, m.Items)
-	ctx.Send(a.link, &messages.SnapCredit{})
-	return nil
-}
-
-// quiet goes on after a leadership transfer: the promise to the new leader goes out when the pipeline's log has all of that
-// leader's history, and the role begins when the tree has it.
+// quiet continues when the running pipeline's log is durable.
 func (a *learnerActor) quiet(ctx actor.Context) {
 	switch {
 	case a.over:
@@ -105,10 +70,6 @@ func (a *learnerActor) quiet(ctx actor.Context) {
 		if err := a.acknowledge(ctx, m); err != nil {
 			a.end(ctx, err.Error())
 		}
-	case a.established != nil:
-		m := a.established
-		a.established = nil
-		a.active(ctx, m)
 	}
 }
 
@@ -118,7 +79,7 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 		return a.handleLeftBehind()
 	}
 	if a.start.InPlace != nil {
-		if err := CheckSuccession(a.core.current, m.Epoch); err != nil {
+		if err := CheckContinuity(a.core.current, m.Epoch); err != nil {
 			return err
 		}
 	}
@@ -140,6 +101,7 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 	if a.start.Differs {
 		ack.Fresh, ack.CurrentEpoch = false, 0 // this server will not lead, so the leader must not yield to its history
 	}
+	a.reportMoves(ctx)
 	ctx.Send(a.link, ack)
 	return nil
 }
@@ -252,12 +214,9 @@ func (a *learnerActor) upToDate(ctx actor.Context, m *messages.UpToDate) error {
 	if err := a.core.UpToDate(m); err != nil {
 		return err
 	}
-	if len(a.unapplied) > 0 {
-		a.established = m
-		ctx.Send(a.start.InPlace.Commit, &messages.Committed{Items: a.unapplied})
-		ctx.Send(a.start.InPlace.Commit, stage.Quiesce{To: ctx.Self()})
-		a.unapplied = nil
-		return nil
+	if !a.leaderKeepsMoves {
+		*a.env.moves() = moveList{}
+		a.sessionsMoved(ctx, stage.SessionsMoved{All: true})
 	}
 	a.active(ctx, m)
 	return nil
@@ -285,5 +244,7 @@ func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
 	}
 	ctx.Send(a.peer, &LearnerActive{
 		Generation: a.generation, Epoch: m.Epoch, State: state, Link: a.link, Committed: a.proposed, Lagging: a.age.lagging,
+		Unapplied: a.start.Unapplied,
 	})
+	a.start.Unapplied = nil
 }

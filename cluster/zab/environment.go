@@ -36,6 +36,9 @@ type Gate interface {
 	// SetOutdated is called when the data of a role becomes too old to serve, or is recent enough again. The peer is notified too, but it
 	// may be waiting for a slow disk. SetOutdated must not block, and is called on any goroutine.
 	SetOutdated(generation int, outdated bool)
+	// Suspend is called, in the same manner, when a role has lost its leader or its quorum. lastContactMs is the monotonic time up to which
+	// the leader is known to have heard of the clients' activity.
+	Suspend(generation int, lastContactMs int64)
 }
 
 func (e *Environment) setOutdated(generation int, outdated bool) {
@@ -44,11 +47,16 @@ func (e *Environment) setOutdated(generation int, outdated bool) {
 	}
 }
 
-// expire declares the data of a role that has ended outdated after ms milliseconds. The peer has usually acted by then.
-func (e *Environment) expire(generation int, ms int64) {
+func (e *Environment) suspend(generation int, lastContactMs int64) {
 	if e.Gate != nil {
-		e.Runtime.Clock.After(time.Duration(max(ms, 0))*time.Millisecond, func() { e.Gate.SetOutdated(generation, true) })
+		e.Gate.Suspend(generation, lastContactMs)
 	}
+}
+
+// expire suspends the clients if a leadership transfer lasts until their data is too old. The data was current at the given time.
+func (e *Environment) expire(generation int, currentAt int64) {
+	wait := time.Duration(max(currentAt+e.Limits.transferLagLimit()-e.now(), 0)) * time.Millisecond
+	e.Runtime.Clock.After(wait, func() { e.suspend(generation, currentAt) })
 }
 
 // now returns the monotonic time in milliseconds.

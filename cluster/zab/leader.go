@@ -53,6 +53,10 @@ type Leader struct {
 	digests  leaderDigests
 	features leaderFeatures
 
+	moves        *moveList // nil: the leader replicates no session moves
+	treeBehind   bool      // see leader_in_place.go
+	needsRestart bool
+
 	confirmations []confirmation // oldest first
 
 	progressLog progressLog
@@ -102,6 +106,7 @@ const (
 type learnerState struct {
 	learnerRoster
 	learnerFeatures
+	learnerMoves
 	id       messages.ServerID
 	observer bool
 	phase    learnerPhase
@@ -139,6 +144,7 @@ const (
 	ToCommit                      // this server's commit stage
 	ToPeer                        // this server's peer
 	ToPrep                        // this server's prep
+	toRequest                     // this server's request processor
 )
 
 // What a leader's core says beside the messages between servers.
@@ -167,6 +173,10 @@ type (
 		Reason     string
 		// Stalled is true if an established leader could not commit its proposals, or a learner was no longer exchanging heartbeats.
 		Stalled bool
+		// Resumable is true if the role has only lost the other servers, so that its pipeline can continue under the next leader.
+		Resumable bool
+		// Rejoin is true if the learner can follow the same leader once its pipeline has stopped.
+		Rejoin bool
 	}
 	// BeginSync tells a learner's handler to synchronise it, and that everything later will come by the broadcast.
 	BeginSync struct {
@@ -251,7 +261,7 @@ func (l *Leader) end(format string, args ...any) {
 	stalled := l.phase == leaderBroadcasts && l.committed < l.proposed
 	l.phase = leaderEnded
 	l.reason = fmt.Sprintf(format, args...)
-	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Stalled: stalled})
+	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Stalled: stalled, Resumable: l.moves != nil && !l.needsRestart})
 }
 
 func (l *Leader) send(to LeaderTarget, server messages.ServerID, msg any) {

@@ -124,6 +124,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 	}
 	s.phase, s.fresh, s.lastZxid = learnerPromised, m.Fresh, m.Last
 	s.heard, s.since = now, now
+	s.keptMoves = s.moves != nil && keptSince(s.moves.Last, m.CurrentEpoch) && (m.CurrentEpoch != 0 || m.Last == 0)
 	if l.phase == leaderAsks {
 		l.beginEpoch()
 		l.endIfPromisesRepeat()
@@ -141,6 +142,10 @@ func (l *Leader) beginEpoch() {
 	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
 	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() {
 		l.phase = leaderBeginsEpoch
+		l.inheritMoves()
+		if l.endIfDigestNeeded(); l.phase == leaderEnded {
+			return
+		}
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})
 	}
 }
@@ -172,6 +177,7 @@ func (l *Leader) beginSync(s *learnerState) {
 	if !s.observer {
 		m.Outstanding = l.outstanding
 	}
+	l.sendMoves(s)
 	l.send(ToLearner, s.id, m)
 	l.sendDigest(s)
 }

@@ -22,8 +22,7 @@ func (m TransferLeadership) Answer(err error) {
 	}
 }
 
-// TransferLimit is how long clients stay connected without a leader during a leadership transfer. When it expires, their connections
-// are closed, as in any other leader change.
+// TransferLimit is how long a leadership transfer may take. When it expires, the transfer continues like a failover.
 const TransferLimit = 2 * time.Second
 
 // TransferOver notifies the successor that the leadership transfer's time limit has passed. Any server that does not follow the
@@ -42,9 +41,17 @@ func (l *Leader) TransferOver() {
 	}
 }
 
-// CheckSuccession returns an error unless clients may stay connected when the epoch changes from the first argument to the second. They
-// may stay connected only if the epochs are consecutive. With another epoch in between, their sessions may have moved to other servers,
-// and the requests that they sent to this server earlier must not be executed now.
+// CheckContinuity returns an error if a pipeline cannot keep running when the epoch changes from the first argument to the second. A roll
+// call and a recovery skip many epochs, and may discard history.
+func CheckContinuity(was, is uint32) error {
+	if is < was+rollCallGap {
+		return nil
+	}
+	return fmt.Errorf("the ensemble has skipped from epoch %d to %d: %w", was, is, errNotInPlace)
+}
+
+// CheckSuccession returns an error unless the second epoch directly follows the first. With another epoch in between, the session owners
+// that a transfer has handed over are outdated.
 func CheckSuccession(was, is uint32) error {
 	if is == was+1 {
 		return nil

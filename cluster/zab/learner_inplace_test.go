@@ -15,7 +15,7 @@ import (
 
 // TestInPlaceWaitsForTheLeader: a server whose clients stay connected while leadership moves writes down at once what its new
 // leader has beyond its own history, and shows it to nobody before that leader is established: another leader may come first,
-// and cut it off. The leader's message that it is established waits in turn until the tree has it all.
+// and cut it off. The peer then receives it for the tree.
 func TestInPlaceWaitsForTheLeader(t *testing.T) {
 	system := actor.NewActorSystem()
 	defer system.Shutdown()
@@ -27,8 +27,8 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 			case actor.SystemMessage, *actor.Started:
 			case *messages.Proposals:
 				got = append(got, fmt.Sprint(name, " ", m.Items[0].Header.Zxid.Counter()))
-			case *messages.Committed:
-				got = append(got, fmt.Sprint(name, " ", m.Items[0].Header.Zxid.Counter(), "..", m.Items[len(m.Items)-1].Header.Zxid.Counter()))
+			case *LearnerActive:
+				got = append(got, fmt.Sprint(name, " ", m.Unapplied[0].Header.Zxid.Counter(), "..", m.Unapplied[1].Header.Zxid.Counter()))
 			default:
 				got = append(got, name+" "+typeName(m))
 			}
@@ -38,7 +38,7 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 	learner := &learnerActor{
 		env: &Environment{Runtime: &engine.Runtime{World: engine.World{Clock: engine.RealClock()}}}, peer: place("peer"), link: place("leader"),
 		start: LearnerStart{InPlace: &stage.Links{Commit: place("commit"), Sync: place("log")}, Last: zxid(4)},
-		core:  NewLearner(2, 9, 9, zxid(4)),
+		core:  NewLearner(2, 9, 9, zxid(4)), leaderKeepsMoves: true,
 	}
 	learner.env.Status = noStatus{}
 	self := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
@@ -47,8 +47,6 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 			if err := learner.synchronise(ctx, m); err != nil {
 				t.Error(err)
 			}
-		case stage.Quiet:
-			learner.quiet(ctx)
 		}
 	}, inline))
 	send := func(msg any, want ...string) {
@@ -69,17 +67,15 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 	if err := learner.core.Synchronised(&messages.NewLeader{Epoch: 10, Last: zxid(6)}, learner.last()); err != nil {
 		t.Fatal(err)
 	}
-	send(&messages.UpToDate{Epoch: 10}, "commit 5..6", "commit Quiesce")
-	send(stage.Quiet{}, "peer LearnerActive")
+	send(&messages.UpToDate{Epoch: 10}, "peer 5..6")
 }
 
-// TestInPlaceOnlyIntoTheNextEpoch: if there may have been another epoch in between, the sessions of this server's clients may have been
-// elsewhere, and what they had asked for here before must not be carried out.
-func TestInPlaceOnlyIntoTheNextEpoch(t *testing.T) {
+// A roll call or a recovery may discard history, so no pipeline continues across one.
+func TestInPlaceNotAcrossARollCall(t *testing.T) {
 	learner := &learnerActor{start: LearnerStart{InPlace: &stage.Links{}}, core: NewLearner(2, 9, 9, messages.MakeZxid(9, 4))}
-	err := learner.leaderInfo(nil, &messages.LeaderInfo{Epoch: 11})
-	if err == nil || !strings.Contains(err.Error(), "epoch 9") || !strings.Contains(err.Error(), "epoch 11") {
-		t.Errorf("from epoch 9 into epoch 11: %v", err)
+	err := learner.leaderInfo(nil, &messages.LeaderInfo{Epoch: 110})
+	if err == nil || !strings.Contains(err.Error(), "epoch 9") || !strings.Contains(err.Error(), "to 110") {
+		t.Errorf("from epoch 9 into epoch 110: %v", err)
 	}
 	if learner.core.epoch != 0 || learner.core.accepted != 9 {
 		t.Errorf("it has promised to follow: epoch %d, accepted %d", learner.core.epoch, learner.core.accepted)

@@ -109,6 +109,7 @@ var registered = []struct {
 	{154, messages.TreeDigest{}},
 	{155, messages.DigestMismatch{}},
 	{156, messages.MemberFeatures{}},
+	{157, messages.SessionMoves{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

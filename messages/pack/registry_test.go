@@ -30,8 +30,8 @@ var notMessages = map[string]bool{
 
 	"Rejection": true, // it travels as a record of package jute
 
-	// These are parts of Credentials, RosterUpdate and MemberFeatures.
-	"Roster": true, "RosterEntry": true, "FeatureEntry": true,
+	// These are parts of Credentials, RosterUpdate, MemberFeatures and SessionMoves.
+	"Roster": true, "RosterEntry": true, "FeatureEntry": true, "SessionMove": true,
 }
 
 // TestEveryStructIsRegistered reads the sources of package messages: a new message without a code fails here.

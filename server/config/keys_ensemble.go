@@ -46,6 +46,9 @@ var ensembleTimingGroup = &keyGroup{
 			"Leader election algorithm. Only 3 (fast leader election) exists.").upTo(3),
 		keyBool("leaderServes", "yes", func(c *Config) any { return &c.Ensemble.LeaderServes },
 			"Whether the leader accepts client connections. If set to `no`, the leader answers only four-letter words.").turnedBy(onlyNo),
+		keyMeasure("failover.holdClients", "5000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.HoldClients },
+			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
+				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does.").ours(),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
 			"Creates new sessions as local sessions, which are known only to the server that the client is connected to. A local session is not "+
 				"replicated, cannot own ephemeral nodes, and ends when its client moves to another server or its server restarts."),

@@ -1,0 +1,63 @@
+package connection
+
+import (
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+)
+
+// Suspend makes a listener's connections wait for a new leader, until the next stage.Relink. They forward no request meanwhile, not even a
+// ping, because any reply would make the client believe that its session is safe.
+type Suspend struct {
+	// Remaining returns how long a connection with the given session timeout may wait before it calls Remaining again. If the result is
+	// not positive, the connection is closed. It is called on any goroutine.
+	Remaining func(sessionTimeout time.Duration) time.Duration
+}
+
+// suspension is the state of a suspended connection. It is also the message of its own timer.
+type suspension struct {
+	Suspend
+	timer engine.Timer
+}
+
+// maxSuspendedRequests is the number of waiting requests at which a suspended connection stops reading. Until then it notices when its
+// client leaves.
+const maxSuspendedRequests = 64
+
+func (a *connActor) receiveSuspension(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case Suspend:
+		a.endSuspension()
+		a.suspended = &suspension{Suspend: m}
+	case *suspension:
+		if m != a.suspended {
+			return
+		}
+	}
+	if a.core.operator || a.stopping {
+		a.suspended = nil
+		return
+	}
+	s, timeout := a.suspended, max(a.core.timeout, a.core.opts.MinTimeout)
+	wait := s.Remaining(time.Duration(timeout) * time.Millisecond)
+	if wait <= 0 {
+		a.core.close("no new leader was established in time", true)
+		return
+	}
+	self, root := ctx.Self(), a.rt.System.Root
+	s.timer = a.rt.Clock.After(wait, func() { root.Send(self, s) })
+}
+
+func (a *connActor) endSuspension() {
+	if s := a.suspended; s != nil && s.timer != nil {
+		s.timer.Stop()
+	}
+	a.suspended = nil
+}
+
+// suspendedInputFull reports whether a suspended connection holds enough requests to stop reading.
+func (a *connActor) suspendedInputFull() bool {
+	return a.suspended != nil && a.core.batch != nil && len(a.core.batch.Items) >= maxSuspendedRequests
+}

@@ -1,0 +1,30 @@
+// Package failover holds what the stages exchange when they catch up with a new leader. stage.CatchUp describes the steps.
+package failover
+
+import (
+	"math"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// ErrOutcomeLost is the outcome of a write that an earlier leader rejected with an error that never arrived. The final stage replaces it,
+// so no client receives it.
+const ErrOutcomeLost messages.ErrCode = math.MinInt32
+
+// CatchUp is a stage.CatchUp on its way from the request processor to the commit processor.
+type CatchUp struct {
+	stage.CatchUp
+	Detached []messages.ConnID // the connections that the request processor has detached
+}
+
+// Abandoned lists the connections whose waiting requests the commit processor has given up. The request processor must drop their further
+// requests, which would otherwise take effect without the earlier ones.
+type Abandoned struct{ Conns []AbandonedConn }
+
+// AbandonedConn is a connection that must be closed, and the reason for the log.
+type AbandonedConn struct {
+	Conn    messages.ConnID
+	Session messages.SessionID
+	Reason  string
+}

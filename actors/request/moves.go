@@ -1,0 +1,67 @@
+package request
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/internal/failover"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// A client may abandon a connection without this server noticing, and continue its session at another member. The leader then rejects the
+// writes of the old connection. A leader that takes over after a failure does not know the owners of sessions, so such a connection must
+// be detached before the first request goes to that leader. Until then it stays open, as with ZooKeeper.
+
+// movedSession is the session of such a connection. If the move is not certain, a planned transfer keeps the connection, because the
+// successor knows the owners.
+type movedSession struct {
+	id      messages.SessionID
+	certain bool
+}
+
+// sessionsMoved records the connections whose sessions may be attached elsewhere. A local session cannot move.
+func (p *Processor) sessionsMoved(m stage.SessionsMoved) {
+	for _, attached := range []map[messages.SessionID]messages.ConnID{p.bound, p.closing} {
+		if m.All {
+			for id, conn := range attached {
+				if _, known := p.moved[conn]; !known && p.locals.find(id) == nil {
+					p.moved[conn] = movedSession{id: id}
+				}
+			}
+		}
+		for _, id := range m.Sessions {
+			if conn, ok := attached[id]; ok {
+				p.moved[conn] = movedSession{id: id, certain: true}
+			}
+		}
+	}
+}
+
+// catchUp forwards m to the commit processor. All earlier requests must have been flushed.
+func (p *Processor) catchUp(m stage.CatchUp) {
+	next := &failover.CatchUp{CatchUp: m}
+	for _, conn := range slices.Sorted(maps.Keys(p.moved)) {
+		if session := p.moved[conn]; session.certain || !m.Transferred {
+			next.Detached = append(next.Detached, conn)
+			p.detach(failover.AbandonedConn{Conn: conn, Session: session.id, Reason: "its session may have moved to another member"})
+		}
+	}
+	p.repeatTouches = m.SameLeader
+	p.out = p.out.To(messages.SlotCommit, next)
+}
+
+func (p *Processor) detach(c failover.AbandonedConn) {
+	p.ConnClosed(&messages.ConnClosed{Conn: c.Conn, Session: c.Session})
+	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: c.Conn, Reason: "cannot continue under the new leader: " + c.Reason})
+}
+
+// lostTouches returns a report of all attached sessions if this server has rejoined the same leader, and otherwise nil. Reports may have
+// been lost with the old link, and a client's lease relies on the leader having them before it answers the next sync.
+func (p *Processor) lostTouches() *messages.Touches {
+	if !p.repeatTouches || len(p.bound) == 0 {
+		return nil
+	}
+	p.repeatTouches = false
+	return &messages.Touches{Sessions: slices.Sorted(maps.Keys(p.bound))}
+}

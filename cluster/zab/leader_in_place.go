@@ -1,0 +1,40 @@
+package zab
+
+import "github.com/troupekeeper/troupe/messages"
+
+// A leader that has kept its clients applies the end of its log only once it is established. Until then it has no digest of its history,
+// and a learner that has restarted its pipeline waits for that digest before it acknowledges.
+
+// endIfDigestNeeded ends the term if it cannot be established without such a learner. The next term starts from disk.
+func (l *Leader) endIfDigestNeeded() {
+	if !l.treeBehind || l.phase != leaderBeginsEpoch && l.phase != leaderSynchronise {
+		return
+	}
+	if !l.quorum(func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }) {
+		l.needsRestart = true
+		l.end("a server that is needed for a quorum has restarted or runs an earlier release, so clients must reconnect")
+	}
+}
+
+// lastQuorumContact returns the latest time at which a quorum is known to have followed this leader.
+func (l *Leader) lastQuorumContact() int64 {
+	at := l.ticked
+	if l.lost != 0 {
+		at = l.lost
+	}
+	latest := int64(-1)
+	for _, candidate := range l.learners {
+		if candidate.heard > latest && l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.heard >= candidate.heard }) {
+			latest = candidate.heard
+		}
+	}
+	if latest >= 0 {
+		return min(at, latest)
+	}
+	return at
+}
+
+// startBehind records that the tree is at an earlier zxid than the log.
+func (l *Leader) startBehind(applied messages.Zxid) {
+	l.treeBehind, l.digests.own.Zxid = applied != l.last, applied
+}
