@@ -130,6 +130,9 @@ func (s *transferDraining) drained(ctx actor.Context, m stage.Tail) {
 	if n := len(m.Items); n > 0 {
 		last = m.Items[n-1].Header.Zxid
 	}
+	if m.Err == nil && s.to == 0 { // a learner stores its promises itself, and may have ended before it reported them
+		m.Err = s.epochs.read(s.m.Store, last)
+	}
 	switch {
 	case m.Err != nil:
 		s.leave(ctx, m.Err.Error(), false)

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/troupekeeper/troupe/actors/internal/failover"
+	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -37,6 +38,9 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 		case r.Conn == 0:
 		case !alive(r.Conn) && (!m.Transferred || r.Op != messages.OpCloseSession):
 			c.abandon(r, "the connection has ended")
+		case !m.Transferred && r.Op == messages.OpReattach && isGlobal(handshake.AnswerOf(r).Kind):
+			// The old leader may have been replaced before it decided, and the new one may not know of the move.
+			c.abandon(r, "the leader that has checked its session has failed")
 		case item.failovers >= maxFailovers:
 			c.abandon(r, "one of its requests has outlasted several leaders")
 		}
@@ -45,7 +49,10 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	c.failAbandoned()
 	items := slices.Clone(m.Items) // other stages share the original
 	for i := range items {
-		items[i].Ticket = c.match(&items[i].Header)
+		// In a transfer no leader has received the waiting requests. A transaction with the same xid comes from another connection.
+		if items[i].Ticket = 0; !m.Transferred {
+			items[i].Ticket = c.match(&items[i].Header)
+		}
 		c.Committed(items[i : i+1])
 	}
 	// The remaining rejections wait behind a request that is resubmitted, so they are decided again after it.
@@ -60,6 +67,8 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	}
 	return c.newlyAbandoned
 }
+
+func isGlobal(k handshake.Kind) bool { return k == handshake.Resume || k == handshake.Refuse }
 
 func hasZxid(items []messages.Proposal, zxid messages.Zxid) bool {
 	_, found := sort.Find(len(items), func(i int) int { return cmp.Compare(zxid, items[i].Header.Zxid) })

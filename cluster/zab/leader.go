@@ -56,6 +56,7 @@ type Leader struct {
 	moves        *moveList // nil: the leader replicates no session moves
 	treeBehind   bool      // see leader_in_place.go
 	needsRestart bool
+	quorumHeard  int64 // see lastQuorumContact
 
 	confirmations []confirmation // oldest first
 

@@ -163,6 +163,7 @@ func (l *Leader) Tick(now int64) {
 	}
 	elapsed := now - l.ticked
 	l.ticked = now
+	l.quorumHeard = l.lastQuorumContact()
 	l.checkLearners(now)
 	l.checkProgress(elapsed, now)
 	l.finishTransfer()

@@ -17,21 +17,18 @@ func (l *Leader) endIfDigestNeeded() {
 }
 
 // lastQuorumContact returns the latest time at which a quorum is known to have followed this leader.
+// Each tick records the result, because silent learners are dropped before the term ends.
 func (l *Leader) lastQuorumContact() int64 {
-	at := l.ticked
-	if l.lost != 0 {
-		at = l.lost
+	latest := max(l.began, l.quorumHeard)
+	if l.quorum(func(*learnerState) bool { return false }) {
+		return max(latest, l.ticked)
 	}
-	latest := int64(-1)
 	for _, candidate := range l.learners {
 		if candidate.heard > latest && l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.heard >= candidate.heard }) {
 			latest = candidate.heard
 		}
 	}
-	if latest >= 0 {
-		return min(at, latest)
-	}
-	return at
+	return min(latest, l.ticked) // after a stall, the messages that were just read are old
 }
 
 // startBehind records that the tree is at an earlier zxid than the log.
