@@ -74,9 +74,10 @@ class Troubled:
             done.result(CHAOS_SECONDS + 50)
 
     def finish(self):
-        """Fails if a session has ended, or if nothing has happened to any client."""
+        """Fails if a session has ended, or if the leader never changed. Clients of the surviving members may stay connected throughout."""
         equal(len(self.lost), 0, "sessions that were lost")
-        assert self.breaks, "no connection was ever broken: the test has shown nothing"
+        stat = self.clients[0].retry(self.clients[0].set, self.root, b"")
+        assert stat.mzxid >> 32 > stat.czxid >> 32, "the leader never changed: the test has shown nothing"
 
 
 @contextlib.contextmanager

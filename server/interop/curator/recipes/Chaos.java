@@ -21,6 +21,7 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.data.Stat;
 
 /**
  * What a test of chaos works with: the leader of the ensemble is killed and comes back, again and again. The clients'
@@ -70,7 +71,9 @@ final class Chaos implements AutoCloseable {
             try (Chaos chaos = new Chaos(scope, clients)) {
                 body.run(chaos);
                 equal(chaos.lost.get(), 0, "sessions that were lost");
-                that(chaos.breaks.get() > 0, "no connection was ever broken: the test has shown nothing");
+                // Clients of the surviving members may stay connected throughout, so the epoch shows whether a leader was killed.
+                Stat stat = chaos.clients.get(0).setData().forPath(chaos.root);
+                that(stat.getMzxid() >> 32 > stat.getCzxid() >> 32, "the leader never changed: the test has shown nothing");
             }
         });
     }
