@@ -28,6 +28,8 @@ type Connection struct {
 	requests []*request
 	pending  []*request
 	events   []watchEvent
+	pings    []ping
+	pongs    int // how many of the pings are answered
 }
 
 type watchEvent struct {
@@ -79,6 +81,9 @@ func (c *Connection) sentFrame(frame []byte) error {
 	}
 	d := jute.NewDecoder(frame)
 	header := jute.DecodeRequestHeader(&d)
+	if header.Op == messages.OpPing {
+		c.pings = append(c.pings, ping{sent: h.now()})
+	}
 	if header.Op == messages.OpPing || header.Op == messages.OpAuth {
 		return nil // their replies may overtake others
 	}
@@ -95,7 +100,9 @@ func (c *Connection) receivedFrame(frame []byte) error {
 	d := jute.NewDecoder(frame)
 	header := jute.DecodeReplyHeader(&d)
 	switch {
-	case header.Xid == messages.XidPing, header.Xid == messages.XidAuth:
+	case header.Xid == messages.XidPing:
+		c.pingAnswered()
+	case header.Xid == messages.XidAuth:
 		return nil
 	case header.Xid == messages.XidWatchEvent:
 		c.events = append(c.events, watchEvent{jute.DecodeWatcherEvent(&d), c.history.now()})

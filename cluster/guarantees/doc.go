@@ -10,6 +10,9 @@
 //	G4  watches.go   a watch event precedes every reply that shows the change
 //	G5  sessions.go  a session lasts for its timeout, and its ephemeral nodes disappear together
 //
+// G1 to G4 also cover the part of F1 that concerns requests: a failover executes each request once and in order. A test that knows when a
+// server has no leader calls History.Leaderless, and Check then verifies F2, that the server answers no ping and no read (leaderless.go).
+//
 // Stored (stored.go) checks G6, that no acknowledged write is destroyed. It needs no History, but reads servers and data directories.
 //
 // CheckStatus (status.go) checks L4, that the health status and the probes are true. It needs no History either, but compares the answers

@@ -30,6 +30,7 @@ type History struct {
 	connections []*Connection
 	requests    []*request  // in the order in which they were sent
 	violations  []Violation // found while recording
+	leaderless  []*leaderlessPeriod
 }
 
 // moment is a point in a history. The zero value means never.
@@ -90,6 +91,7 @@ func (h *History) Check() Report {
 	c.checkReads()
 	c.checkWatches()
 	c.checkSessions()
+	c.checkLeaderless()
 	return c.Report
 }
 
