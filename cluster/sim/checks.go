@@ -77,6 +77,9 @@ func (w *World) looked(s *server) {
 	kept := l.tree == view.Tree // the pipeline goes on in another role, and may have got its next transactions already
 	l.tree = view.Tree
 	epoch := l.board.Status().Epoch
+	if w.failover != nil {
+		w.failover.foundLeader(s, view.Role, epoch)
+	}
 	l.epoch = epoch
 	w.trace.say(s.name, "serves as %v in epoch %d from %v", view.Role, epoch, view.Tree.LastZxid())
 	w.stats.add("served as " + view.Role.String())

@@ -35,7 +35,8 @@ type client struct {
 	reads    bool      // it only reads: a write that waits would hold up what is behind it, and no read or sync would be seen to be old
 	lively   []contact // of life, of late
 
-	unconfirmed []string // nodes that it tried to create just before a reconnect
+	unconfirmed  []string // nodes that it tried to create just before a reconnect
+	restartsXids bool     // each connection starts with the xid 1
 }
 
 // visit is one connection.
@@ -59,6 +60,14 @@ type visit struct {
 	child   map[string]messages.Zxid // armed watches: the zxid after which they wait
 	closing bool                     // it has said goodbye
 	rearms  *rearm                   // watches of an earlier connection that are being set anew
+
+	// For failover mode.
+	session   messages.SessionID // that it asked for or received
+	life      *life              // of the server, when it granted the session
+	onReady   func(*visit)       // is called when the session is granted; may be nil
+	droppedAt int64              // when the server closed it while it was in use; 0 if it did not
+	timedOut  bool               // the client closed it because the server was silent
+	rescued   bool               // the session comes from a member that was cut off, and must still exist
 }
 
 // question is a request that was sent.
@@ -71,6 +80,7 @@ type question struct {
 	floor messages.Zxid // of a sync or a linearizable read: what everybody had been told when it was asked
 
 	keeper *keeperQuestion // nil unless the request has Keeper's operations
+	write  *sentWrite      // nil unless the request is a write in failover mode
 }
 
 const (
@@ -107,6 +117,7 @@ func (c *client) look() {
 			c.hangUp()
 		}
 	case len(v.asked) > 0 && now-max(c.heard, v.asked[0].at) > limit*2/3:
+		v.timedOut = true
 		c.hangUp()
 	case now-v.said > limit/4:
 		v.ask(question{op: messages.OpPing}, nil)
@@ -128,7 +139,10 @@ func (c *client) connect(s *server) {
 		c: c, s: s, number: c.w.visits, split: jute.Splitter{Limit: 1 << 30}, last: c.last, began: c.w.clock.us, said: c.w.clock.us,
 		data: map[string]messages.Zxid{}, child: map[string]messages.Zxid{}, seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid,
 	}
-	c.visit = v
+	c.visit, v.session = v, c.session
+	if f := c.w.failover; f != nil {
+		f.visits = append(f.visits, v)
+	}
 	c.host.Dial(s.address(clientPort), dialTimeout, func(t engine.Transport, err error) {
 		if err != nil || v.closed {
 			if t != nil {
@@ -223,10 +237,14 @@ func (v *visit) received(chunk []byte, err error) {
 		return
 	}
 	if len(chunk) == 0 {
+		if f := v.c.w.failover; f != nil {
+			f.disconnected(v)
+		}
 		v.close()
 		v.ended()
 		return
 	}
+	v.s.watchLeader()
 	v.seen.Received(chunk)
 	if err := v.split.Feed(chunk); err != nil {
 		v.c.w.fail("wire", "%s received invalid data from %s: %v", v.c.name, v.s.name, err)
@@ -262,6 +280,9 @@ func (v *visit) handshake(frame []byte) {
 		if c.session == 0 {
 			c.w.fail("sessions", "%s rejected a new session for %s", v.s.name, c.name)
 		}
+		if v.rescued {
+			v.errorf(disconnectsInTime, "the session expired before the member that was cut off closed its connection")
+		}
 		c.w.lost = append(c.w.lost, c.session)
 		c.drop()
 		return
@@ -281,22 +302,30 @@ func (v *visit) handshake(frame []byte) {
 		}
 	}
 	c.session, c.password, v.ready = r.Session, r.Password, true
+	v.session, v.life = r.Session, v.s.life
 	c.w.stats.add("session served")
 	c.w.trace.say(c.name, "has session %v at %s", c.session, v.s.name)
 	v.rearm()
 	v.lookForUnconfirmed()
+	if v.onReady != nil && v.usable() {
+		v.onReady(v)
+	}
 }
 
 // ask sends a request and doesn't wait.
 func (v *visit) ask(q question, body []byte) {
 	c := v.c
-	q.xid, q.at = messages.XidPing, c.w.clock.us
-	v.said = q.at
+	xid := int32(messages.XidPing)
+	q.at, v.said = c.w.clock.us, c.w.clock.us
+	if c.w.failover != nil && q.op.IsWrite() {
+		q.write = new(decodeWrite(q.op, body))
+		q.write.floor = c.w.told
+	}
 	if q.op != messages.OpPing {
-		c.xid++
-		q.xid = c.xid
+		q.xid = v.nextXid(&q)
+		xid = v.wireXid(q.xid)
 		v.asked = append(v.asked, q)
 		c.w.trace.say(c.name, "sends to %s: %v#%d %s", v.s.name, q.op, q.xid, q.path)
 	}
-	v.write(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: q.xid, Op: q.op}), body...)))
+	v.write(frameOf(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: xid, Op: q.op}), body...)))
 }

@@ -13,6 +13,8 @@
 //	faults   what is done to the servers, and (faults_network) to what connects them
 //	         faults_disk: what disks lose although it was to be durable
 //	liveness a healthy majority must serve while (faults_permanent) the other machines stay faulty; device: disks that block
+//	failover the leader fails with requests in flight (failover_faults, failover_clients), and connections must survive (failover_checks)
+//	         leaderless: when a server must be silent; rejections: errors need a committed cause; xids: clients that restart them
 //	themes   fault profiles: runs that repeat a few kinds of faults
 //	traps    triggers, which wait for a moment such as an acknowledgment, and (traps_strikes) the faults that they inject
 //	client   clients as programs that use the wire format, and remember what they have been told

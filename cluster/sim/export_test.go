@@ -27,6 +27,12 @@ func WithLiveness(o Options, faults string) Options {
 	return o
 }
 
+// WithFailover returns the options of a run in failover mode.
+func WithFailover(o Options) Options {
+	o.failover = true
+	return o
+}
+
 // WithStages returns the options of a run with a stage at every hook point.
 func WithStages(o Options) Options {
 	for place := custom.BeforeRequest; place <= custom.BeforeReply; place++ {

@@ -25,6 +25,7 @@ type history struct {
 	sessions map[messages.SessionID]*sessionState
 	// settledXid is each session's last request before a reconnect that was answered. No request up to it may be committed afterward.
 	settledXid map[messages.SessionID]int32
+	numbers    map[writeKey]int32 // of the writes of clients that restart their xids
 }
 
 type entry struct {
@@ -61,7 +62,7 @@ func newHistory(w *World) *history {
 		paths: map[string][]nodeState{}, kids: map[string][]messages.Zxid{}, names: map[string][]string{},
 		xids: map[messages.SessionID]map[int32]messages.Zxid{}, lastXid: map[messages.SessionID]int32{},
 		rejected: map[messages.SessionID]map[int32]messages.ErrCode{},
-		sessions: map[messages.SessionID]*sessionState{}, settledXid: map[messages.SessionID]int32{},
+		sessions: map[messages.SessionID]*sessionState{}, settledXid: map[messages.SessionID]int32{}, numbers: map[writeKey]int32{},
 	}
 	for _, path := range []string{messages.RootPath, messages.SystemPath, messages.QuotaPath, messages.ConfigPath} {
 		h.paths[path] = []nodeState{{exists: true}}
@@ -152,21 +153,21 @@ func (h *history) digestAt(by string, z messages.Zxid, sum uint64) {
 
 func (h *history) add(header *messages.TxnHeader, body messages.TxnBody) {
 	s, z := header.Session, header.Zxid
-	if header.Op != messages.OpCreateSession && header.Xid != 0 {
+	if xid := h.numberOf(header, body); header.Op != messages.OpCreateSession && xid != 0 {
 		if h.xids[s] == nil {
 			h.xids[s] = map[int32]messages.Zxid{}
 		}
-		if header.Xid <= h.lastXid[s] {
-			h.w.fail("client order", "request %d of session %v was committed as %v, after request %d", header.Xid, s, z, h.lastXid[s])
+		if xid <= h.lastXid[s] {
+			h.w.fail("client order", "request %d of session %v was committed as %v, after request %d", xid, s, z, h.lastXid[s])
 		}
-		if header.Xid <= h.settledXid[s] {
-			h.w.fail("client order", "request %d of session %v was committed as %v, after a later reconnect was answered", header.Xid, s, z)
+		if xid <= h.settledXid[s] {
+			h.w.fail("client order", "request %d of session %v was committed as %v, after a later reconnect was answered", xid, s, z)
 		}
-		if code, ok := h.rejected[s][header.Xid]; ok {
-			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), but committed as %v", header.Xid, s, code, z)
+		if code, ok := h.rejected[s][xid]; ok {
+			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), but committed as %v", xid, s, code, z)
 		}
-		h.xids[s][header.Xid] = z
-		h.lastXid[s] = header.Xid
+		h.xids[s][xid] = z
+		h.lastXid[s] = xid
 	}
 	switch b := body.(type) {
 	case *messages.CreateSessionTxn:

@@ -17,6 +17,7 @@ type Options struct {
 	Stages []stage.Custom // in every server's pipeline
 
 	liveness  *livenessOptions // if set, the run ends with permanent faults
+	failover  bool             // the run consists of failovers
 	tune      func(*plan)      // of tests that are after something
 	commands  *commands        // if set, an operator works on the ensemble with them
 	bug       interceptor      // a planted bug

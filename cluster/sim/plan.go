@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"time"
 
@@ -53,6 +54,7 @@ type plan struct {
 	joins             bool          // servers find their ensemble with --join, not in a list of members
 	bootstrapExpect   int           // 0: not set
 	removeAfter       time.Duration // members.removeAfter
+	holdClients       time.Duration // failover.holdClients; 0: its default, noHold: 0
 	growth            growth
 }
 
@@ -83,6 +85,17 @@ func newPlan(r *rand.Rand) plan {
 	p.reasonable()
 	return p
 }
+
+// noHold is the value of holdClients with which members disconnect their clients immediately.
+const noHold = -1
+
+// drawHold chooses how long a member without a leader keeps its clients.
+func (p *plan) drawHold(r *rand.Rand) {
+	p.holdClients = pick(r, 0, 0, 0, 0, time.Minute, time.Second, 200*time.Millisecond, noHold)
+}
+
+// holdTime returns the value of failover.holdClients.
+func (p *plan) holdTime() time.Duration { return max(cmp.Or(p.holdClients, 5*time.Second), 0) }
 
 // reasonable takes away what no ensemble could live with.
 func (p *plan) reasonable() {

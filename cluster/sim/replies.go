@@ -33,7 +33,7 @@ func (v *visit) reply(frame []byte) {
 		v.rearmed(h)
 		return
 	}
-	if len(v.asked) == 0 || v.asked[0].xid != h.Xid {
+	if len(v.asked) == 0 || v.wireXid(v.asked[0].xid) != h.Xid {
 		v.errorf("client order", "received a reply to request %d, but the pending requests are %v", h.Xid, v.asked)
 		return
 	}
@@ -59,6 +59,9 @@ func (v *visit) reply(frame []byte) {
 	}
 	if l := v.c.w.liveness; l != nil {
 		l.replied(v, q, h)
+	}
+	if f := v.c.w.failover; f != nil {
+		f.checkReply(v, q, h.Err)
 	}
 	v.last = h.Zxid
 	v.c.last = max(v.c.last, h.Zxid)
@@ -110,6 +113,9 @@ func (v *visit) write1(q question, h jute.ReplyHeader, body []byte) {
 			w.history.rejected[v.c.session] = map[int32]messages.ErrCode{}
 		}
 		w.history.rejected[v.c.session][q.xid] = h.Err
+		if q.write != nil {
+			v.checkRejection(q, h, body)
+		}
 		if h.Err != messages.ErrOK {
 			w.stats.add("write rejected: " + h.Err.Error())
 		}

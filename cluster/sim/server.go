@@ -82,6 +82,9 @@ type life struct {
 	armed    *armedPanic
 	cutSync  int // messages of a synchronisation until the power is cut; 0: it isn't
 	change   loggedChange
+
+	outage       *outage // nil while it has a leader
+	transferring bool    // its role has ended with a leadership transfer, and it has no leader yet
 }
 
 // ports of every server.
@@ -204,7 +207,7 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | nonce>>44,
 		},
 		Membership: s.configured, Reconfig: p.reconfig, Network: s.network(l), QuorumAcceptor: quorum, ElectionAcceptor: election,
-		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit, HoldClients: 5 * time.Second,
+		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit, HoldClients: p.holdTime(),
 		CommitLogCount: p.commitLogCount, SnapshotFactor: p.snapshotFactor, ObserverLog: p.observerLog,
 		MaxSnapSyncs: p.syncsAtOnce, MaxDiffSyncs: p.syncsAtOnce,
 		ReadOnlyMode: p.readOnly, LeaderRefuses: p.leaderRefuses, LastCounter: p.lastCounter,
@@ -256,6 +259,7 @@ func (s *server) kill(why string) {
 	}
 	s.w.trace.say(s.name, "%s", why)
 	l.process.dead = true
+	l.endOutage()
 	l.device.abandon()
 	if s.vanished {
 		s.host.Vanish()

@@ -83,6 +83,10 @@ func TestLiveness(t *testing.T) {
 	runSeeds(t, 8, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) })
 }
 
+// TestFailover runs seeds in which the leader fails while requests are in flight, and takes the same flags. The statistics show how many
+// connections were kept, and why the others were closed.
+func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 5, 6) }
+
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.
 func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38) }

@@ -73,6 +73,9 @@ func (a *recorder) Receive(ctx actor.Context) {
 // check looks at what the actor has done with a message. given are the deliveries that a final processor has received.
 func (a *recorder) check(msg any, given []messages.Delivery) {
 	w := a.s.w
+	if w.failover != nil {
+		w.failover.observe(a, msg)
+	}
 	switch a.kind {
 	case "final":
 		if given != nil {
@@ -84,6 +87,10 @@ func (a *recorder) check(msg any, given []messages.Delivery) {
 		if m, ok := msg.(*zab.Finished); ok {
 			w.finished(a.s, m.Zxid)
 		}
+		if _, ok := msg.(*zab.LeadershipTransferred); ok {
+			a.l.transferring = true
+		}
+		a.s.watchLeader()
 		w.looked(a.s)
 		w.membersOf(a.s)
 		if w.operator != nil {

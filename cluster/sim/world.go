@@ -33,6 +33,7 @@ type World struct {
 	operator   *operator // nil: the run has no operator actions
 	resolves   bool      // servers look up host names
 	liveness   *liveness // nil: the run has no permanent faults
+	failover   *failover // nil unless the run is in failover mode
 	clientView
 
 	leaders      map[uint32]string // by epoch
@@ -82,6 +83,8 @@ func Run(o Options) (res Result) {
 	switch {
 	case w.operator != nil:
 		w.operator.work()
+	case w.failover != nil:
+		w.failover.run()
 	case o.liveness != nil:
 		w.runLiveness(o.liveness)
 	default:
@@ -107,13 +110,18 @@ func newWorld(o Options) *World {
 	w.trace = newTrace(w, o)
 	w.plan = newPlan(w.rand)
 	w.plan.drawSpares(rand.New(rand.NewPCG(o.Seed, 4)))
+	w.plan.drawHold(rand.New(rand.NewPCG(o.Seed, 40)))
+	if o.failover {
+		w.failover = &failover{World: w, round: newRound(0)}
+		w.drawFailover(rand.New(rand.NewPCG(o.Seed, 41)))
+	}
 	if o.commands != nil {
 		w.operator = newOperator(w, o.commands)
 		w.plan.drawOperations(rand.New(rand.NewPCG(o.Seed, 9)))
 	}
 	if o.tune != nil {
 		o.tune(&w.plan)
-	} else if o.commands == nil {
+	} else if o.commands == nil && !o.failover {
 		w.plan.drawFaultProfile(rand.New(rand.NewPCG(o.Seed, 6)))
 		if o.Seed >= laterSeeds {
 			w.plan.drawLaterFaultProfile(rand.New(rand.NewPCG(o.Seed, 8)))
