@@ -180,6 +180,9 @@ func (w *World) logOf(s *server, last messages.Zxid, kept bool) error {
 			return fmt.Errorf("read its log after %v: %w", prev, err)
 		}
 		_, known := w.history.index[z]
+		if !known && z < w.history.last() && s.life.rt.Metrics.DiskFull.Load() {
+			break // a server that follows in memory has no space to truncate its log
+		}
 		switch {
 		case prev == 0 && known:
 			begin = w.history.before(z)

@@ -93,8 +93,8 @@ func (j *joining) query(from *server, by join.Presence, addresses []string, done
 		call(from, address, queryTimeout, func(to *server, reply func(join.Presence)) {
 			if to.life == nil {
 				reply(j.waiting[to.waiting].Asked(by, to.waiting.MonoUs()/1000))
-			} else {
-				reply(join.PresenceOf(j.members[to.life].process, to.life.board.Status(), true))
+			} else if member := j.members[to.life]; member != nil { // otherwise the process has failed to start
+				reply(join.PresenceOf(member.process, to.life.board.Status(), true))
 			}
 		}, func(p join.Presence) {
 			all[i] = p

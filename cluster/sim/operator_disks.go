@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -113,6 +114,22 @@ func (o *operator) swapDisks() {
 	swap("another member's disk mounted")
 	o.offerQuorum(a)
 	swap("own disk mounted again")
+	// A roll call that was interrupted may have admitted only one of the swapped directories. The operator then follows the remedy.
+	replaced := func(s *server) bool {
+		if !s.up() {
+			return false
+		}
+		e := s.life.board.Status().Excluded
+		return e != nil && e.Kind == cluster.ExcludedReplaced
+	}
+	o.waitFor("the swapped members serve or are excluded", func() bool {
+		return a.serving() && (b.serving() || replaced(b)) || replaced(a) && b.serving()
+	})
+	for _, s := range []*server{a, b} {
+		if replaced(s) {
+			o.mount(s, emptyMedium(), "replaced directory emptied")
+		}
+	}
 }
 
 // mountForeign starts a member on the disk that has the same server id in another ensemble.

@@ -214,7 +214,7 @@ func (p *membershipState) wants(s cluster.Status, observer bool, now int64) (rol
 	m, member := s.Members.Member(s.ID)
 	votes := member && m.Role == messages.Participant
 	serves := s.State != messages.Looking && s.Phase == zab.PhaseBroadcast
-	cutOff := !serves && s.LastEnd != nil && s.LastEnd.CutOff
+	cutOff := s.LastEnd != nil && s.LastEnd.CutOff && s.LastEnd.LastUs/1000 >= p.seen
 	there := p.served && !cutOff && now-p.seen < suspendedMs && now >= p.staleUntil
 	p.out = p.out || there && member && p.voted && !votes
 	p.removed = !member && (p.removed || there)

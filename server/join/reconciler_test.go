@@ -78,10 +78,8 @@ func TestRemovalOfAMemberThatWasCutOffIsNotFinal(t *testing.T) {
 			Enter: func(_ context.Context, q Request, _ func(Answer)) { requests = append(requests, q) },
 		}
 		r.step(t.Context(), 10_000)
-		status.State, status.LastEnd, status.Members.Members = messages.Looking, &cluster.RoleEnd{CutOff: cutOff}, status.Members.Members[:1]
+		status.LastEnd, status.Members.Members = &cluster.RoleEnd{CutOff: cutOff, LastUs: 10_100_000}, status.Members.Members[:1]
 		r.step(t.Context(), 10_250)
-		status.State = messages.Following
-		r.step(t.Context(), 10_500)
 		if len(requests) != 1 || requests[0].Removed == cutOff {
 			t.Errorf("cut off: %v; it requests %+v", cutOff, requests)
 		}
