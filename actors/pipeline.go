@@ -40,7 +40,7 @@ import (
 // A request that prep rejects goes directly to the commit processor of the server whose client asked, with the zxid of the
 // transaction before it. Final tells prep, the session tracker and the snapshotter what it has applied.
 //
-// Stages marked Stays are the same on all roles of an ensemble. In a transfer of leadership they go on, with everything that their
+// Stages marked Stays are the same on all roles of an ensemble. In a change of leader they go on, with everything that their
 // clients wait for, and are told their new neighbours (stage.Relink).
 var stagesOf = map[stage.Role][]stage.Spec{
 	stage.RoleStandalone: {

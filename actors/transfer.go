@@ -9,7 +9,8 @@ import (
 // A leadership transfer closes no connections and neither loses nor repeats requests. First, prep is paused until every request that it
 // has validated has completed on all servers. Any request still waiting in a commit processor at that point has never been validated,
 // so it can safely be resubmitted. Each server keeps the stages that its clients depend on, connects to the new leader, and sends the
-// waiting requests to the new leader's prep in arrival order.
+// waiting requests to the new leader's prep in arrival order. After a failure of the leader, stage.CatchUp first removes the requests
+// that the old leader has executed.
 
 // Leave stops and returns the stages that belong only to the current role. They must have finished their work.
 func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
