@@ -28,6 +28,10 @@ type leaving struct {
 // endRole closes the client connections and stops all actors of the role. The argument next holds the data that the role leaves behind
 // for the next role.
 func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
+	switch a.state.(type) {
+	case *transferDraining, *transferLooking, *transferJoining:
+		a.log.Warn().Msg("disconnecting the clients that were waiting for a new leader: " + reason)
+	}
 	next.delay = a.withdrawRole(ctx, reason)
 	a.view.Store(nil)
 	a.holdClients(ctx, reasonLooking)
@@ -45,8 +49,8 @@ func (a *peerActor) endRole(ctx actor.Context, reason string, next *leaving) {
 
 // withdrawRole announces that this server has no role, and returns the delay before its next search.
 func (a *peerActor) withdrawRole(ctx actor.Context, reason string) (delay time.Duration) {
-	a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
 	if a.status.State != messages.Looking {
+		a.log.Warn().Stringer("state", a.status.State).Msg("leaving the role: " + reason)
 		a.recordEnd(reason)
 	}
 	a.restoreInterrupted(reason)

@@ -40,9 +40,9 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 			c.abandon(r, "the connection has ended")
 		case !m.Transferred && r.Op == messages.OpReattach && isGlobal(handshake.AnswerOf(r).Kind):
 			// The old leader may have been replaced before it decided, and the new one may not know of the move.
-			c.abandon(r, "the leader that has checked its session has failed")
+			c.abandon(r, "the leader that has checked the session has failed")
 		case item.failovers >= maxFailovers:
-			c.abandon(r, "one of its requests has outlasted several leaders")
+			c.abandon(r, "a request has outlasted several leaders")
 		}
 	})
 	c.forgetOutcomes(func(after messages.Zxid) bool { return after > c.last && !hasZxid(m.Items, after) })
@@ -60,7 +60,7 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	if m.SameLeader {
 		c.eachWaiting(func(item *queuedRequest) {
 			if r := &item.request; r.Op.IsWrite() && r.Conn != 0 {
-				c.abandon(r, "the link to the leader broke while it had a write in flight")
+				c.abandon(r, "the link to the leader broke while a write was in flight")
 			}
 		})
 		c.failAbandoned()
@@ -139,7 +139,7 @@ func (c *Processor) match(h *messages.TxnHeader) messages.RequestID {
 		// The client reuses xids, or the transaction comes from another connection.
 		for i := range items {
 			if items[i].request.Op != messages.OpReattach || candidates > 1 {
-				c.abandon(&items[i].request, "its requests cannot be matched with the new leader's transactions")
+				c.abandon(&items[i].request, "the requests cannot be matched with the new leader's transactions")
 			}
 		}
 		c.failAbandoned()

@@ -2,6 +2,8 @@ package request
 
 import (
 	"encoding/binary"
+	"maps"
+	"slices"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -148,12 +150,13 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 	case stage.HoldWrites:
 		a.core.Hold()
 	case stage.CatchUp:
-		a.core.catchUp(m)
+		a.logDetached(a.core.catchUp(m))
 		a.flush(ctx)
 	case failover.Abandoned:
 		for _, c := range m.Conns {
 			a.core.detach(c)
 		}
+		a.logDetached(m.Conns)
 	case stage.Relink:
 		a.env.Relink(m)
 		if touches := a.core.lostTouches(); touches != nil {
@@ -163,6 +166,17 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 		ctx.Send(a.env.Commit, stage.Resubmit{})
 	case stage.Resubmitted:
 		a.core.Resubmitted()
+	}
+}
+
+// logDetached writes one line for each reason.
+func (a *requestActor) logDetached(conns []failover.AbandonedConn) {
+	counts := map[string]int{}
+	for _, c := range conns {
+		counts[c.Reason]++
+	}
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		a.env.Log.Info().Int("connections", counts[reason]).Msg("closing connections after a change of leader: " + reason)
 	}
 }
 

@@ -20,6 +20,13 @@ type movedSession struct {
 	certain bool
 }
 
+func (s movedSession) reason() string {
+	if s.certain {
+		return "the session has moved to another member"
+	}
+	return "the new leader cannot tell which sessions have moved, because a member has restarted or runs an earlier release"
+}
+
 // sessionsMoved records the connections whose sessions may be attached elsewhere. A local session cannot move.
 func (p *Processor) sessionsMoved(m stage.SessionsMoved) {
 	for _, attached := range []map[messages.SessionID]messages.ConnID{p.bound, p.closing} {
@@ -38,17 +45,21 @@ func (p *Processor) sessionsMoved(m stage.SessionsMoved) {
 	}
 }
 
-// catchUp forwards m to the commit processor. All earlier requests must have been flushed.
-func (p *Processor) catchUp(m stage.CatchUp) {
+// catchUp forwards m to the commit processor, and returns the connections that it has detached. All earlier requests must have been flushed.
+func (p *Processor) catchUp(m stage.CatchUp) (detached []failover.AbandonedConn) {
 	next := &failover.CatchUp{CatchUp: m}
 	for _, conn := range slices.Sorted(maps.Keys(p.moved)) {
 		if session := p.moved[conn]; session.certain || !m.Transferred {
 			next.Detached = append(next.Detached, conn)
-			p.detach(failover.AbandonedConn{Conn: conn, Session: session.id, Reason: "its session may have moved to another member"})
+			detached = append(detached, failover.AbandonedConn{Conn: conn, Session: session.id, Reason: session.reason()})
 		}
+	}
+	for _, c := range detached {
+		p.detach(c)
 	}
 	p.repeatTouches = m.SameLeader
 	p.out = p.out.To(messages.SlotCommit, next)
+	return detached
 }
 
 func (p *Processor) detach(c failover.AbandonedConn) {
