@@ -15,19 +15,25 @@ func (s *server) fsyncs() []string {
 // A member that has the new leader's history needs one fsync for acceptedEpoch and one for currentEpoch. It prepares the files for another
 // epoch later, with two more.
 func TestFsyncsOfALeaderChange(t *testing.T) {
-	for name, change := range map[string]func(leader *server){
-		"crash":    func(leader *server) { leader.kill("is killed") },
-		"transfer": func(leader *server) { leader.transferLeadership(0) },
+	kill := func(leader *server) { leader.kill("is killed") }
+	for name, c := range map[string]struct {
+		holdClients time.Duration
+		change      func(leader *server)
+	}{
+		"crash":                     {change: kill},
+		"crash with a new pipeline": {holdClients: noHold, change: kill},
+		"transfer":                  {change: func(leader *server) { leader.transferLeadership(0) }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, report := threeVoters(t, 20*time.Second) // the long tick keeps the fsyncs that probe an idle disk out of the count
 			defer report()
+			w.plan.holdClients = c.holdClients
 			for _, s := range w.servers {
 				s.start()
 			}
 			for round := 0; round < 3 && !w.failed(); round++ { // the third change uses files that were prepared after the first
 				if w.allServe("before the change"); !w.failed() {
-					countFsyncs(w, change)
+					countFsyncs(w, c.change)
 				}
 			}
 		})
