@@ -100,10 +100,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.core.SessionRefused()
 	case *messages.CloseConn:
 		a.closeOnRequest(m)
-	case stage.Relink:
-		a.relinked(ctx, m)
-	case Suspend, *suspension:
-		a.receiveSuspension(ctx)
+	case stage.Relink, Suspend, *suspension:
+		a.changeLeader(ctx)
 	case handshakeLate:
 		a.handshakeLate(ctx)
 	case evictSessionless:

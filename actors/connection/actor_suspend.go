@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 )
 
 // Suspend makes a listener's connections wait for a new leader, until the next stage.Relink. They forward no request meanwhile, not even a
@@ -26,16 +27,23 @@ type suspension struct {
 // client leaves.
 const maxSuspendedRequests = 64
 
-func (a *connActor) receiveSuspension(ctx actor.Context) {
+func (a *connActor) changeLeader(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case Suspend:
 		a.endSuspension()
 		a.suspended = &suspension{Suspend: m}
+		a.awaitLeader(ctx)
 	case *suspension:
-		if m != a.suspended {
-			return
+		if m == a.suspended {
+			a.awaitLeader(ctx)
 		}
+	case stage.Relink:
+		a.relinked(ctx, m)
 	}
+}
+
+// awaitLeader closes a suspended connection whose time is up, and otherwise schedules the next check.
+func (a *connActor) awaitLeader(ctx actor.Context) {
 	if a.core.operator || a.stopping {
 		a.suspended = nil
 		return

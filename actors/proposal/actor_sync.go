@@ -87,16 +87,8 @@ func (a *syncActor) Receive(ctx actor.Context) {
 		a.probe(ctx, m.Idle)
 	case snapshotTaken:
 		a.finishRepair(ctx, m)
-	case stage.Quiesce:
-		a.quiesce(ctx, m)
-	case stage.QueryTail:
-		ctx.Send(m.To, a.tail(ctx))
-	case stage.TruncateTail:
-		ctx.Send(m.To, a.truncateTail(ctx, m.After))
-	case stage.Relink:
-		a.env.Relink(m)
-		a.full = a.full || len(a.waiting) > 0
-		a.reportSpace(ctx)
+	case stage.Quiesce, stage.QueryTail, stage.TruncateTail, stage.Relink:
+		a.changeLeader(ctx)
 	case engine.Drained:
 		a.syncOrWait(ctx)
 	case *actor.Stopping, *actor.Restarting:

@@ -15,6 +15,24 @@ import (
 
 var errLogIncomplete = errors.New("the transaction log is waiting for disk space or for a repair")
 
+// changeLeader handles the steps of a change of leader.
+func (a *syncActor) changeLeader(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case stage.Quiesce: // there is no reply while transactions wait for space or for a repair
+		if a.tail(ctx).Err == nil {
+			ctx.Send(m.To, stage.Quiet{Stage: stage.NameSync})
+		}
+	case stage.QueryTail:
+		ctx.Send(m.To, a.tail(ctx))
+	case stage.TruncateTail:
+		ctx.Send(m.To, a.truncateTail(ctx, m.After))
+	case stage.Relink:
+		a.env.Relink(m)
+		a.full = a.full || len(a.waiting) > 0
+		a.reportSpace(ctx)
+	}
+}
+
 // tail makes the log durable and returns its part that the tree lacks.
 func (a *syncActor) tail(ctx actor.Context) stage.Tail {
 	a.sync(ctx)
@@ -48,11 +66,4 @@ func (a *syncActor) truncateTail(ctx actor.Context, zxid messages.Zxid) stage.Ta
 	a.repair.logged.Drop(a.repair.logged.Len())
 	a.repair.remember(tail.Items, 0)
 	return tail
-}
-
-// quiesce replies once everything is on disk. It does not reply while transactions wait for space or for a repair.
-func (a *syncActor) quiesce(ctx actor.Context, m stage.Quiesce) {
-	if a.tail(ctx).Err == nil {
-		ctx.Send(m.To, stage.Quiet{Stage: stage.NameSync})
-	}
 }

@@ -45,7 +45,7 @@ func (p *Processor) sessionsMoved(m stage.SessionsMoved) {
 	}
 }
 
-// catchUp forwards m to the commit processor, and returns the connections that it has detached. All earlier requests must have been flushed.
+// catchUp forwards m to the commit processor, and returns the connections that it has detached. Earlier requests must have been flushed.
 func (p *Processor) catchUp(m stage.CatchUp) (detached []failover.AbandonedConn) {
 	next := &failover.CatchUp{CatchUp: m}
 	for _, conn := range slices.Sorted(maps.Keys(p.moved)) {

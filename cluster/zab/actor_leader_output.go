@@ -71,7 +71,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 	default:
 		if _, ok := s.Msg.(*LearnerReady); ok {
 			if a.links == nil {
-				a.waiting = append(a.waiting, s) // the learner's clients would find nobody here yet
+				a.waiting = append(a.waiting, s) // no stage could take the learner's requests yet
 				return
 			}
 			a.publishStatus()

@@ -140,7 +140,7 @@ func DefaultPolicy() *Policy {
 			{"future", "actors/internal/family/router.go", "only tests wait there, for an actor that the library runs on its own goroutine"},
 			{"mutex", "actors/final/lists.go", "direct reads use the cache on connection loops, and cannot wait for a message"},
 			{"mutex", "actors/connection/ledger.go", "connections on several loops share one budget and the buffers that it counts"},
-			{"mutex", "cluster/actor_lag.go", "the learner must disconnect clients while the peer, which admits them, is blocked on the disk"},
+			{"mutex", "cluster/client_gate.go", "the learner must stop clients while the peer, which admits them, is blocked on the disk"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
 		},

@@ -1,4 +1,3 @@
-// Package failover holds what the stages exchange when they catch up with a new leader. stage.CatchUp describes the steps.
 package failover
 
 import (
