@@ -60,7 +60,11 @@ func (rt *Runtime) propsWith(key groupKey, d actor.Dispatcher, release func(), i
 		}
 		return m
 	}
-	return actor.PropsFromProducer(withLifecycle, actor.WithDispatcher(d), actor.WithMailbox(makeMailbox))
+	props := actor.PropsFromProducer(withLifecycle, actor.WithDispatcher(d), actor.WithMailbox(makeMailbox))
+	if rootActors[name] {
+		props.Configure(actor.WithGuardian(Shared(rt, func() *rootSupervisor { return &rootSupervisor{starts: Supervisor{Rt: rt}} })))
+	}
+	return props
 }
 
 // busyTime is that of a kind of actor, one of which has the dispatcher d.
@@ -78,7 +82,7 @@ func (rt *Runtime) busyTime(kind string, d actor.Dispatcher, own bool) *metric.B
 	return rt.Metrics.Busy.Of(kind, loop, d, own, rt.Clock.MonoUs)
 }
 
-// reportPanic logs what has panicked, on which message, and where in the code. Panics are logged nowhere else.
+// reportPanic logs what has panicked, on which message, and where in the code.
 func (rt *Runtime) reportPanic(name string, reason, message any, stack []byte) {
 	rt.panics.Add(1)
 	rt.Metrics.Panics.Inc()

@@ -4,7 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// FailureClass says what happens when an actor panics. This is the only place where a panic is not the end of a process.
+// FailureClass says what happens when an actor panics.
 type FailureClass int
 
 const (
@@ -46,12 +46,11 @@ type Supervisor struct {
 func (s *Supervisor) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor, child *actor.PID,
 	_ *actor.RestartStatistics, reason, message any,
 ) {
-	_, atStart := message.(*actor.Started)
 	switch class := s.Class(child); {
 	case class == Private:
 		s.Rt.Metrics.PrivateStops.Inc()
 		parent.StopChildren(child)
-	case (class == Rebuildable || class == Resumable && atStart) && s.mayRebuild(child):
+	case (class == Rebuildable || class == Resumable && isStart(message)) && s.mayRebuild(child):
 		s.Rt.Metrics.ActorRestarts.Inc()
 		s.Rt.Log.Warn().Str("actor", child.Id).Msg("restarting the actor")
 		parent.RestartChildren(child)
@@ -65,6 +64,16 @@ func (s *Supervisor) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor
 		parent.StopChildren(child)
 		s.escalate(child, reason)
 	}
+}
+
+// isStart reports whether an actor that has failed on this message was starting. After a restart, the library delivers Started while the
+// mailbox is handling Restart.
+func isStart(message any) bool {
+	switch message.(type) {
+	case *actor.Started, *actor.Restart:
+		return true
+	}
+	return false
 }
 
 func (s *Supervisor) mayRebuild(child *actor.PID) bool {
