@@ -110,7 +110,7 @@ func (p *pipeline) start(seed uint64) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	providers := []auth.Provider{auth.IP{}, digest}
+	providers := []auth.Provider{auth.IP{}, digest, actortest.Poison{}}
 	if p.sasl != nil {
 		providers = append(providers, p.sasl)
 	}

@@ -44,6 +44,9 @@ type wrapperActor struct {
 	timer     engine.Timer
 	restart   engine.Timer
 	own       ownSession
+
+	replacing   bool  // the instance has panicked, and the next one starts as soon as its calls have returned
+	unexplained error // a panic of an Ordered stage whose cause is being searched for
 }
 
 // Wrapper implements stage.Custom.
@@ -116,7 +119,7 @@ func (a *wrapperActor) applyRole(ctx actor.Context) {
 		a.core.fail(stateOff)
 		a.place.fail()
 		a.runner.end(true)
-		a.runner = nil
+		a.runner, a.unexplained = nil, nil
 		a.instance++
 		a.pass(ctx)
 	case !on:
@@ -128,6 +131,12 @@ func (a *wrapperActor) applyRole(ctx actor.Context) {
 // finished takes the result of a call. One of an earlier instance only tells that the call has returned at last.
 func (a *wrapperActor) finished(ctx actor.Context, r *callResult) {
 	if r.instance != a.instance {
+		return
+	}
+	if a.replacing {
+		if r.kind == callEnd {
+			a.startInstance(ctx)
+		}
 		return
 	}
 	if a.core.state == stateFailed {
@@ -160,6 +169,12 @@ func (a *wrapperActor) finished(ctx actor.Context, r *callResult) {
 
 // step sends on what may go on, and gives the stage its next batch.
 func (a *wrapperActor) step(ctx actor.Context) {
+	if a.runner != nil && a.runner.host != nil {
+		a.core.releaseAnyOrder(a.runner.host.collect())
+	}
+	if a.unexplained != nil && !a.core.isolating() {
+		a.restartPipeline(a.unexplained)
+	}
 	if a.runner != nil && a.runner.host != nil {
 		a.feedActor(a.runner.host)
 	} else if batch := a.core.next(a.env.Clock.MonoUs()); batch != nil {
@@ -207,12 +222,17 @@ func (a *wrapperActor) pass(ctx actor.Context) {
 	a.core.reuse(out)
 }
 
-// failed ends an instance. What it had is settled by the stage's policy.
+// failed ends an instance. The stage's policy settles its items, unless the wrapper isolates the cause. stack is nil except for a panic.
 func (a *wrapperActor) failed(ctx actor.Context, err error, stack []byte, hangs bool) {
 	if h := a.runner.host; h != nil {
 		a.core.releaseAnyOrder(h.collect())
 		hangs = false // a new actor starts even if this one is blocked; see maxInstances
 	}
+	if stack != nil && a.isolates() {
+		a.isolate(ctx, err, stack)
+		return
+	}
+	a.replacing = false
 	held := a.core.held()
 	a.stats.fail(err, a.env.Clock.WallMs())
 	log := a.env.Log.Error().Stringer("place", a.stage.Place).Stringer("policy", a.stage.Policy).Int("held", held)
@@ -220,8 +240,9 @@ func (a *wrapperActor) failed(ctx actor.Context, err error, stack []byte, hangs 
 		log = log.Bytes("stack", stack)
 	}
 	log.Msgf("stage %s failed: %v", a.stage.ID, err)
-	if a.stage.Class == engine.Ordered {
-		panic(fmt.Sprintf("stage %s failed, and its class (Ordered) requires a pipeline restart: %v", a.stage.ID, err))
+	// A committed transaction that causes a panic would also reach the next pipeline, and the pipelines of all other members.
+	if a.stage.Class == engine.Ordered && (a.stage.Place != stage.AfterCommit || stack == nil || held == 0) {
+		a.restartPipeline(err)
 	}
 	a.core.fail(stateFailed)
 	a.place.fail()
@@ -277,7 +298,7 @@ func (a *wrapperActor) stop() {
 		}
 	}
 	if a.runner != nil {
-		a.runner.end(a.core.state != stateFailed)
+		a.runner.end(a.core.state != stateFailed && !a.replacing)
 	}
 	a.place.fail()
 	a.core.fail(stateOff) // A stopped stage holds no items.

@@ -243,7 +243,11 @@ func TestAMisbehavingActorFailsOnlyItsStage(t *testing.T) {
 			client := s.Connect()
 			startCreates(s, client, "/trigger")
 			expectReplies(t, s, client, messages.ErrSystemError)
-			expectStage(t, s, "test", "failed", c.failure)
+			state := "failed"
+			if name == "panic" { // the request was the cause, so the stage restarts without a pause
+				state = "up"
+			}
+			expectStage(t, s, "test", state, c.failure)
 			s.Pass(time.Second)
 			if code := client.Create("/a", ""); code != messages.ErrOK || running != 1 {
 				t.Errorf("after the restart: create returns %v and %d instances exist", code, running)

@@ -36,6 +36,7 @@ type Env struct {
 // startInstance starts a new instance of the stage. The runner calls its New, which may block.
 func (a *wrapperActor) startInstance(ctx actor.Context) {
 	a.instance++
+	a.replacing = false
 	self, root := ctx.Self(), a.env.System.Root
 	d, release := a.env.Dispatchers.Pinned("stage." + a.stage.ID)
 	r := &runner{

@@ -202,7 +202,6 @@ func itemsIn(v reflect.Value, list []Item) []Item {
 
 // feedActor gives the actor all items that it has room for. Unlike a Stage, it gets the next batch before it has handled the last one.
 func (a *wrapperActor) feedActor(h *host) {
-	a.core.releaseAnyOrder(h.collect())
 	for now := a.env.Clock.MonoUs(); ; {
 		batch := a.core.next(now)
 		if batch == nil {

@@ -31,6 +31,12 @@ func (p *proposalPlace) needs() stage.TxnFilter {
 	}
 }
 
+// begin gives a new instance the uncommitted transactions, because it may receive items of the current round.
+func (p *proposalPlace) begin(actor.Context) error {
+	p.a.runner.accepted.Store(new(p.accepted))
+	return nil
+}
+
 func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 	m, ok := msg.(*stage.Validation)
 	if !ok {

@@ -19,7 +19,7 @@ type FailurePolicy uint8
 
 const (
 	// Refuse fails requests and transactions with a system error (-1). If the item is a reply, the client's connection is closed. Sessions
-	// can still be opened and closed.
+	// can still be opened and closed. After a panic, only the item that caused it fails, and the next instance receives the others again.
 	Refuse FailurePolicy = iota
 	// PassOn forwards all items as if the stage did not exist.
 	PassOn

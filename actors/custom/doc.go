@@ -55,7 +55,8 @@
 //
 // Whatever a stage does, the items that pass it stay complete, in order and unchanged, except that rejected items are answered with an
 // error. A stage that panics, or holds an item for longer than its limit, is restarted. Until it works again, its [FailurePolicy] decides
-// what happens to the items. A stage holds at most [MostHeld] items.
+// what happens to the items. With the policy [Refuse], a panic fails only the item that caused it: the next instance receives the other
+// items again. A stage holds at most [MostHeld] items.
 //
 // # Test a stage
 //

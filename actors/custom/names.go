@@ -49,6 +49,7 @@ const (
 const (
 	// Rebuildable stages are restarted individually after a failure.
 	Rebuildable = engine.Rebuildable
-	// When an Ordered stage fails, the whole pipeline is restarted.
+	// When an Ordered stage fails, the whole pipeline is restarted. The exception is an item that also makes a new instance panic: only
+	// that item fails, whatever the policy. At AfterCommit, a panic while the stage holds items restarts only the stage.
 	Ordered = engine.Ordered
 )

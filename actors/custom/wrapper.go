@@ -18,7 +18,7 @@ import (
 //     connection, or the same for all items. Returning an item twice, out of order, or after a skipped item is a stage failure.
 //   - A stage that holds an item for longer than its limit is stuck, which is also a failure.
 //   - After a failure, the stage's policy is applied, in order, to all items that it held and to all that arrive until a new instance
-//     is running.
+//     is running. After a panic, the wrapper can instead search for the item that caused it (wrapper_isolation.go).
 type wrapper struct {
 	policy messages.ErrCode // error code for the items of a failed stage; ErrOK lets them pass
 
@@ -33,6 +33,9 @@ type wrapper struct {
 	out     []entry           // entries ready to be forwarded
 	size    int               // size of the last batch, used to size the next one
 	spare   []entry           // empty slice kept for reuse
+
+	window     int  // maximum number of items in the stage after a panic; 0 means no such limit
+	windowUsed bool // the current instance has received items within the window
 }
 
 type wrapperState uint8
@@ -54,6 +57,9 @@ type entry struct {
 	key  uint64
 	at   int64 // when the stage received the item
 	done bool  // an actor has released the item, which waits for an earlier one
+
+	delayed   bool  // the stage has panicked while the entry was in the wrapper
+	delayedAt int64 // when that first happened
 
 	// `from` and `index` identify the item's original message and its position in that message, so that items that arrived together can be
 	// forwarded together.
@@ -112,6 +118,11 @@ func (w *wrapper) next(now int64) []Item {
 		return nil
 	}
 	n := min(len(w.backlog), maxBatch)
+	if w.window > 0 {
+		if n = w.fitWindow(n); n == 0 {
+			return nil
+		}
+	}
 	w.size = n
 	batch := make([]Item, 0, n)
 	if n == len(w.backlog) {
@@ -221,18 +232,23 @@ func (w *wrapper) release(items []Item) error {
 
 // fail applies settle to all held and waiting entries, in arrival order, and switches to the given state.
 func (w *wrapper) fail(state wrapperState) {
-	w.state, w.busy = state, false
-	var all []entry
+	w.state, w.busy, w.window = state, false, 0
+	all := append(w.takeHeld(), w.backlog...)
+	w.backlog = nil
+	for _, e := range all {
+		w.settle(e)
+	}
+}
+
+// takeHeld removes and returns the entries that have left the backlog and are not ready to be forwarded, in arrival order.
+func (w *wrapper) takeHeld() (all []entry) {
 	for _, line := range w.kept { // sorted below
 		all = append(all, line...)
 	}
 	all = append(all, w.flight...)
 	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.n, b.n) })
-	all = append(all, w.backlog...)
-	w.kept, w.keyOf, w.flight, w.backlog = nil, nil, nil, nil
-	for _, e := range all {
-		w.settle(e)
-	}
+	w.kept, w.keyOf, w.flight = nil, nil, nil
+	return all
 }
 
 // start makes the wrapper wait for a new instance of the stage.

@@ -85,7 +85,7 @@ func (rt *Runtime) CountOutstanding(n int64) { rt.outstanding.Add(n) }
 // CountReads notes n requests that a connection has answered itself.
 func (rt *Runtime) CountReads(n int) { rt.directReads.Add(int64(n)) }
 
-// Panics is how many panics of actors supervision has handled.
+// Panics returns the number of panics in actors, including those that were confined to one request.
 func (rt *Runtime) Panics() int64 { return rt.panics.Load() }
 
 // SendToConn puts a message into a connection's mailbox; it is dropped when the connection has ended.

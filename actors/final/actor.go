@@ -40,6 +40,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	}
 	a.core.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
 	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
+	a.core.panicked = func(r *messages.Request, reason any) { env.RequestPanicked(stage.NameFinal, r, reason) }
 	a.core.wantsReasons = env.Conns.WantsReasons
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}

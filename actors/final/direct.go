@@ -43,6 +43,7 @@ func NewDirectReads(t *tree.Shared, reg *auth.Registry, rt *engine.Runtime) *Dir
 	d.readers.New = func() any {
 		core := New(t.Own(), reg, rt.Metrics, nil)
 		core.lists = d.lists
+		core.panicked = func(r *messages.Request, reason any) { rt.RequestPanicked("connection", r, reason) }
 		return newReader(core)
 	}
 	return d

@@ -11,5 +11,6 @@
 //   - Replies are prepared for a connection only up to its flow-control window (flow.go). A client that requests a lot of data or reads
 //     slowly uses little memory and does not block other clients.
 //   - Scans of a large tree run in many short steps (walk.go, page.go), and other requests are served in between.
+//   - A panic while one client is served costs only that client's request or connection (contain.go).
 //   - A snapshot captures the tree at exactly one zxid. Writes continue while it is being written.
 package final

@@ -96,6 +96,7 @@ func (f *Processor) awaitsOrder(c *connState, d *messages.Delivery) bool {
 	if !r.Keeper || d.Refusal != nil && d.Refusal.Err != messages.ErrOK {
 		return false
 	}
+	defer f.ignorePanic()
 	var ops []jute.MultiOp
 	switch body := jute.NewDecoder(r.Body); {
 	case r.Op == messages.OpListWithOptions:

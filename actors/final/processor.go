@@ -31,6 +31,8 @@ type Processor struct {
 	maxWatches int                                  // of a connection; 0: any number
 	overLimit  func(r *messages.Request, err error) // hears of requests that were rejected for that
 
+	panicked func(r *messages.Request, reason any) // called for a contained panic (contain.go); if nil, no panic is recovered
+
 	keeper   *stage.Keeper  // the same value as options.Keeper
 	options  *stage.Options // read only for Keeper's extensions; nil if the processor does not serve them
 	awaiting []*connState   // connections whose first held request waits for a sorted order

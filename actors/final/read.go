@@ -25,6 +25,7 @@ func (f *Processor) read(d *messages.Delivery) {
 }
 
 func (f *Processor) answerRead(c *connState, r *messages.Request) {
+	defer f.failOnPanic(c, r, markOf(c))
 	d := jute.NewDecoder(r.Body)
 	if f.keeper.Enabled() && f.keeperRead(c, r, &d) {
 		return

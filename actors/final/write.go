@@ -80,6 +80,7 @@ func (f *Processor) tell(conn messages.ConnID, e messages.EventType, path string
 	if c == nil || c.closed {
 		return
 	}
+	defer f.closeOnPanic(c, &watchEvent, markOf(c))
 	acl := f.firing.ACL
 	if e == messages.EventNodeChildrenChanged {
 		acl = f.firing.ParentACL
@@ -105,6 +106,7 @@ func (f *Processor) sessionChanges() {
 }
 
 func (f *Processor) answer(c *connState, r *messages.Request, p *messages.Proposal) {
+	defer f.closeOnPanic(c, r, markOf(c))
 	if t, ok := p.Body.(*messages.CreateSessionTxn); ok {
 		f.ops.answered(messages.OpCreateSession, messages.ErrOK)
 		f.out = f.out.To(messages.SlotConn, &messages.SessionReady{

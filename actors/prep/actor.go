@@ -45,6 +45,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	a := &prepActor{env: env, warned: map[string]int64{}}
 	a.core = New(env.Options.Prep, env.Auth, env.Tree.LastZxid(), a.overQuota)
 	a.core.OnLimit(env.LogLimit)
+	a.core.panicked = a.panicked
 	a.core.timeClose = func() (ended func()) {
 		began := env.Clock.MonoUs()
 		return func() { env.Metrics.PrepCloseTime.Observe(env.Clock.MonoUs()-began, 1) }
@@ -180,8 +181,20 @@ func (a *prepActor) validate(items []messages.Request) (taken int) {
 		a.env.Metrics.PrepTime.Share(ended-began, int64(taken))
 		a.env.Metrics.Timeline.Note(timeline.Validated, a.core.proposals, ended)
 	}
-	a.env.Metrics.OutstandingQueued.Add(int64(a.core.Outstanding() - before))
+	a.env.Metrics.OutstandingQueued.Add(int64(max(a.core.Outstanding()-before, 0))) // a panic discards the overlay
 	return taken
+}
+
+// `panicked` reports a request that has made validation panic. The session tracker requests an expiry only once, so a session whose expiry
+// has failed is handed back to the tracker, which tries again after another timeout.
+func (a *prepActor) panicked(r *messages.Request, reason any) {
+	a.env.RequestPanicked(stage.NamePrep, r, reason)
+	if r.Op != messages.OpCloseSession || r.Conn != 0 {
+		return
+	}
+	if s, open := a.core.pending.tree.Session(r.Session); open {
+		a.env.System.Root.Send(a.env.Sessions, &messages.SessionOpened{Session: r.Session, Timeout: s.Timeout})
+	}
 }
 
 // `applied` handles the notice that the tree has applied more transactions. It also continues closing the sessions that were

@@ -218,6 +218,6 @@ func (a *speculatingActor) accept(ctx actor.Context) {
 	a.core.accept()
 	a.env.Metrics.PrepRequests.Add(int64(len(a.items)))
 	a.items = nil
-	a.env.Metrics.OutstandingQueued.Add(int64(a.core.Outstanding() - a.changes))
+	a.env.Metrics.OutstandingQueued.Add(int64(max(a.core.Outstanding()-a.changes, 0))) // a panic discards the overlay
 	a.flush(ctx)
 }

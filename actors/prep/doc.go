@@ -13,6 +13,7 @@
 //   - A transaction describes the resulting state. No later stage can reject it, and applying it needs no checks.
 //   - Whatever a client requests, the transaction is small enough to be logged, sent to all servers and read back by them.
 //   - A session's writes are rejected after the session is closed, and when they come from a server other than the session's owner.
+//   - A request that makes validation panic is rejected with a system error, and affects no other request (contain.go).
 //
 // Processor holds the logic and does not depend on actors; actor.go drives it. Each group of operations has its own file.
 package prep

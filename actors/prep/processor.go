@@ -23,6 +23,11 @@ type Processor struct {
 	epoch   uint32        // epoch of the zxids to assign
 	full    bool          // the log's disk is full, so only closeSession is accepted
 
+	// See contain.go.
+	panicked  func(r *messages.Request, reason any) // called when a request causes a panic; if nil, the panic is not recovered
+	applied   messages.Zxid                         // the tree has applied at least the transactions up to this zxid
+	discarded messages.Zxid                         // the overlay lacks the changes up to this zxid
+
 	// State of the request that is being validated.
 	zxid    messages.Zxid
 	now     int64
@@ -52,7 +57,7 @@ type Processor struct {
 // New returns the processor for a server whose tree has applied all transactions up to the given zxid. overQuota, if not nil, is called
 // when a soft quota is exceeded.
 func New(o stage.PrepOptions, reg *auth.Registry, last messages.Zxid, overQuota func(root, what string, used, limit int64)) *Processor {
-	p := &Processor{opts: o, auth: reg, pending: newPending(), last: last, epoch: last.Epoch(), overQuota: overQuota}
+	p := &Processor{opts: o, auth: reg, pending: newPending(), last: last, applied: last, epoch: last.Epoch(), overQuota: overQuota}
 	if o.Keeper.Enabled() {
 		p.pending.newChildren = newChildren{}
 	}
@@ -73,7 +78,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 			hints = t.Prefetch(len(next), func(i int) string { return jute.PeekPath(next[i].Body) })
 		}
 		p.pending.hint = hints[taken%tree.PrefetchGroup]
-		p.validate(&items[taken])
+		p.validateContained(&items[taken])
 		taken++
 	}
 	p.pending.tree = nil
@@ -82,6 +87,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 
 // Applied removes the changes up to zxid from the overlay of pending changes, after the tree has applied them.
 func (p *Processor) Applied(zxid messages.Zxid) (trimmed int) {
+	p.applied = max(p.applied, zxid)
 	p.inFlight.applied(zxid)
 	p.memory.applied(zxid)
 	p.lastWrites.applied(zxid)
@@ -194,17 +200,22 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 			rejection.Rejection = stage.RejectionOf(r)
 		}
 	}
+	p.complete(rejection)
+}
+
+// complete queues a rejection for the server that the request came from.
+func (p *Processor) complete(rejection messages.Completion) {
 	if p.owners == nil { // a standalone server
 		p.rejected = append(p.rejected, rejection)
 		return
 	}
 	for i := range p.rejectedRemote {
-		if p.rejectedRemote[i].Server == r.Origin {
+		if p.rejectedRemote[i].Server == rejection.Origin {
 			p.rejectedRemote[i].Items = append(p.rejectedRemote[i].Items, rejection)
 			return
 		}
 	}
-	p.rejectedRemote = append(p.rejectedRemote, messages.RemoteCompletions{Server: r.Origin, Items: []messages.Completion{rejection}})
+	p.rejectedRemote = append(p.rejectedRemote, messages.RemoteCompletions{Server: rejection.Origin, Items: []messages.Completion{rejection}})
 }
 
 // sync forwards a sync or a linearizable read, keeping its position among the writes. A read does not need to see uncommitted

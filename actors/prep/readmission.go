@@ -54,7 +54,7 @@ func (a *prepActor) findLost() {
 // already a member again, it is removed from the recovery mark.
 func (a *prepActor) readmit() {
 	r, e := &a.readmission, a.core.ensemble
-	if len(r.lost) == 0 || a.held || e.changing != 0 {
+	if len(r.lost) == 0 || a.postpones() || e.changing != 0 {
 		return
 	}
 	for i, m := range r.lost {

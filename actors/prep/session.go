@@ -47,9 +47,10 @@ func (p *Processor) closeSession(r *messages.Request) (messages.TxnBody, message
 		p.ends = true
 	}
 	p.pending.setSession(r.Session, sessionState{zxid: p.zxid, closing: true})
+	txn := p.enterEnd(paths)
 	p.owners.forget(r.Session)
 	delete(p.firstPuts, r.Session)
-	return p.enterEnd(paths), messages.ErrOK
+	return txn, messages.ErrOK
 }
 
 func (p *Processor) enterEnd(paths []string) messages.TxnBody {
@@ -79,7 +80,7 @@ func (p *Processor) FindEndings(t *tree.Tree) int {
 // the previous transaction has been applied. nowMs is the time in Unix milliseconds. t must not change during the call. Call
 // EndSessions whenever more transactions have been applied.
 func (p *Processor) EndSessions(t *tree.Tree, nowMs int64) {
-	if len(p.endings) == 0 || p.endings[0].latest > t.LastZxid() {
+	if len(p.endings) == 0 || p.endings[0].latest > t.LastZxid() || p.overlayIncomplete() {
 		return
 	}
 	e := &p.endings[0]

@@ -75,6 +75,7 @@ func (p *Processor) accept() { p.pending.accept() }
 func (p *Processor) withdraw(t savepoint) {
 	p.pending.withdraw()
 	p.last, p.epoch, p.endings = t.last, t.epoch, t.endings
+	p.discarded = min(p.discarded, t.last)
 	p.inFlight.withdraw()
 	p.memory.withdraw(t.last)
 	if p.ensemble != nil {

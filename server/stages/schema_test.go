@@ -174,8 +174,8 @@ func TestWritesOutsideAllSchemasBypassTheStage(t *testing.T) {
 			spec.New = func(env *custom.Env) (custom.Stage, error) {
 				inner, err := stages.Schema().New(env)
 				return custom.StageFunc(func(batch []custom.Item) []custom.Item {
-					if batch[0].Path() == "/a/panic" {
-						panic("failure injected by the test")
+					if batch[0].Path() == "/a/fail" {
+						return append(batch, custom.Item{}) // unlike a panic, this fails the stage until it restarts
 					}
 					return inner.Handle(batch)
 				}), err
@@ -190,7 +190,7 @@ func TestWritesOutsideAllSchemasBypassTheStage(t *testing.T) {
 				t.Error("the stage received a write outside all schemas")
 			}
 
-			c.Create("/a/panic", "")
+			c.Create("/a/fail", "")
 			wantCode(t, c.Set("/b", "while the stage has failed"), accepted)
 			if policy == "refuse" {
 				wantCode(t, c.Set("/a", "3"), messages.ErrSystemError)

@@ -1,0 +1,58 @@
+package custom
+
+import (
+	"fmt"
+
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// isolates reports whether the wrapper searches for the item that caused a panic. The search may give an item to the stage several times,
+// so it is used only if the other items would otherwise fail. It ends when it has delayed an item for the stage's limit, because a broken
+// stage that starts slowly would hold up its items indefinitely.
+func (a *wrapperActor) isolates() bool {
+	ordered := a.stage.Class == engine.Ordered
+	if a.stage.Place == stage.AfterCommit {
+		if _, resumes := a.runner.user().(Resumer); resumes || !ordered {
+			return false
+		}
+	}
+	return (ordered || a.stage.Policy == Refuse) && a.core.held() > 0 &&
+		a.core.delayedFor(a.env.Clock.MonoUs()) < a.stage.Limit.Microseconds()
+}
+
+// isolate replaces an instance that has panicked, without a pause. See wrapper_isolation.go.
+//
+// The class Ordered requires a pipeline restart after a failure. That would not help against a request that makes every instance panic:
+// the request would be resubmitted or retried, and restart the next pipeline too. The restart is therefore postponed, and is dropped if an
+// item makes a second instance panic.
+func (a *wrapperActor) isolate(ctx actor.Context, err error, stack []byte) {
+	a.stats.fail(err, a.env.Clock.WallMs())
+	text := "stage " + a.stage.ID + " failed"
+	if line := engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.ErrorLevel, text); line != nil {
+		line.Stringer("place", a.stage.Place).Stringer("policy", a.stage.Policy).Int("held", a.core.held()).Bytes("stack", stack).
+			Msgf("%s: %v", text, err)
+	}
+	code, ordered := messages.ErrSystemError, a.stage.Class == engine.Ordered
+	if a.stage.Place == stage.AfterCommit {
+		code = messages.ErrOK
+	}
+	a.unexplained = nil
+	if found := a.core.isolate(a.env.Clock.MonoUs(), code, ordered); !found && ordered && a.stage.Place != stage.AfterCommit {
+		a.unexplained = err
+	}
+	a.place.fail()
+	a.replacing = true
+	a.runner.end(false)
+	a.pass(ctx)
+	a.publish()
+}
+
+// restartPipeline fails the wrapper, which is an ordered stage of the pipeline.
+func (a *wrapperActor) restartPipeline(err error) {
+	panic(fmt.Sprintf("stage %s failed, and its class (Ordered) requires a pipeline restart: %v", a.stage.ID, err))
+}

@@ -1,0 +1,99 @@
+package custom
+
+import (
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// A panic does not show which of the stage's items caused it. The wrapper finds that item by giving the items to a new instance in smaller
+// groups, so that the others need not fail. The window is the number of items that the stage may hold. Each panic halves it, and it
+// doubles whenever the stage has released all its items. An item is the cause if the stage panics while it holds no other.
+
+// causeReason is the reason for the rejection of an item that made its stage panic.
+const causeReason = "the stage has failed on this request; the server's log has the stack"
+
+// unreleased returns the number of items that the stage has not released, and the last of them among the given entries.
+func unreleased(held []entry) (n int, last *entry) {
+	for i := range held {
+		if e := &held[i]; e.msg == nil && !e.done {
+			n, last = n+1, e
+		}
+	}
+	return n, last
+}
+
+// isolate handles a panic of a stage that holds items, and makes the wrapper wait for a new instance. If the stage held only one item,
+// that item is forwarded with the given code, and isolate returns true. With confirm, that requires an earlier panic during the item's
+// stay in the wrapper. Otherwise the items return to the backlog.
+func (w *wrapper) isolate(now int64, code messages.ErrCode, confirm bool) (found bool) {
+	held := w.takeHeld()
+	n, cause := unreleased(held)
+	if found = n == 1 && (!confirm || cause.delayed); found {
+		if !cause.item.housekeeping() && code != messages.ErrOK {
+			cause.item.Reject(code, causeReason)
+		}
+		w.out = append(w.out, held...)
+	} else {
+		for i := range held {
+			held[i].done = false
+			held[i].delay(now)
+		}
+		w.backlog = append(held, w.backlog...)
+	}
+	for i := len(w.backlog) - 1; i >= 0 && !w.backlog[i].delayed; i-- {
+		w.backlog[i].delay(now)
+	}
+	w.window, w.windowUsed = max(n/2, 1), false
+	w.start(now)
+	return found
+}
+
+// delay records the first panic that makes an entry wait.
+func (e *entry) delay(now int64) {
+	if !e.delayed {
+		e.delayed, e.delayedAt = true, now
+	}
+}
+
+// delayedFor returns how long panics have delayed the oldest entry, in microseconds.
+func (w *wrapper) delayedFor(now int64) (longest int64) {
+	note := func(line []entry) {
+		if len(line) > 0 && line[0].delayed {
+			longest = max(longest, now-line[0].delayedAt)
+		}
+	}
+	for _, line := range w.kept { // computes a maximum, so map order does not matter
+		note(line)
+	}
+	note(w.flight)
+	note(w.backlog)
+	return longest
+}
+
+// isolating reports whether items that a panic has delayed are still in the wrapper.
+func (w *wrapper) isolating() bool {
+	return w.window > 0 && (w.windowUsed && w.held() > 0 || len(w.backlog) > 0 && w.backlog[0].delayed)
+}
+
+// fitWindow returns how many of the first n entries of the backlog the stage may receive now.
+func (w *wrapper) fitWindow(n int) int {
+	if !w.isolating() {
+		w.window = 0
+		return n
+	}
+	if w.held() > 0 {
+		return 0
+	}
+	if w.windowUsed {
+		w.window = min(2*w.window, maxBatch)
+	}
+	w.windowUsed = true
+	items := 0
+	for i := range w.backlog[:n] {
+		if w.backlog[i].msg == nil {
+			if items++; items > w.window {
+				return i
+			}
+		}
+	}
+	return n
+}
