@@ -143,9 +143,6 @@ func (l *Leader) beginEpoch() {
 	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() {
 		l.phase = leaderBeginsEpoch
 		l.inheritMoves()
-		if l.endIfDigestNeeded(); l.phase == leaderEnded {
-			return
-		}
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})
 	}
 }

@@ -156,7 +156,7 @@ func (l *Leader) Tick(now int64) {
 			l.end("no quorum of followers connected within %d ms", now-l.began)
 		}
 	default:
-		l.endIfDigestNeeded()
+		l.endIfDigestNeeded(now)
 		if now > l.syncDeadline() {
 			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
 		}

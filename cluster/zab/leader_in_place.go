@@ -5,9 +5,13 @@ import "github.com/troupekeeper/troupe/messages"
 // A leader that has kept its clients applies the end of its log only once it is established. Until then it has no digest of its history,
 // and a learner that has restarted its pipeline waits for that digest before it acknowledges.
 
+// inPlaceWaitMs is how long a leader waits for learners that have kept their pipelines. A leader whose stage has panicked recovers quickly,
+// and may promise before them.
+const inPlaceWaitMs = 200
+
 // endIfDigestNeeded ends the term if it cannot be established without such a learner. The next term starts from disk.
-func (l *Leader) endIfDigestNeeded() {
-	if !l.treeBehind || l.phase != leaderBeginsEpoch && l.phase != leaderSynchronise {
+func (l *Leader) endIfDigestNeeded(now int64) {
+	if now-l.began < inPlaceWaitMs || !l.treeBehind || l.phase != leaderBeginsEpoch && l.phase != leaderSynchronise {
 		return
 	}
 	if !l.quorum(func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }) {
