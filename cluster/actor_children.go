@@ -62,7 +62,7 @@ func (a *peerActor) failed(child *actor.PID, reason any) {
 // childFailed ends the process if this server can't go on, or if too much has failed. Else the state decides what follows.
 func (a *peerActor) childFailed(ctx actor.Context, m childFailed) {
 	if a.permanent(actor.NewPID("", m.child)) {
-		a.m.rt.Fatal(fmt.Errorf("%s keeps failing, and this server cannot reach other members without it: %v", m.child, m.reason))
+		a.m.rt.Fatal(fmt.Errorf("%s keeps failing, and this server cannot work without it: %v", m.child, m.reason))
 		return
 	}
 	if _, ok := a.state.class(m.child); !ok {

@@ -59,6 +59,7 @@ type linkActor struct {
 	queued          int64  // messages since the last write, …
 	since           int64  // … of which the first came then, monotonic microseconds
 	busy            bool   // a message is being handled: in a farewell it is the one that the actor failed on
+	stopped         bool   // see Down.Stopped
 	broken          string // why it is down; an accepted link that was offered waits then for whom to tell
 	done            bool   // everybody was told
 

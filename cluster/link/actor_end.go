@@ -103,7 +103,7 @@ func (a *linkActor) end(ctx actor.Context) {
 		a.deadline.Stop()
 	}
 	if a.owner != nil {
-		ctx.Send(a.owner, Down{Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken})
+		ctx.Send(a.owner, Down{Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Stopped: a.stopped})
 	}
 	ctx.Stop(ctx.Self())
 }
@@ -121,6 +121,7 @@ func (a *linkActor) leave(ctx actor.Context) bool {
 			if a.busy {
 				reason = "the link actor failed; see this server's log for the cause"
 			}
+			a.stopped = true
 			a.shut(reason)
 			a.log.Info().Uint8("server", uint8(a.core.peer.From)).Msg("link down: " + reason)
 		}

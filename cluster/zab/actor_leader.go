@@ -35,6 +35,7 @@ type (
 		server  messages.ServerID
 		handler *actor.PID
 		reason  string
+		failed  bool // the handler or its link has panicked
 	}
 )
 
@@ -55,6 +56,7 @@ type leaderActor struct {
 	log        zerolog.Logger
 	transfer   TransferLeadership
 	draining   bool // this actor stops when its last handler is gone
+	stopping   bool // the handlers are stopped together with this actor
 	acks       serverSummaries
 	packedMsg  any // the message that packed holds
 	packed     []byte
@@ -147,6 +149,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case leaderLook:
 		a.look(ctx, now)
 	case *actor.Stopping, *actor.Restarting:
+		a.stopping = true
 		if a.timer != nil { // else it has failed at its very start
 			a.timer.Stop()
 		}
@@ -272,6 +275,9 @@ func (a *leaderActor) gone(ctx actor.Context, m learnerGone) {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.InfoLevel, "learner lost").Uint8("server", uint8(m.server)).
 			Msg("learner lost: " + m.reason)
 	}
+	if m.failed && !a.stopping {
+		a.renewEpoch(m.server)
+	}
 	delete(a.handlers, m.server)
 	a.core.LearnerGone(m.server)
 	ctx.Stop(m.handler)
@@ -282,7 +288,7 @@ func (a *leaderActor) gone(ctx actor.Context, m learnerGone) {
 func (a *leaderActor) handlerEnded(ctx actor.Context, who *actor.PID) {
 	for server, h := range a.handlers { // one of them at most: the order makes no difference
 		if h.Equal(who) {
-			a.gone(ctx, learnerGone{server: server, handler: who, reason: "its learner handler failed"})
+			a.gone(ctx, learnerGone{server: server, handler: who, reason: "its learner handler failed", failed: true})
 			return
 		}
 	}

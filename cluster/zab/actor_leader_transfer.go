@@ -5,7 +5,9 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // This file ends a leader's term gracefully, either to transfer leadership or to replace this server's state with a backup.
@@ -50,5 +52,28 @@ func (a *leaderActor) sendToPrep(ctx actor.Context, msg any) {
 	default:
 		ctx.Send(a.links.Writes, stage.ReleasePrep{})
 		a.transfer.Answer(errors.New(order.reason))
+	}
+}
+
+// A learner that rejoins its leader in the same epoch cannot know whether its unanswered writes are still on their way, and closes their
+// connections. After a panic of its handler or link, it would thus lose clients because of a failure on the leader. The leader therefore
+// transfers the leadership to itself. That disconnects no client, and the new epoch settles every write of the old one.
+
+// minRenewalIntervalMs keeps a panic that recurs whenever a learner rejoins from pausing the ensemble again and again.
+const minRenewalIntervalMs = 10_000
+
+// renewals outlives the terms of one process. Only the current leader actor uses it.
+type renewals struct{ notBefore int64 }
+
+// renewEpoch starts a new epoch for a learner whose handler or link has panicked, if that learner may have clients. It must be called
+// before the core forgets the learner.
+func (a *leaderActor) renewEpoch(server messages.ServerID) {
+	r, now := engine.Shared(a.env.Runtime, func() *renewals { return &renewals{} }), a.env.now()
+	if s := a.core.learners[server]; s == nil || s.phase != learnerUp || now < r.notBefore {
+		return
+	}
+	if a.core.TransferLeadership(a.env.Self.ID, now) == nil {
+		r.notBefore = now + minRenewalIntervalMs
+		a.log.Warn().Uint8("server", uint8(server)).Msg("starting a new epoch after a panic, so that the learner can keep its clients")
 	}
 }

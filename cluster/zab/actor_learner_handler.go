@@ -133,7 +133,7 @@ func forLink(msg any) any {
 func (a *learnerHandlerActor) linkEvent(ctx actor.Context, msg any) {
 	switch m := msg.(type) {
 	case link.Down:
-		a.end(ctx, m.Reason)
+		a.end(ctx, m.Reason, m.Stopped)
 	case *actor.Terminated:
 		a.childGone(ctx, m.Who)
 	}
@@ -306,7 +306,7 @@ func (a *learnerHandlerActor) dropLearner(ctx actor.Context, m *DropLearner) {
 func (a *learnerHandlerActor) drop(ctx actor.Context, reason string) {
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, reason).Msg("learner dropped: " + reason)
 	ctx.Send(a.link, link.Close{Reason: reason})
-	a.end(ctx, reason)
+	a.end(ctx, reason, false)
 }
 
 // drainPause is how long a learner has to read the leader's last messages and close the link. It is half of TransferLimit, because
@@ -320,9 +320,9 @@ func (a *learnerHandlerActor) drain() {
 }
 
 // end tells the leader, which stops this actor.
-func (a *learnerHandlerActor) end(ctx actor.Context, reason string) {
+func (a *learnerHandlerActor) end(ctx actor.Context, reason string, failed bool) {
 	if !a.over {
 		a.over = true
-		ctx.Send(a.leader, learnerGone{server: a.server, handler: ctx.Self(), reason: reason})
+		ctx.Send(a.leader, learnerGone{server: a.server, handler: ctx.Self(), reason: reason, failed: failed})
 	}
 }

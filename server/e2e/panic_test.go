@@ -96,6 +96,7 @@ type writer struct {
 	acknowledged []string // paths, each with itself as data
 	versions     int      // acknowledged changes of its counter
 	count        atomic.Int64
+	losses       atomic.Int64  // of its connection
 	pause        time.Duration // between two changes
 	last, gap    atomic.Int64  // when something was acknowledged, and the longest time without; nanoseconds
 }

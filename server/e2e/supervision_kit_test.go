@@ -42,13 +42,21 @@ func newArena(t *testing.T, report *panicReport) *arena {
 	a := &arena{t: t, stopped: make(chan struct{}), report: report, saboteurs: []*saboteur{{}, {}, {}, {}}}
 	a.Ensemble = servertest.Start(t, servertest.Options{
 		Panics: true,
-		Voters: 3, Observers: 1, Keys: servertest.Keys("snapCount=200", "znode.container.checkIntervalMs=100"),
+		Voters: 3, Observers: 1,
+		Keys:   servertest.Keys("snapCount=200", "znode.container.checkIntervalMs=100", "failover.holdClients=60000"),
 		Change: func(m *servertest.Member, o *server.Options) { o.Wrap = a.saboteurs[m.ID-1].wrapActor },
 	})
 	for i, m := range a.Members {
 		a.writers = append(a.writers, nil)
 		for j := range arenaWriters {
-			w := &writer{Client: m.Connect(), pause: sized(30*time.Millisecond, 5*time.Millisecond)}
+			w := &writer{pause: sized(30*time.Millisecond, 5*time.Millisecond)}
+			w.Client = m.Connect(func(o *client.Options) {
+				o.Hooks.State = func(s client.State) {
+					if s == client.StateDisconnected {
+						w.losses.Add(1)
+					}
+				}
+			})
 			name := fmt.Sprintf("/w%d%d", m.ID, j)
 			_, err1 := w.Create(servertest.Context(t), name, nil, client.Persistent)
 			_, err2 := w.Create(servertest.Context(t), name+"/w"+counterSuffix, nil, client.Persistent)
@@ -99,6 +107,7 @@ func (a *arena) forget() {
 		for _, w := range all {
 			w.last.Store(time.Now().UnixNano())
 			w.gap.Store(0)
+			w.losses.Store(0)
 		}
 	}
 }

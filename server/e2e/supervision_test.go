@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,7 +18,7 @@ type outcome uint8
 
 const (
 	piece     outcome = iota // the actor alone, nobody leaves its role
-	aLearner                 // the actor, and the learner that it was for has to come back
+	aLearner                 // the actor, and the learner that it was for rejoins, possibly in a new epoch
 	itself                   // the actor, without which this very learner has to come back
 	anew                     // the actor is restarted, nobody leaves its role
 	leaves                   // the server leaves its role, all others go on
@@ -174,6 +175,10 @@ func (a *arena) sabotage(c sabotage) {
 			wanted = wanted || i == victim || c.costs == aLearner
 		}
 		a.judge(c, what, i == victim, d)
+		// The leader limits how often it starts a new epoch for a learner, so a learner may lose connections with a write in flight.
+		if i != victim && c.costs != aLearner && slices.ContainsFunc(a.writers[i], func(w *writer) bool { return w.losses.Load() > 0 }) {
+			a.t.Errorf("%s on the %s: a client of server %d was disconnected", what, c.on, i+1)
+		}
 	}
 	if most, least := c.costs.leaving(len(a.Members)); len(left) > most || !wanted && least > 0 {
 		a.t.Errorf("%s on the %s: servers %v have left their roles", what, c.on, left)
@@ -184,9 +189,9 @@ func (a *arena) sabotage(c sabotage) {
 // leaving is how many servers leave their roles at most, and at least.
 func (o outcome) leaving(all int) (most, least int) {
 	switch o {
-	case itself, aLearner, leaves:
+	case itself, leaves:
 		return 1, 1
-	case newLeader:
+	case aLearner, newLeader:
 		return all, 1
 	}
 	return 0, 0
@@ -212,7 +217,7 @@ func (a *arena) judge(c sabotage, what string, victim bool, d counters) {
 	if !victim && d.panics+d.stops+d.restarts+d.rebuilds > 0 {
 		a.t.Errorf("%s on the %s: it has cost another server more than a link: %+v", what, c.on, d)
 	}
-	may := map[outcome]bool{leaves: victim, itself: victim, aLearner: !victim, newLeader: true}[c.costs]
+	may := map[outcome]bool{leaves: victim, itself: victim, aLearner: true, newLeader: true}[c.costs]
 	if d.looking > 0 && !may {
 		a.t.Errorf("%s on the %s: a server has left its role that should not (the one itself: %v): %+v", what, c.on, victim, d)
 	}
@@ -276,9 +281,9 @@ func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 	s := a.saboteurs[from]
 	s.arm("learnerhandler@/learner4-", anyMessage, 10_000)
 	servertest.Receive(t, "the panic of a handler", s.hit)
-	if err := a.Members[from].Server().MoveLeader(servertest.Context(t), messages.ServerID((from+1)%arenaObserver+1)); err != nil {
-		t.Error(err)
-	}
+	servertest.Await(t, "the transfer", func() error { // it is refused while the leader starts a new epoch after the first panic
+		return a.Members[from].Server().MoveLeader(servertest.Context(t), messages.ServerID((from+1)%arenaObserver+1))
+	})
 	s.arm("nobody", "", 0)
 	a.AwaitServing()
 	a.progress("writes after the transfer", 5)
