@@ -229,21 +229,6 @@ func (w *World) standStill() bool {
 	return true
 }
 
-var kinds = []string{
-	"request", "prep", "proposal", "sync", "commit", "final", "sessions", "snapshotter", "sweeper",
-	"bucket", "connection", "listener", "leader", "learner", "learnerhandler", "syncsender", "link", "peerlistener",
-	"election", "electionpeer", "peer",
-}
-
-func (w *World) armPanic() bool {
-	s := w.victim()
-	if s == nil || s.life.armed != nil {
-		return false
-	}
-	s.life.armed = &armedPanic{kind: kinds[w.rand.IntN(len(kinds))], left: 1 + w.rand.IntN(20)}
-	return true
-}
-
 var errDisk = errors.New("input/output error")
 
 func (w *World) failDisk() bool {

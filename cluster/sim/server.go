@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -80,7 +81,8 @@ type life struct {
 	cutting  bool  // its power is going to be cut amid its writes
 	stopping bool
 	armed    *armedPanic
-	cutSync  int // messages of a synchronisation until the power is cut; 0: it isn't
+	newest   map[string]*actor.PID // the actor of each kind that has started last
+	cutSync  int                   // messages of a synchronisation until the power is cut; 0: it isn't
 	change   loggedChange
 
 	outage       *outage // nil while it has a leader
@@ -134,7 +136,7 @@ func (s *server) start() {
 		}
 		s.id, s.configured = s.volume.id, s.volume.members
 	}
-	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}}
+	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}, newest: map[string]*actor.PID{}}
 	s.life, l.device = l, device{s: s, process: p}
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
 		s.kill("cannot start, its disk is full")
@@ -164,7 +166,7 @@ func (s *server) assemble(l *life) (err error) {
 	if err != nil {
 		return err
 	}
-	reg, err := auth.NewRegistry(auth.IP{}, digest)
+	reg, err := auth.NewRegistry(auth.IP{}, digest, actortest.Poison{})
 	if err != nil {
 		return err
 	}
@@ -234,6 +236,7 @@ type logWriter struct{ s *server }
 // Write implements io.Writer.
 func (l logWriter) Write(line []byte) (int, error) {
 	l.s.w.stats.logged(line)
+	l.s.checkContained(line)
 	l.s.w.trace.put(event{at: l.s.w.clock.us, where: l.s.name, msg: logLine(append([]byte(nil), line...))})
 	return len(line), nil
 }

@@ -37,6 +37,7 @@ func (a *recorder) Receive(ctx actor.Context) {
 	w, msg := a.s.w, ctx.Message()
 	if a.who == 0 {
 		a.who = hashOf(a.s.name, a.kind, ctx.Self().Id)
+		a.l.newest[a.kind] = ctx.Self()
 	}
 	w.trace.message(a.who, a.s.name, a.kind, ctx.Self().Id, msg)
 	defer func() {
@@ -48,6 +49,9 @@ func (a *recorder) Receive(ctx actor.Context) {
 		}
 	}()
 	a.maybePanic(msg)
+	if _, poked := msg.(poke); poked {
+		return
+	}
 	a.maybeCut(msg)
 	if w.bug != nil && w.bug(a, ctx) {
 		return
