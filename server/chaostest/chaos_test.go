@@ -43,15 +43,24 @@ func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
 func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
 
 func runChaos(t *testing.T, voters, observers int) {
+	runWithFaults(t, servertest.Options{Voters: voters, Observers: observers, Faults: true}, func(c *chaos) func(context.Context) {
+		kinds := c.ensemble.kinds(*onlyFlag)
+		return func(ctx context.Context) { c.storm(ctx, kinds) }
+	})
+}
+
+// runWithFaults runs the clients and checks their results. It calls prepare before the members start, and the function that prepare
+// returns to inject the faults.
+func runWithFaults(t *testing.T, o servertest.Options, prepare func(*chaos) func(context.Context)) {
 	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	snapshots := [...]string{"300", "2000", "100000"}[rng.IntN(3)] // few: a member that comes back gets a snapshot
-	keys := servertest.Keys("snapCount=" + snapshots)
-	e := newEnsemble(t, servertest.Options{Voters: voters, Observers: observers, Faults: true, Keys: keys})
+	o.Keys = servertest.Keys("snapCount=" + snapshots)
+	e := newEnsemble(t, o)
 	e.record = newRecord()
 	c := &chaos{ensemble: e, rng: rng, kinds: map[string]int{}}
-	kinds := e.kinds(*onlyFlag)
+	inject := prepare(c)
 	ctx := testContext(t, faultDuration()+10*servertest.Timeout)
 	e.StartAll()
 	c.furnish(ctx)
@@ -68,12 +77,12 @@ func runChaos(t *testing.T, voters, observers int) {
 			t.Logf("seed %d, snapCount %s, faults:\n%s", seed, snapshots, strings.Join(c.faults, "\n"))
 		}
 	}()
-	c.play(ctx, kinds)
+	c.play(ctx, inject)
 	e.must(c.judge(ctx))
 }
 
 // play injects faults while the clients work, and returns when the clients have stopped.
-func (c *chaos) play(ctx context.Context, kinds []injury) {
+func (c *chaos) play(ctx context.Context, inject func(context.Context)) {
 	working, stop := context.WithCancel(ctx)
 	var busy sync.WaitGroup
 	for _, w := range c.workers {
@@ -89,7 +98,7 @@ func (c *chaos) play(ctx context.Context, kinds []injury) {
 	}()
 	c.must(c.record.awaitCoverage(ctx))
 	c.over("warm-up")
-	c.storm(ctx, kinds)
+	inject(ctx)
 	c.over("faults")
 	settle(ctx)
 }

@@ -16,6 +16,9 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	if len(os.Args) > 2 && os.Args[1] == "serve" {
+		os.Exit(serveWithPanics(os.Args[2]))
+	}
 	servertest.Main(m)
 }
 

@@ -272,10 +272,11 @@ func (s *actorSample) supervision(nodes []ActorNode) []ActorTree {
 			if a.Member != 0 {
 				t.Name += fmt.Sprintf(" for server %d", a.Member)
 			}
-			if stage := s.stage(a.Kind); stage != nil {
-				if t.Name = "stage " + t.Name; stage.ordered {
-					t.OnFailure = rebuilds
-				}
+			if s.stage(a.Kind) != nil {
+				t.Name = "stage " + t.Name
+			}
+			if stage := s.stage(strings.Replace(a.Kind, userPrefix, wrapperPrefix, 1)); stage != nil && stage.ordered {
+				t.OnFailure = orderedStageFails
 			}
 			if t.Restarts, t.LastFailure = s.failures(&a); t.Count > 0 || t.Restarts > 0 || len(t.Children) > 0 {
 				trees = append(trees, t)

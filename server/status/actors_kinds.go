@@ -41,6 +41,8 @@ const (
 	exits     = "the process exits"
 	reelects  = "the member looks for a leader again"
 	failsCall = "it stops, and its task fails"
+
+	orderedStageFails = "the stage restarts if a request was the cause; otherwise the pipeline is rebuilt"
 )
 
 // actorKind describes a kind of actor to people.
