@@ -23,6 +23,15 @@ func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
 	return stopped
 }
 
+// Depose stops the custom stages that run only on a leader, because another server may have become the leader. Switch starts them again.
+func (p *Pipeline) Depose(ctx actor.Context, base stage.Env) {
+	for _, name := range customNames(base.Options.Stages) {
+		if pid := p.permanent[name]; pid != nil {
+			ctx.Send(pid, stage.Relink{Links: p.Links, Role: stage.RoleFollower, Epoch: base.Epoch})
+		}
+	}
+}
+
 // Switch starts the stages that base.Role needs and that are not running after Leave. It then sends the addresses of the new neighbors
 // to the stages that kept running. It relinks downstream stages first and the request processor last, so that all stages are ready
 // before new requests enter.

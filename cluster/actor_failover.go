@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/zab"
 )
 
@@ -48,8 +49,12 @@ func (s *transferJoining) loseLeader(ctx actor.Context, reason string) {
 
 // failOver ends the role but keeps its clients. It returns false, and leaves the role running, if that is not possible.
 func (r *role) failOver(ctx actor.Context, t *transfer, reason string) bool {
-	if t.expired || t.attempts >= maxAttempts || r.status.Excluded != nil || !t.hold(ctx, r.peerActor, r.m.now()) {
+	earliestContact := r.m.now() - r.env.Limits.SyncLimit
+	if t.expired || t.attempts >= maxAttempts || r.status.Excluded != nil || !t.hold(ctx, r.peerActor, earliestContact) {
 		return false
+	}
+	if t.base.Role == stage.RoleLeader {
+		t.pipeline.Depose(ctx, t.base)
 	}
 	delay := r.withdrawRole(ctx, reason)
 	if t.attempts++; t.attempts > 1 {
@@ -61,15 +66,17 @@ func (r *role) failOver(ctx actor.Context, t *transfer, reason string) bool {
 	return true
 }
 
-// hold suspends the clients, unless the leader or learner actor has done so, and gives up the planned successor. It reports whether
-// clients are waiting.
+// hold suspends the clients, unless the leader or learner actor has done so, and gives up the planned successor. It returns false
+// if failovers are disabled. A server that has no clients continues too, because the next leader may need a learner that joins in place.
 func (t *transfer) hold(ctx actor.Context, a *peerActor, lastContactMs int64) bool {
+	if a.m.HoldClients <= 0 {
+		return false
+	}
 	if !t.holding {
 		// The view may belong to an earlier generation than the current role, which may still serve.
-		if !a.gate.suspend(t.pipeline.Generation, lastContactMs) {
-			return false
+		if a.gate.suspend(t.pipeline.Generation, lastContactMs) {
+			a.log.Info().Stringer("at_most", a.m.HoldClients).Msg("clients stay connected while this server looks for a new leader")
 		}
-		a.log.Info().Stringer("at_most", a.m.HoldClients).Msg("clients stay connected while this server looks for a new leader")
 		a.after(ctx, a.m.HoldClients, holdExpired{t})
 	}
 	t.holding, t.to = true, 0

@@ -69,12 +69,17 @@ func (a *peerActor) recoverMembers(t *tree.Tree) {
 	if n, ok := t.LookupString(messages.ConfigPath); ok {
 		text = string(n.Data())
 	}
-	if !a.members.Recovered(text) {
-		return
+	if a.members.Recovered(text) {
+		a.membersUnsent = true
+		a.log.Info().Msg("discarding a proposed reconfiguration that is not in this server's history")
+		a.updateFiles(MembershipFiles.Withdraw)
 	}
-	a.membersUnsent = true
-	a.log.Info().Msg("discarding a proposed reconfiguration that is not in this server's history")
-	a.updateFiles(MembershipFiles.Withdraw)
+	if a.members.countHeard() {
+		a.membersUnsent = true
+		if err := a.keep(); err != nil {
+			a.log.Error().Err(err).Msg("failed to persist the membership")
+		}
+	}
 }
 
 // tellMembers tells the election whose votes count, and lets the ports follow. False: nothing can be decided with these members.

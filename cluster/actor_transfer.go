@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -138,7 +139,8 @@ func (s *transferDraining) drained(ctx actor.Context, m stage.Tail) {
 		s.leave(ctx, m.Err.Error(), false)
 	case s.to != 0 && (last != s.zxid || len(m.Items) > 0):
 		s.leave(ctx, fmt.Sprintf("the tree is at zxid %v, but leadership was transferred at %v", s.base.Tree.LastZxid(), s.zxid), true)
-	case s.to == 0 && s.members.Proposed().Version != 0: // only a recovery from disk checks that the log has it
+	case s.to == 0 && (s.members.Proposed().Version != 0 || slices.ContainsFunc(m.Items, isReconfig)):
+		// The stored membership and the log may disagree, and only a recovery from disk reconciles them.
 		s.leave(ctx, "a reconfiguration was in progress", true)
 	default:
 		s.zxid, s.tail = last, m.Items
@@ -147,6 +149,8 @@ func (s *transferDraining) drained(ctx actor.Context, m stage.Tail) {
 		next.electSuccessor(ctx)
 	}
 }
+
+func isReconfig(p messages.Proposal) bool { return p.Header.Op == messages.OpReconfig }
 
 // receive handles the messages that are common to the states without a role.
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {

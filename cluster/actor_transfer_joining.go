@@ -150,6 +150,9 @@ func (s *transferJoining) serve(ctx actor.Context) {
 func (s *serving) keepClients(ctx actor.Context, was stage.Role, hasClients bool) {
 	var msg any = stage.Relink{Links: s.pipeline.Links, Role: s.base.Role, Epoch: s.base.Epoch}
 	disconnects := !hasClients || s.m.LeaderRefuses && (s.base.Role == stage.RoleLeader || was == stage.RoleLeader)
+	if disconnects && hasClients && s.base.Role == stage.RoleLeader {
+		s.log.Warn().Msg("disconnecting the clients, because this server is now the leader (leaderServes=no)")
+	}
 	if disconnects {
 		msg = connection.Hold{Reason: "the leader has changed"}
 	}

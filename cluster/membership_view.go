@@ -121,6 +121,15 @@ func (r *MembershipView) Recovered(members string) (forgotten bool) {
 	return true
 }
 
+// countHeard makes a membership that was heard of count if the log has received it since, as Hear would have done.
+func (r *MembershipView) countHeard() (counts bool) {
+	if r.heard.Version == 0 || r.heard.String() != r.logged {
+		return false
+	}
+	r.kept.Proposed, r.heard = r.heard, messages.Membership{}
+	return true
+}
+
 // Rules are the quorums that count, the current membership's first.
 func (r *MembershipView) Rules() ([]quorum.Rule, error) {
 	var rules []quorum.Rule

@@ -202,3 +202,17 @@ func TestObserverThatSeeksVote(t *testing.T) {
 		}
 	}
 }
+
+// A server may hear of a change, receive it with a leader's history, and lose that leader before it has stored the membership.
+func TestChangeThatWasHeardCountsOnceItIsLogged(t *testing.T) {
+	current, next := membership(t, 5, oneToThree), membership(t, 9, twoToFour)
+	for logged, want := range map[string]int{current.String(): 1, next.String(): 2} {
+		r, _ := NewMembershipView(3, current, persistence.Memberships{}, false)
+		r.Hear(next)
+		r.Recovered(logged)
+		r.countHeard()
+		if rules, err := r.Rules(); err != nil || len(rules) != want {
+			t.Errorf("with the log at %q, %d quorums count, want %d (%v)", logged, len(rules), want, err)
+		}
+	}
+}

@@ -26,7 +26,9 @@ const maxFailovers = 3
 // catchUp passes the transactions that this server has missed, and returns the connections that it has abandoned.
 func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) bool) []failover.AbandonedConn {
 	c.begin(len(m.Items))
-	c.abandoned, c.newlyAbandoned = map[messages.ConnID]bool{}, nil
+	if c.newlyAbandoned = nil; c.abandoned == nil { // otherwise the last leader failed before the resubmission
+		c.abandoned = map[messages.ConnID]bool{}
+	}
 	for _, conn := range m.Detached {
 		c.abandoned[conn] = true
 	}

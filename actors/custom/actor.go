@@ -121,6 +121,9 @@ func (a *wrapperActor) applyRole(ctx actor.Context) {
 		a.runner.end(true)
 		a.runner, a.unexplained = nil, nil
 		a.instance++
+		if len(a.own.waiting) > 0 {
+			a.endSession(ctx) // the next leader must not execute what the stage has submitted
+		}
 		a.pass(ctx)
 	case !on:
 		a.core.state = stateOff

@@ -159,7 +159,7 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 		a.logDetached(m.Conns)
 	case stage.Relink:
 		a.env.Relink(m)
-		if touches := a.core.lostTouches(); touches != nil {
+		if touches := a.core.touches(); len(touches.Sessions) > 0 && m.Role != stage.RoleLeader {
 			ctx.Send(a.env.Leader, touches)
 		}
 		a.core.Resubmit()

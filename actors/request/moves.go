@@ -57,7 +57,6 @@ func (p *Processor) catchUp(m stage.CatchUp) (detached []failover.AbandonedConn)
 	for _, c := range detached {
 		p.detach(c)
 	}
-	p.repeatTouches = m.SameLeader
 	p.out = p.out.To(messages.SlotCommit, next)
 	return detached
 }
@@ -67,12 +66,14 @@ func (p *Processor) detach(c failover.AbandonedConn) {
 	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: c.Conn, Reason: "cannot continue under the new leader: " + c.Reason})
 }
 
-// lostTouches returns a report of all attached sessions if this server has rejoined the same leader, and otherwise nil. Reports may have
-// been lost with the old link, and a client's lease relies on the leader having them before it answers the next sync.
-func (p *Processor) lostTouches() *messages.Touches {
-	if !p.repeatTouches || len(p.bound) == 0 {
-		return nil
-	}
-	p.repeatTouches = false
+// touches returns a report of all attached sessions. A client's lease relies on the leader having its activity before it answers the next
+// sync, and the reports since the last contact with a leader were lost.
+func (p *Processor) touches() *messages.Touches {
 	return &messages.Touches{Sessions: slices.Sorted(maps.Keys(p.bound))}
+}
+
+// displace detaches a connection that is being closed. It may stay open while its client reads, and later moves no longer reach it.
+func (p *Processor) displace(session messages.SessionID, conn messages.ConnID) {
+	delete(p.bound, session)
+	p.moved[conn] = movedSession{id: session, certain: true}
 }

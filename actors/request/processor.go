@@ -46,9 +46,8 @@ type Processor struct {
 	passed       int64  // requests ever sent to the commit processor
 	last         [2]int // sizes of the last batches of requests and writes, for the capacity of the next ones
 
-	closing       map[messages.SessionID]messages.ConnID // connections that have requested the end of their session
-	moved         map[messages.ConnID]movedSession       // see moves.go
-	repeatTouches bool
+	closing map[messages.SessionID]messages.ConnID // connections that have requested the end of their session
+	moved   map[messages.ConnID]movedSession       // see moves.go
 }
 
 // prepState says whether writes go to prep.
@@ -201,7 +200,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 	// The connection that has the session on this server loses it, even if the password turns out to be wrong.
 	if old, ok := p.bound[m.Session]; ok && old != m.Conn {
 		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: old, Reason: "the session was reattached by another connection"})
-		delete(p.bound, m.Session)
+		p.displace(m.Session, old)
 	}
 	if s := p.locals.find(m.Session); s != nil {
 		p.reattachLocal(m, s)

@@ -166,7 +166,7 @@ func (t *throttle) closeLate(w *waitingRequests) {
 	conn, session := w.conn, w.items[0].Session
 	t.drop(conn, errStale)
 	if t.p.bound[session] == conn {
-		delete(t.p.bound, session)
+		t.p.displace(session, conn)
 	}
 	t.p.out = t.p.out.To(messages.SlotConn, &messages.CloseConn{
 		Conn: conn, Reason: "a request was dropped: " + errStale.Error(),

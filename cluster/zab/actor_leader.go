@@ -307,6 +307,9 @@ func (a *leaderActor) revalidated(ctx actor.Context, m *messages.Revalidated) {
 		a.core.sessionMoved(m.Session, m.Server)
 		a.flush(ctx)
 	}
+	if !a.core.Active() {
+		return // the move was not replicated, so the question goes to the next leader
+	}
 	if m.Server == 0 {
 		ctx.Send(a.links.Request, m)
 		return

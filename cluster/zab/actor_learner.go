@@ -72,14 +72,15 @@ type learnerActor struct {
 	proposed  messages.Membership // the change in the leader's history
 	newLeader *messages.NewLeader // waits until the peer has kept the members that go with it
 
-	began, heard int64 // monotonic milliseconds
-	syncBegan    int64 // … when the leader's epoch was known
-	pongMoved    int64 // when the leader last showed that it hears this server
-	heardBeat    uint64
-	timer        engine.Timer
-	over         bool
-	diskFull     bool
-	age          dataAge
+	began, heard  int64 // monotonic milliseconds
+	syncBegan     int64 // … when the leader's epoch was known
+	pongMoved     int64 // when the leader last showed that it hears this server
+	heardBeat     uint64
+	timer         engine.Timer
+	over          bool
+	diskFull      bool
+	age           dataAge
+	lagUnreported bool // see checkAge
 
 	syncedInMemory bool // it has acknowledged a history that is not on its disk
 
@@ -278,11 +279,33 @@ func (a *learnerActor) look(ctx actor.Context) {
 		a.end(ctx, "disk space may be available again; resynchronizing with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
 		a.loseLeader(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
-	case a.links != nil && a.age.check(&a.env.Limits, a.links.LastZxid(), now):
-		a.env.setOutdated(a.generation, a.age.lagging)
-		ctx.Send(a.peer, &LearnerLags{Generation: a.generation, Lagging: a.age.lagging})
+	case a.links != nil:
+		a.checkAge(ctx, now)
 	}
 }
+
+// checkAge reports when the data becomes too old to serve, or is recent enough again. If the leader hangs, the data may become too old
+// just before syncLimit ends the role. The clients are therefore only suspended while the leader is silent.
+func (a *learnerActor) checkAge(ctx actor.Context, now int64) {
+	changed, silent := a.age.check(&a.env.Limits, a.links.LastZxid(), now), now-a.heard > a.env.Limits.Tick
+	report := func(lagging bool) {
+		a.env.setOutdated(a.generation, lagging)
+		ctx.Send(a.peer, &LearnerLags{Generation: a.generation, Lagging: lagging})
+	}
+	if a.lagUnreported && (changed || !silent) {
+		a.lagUnreported = false
+		report(true)
+	}
+	if changed && a.age.lagging && silent {
+		a.lagUnreported = true
+		a.env.suspend(a.generation, a.lastContact())
+	} else if changed {
+		report(a.age.lagging)
+	}
+}
+
+// lastContact returns when this server and the leader last heard each other.
+func (a *learnerActor) lastContact() int64 { return max(min(a.heard, a.pongMoved), a.began) }
 
 func (a *learnerActor) stop() {
 	if a.timer != nil { // else it has failed at its very start
@@ -318,7 +341,7 @@ func (a *learnerActor) endRole(ctx actor.Context, m *RoleEnded) {
 	if a.link != nil {
 		ctx.Send(a.link, link.Close{Reason: m.Reason})
 	}
-	a.env.suspend(a.generation, max(min(a.heard, a.pongMoved), a.began))
+	a.env.suspend(a.generation, a.lastContact())
 	m.Generation = a.generation
 	m.Stalled = a.links != nil && a.env.now()-a.pongMoved > max(a.env.Limits.SyncLimit/2, a.env.Limits.Tick)
 	ctx.Send(a.peer, m)

@@ -14,7 +14,7 @@ import (
 )
 
 // TestInPlaceWaitsForTheLeader: a server whose clients stay connected while leadership moves writes down at once what its new
-// leader has beyond its own history, and shows it to nobody before that leader is established: another leader may come first,
+// leader has beyond its own history, and shows it to no client before that leader is established: another leader may come first,
 // and cut it off. The peer then receives it for the tree.
 func TestInPlaceWaitsForTheLeader(t *testing.T) {
 	system := actor.NewActorSystem()
@@ -82,7 +82,7 @@ func TestInPlaceNotAcrossARollCall(t *testing.T) {
 	}
 }
 
-// noStatus is for a test of a role that nobody watches.
+// noStatus is for a test of a role whose status is not read.
 type noStatus struct{}
 
 func (noStatus) PutPhase(Phase)         {}

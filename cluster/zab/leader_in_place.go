@@ -16,7 +16,7 @@ func (l *Leader) endIfDigestNeeded(now int64) {
 	}
 	if !l.quorum(func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }) {
 		l.needsRestart = true
-		l.end("a server that is needed for a quorum has restarted or runs an earlier release, so clients must reconnect")
+		l.end("a server that is needed for a quorum has reloaded its data or runs an earlier release, so clients must reconnect")
 	}
 }
 

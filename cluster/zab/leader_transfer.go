@@ -44,7 +44,7 @@ func (l *Leader) TransferOver() {
 // CheckContinuity returns an error if a pipeline cannot keep running when the epoch changes from the first argument to the second. A roll
 // call and a recovery skip many epochs, and may discard history.
 func CheckContinuity(was, is uint32) error {
-	if is < was+rollCallGap {
+	if is < was+rollCallGap/2 { // a roll call counts from the last transaction, which may be several epochs old
 		return nil
 	}
 	return fmt.Errorf("the ensemble has skipped from epoch %d to %d: %w", was, is, errNotInPlace)
