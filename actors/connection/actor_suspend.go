@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -51,7 +52,10 @@ func (a *connActor) awaitLeader(ctx actor.Context) {
 	s, timeout := a.suspended, max(a.core.timeout, a.core.opts.MinTimeout)
 	wait := s.Remaining(time.Duration(timeout) * time.Millisecond)
 	if wait <= 0 {
-		a.core.close("no new leader was established in time", true)
+		const reason = "no new leader within failover.holdClients or half of the session timeout"
+		log := a.rt.Log.With().Str("component", "connection").Logger()
+		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, reason).Stringer("session", a.core.session).Msg("disconnecting the client: " + reason)
+		a.core.close(reason, true)
 		return
 	}
 	self, root := ctx.Self(), a.rt.System.Root

@@ -125,6 +125,9 @@ func (e *Election) credible(vote messages.Vote) bool {
 	if n == nil || n.State != messages.Looking || n.Round != e.round {
 		return true
 	}
+	if theirs := n.Vote; theirs.Leader != 0 && !e.mayLead(theirs.Leader) && theirs.Epoch == vote.Epoch && theirs.Zxid == vote.Zxid {
+		return true // the candidate prefers a server that this one does not list; a new round would only interrupt their election
+	}
 	// Votes only improve within a round, so what the candidate says now is no worse than what it began with.
 	return !e.better(vote, n.Vote)
 }

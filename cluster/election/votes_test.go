@@ -193,3 +193,12 @@ func TestNothingIsDecidedWithoutAMembership(t *testing.T) {
 	wantNobody(t, e.Notified(withMembers(notification(2, messages.Leading, 7, 2, 4, 0), 10, listOf(1, 2, 3)), 1001))
 	wantNobody(t, e.Notified(withMembers(notification(3, messages.Following, 7, 2, 4, 0), 10, listOf(1, 2, 3)), 1002))
 }
+
+// While the server.N lines are being edited, server 3 may vote for a server that server 1 does not list.
+func TestVoteForAnUnlistedServerStartsNoNewRound(t *testing.T) {
+	e := linked(majorityOf(1, 2, 3))
+	e.Start(messages.Vote{}, 0)
+	e.Notified(notification(3, messages.Looking, 1, 3, 0, 0), 1)
+	e.Notified(notification(3, messages.Looking, 1, 4, 0, 0), 2)
+	wantCandidate(t, e, 3, 1)
+}

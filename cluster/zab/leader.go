@@ -53,10 +53,11 @@ type Leader struct {
 	digests  leaderDigests
 	features leaderFeatures
 
-	moves        *moveList // nil: the leader replicates no session moves
-	treeBehind   bool      // see leader_in_place.go
-	needsRestart bool
-	quorumHeard  int64 // see lastQuorumContact
+	moves         *moveList // nil: the leader replicates no session moves
+	treeBehind    bool      // see leader_in_place.go
+	needsRestart  bool
+	movesDeadline int64 // see awaitsMoves
+	quorumHeard   int64 // see lastQuorumContact
 
 	confirmations []confirmation // oldest first
 

@@ -140,7 +140,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 // promises.
 func (l *Leader) beginEpoch() {
 	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
-	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() {
+	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() && !l.awaitsMoves() {
 		l.phase = leaderBeginsEpoch
 		l.inheritMoves()
 		l.send(ToPeer, 0, &SaveEpoch{File: persistence.CurrentEpochFile, Epoch: l.epoch})

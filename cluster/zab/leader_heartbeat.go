@@ -164,6 +164,9 @@ func (l *Leader) Tick(now int64) {
 	elapsed := now - l.ticked
 	l.ticked = now
 	l.quorumHeard = l.lastQuorumContact()
+	if l.phase == leaderAsks && l.movesDeadline != 0 {
+		l.beginEpoch()
+	}
 	l.checkLearners(now)
 	l.checkProgress(elapsed, now)
 	l.finishTransfer()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -27,6 +28,8 @@ const (
 	keptMoves = 1 << 15
 	// reportedMoves limits a learner's report. The new leader has the longest log, so it rarely lacks any.
 	reportedMoves = 256
+	// movesWaitMs limits awaitsMoves.
+	movesWaitMs = 150
 )
 
 // moveList has all moves after floor and up to last. Its items are shared with messages, so they are never modified.
@@ -99,6 +102,36 @@ func (l *Leader) movesReported(server messages.ServerID, m *messages.SessionMove
 	}
 }
 
+// keptMoves reports whether a server has promised to follow this leader with a list that counts.
+func (l *Leader) keptMoves(id messages.ServerID) bool {
+	if id == l.self {
+		return keptSince(l.moves.last, l.current)
+	}
+	s := l.learners[id]
+	return s != nil && s.phase >= learnerPromised && s.keptMoves && !s.observer && !s.isNew
+}
+
+func (l *Leader) quorumKeptMoves() bool {
+	return !slices.ContainsFunc(l.rules, func(rule quorum.Rule) bool { return !rule.Quorum(l.keptMoves) })
+}
+
+// awaitsMoves reports whether the epoch waits for further promises although it has a quorum. A server that has just restarted may have
+// promised before one that has kept its list.
+func (l *Leader) awaitsMoves() bool {
+	if l.moves == nil || l.quorumKeptMoves() {
+		return false
+	}
+	voters := l.rules[0].Voters()
+	missing := func(id messages.ServerID) bool {
+		s := l.learners[id]
+		return id != l.self && (s == nil || s.phase < learnerPromised)
+	}
+	if l.movesDeadline == 0 {
+		l.movesDeadline = l.ticked + movesWaitMs
+	}
+	return l.ticked < l.movesDeadline && slices.ContainsFunc(voters, l.keptMoves) && slices.ContainsFunc(voters, missing)
+}
+
 // inheritMoves starts the list of the new epoch. A quorum has promised to follow it, so no earlier leader can answer another move.
 func (l *Leader) inheritMoves() {
 	if l.moves == nil {
@@ -106,10 +139,9 @@ func (l *Leader) inheritMoves() {
 	}
 	start := messages.MakeZxid(l.epoch, 0)
 	after := start
-	kept := func(s *learnerState) bool { return s.phase >= learnerPromised && s.keptMoves }
-	if keptSince(l.moves.last, l.current) && l.quorum(kept) {
+	if l.quorumKeptMoves() {
 		l.each(func(s *learnerState) {
-			if kept(s) {
+			if l.keptMoves(s.id) {
 				l.mergeMoves(s.moves)
 			}
 		})
