@@ -18,10 +18,10 @@ import (
 type prepActor struct {
 	env         *stage.Env
 	core        *Processor
-	warned      map[string]int64     // when each exceeded soft quota was last logged, in Unix milliseconds
-	held        bool                 // leadership is being transferred, so requests are postponed
-	postponed   []*messages.Requests // requests waiting for the transfer to end or for more proposals to be applied
-	rejection   error                // why the last reconfiguration was rejected
+	warned      map[string]int64 // when each exceeded soft quota was last logged, in Unix milliseconds
+	held        bool             // leadership is being transferred, so requests are postponed
+	postponed   []any            // requests waiting for the transfer to end or for more proposals to be applied, and the changes of owner after them
+	rejection   error            // why the last reconfiguration was rejected
 	readmission readmission
 	accepted    *acceptedTxns // nil without custom stages at BeforeProposal
 }
@@ -95,7 +95,7 @@ func (a *prepActor) handle(ctx actor.Context, msg any) {
 	case *messages.DiskSpace:
 		a.diskSpace(m)
 	case *messages.SessionOwnership:
-		a.core.owners.move(m)
+		a.moveSession(m)
 	case *messages.Followers:
 		a.core.Followers(m)
 		a.readmit()
@@ -166,9 +166,24 @@ func (a *prepActor) release() {
 	}
 	postponed := a.postponed
 	a.postponed = nil
-	for _, m := range postponed {
-		a.requests(m)
+	for _, msg := range postponed {
+		switch m := msg.(type) {
+		case *messages.Requests:
+			a.requests(m)
+		case *messages.SessionOwnership:
+			a.moveSession(m)
+		}
 	}
+}
+
+// moveSession changes a session's owner after the postponed requests. If a session returns to a member, an old write from that member must
+// still be rejected.
+func (a *prepActor) moveSession(m *messages.SessionOwnership) {
+	if len(a.postponed) > 0 {
+		a.postponed = append(a.postponed, m)
+		return
+	}
+	a.core.owners.move(m)
 }
 
 func (a *prepActor) validate(items []messages.Request) (taken int) {

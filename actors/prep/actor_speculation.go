@@ -93,11 +93,7 @@ func (a *speculatingActor) requeuePostponed() {
 	if len(a.postponed) == 0 || a.postpones() {
 		return
 	}
-	first := make([]any, len(a.postponed), len(a.postponed)+len(a.waiting))
-	for i, m := range a.postponed {
-		first[i] = m
-	}
-	a.waiting, a.postponed = append(first, a.waiting...), nil
+	a.waiting, a.postponed = append(a.postponed, a.waiting...), nil
 }
 
 // begin validates a batch speculatively, together with the batches that directly follow it.

@@ -87,3 +87,37 @@ func TestReconnectWhileWritesAreStuck(t *testing.T) {
 		t.Errorf("session %v continues as %v, and the writer's connection is %+v", session, reader.session, writer.visit)
 	}
 }
+
+// A session leaves a member and returns to it while a transfer has paused the leader's prep stage. The transfer fails, and the write from
+// the first connection must not be executed after the one from the second.
+func TestReconnectTwiceDuringAFailedTransfer(t *testing.T) {
+	e := newTrio(t, false)
+	c, other := e.connect(e.follower), e.connect(e.leader)
+	e.net.Stall(e.follower.name, e.leader.name)
+	e.create(c, 1)
+	e.pass(time.Millisecond)
+	e.reconnect(c, e.leader)
+	e.create(c, 1)
+	e.must("the second write is answered", func() bool { return len(c.visit.asked) == 0 })
+	c.leave()
+	c.connect(e.follower)
+	e.net.Stall(e.other.name, e.leader.name)
+	e.net.Stall(e.leader.name, e.follower.name)
+	e.create(other, 1) // the transfer waits for this write
+	e.pass(time.Millisecond)
+	e.leader.transferLeadership(e.other.id)
+	e.pass(time.Millisecond)
+	e.net.Heal(e.follower.name, e.leader.name)
+	e.pass(time.Millisecond)
+	for _, conn := range e.net.Conns() {
+		if conn.From == e.other.name {
+			conn.Cut() // the leader cancels the transfer
+		}
+	}
+	e.pass(time.Millisecond)
+	e.net.HealAll()
+	e.must("the client is back", func() bool { return c.visit.usable() })
+	if node := e.history.at("/n1", never); node.exists {
+		t.Errorf("the first write was executed: %+v", node)
+	}
+}
