@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // After a change of leader, a waiting write is in one of three states. The new leader's history shows which:
@@ -29,6 +30,7 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	if c.newlyAbandoned = nil; c.abandoned == nil { // otherwise the last leader failed before the resubmission
 		c.abandoned = map[messages.ConnID]bool{}
 	}
+	c.sameLeader = m.SameLeader
 	for _, conn := range m.Detached {
 		c.abandoned[conn] = true
 	}
@@ -174,5 +176,12 @@ func (c *Processor) resubmitAfterCatchUp() []messages.Request {
 	c.begin(0)
 	c.failAbandoned()
 	c.abandoned = nil
-	return c.Resubmit(func(messages.ConnID) bool { return true })
+	items := c.Resubmit(func(messages.ConnID) bool { return true })
+	for i, r := range items {
+		// The same leader may still commit the upgrade of a local session. A sync waits for that, and otherwise the session stays local.
+		if c.sameLeader && r.Op == messages.OpCreateSession && r.Conn == 0 {
+			items[i] = messages.Request{Session: r.Session, Ticket: r.Ticket, Op: messages.OpSync, Local: true, Body: jute.AppendString(nil, "/")}
+		}
+	}
+	return items
 }

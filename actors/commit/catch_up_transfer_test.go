@@ -36,3 +36,15 @@ func TestFailoverAbandonsPendingReconnects(t *testing.T) {
 		}
 	}
 }
+
+// A repeated upgrade could reopen a session that the same leader has opened and closed meanwhile.
+func TestUpgradeIsNotRepeatedToTheSameLeader(t *testing.T) {
+	for same, want := range map[bool]messages.OpCode{false: messages.OpCreateSession, true: messages.OpSync} {
+		c := New(messages.MakeZxid(1, 5))
+		c.Submit([]messages.Request{{Session: 7, Ticket: 1, Op: messages.OpCreateSession}})
+		c.catchUp(&failover.CatchUp{CatchUp: stage.CatchUp{SameLeader: same}}, func(messages.ConnID) bool { return true })
+		if got := c.resubmitAfterCatchUp(); len(got) != 1 || got[0].Op != want || got[0].Ticket != 1 {
+			t.Errorf("with SameLeader = %v, the leader receives %+v, want %v", same, got, want)
+		}
+	}
+}

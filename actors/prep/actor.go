@@ -20,7 +20,7 @@ type prepActor struct {
 	core        *Processor
 	warned      map[string]int64 // when each exceeded soft quota was last logged, in Unix milliseconds
 	held        bool             // leadership is being transferred, so requests are postponed
-	postponed   []any            // requests waiting for the transfer to end or for more proposals to be applied, and the changes of owner after them
+	postponed   []any            // requests waiting for the transfer to end or for more proposals to be applied, and later changes of owner
 	rejection   error            // why the last reconfiguration was rejected
 	readmission readmission
 	accepted    *acceptedTxns // nil without custom stages at BeforeProposal

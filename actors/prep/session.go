@@ -8,9 +8,6 @@ import (
 )
 
 func (p *Processor) createSession(r *messages.Request, timeout int32, password []byte) (messages.TxnBody, messages.ErrCode) {
-	if p.pending.checkSession(r.Session) == messages.ErrOK { // a member has repeated the request after its link broke
-		return nil, messages.ErrSessionMoved
-	}
 	p.pending.setSession(r.Session, sessionState{zxid: p.zxid})
 	return &messages.CreateSessionTxn{Timeout: timeout, Password: password}, messages.ErrOK
 }
