@@ -13,6 +13,9 @@ const (
 	disconnectsInTime = "F2"
 )
 
+// readOnlyDelay is how long a member searches for a leader before it enters read-only mode.
+const readOnlyDelay = 2 * time.Second
+
 func (c *client) sessionTimeout() time.Duration { return time.Duration(c.timeout) * time.Millisecond }
 
 func (f *failover) since(us int64) time.Duration {
@@ -101,6 +104,8 @@ func (f *failover) exception(v *visit) string {
 		return "a member of the new quorum had restarted"
 	case f.lagged[v.s] && waited >= f.plan.syncTime()-f.plan.tick:
 		return "the member lagged by syncLimit"
+	case f.plan.readOnly && waited >= readOnlyDelay:
+		return "the member entered read-only mode"
 	case f.copied[v.s]:
 		return "the member received a snapshot"
 	case f.rejoined[v.s] && len(v.asked) > 0:
@@ -123,7 +128,8 @@ func (f *failover) lostRejection(v *visit) bool {
 		}
 		rejected = rejected || q.op.IsWrite() && !committed
 	}
-	return false
+	session := f.history.sessions[v.session] // the upgrade of a local session is a write too
+	return rejected && f.plan.localUpgrading && session != nil && session.opened > v.last
 }
 
 // mayBeReplacedBy reports whether another connection has an unanswered connect request for the same session, which may arrive late.
