@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -41,6 +42,10 @@ func NewStage(env *stage.Env) actor.Actor {
 	a.core.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
 	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
 	a.core.panicked = func(r *messages.Request, reason any) { env.RequestPanicked(stage.NameFinal, r, reason) }
+	a.core.outcomeLost = func(r *messages.Request) {
+		const text = "closing connections after a change of leader: the error of a rejected write was lost"
+		engine.Limited(env.Runtime).On(&env.Log, zerolog.InfoLevel, text).Stringer("session", r.Session).Msg(text)
+	}
 	a.core.wantsReasons = env.Conns.WantsReasons
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}

@@ -29,3 +29,9 @@ func (f *Processor) reconstruct(r *messages.Request) (outcome *messages.Completi
 	}
 	return unknown
 }
+
+func (f *Processor) reportLostOutcome(d *messages.Delivery) {
+	if d.Refusal.Err == messages.ErrSessionMoved && f.outcomeLost != nil {
+		f.outcomeLost(&d.Request)
+	}
+}

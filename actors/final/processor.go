@@ -33,6 +33,8 @@ type Processor struct {
 
 	panicked func(r *messages.Request, reason any) // called for a contained panic (contain.go); if nil, no panic is recovered
 
+	outcomeLost func(r *messages.Request) // called for a connection that is closed for that reason (lost_outcome.go); may be nil
+
 	keeper   *stage.Keeper  // the same value as options.Keeper
 	options  *stage.Options // read only for Keeper's extensions; nil if the processor does not serve them
 	awaiting []*connState   // connections whose first held request waits for a sorted order
@@ -117,6 +119,7 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 		case d.Refusal != nil:
 			if d.Refusal.Err == failover.ErrOutcomeLost {
 				d.Refusal = f.reconstruct(&d.Request)
+				f.reportLostOutcome(d)
 			}
 			if c := f.conns[d.Request.Conn]; c == nil || !f.holdBack(c, d) {
 				f.completeWithoutTxn(&d.Request, d.Refusal)
