@@ -14,7 +14,8 @@ func (l *Leader) endIfDigestNeeded(now int64) {
 	if now-l.began < inPlaceWaitMs || !l.treeBehind || l.phase != leaderBeginsEpoch && l.phase != leaderSynchronise {
 		return
 	}
-	if !l.quorum(func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }) {
+	inPlace := func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }
+	if l.quorum(func(*learnerState) bool { return true }) && !l.quorum(inPlace) { // without any quorum, a restart would not help
 		l.needsRestart = true
 		l.end("a server that is needed for a quorum has reloaded its data or runs an earlier release, so clients must reconnect")
 	}
