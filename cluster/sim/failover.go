@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -32,6 +33,8 @@ type round struct {
 	rejoined  map[*server]bool  // servers that lost their leader and found it again
 	copied    map[*server]bool  // servers that received a snapshot
 	lagged    map[*server]bool  // servers whose data became too old to serve
+	needsTree map[*server]bool  // new leaders with a learner that has rebuilt its pipeline, and waits for their digest
+	overtaken map[*server]bool  // servers that learned of a new leader before they had lost their own
 	cutOff    map[*server]int64 // since when a server has been unable to reach a quorum
 	stalls    [][2]*server      // paths that stall until the leader is removed
 	blank     map[*server]bool  // servers that have crashed and have not served since
@@ -44,8 +47,9 @@ type round struct {
 
 func newRound(now int64) *round {
 	return &round{
-		began: now, deposed: map[*server]bool{}, harmed: map[*server]bool{}, rejoined: map[*server]bool{},
-		copied: map[*server]bool{}, lagged: map[*server]bool{}, blank: map[*server]bool{}, cutOff: map[*server]int64{},
+		began: now, deposed: map[*server]bool{}, harmed: map[*server]bool{}, rejoined: map[*server]bool{}, needsTree: map[*server]bool{},
+		copied: map[*server]bool{}, lagged: map[*server]bool{}, blank: map[*server]bool{},
+		overtaken: map[*server]bool{}, cutOff: map[*server]int64{},
 	}
 }
 
@@ -161,6 +165,12 @@ func (f *failover) observe(a *recorder, msg any) {
 		f.lagged[a.s] = true
 	}
 	switch m := msg.(type) {
+	case *messages.SessionMoves:
+		if a.kind == "learnerhandler" && !a.l.hasLeader() && !m.InPlace {
+			f.needsTree[a.s] = true
+		}
+	case election.LeaderElsewhere:
+		f.overtaken[a.s] = true
 	case *messages.SnapBegin:
 		f.copied[a.s] = true
 	case *messages.LearnerInfo: // at the leader

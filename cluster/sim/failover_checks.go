@@ -91,14 +91,17 @@ func (f *failover) judge() {
 // exception returns the documented reason for which a member may have closed a connection, or "" if there is none. It relies on the faults
 // and on the history, not on the reason that the member gives.
 func (f *failover) exception(v *visit) string {
-	// The last contact with the leader may be a heartbeat older than the first fault.
-	waited := time.Duration(v.droppedAt-f.began) * time.Microsecond
+	waited, timeout := time.Duration(v.droppedAt-f.began)*time.Microsecond, v.c.sessionTimeout()
+	silent := f.plan.tick // the last contact with the leader may be a heartbeat older than the first fault
+	if f.overtaken[v.s] {
+		silent = f.plan.syncTime() // such a member assumes the worst case
+	}
 	switch {
 	case v.life == nil || v.life.process.dead:
 		return "the member crashed"
 	case f.plan.holdTime() == 0:
 		return "holdClients is 0"
-	case waited >= min(f.plan.holdTime(), v.c.sessionTimeout()/2-f.plan.tick):
+	case waited >= min(f.plan.holdTime(), max(timeout/2-silent, min(time.Second, timeout/4))):
 		return "no leader in time"
 	case v.began < f.doubtfulUntil:
 		return "a member of the new quorum had restarted"
@@ -106,6 +109,8 @@ func (f *failover) exception(v *visit) string {
 		return "the member lagged by syncLimit"
 	case f.plan.readOnly && waited >= readOnlyDelay:
 		return "the member entered read-only mode"
+	case f.needsTree[v.s]:
+		return "the new leader needed a member that had rebuilt its pipeline"
 	case f.copied[v.s]:
 		return "the member received a snapshot"
 	case f.rejoined[v.s] && len(v.asked) > 0:

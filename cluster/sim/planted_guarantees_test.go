@@ -21,7 +21,7 @@ var brokenGuarantees = []struct {
 	bug             interceptor
 }{
 	{"the leader commits without a quorum", "G1", "", 2, withFaults("a server is isolated"), forgeAcks},
-	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", 140, deposedLeaderProfile.tune, rejectImmediately},
+	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", 2, withLinklessLeaders, rejectImmediately},
 	{"a reconnect does not wait for earlier requests", "G2", "took effect after", 1, withFaults(), reattachImmediately},
 	{"a follower answers a sync by itself", "G3", "lacks the acknowledged write", 35, withFaults("a server is isolated"), syncLocally},
 	{"exists sets no watch", "G4", "had not fired", 1, withFaults(), forgetWatches},
@@ -59,6 +59,13 @@ func withFaults(names ...string) func(*plan) {
 		p.only(names...)
 		p.faultEvery = 60
 	}
+}
+
+// withLinklessLeaders makes a plan in which leaders lose their links, and still serve while the others have elected a successor.
+func withLinklessLeaders(p *plan) {
+	withFaults()(p)
+	p.clients, p.delay, p.jitter, p.diskDelay, p.busy = 12, 0, 0, 0, 8
+	p.triggerEvery, p.triggerMoments, p.triggerFaults = 30, []moment{writeTold}, []string{"the leader's links break"}
 }
 
 func forgeAcks(a *recorder, ctx actor.Context) bool {
