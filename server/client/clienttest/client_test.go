@@ -166,17 +166,27 @@ func TestHeldRequestsOfAClosedConnectionAreLost(t *testing.T) {
 	t.Parallel()
 	c := clienttest.Start(t, 1).Dial(t, longSession)
 	session := sessionOf(t, c)
-	c.Partition()
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if _, err := session.Create(ctx, "/a", nil, client.Persistent); !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("create: %v", err)
+	// A request that the client has not written yet goes out on the next connection and succeeds, so the test tries again.
+	for wait := 50 * time.Millisecond; wait < time.Minute; wait *= 2 {
+		c.Partition()
+		path := "/after-" + wait.String()
+		call := sendCreate(c, session, path)
+		ctx, cancel := context.WithTimeout(t.Context(), wait)
+		err := call.Wait(ctx)
+		cancel()
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("create: %v", err)
+		}
+		session.DropConnection()
+		c.Heal()
+		if err := call.Wait(t.Context()); err != nil {
+			if !errors.Is(err, client.ErrConnectionLoss) || exists(t, c, path) {
+				t.Errorf("the request arrived, or failed for another reason: %v", err)
+			}
+			return
+		}
 	}
-	session.DropConnection()
-	c.Heal()
-	if exists(t, c, "/a") {
-		t.Error("the request arrived")
-	}
+	t.Error("every request arrived")
 }
 
 func TestNewConnectionsHangDuringAPartition(t *testing.T) {
