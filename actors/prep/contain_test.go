@@ -16,7 +16,7 @@ func TestACloseThatPanicsLeavesNoTrace(t *testing.T) {
 	panics := 0
 	d.prep.panicked = func(*messages.Request, any) { panics++ }
 	for range 5 {
-		d.create("/ephemeral-", stage.FlagEphemeralSequential)
+		_ = d.create("/ephemeral-", stage.FlagEphemeralSequential)
 	}
 	last := d.prep.last
 	d.prep.timeClose = func() func() { return func() { panic("bug") } }

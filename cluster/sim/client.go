@@ -315,7 +315,7 @@ func (v *visit) handshake(frame []byte) {
 // ask sends a request and doesn't wait.
 func (v *visit) ask(q question, body []byte) {
 	c := v.c
-	xid := int32(messages.XidPing)
+	xid := messages.XidPing
 	q.at, v.said = c.w.clock.us, c.w.clock.us
 	if c.w.failover != nil && q.op.IsWrite() {
 		q.write = new(decodeWrite(q.op, body))

@@ -55,6 +55,8 @@ type Leader struct {
 
 	moves         *moveList // nil: the leader replicates no session moves
 	treeBehind    bool      // see leader_in_place.go
+	inPlace       bool
+	desertedAt    int64
 	needsRestart  bool
 	movesDeadline int64 // see awaitsMoves
 	quorumHeard   int64 // see lastQuorumContact

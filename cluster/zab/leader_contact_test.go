@@ -33,3 +33,18 @@ func TestLeaderInPlaceWithoutLearnersKeepsItsPipeline(t *testing.T) {
 		t.Errorf("the leader gives up its pipeline: %s", r.l.reason)
 	}
 }
+
+func TestDesertedLeaderInPlaceEndsBeforeInitLimit(t *testing.T) {
+	r := newTerm(t)
+	r.l.startBehind(r.l.last)
+	r.join(false, testLearner{LearnerInfo: messages.LearnerInfo{Server: 2}})
+	r.l.LearnerGone(2)
+	r.tick(100)
+	if reason, ended := r.l.Ended(); ended {
+		t.Fatalf("the learner has no time to return: %s", reason)
+	}
+	r.tick(testLimits.EpochWait + 1)
+	if _, ended := r.l.Ended(); !ended {
+		t.Error("the term continues without a quorum")
+	}
+}

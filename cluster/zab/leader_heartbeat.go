@@ -157,6 +157,7 @@ func (l *Leader) Tick(now int64) {
 		}
 	default:
 		l.endIfDigestNeeded(now)
+		l.endIfDeserted(now)
 		if now > l.syncDeadline() {
 			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
 		}

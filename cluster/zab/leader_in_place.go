@@ -21,6 +21,19 @@ func (l *Leader) endIfDigestNeeded(now int64) {
 	}
 }
 
+// endIfDeserted ends the term if the servers that have connected to a leader with waiting clients have left again. Otherwise this server
+// would report that it leads until initLimit has passed.
+func (l *Leader) endIfDeserted(now int64) {
+	switch {
+	case !l.inPlace || l.quorum(func(*learnerState) bool { return true }):
+		l.desertedAt = 0
+	case l.desertedAt == 0:
+		l.desertedAt = now
+	case now-l.desertedAt > l.limits.EpochWait:
+		l.end("lost the connections to a quorum during the synchronization")
+	}
+}
+
 // lastQuorumContact returns the latest time at which a quorum is known to have followed this leader.
 // Each tick records the result, because silent learners are dropped before the term ends.
 func (l *Leader) lastQuorumContact() int64 {
@@ -36,7 +49,7 @@ func (l *Leader) lastQuorumContact() int64 {
 	return min(latest, l.ticked) // after a stall, the messages that were just read are old
 }
 
-// startBehind records that the tree is at an earlier zxid than the log.
+// startBehind records that the pipeline is running, with a tree that may be at an earlier zxid than the log.
 func (l *Leader) startBehind(applied messages.Zxid) {
-	l.treeBehind, l.digests.own.Zxid = applied != l.last, applied
+	l.inPlace, l.treeBehind, l.digests.own.Zxid = true, applied != l.last, applied
 }

@@ -71,11 +71,11 @@ func makeLeader(t *testing.T, e *servertest.Ensemble, m *servertest.Member) {
 	t.Helper()
 	servertest.Await(t, m.String()+" gets the leadership", func() error {
 		if leader := e.Leader(); leader != m {
-			return leader.Server().MoveLeader(servertest.Context(t), messages.ServerID(m.ID))
+			// On a loaded machine the successor may be too slow, and another member is elected.
+			return errors.Join(leader.Server().MoveLeader(servertest.Context(t), messages.ServerID(m.ID)), fmt.Errorf("%v leads", leader))
 		}
 		return nil
 	})
-	m.AwaitMode("leader")
 }
 
 func writeFile(t *testing.T, path, text string) {

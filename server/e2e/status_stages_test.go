@@ -75,9 +75,12 @@ func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
 		o.Stages = []custom.Spec{s}
 	}})
 	awaitVerdict(t, e.Members[0], status.Degraded, status.StagesDiffer)
-	text := e.Members[0].HTTP(http.MethodGet, "/status", "").Body
-	if !strings.Contains(text, "stage.rule.secret (one value on servers 1, 2; another on server 3)") ||
-		strings.Contains(text, "hunter") || strings.Contains(text, "stage.rule.file") || strings.Contains(text, `"settings"`) {
+	var text string
+	servertest.Eventually(t, "the status has the settings of all members", func() bool {
+		text = e.Members[0].HTTP(http.MethodGet, "/status", "").Body
+		return strings.Contains(text, "stage.rule.secret (one value on servers 1, 2; another on server 3)")
+	})
+	if strings.Contains(text, "hunter") || strings.Contains(text, "stage.rule.file") || strings.Contains(text, `"settings"`) {
 		t.Error(text)
 	}
 }

@@ -120,7 +120,7 @@ func (s *supervised) inject(victim *servertest.Member, kind string, start func()
 	}
 	var got consequence
 	if exits {
-		servertest.Receive(s.t, "the exit after "+what, victim.Server().Failed())
+		_ = servertest.Receive(s.t, "the exit after "+what, victim.Server().Failed())
 		s.restart(victim)
 	} else {
 		got.fate = servertest.Receive(s.t, "supervision of "+what, fate)
