@@ -21,7 +21,7 @@ type holdExpired struct{ transfer *transfer }
 const reasonHoldExpired = "no new leader was found within failover.holdClients"
 
 // maxAttempts limits the elections of one failover. If roles keep failing, the cause may be in the pipeline or on disk.
-const maxAttempts = 5
+const maxAttempts = 10
 
 // roleEnded chooses between a failover and the end of the pipeline.
 func (r *role) roleEnded(ctx actor.Context, m *zab.RoleEnded, loseLeader func(actor.Context, string), leave leaveFunc) {
@@ -34,7 +34,8 @@ func (r *role) roleEnded(ctx actor.Context, m *zab.RoleEnded, loseLeader func(ac
 }
 
 func (s *serving) loseLeader(ctx actor.Context, reason string) {
-	if s.follows() || s.base.Recovery.Full != nil || s.restore != nil || !s.failOver(ctx, &transfer{service: s.service}, reason) {
+	t := &transfer{service: s.service, contactMs: s.m.now() - s.env.Limits.SyncLimit} // after a longer silence, the role would have ended
+	if s.follows() || s.base.Recovery.Full != nil || s.restore != nil || !s.failOver(ctx, t, reason) {
 		s.leave(ctx, reason, false)
 	}
 }
@@ -49,8 +50,7 @@ func (s *transferJoining) loseLeader(ctx actor.Context, reason string) {
 
 // failOver ends the role but keeps its clients. It returns false, and leaves the role running, if that is not possible.
 func (r *role) failOver(ctx actor.Context, t *transfer, reason string) bool {
-	earliestContact := r.m.now() - r.env.Limits.SyncLimit
-	if t.expired || t.attempts >= maxAttempts || r.status.Excluded != nil || !t.hold(ctx, r.peerActor, earliestContact) {
+	if t.expired || t.attempts >= maxAttempts || r.status.Excluded != nil || !t.hold(ctx, r.peerActor) {
 		return false
 	}
 	if t.base.Role == stage.RoleLeader {
@@ -68,13 +68,13 @@ func (r *role) failOver(ctx actor.Context, t *transfer, reason string) bool {
 
 // hold suspends the clients, unless the leader or learner actor has done so, and gives up the planned successor. It returns false
 // if failovers are disabled. A server that has no clients continues too, because the next leader may need a learner that joins in place.
-func (t *transfer) hold(ctx actor.Context, a *peerActor, lastContactMs int64) bool {
+func (t *transfer) hold(ctx actor.Context, a *peerActor) bool {
 	if a.m.HoldClients <= 0 {
 		return false
 	}
 	if !t.holding {
 		// The view may belong to an earlier generation than the current role, which may still serve.
-		if a.gate.suspend(t.pipeline.Generation, lastContactMs) {
+		if a.gate.suspend(t.pipeline.Generation, t.contactMs) {
 			a.log.Info().Stringer("at_most", a.m.HoldClients).Msg("clients stay connected while this server looks for a new leader")
 		}
 		a.after(ctx, a.m.HoldClients, holdExpired{t})

@@ -28,6 +28,8 @@ type transfer struct {
 	tail   []messages.Proposal         // the part of the log that the tree lacks
 	owners []messages.SessionOwnership // session owners to hand to the successor
 
+	contactMs int64 // when this server last heard its leader, as far as the peer knows; in monotonic milliseconds
+
 	holding  bool // the clients are suspended, and the timer for holdExpired is running
 	expired  bool // that timer has fired
 	attempts int  // roles that have ended since the clients were suspended
@@ -54,7 +56,7 @@ type drainDelayOver struct{ state *transferDraining }
 // actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
-	t := &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes}
+	t := &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes, contactMs: s.m.now()}
 	s.admitLearners(ctx, nil)
 	s.drain(ctx, t, 0)
 	if s.status.State == messages.Leading {
@@ -156,7 +158,7 @@ func isReconfig(p messages.Proposal) bool { return p.Header.Op == messages.OpRec
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	switch m := msg.(type) {
 	case transferTimeout:
-		if m.transfer == t && t.to != 0 && !t.hold(ctx, a, a.m.now()-zab.TransferLimit.Milliseconds()) {
+		if m.transfer == t && t.to != 0 && !t.hold(ctx, a) {
 			t.leave(ctx, a, reasonTransferTimeout, false)
 		}
 	case holdExpired:

@@ -81,7 +81,7 @@ func (s *transferJoining) receive(ctx actor.Context, msg any) {
 }
 
 func (s *transferJoining) transferTimedOut(ctx actor.Context, m transferTimeout) {
-	if m.transfer == s.transfer && s.to != 0 && !s.hold(ctx, s.peerActor, s.m.now()-zab.TransferLimit.Milliseconds()) {
+	if m.transfer == s.transfer && s.to != 0 && !s.hold(ctx, s.peerActor) {
 		s.leave(ctx, reasonTransferTimeout, false)
 	}
 }
