@@ -23,10 +23,11 @@ func (p *Pipeline) Leave(ctx actor.Context) []*actor.PID {
 	return stopped
 }
 
-// Depose stops the custom stages that run only on a leader, because another server may have become the leader. Switch starts them again.
+// Depose stops the stages at AfterCommit that run only on a leader, because another server may have become the leader. Switch starts them
+// again. Other stages keep running, because a stage that is switched off passes the requests that it holds without a check.
 func (p *Pipeline) Depose(ctx actor.Context, base stage.Env) {
-	for _, name := range customNames(base.Options.Stages) {
-		if pid := p.permanent[name]; pid != nil {
+	for _, s := range base.Options.Stages {
+		if pid := p.permanent[customName(s)]; pid != nil && s.StagePlace() == stage.AfterCommit {
 			ctx.Send(pid, stage.Relink{Links: p.Links, Role: stage.RoleFollower, Epoch: base.Epoch})
 		}
 	}

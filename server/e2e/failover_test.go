@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -160,4 +161,29 @@ func TestFailoverMinorityIsSilentAndDisconnects(t *testing.T) {
 	if err != nil || r.Session != session.Session {
 		t.Errorf("session %v continues as %v: %v", session.Session, r.Session, err)
 	}
+}
+
+// A leader without a quorum waits with its pipeline. A stage that acts for the leader must stop, but one that checks requests must not,
+// because it would pass those that it holds.
+func TestFailoverStopsTheLeadersConsumers(t *testing.T) {
+	t.Parallel()
+	pass := func(b []custom.Item) []custom.Item { return b }
+	stages := []custom.Spec{
+		stageOf("consumer", custom.AfterCommit, custom.PassOn, 0, pass), stageOf("rule", custom.BeforeRequest, custom.Refuse, 0, pass),
+	}
+	for i := range stages {
+		stages[i].Roles = []custom.Role{custom.RoleLeader}
+	}
+	e := servertest.Start(t, servertest.Options{Voters: 2, Stages: stages, Keys: failoverKeys()})
+	leader := e.Leader()
+	awaitStates := func(consumer, rule string) {
+		servertest.Eventually(t, "the consumer is "+consumer+" and the rule is "+rule, func() bool {
+			first, _, _ := stageState(t, leader, "consumer")
+			second, _, _ := stageState(t, leader, "rule")
+			return first == consumer && second == rule
+		})
+	}
+	awaitStates("up", "up")
+	e.Follower().Stop()
+	awaitStates("off", "up")
 }
