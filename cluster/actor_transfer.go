@@ -158,8 +158,12 @@ func isReconfig(p messages.Proposal) bool { return p.Header.Op == messages.OpRec
 func (t *transfer) receive(ctx actor.Context, msg any, a *peerActor) {
 	switch m := msg.(type) {
 	case transferTimeout:
-		if m.transfer == t && t.to != 0 && !t.hold(ctx, a) {
+		switch {
+		case m.transfer != t || t.to == 0:
+		case !t.hold(ctx, a):
 			t.leave(ctx, a, reasonTransferTimeout, false)
+		default: // a slow disk may keep the old role from finishing, and the status must not show that role any longer
+			a.withdrawRole(ctx, reasonTransferTimeout)
 		}
 	case holdExpired:
 		if m.transfer == t {

@@ -177,7 +177,7 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 	case *messages.SessionMoves:
 		a.sessionsMoved(ctx, a.env.moves().merge(m, a.env.Self.ID))
 	case stage.Tail:
-		a.truncatedInPlace(ctx, m)
+		a.tailReported(ctx, m)
 	case link.Up:
 		a.linkUp(ctx, m)
 	case link.Down:
@@ -189,7 +189,9 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 	case *messages.DiskSpace:
 		a.diskSpace(ctx, m)
 	case stage.Quiet:
-		a.quiet(ctx)
+		if a.epochBegun != 0 {
+			a.saveEpoch(ctx, persistence.AcceptedEpochFile)
+		}
 	case *EpochSaved:
 		a.epochSaved(ctx, m)
 	case *actor.Terminated:

@@ -36,11 +36,23 @@ func (a *learnerActor) synchronizeInPlace(ctx actor.Context, msg any) error {
 	return fmt.Errorf("the new leader is sending a snapshot: %w", errNotInPlace)
 }
 
-func (a *learnerActor) truncatedInPlace(ctx actor.Context, m stage.Tail) {
-	if m.Err != nil {
-		a.end(ctx, m.Err.Error())
-		return
+// tailReported continues once the running pipeline's log has been truncated, or has the leader's history on disk.
+func (a *learnerActor) tailReported(ctx actor.Context, m stage.Tail) {
+	err, newLeader := m.Err, a.unacknowledged
+	a.unacknowledged = nil
+	switch {
+	case err != nil:
+	case newLeader != nil:
+		err = a.acknowledge(ctx, newLeader)
+	default:
+		a.truncatedInPlace(ctx, m)
 	}
+	if err != nil {
+		a.end(ctx, err.Error())
+	}
+}
+
+func (a *learnerActor) truncatedInPlace(ctx actor.Context, m stage.Tail) {
 	a.start.Unapplied, a.start.Last = m.Items, a.start.InPlace.LastZxid()
 	if n := len(m.Items); n > 0 {
 		a.start.Last = m.Items[n-1].Header.Zxid

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -87,3 +88,21 @@ type noStatus struct{}
 
 func (noStatus) PutPhase(Phase)         {}
 func (noStatus) PutLeader(LeaderStatus) {}
+
+// A log that waits for disk space cannot make the leader's history durable. The learner must not wait for it indefinitely.
+func TestInPlaceEndsIfTheLogIsIncomplete(t *testing.T) {
+	system := actor.NewActorSystem()
+	defer system.Shutdown()
+	inline := actor.WithDispatcher(actor.NewSynchronizedDispatcher(300))
+	var ended *RoleEnded
+	peer := system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) { ended, _ = ctx.Message().(*RoleEnded) }, inline))
+	learner := &learnerActor{env: &Environment{}, peer: peer, unacknowledged: &messages.NewLeader{}}
+	system.Root.Send(system.Root.Spawn(actor.PropsFromFunc(func(ctx actor.Context) {
+		if m, ok := ctx.Message().(stage.Tail); ok {
+			learner.tailReported(ctx, m)
+		}
+	}, inline)), stage.Tail{Err: errors.New("no space")})
+	if ended == nil || ended.Reason != "no space" || ended.Resumable {
+		t.Errorf("the role ends with %+v", ended)
+	}
+}

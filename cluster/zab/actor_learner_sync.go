@@ -58,21 +58,6 @@ func (a *learnerActor) last() messages.Zxid {
 	return a.state.Tree.LastZxid()
 }
 
-// quiet continues when the running pipeline's log is durable.
-func (a *learnerActor) quiet(ctx actor.Context) {
-	switch {
-	case a.over:
-	case a.epochBegun != 0:
-		a.saveEpoch(ctx, persistence.AcceptedEpochFile)
-	case a.unacknowledged != nil:
-		m := a.unacknowledged
-		a.unacknowledged = nil
-		if err := a.acknowledge(ctx, m); err != nil {
-			a.end(ctx, err.Error())
-		}
-	}
-}
-
 // leaderInfo promises to follow nobody of an earlier epoch.
 func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) error {
 	if m.Epoch == 0 {
@@ -188,7 +173,7 @@ func (a *learnerActor) historyComplete(ctx actor.Context, m *messages.NewLeader)
 	}
 	if a.start.InPlace != nil { // the log is the pipeline's
 		a.unacknowledged = m
-		ctx.Send(a.start.InPlace.Sync, stage.Quiesce{To: ctx.Self()})
+		ctx.Send(a.start.InPlace.Sync, stage.QueryTail{To: ctx.Self()})
 		return nil
 	}
 	if err := a.state.Log.Sync(); err != nil {
