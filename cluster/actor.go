@@ -53,6 +53,7 @@ type peerActor struct {
 	backoff   time.Duration
 	lastTerm  termNotes
 	postponed []any // messages that need the state looking, which follows the current one
+	timeouts  timeouts
 	failures  failures
 	restore   *restore // the restore in progress, or nil
 	follower  follower

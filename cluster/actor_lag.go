@@ -15,7 +15,7 @@ func (s *serving) newView() *actors.View {
 // setLagging stops or resumes serving clients. The role and the pipeline continue, so that the server can catch up.
 func (s *serving) setLagging(ctx actor.Context, lagging bool) {
 	s.status.Lagging = lagging
-	s.status.UnsteadyUntilUs = s.m.rt.Clock.MonoUs() + 2*int64(s.m.SyncLimit)*s.m.Tick.Microseconds()
+	s.status.UnsteadyUntilUs = s.m.rt.Clock.MonoUs() + 2*s.syncLimitUs()
 	s.show()
 	if lagging {
 		s.log.Warn().Msg("not serving clients until this server has caught up: " + reasonLagging)

@@ -49,6 +49,7 @@ func (s *serving) established(ctx actor.Context, admit func(hasClients bool)) {
 			Int64("ms", s.m.now()-s.lookedAt).Msg("serving")
 	}
 	s.measureAvailable()
+	s.noteUnsteady()
 	s.show()
 	s.settled(ctx)
 	s.restored()

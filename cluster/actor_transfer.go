@@ -24,6 +24,7 @@ import (
 type transfer struct {
 	service
 	to     messages.ServerID           // the planned successor; 0 in a failover
+	heir   messages.ServerID           // the server that has received the session owners; it stays set if the transfer times out
 	zxid   messages.Zxid               // the end of this server's log
 	tail   []messages.Proposal         // the part of the log that the tree lacks
 	owners []messages.SessionOwnership // session owners to hand to the successor
@@ -56,7 +57,7 @@ type drainDelayOver struct{ state *transferDraining }
 // actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
-	t := &transfer{service: s.service, to: m.To, zxid: m.Zxid, owners: m.Homes, contactMs: s.m.now()}
+	t := &transfer{service: s.service, to: m.To, heir: m.To, zxid: m.Zxid, owners: m.Homes, contactMs: s.m.now()}
 	s.admitLearners(ctx, nil)
 	s.drain(ctx, t, 0)
 	if s.status.State == messages.Leading {

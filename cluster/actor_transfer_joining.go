@@ -111,7 +111,7 @@ func (s *transferJoining) catchUp(ctx actor.Context, epoch uint32, links stage.L
 	}
 	s.active, s.tail = &activeRole{epoch: epoch, links: links}, nil
 	ctx.Send(s.pipeline.Links.Request, stage.CatchUp{
-		Items: items, To: ctx.Self(), Transferred: consecutive && s.to == s.status.Leader, SameLeader: epoch == s.base.Epoch,
+		Items: items, To: ctx.Self(), Transferred: consecutive && s.heir == s.status.Leader, SameLeader: epoch == s.base.Epoch,
 	})
 }
 

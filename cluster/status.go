@@ -29,7 +29,8 @@ type PeerStatus struct {
 	Candidacy *Candidacy          // of the present search; nil: none has begun, or it is over
 
 	LastEnd *RoleEnd // nil if no role has ended yet
-	// UnsteadyUntilUs is the monotonic time before which this server may fall behind again, because it has just been lagging.
+	// UnsteadyUntilUs is the monotonic time before which this server may fall behind again, because it has just been lagging or
+	// has repeatedly lost its leader.
 	UnsteadyUntilUs int64
 
 	Recovery *messages.RecoveryMark // the last recovery in this server's history; nil: there was none

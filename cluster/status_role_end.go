@@ -33,4 +33,29 @@ func (a *peerActor) recordEnd(reason string) {
 		}
 	}
 	a.status.LastEnd = end
+	if end.CutOff {
+		a.timeouts.add(end.Leader, now, 10*a.syncLimitUs())
+	}
+}
+
+func (a *peerActor) syncLimitUs() int64 { return int64(a.m.SyncLimit) * a.m.Tick.Microseconds() }
+
+// timeouts recognizes a member that keeps losing the same leader, as on a slow link. It may be in sync for a moment in between, but the
+// ensemble cannot rely on it.
+type timeouts struct {
+	leader   messages.ServerID
+	lastUs   int64
+	repeated bool
+}
+
+func (t *timeouts) add(leader messages.ServerID, nowUs, withinUs int64) {
+	*t = timeouts{leader: leader, lastUs: nowUs, repeated: leader == t.leader && nowUs-t.lastUs <= withinUs}
+}
+
+// noteUnsteady marks a role that starts soon after repeated timeouts with its leader.
+func (a *peerActor) noteUnsteady() {
+	t, now := a.timeouts, a.m.rt.Clock.MonoUs()
+	if t.repeated && t.leader == a.status.Leader && t.leader != a.m.Self.ID && now-t.lastUs <= 10*a.syncLimitUs() {
+		a.status.UnsteadyUntilUs = now + 2*a.syncLimitUs()
+	}
 }

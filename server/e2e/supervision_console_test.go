@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -135,6 +136,7 @@ func (s *supervised) inject(victim *servertest.Member, kind string, start func()
 		s.restart(victim)
 	}
 	for _, m := range s.Members {
+		_ = s.wires[m.ID].SetDeadline(time.Now().Add(servertest.Timeout)) // the connection may be older than one timeout
 		s.wires[m.ID].mustServe(fmt.Sprintf("the connection to %v after %s", m, what))
 	}
 }
@@ -258,6 +260,7 @@ func TestPanicsOfARepeatedRequestDisconnectNoClient(t *testing.T) {
 		}
 	}
 	for _, m := range s.Members {
+		_ = s.wires[m.ID].SetDeadline(time.Now().Add(servertest.Timeout)) // the connection may be older than one timeout
 		s.wires[m.ID].mustServe("a connection after the poisoned writes")
 	}
 	if m := leader.Metrics(); m["pipeline_rebuilds_total"] != 0 || m["actor_panics_total"] != 7 {
