@@ -80,6 +80,10 @@ func (a *recorder) check(msg any, given []messages.Delivery) {
 	if w.failover != nil {
 		w.failover.observe(a, msg)
 	}
+	switch msg.(type) {
+	case *messages.TransferLeadership, *zab.LeadershipTransferred: // the first one, because the peer may be waiting for the disk
+		a.l.transferring = true
+	}
 	switch a.kind {
 	case "final":
 		if given != nil {
@@ -90,9 +94,6 @@ func (a *recorder) check(msg any, given []messages.Delivery) {
 	case engine.PeerActor:
 		if m, ok := msg.(*zab.Finished); ok {
 			w.finished(a.s, m.Zxid)
-		}
-		if _, ok := msg.(*zab.LeadershipTransferred); ok {
-			a.l.transferring = true
 		}
 		a.s.watchLeader()
 		w.looked(a.s)
