@@ -117,7 +117,7 @@ func (c *client) look() {
 			c.hangUp()
 		}
 	case len(v.asked) > 0 && now-max(c.heard, v.asked[0].at) > limit*2/3:
-		v.timedOut = true
+		v.timedOut = !v.s.life.lostTwoLeadersSince(max(c.heard, v.asked[0].at))
 		c.hangUp()
 	case now-v.said > limit/4:
 		v.ask(question{op: messages.OpPing}, nil)

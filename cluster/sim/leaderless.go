@@ -28,7 +28,7 @@ func (s *server) watchLeader() {
 	case l == nil || s.standalone || w.plan.stepCost > 0 || w.resolves:
 	case l.hasLeader():
 		if l.outage != nil {
-			l.transferring = false
+			l.transferring, l.recoveredAt = false, w.clock.us
 		}
 		l.endOutage()
 	case l.outage == nil:
@@ -53,6 +53,12 @@ func (s *server) beginSilence(l *life, after time.Duration) {
 			o.end = s.w.witnessed.Leaderless(s.name)
 		}
 	})
+}
+
+// lostTwoLeadersSince reports whether the server has found a leader since a time, and has lost that one too. Its own deadline then counts
+// from the second loss, so a client that has waited since the first may give up earlier. l may be nil.
+func (l *life) lostTwoLeadersSince(us int64) bool {
+	return l != nil && l.outage != nil && l.recoveredAt > us
 }
 
 func (l *life) endOutage() {
