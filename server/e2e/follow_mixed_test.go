@@ -140,7 +140,7 @@ func TestLaterMemberInheritsTheTakeOver(t *testing.T) {
 	elections := e.boards[0].Status().Elections.Count
 	e.replace(2, true)
 	e.AwaitServing()
-	if _, err := e.Members[2].Connect().Set(ctx, "/a", nil, 0); err != nil {
+	if _, err := e.Members[2].Connect().Set(servertest.Context(t), "/a", nil, 0); err != nil {
 		t.Error(err)
 	}
 	if now := e.boards[0].Status().Elections.Count; now != elections {
