@@ -189,6 +189,9 @@ func (w *World) fillDisk() bool {
 	s.disk.Capacity = size
 	free, _ := s.disk.Free(".")
 	room := w.rand.Int64N(4 * w.plan.segmentBytes)
+	if s.life.tree == nil && s.applied == 0 {
+		room = max(room, 2048) // a server that cannot create its data directory is right to exit
+	}
 	s.disk.Capacity = size - free + room
 	w.trace.say(s.name, "has only %d bytes of free disk space", room)
 	w.later(w.between(0, 5*time.Second), func() {

@@ -122,6 +122,10 @@ func (o *operator) orderRecovery(first bool) {
 
 func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower bool) {
 	s := o.servers[slices.IndexFunc(o.servers, func(s *server) bool { return int(s.id) == order.Mark.Server })]
+	l := s.life
+	if l.recovering { // the command waits for the result
+		return
+	}
 	fork, err := o.lastShared(s)
 	if err != nil {
 		o.fail("harness", "read the log of %s: %v", s.name, err)
@@ -142,7 +146,9 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	if cutPower {
 		s.cutWithin(o.rand.IntN(30))
 	}
-	s.life.rt.System.Root.Send(s.life.peer, cluster.Recover{Order: order, Answer: func(err error) {
+	l.recovering = true
+	l.rt.System.Root.Send(l.peer, cluster.Recover{Order: order, Answer: func(err error) {
+		l.recovering = false
 		o.trace.say(s.name, "result of the recovery: %v", err)
 	}})
 }

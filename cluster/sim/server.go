@@ -86,6 +86,7 @@ type life struct {
 	change   loggedChange
 
 	outage       *outage // nil while it has a leader
+	recovering   bool    // a recovery order awaits its result
 	recoveredAt  int64   // when its last outage ended
 	transferring bool    // its role has ended with a leadership transfer, and it has no leader yet
 }
