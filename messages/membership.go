@@ -82,6 +82,14 @@ func (m Member) Client() string {
 	return bracketed(m.ClientAddress) + ":" + strconv.Itoa(m.ClientPort)
 }
 
+// AnyClient is like Client, but returns the TLS client address if the line has no plaintext one.
+func (m Member) AnyClient() string {
+	if m.ClientPort == 0 {
+		m.ClientAddress, m.ClientPort = m.SecureAddress, m.SecurePort
+	}
+	return m.Client()
+}
+
 // Equal tells whether two members are the same in everything.
 func (m Member) Equal(o Member) bool {
 	return m.ID == o.ID && m.Role == o.Role && m.ClientAddress == o.ClientAddress && m.ClientPort == o.ClientPort &&

@@ -88,7 +88,7 @@ func (m *Membership) leave(list string) error {
 	return nil
 }
 
-// join takes members in. A client must be able to find who comes later, so a client port is a must.
+// join adds members. Clients must be able to find a new member, so its line needs a plaintext or a TLS client port.
 func (m *Membership) join(list string) error {
 	for line := range strings.SplitSeq(list, ",") {
 		if line = strings.TrimSpace(line); line == "" {
@@ -107,8 +107,8 @@ func (m *Membership) join(list string) error {
 		if err != nil {
 			return badChange("joining server %d: %w", id, err)
 		}
-		if a.ClientPort == 0 {
-			return badChange("joining server %d has no client port; add ;[address:]port", id)
+		if a.ClientPort == 0 && a.SecurePort == 0 {
+			return badChange("joining server %d has no client port; add ;[address:]port, or ;;[address:]port for TLS only", id)
 		}
 		for _, other := range m.Members {
 			if text, taken := clash(a, other); taken && other.ID != id {

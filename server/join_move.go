@@ -100,9 +100,13 @@ func (m *mover) address() messages.MemberAddress {
 func withClients(line messages.Member, c *config.Config) messages.Member {
 	if c.Client.Port > 0 {
 		line.ClientAddress, line.ClientPort = cmp.Or(c.Client.Address, "0.0.0.0"), c.Client.Port
+	} else if c.Client.Port < 0 {
+		line.ClientAddress, line.ClientPort = "", 0
 	}
 	if c.Client.SecurePort > 0 {
 		line.SecureAddress, line.SecurePort = cmp.Or(c.Client.SecureAddress, "0.0.0.0"), c.Client.SecurePort
+	} else if c.Client.SecurePort < 0 {
+		line.SecureAddress, line.SecurePort = "", 0
 	}
 	return line
 }
@@ -124,8 +128,9 @@ func (m *mover) stay(joinedAs messages.Member) error {
 	}
 	line := withClients(m.was, c)
 	joinedAs.Role = line.Role
+	sameKinds := (line.ClientPort == 0) == (m.was.ClientPort == 0) && (line.SecurePort == 0) == (m.was.SecurePort == 0)
 	switch {
-	case withClients(joinedAs, c).Equal(joinedAs) && slices.Equal(joinedAs.Addresses, line.Addresses):
+	case sameKinds && withClients(joinedAs, c).Equal(joinedAs) && slices.Equal(joinedAs.Addresses, line.Addresses):
 		return nil // the configuration is unchanged; a reconfiguration may have changed the client address
 	case !line.Equal(m.was):
 		log.Info().Str("line", line.String()).Msg("this server's client address has changed; the leader will store it in the membership")

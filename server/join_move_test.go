@@ -201,3 +201,43 @@ func TestCopyOfARunningMemberDoesNotStart(t *testing.T) {
 		t.Errorf("Join returned %v, and the members are %v", err, old[0].env().Board.Status().Members)
 	}
 }
+
+func TestJoinedMembersCloseTheirPlaintextPorts(t *testing.T) {
+	t.Parallel()
+	store := certtest.New(t, "clients").Store(certtest.Named("server", "127.0.0.1"))
+	members, spare := joinedWithSpares(t, 2)
+	// setPort makes a server's usual client port its only one, with or without TLS.
+	setPort := func(j *joiner, address string, tls bool) (line string) {
+		host, port, _ := strings.Cut(address, ":")
+		if !tls {
+			j.Set("clientPort="+port, "secureClientPort=", "secureClientPortAddress=", "ssl.keyStore.location=")
+			return j.ownAddress() + ":participant;" + address + "\n"
+		}
+		j.Set("clientPort=", "secureClientPort="+port, "secureClientPortAddress="+host, "ssl.keyStore.location="+store, "ssl.clientAuth=none")
+		return j.ownAddress() + ":participant;;" + address + "\n"
+	}
+	awaitLine := func(line string) {
+		t.Helper()
+		for _, j := range members {
+			servertest.Eventually(t, "the membership has "+line, func() bool { return strings.Contains(j.env().Board.Status().Members.String(), line) })
+		}
+	}
+	j, address := members[1], members[1].Address()
+	for _, tls := range []bool{true, false} {
+		j.Stop()
+		line := setPort(j, address, tls)
+		if err := j.TryStart(); err != nil {
+			t.Fatal(err)
+		}
+		awaitLine(line)
+		if secure := j.Server().SecureClientAddress(); j.Server().ClientAddress() != address || (secure == address) != tls {
+			t.Fatalf("with TLS %v the server listens on %s, and for TLS on %q", tls, j.Server().ClientAddress(), secure)
+		}
+	}
+
+	line := setPort(spare[0], spare[0].Address(), true)
+	if err := spare[0].launch(servertest.Context(t), spare[0].options(members[0].joinAddress())); err != nil {
+		t.Fatal(err)
+	}
+	awaitLine(line)
+}

@@ -155,7 +155,7 @@ func (a *Server) membersRoute(w http.ResponseWriter, _ *http.Request) {
 	}
 	if s, ok := a.env.Ensemble(); ok {
 		for _, one := range s.Members.Members {
-			m.Members = append(m.Members, Member{ID: one.ID, Role: one.Role.String(), Client: one.Client()})
+			m.Members = append(m.Members, Member{ID: one.ID, Role: one.Role.String(), Client: one.AnyClient()})
 		}
 	}
 	a.writeJSON(w, http.StatusOK, m)

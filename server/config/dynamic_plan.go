@@ -82,7 +82,7 @@ func (s staticSide) turnTo(dynamic string, m messages.Membership) (string, error
 		}
 	}
 	added := []string{"dynamicConfigFile=" + escapeProperty(dynamic)}
-	if self.ClientPort == 0 && !ported && s.client.Port != noPort {
+	if self.AnyClient() == "" && !ported && s.client.Port != noPort {
 		// An earlier membership had it, and so it was taken out of here.
 		added = append(added, "clientPort="+strconv.Itoa(s.client.Port))
 		if s.client.Address != "" {

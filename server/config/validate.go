@@ -159,7 +159,11 @@ func (c *Config) resolve() {
 
 // takeClientPort obeys the client port of this server's own line. A clientPort that says another one stays, and validate compares both.
 func (c *Config) takeClientPort(self messages.Member) {
-	if self.SecurePort != 0 && !c.IsSet("secureClientPort") {
+	// The line of a server that has joined only records an earlier configuration, so it must not reopen a port that was removed since.
+	if c.Join.Joined && c.Client.Port == noPort && c.Client.SecurePort != noPort {
+		return
+	}
+	if self.SecurePort != 0 && !c.IsSet("secureClientPort") && (!c.Join.Joined || c.ClientTLS.KeyStore != "" || c.Client.Port == noPort) {
 		c.Client.SecurePort, c.Client.SecureAddress = self.SecurePort, anyAddress(self.SecureAddress)
 	}
 	if self.ClientPort == 0 || c.IsSet("clientPort") && c.Client.Port != 0 && c.Client.Port != self.ClientPort {

@@ -244,7 +244,7 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 	isOwn := func(address string) bool {
 		_, text, _ := net.SplitHostPort(address)
 		n, _ := strconv.Atoi(text)
-		return here && (n == c.Line.ClientPort || n == c.Line.Addresses[0].ElectionPort)
+		return here && (n == c.Line.ClientPort || n == c.Line.SecurePort || n == c.Line.Addresses[0].ElectionPort)
 	}
 	own := Sighting{Address: address, Presence: c.presence()}
 	if isOwn(address) {

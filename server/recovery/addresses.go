@@ -97,6 +97,9 @@ func (b *AddressBook) addLines(lines []string, former bool) {
 
 func (b *AddressBook) addMembers(all messages.Membership, former bool) {
 	for _, m := range all.Members {
+		if m.ClientPort == 0 {
+			m.ClientAddress, m.ClientPort = m.SecureAddress, m.SecurePort
+		}
 		for _, at := range m.Addresses {
 			if wildcard(at.Host) { // a server's own line may use a wildcard
 				continue

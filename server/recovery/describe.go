@@ -12,7 +12,7 @@ import (
 func (d *decision) describe() {
 	for _, m := range d.members.Members {
 		r := d.row(m.ID)
-		r.Role, r.Client = m.Role.String(), m.Client()
+		r.Role, r.Client = m.Role.String(), m.AnyClient()
 		d.report.Servers = append(d.report.Servers, r)
 	}
 	for i := range d.states {

@@ -19,7 +19,7 @@ func (a *assessment) member(id messages.ServerID) Member {
 	m := Member{ID: id, State: Unknown, Answered: answer.Facts != nil, Earlier: answer.Earlier, Problem: answer.Problem, Facts: answer.Facts}
 	line, isMember := a.members.Member(id)
 	if isMember {
-		m.Role, m.ClientAddress = line.Role.String(), line.Client()
+		m.Role, m.ClientAddress = line.Role.String(), line.AnyClient()
 		for _, at := range line.Addresses {
 			m.Addresses = append(m.Addresses, at.String())
 		}

@@ -21,7 +21,7 @@ func (s *Service) Report(ctx context.Context) *Report {
 			a.ID = a.Value.ID
 		}
 		line, _ := m.Member(a.ID)
-		one := Member{ID: a.ID, Votes: line.Role == messages.Participant, Client: line.Client(), State: a.Value}
+		one := Member{ID: a.ID, Votes: line.Role == messages.Participant, Client: line.AnyClient(), State: a.Value}
 		if a.Err != nil {
 			one.State, one.Problem = nil, a.Err.Error()
 		} else if one.Client == "" {

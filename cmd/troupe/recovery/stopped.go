@@ -108,9 +108,9 @@ func (c *command) states(ctx context.Context, dirs []*dataDir, access adminport.
 	var conf *config.Config
 	for _, f := range dirs {
 		own, _ := f.Members.Member(f.id)
-		book.ClientPort = cmp.Or(book.ClientPort, own.ClientPort)
+		book.ClientPort = cmp.Or(book.ClientPort, own.ClientPort, own.SecurePort)
 		if f.conf != nil {
-			conf, book.ClientPort = f.conf, cmp.Or(book.ClientPort, f.conf.Client.Port)
+			conf, book.ClientPort = f.conf, cmp.Or(book.ClientPort, max(f.conf.Client.Port, 0), max(f.conf.Client.SecurePort, 0))
 			f.Kept.Configured = f.conf.Ensemble.Membership
 		}
 		states = append(states, recovery.StateOf(f.id, f.Stopped))

@@ -71,7 +71,7 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	now, _ := p.env.Ensemble()
 	line, listed := now.Members.Member(one.ID)
 	if listed {
-		x.Role, x.Client, x.Host = line.Role.String(), line.Client(), line.Addresses[0].Host
+		x.Role, x.Client, x.Host = line.Role.String(), line.AnyClient(), line.Addresses[0].Host
 	}
 	x.Client = cmp.Or(x.Client, one.Value.Client)
 	if x.Host == "" || net.ParseIP(x.Host).IsUnspecified() { // containers often list themselves as 0.0.0.0
