@@ -26,7 +26,8 @@ const startAbortTimeout = 2 * time.Second
 //
 // Serve returns nil after SIGTERM or SIGINT, and otherwise the reason why the server failed to start or cannot continue. If an operator
 // requests a restart (POST /restart), the process re-executes the binary at its original path and Serve does not return.
-// Before that, the server runs the binary with TROUPE_CHECK_START=1. In such a process, Serve only validates the configuration.
+// Before that, the server runs the binary with TROUPE_CHECK_START=1. In such a process, Serve only validates the configuration and
+// loads the files that it names.
 //
 // The process must exit after Serve returns, because a server that was stopped during startup, or whose disk has failed, is not cleaned
 // up.
@@ -35,10 +36,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 		return errWindows
 	}
 	if startcheck.Requested() {
-		if _, err := o.Config.ActiveStages(o.Stages); err != nil {
-			return err
-		}
-		return startcheck.Confirm(os.Stdout)
+		return check(o, warnings)
 	}
 	r := restart.New()
 	err := serve(r, o, warnings, started)
@@ -50,7 +48,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 
 // checkRestart returns an error if the binary that a restart would execute cannot take over this process's command line.
 func (s *Server) checkRestart(ctx context.Context) error {
-	command := startcheck.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:]}
+	command := startcheck.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
 	if translated, err := serveargs.FromImage(os.Args[1:]); err == nil {
 		command.Translated = translated
 	}

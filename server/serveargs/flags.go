@@ -25,6 +25,7 @@ type Flags struct {
 	pairs    []string
 	pprof    string
 	observer bool
+	check    bool
 	keys     map[string]*string
 }
 
@@ -64,6 +65,7 @@ func Add(set *pflag.FlagSet) *Flags {
 	set.BoolVar(&f.observer, "observer", false, "with --join: join as a permanent non-voting observer")
 	set.BoolVar(&f.HelpConfig, "help-config", false,
 		"print every configuration key with its unit, default and effect; further arguments are search terms")
+	set.BoolVar(&f.check, "check", false, "load the configuration and every file that it names, report all problems, and exit")
 	set.StringVar(&f.pprof, "pprof", "", "serve Go pprof profiles at this address, for example 127.0.0.1:6060")
 	set.StringVar(&f.Restore, "restore", "",
 		"initialize the data from this backup; use it on every member of a new ensemble, at the first start only")
@@ -106,8 +108,11 @@ func (f *Flags) settings() (map[string]string, error) {
 }
 
 // PrepareProcess applies the flags that affect the process rather than the server. It serves profiles at the address of --pprof, and
-// removes --restore from os.Args.
+// removes --restore from os.Args. With --check, it makes server.Serve return after checking the configuration.
 func (f *Flags) PrepareProcess(conf *config.Config, profiles http.Handler) error {
+	if f.check {
+		return startcheck.Request()
+	}
 	os.Args = withoutRestore(os.Args)
 	if f.pprof == "" || startcheck.Requested() { // during a check, the running server still has the port
 		return nil

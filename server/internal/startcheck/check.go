@@ -19,6 +19,12 @@ const (
 	variable = "TROUPE_CHECK_START"
 	// confirmation is the output of a successful check. Other releases search for this text.
 	confirmation = "the arguments and the configuration are valid"
+	// filesConfirmation follows confirmation if the binary has also loaded the files that the configuration names.
+	filesConfirmation = ", and the files that they name are usable"
+	// byOperator is the value of the variable during serve --check.
+	byOperator = "operator"
+	// runningBinary is the binary of this process, even if its file has been replaced. It exists only on Linux.
+	runningBinary = "/proc/self/exe"
 
 	module    = "github.com/troupekeeper/troupe"
 	timeout   = 20 * time.Second
@@ -27,11 +33,17 @@ const (
 )
 
 // Requested reports whether this process was started only to validate its arguments and configuration.
-func Requested() bool { return os.Getenv(variable) == "1" }
+func Requested() bool { return os.Getenv(variable) == "1" || ByOperator() }
+
+// Request makes this process an operator's check.
+func Request() error { return os.Setenv(variable, byOperator) }
+
+// ByOperator reports whether an operator has requested the check. Such a check also fails for problems that would not prevent a start.
+func ByOperator() bool { return os.Getenv(variable) == byOperator }
 
 // Confirm reports a successful check on w, which is the process's standard output.
 func Confirm(w io.Writer) error {
-	_, err := fmt.Fprintln(w, confirmation)
+	_, err := fmt.Fprintln(w, confirmation+filesConfirmation)
 	return err
 }
 
@@ -40,6 +52,8 @@ type Command struct {
 	Path       string
 	Args       []string // like os.Args, including the program's name
 	Translated []string // the arguments without the program's name, and with an image's start command translated to serve
+	// CheckWithSelf means that this process is a server with these arguments, so its own binary can check what an earlier release cannot.
+	CheckWithSelf bool
 }
 
 // Check returns an error if the binary would not start a server. It returns nil for a binary that cannot be checked.
@@ -53,7 +67,10 @@ func (c Command) Check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if !mentions(c.Path, variable) {
-		return c.checkEarlierRelease(ctx, readBuildInfo(c.Path))
+		if err := c.checkEarlierRelease(ctx, readBuildInfo(c.Path)); err != nil || readBuildInfo(c.Path) == nil {
+			return err
+		}
+		return c.checkFiles(ctx)
 	}
 	r, err := c.run(ctx, c.Args[1:], variable+"=1")
 	switch {
@@ -64,8 +81,24 @@ func (c Command) Check(ctx context.Context) error {
 	case !strings.Contains(r.stdout.String(), confirmation):
 		return fmt.Errorf("%s does not start a server with this server's arguments; restart the server with the argument serve, "+
 			"manually or with troupe roll --hook", c.Path)
+	case !strings.Contains(r.stdout.String(), filesConfirmation):
+		return c.checkFiles(ctx)
 	}
 	return nil
+}
+
+// checkFiles lets the running binary load the configuration's files, for an earlier release that does not load them in a check.
+func (c Command) checkFiles(ctx context.Context) error {
+	if !c.CheckWithSelf || !isExecutable(runningBinary) {
+		return nil
+	}
+	self := c
+	self.Path = runningBinary
+	r, err := self.run(ctx, c.Args[1:], variable+"=1")
+	if err != nil || r.code == 0 {
+		return err
+	}
+	return fmt.Errorf("the server could not start again, so it keeps running: %s", strings.TrimSpace(r.stderr.String()))
 }
 
 // checkEarlierRelease checks a binary that does not know the variable, as far as its command line allows.

@@ -1,0 +1,130 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/startcheck"
+)
+
+// check implements serve --check and the check before a restart. It writes nothing to disk and opens no port.
+func check(o Options, warnings []config.Warning) error {
+	strict := startcheck.ByOperator()
+	if strict {
+		if err := startcheck.BecomeOwner(o.Config.Data.Dir, os.Stderr); err != nil {
+			return err
+		}
+		for _, w := range warnings {
+			fmt.Fprintln(os.Stderr, "warning:", messages.PrintableLines(w.String()))
+		}
+	}
+	if problems := fileProblems(o, strict); len(problems) > 0 {
+		return &config.Error{Problems: problems}
+	}
+	return startcheck.Confirm(os.Stdout)
+}
+
+// fileCheck collects problems, at most one for each key.
+type fileCheck struct {
+	c        *config.Config
+	problems []config.Problem
+}
+
+// fileProblems loads the configuration's files with the functions that a start uses. Unless strict is true, it returns no problem if the
+// server would start.
+func fileProblems(o Options, strict bool) []config.Problem {
+	c := o.Config
+	k := &fileCheck{c: c}
+	_, err := c.ActiveStages(o.Stages)
+	k.add(err)
+	k.security(&Server{o: o, config: c})
+	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
+	if c.Data.LogDir != c.Data.Dir {
+		k.key("dataLogDir", startcheck.DataDir(c.Data.LogDir, !c.Data.DirAutocreate))
+	}
+	if c.Logging.File != "" {
+		k.key("log.file", startcheck.Appendable(c.Logging.File))
+	}
+	if !strict && len(k.problems) == 0 {
+		return nil
+	}
+	// A loader stops at its first bad file, and the files of a feature that is turned off have no loader.
+	for _, s := range c.Settings() {
+		if s.Value != "" && c.IsSet(s.Key) && namesInputFile(s.Key) {
+			k.key(s.Key, startcheck.Readable(s.Value))
+		}
+	}
+	if c.Backup.Dir != "" {
+		k.key("backup.dir", startcheck.Directory(c.Backup.Dir, false))
+	}
+	for _, file := range []string{c.File, c.Ensemble.DynamicFile} {
+		if file != "" { // Load may have read it as root
+			k.add(startcheck.Readable(file))
+		}
+	}
+	if o.Restore != "" && o.Restore != "-" {
+		k.add(startcheck.Readable(o.Restore))
+	}
+	return k.problems
+}
+
+func namesInputFile(key string) bool {
+	suffixes := []string{"Store.location", ".passwordPath", ".crl.location", ".tokenFile", ".initialFile", ".login.config", ".krb5.conf"}
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(key, suffix) })
+}
+
+// security loads the certificates, logins and secrets that are in use.
+func (k *fileCheck) security(s *Server) {
+	c, ignore := k.c, func(error) {}
+	schemes, err := s.schemes()
+	if err == nil {
+		_, err = authRegistry(c, func(string, error) {}, schemes...)
+	}
+	k.add(err)
+	if c.UsesClientTLS() {
+		_, err = c.ClientTLSSource(ignore)
+		k.add(err)
+	}
+	if c.Ensemble.Distributed() || c.Joining() || len(c.Follow.Servers) > 0 {
+		noHosts := func() []string { return nil }
+		_, err = c.QuorumLogin(noHosts, ignore)
+		k.add(err)
+		_, err = c.QuorumTLS.Source(noHosts, ignore)
+		k.add(err)
+		_, err = c.JoinToken()
+		k.add(err)
+	}
+	if c.Admin.Enabled && c.AdminTLS.Used() {
+		_, err = c.AdminTLSSource(ignore)
+		k.add(err)
+	}
+	if c.Metrics.Enabled && c.AdminTLS.MetricsPort >= 0 {
+		_, err = c.MetricsTLSSource(ignore)
+		k.add(err)
+	}
+}
+
+// key records an error, if there is one, as a problem with a key.
+func (k *fileCheck) key(name string, err error) {
+	if err != nil {
+		k.add(k.c.Wrong(name, err.Error()))
+	}
+}
+
+func (k *fileCheck) add(err error) {
+	if err == nil {
+		return
+	}
+	wrong := &config.Error{Problems: []config.Problem{{Text: err.Error()}}}
+	errors.As(err, &wrong)
+	for _, p := range wrong.Problems {
+		if !slices.ContainsFunc(k.problems, func(o config.Problem) bool { return o.Key == p.Key && (p.Key != "" || o.Text == p.Text) }) {
+			k.problems = append(k.problems, p)
+		}
+	}
+}
