@@ -47,6 +47,7 @@ type identity struct {
 
 // gate implements link.Gate with values that the peer publishes.
 type gate struct {
+	token  string
 	own    atomic.Pointer[messages.Credentials]
 	barred atomic.Pointer[Exclusion] // nil unless this server must refuse all links
 	report func(serverMet)
@@ -68,6 +69,9 @@ const rosterRetryInterval = time.Second
 // Credentials implements link.Gate.
 func (g *gate) Credentials() *messages.Credentials { return g.own.Load() }
 
+// JoinToken returns the token with which links prove and check that a learner belongs to the ensemble.
+func (g *gate) JoinToken() string { return g.token }
+
 // Check implements link.Gate.
 func (g *gate) Check(peer *messages.Credentials) (err error) {
 	if peer != nil {
@@ -85,6 +89,7 @@ func (a *peerActor) loadIdentity(ctx actor.Context) {
 	self, root := ctx.Self(), a.m.rt.System.Root
 	stored := a.distinguishCopy(a.m.Store.Identity())
 	a.identity = identity{Identity: stored, known: stored.Roster, gate: &gate{report: func(m serverMet) { root.Send(self, m) }}}
+	a.identity.gate.token = a.m.JoinToken
 	a.identity.attendance = attendance{credentials: map[messages.ServerID]*messages.Credentials{}, members: map[messages.ServerID]string{}}
 	a.identity.claims = claims{seen: map[claimant]int64{}, stoppedAt: a.m.now()}
 	a.watchClaims(ctx)

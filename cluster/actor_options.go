@@ -21,6 +21,9 @@ import (
 
 // Options describe one member of an ensemble.
 type Options struct {
+	// JoinToken is the secret that a learner must have unless it is a member. If it is empty, any server may follow.
+	JoinToken string
+
 	Self       link.Identity
 	Membership messages.Membership // as the configuration says it
 	// Reconfig lets the members change: then they are kept in the data folder, and what is kept there counts. Without it the

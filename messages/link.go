@@ -33,3 +33,9 @@ type HelloRefused struct {
 
 // KeepAlive says nothing but that the sender lives.
 type KeepAlive struct{}
+
+// TokenProof is one step of the exchange in which a learner proves that it has the join token. The leader sends a random challenge, and
+// the learner replies with an HMAC of it.
+type TokenProof struct {
+	Value []byte
+}

@@ -27,8 +27,9 @@ func (s *Server) callOptions() members.Options {
 			}
 			return e.Membership
 		},
-		Former:        s.otherKnownMembers,
-		Authenticated: s.linksAuthenticated(),
+		Former: s.otherKnownMembers,
+		// A certificate does not prove that its holder has the join token, so an ensemble that has one always dials back.
+		Authenticated: s.linksAuthenticated() && s.config.Join.Token == "" && s.config.Join.TokenFile == "",
 		Refused: func(name, remote string, reason error) {
 			s.audit.Server("memberCall:"+name, true)
 			limiter.On(&log, zerolog.WarnLevel, name).Str("call", name).Str("remote", remote).Err(reason).

@@ -196,6 +196,9 @@ func (s *Server) startPeer() (err error) {
 	if !c.Join.Joined { // a server that joins has waited for the others before it became a member
 		o.BootstrapExpect = c.Join.BootstrapExpect
 	}
+	if o.JoinToken, err = c.JoinToken(); err != nil {
+		return err
+	}
 	s.peerTimes(&o)
 	if !e.Distributed() {
 		s.asSoleMember(&o)

@@ -219,7 +219,9 @@ func TestJoinedMembersCloseTheirPlaintextPorts(t *testing.T) {
 	awaitLine := func(line string) {
 		t.Helper()
 		for _, j := range members {
-			servertest.Eventually(t, "the membership has "+line, func() bool { return strings.Contains(j.env().Board.Status().Members.String(), line) })
+			servertest.Eventually(t, "the membership has "+line, func() bool {
+				return strings.Contains(j.env().Board.Status().Members.String(), line)
+			})
 		}
 	}
 	j, address := members[1], members[1].Address()

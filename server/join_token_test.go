@@ -80,3 +80,38 @@ func TestUnusableJoinToken(t *testing.T) {
 		}
 	}
 }
+
+func TestLearnerNeedsTheJoinToken(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Spares: 1, Keys: servertest.Keys("join.token=" + joinToken)})
+	leader, other := e.Leader(), e.Members[2]
+	other.Observer = true
+	other.Configure(e.Members...)
+	for _, token := range []string{"", "the-token-of-another-ensemble"} {
+		other.Set("peerType=observer", "join.token="+token)
+		seen := len(other.Log())
+		if err := other.TryStart(); err != nil {
+			t.Fatal(err)
+		}
+		servertest.Eventually(t, "the leader refuses the learner", func() bool {
+			return strings.Contains(other.Log()[seen:], "has not proved that it has the join token")
+		})
+		if _, serves := other.Server().Serving(); serves {
+			t.Fatalf("a learner with the token %q serves", token)
+		}
+		other.Stop()
+	}
+	other.Set("join.token=" + joinToken)
+	other.Start()
+	other.AwaitServing()
+	servertest.Eventually(t, "the status names the learner", func() bool {
+		return strings.Contains(leader.HTTP("GET", "/status", "").Body, "is not a member, but follows the leader")
+	})
+
+	// A member keeps following while the token is being changed.
+	follower := e.Members[2-leader.ID]
+	follower.Stop()
+	follower.Set("join.token=the-next-token-of-this-ensemble")
+	follower.Start()
+	follower.AwaitServing()
+}

@@ -19,6 +19,7 @@ type (
 		peer        messages.Hello
 		remote      string
 		credentials *messages.Credentials
+		lacksToken  bool
 	}
 	linkVerdict struct {
 		rejected string
@@ -254,7 +255,9 @@ func (a *linkActor) greeted(ctx actor.Context) {
 		a.paused = true
 		a.transport.Pause(true)
 		a.deadlineIn(ctx, a.core.opts.AdoptTimeout)
-		ctx.Send(a.listener, linkGreeted{link: ctx.Self(), peer: a.core.peer, remote: a.transport.Remote(), credentials: a.core.presented})
+		ctx.Send(a.listener, linkGreeted{
+			link: ctx.Self(), peer: a.core.peer, remote: a.transport.Remote(), credentials: a.core.presented, lacksToken: a.core.lacksToken(),
+		})
 	}
 }
 

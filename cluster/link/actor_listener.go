@@ -155,7 +155,7 @@ func (a *listenerActor) greeted(ctx actor.Context, m linkGreeted) {
 		return
 	}
 	ctx.Send(m.link, linkVerdict{opts: opts})
-	ctx.Send(target.Target, Accepted{Link: m.link, Peer: m.peer, Remote: m.remote, Credentials: m.credentials})
+	ctx.Send(target.Target, Accepted{Link: m.link, Peer: m.peer, Remote: m.remote, Credentials: m.credentials, LacksToken: m.lacksToken})
 }
 
 // rejection is what a server is told that nobody waits for.

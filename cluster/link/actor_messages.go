@@ -42,6 +42,8 @@ type (
 		Remote string // address of the other end, host:port
 		// Credentials are the other side's; nil if either side has none.
 		Credentials *messages.Credentials
+		// LacksToken means that this server has a join token, and the other side is a learner that has not proved that it has the same one.
+		LacksToken bool
 	}
 	// Adopt gives a link that was accepted its owner, who gets Up and all that follows. If the link has broken
 	// meanwhile the owner gets the Down alone. Queue, if not nil, measures what waits to be written.

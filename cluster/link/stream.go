@@ -90,6 +90,7 @@ type Stream struct {
 	presented  *messages.Credentials // by the other side; nil if it has none
 	// checkDialed checks the credentials of a dialed server before this side reveals its own. It may be nil.
 	checkDialed func(*messages.Credentials) error
+	join        tokenExchange
 
 	in   []byte // the beginning of a frame; all that has come while nothing is read
 	msgs []any  // what Bytes gave last
@@ -119,6 +120,7 @@ func newDialledStream(hello messages.Hello, o Options, gate Gate) *Stream {
 	}
 	l := &Stream{opts: o, own: hello, dialled: true, gate: gate}
 	l.peer = messages.Hello{Purpose: hello.Purpose, From: hello.To, To: hello.From}
+	l.offerToken()
 	l.out, _ = pack.Encode(nil, &l.own) // a Hello is always encoded
 	return l
 }
@@ -234,6 +236,8 @@ func (l *Stream) take(msg any) error {
 		return l.hello(*m)
 	case *messages.Credentials:
 		return l.credentials(m)
+	case *messages.TokenProof:
+		return l.tokenProof(m)
 	case *messages.HelloRefused:
 		if l.dialled && l.phase == linkGreets {
 			return fmt.Errorf("the other side %w the link: %s", ErrRejected, m.Reason)

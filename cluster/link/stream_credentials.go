@@ -65,6 +65,9 @@ func (l *Stream) greet(h messages.Hello) error {
 	flagged := h.Incarnation&credentialsFlag != 0
 	h.Incarnation &^= credentialsFlag
 	l.peer = h
+	if err := l.challengeToken(); err != nil {
+		return err
+	}
 	checked := l.gate != nil && h.Purpose != messages.ForCalls
 	if checked && flagged && !l.dialled {
 		l.introduced = true

@@ -240,6 +240,9 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("server %d is not the leader", a.env.Self.ID)})
 		return
 	}
+	if a.refuseWithoutToken(ctx, m) {
+		return
+	}
 	if a.runs[server] != m.Peer.Incarnation && a.core.HeardWithin(server, now, a.env.Limits.Tick) {
 		ctx.Send(m.Link, link.Close{Reason: fmt.Sprintf("a server with id %d is already following server %d: each server needs a unique id, "+
 			"check the myid files", server, a.env.Self.ID)})

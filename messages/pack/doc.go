@@ -46,7 +46,7 @@
 //	                                                                   150 HistoryCheck
 //
 //	151 RosterUpdate      152 RosterAck         153 DigestQuery        154 TreeDigest
-//	155 DigestMismatch    156 MemberFeatures    157 SessionMoves
+//	155 DigestMismatch    156 MemberFeatures    157 SessionMoves       158 TokenProof
 //
 //	200 Call              201 CallPart          202 CallCredit
 //

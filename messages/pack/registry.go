@@ -110,6 +110,7 @@ var registered = []struct {
 	{155, messages.DigestMismatch{}},
 	{156, messages.MemberFeatures{}},
 	{157, messages.SessionMoves{}},
+	{158, messages.TokenProof{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

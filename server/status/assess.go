@@ -138,6 +138,7 @@ func (a *assessment) ensemble() {
 	for i := range a.Members {
 		a.checkMember(&a.Members[i])
 	}
+	a.unlistedLearners()
 	a.names()
 	a.releases()
 	a.keeperFlags()

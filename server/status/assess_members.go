@@ -143,6 +143,22 @@ func (a *assessment) checkState(m *Member) {
 	}
 }
 
+// unlistedLearners names the servers that follow the leader without being members. That is only a note, because it also happens while a
+// server is being added or removed.
+func (a *assessment) unlistedLearners() {
+	if a.leader == nil {
+		return
+	}
+	for _, l := range a.leader.Learners {
+		if _, member := a.members.Member(l.ID); member || !l.Connected || a.has(NoMember, l.ID) {
+			continue
+		}
+		name := (&Member{ID: l.ID, ClientAddress: l.Address}).name()
+		a.find(unlistedLearner, Note, 0, "troupe help membership", "%s is not a member, but follows the leader and receives all data: add it, "+
+			"stop it, or keep it out with a join token", name)
+	}
+}
+
 // versionOf describes a membership by its version and member ids.
 func versionOf(membership string) string {
 	m, err := messages.ParseMembership(membership)

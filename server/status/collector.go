@@ -230,7 +230,7 @@ func (c *Collector) measured(f *Facts) {
 	f.Learners, f.CommitWaitSeconds = c.trail.all(now, c.zxid, s.Learners), c.trail.commitWait(now, s.LeaderStatus)
 	for _, l := range connected {
 		if i := slices.IndexFunc(f.Learners, func(x Learner) bool { return x.ID == l.ID }); i >= 0 {
-			f.Learners[i].Silent, f.Learners[i].DiskFull = l.Silent, l.DiskFull
+			f.Learners[i].Silent, f.Learners[i].DiskFull, f.Learners[i].Address = l.Silent, l.DiskFull, l.Address
 		}
 	}
 }

@@ -148,6 +148,8 @@ type Learner struct {
 	AwaySeconds int64             `json:"away_seconds"` // time since it was last connected
 	Silent      bool              `json:"silent"`       // it is connected, but has missed a heartbeat
 	DiskFull    bool              `json:"disk_full"`    // it logs no transactions because its disk is full
+	// Address is the host:port from which it is connected. It is empty if the leader runs an earlier release.
+	Address string `json:"address,omitempty"`
 }
 
 // Load is the recent client load on one server.

@@ -47,7 +47,7 @@ func CoreFacts(env *command.Environment) *Facts {
 	for _, l := range s.Learners {
 		f.Learners = append(f.Learners, Learner{
 			ID: l.ID, Connected: true, Synced: l.Synced, Zxid: l.Acked.String(), LagZxids: missing(l.Acked, s.Committed),
-			Silent: now-l.HeardUs > silenceLimit(env).Microseconds(), DiskFull: l.DiskFull,
+			Silent: now-l.HeardUs > silenceLimit(env).Microseconds(), DiskFull: l.DiskFull, Address: l.Address,
 		})
 	}
 	return f

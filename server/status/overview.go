@@ -51,6 +51,7 @@ var publicTexts = map[string]string{
 	LeaderSilent:     "it is the leader and does not respond to the queried server, but other members still follow it",
 	diskStalled:      "it has a stalled disk",
 	roleFails:        "it keeps failing to lead or to follow the leader",
+	unlistedLearner:  "a server that is not a member follows the leader",
 	MemberAway:       "it is unreachable",
 	MemberSilent:     "it does not respond",
 	MemberOut:        "it is not following the leader",
