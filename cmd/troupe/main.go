@@ -1,3 +1,6 @@
+// This repeats the godebug line of go.mod, which `go install PACKAGE@VERSION` does not apply.
+//go:debug x509negativeserial=1
+
 package main
 
 import (

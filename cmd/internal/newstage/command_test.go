@@ -38,6 +38,9 @@ func TestWritesModule(t *testing.T) {
 		if !strings.Contains(text, want) {
 			t.Errorf("%s lacks %q", file, want)
 		}
+		if file == "main.go" && !strings.Contains(text, "\n//go:debug x509negativeserial=1\n") {
+			t.Errorf("%s lacks the setting that go install applies", file)
+		}
 		if formatted, err := format.Source([]byte(text)); strings.HasSuffix(file, ".go") && string(formatted) != text {
 			t.Errorf("%s is not formatted: %v", file, err)
 		}
