@@ -150,7 +150,7 @@ var callers = map[string]struct {
 	"client port, made-up user":     {origin{clientPort: true, remote: true, user: "guest"}, "ps", "ps", "ps", "ps"},
 	"client port, viewer":           {origin{clientPort: true, remote: true, user: "vera"}, "ps", "ps", "ps", "psv"},
 	"client port, operator":         {origin{clientPort: true, remote: true, user: "otto"}, "ps", "ps", "ps", "psvzoe"},
-	"client port, admin":            {origin{clientPort: true, remote: true, user: "ada"}, "ps", everything, everything, everything},
+	"client port, admin":            {origin{clientPort: true, remote: true, user: "ada"}, "ps", "ps", everything, everything},
 }
 
 // TestRoles requests every route and command as every kind of caller.

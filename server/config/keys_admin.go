@@ -22,9 +22,10 @@ var adminGroup = &keyGroup{
 			"Uses the last address in the X-Forwarded-For header as the client address of HTTP requests. Enable it only if all requests pass "+
 				"through a proxy that sets this header."),
 		keyBool("admin.auth", "false", func(c *Config) any { return &c.AdminAccess.Required },
-			"Requires a user name and password, or a client certificate, for all HTTP requests except health probes. The superuser and users with "+
-				"all permissions in the ACL of / have full access. Other users get their roles from admin.viewers, admin.operators and "+
-				"admin.admins.").ours().protects().means("true if any role is assigned"),
+			"Requires a user name and password, or a client certificate, for all HTTP requests except health probes. The superuser has full "+
+				"access, and other users get their roles from admin.viewers, admin.operators and admin.admins. While no role is assigned, "+
+				"users with all permissions in the ACL of / have full access on the admin port.").ours().protects().
+			means("true if any role is assigned"),
 		keyList("admin.viewers", "", func(c *Config) any { return &c.AdminAccess.Viewers },
 			"Identities with the viewer role, which can read metrics and run read-only admin commands. Entries are written as in an ACL and "+
 				"separated by commas, for example sasl:ann, digest:ann:<base64 hash>, ip:10.0.0.0/8, x509:CN=ann or world:anyone. The entry "+

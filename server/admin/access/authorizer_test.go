@@ -171,7 +171,8 @@ func TestOpenRootACL(t *testing.T) {
 	}
 }
 
-// TestRoles checks that each role includes the lower ones, whether it is granted by a list, by the ACL of / or by address.
+// TestRoles checks that each role includes the lower ones, whether it is granted by name or by address, and that the ACL of /
+// grants none once roles are assigned.
 func TestRoles(t *testing.T) {
 	id := func(credentials string) messages.Identity {
 		digest, err := auth.NewDigest("", "")
@@ -197,7 +198,7 @@ func TestRoles(t *testing.T) {
 		{"10.0.0.1", "vera:pw", 200, 403, 403},
 		{"10.0.0.1", "otto:pw", 200, 200, 403},
 		{"10.0.0.1", "ada:pw", 200, 200, 200},
-		{"10.0.0.1", "owner:pw", 200, 200, 200},
+		{"10.0.0.1", "owner:pw", 403, 403, 403},
 		{"10.0.0.1", "super:pw", 200, 200, 200},
 		{"10.0.0.1", "vera:wrong", 403, 403, 403},
 		{"10.1.0.1", "", 200, 401, 401},

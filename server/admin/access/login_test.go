@@ -44,6 +44,7 @@ func TestSASLPasswords(t *testing.T) {
 	s := newSetup(t, func(o *Options) {
 		withSASL(t, o)
 		o.Roles.Operators = []messages.Identity{{Scheme: "sasl", ID: "amy"}}
+		o.Roles.Admins = []messages.Identity{digestID(t, "owner:pw")}
 	})
 	for _, c := range []struct {
 		header                string
@@ -56,7 +57,7 @@ func TestSASLPasswords(t *testing.T) {
 		{"digest admin:", 401, 401, 401},
 		{basic("guest:sasl-pw"), 200, 401, 401},
 		{basic("owner:sasl-pw"), 200, 403, 403},
-		{basic("owner:pw"), 200, 200, 200}, // the digest user of the same name, who is in the ACL of /
+		{basic("owner:pw"), 200, 200, 200}, // the digest user of the same name, who is a listed admin
 	} {
 		for need, want := range map[Role]int{Nobody: 200, Viewer: c.open, Operator: c.operator, Admin: c.admin} {
 			s.need, s.always = need, need > Viewer
@@ -149,15 +150,48 @@ func TestRefusalsAreAudited(t *testing.T) {
 	}
 }
 
-// TestRootACLAddressOnClientPort checks that an ip entry in the ACL of / does not make the clients in that network admins.
-func TestRootACLAddressOnClientPort(t *testing.T) {
-	s := newSetup(t, nil)
-	s.root = append(s.root, messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "ip", ID: "10.0.0.0/8"}})
-	for header, want := range map[string]Role{"ip": Nobody, "digest guest:pw": Nobody, "digest owner:pw": Admin, "digest super:pw": Admin} {
-		r := requestFrom(WithClientPort(t.Context(), nil), "10.0.0.1")
-		r.Header.Set("Authorization", header)
-		if r, _ := s.authorizer.Authorize(r, Rule{Need: Admin}); CallerOf(r.Context()).Role != want {
-			t.Errorf("%q has the role %v, want %v", header, CallerOf(r.Context()).Role, want)
+func digestID(t *testing.T, credentials string) messages.Identity {
+	t.Helper()
+	digest, err := auth.NewDigest("", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return messages.Identity{Scheme: "digest", ID: digest.ID(credentials)}
+}
+
+// TestRootACLGrants checks that a caller who has named itself in the ACL of / gets no role on the client port, and none on the admin port
+// once any role is assigned.
+func TestRootACLGrants(t *testing.T) {
+	other := []messages.Identity{digestID(t, "other:pw")}
+	for name, roles := range map[string]Roles{
+		"none": {}, "viewers": {Viewers: other}, "operators": {Operators: other}, "admins": {Admins: other},
+	} {
+		for _, closed := range []bool{false, true} {
+			s := newSetup(t, func(o *Options) { o.Roles, o.Closed = roles, closed })
+			s.root = append(s.root, messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: "ip", ID: "10.0.0.0/8"}})
+			for port, ctx := range map[string]context.Context{"admin": t.Context(), "client": WithClientPort(t.Context(), nil)} {
+				for _, header := range []string{"ip", "digest guest:pw", "digest owner:pw", "digest super:pw"} {
+					r := requestFrom(ctx, "10.0.0.1")
+					r.Header.Set("Authorization", header)
+					_, f := s.authorizer.Authorize(r, Rule{Need: Admin})
+					if want := header == "digest super:pw" || port == "admin" && name == "none"; (f == nil) != want {
+						t.Errorf("%q on the %s port with the list %s, closed %v: rejection %+v", header, port, name, closed, f)
+					}
+					if f != nil && strings.Contains(f.Text, "permissions on /") {
+						t.Errorf("%q on the %s port with the list %s is advised to use the ACL: %s", header, port, name, f.Text)
+					}
+				}
+			}
 		}
+	}
+}
+
+// TestRootACLGrantsNoWord checks that a client that is named in the ACL of / may not send an operator's four-letter words.
+func TestRootACLGrantsNoWord(t *testing.T) {
+	s := newSetup(t, func(o *Options) { withSASL(t, o) })
+	ids := []messages.Identity{{Scheme: "ip", ID: "10.0.0.1"}, {Scheme: "sasl", ID: "amy"}}
+	s.root = []messages.ACL{{Perms: messages.PermAll, ID: ids[1]}}
+	if err := s.authorizer.AuthorizeWord("move_leader", ids, "10.0.0.1:1234", "10.0.0.2:2181"); err == nil {
+		t.Error("the word was authorized")
 	}
 }

@@ -70,7 +70,7 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 		z.loginFailed(c)
 	}
 	switch {
-	case c.rootACL == nil && !c.refused && c.granted == Nobody:
+	case c.rootACL == nil && !c.refused && c.granted == Nobody && (z.rootGrants(c) || c.owner && !z.o.Closed):
 		return &Rejection{Status: http.StatusServiceUnavailable, Text: sentences(notServing, z.remedy(c, rule))}
 	case !valid && (c.refused || c.basic): // a 401 makes a browser prompt for another password
 		return &Rejection{Status: http.StatusUnauthorized, Text: sentences("Not authenticated: the user name or password is wrong, or the "+
@@ -79,7 +79,7 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 	text := "Not authorized: this requires the role " + rule.Need.String()
 	if c.granted > Nobody {
 		text += ", but the caller has the role " + c.granted.String()
-	} else {
+	} else if z.rootGrants(c) {
 		text += " or all permissions on /"
 	}
 	return &Rejection{Status: http.StatusForbidden, Text: sentences(text, z.remedy(c, rule))}

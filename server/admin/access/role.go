@@ -21,24 +21,28 @@ const (
 // String returns the name of the role as used in the configuration.
 func (r Role) String() string { return [...]string{"nobody", "viewer", "operator", "admin"}[r] }
 
-// Roles lists the identities that are granted each role. The superuser and callers with all permissions on / are admins without being
-// listed.
+// Roles lists the identities that are granted each role. The superuser is an admin without being listed. While all lists are empty, so
+// are callers on the admin port who have all permissions on /.
 type Roles struct {
 	Viewers, Operators, Admins []messages.Identity
 }
 
-// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /. On the
-// client port, an ip entry in that ACL counts only for the owner: every client in that network would otherwise be able to bypass the
-// stricter ACLs below /.
+// grant returns the role that some of a caller's identities have through the role lists, as the superuser or through the ACL of /.
 func (z *Authorizer) grant(c *Caller, ids []messages.Identity) Role {
-	named := ids
-	if c.clientPort && !c.owner {
-		named = slices.DeleteFunc(slices.Clone(ids), func(id messages.Identity) bool { return id.Scheme == messages.SchemeIP })
-	}
-	if c.authenticated && z.ownsRoot(c.rootACL, named, false) {
+	if c.authenticated && (auth.IsSuper(ids) || z.rootGrants(c) && z.ownsRoot(c.rootACL, ids, false)) {
 		return Admin
 	}
 	return z.listed(c, ids)
+}
+
+// rootGrants reports whether the ACL of / can make a caller an admin. Every client may rewrite that ACL while it is open, so it counts only
+// where ZooKeeper's snapshot and restore commands rely on it: on the admin port, and only until roles are assigned.
+func (z *Authorizer) rootGrants(c *Caller) bool { return !c.clientPort && !z.rolesAssigned() }
+
+// rolesAssigned reports whether any identity has been given a role by name.
+func (z *Authorizer) rolesAssigned() bool {
+	r := z.o.Roles
+	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0
 }
 
 // listed returns the highest role that the configured lists grant to any of ids. On the client port, world:anyone covers only the owner,

@@ -18,7 +18,6 @@ import (
 func (z *Authorizer) AuthorizeWord(operation string, ids []messages.Identity, client, server string) error {
 	c := Caller{Address: ids[0].ID, IDs: ids[:1:1], clientPort: true, owner: z.ownsSocket(client, server)}
 	c.add(ids[1:]...)
-	c.rootACL, _ = z.o.RootACL()
 	certified := !z.o.Certificate || c.has(auth.SchemeX509)
 	if certified && (z.grant(&c, c.IDs) >= Operator || z.exempt(&c, Rule{Need: Operator, Exempt: Owner})) {
 		return nil
