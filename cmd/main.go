@@ -14,6 +14,11 @@ import (
 //go:embed troupe/manual/*.md troupe/manual/*.png
 var manual embed.FS
 
+// alerts holds the Prometheus alerting rules that `troupe init` writes.
+//
+//go:embed troupe/deploy/monitoring/alerts.yaml
+var alerts string
+
 // Main runs a troupe command line, given without the program's name, and returns the exit code: 0 for success, 1 for a failure, and 2 for
 // invalid arguments or configuration. The program has all of troupe's subcommands and flags, its shell completion and its manual.
 //
@@ -27,7 +32,7 @@ func Main(args []string, stages ...custom.Spec) int {
 	if err != nil {
 		panic(err) // the directory is embedded
 	}
-	return troupe.Program{Manual: pages, Stages: stages, Custom: len(stages) > 0 || inAnotherModule()}.Run(args)
+	return troupe.Program{Manual: pages, Alerts: alerts, Stages: stages, Custom: len(stages) > 0 || inAnotherModule()}.Run(args)
 }
 
 // inAnotherModule reports whether the program's main package is outside Troupe's module.

@@ -93,7 +93,7 @@ func (f *flags) bind(c *cobra.Command) {
 		"comma-separated host[:port] of the servers; --server is a synonym")
 	f.access = connect.Add(set, map[string]string{"server": "servers"})
 	acceptServerFlag(set)
-	f.access.Named = true
+	f.access.Named = os.Getenv("TROUPE_BENCH_FROM_ENV") != "true" // load goes to $TROUPE_SERVER only on request
 	f.access.Complete(c)
 	set.StringVar(&f.cfg.Keys.Root, "root", f.cfg.Keys.Root, "znode under which all keys are created")
 	set.IntVar(&f.cfg.Keys.Count, "keys", f.cfg.Keys.Count, "number of keys")

@@ -58,6 +58,8 @@ type Config struct {
 	properties map[string]string
 	// strictScripts is the value of startScripts.strict.
 	strictScripts bool
+	// pathBase is the value of paths.relativeTo.
+	pathBase string
 	// loose are variables of stages that nobody has told the loader of; see lateSettings.
 	loose []sourceEntry
 	// listedStages are the IDs of the stages that were passed to Load and that the stages key also lists. They are in Stages.Active.
@@ -165,6 +167,7 @@ func load(in sources) (*Config, []Warning, error) {
 	}
 	l.cfg.File, l.cfg.properties = in.path, map[string]string{}
 	l.gather()
+	l.resolvePaths()
 	l.apply()
 	l.reportDoubts()
 	l.applyServers()
@@ -252,7 +255,7 @@ func (l *loader) apply() {
 		if key.unused != "" && key.asks(entry.value) {
 			l.idle = append(l.idle, idleSetting{key: entry.key, origin: entry.origin, why: key.unused})
 		}
-		if key == stageFamily && strings.HasSuffix(name, ".file") {
+		if key == stageFamily && strings.HasSuffix(name, ".file") && !entry.resolved {
 			if text := pathRemark(entry.value, entry.origin.kind); text != "" {
 				l.warn(entry.origin, entry.key, text)
 			}
@@ -261,7 +264,7 @@ func (l *loader) apply() {
 			continue // Lines such as server.N are read as a whole afterwards.
 		}
 		value, remark := key.normalize(entry.value, entry.origin.kind, l.in.path != "")
-		if key.path && (name != "java.security.auth.login.config" || !strings.Contains(value, "${")) { // that path expands properties
+		if key.path && !entry.resolved && !expandsProperties(name, value) {
 			remark = pathRemark(value, entry.origin.kind)
 		}
 		if err := key.set(l.cfg, value); err != nil {

@@ -116,10 +116,11 @@ func (o sourcePlace) sameFile(other sourcePlace) bool {
 
 // sourceEntry is one key and value as a source gave them.
 type sourceEntry struct {
-	key     string
-	value   string
-	origin  sourcePlace
-	endLine int // last line of the entry, files only
+	key      string
+	value    string
+	origin   sourcePlace
+	endLine  int  // last line of the entry, files only
+	resolved bool // value is a relative path that resolvePaths has made absolute
 }
 
 // errTooLarge is returned for a configuration file beyond its size limit.

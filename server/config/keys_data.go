@@ -11,6 +11,10 @@ var dataGroup = &keyGroup{
 			inFile("").means("a configuration file must set it").ofFile(),
 		keyText("dataLogDir", "", func(c *Config) any { return &c.Data.LogDir },
 			"Directory for the transaction log. A dedicated disk makes writes faster.").means("dataDir").ofFile(),
+		keyWord(pathBaseKey, "cwd", []string{"cwd", "config"}, func(c *Config) any { return &c.pathBase },
+			"Base of the relative paths in the configuration file: `cwd` is the working directory, as in ZooKeeper, and `config` is the "+
+				"directory of the file. With `config` and a file in /etc/troupe, data and backup directories are relative to /var/lib/troupe "+
+				"and log files to /var/log/troupe, where the systemd service may write.").ours(),
 		keyCount("snapCount", "100000", 2, func(c *Config) any { return &c.Data.SnapCount },
 			"Maximum number of transactions between snapshots. The actual number is chosen at random between half of this value and the full "+
 				"value, so that servers do not all take snapshots at the same time.").raise(2, "2"),

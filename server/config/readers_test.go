@@ -21,6 +21,7 @@ var doneHere = wordSet(`portUnification ssl.quorum.keyStore.location ssl.quorum.
 	ssl.quorum.clientHostnameVerification ssl.quorum.clientAuth ssl.quorum.protocol ssl.quorum.enabledProtocols stages audit.enable
 	dynamicConfigFile metricsProvider.className electionAlg kerberos.canonicalizeHostNames quorum.auth.server.saslLoginContext
 	quorum.auth.learner.saslLoginContext quorum.auth.learner.password quorum.auth.kerberos.servicePrincipal
+	paths.relativeTo
 	startScripts.strict sslQuorum metricsProvider.ssl.need.client.auth metricsProvider.ssl.want.client.auth sun.security.krb5.principal`)
 
 // TestKeysWithAnEffectAreRead finds keys that are documented as effective although no code outside this package reads their field. A

@@ -53,8 +53,7 @@ func pathRemark(path string, from originKind) string {
 		return ""
 	}
 	if literalPath.MatchString(path) {
-		return "the path is used literally: quotes, ~, variables and Windows drive letters are not interpreted. It resolves " +
-			"to " + full + "; use a plain path"
+		return literalPathRemark(full)
 	}
 	if from == originFile && !filepath.IsAbs(path) && !strings.HasPrefix(path, ".") {
 		return "the path is relative to the server's working directory and currently resolves " +
@@ -62,6 +61,11 @@ func pathRemark(path string, from originKind) string {
 			"this is intended"
 	}
 	return ""
+}
+
+func literalPathRemark(full string) string {
+	return "the path is used literally: quotes, ~, variables and Windows drive letters are not interpreted. It resolves to " + full +
+		"; use a plain path"
 }
 
 // commentHint says that a comment in the line of a setting is none, "" if there is nothing like it.

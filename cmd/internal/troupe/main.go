@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
+	"github.com/troupekeeper/troupe/cmd/internal/provision"
 	"github.com/troupekeeper/troupe/cmd/internal/wrap"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
 	"github.com/troupekeeper/troupe/cmd/troupe/contexts"
@@ -33,6 +34,7 @@ import (
 // Program is the troupe binary, or a custom build of it.
 type Program struct {
 	Manual fs.FS         // the pages and screenshots of the manual
+	Alerts string        // the Prometheus alerting rules
 	Stages []custom.Spec // run in every server that the program starts
 	Custom bool          // the program is a custom build, even if it only registers its stages
 }
@@ -76,6 +78,8 @@ func (p Program) newRoot() *cobra.Command {
 		moving.NewExport(),
 		moving.NewImport(),
 		newstage.New(),
+		provision.NewCert(),
+		provision.NewInit(p.Alerts),
 		recovery.New(),
 		roll.New(),
 		status.New(),

@@ -15,6 +15,6 @@ func TestMain(m *testing.M) { cmdtest.Main(m, plain.Run) }
 
 // plain is the program without custom stages.
 var (
-	plain      = Program{Manual: os.DirFS("../../troupe/manual")}
+	plain      = Program{Manual: os.DirFS("../../troupe/manual"), Alerts: "groups: []\n"}
 	testManual = manual{plain.Manual}
 )

@@ -1,0 +1,187 @@
+package provision
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+)
+
+const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
+the user admin, a root that only admin can change, and daily backups. The command contacts no host and never overwrites a file.
+
+  DIR/HOST/   zoo.cfg and its files. Run troupe serve DIR/HOST/zoo.cfg, or copy the files to /etc/troupe on HOST.
+  DIR/admin/  The CA keys, admin's password, the shell file env, and a Prometheus configuration. No server needs this directory.
+
+A HOST is the DNS name or the IP address at which clients and the other members reach a member. A member with an IP address
+listens only on that address, and one with a DNS name listens on all interfaces.
+
+With --add or --replace, the command writes the directories of further hosts of the ensemble in DIR, with the same settings.
+It also updates the hosts in admin/env and in the Prometheus configuration, unless you have edited these files.
+
+See troupe help deployment. Exit code: 0 written; 1 failed, and nothing was changed; 2 invalid arguments.`
+
+// maxHosts is the number of server ids.
+const maxHosts = 254
+
+type initCommand struct {
+	settings     settings
+	settingFlags *pflag.FlagSet
+	alerts       string
+	out          string
+	days         int
+	add          bool
+	replace      []string
+}
+
+// NewInit returns the init command. The argument is the contents of the file with the Prometheus alerting rules.
+func NewInit(alerts string) *cobra.Command {
+	i := &initCommand{alerts: alerts}
+	c := &cobra.Command{
+		Use:   "init HOST... --out DIR",
+		Short: "Write the configuration, certificates and secrets of a secure ensemble",
+		Long:  initLong,
+		Example: "  troupe init zk1 zk2 zk3 --out prod\n  troupe init 127.0.0.11 127.0.0.12 127.0.0.13 --out demo\n" +
+			"  troupe init zk4 --out prod --replace zk3",
+		Args:              cobra.RangeArgs(1, maxHosts),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              i.run,
+	}
+	i.settingFlags = i.settings.flags()
+	set := c.Flags()
+	set.AddFlagSet(i.settingFlags)
+	set.StringVar(&i.out, "out", "", "`directory` to write to (required)")
+	set.BoolVar(&i.add, "add", false, "add the hosts to the ensemble in --out")
+	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and drop this `host` from the lists of hosts")
+	addDays(set, &i.days)
+	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
+	return c
+}
+
+func addDays(set *pflag.FlagSet, days *int) {
+	set.IntVar(days, "days", defaultDays, "`number` of days for which the certificates are valid")
+}
+
+func checkDays(days int) error {
+	if days < 1 || days > caDays {
+		return fmt.Errorf("invalid --days %d; allowed: 1 to %d", days, caDays)
+	}
+	return nil
+}
+
+func (i *initCommand) run(cmd *cobra.Command, args []string) error {
+	hosts, err := parseHosts(args)
+	replaced, errReplaced := parseHosts(i.replace)
+	extend := i.add || cmd.Flags().Changed("replace")
+	if err = errors.Join(err, errReplaced, i.check(extend)); err != nil {
+		return operate.UsageError{Err: err}
+	}
+	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
+	defer release()
+	if extend {
+		return i.extend(cmd, hosts, replaced)
+	}
+	return i.create(cmd, hosts)
+}
+
+// check rejects invalid flags, and flags that would have no effect.
+func (i *initCommand) check(extend bool) error {
+	s, set := &i.settings, i.settingFlags
+	var changed []string
+	set.VisitAll(func(f *pflag.Flag) {
+		if f.Changed {
+			changed = append(changed, f.Name)
+		}
+	})
+	switch {
+	case i.out == "":
+		return errors.New("--out is required: the directory to write to")
+	case extend && len(changed) > 0:
+		return fmt.Errorf("--%s cannot be used with --add or --replace: an added host gets the settings in %s", changed[0],
+			filepath.Join(i.out, adminDir, settingsFile))
+	case set.Changed("plaintext-port") && !s.PlaintextClients:
+		return errors.New("--plaintext-port requires --plaintext-clients")
+	case s.NoBackups && set.Changed("backup-dir"):
+		return errors.New("--no-backups and --backup-dir are mutually exclusive")
+	case s.AnonymousClients && s.CertLogins:
+		return errors.New("--anonymous-clients and --cert-logins are mutually exclusive: with the first, no client needs a login")
+	}
+	return errors.Join(checkDays(i.days), s.check())
+}
+
+func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
+	s := &i.settings
+	admin, err := filepath.Abs(filepath.Join(i.out, adminDir))
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(filepath.Join(admin, settingsFile)); err == nil {
+		return fmt.Errorf("%s already exists and is never overwritten: choose another --out, or pass --add to add hosts to that ensemble",
+			filepath.Join(i.out, adminDir))
+	}
+	s.Hosts, s.BootstrapExpect, s.Dir = hosts, len(hosts), admin
+	b, err := newEnsemble(i.out, s, i.alerts, i.days, time.Now())
+	if err == nil {
+		err = b.commit()
+	}
+	if err != nil {
+		return err
+	}
+	if len(hosts)%2 == 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %d members tolerate no more failures than %d: use three or five\n", len(hosts), len(hosts)-1)
+	}
+	if slices.ContainsFunc(hosts, func(h host) bool { return h.loopback() != hosts[0].loopback() }) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: some hosts are loopback addresses, which members on other machines cannot reach")
+	}
+	out := cmd.OutOrStdout()
+	i.printStart(out, hosts)
+	fmt.Fprintf(out, "\nThe ensemble starts when all hosts are running. Then use it as admin:\n\n  . %s\n  troupe status\n", i.envPath())
+	fmt.Fprintf(out, "\nThe console is at https://%s/. Keep %s private, and back it up: it has the CA keys and admin's password.\n",
+		hosts[0].withPort(s.AdminPort), filepath.Join(i.out, adminDir))
+	return nil
+}
+
+func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
+	b, edited, err := extendEnsemble(i.out, hosts, replaced, i.days, time.Now())
+	if err == nil {
+		err = b.commit()
+	}
+	if err != nil {
+		return err
+	}
+	for _, path := range edited {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s was edited or removed, so it was not updated: change its list of hosts yourself\n", path)
+	}
+	out := cmd.OutOrStdout()
+	i.printStart(out, hosts)
+	fmt.Fprintf(out, "\nStart one host at a time; it joins the running ensemble. Then run:\n\n  . %s\n", i.envPath())
+	for _, h := range replaced {
+		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
+	}
+	fmt.Fprintf(out, "  troupe status\n\nGive Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
+	return nil
+}
+
+func (i *initCommand) printStart(out io.Writer, hosts []host) {
+	fmt.Fprintf(out, "Wrote %s. Copy the files of each host to its /etc/troupe (see troupe help deployment), or run:\n\n", i.out)
+	for _, h := range hosts {
+		fmt.Fprintf(out, "  troupe serve %s\n", shellQuote(filepath.Join(i.out, string(h), "zoo.cfg")))
+	}
+}
+
+func (i *initCommand) envPath() string {
+	path := filepath.Join(i.out, adminDir, "env")
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+	return shellQuote(path)
+}

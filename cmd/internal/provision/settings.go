@@ -1,0 +1,173 @@
+package provision
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"text/template"
+	"unicode"
+
+	"github.com/spf13/pflag"
+)
+
+// Names in the output directory.
+const (
+	adminDir      = "admin"
+	clientsDir    = "clients"    // in adminDir
+	prometheusDir = "prometheus" // in adminDir; also the name of its certificate
+	settingsFile  = "ensemble.json"
+	tokenFile     = "join-token"
+	usersFile     = "jaas.conf"
+	adminUser     = "admin"
+)
+
+// settings are the arguments of `troupe init`. They are stored in settingsFile, so that an added host gets the same configuration.
+type settings struct {
+	Hosts           []host `json:"hosts"`
+	BootstrapExpect int    `json:"bootstrap_expect"`
+	// Dir is the absolute path of the admin's directory at the time of `troupe init`.
+	Dir string `json:"dir"`
+
+	ClientPort   int `json:"client_port"`
+	QuorumPort   int `json:"quorum_port"`
+	ElectionPort int `json:"election_port"`
+	AdminPort    int `json:"admin_port"`
+	MetricsPort  int `json:"metrics_port"`
+
+	PlaintextClients bool   `json:"plaintext_clients"`
+	PlaintextPort    int    `json:"plaintext_port"`
+	AnonymousClients bool   `json:"anonymous_clients"`
+	CertLogins       bool   `json:"cert_logins"`
+	RequireCerts     bool   `json:"require_client_certs"`
+	OpenRoot         bool   `json:"open_root"`
+	NoBackups        bool   `json:"no_backups"`
+	BackupDir        string `json:"backup_dir"`
+}
+
+type portFlag struct {
+	name     string
+	value    *int
+	fallback int
+	usage    string
+}
+
+func (s *settings) ports() []portFlag {
+	return []portFlag{
+		{"client-port", &s.ClientPort, 2281, "`port` for TLS clients"},
+		{"plaintext-port", &s.PlaintextPort, 2181, "`port` for --plaintext-clients"},
+		{"quorum-port", &s.QuorumPort, 2888, "`port` for replication between members"},
+		{"election-port", &s.ElectionPort, 3888, "`port` for elections and calls between members"},
+		{"admin-port", &s.AdminPort, 8080, "HTTPS `port` of the console and the admin server"},
+		{"metrics-port", &s.MetricsPort, 7000, "HTTPS `port` for Prometheus"},
+	}
+}
+
+// flags returns the flags that set s.
+func (s *settings) flags() *pflag.FlagSet {
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	set.BoolVar(&s.PlaintextClients, "plaintext-clients", false, "also accept clients without TLS, on --plaintext-port")
+	set.BoolVar(&s.AnonymousClients, "anonymous-clients", false, "accept clients that do not log in; ACLs and roles still apply")
+	set.BoolVar(&s.CertLogins, "cert-logins", false, "accept a client certificate instead of a password, for clients without SASL")
+	set.BoolVar(&s.RequireCerts, "require-client-certs", false, "require a certificate from every TLS client")
+	set.BoolVar(&s.OpenRoot, "open-root", false, "leave the ACL of / open, so that every client can create top-level nodes")
+	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
+	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` on the members for scheduled backups; prefer another disk or a share")
+	for _, p := range s.ports() {
+		set.IntVar(p.value, p.name, p.fallback, p.usage)
+	}
+	return set
+}
+
+func (s *settings) check() error {
+	used := map[int]string{}
+	for _, p := range s.ports() {
+		if p.value == &s.PlaintextPort && !s.PlaintextClients {
+			continue
+		}
+		if *p.value < 1 || *p.value > 65535 {
+			return fmt.Errorf("invalid --%s %d; allowed: 1 to 65535", p.name, *p.value)
+		}
+		if other, taken := used[*p.value]; taken {
+			return fmt.Errorf("--%s and --%s are both %d: each needs its own port", other, p.name, *p.value)
+		}
+		used[*p.value] = p.name
+	}
+	dir := s.BackupDir
+	unusual := func(r rune) bool { return r == '\\' || r > unicode.MaxASCII || unicode.IsControl(r) }
+	if dir == "" || dir != strings.TrimSpace(dir) || strings.ContainsFunc(dir, unusual) || strings.Contains(dir, "://") ||
+		!path.IsAbs(dir) && !filepath.IsLocal(dir) {
+		return fmt.Errorf("invalid --backup-dir %q: expected the path of a directory on the members, in ASCII and without backslashes", dir)
+	}
+	return nil
+}
+
+// loadSettings reads the settings in a directory that `troupe init` has written.
+func loadSettings(dir string) (*settings, error) {
+	path := filepath.Join(dir, adminDir, settingsFile)
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s does not exist: name the directory that troupe init has written", path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s := &settings{}
+	if err := json.Unmarshal(text, s); err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	err = s.check()
+	for _, h := range s.Hosts {
+		err = errors.Join(err, h.check())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	return s, nil
+}
+
+func (s *settings) encode() ([]byte, error) {
+	text, err := json.MarshalIndent(s, "", "  ")
+	return append(text, '\n'), err
+}
+
+// Addresses returns the address of every host at a port.
+func (s *settings) Addresses(port int) []string {
+	list := make([]string, len(s.Hosts))
+	for i, h := range s.Hosts {
+		list[i] = h.withPort(port)
+	}
+	return list
+}
+
+//go:embed templates
+var templateFiles embed.FS
+
+// render executes the template of a generated file. The host is used only by zoo.cfg.
+func (s *settings) render(name string, h host) ([]byte, error) {
+	t, err := template.New(name+".tmpl").Funcs(template.FuncMap{"join": strings.Join, "quote": shellQuote}).
+		ParseFS(templateFiles, "templates/"+name+".tmpl")
+	if err != nil {
+		return nil, err
+	}
+	var text bytes.Buffer
+	err = t.Execute(&text, map[string]any{"S": s, "Host": h})
+	return text.Bytes(), err
+}
+
+// shellQuote returns text as one word of a POSIX shell.
+func shellQuote(text string) string {
+	special := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-:,", r)
+	}
+	if !strings.ContainsFunc(text, special) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
