@@ -105,7 +105,7 @@ func TestLearnerNeedsTheJoinToken(t *testing.T) {
 	other.Start()
 	other.AwaitServing()
 	servertest.Eventually(t, "the status names the learner", func() bool {
-		return strings.Contains(leader.HTTP("GET", "/status", "").Body, "is not a member, but follows the leader")
+		return strings.Contains(leader.HTTP("GET", "/status", "").Body, ") is not a member, but follows the leader")
 	})
 
 	// A member keeps following while the token is being changed.

@@ -262,6 +262,7 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 	}
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
 	a.core.introduce(server, m.Credentials)
+	a.core.remotes[server] = m.Remote
 	a.core.features.announced[server] = m.Peer.Incarnation&featuresFlag != 0
 	if _, listed := a.core.members.Member(server); !listed {
 		engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "unlisted").Uint8("server", uint8(server)).Str("remote", m.Remote).

@@ -46,6 +46,7 @@ type Leader struct {
 	text    string              // of them
 	change  *memberChange       // that isn't committed yet
 	leaving leaving
+	remotes [256]string // by server id: where the learner's newest link comes from
 
 	recovery *messages.RecoveryMark // nil: the ensemble never lost its majority
 	roster   leaderRoster

@@ -228,6 +228,7 @@ func (l *Leader) Status() (s LeaderStatus) {
 		}
 		s.Learners = append(s.Learners, LearnerStatus{
 			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: acked, HeardUs: x.heard, DiskFull: x.full,
+			Address: l.remotes[x.id],
 		})
 	})
 	s.PendingSyncs = len(l.syncs.waiting) + len(l.syncs.next)
