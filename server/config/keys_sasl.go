@@ -16,6 +16,12 @@ var saslGroup = &keyGroup{
 		keyText("sasl.rootUsers", "", func(c *Config) any { return &c.SASL.RootUsers },
 			"SASL users, separated by commas, to whom a new database restricts the ACLs of /, /zookeeper and /zookeeper/quota before it serves "+
 				"clients. Existing, imported and restored data is not changed. Use the same value on all members.").ours(),
+		keyText("users.initialFile", "", func(c *Config) any { return &c.SASL.InitialUsers },
+			"File with the first stored users, as `troupe init` writes it. It is used only by an ensemble that has never had stored "+
+				"users.").ours().ofFile(),
+		keyBool("users.stored", "false", func(c *Config) any { return &c.SASL.StoredUsers },
+			"Declares that the ensemble has stored users, so that SASL can be required without a JAAS file or users.initialFile. Stored "+
+				"users can log in regardless of this key.").ours(),
 		keyBool("sessionRequireClientSASLAuth", "false", func(c *Config) any { return &c.Access.RequireClientSASL },
 			"Rejects clients that have not authenticated with SASL. It overrides the enforce.auth.* settings.").protects(),
 		keyBool("allowSaslFailedClients", "false", func(c *Config) any { return &c.SASL.KeepFailed },

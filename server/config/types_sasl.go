@@ -25,6 +25,9 @@ type SASL struct {
 	SuperPassword string // password of the user super; empty means the one in the JAAS section
 	AnyUser       string // ACL id that matches every SASL-authenticated client; empty means none
 	RootUsers     string // comma-separated users that own the root of a new database
+
+	InitialUsers string // path of the file with the first stored users; empty means none
+	StoredUsers  bool   // the ensemble has stored users, so clients can log in without a JAAS file
 }
 
 // RootACL returns the ACL for the root of a new database, or nil if the root stays open.
@@ -73,7 +76,7 @@ func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 	o := c.loginOptions(s.Section)
 	o.SuperPassword, o.Changed = s.SuperPassword, changed
 	m, err := login.Server(o)
-	if errors.Is(err, login.ErrNoSection) && !c.needsSASL() {
+	if errors.Is(err, login.ErrNoSection) && (!c.needsSASL() || s.storesUsers()) {
 		return nil, nil // the file may be meant only for other programs or for quorum SASL
 	}
 	if err != nil {
@@ -139,7 +142,9 @@ func splitUsers(list string) []string {
 }
 
 const loginRemedy = "no JAAS file is configured: set java.security.auth.login.config in the configuration file, or pass " +
-	"-Djava.security.auth.login.config=<path> in JVMFLAGS"
+	"-Djava.security.auth.login.config=<path> in JVMFLAGS; if the ensemble has stored users, set users.stored=true"
+
+func (s *SASL) storesUsers() bool { return s.InitialUsers != "" || s.StoredUsers }
 
 // validateSASL checks that clients are able to authenticate if SASL is required or enabled.
 func (l *loader) validateSASL() {
@@ -149,7 +154,7 @@ func (l *loader) validateSASL() {
 			c.SASL.SuperUsers = append(c.SASL.SuperUsers, l.entries[name].value)
 		}
 	}
-	if c.SASL.LoginFile != "" || c.SASL.Users != "" {
+	if c.SASL.LoginFile != "" || c.SASL.Users != "" || c.SASL.storesUsers() {
 		return
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/hex"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/encoding/charmap"
@@ -37,7 +38,8 @@ type proof struct {
 	uri, qop              string
 	authzid               string
 	hasAuthzid            bool
-	utf8                  bool // hash names and passwords as UTF-8 even if Latin-1 can represent them
+	utf8                  bool    // hash names and passwords as UTF-8 even if Latin-1 can represent them
+	secret                *Secret // if not nil, it replaces the password
 }
 
 // response is the digest that the client sends, and rspauth is the one that the server sends.
@@ -45,14 +47,34 @@ func (p *proof) response() string { return p.value("AUTHENTICATE:") }
 
 func (p *proof) rspauth() string { return p.value(":") }
 
-func (p *proof) value(method string) string {
+// Secret is the hash of a user name, a realm and a password, which is all that a server needs to verify a login. It does not reveal the
+// password, but it is sufficient to log in.
+type Secret [md5.Size]byte
+
+// Secrets returns the secrets that a client may derive from a password. RFC 2831 requires names and passwords to be hashed as Latin-1 if
+// possible, but some clients always use UTF-8, so there can be two. The first is the one for UTF-8.
+func (s Service) Secrets(user, password string) []Secret {
+	p := proof{user: user, realm: s.Host, password: password, utf8: true}
+	wide := p.hashPassword()
+	p.utf8 = false
+	return slices.Compact([]Secret{wide, p.hashPassword()})
+}
+
+func (p *proof) hashPassword() Secret {
+	if p.secret != nil {
+		return *p.secret
+	}
 	text := func(s string) string {
 		if latin, err := charmap.ISO8859_1.NewEncoder().String(s); err == nil && !p.utf8 {
 			return latin
 		}
 		return s
 	}
-	secret := md5.Sum([]byte(text(p.user) + ":" + text(p.realm) + ":" + text(p.password))) //nolint:gosec // DIGEST-MD5 requires MD5
+	return md5.Sum([]byte(text(p.user) + ":" + text(p.realm) + ":" + text(p.password))) //nolint:gosec // DIGEST-MD5 requires MD5
+}
+
+func (p *proof) value(method string) string {
+	secret := p.hashPassword()
 	a1 := string(secret[:]) + ":" + p.nonce + ":" + p.cnonce
 	if p.hasAuthzid {
 		a1 += ":" + p.authzid

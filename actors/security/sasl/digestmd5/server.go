@@ -1,7 +1,6 @@
 package digestmd5
 
 import (
-	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -19,7 +18,7 @@ var errBadCredentials = fmt.Errorf("%w: wrong user name or password", sasl.ErrRe
 // Server is the server side of DIGEST-MD5.
 type Server struct {
 	service       Service
-	password      func(user string) (string, bool)
+	secrets       func(user string) []Secret
 	dummyPassword string // random password used for unknown users
 	nonce         func() string
 }
@@ -27,7 +26,31 @@ type Server struct {
 // NewServer creates the server side of the mechanism. The `password` callback looks up a user's password and must be safe for
 // concurrent use.
 func NewServer(service Service, password func(user string) (password string, known bool)) *Server {
-	return &Server{service: service, password: password, dummyPassword: newNonce(), nonce: newNonce}
+	return NewHashedServer(service, func(user string) []Secret {
+		text, known := password(user)
+		if secrets := service.Secrets(user, text); known { // hashes for unknown users too, so that the duration reveals nothing
+			return secrets
+		}
+		return nil
+	})
+}
+
+// NewHashedServer is like NewServer for a caller that has no cleartext passwords. The callback returns all secrets with which a user may
+// log in, or none for an unknown user.
+func NewHashedServer(service Service, secrets func(user string) []Secret) *Server {
+	return &Server{service: service, secrets: secrets, dummyPassword: newNonce(), nonce: newNonce}
+}
+
+// Secrets returns the secrets with which a user may log in, or none for an unknown user.
+func (s *Server) Secrets(user string) []Secret { return s.secrets(user) }
+
+// candidates returns the secrets to compare. For an unknown user it returns a random one, so that the comparison takes as long.
+func (s *Server) candidates(user string) (secrets []Secret, known bool) {
+	dummy := s.service.Secrets(user, s.dummyPassword)
+	if secrets = s.secrets(user); len(secrets) == 0 {
+		return dummy, false
+	}
+	return secrets, true
 }
 
 // Name implements sasl.Mechanism.
@@ -41,12 +64,12 @@ func (s *Server) Start(string) (sasl.Exchange, error) { return &serverExchange{s
 
 // CheckPassword implements sasl.PasswordChecker. It compares hashes, so that the password's length stays secret too.
 func (s *Server) CheckPassword(user, password string) (known, correct bool) {
-	expected, known := s.password(user)
-	if !known {
-		expected = s.dummyPassword
+	secrets, known := s.candidates(user)
+	got := s.service.Secrets(user, password)[0]
+	for i := range secrets {
+		correct = subtle.ConstantTimeCompare(got[:], secrets[i][:]) == 1 || correct
 	}
-	got, want := sha256.Sum256([]byte(password)), sha256.Sum256([]byte(expected))
-	return known, subtle.ConstantTimeCompare(got[:], want[:]) == 1 && known
+	return known, correct && known
 }
 
 type serverExchange struct {
@@ -87,18 +110,12 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 	if !utf8.ValidString(user) {
 		user, _ = charmap.ISO8859_1.NewDecoder().String(user) // cannot fail: every byte is valid Latin-1
 	}
-	password, known := e.server.password(user)
-	if !known {
-		password = e.server.dummyPassword
-	}
-	p := &proof{
-		user: user, realm: d["realm"], password: password, nonce: e.nonce, cnonce: d["cnonce"], uri: d["digest-uri"], qop: "auth",
-	}
+	secrets, known := e.server.candidates(user)
+	p := &proof{nonce: e.nonce, cnonce: d["cnonce"], uri: d["digest-uri"], qop: "auth"}
 	p.authzid, p.hasAuthzid = d["authzid"]
-	// The RFC requires names and passwords to be hashed as Latin-1 if possible, but some clients always use UTF-8.
 	var reply string
-	for _, wide := range []bool{true, false} {
-		p.utf8 = wide
+	for i := range secrets {
+		p.secret = &secrets[i]
 		if subtle.ConstantTimeCompare([]byte(p.response()), []byte(d["response"])) == 1 {
 			reply = "rspauth=" + p.rspauth()
 		}
