@@ -113,7 +113,7 @@ func TestUnstableStageAndItsError(t *testing.T) {
 	awaitResponse(t, e.Members[0], http.MethodGet, "/status", "keeps failing")
 	for _, path := range []string{"/status", "/console/api/overview"} {
 		text := e.Members[0].HTTP(http.MethodGet, path, "").Body
-		if !strings.Contains(text, "*** does not unlock [hidden by an ACL]") || strings.Contains(text, "plans") {
+		if !strings.Contains(text, "requires the role admin") || strings.Contains(text, "unlock") || strings.Contains(text, "plans") {
 			t.Errorf("%s: %s", path, text)
 		}
 	}

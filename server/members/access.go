@@ -29,14 +29,15 @@ const (
 // audiences lists every call that is not restricted to current members. A call for anyServer must not reveal the name or value of a node
 // or the identity of a client, except to a caller for which Request.FromMember returns true.
 var audiences = map[string]audience{
-	confirmCall:      anyServer,               // the dial-back must not need a dial-back itself
-	"join.look":      anyServer,               // a new server searches for its ensemble
-	"join.enter":     anyServer,               // a new server requests admission; the handler checks the join token
-	"status":         anyServer,               // a removed or replaced server reports the ensemble's health to its operator
-	"status-stages":  anyServer,               // accompanies status; the handler returns nothing to a non-member
-	"standing":       anyServer,               // a removed server checks whether it is safe to stop
-	"recovery.state": anyServer,               // former members and troupe recover check whether a leader exists
-	"recovery.order": currentAndFormerMembers, // survivors may disagree on the membership
+	confirmCall:       anyServer,               // the dial-back must not need a dial-back itself
+	"join.look":       anyServer,               // a new server searches for its ensemble
+	"join.enter":      anyServer,               // a new server requests admission; the handler checks the join token
+	"status":          anyServer,               // a removed or replaced server reports the ensemble's health to its operator
+	"status-stages":   anyServer,               // accompanies status; the handler returns nothing to a non-member
+	"status-security": anyServer,               // the same
+	"standing":        anyServer,               // a removed server checks whether it is safe to stop
+	"recovery.state":  anyServer,               // former members and troupe recover check whether a leader exists
+	"recovery.order":  currentAndFormerMembers, // survivors may disagree on the membership
 }
 
 const (

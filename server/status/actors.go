@@ -93,6 +93,6 @@ type ActorTree struct {
 // ActorFailure is a panic of an actor or a failure of a stage.
 type ActorFailure struct {
 	At time.Time `json:"at"`
-	// Message has no secrets and no node names that the caller may not see.
+	// Message has no secrets. A caller that is not an admin gets a placeholder.
 	Message string `json:"message"`
 }

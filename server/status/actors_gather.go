@@ -69,7 +69,7 @@ func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error
 	}
 	a.Members = ids
 	visible := visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
-	a.eachFailure(func(f *ActorFailure) { f.Message, _ = visible.Line(f.Message) })
+	a.eachFailure(func(f *ActorFailure) { f.Message, _ = visible.Cause(f.Message) })
 	return a, nil
 }
 

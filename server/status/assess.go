@@ -69,6 +69,7 @@ func Assess(q Question, answers []Answer) *Report {
 	a.stages()
 	a.otherServers()
 	a.backups()
+	a.security()
 	a.conclude()
 	return a.Report
 }

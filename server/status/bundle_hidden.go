@@ -23,7 +23,7 @@ func withoutHiddenNames(visible *visibility.Filter, name string, text []byte) (f
 			continue
 		}
 		if isLog {
-			if start, truncated := visible.Line(line); truncated {
+			if start, truncated := visible.LogLine(line); truncated {
 				line = start + "\n"
 				hidden++
 			}

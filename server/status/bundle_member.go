@@ -106,6 +106,10 @@ func (c *Collector) settings() []byte {
 func withoutSecrets(log []byte) []byte {
 	var b bytes.Buffer
 	for line := range strings.Lines(string(log)) {
+		if w, ok := parseWarning([]byte(line)); ok && w.own() {
+			b.WriteString(line)
+			continue
+		}
 		b.WriteString(config.HideSecrets(strings.TrimSuffix(line, "\n")) + "\n")
 	}
 	return b.Bytes()

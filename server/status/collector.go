@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -48,6 +49,7 @@ type Collector struct {
 	recorder     recorder
 	actorSamples actorSamples
 	files        bounded[fileFacts]
+	posture      bounded[*Security]
 
 	mu        sync.Mutex
 	load      *load
@@ -66,6 +68,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	c.recorder.log.run = rand.Uint64()
 	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
 	c.loadShortfall()
+	c.warnOpen()
 	c.admin.Store("")
 	c.load = newLoad(env.Runtime.Metrics, env.Runtime.Clock.MonoUs())
 	data := env.Config.Data
@@ -80,6 +83,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 			return c.writePart(ctx, answer)
 		})
 		env.Members.Handle(callStages, c.serveStages)
+		env.Members.Handle(callSecurity, c.serveSecurity)
 		env.Members.Handle(callRecords, c.serveRecords)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
@@ -163,17 +167,20 @@ func (c *Collector) sample() {
 // Facts returns this server's Facts. It returns within about a second, even if the pipeline or the disk hangs.
 func (c *Collector) Facts(ctx context.Context) *Facts {
 	env := c.env
-	readFiles := c.files.start(c.readFiles)
+	readFiles, readSecurity := c.files.start(c.readFiles), c.posture.start(c.readSecurity)
 	var watches *int64
 	view := env.View()
 	if view != nil {
 		watches = c.watches(ctx)
 	}
-	files := readFiles()
+	files, security := readFiles(), readSecurity()
 	c.sample()
 	f := CoreFacts(env) // after the waits, so that it is current
 	f.Watches, f.Responsive = watches, watches != nil || view == nil || view != env.View()
 	f.Disks, f.Certificates = slices.Clone(files.disks), append([]Certificate{}, files.certificates...)
+	if f.Outage != nil {
+		f.Outage.Reason = visibility.WithoutCause(f.Outage.Reason)
+	}
 	f.Host, _ = os.Hostname()
 	f.ClientAddress, f.AdminAddress = env.ClientAddress(), c.admin.Load().(string)
 	if env.SecureAddress != nil {
@@ -187,7 +194,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
 	f.Connections, f.OutstandingRequests = int64(env.Runtime.Conns.Len()), max(env.Runtime.Outstanding(), 0)
 	f.Stages, _ = c.stages()
-	f.Keeper, f.Backup = c.keeper(), c.backup()
+	f.Keeper, f.Backup, f.Security = c.keeper(), c.backup(), security
 	if _, member := env.Ensemble(); member {
 		f.ID, f.ExpectedVoters = env.Members.Self(), c.ExpectedVoters()
 	} else {
@@ -287,7 +294,9 @@ func (c *Collector) report(ctx context.Context, inspect bool) *Report {
 			q.Members = c.env.Config.Ensemble.Membership
 		}
 	}
-	r := Assess(q, c.gather(ctx, c.env.Members.IDs(), inspect))
+	answers := c.gather(ctx, c.env.Members.IDs(), inspect)
+	c.addSecurity(ctx, answers)
+	r := Assess(q, answers)
 	r.Findings = append(r.Findings, c.outliers()...) // notes come last and do not change the verdict
 	return r
 }

@@ -95,6 +95,7 @@ type Facts struct {
 	FilesAllowed int64         `json:"files_allowed"`
 	Certificates []Certificate `json:"certificates"`
 	Backup       Backup        `json:"backup"`
+	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
 
 	findings []feature.Finding // of the server's features
 }

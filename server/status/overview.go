@@ -86,6 +86,11 @@ var publicTexts = map[string]string{
 	HighSequence:     "a sequence number is near or above 2^31",
 }
 
+// needsAttention replaces all findings about the security posture that affect the verdict. It names no member.
+var needsAttention = Finding{
+	Code: "details_hidden", Severity: Degraded, Text: "there is a problem whose details require the role viewer", Next: securityHelp,
+}
+
 // Overview returns the part of the report that a caller without a role may see.
 func (r *Report) Overview() *Overview {
 	a := &assessment{Report: &Report{Leader: r.Leader, Voters: r.Voters, VotersInStep: r.VotersInStep, Findings: []Finding{}}}
@@ -93,7 +98,12 @@ func (r *Report) Overview() *Overview {
 		a.summary = r.Summary
 	}
 	for _, f := range r.Findings {
-		a.Findings = append(a.Findings, r.public(f))
+		switch {
+		case !f.aboutPosture():
+			a.Findings = append(a.Findings, r.public(f))
+		case f.Severity != Note && !slices.Contains(a.Findings, needsAttention):
+			a.Findings = append(a.Findings, needsAttention)
+		}
 	}
 	a.Findings = slices.CompactFunc(a.Findings, func(x, y Finding) bool { return x == y && x.Next == limitsCommand }) // one for all nodes
 	a.conclude()

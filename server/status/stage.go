@@ -26,8 +26,8 @@ type Stage struct {
 	// unstable (it is running, but has failed repeatedly).
 	State    string `json:"state"`
 	Failures int64  `json:"failures"` // since the server started
-	// LastError is the cause of the last failure, or a consumer's current error. It is set only in a Report, without the node names that
-	// the caller may not see.
+	// LastError is the cause of the last failure, or a consumer's current error. It is set only in a Report. A caller that is not an
+	// admin gets a placeholder.
 	LastError string `json:"last_error,omitempty"`
 
 	Consumer *Consumer `json:"consumer"` // null unless it is a durable consumer

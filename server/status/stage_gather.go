@@ -27,6 +27,7 @@ const followUpTimeout = 500 * time.Millisecond
 // serveFacts handles callFacts. Texts that may name a node are sent only to verified members.
 func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer io.Writer) error {
 	f := factsResponse{c.Facts(ctx), feature.FindingsOf(&c.env.Features)}
+	f.Security = nil                                         // see callSecurity
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout) // a failing dial-back must not make this server appear unreachable
 	defer cancel()
 	explains := f.Following != nil && f.Following.Reason != ""
@@ -97,6 +98,9 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 		return Answer{ID: id}
 	}
 	f.findings = r.Findings
+	if f.Outage != nil { // an earlier release sends the cause
+		f.Outage.Reason = visibility.WithoutCause(f.Outage.Reason)
+	}
 	switch {
 	case f.Stages == nil:
 		c.addInferredStages(ctx, f, inspect)
@@ -147,7 +151,7 @@ func (c *Collector) Redact(ctx context.Context, r *Report) *Report {
 		facts := *m.Facts
 		facts.Stages = slices.Clone(facts.Stages)
 		for n := range facts.Stages {
-			facts.Stages[n].LastError, _ = visible.Line(facts.Stages[n].LastError)
+			facts.Stages[n].LastError, _ = visible.Cause(facts.Stages[n].LastError)
 		}
 		if facts.Outage != nil {
 			facts.Outage = new(*facts.Outage)

@@ -43,7 +43,7 @@ func (c *Collector) Warnings(ctx context.Context, id messages.ServerID) ([]Warni
 	list, err := askMember[[]Warning](ctx, c, id, callWarnings, nil)
 	visible := visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
 	for i := range list {
-		list[i].Text, list[i].Hidden = visible.Line(list[i].Text)
+		list[i].Text, list[i].Hidden = visible.LogLine(list[i].Text)
 	}
 	return list, err
 }
@@ -86,7 +86,10 @@ func latestWarnings(log []byte) []Warning {
 			break
 		}
 		positions[key] = len(list)
-		if w.Text = config.HideSecrets(w.Text); len(w.Text) > maxWarningBytes {
+		if !w.own() {
+			w.Text = config.HideSecrets(w.Text)
+		}
+		if len(w.Text) > maxWarningBytes {
 			w.Text = strings.ToValidUTF8(w.Text[:maxWarningBytes], "") + "…"
 		}
 		list = append(list, w)
@@ -117,4 +120,12 @@ func parseWarning(line []byte) (w Warning, ok bool) {
 	}
 	w.Text = strings.TrimSpace(strings.Join(parts, " "))
 	return w, true
+}
+
+// ownComponents are the components whose messages are about passwords and tokens, but never contain one.
+var ownComponents = []string{"admin", "configuration", "security", "listener", "peer", "join"}
+
+// own reports whether the server wrote the whole text. Other texts may contain a password, and are masked.
+func (w *Warning) own() bool {
+	return slices.Contains(ownComponents, w.Component) && !visibility.Quotes(w.Text)
 }

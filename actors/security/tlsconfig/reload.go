@@ -76,9 +76,10 @@ type watched[T any] struct {
 	reload   bool        // whether to check for changes
 	onReload func(error) // called after each change, with nil if the reload succeeded
 
-	now   atomic.Pointer[T]
-	mu    sync.Mutex // held while checking the files; other goroutines use the current value
-	files files
+	now     atomic.Pointer[T]
+	mu      sync.Mutex // held while checking the files; other goroutines use the current value
+	files   files
+	failure error // of the last reload
 }
 
 func newWatched[T any](reload bool, onReload func(error), from func(files) (T, error)) (*watched[T], error) {
@@ -95,7 +96,7 @@ func (w *watched[T]) get() T {
 		if w.files.changed() {
 			w.files = files{}
 			made, err := w.make(w.files)
-			if err == nil {
+			if w.failure = err; err == nil {
 				w.now.Store(&made)
 			}
 			if w.onReload != nil {

@@ -135,7 +135,8 @@ type authorities struct {
 	pool    *x509.CertPool    // nil means the system's CAs
 	anchors certpath.Anchors  // the same certificates as in pool
 	last    *x509.Certificate // the certificate that expires last
-	omitted []error           // one error for each certificate of the file that is not trusted
+	all     []*x509.Certificate
+	omitted []error // one error for each certificate of the file that is not trusted
 }
 
 func (s Store) readAuthorities(f files) (a authorities, err error) {
@@ -146,7 +147,7 @@ func (s Store) readAuthorities(f files) (a authorities, err error) {
 	if err != nil {
 		return a, err
 	}
-	a.pool, a.anchors = x509.NewCertPool(), certpath.NewAnchors(c.Trusted)
+	a.pool, a.anchors, a.all = x509.NewCertPool(), certpath.NewAnchors(c.Trusted), c.Trusted
 	for _, cert := range c.Trusted {
 		a.pool.AddCert(cert)
 		if a.last == nil || cert.NotAfter.After(a.last.NotAfter) {

@@ -47,6 +47,7 @@ func followRecipe(t *testing.T) *recipe {
 	ca := certtest.New(t, "authority")
 	r.shell(t, fmt.Sprintf("cp '%s' ca.pem && cp '%s' server.pem && touch ca.key server.key", ca.Trust(),
 		ca.Store(certtest.Named("server", "localhost"))))
+	r.shell(t, "cp ca.pem members-ca.pem && cp server.pem member.pem && touch members-ca.key")
 	servers := 0
 	for line := range strings.Lines(strings.ReplaceAll(section, "\\\n", "")) {
 		command, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ ")

@@ -146,6 +146,9 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	}
 	add("memory", "%s", messages.FormatSize(f.MemoryBytes))
 	add("files", "%d open, limit %d", f.FilesOpen, f.FilesAllowed)
+	if s := f.Security; s != nil {
+		add("open to network", "%s", orDash(strings.Join(s.Open, ", ")))
+	}
 	for _, cert := range f.Certificates {
 		add("certificate", "%s for %s expires %s", cert.File, cert.UsedFor, cert.Ends.Format(time.DateOnly))
 	}

@@ -84,7 +84,7 @@ func (r stagesResult) hide(visible *visibility.Filter) commandResult {
 	for i := range r.Stages {
 		s := &r.Stages[i]
 		var truncated bool
-		if s.LastFailure, truncated = visible.Line(config.HideSecrets(s.LastFailure)); truncated {
+		if s.LastFailure, truncated = visible.Cause(config.HideSecrets(s.LastFailure)); truncated {
 			count.Hidden++
 		}
 		for n := range s.Rejections {
@@ -102,7 +102,7 @@ func (r stagesResult) hide(visible *visibility.Filter) commandResult {
 // hide removes the path and the reason unless the caller may see them, and reports whether it removed anything. A reason may quote the
 // values of the request, so the caller must be allowed to read every node that the request names.
 func (r *stageRejection) hide(visible *visibility.Filter) (hidden bool) {
-	if !visible.Path(r.Path) {
+	if !visible.PastPath(r.Path) {
 		r.Path, hidden = "", true
 	}
 	if r.StageReason == "" || visible.All() {

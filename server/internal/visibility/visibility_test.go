@@ -1,6 +1,7 @@
 package visibility
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -51,6 +52,24 @@ func TestFilter(t *testing.T) {
 	} {
 		if got, truncated := viewer.Line(line); got != want || truncated != (line != want) {
 			t.Errorf("Line(%q) = %q, %v", line, got, truncated)
+		}
+	}
+}
+
+func TestCauses(t *testing.T) {
+	registry, err := auth.NewRegistry()
+	if err != nil {
+		t.Fatal(err)
+	}
+	operator, admin := New(nil, registry, access.Caller{Role: access.Operator}), New(nil, registry, access.Caller{Role: access.Admin})
+	for _, line := range []string{
+		`stage rule failed: parsing "s3cr3t"`, `{"reason":"s3cr3t","message":"stage rule rejected a request"}`, "actor prep panicked: s3cr3t",
+		`{"error":"s3cr3t","message":"the consumer is not making progress; it will keep retrying"}`,
+	} {
+		cause, _ := operator.Cause(line)
+		logged, _ := operator.LogLine(line)
+		if complete, _ := admin.LogLine(line); strings.Contains(cause+logged, "s3cr3t") || complete != line {
+			t.Errorf("%s: an operator sees %q and %q, an admin %q", line, cause, logged, complete)
 		}
 	}
 }

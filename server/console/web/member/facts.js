@@ -32,6 +32,7 @@ export function Replication({ report, member }) {
       ["Host", facts && visible(facts.host)],
       ["Quorum address", visible(member.addresses?.join(", ") ?? "")],
       ["Admin address", facts && visible(facts.admin_address)],
+      ["Open to the network", facts?.security && (visible(facts.security.open.join(", ")) || "nothing")],
     ]} />
   </section>`;
 }

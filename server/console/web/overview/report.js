@@ -16,7 +16,7 @@ import { latency, noun, span, visible } from "../lib/format.js";
  * @typedef {{admin_address: string, uptime_seconds: number, state: string, state_seconds: number, serving: boolean, phase: string,
  *   sessions: number, ephemerals: number, watches: number | null, connections: number, data_bytes: number, memory_bytes: number,
  *   disks: Disk[] | null, following: {phase: string, leader: string} | null, stages: Stage[] | null, stages_inferred?: boolean,
- *   log_full: boolean, tree_memory: TreeMemory | null}} Facts
+ *   log_full: boolean, tree_memory: TreeMemory | null, security?: {open: string[]} | null}} Facts
  * @typedef {{id: string, version: string, place: string, policy: string, roles: string[], state: string, failures: number,
  *   last_error?: string, consumer: {lag: number, lag_seconds: number, failing: boolean, gaps: number} | null}} Stage
  * @typedef {{free_bytes: number, growth_bytes_per_hour: number | null}} Disk

@@ -1,0 +1,155 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// callSecurity is the name of the call that returns a member's securityResponse. It answers only verified members.
+const callSecurity = "status-security"
+
+// The codes of findings about security.
+const (
+	openToNetwork   = "open_to_network"
+	securityDiffers = "security_differs"
+	reloadFailed    = "reload_failed"
+	fileNotInUse    = "file_not_in_use"
+)
+
+const securityHelp = "troupe help security"
+
+// Security is a server's security posture.
+type Security struct {
+	Open          []string          `json:"open"`           // the protections that its ports lack although other machines can reach them
+	Settings      map[string]string `json:"settings"`       // the security settings that all members should share
+	FailedReloads []string          `json:"failed_reloads"` // one error for each file that has changed and cannot be loaded
+	NotInUse      []string          `json:"not_in_use"`     // files that have changed and are loaded only at startup
+
+	secrets map[string]string // see config.Posture.Secrets
+}
+
+type securityResponse struct {
+	Security *Security         `json:"security"`
+	Secrets  map[string]string `json:"secrets"`
+}
+
+// readSecurity returns this server's posture. It blocks while a disk hangs.
+func (c *Collector) readSecurity() *Security {
+	p := c.env.Config.Posture()
+	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
+	if p.LoginError != nil {
+		s.FailedReloads = append(s.FailedReloads, "the JAAS file: "+config.HideSecrets(p.LoginError.Error()))
+	}
+	for _, f := range c.env.Certificates.Stale() {
+		if f.Err != nil {
+			s.FailedReloads = append(s.FailedReloads, "the certificates for "+f.Use+": "+f.Err.Error())
+		} else {
+			s.NotInUse = append(s.NotInUse, f.File)
+		}
+	}
+	return s
+}
+
+// warnOpen logs what is open to the network.
+func (c *Collector) warnOpen() {
+	if open := c.env.Config.Posture().Open; len(open) > 0 {
+		c.env.Runtime.Log.Warn().Str("component", "security").
+			Msgf("this server is open to the network: %s; see %s", strings.Join(open, ", "), securityHelp)
+	}
+}
+
+func (c *Collector) serveSecurity(ctx context.Context, r *members.Request, answer io.Writer) error {
+	var response securityResponse
+	if s := c.posture.start(c.readSecurity)(); s != nil && r.FromMember(ctx) {
+		response = securityResponse{s, s.secrets}
+	}
+	return json.NewEncoder(answer).Encode(response)
+}
+
+// addSecurity requests the posture of the members that have responded. It stays unknown if the call fails, as with an earlier release.
+func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
+	ctx, cancel := context.WithTimeout(ctx, 2*followUpTimeout) // the call includes a dial-back
+	defer cancel()
+	var all sync.WaitGroup
+	for _, answer := range answers {
+		if answer.Facts == nil {
+			continue
+		}
+		all.Go(func() {
+			if r, err := members.Ask[securityResponse](ctx, c.env.Members, answer.ID, callSecurity, nil); err == nil && r.Security != nil {
+				r.Security.secrets = r.Secrets
+				answer.Facts.Security = r.Security
+			}
+		})
+	}
+	all.Wait()
+}
+
+// security adds the findings about the posture of the members that report one.
+func (a *assessment) security() {
+	var known, compared []*Member
+	for i := range a.Members {
+		m := &a.Members[i]
+		if m.Facts == nil || m.Facts.Security == nil {
+			continue
+		}
+		if known = append(known, m); m.Role != "" && !a.outsider(m.ID) {
+			compared = append(compared, m)
+		}
+		for _, text := range m.Facts.Security.FailedReloads {
+			a.find(reloadFailed, Degraded, m.ID, securityHelp, "%s uses the previous contents and could not restart, because it failed to "+
+				"reload %s", m.name(), text)
+		}
+		for _, file := range m.Facts.Security.NotInUse {
+			a.find(fileNotInUse, Note, m.ID, "troupe help tls", "%s has changed, but is not in use yet on %s: restart the server, and set "+
+				"client.certReload=true to avoid that in the future", file, m.name())
+		}
+	}
+	a.compareSecurity(compared)
+	texts, groups := groupBy(known, func(m *Member) string { return strings.Join(m.Facts.Security.Open, ", ") })
+	for i, group := range groups {
+		subject := servers(group) + " are"
+		if len(group) == 1 {
+			subject = group[0].name() + " is"
+		}
+		a.find(openToNetwork, Note, 0, securityHelp, "%s open to the network: %s", subject, texts[i])
+	}
+}
+
+// compareSecurity reports settings that differ. Only a member that admits clients whom the others reject makes the ensemble degraded.
+func (a *assessment) compareSecurity(all []*Member) {
+	keys := map[string]string{}
+	for _, m := range all {
+		maps.Copy(keys, m.Facts.Security.Settings)
+		maps.Copy(keys, m.Facts.Security.secrets)
+	}
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		values, groups := groupBy(all, func(m *Member) string { return m.Facts.Security.Settings[key] })
+		if len(groups) == 0 {
+			_, groups = groupBy(all, func(m *Member) string { return m.Facts.Security.secrets[key] })
+			values = append([]string{"one value"}, slices.Repeat([]string{"another"}, len(groups))...)
+		}
+		if len(groups) < 2 {
+			continue
+		}
+		severity := Note
+		if slices.Contains([]string{"sessionRequireClientSASLAuth", "enforce.auth.enabled", "skipACL"}, key) {
+			severity = Degraded
+		}
+		a.find(securityDiffers, severity, 0, securityHelp, "the members differ in %s (%s): use the same security settings on all members",
+			key, describeGroups(values, groups))
+	}
+}
+
+// aboutPosture reports whether a finding would show an unauthenticated caller where the ensemble is weak.
+func (f Finding) aboutPosture() bool {
+	return slices.Contains([]string{openToNetwork, securityDiffers, reloadFailed, fileNotInUse}, f.Code)
+}

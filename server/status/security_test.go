@@ -1,0 +1,54 @@
+package status
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+func TestSecurityFindings(t *testing.T) {
+	login := func(value string) *Security {
+		return &Security{Settings: map[string]string{"sessionRequireClientSASLAuth": value}}
+	}
+	users := func(sum string) *Security { return &Security{secrets: map[string]string{"the users": sum}} }
+	for _, c := range []struct {
+		postures []*Security
+		code     string
+		verdict  Severity
+	}{
+		{[]*Security{login("true"), nil, login("true")}, "", OK},
+		{[]*Security{login("true"), login("false"), nil}, securityDiffers, Degraded},
+		{[]*Security{users("a"), users("b"), users("a")}, securityDiffers, OK},
+		{[]*Security{{Open: []string{"no login"}}, {Open: []string{"no login"}}}, openToNetwork, OK},
+		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
+		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
+	} {
+		a := &assessment{Report: &Report{}}
+		for i, s := range c.postures {
+			a.Members = append(a.Members, Member{ID: messages.ServerID(i + 1), Role: "participant", Facts: &Facts{Security: s}})
+		}
+		a.security()
+		a.conclude()
+		var codes []string
+		for _, f := range a.Findings {
+			codes = append(codes, f.Code)
+		}
+		if strings.Join(codes, " ") != c.code || a.Verdict != c.verdict {
+			t.Errorf("want %q and %s, got %s: %+v", c.code, c.verdict, a.Verdict, a.Findings)
+		}
+		public, err := json.Marshal(a.Overview())
+		if err != nil || c.code != "" && strings.Contains(string(public), c.code) {
+			t.Errorf("a caller without a role sees %s (%v)", public, err)
+		}
+	}
+}
+
+func TestOwnWarningsAreNotMasked(t *testing.T) {
+	list := latestWarnings([]byte(`{"level":"warn","component":"admin","message":"passwords are sent unencrypted"}
+{"level":"warn","component":"mine","message":"password hunter2"}`))
+	if len(list) != 2 || list[0].Text != "password ***" || list[1].Text != "passwords are sent unencrypted" {
+		t.Errorf("got %+v", list)
+	}
+}
