@@ -112,7 +112,8 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := string(text); strings.Count(s, "requires the role admin") != 2 || strings.Contains(s, "failed at") || strings.Contains(s, "hunter2") {
+	if s := string(text); strings.Count(s, "requires the role admin") != 2 || strings.Contains(s, "failed at") ||
+		strings.Contains(s, "hunter2") {
 		t.Errorf("the node and the tree do not both have the redacted failure: %s", s)
 	}
 }

@@ -52,7 +52,7 @@ func followRecipe(t *testing.T) *recipe {
 	for line := range strings.Lines(strings.ReplaceAll(section, "\\\n", "")) {
 		command, isCommand := strings.CutPrefix(strings.TrimSpace(line), "$ ")
 		switch {
-		case !isCommand, strings.HasPrefix(command, "openssl "), strings.HasPrefix(command, "cat server.crt"):
+		case !isCommand, strings.HasPrefix(command, "openssl "), strings.HasPrefix(command, "cat "):
 		case strings.HasPrefix(command, "troupe serve "):
 			r.command(t, r.program, strings.Fields(strings.TrimSuffix(command, "&"))[1:]...).Start()
 			servers++
