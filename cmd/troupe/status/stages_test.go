@@ -18,7 +18,7 @@ func TestStagesOnTheClientPort(t *testing.T) {
 		return servertest.Start(t, servertest.Options{Stages: []custom.Spec{broken}, Keys: servertest.Keys(noAdminPort, key)}).ConnectString()
 	}
 	const degraded = 1
-	viewer := start("admin.viewers=ip:127.0.0.1")
+	viewer := start("admin.admins=ip:127.0.0.1")
 	out := strings.Join(strings.Fields(awaitStatus(t, degraded, "--server", viewer)), " ")
 	if !strings.HasPrefix(out, "degraded: stage naming on the server") || !strings.Contains(out, "naming 1.4 before-request refuse") {
 		t.Errorf("as a viewer: %s", out)
