@@ -18,12 +18,12 @@ func TestStagesOnTheClientPort(t *testing.T) {
 		return servertest.Start(t, servertest.Options{Stages: []custom.Spec{broken}, Keys: servertest.Keys(noAdminPort, key)}).ConnectString()
 	}
 	const degraded = 1
-	viewer := start("admin.admins=ip:127.0.0.1")
-	out := strings.Join(strings.Fields(awaitStatus(t, degraded, "--server", viewer)), " ")
+	admin := start("admin.admins=ip:127.0.0.1")
+	out := strings.Join(strings.Fields(awaitStatus(t, degraded, "--server", admin)), " ")
 	if !strings.HasPrefix(out, "degraded: stage naming on the server") || !strings.Contains(out, "naming 1.4 before-request refuse") {
-		t.Errorf("as a viewer: %s", out)
+		t.Errorf("as an admin: %s", out)
 	}
-	if out := awaitStatus(t, degraded, "--server", viewer, "0"); !strings.Contains(out, `no rules\nfound`) {
+	if out := awaitStatus(t, degraded, "--server", admin, "0"); !strings.Contains(out, `no rules\nfound`) {
 		t.Errorf("the member's details: %s", out)
 	}
 	anonymous := start("admin.auth=true")
