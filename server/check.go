@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
@@ -74,7 +75,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 }
 
 func namesInputFile(key string) bool {
-	suffixes := []string{"Store.location", ".passwordPath", ".crl.location", ".tokenFile", ".initialFile", ".login.config", ".krb5.conf"}
+	suffixes := []string{"Store.location", ".passwordPath", ".crl.location", ".tokenFile", ".login.config", ".krb5.conf"}
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(key, suffix) })
 }
 
@@ -98,6 +99,13 @@ func (k *fileCheck) security(s *Server) {
 		k.add(err)
 		_, err = c.JoinToken()
 		k.add(err)
+	}
+	if path := c.SASL.InitialUsers; path != "" {
+		text, err := os.ReadFile(path)
+		if err == nil {
+			_, err = users.Parse(text)
+		}
+		k.key("users.initialFile", err)
 	}
 	if c.Admin.Enabled && c.AdminTLS.Used() {
 		_, err = c.AdminTLSSource(ignore)

@@ -32,7 +32,7 @@ func TestCheckReportsAllUnusableFiles(t *testing.T) {
 		"many": {map[string]string{
 			"ssl.keyStore.location": missing, "ssl.trustStore.location": missing, "ssl.quorum.keyStore.location": missing,
 			"join.tokenFile": garbage, "java.security.auth.login.config": missing, "dataLogDir": garbage,
-			"log.file": missing,
+			"log.file": missing, "users.initialFile": garbage,
 		}, false},
 	} {
 		keys := maps.Clone(valid)
