@@ -70,6 +70,18 @@ need_classpath() {
 	classpath=$(<"$list")
 }
 
+# need_prometheus prints the directory with Debian's prometheus and promtool. The package is unpacked and not installed: it would start a
+# service at port 9090.
+need_prometheus() {
+	local root=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-interop/prometheus
+	[ -x "$root/usr/bin/prometheus" ] || (
+		mkdir -p "$root" "$INTEROP_TMP/deb" && cd "$INTEROP_TMP/deb" || exit 1
+		apt-get download prometheus || { as_root apt-get update -q && apt-get download prometheus; }
+		dpkg-deb -x prometheus_*.deb "$root"
+	) >>"$INTEROP_TMP/apt.log" 2>&1 || return 1
+	echo "$root/usr/bin"
+}
+
 # accepts HOST:PORT tells whether somebody listens there.
 accepts() { (exec 3<>"/dev/tcp/${1%:*}/${1##*:}") 2>/dev/null; }
 

@@ -1,0 +1,135 @@
+# shellcheck shell=bash
+# Runs the commands of the page "Deployment", section by section, and checks their effects. It is the first process of new mount, network
+# and PID namespaces, which act as the workstation; everything ends with it. Each host has network, mount and UTS namespaces of its own.
+# ssh, scp, sudo, apt and systemctl are stand-ins. The step "packages" tests the real package.
+set -euo pipefail
+[ $$ = 1 ] || { echo "run this script through .ci/run deployment"; exit 1; }
+. .ci/lib/docs.sh
+page=$PWD/cmd/troupe/manual/deployment.md
+export UNIT=$PWD/cmd/troupe/deploy/troupe.service LAB=/run/lab
+
+ssh() { nsenter --target "$(<"$LAB/$1.pid")" --net --mount --uts --wd="$LAB/$1" env -i PATH="$PATH" UNIT="$UNIT" LAB=$LAB sh -c "${*:2}"; }
+scp() { cp "$1" "$LAB/${2%:}"; }
+python3() { "$PYTHON" "$@"; }
+fail() { tail -n 15 "$LAB"/zk?/log || true; echo "FAIL: $*"; exit 1; }
+
+# program creates an executable in PATH from standard input.
+program() { { echo '#!/bin/bash -e'; cat; } >"$LAB/bin/$1" && chmod 755 "$LAB/bin/$1"; }
+
+# await retries a command until it succeeds, for at most a minute.
+await() {
+	local deadline=$((SECONDS + 60))
+	until "$@" >"$LAB/await.out" 2>&1; do
+		[ "$SECONDS" -lt "$deadline" ] || fail "$*: $(<"$LAB/await.out")"
+		sleep 0.2
+	done
+}
+
+create_workstation() {
+	mount -t tmpfs -o mode=755 tmpfs /run
+	mkdir -p $LAB/bin $LAB/work
+	cp -a /etc $LAB/etc
+	rm -rf $LAB/etc/{troupe,hosts,resolv.conf}
+	printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 zk1' '10.0.0.2 zk2' '10.0.0.3 zk3' '10.0.0.4 zk4' >$LAB/etc/hosts
+	mount --bind $LAB/etc /etc
+	ip link set lo up
+	ip link add lab up type bridge
+	ip address add 10.0.0.100/24 dev lab
+	install -m 755 "$CI_TEMP/troupe" $LAB/bin
+	export PATH=$LAB/bin:$PROMETHEUS:$PATH:/usr/sbin
+	program sudo <<-'SCRIPT'
+		[ "$1" != -u ] || exec setpriv --reuid "$2" --regid "$2" --init-groups --no-new-privs "${@:3}"
+		exec "$@"
+	SCRIPT
+	program apt <<-'SCRIPT'
+		test -f "$3"
+		getent passwd troupe || useradd --system --user-group --no-log-init troupe
+		install -d /etc/troupe
+		install -d -o troupe -g troupe -m 750 /var/lib/troupe
+	SCRIPT
+	# As under the unit, the working directory is /, and the configuration is read-only.
+	program systemctl <<-'SCRIPT'
+		command=$(sed -n 's|^ExecStart=/usr/local/bin/||p' "$UNIT")
+		unshare --mount sh -c "mount --bind -o ro /etc/troupe /etc/troupe && cd / && exec sudo -u troupe $command" >log 2>&1 </dev/null &
+		echo $! >server.pid
+	SCRIPT
+	program zkCli.sh <<-'SCRIPT'
+		netty=$(printf ':%s' /usr/share/java/netty-*.jar)
+		exec java -XX:TieredStopAtLevel=1 $CLIENT_JVMFLAGS -cp "/usr/share/java/zookeeper.jar$netty" org.apache.zookeeper.ZooKeeperMain "$@"
+	SCRIPT
+	cd $LAB/work
+	touch troupe.deb
+}
+
+create_host() { # number
+	local host=zk$1
+	mkdir "$LAB/$host"
+	cp -a $LAB/etc "$LAB/$host/etc"
+	unshare --net --mount --uts sh -ec "mount --bind $LAB/$host/etc /etc; mount -t tmpfs -o mode=755 tmpfs /var/lib; hostname $host
+		echo \$\$ >$LAB/$host.pid; exec sleep infinity" &
+	await test -s "$LAB/$host.pid"
+	ip link add "$host" type veth peer name eth0 netns "$(<"$LAB/$host.pid")"
+	ip link set "$host" master lab up
+	ssh "$host" "ip link set lo up && ip link set eth0 up && ip address add 10.0.0.$1/24 dev eth0"
+}
+
+# follow runs the commands of a section. Like a reader, it repeats troupe status until the ensemble is healthy.
+follow() { # heading [host-that-replaces-zk3]
+	local commands line
+	mapfile -t commands < <(page_commands <(awk -v heading="## $1" '/^## / { on = $0 == heading } on && !/^<!-- ci: skip/' "$page"))
+	[ ${#commands[@]} -gt 0 ] || fail "the page has no commands in the section $1"
+	for line in "${commands[@]}"; do
+		echo "$line" >>$LAB/followed
+		line=${line//zk3/${2:-zk3}}
+		echo "\$ $line"
+		if [ "$line" = 'troupe status' ]; then await troupe status; else eval "$line" || fail "$line"; fi
+	done
+}
+
+as_billing() { TROUPE_SASL_USER=billing TROUPE_SASL_PASSWORD=$1 troupe cli --server "$2:2281" "${@:3}"; } # password host command...
+refused() { ! "$@"; }
+three_voters() { troupe status | grep -F '3 of 3 voters are in sync'; }
+three_scraped() { curl -sS --noproxy '*' '127.0.0.1:9090/api/v1/query?query=sum(troupe_serving)' | grep -F ',"3"]'; }
+serves_certificate() { # host port
+	[ "$(openssl s_client -connect "$1:$2" </dev/null 2>/dev/null | openssl x509)" = "$(openssl x509 -in "prod/$1/member.pem")" ]
+}
+
+create_workstation
+for number in 1 2 3 4; do create_host $number; done
+for section in 'Create the files' 'Install a package' 'First ensemble' 'Add an application'; do follow "$section"; done
+old=$(<billing.password)
+for host in zk1 zk2 zk3; do
+	await as_billing "$old" $host ls /billing
+	ssh $host test -d /var/lib/troupe/data/troupe || fail "$host has no data in /var/lib/troupe"
+done
+refused as_billing "$old" zk1 create /other || fail "the root is open"
+TROUPE_SASL_USER='' refused troupe cli get /zookeeper/config || fail "a client needs no login"
+follow 'Connect clients'
+troupe bench read --warmup 0s -n 10 -c 1 --keys 1
+
+follow 'Monitoring and backups'
+prometheus --config.file=prod/admin/prometheus/prometheus.yml --web.listen-address=127.0.0.1:9090 >$LAB/prometheus.log 2>&1 &
+
+follow 'Rotate a password'
+for host in zk1 zk2 zk3; do
+	await as_billing "$(<billing.password)" $host ls /billing
+	await refused as_billing "$old" $host ls /billing
+done
+
+cp prod/zk1/member.pem old.pem
+follow 'Renew certificates'
+refused cmp -s prod/zk1/member.pem old.pem || fail "the certificate was not renewed"
+for host in zk1 zk2 zk3; do
+	for port in 2281 3888 7000 8080; do await serves_certificate $host $port; done
+done
+await three_scraped
+
+kill -KILL "$(<$LAB/zk3/server.pid)"
+follow 'Replace a host'
+await three_voters
+follow 'Connect clients' zk4
+as_billing "$(<billing.password)" zk4 sync /billing
+nodes=$(as_billing "$(<billing.password)" zk4 --quiet ls /billing | sed 's/-.*//' | sort | xargs)
+[ "$nodes" = 'java java python python' ] || fail "the new host has these nodes: $nodes"
+missed=$(page_commands <(grep -v '^<!-- ci: skip' "$page") | grep -vxFf $LAB/followed) || true
+[ -z "$missed" ] || fail "these commands of the page were not run: $missed"
