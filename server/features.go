@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/backups"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
+	"github.com/troupekeeper/troupe/server/internal/userstore"
 )
 
 // starter starts one feature; see package feature.
@@ -25,6 +26,7 @@ func (s *Server) features() []starter {
 		backups.Start,
 		backups.StartSchedule,
 		s.startClients,
+		userstore.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

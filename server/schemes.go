@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/users"
 )
 
 // schemes returns the authentication schemes other than ip and digest. These are the embedding application's providers, "ensemble" if
@@ -38,10 +39,12 @@ func (s *Server) schemes() ([]auth.Provider, error) {
 	if err != nil {
 		return nil, err
 	}
-	if scheme != nil {
-		list = append(list, scheme)
+	if scheme == nil { // a user can be stored at any time
+		scheme = s.config.StoredUsersScheme()
+		scheme.OnlyForUsers = !s.config.SASL.StoredUsers && s.config.SASL.InitialUsers == ""
 	}
-	return list, nil
+	scheme.Users = new(users.Directory)
+	return append(list, scheme), nil
 }
 
 // loginRead returns a function that logs the result of reloading a component's JAAS configuration.

@@ -63,7 +63,9 @@ func NewRegistry(providers ...Provider) (*Registry, error) {
 func (r *Registry) SkipACL(skip bool) { r.skipACL = skip }
 
 // Has tells whether the scheme has a provider.
-func (r *Registry) Has(scheme string) bool { return r.providers[scheme] != nil }
+func (r *Registry) Has(scheme string) bool {
+	return r.providers[scheme] != nil && (scheme != SchemeSASL || !r.SASL().dormant())
+}
 
 // Authenticate checks an auth packet and returns the identities with the new ones added. The slice that came in is
 // not changed. The error wraps ErrRefused, or is a *LimitError if the client has proved more than a connection may have.
@@ -100,11 +102,11 @@ func (r *Registry) add(peer Peer, have, proven []messages.Identity) ([]messages.
 // Allowed tells whether somebody with these identities may do what perms stands for (any one of its bits is
 // enough). An empty list allows everything, as a node without an ACL does.
 func (r *Registry) Allowed(acl []messages.ACL, perms messages.Perm, ids []messages.Identity) bool {
-	if r.skipACL || len(acl) == 0 {
+	if len(acl) == 0 || isWorldAll(acl) {
 		return true
 	}
-	if isWorldAll(acl) || IsSuper(ids) {
-		return true
+	if r.skipACL || IsSuper(ids) {
+		return !messages.IsUserStoreACL(acl) || messages.IsUserStore(ids)
 	}
 	if len(acl) > shortACL {
 		return r.allowedByLong(acl, perms, ids)
@@ -181,6 +183,10 @@ func (r *Registry) fixEntry(entry messages.ACL, ids []messages.Identity, out *ac
 	switch entry.ID.Scheme {
 	case messages.SchemeWorld:
 		if entry.ID.ID == messages.WorldAnyone {
+			return out.add(&r.limits, entry)
+		}
+	case messages.SchemeSuper:
+		if entry.ID == messages.UserStore() && messages.IsUserStore(ids) {
 			return out.add(&r.limits, entry)
 		}
 	case messages.SchemeAuth:

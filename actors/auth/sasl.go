@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/kerberosname"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -26,6 +27,10 @@ type SASL struct {
 	AnyUser string
 	// KeepFailed keeps a client connected, with its existing identities, after its exchange fails (allowSaslFailedClients).
 	KeepFailed bool
+	// Users holds the ensemble's stored users, who can authenticate in addition to those of Mechanism. It may be nil.
+	Users *users.Directory
+	// OnlyForUsers means that the configuration does not enable the scheme, so it is unavailable until there are stored users.
+	OnlyForUsers bool
 }
 
 // Scheme returns "sasl".
@@ -42,7 +47,18 @@ func (s *SASL) Matches(id, aclID string) bool {
 }
 
 // ValidID accepts any well-formed Kerberos principal and any text without an @.
-func (*SASL) ValidID(aclID string) bool { return kerberosname.Validate(aclID) == nil }
+func (s *SASL) ValidID(aclID string) bool { return !s.dormant() && kerberosname.Validate(aclID) == nil }
+
+func (s *SASL) dormant() bool { return s != nil && s.OnlyForUsers && s.Users.Table() == nil }
+
+// Active returns the mechanism for a new login, which includes the stored users, or nil if no client can authenticate. A nil *SASL has
+// none. The caller must not hold the tree's lock.
+func (s *SASL) Active() sasl.Mechanism {
+	if s == nil {
+		return nil
+	}
+	return s.Users.Mechanism(s.Mechanism)
+}
 
 // Proves returns true.
 func (*SASL) Proves() bool { return true }
@@ -69,7 +85,7 @@ func (s *SASL) Login(user, password string) (ids []messages.Identity, known bool
 	if s == nil {
 		return nil, false
 	}
-	checker, ok := s.Mechanism.(sasl.PasswordChecker)
+	checker, ok := s.Active().(sasl.PasswordChecker)
 	if !ok {
 		return nil, false
 	}
@@ -98,4 +114,25 @@ func (r *Registry) Proved(peer Peer, have []messages.Identity, user string) ([]m
 		return have, err
 	}
 	return r.add(peer, have, proven)
+}
+
+// StoredUsers returns the ensemble's stored users. The result may be nil, which stands for none.
+func (r *Registry) StoredUsers() *users.Directory {
+	if s := r.SASL(); s != nil {
+		return s.Users
+	}
+	return nil
+}
+
+// StoredRole returns the role of the stored user among ids, or users.None. It never blocks.
+func (r *Registry) StoredRole(ids []messages.Identity) users.Role {
+	for _, id := range ids {
+		if id.Scheme != SchemeSASL {
+			continue
+		}
+		if u, ok := r.StoredUsers().Table().Find(id.ID); ok {
+			return u.Role
+		}
+	}
+	return users.None
 }

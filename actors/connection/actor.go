@@ -43,12 +43,13 @@ type connActor struct {
 	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
 	step      runningStep
-	counted   int64     // this connection's share of the server's outstanding requests
-	known     int       // identities that the statistics have
-	out       Unwritten // the output in hand
-	writing   bool      // it waits, for others' turn or for the client …
-	rest      []byte    // … to whom the transport writes this
-	taken     bool      // the client has taken something since closeLate was scheduled
+	unwatch   func() bool // see watchUser; may be nil
+	counted   int64       // this connection's share of the server's outstanding requests
+	known     int         // identities that the statistics have
+	out       Unwritten   // the output in hand
+	writing   bool        // it waits, for others' turn or for the client …
+	rest      []byte      // … to whom the transport writes this
+	taken     bool        // the client has taken something since closeLate was scheduled
 	budgets   *budgets
 	large     int64 // this connection's share of the budget for requests …
 	limited   int64 // … of the limit for large ones …
@@ -110,7 +111,7 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.closeLate(ctx)
 	case restWritten:
 		a.restWritten(m.err)
-	case *saslStep, saslTimedOut, *actor.Terminated:
+	case *saslStep, saslTimedOut, userRemoved, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
 		a.abort(ctx, "the client is not reading, and its pending output uses too much memory", false)
@@ -283,6 +284,7 @@ func (a *connActor) drained(ctx actor.Context) {
 		ids := a.core.identities // declared here, as each one that is stored takes memory of its own
 		a.known = len(ids)
 		a.stats.Identities.Store(&ids)
+		a.watchUser(ctx)
 	}
 	a.write(ctx)
 	if a.stopping { // the connection has left the budgets
@@ -333,6 +335,7 @@ func (a *connActor) finish(ctx actor.Context) {
 	}
 	a.endSuspension()
 	a.endStep()
+	a.unwatchUser()
 	a.endRelay()
 	a.stranger.leave()
 	a.rt.Conns.Remove(a.id)

@@ -53,6 +53,8 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		if m.step == a.step.step {
 			a.core.close("SASL step timed out after "+saslStepTimeout.String(), false)
 		}
+	case userRemoved:
+		a.abort(ctx, "its user was removed", true)
 	case *actor.Terminated:
 		if a.step.pid != nil && a.step.pid.Equal(m.Who) {
 			a.core.close("SASL step failed", false)
@@ -66,4 +68,32 @@ func (a *connActor) endStep() {
 		a.step.timeout.Stop()
 	}
 	a.step = runningStep{}
+}
+
+// userRemoved signals that the stored user who logged in on this connection no longer exists.
+type userRemoved struct{}
+
+// operatorGrace lets an admin who removes its own user receive the response. The connection loses its role immediately.
+const operatorGrace = 5 * time.Second
+
+// watchUser arranges for the connection to close when its stored user is removed.
+func (a *connActor) watchUser(ctx actor.Context) {
+	user := a.core.storedUser
+	if user == nil {
+		return
+	}
+	a.core.storedUser = nil
+	self, root, clock := ctx.Self(), a.rt.System.Root, a.rt.Clock
+	notify := func() { root.Send(self, userRemoved{}) }
+	if a.core.operator {
+		a.unwatch = user.OnRemoval(func() { clock.After(operatorGrace, notify) })
+	} else {
+		a.unwatch = user.OnRemoval(notify)
+	}
+}
+
+func (a *connActor) unwatchUser() {
+	if a.unwatch != nil {
+		a.unwatch()
+	}
 }

@@ -28,6 +28,8 @@ const (
 // Conn is one client's connection: it cuts the stream into requests, does the handshake, knows the client's identities and
 // options, and collects what is to be written. connActor reads, writes and sends for it.
 type Conn struct {
+	storedUser removable // the completed SASL exchange, until the actor watches for the removal of its user
+
 	opts     stage.ConnOptions
 	auth     *auth.Registry
 	lastZxid func() messages.Zxid // the last transaction in this server's tree

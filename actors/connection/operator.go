@@ -62,7 +62,7 @@ func (c *Conn) loginFrame(frame []byte) messages.Outbox {
 		c.close("too many clients are logging in (connection_throttle_tokens)", true)
 		return nil
 	}
-	if p := c.auth.SASL(); p == nil || p.Mechanism == nil { // sasl does not count the tokens that it ignores
+	if c.auth.SASL().Active() == nil { // sasl does not count the tokens that it ignores
 		if c.saslTokens++; c.saslTokens > maxSASLTokens {
 			c.close(fmt.Sprintf("an operator login has more than %d SASL tokens", maxSASLTokens), false)
 			return nil

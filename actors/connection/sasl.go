@@ -22,6 +22,11 @@ const (
 // slotSASL is the destination of slow SASL steps, each of which runs in its own actor.
 const slotSASL messages.Slot = 101
 
+// removable is an exchange that may have authenticated a stored user.
+type removable interface {
+	OnRemoval(f func()) (stop func() bool)
+}
+
 // saslStep holds the input and the result of processing one token of a SASL exchange.
 type saslStep struct {
 	exchange sasl.Exchange
@@ -47,8 +52,8 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 		c.close("SASL packet without a token", false)
 		return nil
 	}
-	p := c.auth.SASL()
-	if p == nil || p.Mechanism == nil {
+	mechanism := c.auth.SASL().Active()
+	if mechanism == nil {
 		c.replyToken(xid, messages.ErrOK, nil) // a null token signals that SASL is not enabled
 		return nil
 	}
@@ -58,10 +63,10 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	}
 	step := &saslStep{xid: xid, token: token}
 	if c.exchange == nil {
-		c.exchange, step.err = p.Mechanism.Start("")
+		c.exchange, step.err = mechanism.Start("")
 	}
 	if step.exchange = c.exchange; step.err == nil {
-		if p.Mechanism.Slow() {
+		if mechanism.Slow() {
 			step.token = bytes.Clone(token)
 			c.phase = phaseProving
 			return messages.Outbox{}.To(slotSASL, step)
@@ -101,6 +106,7 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	if !s.done {
 		return nil
 	}
+	c.storedUser, _ = s.exchange.(removable)
 	if c.identities = ids; c.operator {
 		return nil
 	}

@@ -30,7 +30,7 @@ func (e *Env) Children(path string) []Node {
 		if parent, ok := t.LookupString(path); ok {
 			for n := range parent.Children {
 				child := messages.JoinPath(path, string(n.Name()))
-				nodes[child] = Node{Path: child, Data: bytes.Clone(n.Data()), Ephemeral: n.Owner().IsEphemeral()}
+				nodes[child] = Node{Path: child, Data: bytes.Clone(messages.WithoutSecrets(child, n.Data())), Ephemeral: n.Owner().IsEphemeral()}
 			}
 		}
 	})

@@ -124,6 +124,8 @@ func (m *matcher) selectsAll() bool { return m.ops == allOps && m.roots == nil }
 // item reports whether the filter selects a request with its transaction. Either may be nil.
 func (m *matcher) item(r *messages.Request, txn *messages.Proposal) bool {
 	switch {
+	case r != nil && messages.IsUserStore(r.Identities), txn != nil && writesUsers(txn.Body): // no stage may see the secrets
+		return false
 	case m.selectsAll():
 		return true
 	case txn == nil:
@@ -132,6 +134,20 @@ func (m *matcher) item(r *messages.Request, txn *messages.Proposal) bool {
 		return m.txn(txn)
 	}
 	return m.request(r) || m.txn(txn)
+}
+
+// writesUsers reports whether a transaction is the server's own write of the stored users.
+func writesUsers(body messages.TxnBody) bool {
+	switch t := body.(type) {
+	case *messages.SetDataTxn:
+		return t.Path == messages.UsersTablePath
+	case *messages.MultiTxn:
+		if len(t.Ops) > 0 {
+			first, ok := t.Ops[0].Body.(*messages.CreateTxn)
+			return ok && messages.IsUserStoreACL(first.ACL)
+		}
+	}
+	return false
 }
 
 // request reports whether the filter selects a request.

@@ -175,8 +175,11 @@ func (i *Item) Changes() []Change {
 	return requestChanges(i.request)
 }
 
-// TxnChanges lists the nodes that a transaction changes.
+// TxnChanges lists the nodes that a transaction changes. It returns nil for a change of the stored users.
 func TxnChanges(p *messages.Proposal) []Change {
+	if writesUsers(p.Body) {
+		return nil
+	}
 	if m, ok := p.Body.(*messages.MultiTxn); ok && p.Header.Op == messages.OpPut {
 		return txnChanges(nil, &messages.MultiTxn{Ops: messages.PutOps(m)})
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -78,7 +79,8 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	if code := p.checkSession(r); code != messages.ErrOK {
 		return code
 	}
-	if !fromServer(r) && !auth.IsSuper(r.Identities) && !p.auth.Listed(p.opts.Admins, r.Identities) {
+	admin := auth.IsSuper(r.Identities) || p.auth.Listed(p.opts.Admins, r.Identities) || p.auth.StoredRole(r.Identities) == users.Admin
+	if !fromServer(r) && !admin || messages.HasPathPrefix(q.Path, messages.UsersPath) {
 		return messages.ErrNoAuth
 	}
 	creates := q.Mode == jute.PutNew || q.Mode == jute.PutReplace

@@ -71,7 +71,7 @@ var (
 		"actors/internal/family")
 	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/readahead", "actors/security/tlsconfig",
 		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay",
-		"actors/security/dns")
+		"actors/security/dns", "actors/security/users")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
 		"server/client/clienttest", "server/servertest", "cmd/internal/cmdtest")

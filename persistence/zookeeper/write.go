@@ -111,6 +111,9 @@ func (s *snapshotWriter) acls() {
 // node writes a node, unless ZooKeeper would delete it or does not need it.
 func (s *snapshotWriter) node(path []byte, n tree.Node) {
 	record := recordOf(n)
+	if messages.IsUserStoreACL(n.ACL()) {
+		return // ZooKeeper cannot use stored users, and would show their secrets to its superuser
+	}
 	switch string(path) {
 	case messages.RecoveryPath:
 		return // only Troupe uses it, to record lost members

@@ -74,6 +74,7 @@ func (a *Server) startConsole() (p feature.Parts, _ error) {
 		}
 		p.Routes = append(p.Routes, feature.Route{
 			Pattern: r.Pattern, Need: r.Need, Always: r.Guarded, SameOrigin: !r.Open, Handler: r.Handler, Parameters: r.Parameters,
+			Static: r.Open,
 		})
 	}
 	return p, nil

@@ -86,8 +86,14 @@ func commandRule(r *http.Request) access.Rule {
 	return rule
 }
 
-// optionalRoutes returns the route of the metrics, if it is enabled.
+// optionalRoutes returns the routes of the metrics and of the console's login, if they are enabled.
 func (a *Server) optionalRoutes() (list []route) {
+	if a.env.Config.Console.Enabled {
+		logIn := func(w http.ResponseWriter, r *http.Request) { a.authorizer.LogIn(w, r) }
+		logOut := func(w http.ResponseWriter, r *http.Request) { a.authorizer.LogOut(w, r) }
+		list = append(list, route{pattern: "POST /console/api/login", need: access.Viewer, changes: true, handler: logIn},
+			route{pattern: "POST /console/api/logout", need: access.Nobody, changes: true, handler: logOut})
+	}
 	if a.env.Config.Admin.Metrics {
 		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: a.metricsRoute(a.registry()).ServeHTTP})
 	}
@@ -117,8 +123,19 @@ func (a *Server) featureRoutes() (list []route) {
 			pattern: r.Pattern, need: r.Need, always: r.Always, data: r.Data, handler: r.Handler, parameters: r.Parameters,
 			changes: r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" "),
 		})
+		if r.Static {
+			list[len(list)-1].ruleFor = staticRule
+		}
 	}
 	return list
+}
+
+// staticRule lets a browser without credentials load the console's files, which contain the login form and no data.
+func staticRule(r *http.Request) access.Rule {
+	if strings.HasPrefix(r.UserAgent(), "Mozilla/") && r.Header.Get("Authorization") == "" {
+		return access.Rule{Need: access.Nobody}
+	}
+	return access.Rule{Need: access.Viewer, Exempt: access.Everyone}
 }
 
 // auditAs returns a function that records the outcome of an operation in the audit log.

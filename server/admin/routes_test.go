@@ -43,7 +43,7 @@ func classes() map[string]class {
 		}
 	}
 	add(probeClass, "GET ", "/livez", "/readyz", "/safe-to-stop")
-	add(probeClass, "", "/healthz", "/commands/ruok")
+	add(probeClass, "", "/healthz", "/commands/ruok", "POST /console/api/logout")
 	add(summaryClass, "GET ", "/members", "/status")
 	add(viewClass, "", "/", "/metrics", "/commands", "/commands/{$}", "/commands/{name}")
 	add(viewClass, "GET ", "/{$}", "/console/{page}", "/console/web/{file...}", "/console/api/me", "/console/api/overview",
@@ -57,7 +57,7 @@ func classes() map[string]class {
 	add(viewClass, "GET ", "/console/api/children", "/console/api/nearest", "/console/api/find", "/console/api/changes", "/console/api/node",
 		"/console/api/node/wait", "/console/api/node/below")
 	add(viewClass, "POST ", "/console/api/node/set", "/console/api/node/create", "/console/api/node/delete", "/console/api/node/acl/preview",
-		"/console/api/node/acl", "/console/api/check")
+		"/console/api/node/acl", "/console/api/check", "/console/api/login")
 	add(viewClass, "/commands/", "actors", "configuration", "connections", "dirs", "dump", "environment", "get_trace_mask", "hash",
 		"initial_configuration", "is_read_only", "last_snapshot", "leader", "monitor", "observers", "server_stats",
 		"slow_writes", "stages", "stats", "system_properties", "voting_view", "watch_summary", "watches",

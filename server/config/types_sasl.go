@@ -52,11 +52,17 @@ func (c *Config) SASLScheme(changed func(error)) (*auth.SASL, error) {
 	if err != nil {
 		return nil, err
 	}
+	s := c.StoredUsersScheme()
+	s.Mechanism, s.Name = mechanism, names.User
+	return s, nil
+}
+
+// StoredUsersScheme creates the sasl scheme for a server on which only stored users can log in, because SASLScheme returns nil.
+func (c *Config) StoredUsersScheme() *auth.SASL {
 	s := &c.SASL
 	return &auth.SASL{
-		Mechanism: mechanism, Name: names.User, Supers: slices.Concat([]string{s.SuperUser}, s.SuperUsers), AnyUser: s.AnyUser,
-		KeepFailed: s.KeepFailed,
-	}, nil
+		Supers: slices.Concat([]string{s.SuperUser}, s.SuperUsers), AnyUser: s.AnyUser, KeepFailed: s.KeepFailed,
+	}
 }
 
 // ClientLogin creates the SASL mechanism that verifies clients, or returns nil if none is configured. The changed callback is passed to

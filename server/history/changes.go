@@ -260,11 +260,11 @@ func emitOne(c Change, body messages.TxnBody, emit func(c Change, data []byte) e
 	var data []byte
 	switch b := body.(type) {
 	case *messages.CreateTxn:
-		c.Path, c.Change, c.Ephemeral, data = b.Path, Created, b.Owner.IsEphemeral(), b.Data
+		c.Path, c.Change, c.Ephemeral, data = b.Path, Created, b.Owner.IsEphemeral(), messages.WithoutSecrets(b.Path, b.Data)
 	case *messages.DeleteTxn:
 		c.Path, c.Change = b.Path, Deleted
 	case *messages.SetDataTxn:
-		c.Path, c.Change, c.Version, data = b.Path, Changed, b.Version, b.Data
+		c.Path, c.Change, c.Version, data = b.Path, Changed, b.Version, messages.WithoutSecrets(b.Path, b.Data)
 	case *messages.SetACLTxn:
 		c.Path, c.Change, c.Version = b.Path, ChangedACL, b.Version
 	default:

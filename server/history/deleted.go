@@ -216,7 +216,8 @@ func (b *builder) apply(t *txn, body messages.TxnBody) {
 		}
 		if messages.HasPathPrefix(m.Path, b.path) && !m.Owner.IsEphemeral() {
 			b.put(&Node{
-				Path: strings.Clone(m.Path), Data: bytes.Clone(m.Data), ACL: m.ACL, Owner: m.Owner, Czxid: t.Zxid, Mzxid: t.Zxid,
+				Path: strings.Clone(m.Path), Data: bytes.Clone(messages.WithoutSecrets(m.Path, m.Data)), ACL: m.ACL, Owner: m.Owner,
+				Czxid: t.Zxid, Mzxid: t.Zxid,
 				Ctime: t.Time, Mtime: t.Time,
 			})
 		}
@@ -227,7 +228,8 @@ func (b *builder) apply(t *txn, body messages.TxnBody) {
 	case *messages.SetDataTxn:
 		if n := b.nodes[m.Path]; n != nil {
 			changed := *n
-			changed.Data, changed.Version, changed.Mzxid, changed.Mtime = bytes.Clone(m.Data), m.Version, t.Zxid, t.Time
+			changed.Data = bytes.Clone(messages.WithoutSecrets(m.Path, m.Data))
+			changed.Version, changed.Mzxid, changed.Mtime = m.Version, t.Zxid, t.Time
 			b.put(&changed)
 		}
 	case *messages.SetACLTxn:

@@ -63,6 +63,7 @@ func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node,
 	})
 	for i, slot := range slots {
 		found[i].Path = s.path(slot, path)
+		found[i].Data = messages.WithoutSecrets(found[i].Path, found[i].Data)
 	}
 	return found, err
 }

@@ -89,17 +89,17 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow && wasThen:
 		if !same(now, then) {
 			c.at(path).Changed++
-			c.details.Change(path, contentOf(now), contentOf(then))
+			c.details.Change(path, contentOf(path, now), contentOf(path, then))
 		}
 	case isNow:
 		c.at(path).Deleted++
-		c.details.Delete(path, now.Data())
+		c.details.Delete(path, contentOf(path, now).Data)
 	case wasThen && strings.Count(path, "/") >= c.parts:
 		c.at(path).Added += c.addSubtree(path, then) // the whole subtree counts toward one key
 		return
 	case wasThen:
 		c.at(path).Added++
-		c.details.Add(path, then.Data())
+		c.details.Add(path, contentOf(path, then).Data)
 	default:
 		return
 	}
@@ -124,8 +124,8 @@ func persistentNode(t *tree.Tree, path string) (tree.Node, bool) {
 	return n, ok && !n.Owner().IsEphemeral()
 }
 
-func contentOf(n tree.Node) preview.Content {
-	return preview.Content{Data: n.Data(), ACL: n.ACL(), Owner: n.Owner()}
+func contentOf(path string, n tree.Node) preview.Content {
+	return preview.Content{Data: messages.WithoutSecrets(path, n.Data()), ACL: n.ACL(), Owner: n.Owner()}
 }
 
 // addSubtree records a node of the backup and its descendants as added, excluding ephemeral nodes, and returns their number.
@@ -133,7 +133,7 @@ func (c *comparison) addSubtree(path string, n tree.Node) (count int) {
 	if n.Owner().IsEphemeral() {
 		return 0
 	}
-	c.details.Add(path, n.Data())
+	c.details.Add(path, contentOf(path, n).Data)
 	count = 1
 	for child := range n.Children {
 		count += c.addSubtree(messages.JoinPath(path, string(child.Name())), child)

@@ -44,6 +44,9 @@ type securityResponse struct {
 // readSecurity returns this server's posture. It blocks while a disk hangs.
 func (c *Collector) readSecurity() *Security {
 	p := c.env.Config.Posture()
+	if c.env.Auth != nil && c.env.View() != nil { // a member that is not serving is expected to be out of date
+		p.Secrets["the stored users"] = c.env.Auth.StoredUsers().Refresh().Fingerprint()
+	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
 	if p.LoginError != nil {
 		s.FailedReloads = append(s.FailedReloads, "the JAAS file: "+config.HideSecrets(p.LoginError.Error()))

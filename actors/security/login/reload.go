@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 )
 
 // reloadInterval is the minimum time between two reads of the file.
@@ -74,6 +75,17 @@ func (r *reloading) CheckPassword(user, password string) (known, correct bool) {
 		return m.CheckPassword(user, password)
 	}
 	return false, false
+}
+
+// Secrets is digestmd5.Server.Secrets for the current contents of the file. No user is known while the file configures Kerberos.
+func (r *reloading) Secrets(user string) []digestmd5.Secret {
+	if r.due() {
+		r.reload()
+	}
+	if m, ok := (*r.now.Load()).(*digestmd5.Server); ok {
+		return m.Secrets(user)
+	}
+	return nil
 }
 
 func (r *reloading) reload() {

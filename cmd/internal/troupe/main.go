@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
 	"github.com/troupekeeper/troupe/cmd/internal/provision"
+	"github.com/troupekeeper/troupe/cmd/internal/usercmd"
 	"github.com/troupekeeper/troupe/cmd/internal/wrap"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
 	"github.com/troupekeeper/troupe/cmd/troupe/contexts"
@@ -74,6 +75,7 @@ func (p Program) newRoot() *cobra.Command {
 		history.New(),
 		history.NewUndelete(),
 		leave.New(),
+		usercmd.New(),
 		moving.NewCompare(),
 		moving.NewExport(),
 		moving.NewImport(),

@@ -48,6 +48,7 @@ type Authorizer struct {
 	o        Options
 	attempts attempts // failed logins
 	audited  attempts // rejections in the audit log
+	logins   consoleLogins
 }
 
 // New creates an Authorizer.
@@ -68,7 +69,7 @@ func (z *Authorizer) Authorize(r *http.Request, rule Rule) (*http.Request, *Reje
 		f.ownLogin = r.Header.Get(ownLoginHeader) != ""
 		z.audit(&c, cmp.Or(rule.Name, r.Pattern))
 	}
-	return r.WithContext(context.WithValue(r.Context(), callerKey{}, c)), f
+	return r.WithContext(context.WithValue(untilRevoked(r.Context(), &c), callerKey{}, c)), f
 }
 
 // decide determines the caller's role. It returns nil if the caller is authorized.

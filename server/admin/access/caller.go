@@ -30,8 +30,11 @@ type Caller struct {
 	authenticated bool // authenticated by credentials or a certificate
 	refused       bool // credentials were provided but rejected
 
+	lifetime context.Context //nolint:containedctx // canceled by a logout, or when the stored user is removed; nil if no role is needed
+
 	// The remaining fields describe the Authorization header.
 	fromHeader    []messages.Identity // the identities that its own scheme derives from it
+	fromPassword  []messages.Identity // the identities of the SASL user whose password it has
 	basic         bool                // HTTP Basic authentication, as used by browsers and curl -u
 	passwordUser  bool                // it names a SASL user
 	verified      bool                // it has that user's password
@@ -85,7 +88,13 @@ func (z *Authorizer) identify(r *http.Request) Caller {
 // authenticateHeader adds the identities that the Authorization header proves. Rejected credentials add no identity.
 func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	header := strings.TrimSpace(r.Header.Get("Authorization"))
+	z.o.Auth.StoredUsers().Refresh()
+	c.lifetime = z.lifetimeOf(c.IDs)
 	if header == "" {
+		if login := z.loginOf(r); login != nil {
+			c.add(login.ids...)
+			c.lifetime = login.ctx
+		}
 		return
 	}
 	scheme, credentials, _ := strings.Cut(header, " ")
@@ -106,9 +115,13 @@ func (z *Authorizer) authenticateHeader(r *http.Request, c *Caller) {
 	c.tried = network(c.Address) + " " + scheme + " " + user
 	c.fromHeader = z.authenticate(c, z.peer(r), scheme, []byte(credentials))
 	if scheme == messages.SchemeDigest {
+		lifetime := z.o.Auth.StoredUsers().Lifetime(user) // precedes the check, so that a concurrent removal is not missed
 		var ids []messages.Identity
 		ids, c.passwordUser = z.o.Auth.SASL().Login(user, password)
 		c.add(ids...)
+		if c.fromPassword = ids; len(ids) > 0 {
+			c.lifetime = lifetime
+		}
 		c.verified, c.wrongPassword = len(ids) > 0, c.passwordUser && len(ids) == 0
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -42,18 +43,19 @@ func (z *Authorizer) rootGrants(c *Caller) bool { return !c.clientPort && !z.rol
 // rolesAssigned reports whether any identity has been given a role by name.
 func (z *Authorizer) rolesAssigned() bool {
 	r := z.o.Roles
-	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0
+	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0 || z.o.Auth.StoredUsers().Table().HasAdmin()
 }
 
-// listed returns the highest role that the configured lists grant to any of ids. On the client port, world:anyone covers only the owner,
-// because that entry is meant for the callers that can reach the admin port.
+// listed returns the highest role that the configured lists or the stored users grant to any of ids. On the client port, world:anyone
+// covers only the owner, because that entry is meant for the callers that can reach the admin port.
 func (z *Authorizer) listed(c *Caller, ids []messages.Identity) Role {
+	stored := z.o.Auth.StoredRole(ids)
 	for role := Admin; role > Nobody; role-- {
 		list := z.o.Roles.of(role)
 		if c.clientPort && !c.owner {
 			list = slices.DeleteFunc(slices.Clone(list), func(id messages.Identity) bool { return id.Scheme == messages.SchemeWorld })
 		}
-		if z.o.Auth.Listed(list, ids) {
+		if z.o.Auth.Listed(list, ids) || stored == users.Role(role.String()) {
 			return role
 		}
 	}
@@ -71,7 +73,7 @@ func (z *Authorizer) hasUsers(need Role) bool {
 			return true
 		}
 	}
-	return z.o.Superuser
+	return z.o.Superuser || z.o.Auth.StoredUsers().Table().HasAdmin()
 }
 
 // ownsRoot reports whether ids have all permissions in the ACL of /. Entries for world:anyone count only if world is set. They must not

@@ -3,7 +3,6 @@
 package browser
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/auth"
@@ -25,20 +24,24 @@ func TestWritingTakesAClick(t *testing.T) {
 	other.see("Read-only")
 }
 
-// TestWrongPassword checks that a user who logs in with a wrong password sees an error and can log out.
+// TestWrongPassword checks that a user who logs in with a wrong password sees an error, and can then log in and out.
 func TestWrongPassword(t *testing.T) {
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := open(t, servertest.Options{Keys: map[string]string{"admin.viewers": "digest:" + digest.ID("vera:secret")}})
-	s.base = strings.Replace(s.base, "http://", "http://vera:secret@", 1) // equivalent to the browser's login dialog
 	s.visit("/")
-	s.click("digest:vera · log in")
+	s.click("Log in")
 	s.fill("User", "vera")
 	s.fill("Password", "wrong")
 	s.keys("\r")
 	s.see("Not authenticated")
-	s.click("log out")
-	s.see("log in")
+	s.click("Cancel")
+	s.click("Log in")
+	s.fill("User", "vera")
+	s.fill("Password", "secret")
+	s.keys("\r")
+	s.click("digest:vera · log out")
+	s.see("Auth info is missing")
 }

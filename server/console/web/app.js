@@ -88,7 +88,7 @@ function App() {
     ${me && html`<${Tab} title=${`${shown?.title ?? "Not found"} · ${me.ensemble}`} />`}
     <main tabindex="-1" key=${who}>
       <${Problem} error=${error} />
-      ${error instanceof Failure && [401, 403].includes(error.status) && html`<p><${LoginButton} onUser=${onUser}>Log in again<//></p>`}
+      ${error instanceof Failure && [401, 403].includes(error.status) && html`<p><${LoginButton} onUser=${onUser}>${user.get() ? "Log in again" : "Log in"}<//></p>`}
       ${me && place.page !== "overview" && html`<${Stale} />`}
       ${me && content(me)}
     </main>

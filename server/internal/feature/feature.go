@@ -35,6 +35,7 @@ type Route struct {
 	Need       access.Role // at least access.Viewer
 	Always     bool        // the server's own user needs the role too, unless the ACL of / grants it all permissions
 	Data       bool        // see access.Rule.Data
+	Static     bool        // the response is a fixed file, which a browser may load before its user logs in
 	SameOrigin bool        // cross-origin requests are rejected; implied unless the pattern's method is GET
 	Parameters []string    // the allowed query parameters; nil allows none in a POST and all in other requests
 	Handler    http.HandlerFunc

@@ -1,4 +1,4 @@
-// HTTP requests to the server. Each request carries the credentials that the user entered and whether writes are enabled.
+// HTTP requests to the server. Each request carries the user's login and whether writes are enabled.
 
 /**
  * A failed request. `code` is the name of the ZooKeeper error, or "" for other errors. `stage` is the custom stage that rejected the
@@ -17,15 +17,17 @@ export class Failure extends Error {
 const userKey = "troupe-user";
 const writeKey = "troupe-write";
 
-/** The Authorization header of the user who logged in, stored until the tab closes. If it is "", the browser supplies the credentials. */
+/** The login of this browser. The server keeps it behind a cookie that scripts cannot read; the page stores only the user's name. */
 export const user = {
-  get: () => sessionStorage.getItem(userKey) ?? "",
-  /** @param {string} name @param {string} password */
-  set: (name, password) => {
+  get: () => localStorage.getItem(userKey) ?? "",
+  /** Logs in, or throws a Failure. @param {string} name @param {string} password */
+  set: async (name, password) => {
     const bytes = new TextEncoder().encode(`${name}:${password}`);
-    sessionStorage.setItem(userKey, `Basic ${btoa(String.fromCharCode(...bytes))}`);
+    await ask("/console/api/login", { method: "POST", authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` });
+    localStorage.setItem(userKey, name);
   },
-  clear: () => sessionStorage.removeItem(userKey),
+  /** Logs out, or throws a Failure. */
+  clear: () => ask("/console/api/logout", { method: "POST" }).then(() => localStorage.removeItem(userKey)),
 };
 
 /** Whether writes are enabled in this tab. */
@@ -42,7 +44,8 @@ export const writing = {
 /**
  * Sends a request and returns the raw response. It throws a Failure if the server is unreachable or returns an error status.
  * @param {string} path relative to the server's origin
- * @param {{query?: Record<string, string | number | boolean | undefined>, body?: unknown, method?: string, signal?: AbortSignal}} [options]
+ * @param {{query?: Record<string, string | number | boolean | undefined>, body?: unknown, method?: string, signal?: AbortSignal,
+ *   authorization?: string}} [options]
  * @returns {Promise<Response>}
  */
 export async function ask(path, options = {}) {
@@ -52,10 +55,9 @@ export async function ask(path, options = {}) {
   }
   /** @type {Record<string, string>} */
   const headers = {};
-  if (user.get()) {
-    headers.Authorization = user.get();
-    headers["X-Troupe-Login"] = "page"; // suppresses the browser's password prompt, which would have no effect
-  }
+  if (options.authorization) headers.Authorization = options.authorization;
+  // The header makes the server accept the login cookie, and suppresses the browser's password prompt.
+  headers["X-Troupe-Login"] = "page";
   if (writing.get()) headers["X-Troupe-Write"] = "on";
   if (options.body !== undefined) headers["Content-Type"] = "application/json";
   const answer = await fetch(address, {

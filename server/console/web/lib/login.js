@@ -19,21 +19,26 @@ function namesOf(users) {
  * @param {{users: string[], onUser: () => void}} props
  */
 export function User({ users, onUser }) {
-  const label = `${users.length ? `${namesOf(users) || "anonymous"} · ` : ""}${user.get() ? "log out" : "log in"}`;
-  if (!user.get()) return html`<${LoginButton} look="link dim user" onUser=${onUser}>${label}<//>`;
-  const leave = () => {
-    user.clear();
-    onUser();
-  };
+  const active = user.get() && (!users.length || namesOf(users) !== ""); // an expired login leaves the user anonymous
+  const label = `${users.length ? `${namesOf(users) || "anonymous"} · ` : ""}${active ? "log out" : "log in"}`;
+  if (!active) return html`<${LoginButton} look="link dim user" onUser=${onUser}>${label}<//>`;
+  const leave = () => user.clear().then(onUser, onUser);
   return html`<button type="button" class="link dim user" title=${label} onClick=${leave}>${label}</button>`;
 }
 
 /** A button that opens the login dialog. @param {{look?: string, onUser: () => void, children?: any}} props */
 export function LoginButton({ look = "go", onUser, children }) {
   const [asking, setAsking] = useState(false);
-  const login = () => {
+  const [failure, setFailure] = useState("");
+  const login = async () => {
     const data = new FormData(/** @type {HTMLFormElement} */ (document.querySelector("dialog[open] form")));
-    user.set(String(data.get("user")), String(data.get("password")));
+    try {
+      await user.set(String(data.get("user")), String(data.get("password")));
+    } catch (error) {
+      setFailure(/** @type {Error} */ (error).message);
+      return;
+    }
+    setFailure("");
     setAsking(false);
     onUser();
   };
@@ -41,7 +46,8 @@ export function LoginButton({ look = "go", onUser, children }) {
     ${
       asking &&
       html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
-      <p class="dim">Log in with the SASL or digest password that you use as a client. The password is stored in this tab until you close it.</p>
+      <p class="dim">Log in with the SASL or digest password that you use as a client. The login lasts 12 hours, or until you log out.</p>
+      ${failure && html`<p class="notice warn" role="alert">${visible(failure)}</p>`}
       <p><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
       <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
     <//>`
@@ -60,7 +66,7 @@ export function LoginRequired({ me, onUser }) {
     <header><h1>Login required</h1></header>
     <p>This ensemble shows nodes only to users authenticated with the scheme ${visible(schemes.join(" or "))}.</p>
     ${names && html`<p class="notice warn" role="alert">You are logged in as ${names}, which is not such a user.${password && " Check the user name."}</p>`}
-    ${schemes.includes("sasl") && html`<p>Use the name and password of a client, from the server's JAAS file or <code>sasl.users</code>.</p>`}
+    ${schemes.includes("sasl") && html`<p>Use the name and password of a stored user, or of a user in the server's JAAS file.</p>`}
     ${schemes.includes("x509") && html`<p>Open the console over HTTPS, with a client certificate installed in your browser.</p>`}
     ${password && html`<div><${LoginButton} onUser=${onUser}>${names ? "Log in as another user" : "Log in to see nodes"}<//></div>`}
     <p class="dim">Browsers cannot log in here with Kerberos. If you have no other credentials, you need a

@@ -1,0 +1,185 @@
+package users
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+)
+
+// Directory holds the users that are in effect on one server. It is safe for concurrent use. The zero value and nil have no users.
+type Directory struct {
+	// Update, if not nil, calls Set if the users have changed. It runs before each login, and must be set before the first one.
+	Update func()
+
+	table atomic.Pointer[Table]
+
+	mu    sync.Mutex
+	lives map[string]lifetime // by user name
+}
+
+// lifetime is a context that is canceled when the user with this id is removed.
+type lifetime struct {
+	id     string
+	ctx    context.Context //nolint:containedctx // it is a broadcast, not the context of a call
+	cancel context.CancelFunc
+}
+
+// Table returns the users without calling Update, so it never blocks. It returns nil if the ensemble has never had stored users.
+func (d *Directory) Table() *Table {
+	if d == nil {
+		return nil
+	}
+	return d.table.Load()
+}
+
+// Refresh calls Update and returns the users.
+func (d *Directory) Refresh() *Table {
+	if d != nil && d.Update != nil {
+		d.Update()
+	}
+	return d.Table()
+}
+
+// Set replaces the users, and cancels the lifetimes of those that t lacks.
+func (d *Directory) Set(t *Table) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.table.Store(t)
+	for name, life := range d.lives {
+		if u, ok := t.Find(name); !ok || u.ID != life.id {
+			life.cancel()
+			delete(d.lives, name)
+		}
+	}
+}
+
+// Lifetime returns a context that is canceled when the named user is removed. It is never canceled if there is no such user.
+func (d *Directory) Lifetime(name string) context.Context {
+	_, ctx := d.find(name)
+	return ctx
+}
+
+// find returns a user together with its lifetime, so that a login cannot miss a concurrent removal.
+func (d *Directory) find(name string) (User, context.Context) {
+	if d.Table() == nil {
+		return User{}, context.Background()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	u, ok := d.Table().Find(name)
+	if !ok {
+		return u, context.Background()
+	}
+	life, ok := d.lives[name]
+	if !ok {
+		life.id = u.ID
+		life.ctx, life.cancel = context.WithCancel(context.Background())
+		if d.lives == nil {
+			d.lives = map[string]lifetime{}
+		}
+		d.lives[name] = life
+	}
+	return u, life.ctx
+}
+
+// Fingerprint returns a short text that is equal for tables with the same users, roles and rotations. It is not derived from any
+// password. It is empty for a nil table.
+func (t *Table) Fingerprint() string {
+	if t == nil {
+		return ""
+	}
+	var text []byte
+	for _, u := range t.Users {
+		text = fmt.Appendln(text, u.Name, u.ID, u.Role, len(u.Previous) > 0)
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// secretSource is a mechanism whose users can be combined with the stored ones.
+type secretSource interface {
+	Secrets(user string) []digestmd5.Secret
+}
+
+// Mechanism returns a mechanism that accepts the stored users in addition to those of configured, which may be nil. A user that both
+// define can log in with either password. Without stored users, Mechanism returns configured.
+func (d *Directory) Mechanism(configured sasl.Mechanism) sasl.Mechanism {
+	if d.Refresh() == nil {
+		return configured
+	}
+	return &mechanism{d, configured}
+}
+
+type mechanism struct {
+	directory  *Directory
+	configured sasl.Mechanism
+}
+
+// Name implements sasl.Mechanism.
+func (*mechanism) Name() string { return digestmd5.Name }
+
+// Slow implements sasl.Mechanism.
+func (m *mechanism) Slow() bool { return m.configured != nil && m.configured.Slow() }
+
+// Start implements sasl.Mechanism.
+func (m *mechanism) Start(string) (sasl.Exchange, error) { return m.newExchange(), nil }
+
+// CheckPassword implements sasl.PasswordChecker.
+func (m *mechanism) CheckPassword(user, password string) (known, correct bool) {
+	return m.newExchange().server.CheckPassword(user, password)
+}
+
+func (m *mechanism) newExchange() *exchange {
+	e := &exchange{mechanism: m, life: context.Background()}
+	e.server = digestmd5.NewHashedServer(digestmd5.Clients, e.secrets)
+	return e
+}
+
+// exchange selects DIGEST-MD5 or Kerberos by the first token, which is empty only for DIGEST-MD5.
+type exchange struct {
+	mechanism *mechanism
+	server    *digestmd5.Server
+	selected  sasl.Exchange   // nil before the first step
+	life      context.Context //nolint:containedctx // see lifetime
+}
+
+func (e *exchange) secrets(name string) []digestmd5.Secret {
+	var u User
+	u, e.life = e.mechanism.directory.find(name)
+	list := append(u.Password.secrets(), u.Previous.secrets()...)
+	if source, ok := e.mechanism.configured.(secretSource); ok {
+		list = append(list, source.Secrets(name)...)
+	}
+	return list
+}
+
+// Step implements sasl.Exchange.
+func (e *exchange) Step(token []byte) (reply []byte, done bool, err error) {
+	if e.selected == nil {
+		m := sasl.Mechanism(e.server)
+		if other := e.mechanism.configured; len(token) > 0 && other != nil && other.Name() != digestmd5.Name {
+			m = other
+		}
+		if e.selected, err = m.Start(""); err != nil {
+			return nil, false, err
+		}
+	}
+	return e.selected.Step(token)
+}
+
+// User implements sasl.Exchange.
+func (e *exchange) User() string {
+	if e.selected == nil {
+		return ""
+	}
+	return e.selected.User()
+}
+
+// OnRemoval calls f in its own goroutine when the user that the exchange has authenticated is removed, unless stop is called first.
+func (e *exchange) OnRemoval(f func()) (stop func() bool) { return context.AfterFunc(e.life, f) }

@@ -1,0 +1,160 @@
+package troupe
+
+import (
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/cmd/internal/usercmd"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// runUser runs troupe user at a member's admin port, with the given standard input.
+func runUser(t *testing.T, m *servertest.Member, login, input, args string) cmdtest.Result {
+	t.Helper()
+	c := usercmd.New()
+	c.SetIn(strings.NewReader(input))
+	all := append(strings.Fields(args), "--admin", m.AdminAddress())
+	if login != "" {
+		all = append(all, "--auth", "digest:"+login)
+	}
+	return cmdtest.Run(t, c, all...)
+}
+
+func mustRunUser(t *testing.T, m *servertest.Member, login, input, args string) {
+	t.Helper()
+	if r := runUser(t, m, login, input, args); r.Err != nil {
+		t.Fatalf("user %s: %v", args, r.Err)
+	}
+}
+
+func basicLogin(login string) []string {
+	return []string{"Authorization", "Basic " + base64.StdEncoding.EncodeToString([]byte(login))}
+}
+
+func wantLogin(t *testing.T, m *servertest.Member, login string, want int) {
+	t.Helper()
+	if r := m.HTTP(http.MethodGet, "/members", "", basicLogin(login)...); r.Status != want {
+		t.Errorf("%s: status %d, want %d: %s", login, r.Status, want, r.Body)
+	}
+}
+
+func saslLogin(name, password string) func(*client.Options) {
+	return func(o *client.Options) { o.SASL = digestmd5.NewClient(digestmd5.Clients, name, password) }
+}
+
+func TestStoredUsersInAnEnsemble(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "initial")
+	text, err := users.Initial("admin", "first")
+	if err = errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(
+		"users.initialFile="+file, "sessionRequireClientSASLAuth=true", "admin.auth=true", "superUser=admin")})
+	one, two := e.Members[0], e.Members[1]
+	mustRunUser(t, one, "admin:first", "second\n", "passwd admin --password-stdin")
+	wantLogin(t, two, "admin:first", http.StatusUnauthorized)
+	const admin = "admin:second"
+	mustRunUser(t, one, admin, "öld", "add app --role viewer --password-stdin")
+	mustRunUser(t, one, admin, "new", "passwd app --keep-old --password-stdin")
+	wantLogin(t, two, "app:öld", http.StatusOK)
+	app := two.Connect(saslLogin("app", "öld"))
+	mustRunUser(t, one, admin, "", "passwd app --drop-old")
+	wantLogin(t, two, "app:öld", http.StatusUnauthorized)
+	wantLogin(t, two, "app:new", http.StatusOK)
+	for _, c := range []struct{ login, args, want string }{
+		{"app:new", "list", "requires the role admin"}, {admin, "remove admin", "last admin"}, {admin, "passwd admin --role none", "last admin"},
+		{admin, "add app --password-stdin", "already exists"}, {admin, "remove ann", "no stored user"}, {admin, "add super", "reserved"},
+	} {
+		if r := runUser(t, one, c.login, "x", c.args); r.Err == nil || !strings.Contains(r.Err.Error(), c.want) {
+			t.Errorf("%s: %v, want %q", c.args, r.Err, c.want)
+		}
+	}
+
+	super, ctx := two.Connect(saslLogin("admin", "second")), t.Context()
+	_, _, getErr := super.Get(ctx, messages.UsersTablePath)
+	_, setErr := super.Set(ctx, messages.UsersTablePath, text, -1)
+	_, aclErr := super.SetACL(ctx, messages.UsersTablePath, messages.WorldACL(messages.PermAll), -1)
+	_, deleteErr := super.Multi(ctx, client.DeleteOp(messages.UsersTablePath, -1))
+	for i, err := range []error{getErr, setErr, aclErr, deleteErr} {
+		if !errors.Is(err, messages.ErrNoAuth) {
+			t.Errorf("request %d of a superuser: %v", i, err)
+		}
+	}
+	stat, err := super.Exists(ctx, messages.SystemPath) // its pzxid is the creation of the table
+	r := two.HTTP(http.MethodGet, "/history/value?zxid="+stat.Pzxid.String()+"&path="+messages.UsersTablePath, "", basicLogin(admin)...)
+	if err != nil || r.Status != http.StatusOK || r.Body != "" {
+		t.Errorf("history of the table: %v, %+v", err, r)
+	}
+
+	if err := app.Sync(ctx, "/"); err != nil {
+		t.Fatal(err)
+	}
+	mustRunUser(t, one, admin, "", "remove app")
+	servertest.Eventually(t, "the connection of a removed user to close", func() bool { return app.Sync(ctx, "/") != nil })
+
+	e.StopAll()
+	one.Start() // without a quorum
+	wantLogin(t, one, admin, http.StatusOK)
+	wantLogin(t, one, "admin:first", http.StatusUnauthorized)
+}
+
+func TestStoredUsersOnAnOpenServer(t *testing.T) {
+	m := servertest.Standalone(t)
+	c, ctx := m.Connect(), t.Context()
+	planted, err := users.Initial("eve", "planted")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealed := client.CreateOptions{ACL: []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}}
+	if _, err := c.CreateWith(ctx, messages.UsersPath, nil, sealed); !errors.Is(err, messages.ErrInvalidACL) {
+		t.Errorf("a client used the server's ACL: %v", err)
+	}
+	var open client.CreateOptions
+	_, err = c.Multi(ctx, client.CreateOp(messages.UsersPath, nil, open), client.CreateOp(messages.UsersTablePath, planted, open))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustRunUser(t, m, "", "lost", "add admin --role admin --password-stdin")
+	if r := runUser(t, m, "", "", "list"); r.Stdout != "NAME   ROLE   PASSWORDS\nadmin  admin  1\n" {
+		t.Errorf("list: %q, %v", r.Stdout, r.Err)
+	}
+	m.Connect(saslLogin("admin", "lost"))
+
+	m.Set("admin.auth=true", "sasl.users=admin", "sasl.passwords=temporary") // the manual's procedure for a lost password
+	m.Restart()
+	mustRunUser(t, m, "admin:temporary", "found", "passwd admin --password-stdin")
+	wantLogin(t, m, "admin:found", http.StatusOK)
+
+	mustRunUser(t, m, "admin:found", "secret", "add ann --role viewer --password-stdin")
+	logIn := func() []string {
+		r := m.HTTP(http.MethodPost, "/console/api/login", "", basicLogin("ann:secret")...)
+		cookie, attributes, _ := strings.Cut(r.Header.Get("Set-Cookie"), ";")
+		if !strings.Contains(attributes, "HttpOnly; SameSite=Strict") {
+			t.Fatalf("login: %+v", r)
+		}
+		return []string{"Cookie", cookie, "X-Troupe-Login", "page"}
+	}
+	want := func(when string, status int, headers []string) {
+		if r := m.HTTP(http.MethodGet, "/console/api/me", "", headers...); r.Status != status {
+			t.Errorf("%s: status %d, want %d", when, r.Status, status)
+		}
+	}
+	first, second := logIn(), logIn()
+	want("logged in", http.StatusOK, first)
+	want("a request that another origin could send", http.StatusUnauthorized, first[:2])
+	m.HTTP(http.MethodPost, "/console/api/logout", "", first...)
+	want("logged out", http.StatusUnauthorized, first)
+	want("another login", http.StatusOK, second)
+	mustRunUser(t, m, "admin:found", "", "remove ann")
+	want("removed", http.StatusUnauthorized, second)
+}

@@ -1,0 +1,29 @@
+package messages
+
+import "slices"
+
+// The nodes that hold an ensemble's stored users. They exist once a user has been stored. The table has a parent of its own, because
+// the permission to delete a node is that of its parent.
+const (
+	UsersPath      = SystemPath + "/users"
+	UsersTablePath = UsersPath + "/table"
+)
+
+// UserStore returns the identity with which a server writes the stored users. An ACL that consists of this identity excludes everyone
+// else, including superusers. No client can authenticate as it or put it into an ACL, on any release of Troupe or ZooKeeper, so that ACL
+// also proves that a server has created the node.
+func UserStore() Identity { return Identity{Scheme: SchemeSuper, ID: "stored-users"} }
+
+// IsUserStoreACL reports whether acl is the ACL of the nodes that hold the stored users.
+func IsUserStoreACL(acl []ACL) bool { return len(acl) == 1 && acl[0].ID == UserStore() }
+
+// IsUserStore reports whether ids include UserStore.
+func IsUserStore(ids []Identity) bool { return slices.Contains(ids, UserStore()) }
+
+// WithoutSecrets returns a node's data, or nil if the node holds the stored users. Code that shows data regardless of ACLs must use it.
+func WithoutSecrets(path string, data []byte) []byte {
+	if path == UsersTablePath {
+		return nil
+	}
+	return data
+}

@@ -1,0 +1,149 @@
+package access
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+const (
+	loginLifetime    = 12 * time.Hour
+	maxLogins        = 4096
+	maxLoginsPerHost = 64 // so that one host cannot use up all logins of an open port
+)
+
+// consoleLogin is the state behind a login cookie. It holds identities, never a password.
+type consoleLogin struct {
+	ids     []messages.Identity
+	network string
+	expires int64           // monotonic time in µs
+	ctx     context.Context //nolint:containedctx // canceled by a logout, or when the stored user is removed
+	cancel  context.CancelFunc
+}
+
+// consoleLogins holds the logins of one server by the hash of their token, so that the duration of a lookup reveals nothing.
+type consoleLogins struct {
+	mu     sync.Mutex
+	byHash map[[sha256.Size]byte]*consoleLogin
+}
+
+// cookieName depends on the port, because a browser sends a host's cookies to all members on that host.
+func cookieName(r *http.Request) string {
+	sum := sha256.Sum256([]byte(r.Host))
+	return "troupe-login-" + hex.EncodeToString(sum[:4])
+}
+
+func setCookie(w http.ResponseWriter, r *http.Request, token string, seconds int) {
+	http.SetCookie(w, &http.Cookie{ //nolint:gosec // a browser would not return a Secure cookie to a port without TLS
+		Name: cookieName(r), Value: token, Path: "/", MaxAge: seconds, HttpOnly: true, Secure: r.TLS != nil, SameSite: http.SameSiteStrictMode,
+	})
+	w.Header().Set("Cache-Control", "no-store")
+	w.WriteHeader(http.StatusNoContent)
+}
+
+// loginOf returns the valid login of a request, or nil. The cookie counts only together with ownLoginHeader, which a page of another
+// origin cannot send. That prevents cross-site request forgery, also from other ports of the same host.
+func (z *Authorizer) loginOf(r *http.Request) *consoleLogin {
+	if r.Header.Get(ownLoginHeader) == "" {
+		return nil
+	}
+	cookie, err := r.Cookie(cookieName(r))
+	if err != nil {
+		return nil
+	}
+	z.logins.mu.Lock()
+	defer z.logins.mu.Unlock()
+	if l := z.logins.byHash[sha256.Sum256([]byte(cookie.Value))]; l != nil && z.valid(l) {
+		return l
+	}
+	return nil
+}
+
+func (z *Authorizer) valid(l *consoleLogin) bool {
+	return l.ctx.Err() == nil && z.o.Runtime.Clock.MonoUs() < l.expires
+}
+
+// LogIn handles an authorized request with HTTP basic authentication, and responds with a cookie that stands for those credentials.
+func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
+	c := CallerOf(r.Context())
+	if !c.basic || c.refused && !c.verified {
+		http.Error(w, "Not authenticated: the user name or password is wrong", http.StatusForbidden)
+		return
+	}
+	if old := z.loginOf(r); old != nil {
+		old.cancel()
+	}
+	l := &consoleLogin{
+		ids: slices.Concat(c.fromHeader, c.fromPassword), network: network(c.Address),
+		expires: z.o.Runtime.Clock.MonoUs() + loginLifetime.Microseconds(),
+	}
+	l.ctx, l.cancel = context.WithCancel(c.lifetime)
+	token := rand.Text()
+	z.remember(token, l)
+	setCookie(w, r, token, int(loginLifetime.Seconds()))
+}
+
+// remember adds a login. At a limit, it ends the oldest login of the network that has the most.
+func (z *Authorizer) remember(token string, login *consoleLogin) {
+	z.logins.mu.Lock()
+	defer z.logins.mu.Unlock()
+	counts, busiest := map[string]int{}, ""
+	for hash, l := range z.logins.byHash {
+		if !z.valid(l) {
+			l.cancel()
+			delete(z.logins.byHash, hash)
+		} else if counts[l.network]++; counts[l.network] > counts[busiest] {
+			busiest = l.network
+		}
+	}
+	if counts[busiest] >= maxLoginsPerHost || len(z.logins.byHash) >= maxLogins {
+		var oldest *consoleLogin
+		for _, l := range z.logins.byHash {
+			if l.network == busiest && (oldest == nil || l.expires < oldest.expires) {
+				oldest = l
+			}
+		}
+		oldest.cancel()
+	}
+	if z.logins.byHash == nil {
+		z.logins.byHash = map[[sha256.Size]byte]*consoleLogin{}
+	}
+	z.logins.byHash[sha256.Sum256([]byte(token))] = login
+}
+
+// LogOut ends the login of a request, if it has one, and deletes its cookie.
+func (z *Authorizer) LogOut(w http.ResponseWriter, r *http.Request) {
+	if l := z.loginOf(r); l != nil {
+		l.cancel()
+	}
+	setCookie(w, r, "", -1)
+}
+
+// lifetimeOf returns a context that is canceled when the stored user among ids is removed.
+func (z *Authorizer) lifetimeOf(ids []messages.Identity) context.Context {
+	for _, id := range ids {
+		if id.Scheme == auth.SchemeSASL {
+			return z.o.Auth.StoredUsers().Lifetime(id.ID)
+		}
+	}
+	return context.Background()
+}
+
+// untilRevoked returns the context for a caller's request. It is canceled by a logout or the removal of the user, which ends streams.
+func untilRevoked(ctx context.Context, c *Caller) context.Context {
+	if c.lifetime == nil || c.lifetime.Done() == nil {
+		return ctx
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(c.lifetime, cancel)
+	context.AfterFunc(ctx, func() { stop() })
+	return ctx
+}

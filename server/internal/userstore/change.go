@@ -1,0 +1,203 @@
+package userstore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/loopback"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+const (
+	applyCall      = "users.apply" // its argument is the zxid of a change, or 0 to test whether the member supports stored users
+	changeTimeout  = 20 * time.Second
+	memberTimeout  = 3 * time.Second
+	applyInterval  = 5 * time.Millisecond
+	maxChangeBytes = 4 << 10
+)
+
+// refusal is an error that repeating the request does not fix.
+type refusal struct{ error }
+
+func (s *store) listRoute(w http.ResponseWriter, _ *http.Request) {
+	feature.WriteJSON(&s.log, w, http.StatusOK, s.directory.Refresh().Report())
+}
+
+func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
+	var change users.Change
+	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxChangeBytes))
+	d.DisallowUnknownFields()
+	if d.Decode(&change) != nil || users.CheckName(change.Name) != nil || users.CheckName(change.Action) != nil {
+		http.Error(w, "invalid request: use `troupe user`", http.StatusBadRequest)
+		return
+	}
+	// Removing the caller's own user cancels the request, which must still reach the other members.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), changeTimeout)
+	defer cancel()
+	caller := access.CallerOf(r.Context())
+	warnings, err := s.change(ctx, caller.Address, &change)
+	s.env.Audit.Operator(caller.IDs, caller.Address, "user "+change.Action+" "+change.Name, err != nil)
+	switch {
+	case errors.As(err, new(refusal)):
+		http.Error(w, err.Error(), http.StatusConflict)
+	case err != nil:
+		http.Error(w, "failed to store the users: "+err.Error()+"; check the outcome with `troupe user list`", http.StatusServiceUnavailable)
+	default:
+		report := s.directory.Refresh().Report()
+		report.Warnings = warnings
+		feature.WriteJSON(&s.log, w, http.StatusOK, report)
+	}
+}
+
+// change stores a change and waits until the reachable members have applied it.
+func (s *store) change(ctx context.Context, address string, change *users.Change) (warnings []string, err error) {
+	if s.env.View() == nil {
+		return nil, refusal{errors.New("this server is not currently serving requests: see `troupe status`")}
+	}
+	if len(change.Password) > 0 { // an earlier release would show the secret to superusers and stages
+		for _, a := range s.applyAll(ctx, 0) {
+			if errors.Is(a.Err, members.ErrEarlierRelease) {
+				return nil, refusal{fmt.Errorf("server %d runs a release without stored users: upgrade it first", a.ID)}
+			}
+		}
+	}
+	if err := s.write(ctx, address, change.Apply); err != nil {
+		return nil, err
+	}
+	for _, a := range s.applyAll(ctx, s.env.View().LastZxid()) {
+		if a.Err != nil {
+			warnings = append(warnings, fmt.Sprintf("server %d has not confirmed the change, and applies it when it is in sync: %v", a.ID, a.Err))
+		}
+	}
+	if file, ok := s.env.Auth.SASL().Mechanism.(sasl.PasswordChecker); ok {
+		if known, _ := file.CheckPassword(change.Name, ""); known {
+			warnings = append(warnings, "the JAAS file or sasl.users also defines "+change.Name+", and that password remains valid")
+		}
+	}
+	return warnings, nil
+}
+
+func (s *store) applyAll(ctx context.Context, zxid messages.Zxid) []members.Answer[bool] {
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	return members.AskAll[bool](ctx, s.env.Members, applyCall, uint64(zxid))
+}
+
+// apply handles applyCall. It responds when the users as of a zxid are in effect on this server.
+func (s *store) apply(ctx context.Context, r *members.Request, answer io.Writer) error {
+	var zxid uint64
+	if err := r.Read(&zxid); err != nil {
+		return err
+	}
+	for s.env.View().LastZxid() < messages.Zxid(zxid) {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(applyInterval):
+		}
+	}
+	s.update()
+	s.saveCopy()
+	return json.NewEncoder(answer).Encode(true)
+}
+
+// write replaces the users by the result of edit, which it calls again after a concurrent change.
+func (s *store) write(ctx context.Context, address string, edit func(*users.Table) (*users.Table, error)) error {
+	c, err := s.env.Connect(loopback.WithVia(ctx, "users"), address, []messages.Identity{messages.UserStore()})
+	if err != nil {
+		return err
+	}
+	defer c.Close() //nolint:errcheck // the session owns no nodes
+	for {
+		err := s.writeOnce(ctx, c, edit)
+		if !errors.Is(err, messages.ErrBadVersion) && !errors.Is(err, messages.ErrNodeExists) {
+			return err
+		}
+	}
+}
+
+func (s *store) writeOnce(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
+	if err := c.Sync(ctx, messages.SystemPath); err != nil {
+		return err
+	}
+	acl, _, err := c.ACL(ctx, messages.UsersPath)
+	switch {
+	case errors.Is(err, messages.ErrNoNode):
+		return s.create(ctx, c, edit)
+	case err != nil:
+		return err
+	case !messages.IsUserStoreACL(acl):
+		return s.replaceForeign(ctx, c, edit)
+	}
+	text, stat, err := c.Get(ctx, messages.UsersTablePath)
+	if errors.Is(err, messages.ErrNoNode) { // a superuser has deleted it through an earlier release
+		return s.create(ctx, c, edit)
+	}
+	if err != nil {
+		return err
+	}
+	t, err := users.Parse(text)
+	if err != nil {
+		return refusal{err}
+	}
+	if text, err = encode(edit(t)); err == nil {
+		_, err = c.Set(ctx, messages.UsersTablePath, text, stat.Version)
+	}
+	return err
+}
+
+// create writes the first table. It fails with ErrNodeExists if another server has done so.
+func (s *store) create(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
+	s.mu.Lock()
+	seed := s.seed
+	s.mu.Unlock()
+	text, err := encode(edit(seed))
+	if err != nil {
+		return err
+	}
+	o := client.CreateOptions{ACL: []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}}
+	parent, table := client.CreateOp(messages.UsersPath, nil, o), client.CreateOp(messages.UsersTablePath, text, o)
+	if acl, _, err := c.ACL(ctx, messages.UsersPath); err == nil && messages.IsUserStoreACL(acl) {
+		_, err = c.Multi(ctx, table)
+		return err
+	}
+	_, err = c.Multi(ctx, parent, table)
+	return err
+}
+
+// replaceForeign deletes the nodes that a client has created at the reserved path, and then writes the first table.
+func (s *store) replaceForeign(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
+	s.log.Warn().Str("path", messages.UsersPath).Msg("deleting nodes that a client has created at the path reserved for stored users")
+	// This identity is a superuser, but unlike that of c, it cannot delete a table that another server creates concurrently.
+	super, err := s.env.Connect(loopback.WithVia(ctx, "users"), "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}})
+	if err != nil {
+		return err
+	}
+	defer super.Close() //nolint:errcheck // the session owns no nodes
+	if _, err := super.DeleteTree(ctx, messages.UsersPath, client.DeleteTreeOptions{}); err != nil {
+		return err
+	}
+	return s.create(ctx, c, edit)
+}
+
+func encode(t *users.Table, err error) ([]byte, error) {
+	if err != nil {
+		return nil, refusal{err}
+	}
+	text, err := t.Encode()
+	if len(text) > maxTableBytes {
+		return nil, refusal{fmt.Errorf("too many stored users: their list exceeds the limit of %d bytes", maxTableBytes)}
+	}
+	return text, err
+}

@@ -1,0 +1,209 @@
+package userstore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
+)
+
+const (
+	copyName      = "users.json" // in the data directory
+	maxTableBytes = 512 << 10
+	pollInterval  = time.Second // bounds how late a member closes a removed user's connections if it has missed the call
+)
+
+type store struct {
+	env       *command.Environment
+	log       zerolog.Logger
+	directory *users.Directory
+
+	mu      sync.Mutex
+	seed    *users.Table  // is stored if the tree has no users: the last users that it had, or else the initial ones
+	mzxid   messages.Zxid // of the node that text is from; 0 if the tree has no users
+	text    []byte
+	invalid error // text cannot be parsed
+
+	saving sync.Mutex
+	saved  []byte // the contents of the copy in the data directory
+}
+
+// readInitial returns the users in users.initialFile, or nil if the key is not set.
+func readInitial(c *config.Config) (*users.Table, error) {
+	if c.SASL.InitialUsers == "" {
+		return nil, nil
+	}
+	var t *users.Table
+	text, err := os.ReadFile(c.SASL.InitialUsers)
+	if err == nil {
+		t, err = users.Parse(text)
+	}
+	if err != nil {
+		return nil, c.Wrong("users.initialFile", err.Error())
+	}
+	return t, nil
+}
+
+// Start starts the feature. It does nothing if the application provides its own sasl scheme.
+func Start(env *command.Environment) (p feature.Parts, err error) {
+	scheme := env.Auth.SASL()
+	if scheme == nil || scheme.Users == nil {
+		return p, nil
+	}
+	s := &store{env: env, directory: scheme.Users, log: env.Runtime.Log.With().Str("component", "users").Logger()}
+	if s.seed, err = readInitial(env.Config); err != nil {
+		return p, err
+	}
+	s.directory.Set(s.beforeServing())
+	s.directory.Update = s.update
+	env.Members.Handle(applyCall, s.apply)
+	task := periodic.Start(env.Runtime, periodic.Options{Name: "users", Interval: pollInterval, Run: s.poll})
+	stop := func() {
+		task.Stop()
+		s.saveCopy()
+	}
+	return feature.Parts{Stop: stop, Findings: s.findings, Routes: []feature.Route{
+		{Pattern: "GET /users", Need: access.Admin, Always: true, Data: true, SameOrigin: true, Handler: s.listRoute},
+		{Pattern: "POST /users", Need: access.Admin, Always: true, Data: true, Handler: s.changeRoute},
+	}}, nil
+}
+
+func (s *store) copyPath() string { return filepath.Join(s.env.Config.Data.Dir, copyName) }
+
+// beforeServing returns the users that are in effect until the server has a tree. Without a copy, the server cannot know whether the
+// initial passwords have been replaced, so the initial users are at most viewers.
+func (s *store) beforeServing() (t *users.Table) {
+	text, err := disk.ReadSmallFile(s.env.FS, s.copyPath(), 2*maxTableBytes)
+	if err == nil {
+		if t, err = users.Parse(text); err == nil {
+			s.saved = text
+			return t
+		}
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		s.log.Warn().Err(err).Str("file", s.copyPath()).Msg("failed to read the copy of the stored users; they can log in once the server serves")
+		return nil
+	}
+	for _, u := range s.seed.All() {
+		if u.Role != users.None {
+			u.Role = users.Viewer
+		}
+		t = t.With(u)
+	}
+	return t
+}
+
+// update makes the users in the tree effective. It costs one lookup if they have not changed.
+func (s *store) update() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	view := s.env.View()
+	if view == nil {
+		return
+	}
+	before := s.mzxid
+	s.mzxid = 0
+	view.Tree.Read(func(t *tree.Tree) {
+		if n, ok := t.LookupString(messages.UsersTablePath); ok && messages.IsUserStoreACL(n.ACL()) {
+			if s.mzxid = n.Mzxid(); s.mzxid != before || !bytes.Equal(n.Data(), s.text) { // a restore can keep a zxid
+				s.text, before = bytes.Clone(n.Data()), 0
+			}
+		}
+	})
+	switch {
+	case s.mzxid == 0:
+		s.invalid = nil
+		if s.directory.Table() != s.seed {
+			s.directory.Set(s.seed)
+		}
+	case s.mzxid != before:
+		var t *users.Table
+		if t, s.invalid = users.Parse(s.text); s.invalid != nil {
+			t = new(users.Table) // the previous users may have been removed
+		} else {
+			s.seed = t
+		}
+		s.endReplacedLogins(t)
+		s.directory.Set(t)
+	}
+}
+
+// endReplacedLogins ends the logins of users that have neither of their passwords in next and whose role rises. Otherwise a connection
+// that used a replaced initial password before the server had a tree would gain the user's real role.
+func (s *store) endReplacedLogins(next *users.Table) {
+	current := s.directory.Table()
+	for _, old := range current.All() {
+		u, _ := next.Find(old.Name)
+		if u.Role != old.Role && !slices.Equal(u.Password, old.Password) && !slices.Equal(u.Previous, old.Password) {
+			s.directory.Set(s.directory.Table().Without(old.Name))
+		}
+	}
+}
+
+// poll notices changes, and stores the seed if the tree has no users. Only a leader or a standalone server stores it.
+func (s *store) poll(ctx context.Context) {
+	s.update()
+	s.saveCopy()
+	s.mu.Lock()
+	missing := s.mzxid == 0 && s.seed != nil
+	s.mu.Unlock()
+	if view := s.env.View(); !missing || view == nil || !s.decides() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if err := s.write(ctx, "127.0.0.1", func(t *users.Table) (*users.Table, error) { return t, nil }); err != nil {
+		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "seed users").Err(err).Msg("failed to store the initial users; retrying")
+	}
+}
+
+func (s *store) decides() bool {
+	status, member := s.env.Ensemble()
+	return !member || status.Leader == s.env.Members.Self()
+}
+
+// saveCopy writes the users to the data directory if they have changed.
+func (s *store) saveCopy() {
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	s.mu.Lock()
+	text := s.text
+	s.mu.Unlock()
+	if text == nil || bytes.Equal(text, s.saved) {
+		return
+	}
+	if err := disk.WriteFileAtomic(s.env.FS, s.copyPath(), text); err != nil {
+		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "copy users").Err(err).Msg("failed to save the copy of the stored users")
+		return
+	}
+	s.saved = text
+}
+
+func (s *store) findings() []feature.Finding {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.invalid == nil {
+		return nil
+	}
+	text := fmt.Sprintf("no stored user can log in: %v", s.invalid)
+	return []feature.Finding{{Code: "users_unreadable", Degraded: true, Text: text, Next: "troupe help users"}}
+}
