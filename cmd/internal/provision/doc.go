@@ -5,7 +5,7 @@
 //
 //   - The member CA signs only the certificates of members, and only that CA is trusted between members. A client's certificate can
 //     therefore neither follow the leader nor impersonate a server.
-//   - The keys of the CAs are only in the directory admin, which no server needs.
+//   - The keys of the CAs and the admin's password are only in the directory admin, which no server needs.
 //   - A secret has mode 0600 from the moment its file exists.
 //   - A command creates all of its files or none. It replaces a file only to renew a certificate, or to update a generated list of hosts
 //     that the user has not edited.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/users"
 )
 
 // hostLists are the generated files in the admin's directory that list the hosts.
@@ -25,8 +27,10 @@ func sharedFiles() []file {
 func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time) (*batch, error) {
 	b := &batch{dir: dir, fresh: []string{adminDir}}
 	password := rand.Text()
-	initial := fmt.Appendf(nil, "Server {\n    org.apache.zookeeper.server.auth.DigestLoginModule required\n    user_%s=%q;\n};\n",
-		adminUser, password)
+	initial, err := users.Initial(adminUser, password)
+	if err != nil {
+		return nil, err
+	}
 	b.add(secret, []byte(password+"\n"), adminDir, "password")
 	contents := map[string][]byte{tokenFile: []byte(rand.Text() + rand.Text() + "\n"), usersFile: initial}
 	cas := map[kind]*ca{}

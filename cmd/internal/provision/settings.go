@@ -24,7 +24,7 @@ const (
 	prometheusDir = "prometheus" // in adminDir; also the name of its certificate
 	settingsFile  = "ensemble.json"
 	tokenFile     = "join-token"
-	usersFile     = "jaas.conf"
+	usersFile     = "initial-users"
 	adminUser     = "admin"
 )
 
