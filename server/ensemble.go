@@ -270,26 +270,24 @@ const transferPoll = 2 * time.Millisecond
 
 // MoveLeader transfers leadership, while this server has it, to another voter; 0: to the one that is furthest. It returns
 // when this server follows that one. Clients stay connected and no request fails. If this server's disk is too slow to take part, its own
-// clients are disconnected, and MoveLeader returns when a quorum follows the successor.
+// clients are disconnected, and MoveLeader returns when a quorum follows the successor. If the next leader is another server than the
+// requested one, it returns an error.
 func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
-	begun := make(chan error, 1)
-	s.runtime.System.Root.Send(s.role, zab.TransferLeadership{To: to, Done: func(err error) { begun <- err }})
+	move := leaderMove{to: to, epoch: s.board.Status().Epoch}
+	answer := make(chan error, 1) // receives nothing if the term ends for another reason first
+	s.runtime.System.Root.Send(s.role, zab.TransferLeadership{To: to, Done: func(err error) { answer <- err }})
 	poll := time.NewTicker(transferPoll)
 	defer poll.Stop()
-	accepted, deadline := false, s.o.Clock.MonoUs()+zab.TransferLimit.Microseconds()
+	deadline := s.o.Clock.MonoUs() + zab.TransferLimit.Microseconds()
 	for {
 		st := s.board.Status()
-		leader := st.OtherLeader
-		follows := st.Phase == zab.PhaseBroadcast && st.State != messages.Looking && st.State != messages.Leading
-		if follows {
-			leader = st.Leader
-		}
-		if leader != 0 && (to == 0 || leader == to) && (accepted && follows || s.o.Clock.MonoUs() > deadline && s.leftBehind(st)) {
-			return nil
+		move.overdue = s.o.Clock.MonoUs() > deadline
+		if done, err := move.outcome(st, s.leftBehind(st)); done {
+			return err
 		}
 		select {
-		case err := <-begun:
-			if accepted = err == nil; !accepted {
+		case err := <-answer:
+			if move.accepted = err == nil; !move.accepted {
 				return err
 			}
 		case <-poll.C:
@@ -297,6 +295,31 @@ func (s *Server) MoveLeader(ctx context.Context, to messages.ServerID) error {
 			return fmt.Errorf("timed out waiting for the successor to become leader: %w", ctx.Err())
 		}
 	}
+}
+
+// leaderMove is a call of MoveLeader in progress.
+type leaderMove struct {
+	to       messages.ServerID
+	epoch    uint32 // when the call began
+	accepted bool   // the leader has finished its term for this transfer
+	overdue  bool   // zab.TransferLimit has passed
+}
+
+// outcome decides from this server's status whether the call is over.
+func (m leaderMove) outcome(st cluster.Status, leftBehind bool) (done bool, err error) {
+	wanted := func(leader messages.ServerID) bool {
+		return leader != 0 && leader != st.ID && (m.to == 0 || leader == m.to)
+	}
+	established := st.Phase == zab.PhaseBroadcast && st.State != messages.Looking
+	switch {
+	case established && wanted(st.Leader) && (m.accepted || m.overdue):
+		return true, nil
+	case m.overdue && leftBehind && wanted(st.OtherLeader):
+		return true, nil
+	case m.overdue && established && st.Epoch > m.epoch:
+		return true, fmt.Errorf("the leadership transfer was interrupted by an election, and server %d is now the leader", st.Leader)
+	}
+	return false, nil
 }
 
 // leftBehind reports whether this server is not going to follow a successor soon.

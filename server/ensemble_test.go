@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -50,6 +52,28 @@ func TestKeepAliveBetweenMembers(t *testing.T) {
 		}
 		if got := (&Server{config: conf}).links().NoKeepAlive; got != off {
 			t.Errorf("tcpKeepAlive=%s: off is %v", value, got)
+		}
+	}
+}
+
+// A leader whose term ends during a transfer never answers, so only the status can end the call.
+func TestLeaderMoveEndsWithoutAnAnswer(t *testing.T) {
+	move := leaderMove{to: 2, epoch: 5, overdue: true}
+	for _, c := range []struct {
+		state        messages.ServerState
+		leader       messages.ServerID
+		epoch        uint32
+		done, failed bool
+	}{
+		{messages.Leading, 1, 5, false, false},
+		{messages.Looking, 0, 5, false, false},
+		{messages.Following, 2, 6, true, false},
+		{messages.Following, 3, 6, true, true},
+		{messages.Leading, 1, 6, true, true},
+	} {
+		st := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, State: c.state, Leader: c.leader, Epoch: c.epoch}, Phase: zab.PhaseBroadcast}
+		if done, err := move.outcome(st, false); done != c.done || (err != nil) != c.failed {
+			t.Errorf("%+v: got %v, %v", c, done, err)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			a.env.suspend(a.generation, a.core.lastQuorumContact())
 		case *LeadershipTransferred:
 			m.Generation = a.generation
-			a.transfer.Answer(nil)
+			a.answerTransfer(nil)
 			a.env.expire(a.generation, a.env.now())
 		case *Finished:
 			m.Generation = a.generation

@@ -21,6 +21,12 @@ func (a *leaderActor) transferLeadership(m TransferLeadership, now int64) {
 	a.transfer = m
 }
 
+// answerTransfer reports the result to the caller, who must not also get the results of transfers that the leader starts by itself.
+func (a *leaderActor) answerTransfer(err error) {
+	a.transfer.Answer(err)
+	a.transfer = TransferLeadership{}
+}
+
 // drain stops the leader once its handlers have sent everything to their learners.
 func (a *leaderActor) drain(ctx actor.Context) {
 	a.draining = true
@@ -51,7 +57,7 @@ func (a *leaderActor) sendToPrep(ctx actor.Context, msg any) {
 		ctx.Send(a.links.Writes, stage.HoldPrep{})
 	default:
 		ctx.Send(a.links.Writes, stage.ReleasePrep{})
-		a.transfer.Answer(errors.New(order.reason))
+		a.answerTransfer(errors.New(order.reason))
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 // TransferLeadership asks a leader to transfer leadership to server To, or to the voter with the longest log if To is 0. Done is called
-// once: with nil when this leader has finished, or with the reason why it remains the leader.
+// at most once: with nil when this leader has finished, or with the reason why it remains the leader. It is not called if the term ends
+// for another reason.
 type TransferLeadership struct {
 	To   messages.ServerID
 	Done func(error)

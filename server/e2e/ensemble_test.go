@@ -87,7 +87,7 @@ func passLeadership(t *testing.T, e *servertest.Ensemble) {
 	to := e.Members[from.ID%3]
 	servertest.Eventually(t, "the transfer starts", func() bool {
 		err := from.Server().MoveLeader(servertest.Context(t), messages.ServerID(to.ID))
-		if err != nil && !strings.Contains(err.Error(), "up to date") {
+		if err != nil && !strings.Contains(err.Error(), "is in sync") {
 			t.Fatalf("from %v to %v: %v", from, to, err)
 		}
 		return err == nil

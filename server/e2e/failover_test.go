@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -120,14 +119,7 @@ func TestFailoverBackToBackTransfersWithASlowMember(t *testing.T) {
 		for _, c := range clients {
 			c.send(10)
 		}
-		servertest.Eventually(t, "the transfer starts", func() bool {
-			err := from.Server().MoveLeader(servertest.Context(t), messages.ServerID(to.ID))
-			if err != nil && !strings.Contains(err.Error(), "up to date") {
-				t.Fatalf("from %v to %v: %v", from, to, err)
-			}
-			return err == nil
-		})
-		to.AwaitMode("leader")
+		makeLeader(t, e, to)
 		from, to = to, from
 	}
 	for _, c := range clients {
