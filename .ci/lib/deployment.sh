@@ -70,6 +70,7 @@ create_host() { # number
 	await test -s "$LAB/$host.pid"
 	ip link add "$host" type veth peer name eth0 netns "$(<"$LAB/$host.pid")"
 	ip link set "$host" master lab up
+	# shellcheck disable=SC2029 # the address is meant to expand here
 	ssh "$host" "ip link set lo up && ip link set eth0 up && ip address add 10.0.0.$1/24 dev eth0"
 }
 
