@@ -31,7 +31,7 @@ func (a *Server) acquireHistorySlot(w http.ResponseWriter, r *http.Request) (pac
 		a.fail(w, http.StatusServiceUnavailable, err)
 		return nil, nil, false
 	}
-	paced, finish := pacedResponse(w)
+	paced, finish := pacedResponseWithin(w, maxHistoryLag)
 	return paced, func() { finish(); a.slots.history.release() }, true
 }
 

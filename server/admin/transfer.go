@@ -17,7 +17,9 @@ import (
 const (
 	minTransferRate = 64 << 10 // bytes per second
 	maxTransferLag  = time.Minute
-	transferChunk   = 64 << 10 // bytes written under one deadline
+	// maxHistoryLag applies to history. It is below slotTimeout, so that stalled readers cannot cause an undelete to be refused.
+	maxHistoryLag = 20 * time.Second
+	transferChunk = 64 << 10 // bytes written under one deadline
 	// slotTimeout is how long a request waits for a slot before it is refused.
 	slotTimeout = 30 * time.Second
 )
@@ -71,11 +73,18 @@ type pacedWriter struct {
 	http.ResponseWriter
 	control *http.ResponseController
 	lag     lag
+	minLag  lag // the part of maxTransferLag that this client may not use
 }
 
 // pacedResponse wraps w in a pacedWriter. The handler must call finish before it returns.
 func pacedResponse(w http.ResponseWriter) (paced http.ResponseWriter, finish func()) {
-	p := &pacedWriter{ResponseWriter: w, control: http.NewResponseController(w)}
+	return pacedResponseWithin(w, maxTransferLag)
+}
+
+// pacedResponseWithin is like pacedResponse, for a client that may fall behind by at most maxLag.
+func pacedResponseWithin(w http.ResponseWriter, maxLag time.Duration) (paced http.ResponseWriter, finish func()) {
+	unusable := lag(maxTransferLag - maxLag)
+	p := &pacedWriter{ResponseWriter: w, control: http.NewResponseController(w), lag: unusable, minLag: unusable}
 	p.setDeadline(time.Time{})
 	return p, func() { p.setDeadline(p.lag.deadline(time.Now())) } // net/http still has to send its buffer
 }
@@ -88,7 +97,7 @@ func (p *pacedWriter) timed(write func() (int, error)) (int, error) {
 	start := time.Now()
 	p.setDeadline(p.lag.deadline(start))
 	n, err := write()
-	if p.lag = p.lag.after(n, time.Since(start)); err == nil {
+	if p.lag = max(p.lag.after(n, time.Since(start)), p.minLag); err == nil {
 		p.setDeadline(time.Time{})
 	}
 	return n, err

@@ -82,3 +82,28 @@ func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 		}
 	}
 }
+
+// deadlineRecorder is a response that remembers its latest write deadline.
+type deadlineRecorder struct {
+	http.ResponseWriter
+	latest time.Time
+}
+
+func (d *deadlineRecorder) SetWriteDeadline(at time.Time) error {
+	if at.After(d.latest) {
+		d.latest = at
+	}
+	return nil
+}
+
+func TestStalledHistoryReaderLosesItsSlotBeforeOthersAreRefused(t *testing.T) {
+	a, w := &Server{slots: newExpensiveSlots()}, &deadlineRecorder{ResponseWriter: httptest.NewRecorder()}
+	paced, release, _ := a.acquireHistorySlot(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/history", nil))
+	if _, err := paced.Write(make([]byte, 4*transferChunk)); err != nil {
+		t.Fatal(err)
+	}
+	release()
+	if w.latest.IsZero() || time.Until(w.latest) >= slotTimeout {
+		t.Errorf("a write may block until %v, but a request waits only %v for a slot", w.latest, slotTimeout)
+	}
+}
