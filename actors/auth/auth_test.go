@@ -200,3 +200,13 @@ func TestLimits(t *testing.T) {
 		t.Errorf("without limits: %v", err)
 	}
 }
+
+func TestReportedNameHidesAPasswordWithoutAUser(t *testing.T) {
+	for algorithm, d := range digests {
+		for credentials, want := range map[string]string{"ann:secret": "ann", "ann:": "ann", "secret": "(no user name)"} {
+			if got := ReportedName(messages.Identity{Scheme: messages.SchemeDigest, ID: d.ID(credentials)}); got != want {
+				t.Errorf("%s, %q: the name is %q, want %q", algorithm, credentials, got, want)
+			}
+		}
+	}
+}

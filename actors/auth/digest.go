@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/sha1" //nolint:gosec // the digest that the ACLs of existing deployments hold
 	"crypto/sha256"
 	"crypto/sha512"
@@ -17,21 +18,21 @@ type Digest struct {
 	Hash  func([]byte) []byte // SHA-1 unless the key DigestAuthenticationProvider.digestAlg says otherwise
 }
 
+// digests has one provider for each supported algorithm.
+var digests = map[string]*Digest{
+	"SHA1":   {Hash: func(b []byte) []byte { s := sha1.Sum(b); return s[:] }}, //nolint:gosec // existing ACLs hold this digest
+	"SHA256": {Hash: func(b []byte) []byte { s := sha256.Sum256(b); return s[:] }},
+	"SHA512": {Hash: func(b []byte) []byte { s := sha512.Sum512(b); return s[:] }},
+}
+
 // NewDigest makes the provider. algorithm is SHA1 (or ""), SHA-256 or SHA-512, in Java's spelling or without the
 // hyphen.
 func NewDigest(super, algorithm string) (*Digest, error) {
-	d := &Digest{Super: super}
-	switch strings.ReplaceAll(strings.ToUpper(algorithm), "-", "") {
-	case "", "SHA1":
-		d.Hash = func(b []byte) []byte { s := sha1.Sum(b); return s[:] } //nolint:gosec // see above
-	case "SHA256":
-		d.Hash = func(b []byte) []byte { s := sha256.Sum256(b); return s[:] }
-	case "SHA512":
-		d.Hash = func(b []byte) []byte { s := sha512.Sum512(b); return s[:] }
-	default:
+	d, ok := digests[cmp.Or(strings.ReplaceAll(strings.ToUpper(algorithm), "-", ""), "SHA1")]
+	if !ok {
 		return nil, fmt.Errorf("unknown digest algorithm %q: use SHA1, SHA-256 or SHA-512", algorithm)
 	}
-	return d, nil
+	return &Digest{Super: super, Hash: d.Hash}, nil
 }
 
 // Scheme is "digest".
@@ -81,4 +82,19 @@ func UserName(id messages.Identity) string {
 		return user
 	}
 	return id.ID
+}
+
+// ReportedName is UserName for reports and logs that others read. Digest credentials without a colon may be a password alone, which
+// UserName would return as the name.
+func ReportedName(id messages.Identity) string {
+	name := UserName(id)
+	if id.Scheme != messages.SchemeDigest {
+		return name
+	}
+	for _, d := range digests {
+		if d.ID(name) == id.ID {
+			return "(no user name)"
+		}
+	}
+	return name
 }

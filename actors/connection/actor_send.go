@@ -57,7 +57,7 @@ func (a *connActor) notice(event any) {
 func (a *connActor) logOversized(line *zerolog.Event, o *oversized) {
 	names := make([]string, len(a.core.identities))
 	for i, id := range a.core.identities {
-		names[i] = id.Scheme + ":" + auth.UserName(id)
+		names[i] = id.Scheme + ":" + auth.ReportedName(id)
 	}
 	line.Stringer("session", a.core.session).Strs("identities", names)
 	if h, path, ok := o.describe(); ok {

@@ -186,7 +186,7 @@ func clientOf(s *engine.ConnStats) Client {
 	if ids := s.Identities.Load(); ids != nil {
 		for _, id := range *ids {
 			if id.Scheme != messages.SchemeIP {
-				c.Users = append(c.Users, id.Scheme+":"+auth.UserName(id))
+				c.Users = append(c.Users, id.Scheme+":"+auth.ReportedName(id))
 			}
 		}
 	}

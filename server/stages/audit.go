@@ -160,7 +160,7 @@ func nodeType(c *custom.Change) string {
 func users(ids []messages.Identity) string {
 	var names []string
 	for _, id := range ids {
-		if name := auth.UserName(id); id.Scheme != messages.SchemeSuper && strings.TrimSpace(name) != "" {
+		if name := auth.ReportedName(id); id.Scheme != messages.SchemeSuper && strings.TrimSpace(name) != "" {
 			names = append(names, messages.Printable(name))
 		}
 	}

@@ -167,11 +167,11 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		env.printf("expires in %s without a heartbeat from its client\n", leftText(&s.Client))
 		env.printf("ephemeral nodes: %d\n", s.Ephemerals)
 		for _, path := range s.Paths {
-			env.printf("  %s\n", path)
+			env.printf("  %s\n", messages.Printable(path))
 		}
 		env.printf("watched paths: %d\n", s.Watches)
 		for _, w := range s.Watched {
-			env.printf("  %s (%s)\n", w.Path, strings.Join(w.Kinds, ", "))
+			env.printf("  %s (%s)\n", messages.Printable(w.Path), strings.Join(w.Kinds, ", "))
 		}
 	})
 }
@@ -188,14 +188,14 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	if env.Output.ForPeople() {
 		env.printf("ending session %s deletes %d ephemeral nodes\n", id, l.Ephemerals)
 		for _, path := range l.Paths {
-			env.printf("  %s\n", path)
+			env.printf("  %s\n", messages.Printable(path))
 		}
 		for _, p := range l.Passes {
 			next := "no session (there are no waiters)"
 			if len(p.To) > 0 {
 				next = fmt.Sprintf("session %v", p.To[0].Session)
 			}
-			env.printf("the %s %s passes to %s\n", p.Recipe, p.Path, next)
+			env.printf("the %s %s passes to %s\n", p.Recipe, messages.Printable(p.Path), next)
 		}
 	}
 	doing := fmt.Sprintf("end session %s with its %d ephemeral nodes", id, l.Ephemerals)
@@ -229,7 +229,7 @@ func (env *Env) warnHidden(entries string, count int) {
 func clientText(c *clients.Client) string {
 	switch {
 	case c.Address != "":
-		return strings.Join(append([]string{c.Address}, c.Users...), " ")
+		return messages.Printable(strings.Join(append([]string{c.Address}, c.Users...), " "))
 	case c.State == clients.Gone:
 		return "client gone"
 	}

@@ -110,3 +110,14 @@ func TestSessionRoutesUnsupported(t *testing.T) {
 		h.expect(command, "it is not running this release of Troupe")
 	}
 }
+
+func TestWhoEscapesWhatAClientChooses(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"session":"0x17","address":"10.0.0.7:4000","users":["digest:a\nb"],"watched":[{"path":"/c\nd"}]}`)
+	}))
+	defer server.Close()
+	h := &cliHarness{t: t}
+	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String()}
+	h.expect("who 0x17", `digest:a\nb`)
+	h.expect("who 0x17", `/c\nd`)
+}
