@@ -108,6 +108,9 @@ func (f *Processor) wanted(c *connState, r *messages.Request, d *jute.Decoder) (
 	if d.Err() == nil {
 		n, code = f.readable(r.Identities, q.Path)
 	}
+	if code == messages.ErrNoAuth && (r.Op == messages.OpGetChildren || r.Op == messages.OpGetChildren2) && messages.IsUserStoreACL(n.ACL()) {
+		code = messages.ErrOK // the names are no secret, and a recursive listing of / must not fail
+	}
 	if code != messages.ErrOK {
 		f.fail(c, r, code)
 	}

@@ -152,9 +152,11 @@ func (s *walkStep) visit(path []byte, n tree.Node) bool {
 	if !s.mayRead(n) || s.wouldTruncate(n) {
 		s.seen++
 		s.walker.Skip()
-		if s.usage != nil {
+		switch {
+		case messages.IsUserStoreACL(n.ACL()): // no client may read the stored users, so a walk is complete without them
+		case s.usage != nil:
 			s.usage.Deny()
-		} else {
+		default:
 			s.c.pending.Frames = jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), true)
 			s.found++
 		}
