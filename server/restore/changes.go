@@ -37,6 +37,8 @@ type Changes struct {
 	Counts
 	Sessions int       `json:"sessions_ending"`
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
+	// UsersDiffer means that the restore replaces the stored users by ones with other names, passwords or roles.
+	UsersDiffer bool `json:"users_differ,omitempty"`
 	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
 	Details *preview.Details `json:"details,omitempty"`
 }
@@ -65,10 +67,21 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 		})
 	}
 	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
+	if then := storedUsers(backup); then != nil {
+		live.Read(func(t *tree.Tree) { out.UsersDiffer = !bytes.Equal(storedUsers(t), then) })
+	}
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
 	return out
+}
+
+// storedUsers returns the encoded stored users of a tree, or nil if it has none.
+func storedUsers(t *tree.Tree) []byte {
+	if n, ok := t.LookupString(messages.UsersTablePath); ok && messages.IsUserStoreACL(n.ACL()) {
+		return n.Data()
+	}
+	return nil
 }
 
 type comparison struct {

@@ -55,3 +55,21 @@ func TestManyChanges(t *testing.T) {
 		}
 	}
 }
+
+func TestChangesReportOtherUsers(t *testing.T) {
+	with := func(table string) *tree.Tree {
+		tr, acl := treeOf(t), []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
+		for _, path := range []string{messages.UsersPath, messages.UsersTablePath} {
+			b := &messages.CreateTxn{Path: path, Data: []byte(table), ACL: acl}
+			if err := tr.Apply(&messages.TxnHeader{Zxid: tr.LastZxid() + 1}, b, &tree.Result{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return tr
+	}
+	for backup, want := range map[*tree.Tree]bool{with("ann"): false, with("bob"): true, treeOf(t): false} {
+		if got := compare(tree.NewShared(with("ann")), backup).UsersDiffer; got != want {
+			t.Errorf("the backup has the users %q, and UsersDiffer is %v", storedUsers(backup), got)
+		}
+	}
+}

@@ -31,6 +31,10 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	}
 	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; %d sessions expire\n", c.Added, c.Changed, c.Deleted, c.Sessions)
 	writeMetadataOnly(w, int64(c.Changed), c.Details)
+	if c.UsersDiffer {
+		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
+			"know an admin's password from that time, and repeat later changes of users afterwards: see `troupe help users`")
+	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")
 	for _, s := range c.Subtrees {
