@@ -27,7 +27,28 @@ func check(o Options, warnings []config.Warning) error {
 	if problems := fileProblems(o, strict); len(problems) > 0 {
 		return &config.Error{Problems: problems}
 	}
+	if strict {
+		if err := checkMemberCertificate(o.Config); err != nil {
+			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.keyStore.location:", messages.Printable(err.Error()))
+		}
+	}
 	return startcheck.Confirm(os.Stdout)
+}
+
+// checkMemberCertificate returns why a member with the same truststore would reject this server. That is only a warning, because members
+// may have different truststores, and may accept a name that DNS maps to the address.
+func checkMemberCertificate(c *config.Config) error {
+	source, err := c.QuorumTLS.Source(func() []string { return nil }, func(error) {})
+	if err != nil || source == nil {
+		return err
+	}
+	host := c.Join.Address
+	if rest, ok := strings.CutPrefix(host, "["); ok {
+		host, _, _ = strings.Cut(rest, "]")
+	} else {
+		host, _, _ = strings.Cut(host, ":")
+	}
+	return source.CheckOwn(host)
 }
 
 // fileCheck collects problems, at most one for each key.

@@ -55,3 +55,24 @@ func TestCheckReportsAllUnusableFiles(t *testing.T) {
 		t.Errorf("the check created %v: %v", entries, err)
 	}
 }
+
+func TestCheckNoticesTheWrongMemberCertificate(t *testing.T) {
+	t.Parallel()
+	ca, other := certtest.New(t, "members"), certtest.New(t, "others")
+	for store, accepted := range map[string]bool{
+		ca.Store(certtest.Named("own", "127.0.0.1")):      true,
+		ca.Store(certtest.Named("neighbor", "127.0.0.2")): false,
+		other.Store(certtest.Named("alien", "127.0.0.1")): false,
+	} {
+		conf, _, err := config.Load("", nil, map[string]string{
+			"dataDir": t.TempDir(), "join": "127.0.0.1", "join.address": "127.0.0.1:2888:3888",
+			"sslQuorum": "true", "ssl.quorum.keyStore.location": store, "ssl.quorum.trustStore.location": ca.Trust(),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := checkMemberCertificate(conf); (err == nil) != accepted {
+			t.Errorf("%s: %v", store, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -199,6 +200,26 @@ func (s *Source) ClientAt(ctx context.Context, host string, remote net.Addr) *tl
 		return s.checkRevoked(ctx, chains)
 	}
 	return c
+}
+
+// CheckOwn returns why a peer with the same truststore would reject this source's certificate for host, or nil. It does not check an
+// empty host, and uses no network.
+func (s *Source) CheckOwn(host string) error {
+	keys := s.keys(certpath.Server)
+	if len(keys) == 0 {
+		return nil
+	}
+	chain, err := x509.ParseCertificates(slices.Concat(keys[0].Certificate...))
+	if err != nil {
+		return err
+	}
+	if _, err := s.verify(tls.ConnectionState{PeerCertificates: chain}, certpath.Server); err != nil {
+		return err
+	}
+	if host != "" && !s.o.SkipHostname && !s.names(chain[0], host) {
+		return fmt.Errorf("the certificate is for %s, not for %s", allNames(chain[0]), host)
+	}
+	return nil
 }
 
 // checkRevoked checks the verified certificate chains for revocation.

@@ -161,13 +161,26 @@ func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
 	for _, path := range edited {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s was edited or removed, so it was not updated: change its list of hosts yourself\n", path)
 	}
+	s, err := loadSettings(i.out)
+	if err != nil {
+		return err
+	}
+	if s.BootstrapExpect == 1 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost "+
+			"its disk, until its zoo.cfg lists the other hosts")
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "note: once the new hosts have joined, list the current hosts in the join= line of every zoo.cfg, on the "+
+		"hosts and in %s; a rebuild from a backup waits for each listed host\n", i.out)
 	out := cmd.OutOrStdout()
 	i.printStart(out, hosts)
-	fmt.Fprintf(out, "\nStart one host at a time; it joins the running ensemble. Then run:\n\n  . %s\n", i.envPath())
+	if len(replaced) > 0 {
+		fmt.Fprintf(out, "\nFirst remove the lost members:\n\n  . %s\n", i.envPath())
+	}
 	for _, h := range replaced {
 		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
 	}
-	fmt.Fprintf(out, "  troupe status\n\nGive Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
+	fmt.Fprintln(out, "\nStart one host at a time; it joins the running ensemble. Check it with troupe status.")
+	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
 	return nil
 }
 
