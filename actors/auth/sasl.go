@@ -72,7 +72,7 @@ func (s *SASL) identities(user string) ([]messages.Identity, error) {
 		}
 	}
 	ids := []messages.Identity{{Scheme: SchemeSASL, ID: user}}
-	if user != "" && slices.Contains(s.Supers, user) {
+	if user != "" && slices.Contains(s.Supers, user) && !s.Users.Unverified(user) {
 		ids = append(ids, messages.Identity{Scheme: messages.SchemeSuper})
 	}
 	return ids, nil

@@ -36,6 +36,7 @@ type connActor struct {
 
 	operators *operatorPort
 	relay     *relay.Conn // nil unless this is an operator connection that has completed its login
+	revoked   atomic.Bool // the stored user of this operator connection has been removed
 	relayed   bool        // the pending output includes a relay.Output
 
 	handshake engine.Timer
@@ -134,6 +135,9 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 		return
 	}
 	a.ahead.Add(-int64(len(chunk)))
+	if a.revoked.Load() {
+		return
+	}
 	if a.relay != nil {
 		a.relay.Deliver(chunk)
 		return

@@ -73,7 +73,7 @@ func (a *connActor) endStep() {
 // userRemoved signals that the stored user who logged in on this connection no longer exists.
 type userRemoved struct{}
 
-// operatorGrace lets an admin who removes its own user receive the response. The connection loses its role immediately.
+// operatorGrace lets an admin who removes its own user receive the response. Further input is discarded.
 const operatorGrace = 5 * time.Second
 
 // watchUser arranges for the connection to close when its stored user is removed.
@@ -86,7 +86,10 @@ func (a *connActor) watchUser(ctx actor.Context) {
 	self, root, clock := ctx.Self(), a.rt.System.Root, a.rt.Clock
 	notify := func() { root.Send(self, userRemoved{}) }
 	if a.core.operator {
-		a.unwatch = user.OnRemoval(func() { clock.After(operatorGrace, notify) })
+		a.unwatch = user.OnRemoval(func() {
+			a.revoked.Store(true)
+			clock.After(operatorGrace, notify)
+		})
 	} else {
 		a.unwatch = user.OnRemoval(notify)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
@@ -71,6 +72,7 @@ func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 		inner, done := context.WithCancel(context.WithoutCancel(r.Context()))
 		defer done()
 		defer context.AfterFunc(ctx, done)()
+		defer access.AfterRevocation(r, done)()
 		stream := &feedStream{w: w, control: http.NewResponseController(w), sub: sub}
 		stream.run(inner)
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -17,18 +18,22 @@ type Directory struct {
 	// Update, if not nil, calls Set if the users have changed. It runs before each login, and must be set before the first one.
 	Update func()
 
-	table atomic.Pointer[Table]
+	table      atomic.Pointer[Table]
+	unverified atomic.Pointer[Table] // the argument of SetUnverified
 
 	mu    sync.Mutex
 	lives map[string]lifetime // by user name
 }
 
-// lifetime is a context that is canceled when the user with this id is removed.
+// lifetime is a context that is canceled when the user with this id is removed or gets a lower role.
 type lifetime struct {
 	id     string
+	role   Role
 	ctx    context.Context //nolint:containedctx // it is a broadcast, not the context of a call
 	cancel context.CancelFunc
 }
+
+var ascendingRoles = []Role{None, Viewer, Operator, Admin}
 
 // Table returns the users without calling Update, so it never blocks. It returns nil if the ensemble has never had stored users.
 func (d *Directory) Table() *Table {
@@ -46,17 +51,34 @@ func (d *Directory) Refresh() *Table {
 	return d.Table()
 }
 
-// Set replaces the users, and cancels the lifetimes of those that t lacks.
+// Set replaces the users, and cancels the lifetimes of those that t lacks or demotes.
 func (d *Directory) Set(t *Table) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.table.Store(t)
 	for name, life := range d.lives {
-		if u, ok := t.Find(name); !ok || u.ID != life.id {
+		u, ok := t.Find(name)
+		if !ok || u.ID != life.id || slices.Index(ascendingRoles, u.Role) < slices.Index(ascendingRoles, life.role) {
 			life.cancel()
 			delete(d.lives, name)
+			continue
 		}
+		life.role = u.Role
+		d.lives[name] = life
 	}
+}
+
+// SetUnverified is like Set, for users whose passwords may have been replaced.
+func (d *Directory) SetUnverified(t *Table) {
+	d.unverified.Store(t)
+	d.Set(t)
+}
+
+// Unverified reports whether the named user is one of those from SetUnverified, and those are still in effect.
+func (d *Directory) Unverified(name string) bool {
+	t := d.Table()
+	_, ok := t.Find(name)
+	return ok && t == d.unverified.Load()
 }
 
 // Lifetime returns a context that is canceled when the named user is removed. It is never canceled if there is no such user.
@@ -78,7 +100,7 @@ func (d *Directory) find(name string) (User, context.Context) {
 	}
 	life, ok := d.lives[name]
 	if !ok {
-		life.id = u.ID
+		life.id, life.role = u.ID, u.Role
 		life.ctx, life.cancel = context.WithCancel(context.Background())
 		if d.lives == nil {
 			d.lives = map[string]lifetime{}
@@ -134,6 +156,9 @@ func (m *mechanism) Start(string) (sasl.Exchange, error) { return m.newExchange(
 func (m *mechanism) CheckPassword(user, password string) (known, correct bool) {
 	return m.newExchange().server.CheckPassword(user, password)
 }
+
+// Secrets implements secretSource.
+func (m *mechanism) Secrets(user string) []digestmd5.Secret { return m.newExchange().secrets(user) }
 
 func (m *mechanism) newExchange() *exchange {
 	e := &exchange{mechanism: m, life: context.Background()}

@@ -3,6 +3,7 @@ package troupe
 import (
 	"encoding/base64"
 	"errors"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -48,6 +49,21 @@ func wantLogin(t *testing.T, m *servertest.Member, login string, want int) {
 	}
 }
 
+// changeUser runs troupe user as mustRunUser does, and repeats a harmless change while a slow member has not confirmed it.
+func changeUser(t *testing.T, m *servertest.Member, login, input, args string) {
+	t.Helper()
+	r := runUser(t, m, login, input, args)
+	if strings.HasPrefix(args, "passwd admin") {
+		login = "admin:" + strings.TrimSpace(input)
+	}
+	for r.Err == nil && strings.Contains(r.Stderr, "has not confirmed") {
+		r = runUser(t, m, login, "", "passwd admin --role admin")
+	}
+	if r.Err != nil {
+		t.Fatalf("user %s: %v", args, r.Err)
+	}
+}
+
 func saslLogin(name, password string) func(*client.Options) {
 	return func(o *client.Options) { o.SASL = digestmd5.NewClient(digestmd5.Clients, name, password) }
 }
@@ -61,18 +77,19 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(
 		"users.initialFile="+file, "sessionRequireClientSASLAuth=true", "admin.auth=true", "superUser=admin")})
 	one, two := e.Members[0], e.Members[1]
-	mustRunUser(t, one, "admin:first", "second\n", "passwd admin --password-stdin")
+	changeUser(t, one, "admin:first", "second\n", "passwd admin --password-stdin")
 	wantLogin(t, two, "admin:first", http.StatusUnauthorized)
 	const admin = "admin:second"
-	mustRunUser(t, one, admin, "öld", "add app --role viewer --password-stdin")
-	mustRunUser(t, one, admin, "new", "passwd app --keep-old --password-stdin")
+	changeUser(t, one, admin, "öld", "add app --role viewer --password-stdin")
+	changeUser(t, one, admin, "new", "passwd app --keep-old --password-stdin")
 	wantLogin(t, two, "app:öld", http.StatusOK)
 	app := two.Connect(saslLogin("app", "öld"))
-	mustRunUser(t, one, admin, "", "passwd app --drop-old")
+	changeUser(t, one, admin, "", "passwd app --drop-old")
 	wantLogin(t, two, "app:öld", http.StatusUnauthorized)
 	wantLogin(t, two, "app:new", http.StatusOK)
 	for _, c := range []struct{ login, args, want string }{
-		{"app:new", "list", "requires the role admin"}, {admin, "remove admin", "last admin"}, {admin, "passwd admin --role none", "last admin"},
+		{"app:new", "list", "requires the role admin"}, {admin, "remove admin", "last admin"},
+		{admin, "passwd admin --role none", "is a superuser"},
 		{admin, "add app --password-stdin", "already exists"}, {admin, "remove ann", "no stored user"}, {admin, "add super", "reserved"},
 	} {
 		if r := runUser(t, one, c.login, "x", c.args); r.Err == nil || !strings.Contains(r.Err.Error(), c.want) {
@@ -90,6 +107,20 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 			t.Errorf("request %d of a superuser: %v", i, err)
 		}
 	}
+	for _, path := range []string{messages.UsersPath, messages.UsersTablePath} {
+		if _, _, err := super.Children(ctx, path); err != nil {
+			t.Errorf("a superuser's recursive listing fails at %s: %v", path, err)
+		}
+	}
+	denied := client.WalkOptions{Data: true, Denied: func(path string) { t.Errorf("a superuser's walk is incomplete at %s", path) }}
+	if err := super.Walk(ctx, "/", denied, func(n *client.Walked) error {
+		if n.Path == messages.UsersTablePath {
+			t.Error("a walk returns the stored users")
+		}
+		return nil
+	}); err != nil {
+		t.Error(err)
+	}
 	stat, err := super.Exists(ctx, messages.SystemPath) // its pzxid is the creation of the table
 	r := two.HTTP(http.MethodGet, "/history/value?zxid="+stat.Pzxid.String()+"&path="+messages.UsersTablePath, "", basicLogin(admin)...)
 	if err != nil || r.Status != http.StatusOK || r.Body != "" {
@@ -99,17 +130,46 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	if err := app.Sync(ctx, "/"); err != nil {
 		t.Fatal(err)
 	}
-	mustRunUser(t, one, admin, "", "remove app")
+	changeUser(t, one, admin, "", "remove app")
 	servertest.Eventually(t, "the connection of a removed user to close", func() bool { return app.Sync(ctx, "/") != nil })
 
 	e.StopAll()
 	one.Start() // without a quorum
 	wantLogin(t, one, admin, http.StatusOK)
 	wantLogin(t, one, "admin:first", http.StatusUnauthorized)
+
+	disk := one.Disk()
+	one.Stop() // a member without a copy cannot know that the initial password has been replaced
+	if err := disk.Remove(filepath.Join(one.DataDir(), "users.json")); err != nil {
+		t.Fatal(err)
+	}
+	one.Start()
+	wantLogin(t, one, "admin:first", http.StatusOK)
+	if r := runUser(t, one, "admin:first", "", "list"); r.Err == nil || !strings.Contains(r.Err.Error(), "requires the role admin") {
+		t.Errorf("the initial password is more than a viewer's: %v", r.Err)
+	}
+}
+
+// feedEndsAfter opens the change feed, and checks that the server ends the stream after revoke.
+func feedEndsAfter(t *testing.T, m *servertest.Member, login string, revoke func()) {
+	t.Helper()
+	r, err := http.NewRequestWithContext(servertest.Context(t), http.MethodGet, "http://"+login+"@"+m.AdminAddress()+"/feed?path=/", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	revoke()
+	if _, err := io.Copy(io.Discard, response.Body); response.StatusCode != http.StatusOK || r.Context().Err() != nil {
+		t.Errorf("the feed: status %d, %v", response.StatusCode, err)
+	}
 }
 
 func TestStoredUsersOnAnOpenServer(t *testing.T) {
-	m := servertest.Standalone(t)
+	m := servertest.Standalone(t, "stages=feed")
 	c, ctx := m.Connect(), t.Context()
 	planted, err := users.Initial("eve", "planted")
 	if err != nil {
@@ -135,7 +195,8 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 	mustRunUser(t, m, "admin:temporary", "found", "passwd admin --password-stdin")
 	wantLogin(t, m, "admin:found", http.StatusOK)
 
-	mustRunUser(t, m, "admin:found", "secret", "add ann --role viewer --password-stdin")
+	mustRunUser(t, m, "admin:found", "secret", "add ann --role admin --password-stdin")
+	feedEndsAfter(t, m, "ann:secret", func() { mustRunUser(t, m, "admin:found", "", "passwd ann --role viewer") })
 	logIn := func() []string {
 		r := m.HTTP(http.MethodPost, "/console/api/login", "", basicLogin("ann:secret")...)
 		cookie, attributes, _ := strings.Cut(r.Header.Get("Set-Cookie"), ";")
@@ -155,6 +216,10 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 	m.HTTP(http.MethodPost, "/console/api/logout", "", first...)
 	want("logged out", http.StatusUnauthorized, first)
 	want("another login", http.StatusOK, second)
+	mustRunUser(t, m, "admin:found", "other", "passwd ann --password-stdin")
+	want("another password", http.StatusUnauthorized, second)
+	mustRunUser(t, m, "admin:found", "secret", "passwd ann --password-stdin")
+	third := logIn()
 	mustRunUser(t, m, "admin:found", "", "remove ann")
-	want("removed", http.StatusUnauthorized, second)
+	want("removed", http.StatusUnauthorized, third)
 }

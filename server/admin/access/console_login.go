@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -20,9 +22,11 @@ const (
 	maxLoginsPerHost = 64 // so that one host cannot use up all logins of an open port
 )
 
-// consoleLogin is the state behind a login cookie. It holds identities, never a password.
+// consoleLogin is the state behind a login cookie. It holds no password.
 type consoleLogin struct {
 	ids     []messages.Identity
+	user    string
+	secret  *digestmd5.Secret // the hash of the SASL password that was used, if any
 	network string
 	expires int64           // monotonic time in µs
 	ctx     context.Context //nolint:containedctx // canceled by a logout, or when the stored user is removed
@@ -60,11 +64,24 @@ func (z *Authorizer) loginOf(r *http.Request) *consoleLogin {
 		return nil
 	}
 	z.logins.mu.Lock()
-	defer z.logins.mu.Unlock()
-	if l := z.logins.byHash[sha256.Sum256([]byte(cookie.Value))]; l != nil && z.valid(l) {
-		return l
+	l := z.logins.byHash[sha256.Sum256([]byte(cookie.Value))]
+	z.logins.mu.Unlock()
+	if l == nil || !z.valid(l) {
+		return nil
 	}
-	return nil
+	if l.secret != nil && !z.accepts(l.user, *l.secret) {
+		l.cancel()
+		return nil
+	}
+	return l
+}
+
+// accepts reports whether a SASL user can log in with the password that has this hash.
+func (z *Authorizer) accepts(user string, secret digestmd5.Secret) bool {
+	source, ok := z.o.Auth.SASL().Active().(interface {
+		Secrets(user string) []digestmd5.Secret
+	})
+	return ok && slices.Contains(source.Secrets(user), secret)
 }
 
 func (z *Authorizer) valid(l *consoleLogin) bool {
@@ -84,6 +101,11 @@ func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 	l := &consoleLogin{
 		ids: slices.Concat(c.fromHeader, c.fromPassword), network: network(c.Address),
 		expires: z.o.Runtime.Clock.MonoUs() + loginLifetime.Microseconds(),
+	}
+	if user, password, ok := r.BasicAuth(); ok {
+		if secret := digestmd5.Clients.Secrets(user, password)[0]; z.accepts(user, secret) {
+			l.user, l.secret = user, &secret
+		}
 	}
 	l.ctx, l.cancel = context.WithCancel(c.lifetime)
 	token := rand.Text()
@@ -135,6 +157,12 @@ func (z *Authorizer) lifetimeOf(ids []messages.Identity) context.Context {
 		}
 	}
 	return context.Background()
+}
+
+// AfterRevocation calls f when the caller of an authorized request logs out, or its user is removed or demoted, unless stop is called
+// first. Only a handler that outlives the request's context needs it.
+func AfterRevocation(r *http.Request, f func()) (stop func() bool) {
+	return context.AfterFunc(cmp.Or(CallerOf(r.Context()).lifetime, context.Background()), f)
 }
 
 // untilRevoked returns the context for a caller's request. It is canceled by a logout or the removal of the user, which ends streams.

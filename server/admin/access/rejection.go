@@ -104,6 +104,9 @@ func (z *Authorizer) explainAnonymous(c *Caller, rule Rule) *Rejection {
 // remedy explains how a caller can get access.
 func (z *Authorizer) remedy(c *Caller, rule Rule) string {
 	grant := "The role is granted to the superuser and to the users in admin." + rule.Need.String() + "s"
+	if z.o.Auth.StoredUsers().Table() != nil {
+		grant += ", and with `troupe user passwd NAME --role " + rule.Need.String() + "`"
+	}
 	switch {
 	case z.o.Closed:
 		return grant

@@ -40,10 +40,10 @@ func (z *Authorizer) grant(c *Caller, ids []messages.Identity) Role {
 // where ZooKeeper's snapshot and restore commands rely on it: on the admin port, and only until roles are assigned.
 func (z *Authorizer) rootGrants(c *Caller) bool { return !c.clientPort && !z.rolesAssigned() }
 
-// rolesAssigned reports whether any identity has been given a role by name.
+// rolesAssigned reports whether roles are given by name, in a role list or to stored users.
 func (z *Authorizer) rolesAssigned() bool {
 	r := z.o.Roles
-	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0 || z.o.Auth.StoredUsers().Table().HasAdmin()
+	return len(r.Viewers)+len(r.Operators)+len(r.Admins) > 0 || z.o.Auth.StoredUsers().Table() != nil
 }
 
 // listed returns the highest role that the configured lists or the stored users grant to any of ids. On the client port, world:anyone

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
@@ -65,11 +66,16 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 	if s.env.View() == nil {
 		return nil, refusal{errors.New("this server is not currently serving requests: see `troupe status`")}
 	}
-	if len(change.Password) > 0 { // an earlier release would show the secret to superusers and stages
-		for _, a := range s.applyAll(ctx, 0) {
-			if errors.Is(a.Err, members.ErrEarlierRelease) {
-				return nil, refusal{fmt.Errorf("server %d runs a release without stored users: upgrade it first", a.ID)}
-			}
+	super := slices.Contains(s.env.Auth.SASL().Supers, change.Name)
+	if super && change.Action == "passwd" && change.Role != "" && change.Role != users.Admin {
+		return nil, refusal{fmt.Errorf("%s is a superuser, and therefore an admin: remove it from superUser on all members first", change.Name)}
+	}
+	if super && change.Action == "add" {
+		warnings = append(warnings, change.Name+" is a superuser (superUser), and therefore an admin regardless of its stored role")
+	}
+	if len(change.Password) > 0 {
+		if err := s.requireSupport(ctx); err != nil {
+			return nil, err
 		}
 	}
 	if err := s.write(ctx, address, change.Apply); err != nil {
@@ -86,6 +92,16 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 		}
 	}
 	return warnings, nil
+}
+
+// requireSupport returns an error if a member runs an earlier release, which would show the secrets to superusers and stages.
+func (s *store) requireSupport(ctx context.Context) error {
+	for _, a := range s.applyAll(ctx, 0) {
+		if errors.Is(a.Err, members.ErrEarlierRelease) {
+			return refusal{fmt.Errorf("server %d runs a release without stored users: upgrade it first", a.ID)}
+		}
+	}
+	return nil
 }
 
 func (s *store) applyAll(ctx context.Context, zxid messages.Zxid) []members.Answer[bool] {

@@ -5,5 +5,5 @@
 // ignored, and replaced by the first change.
 //
 // A server that is not serving has no tree. It uses a copy in its data directory, so that operators can log in to repair an ensemble
-// without a quorum. That copy is never written back to the tree.
+// without a quorum. That copy is written back only to a tree that has no users, as after the restore of a backup without any.
 package userstore

@@ -73,7 +73,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	if s.seed, err = readInitial(env.Config); err != nil {
 		return p, err
 	}
-	s.directory.Set(s.beforeServing())
+	s.setBeforeServing()
 	s.directory.Update = s.update
 	env.Members.Handle(applyCall, s.apply)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "users", Interval: pollInterval, Run: s.poll})
@@ -89,19 +89,21 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 
 func (s *store) copyPath() string { return filepath.Join(s.env.Config.Data.Dir, copyName) }
 
-// beforeServing returns the users that are in effect until the server has a tree. Without a copy, the server cannot know whether the
-// initial passwords have been replaced, so the initial users are at most viewers.
-func (s *store) beforeServing() (t *users.Table) {
+// setBeforeServing sets the users that are in effect until the server has a tree. Without a copy, the server cannot know whether the
+// initial passwords have been replaced, so the initial users are at most viewers, and never superusers.
+func (s *store) setBeforeServing() {
+	var t *users.Table
 	text, err := disk.ReadSmallFile(s.env.FS, s.copyPath(), 2*maxTableBytes)
 	if err == nil {
 		if t, err = users.Parse(text); err == nil {
-			s.saved = text
-			return t
+			s.saved, s.seed = text, t
+			s.directory.Set(t)
+			return
 		}
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		s.log.Warn().Err(err).Str("file", s.copyPath()).Msg("failed to read the copy of the stored users; they can log in once the server serves")
-		return nil
+		return
 	}
 	for _, u := range s.seed.All() {
 		if u.Role != users.None {
@@ -109,7 +111,7 @@ func (s *store) beforeServing() (t *users.Table) {
 		}
 		t = t.With(u)
 	}
-	return t
+	s.directory.SetUnverified(t)
 }
 
 // update makes the users in the tree effective. It costs one lookup if they have not changed.
@@ -171,7 +173,11 @@ func (s *store) poll(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	if err := s.write(ctx, "127.0.0.1", func(t *users.Table) (*users.Table, error) { return t, nil }); err != nil {
+	err := s.requireSupport(ctx)
+	if err == nil {
+		err = s.write(ctx, "127.0.0.1", func(t *users.Table) (*users.Table, error) { return t, nil })
+	}
+	if err != nil {
 		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "seed users").Err(err).Msg("failed to store the initial users; retrying")
 	}
 }
