@@ -74,7 +74,7 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(
+	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys(
 		"users.initialFile="+file, "sessionRequireClientSASLAuth=true", "admin.auth=true", "superUser=admin")})
 	one, two := e.Members[0], e.Members[1]
 	changeUser(t, one, "admin:first", "second\n", "passwd admin --password-stdin")
