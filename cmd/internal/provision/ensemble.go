@@ -3,10 +3,14 @@ package provision
 import (
 	"bytes"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
@@ -141,6 +145,9 @@ func extendEnsemble(dir string, added, replaced []host, days int, now time.Time)
 	}
 	next := *remaining
 	next.Hosts = slices.Concat(remaining.Hosts, added)
+	if err := b.updateJoinLists(remaining.Hosts, &next); err != nil {
+		return nil, nil, err
+	}
 	edited, err = b.updateLists(old, &next)
 	return b, edited, err
 }
@@ -164,6 +171,25 @@ func (s *settings) without(replaced, added []host) (*settings, error) {
 		return nil, fmt.Errorf("cannot replace all of %v: a new host copies the data from a remaining one", s.Hosts)
 	}
 	return &rest, nil
+}
+
+var joinLine = regexp.MustCompile(`(?m)^join=[^\r\n\\]*(\r?)$`)
+
+// updateJoinLists makes the configurations of the given hosts name all hosts of next, and changes nothing else in them. A host that has
+// lost its disk waits only for the hosts that it lists. It could otherwise bootstrap a second ensemble, or wait for a replaced host.
+func (b *batch) updateJoinLists(hosts []host, next *settings) error {
+	line := "join=" + strings.Join(next.Addresses(next.ElectionPort), ",") + "$1"
+	for _, h := range hosts {
+		config, err := os.ReadFile(filepath.Join(b.dir, string(h), "zoo.cfg"))
+		if errors.Is(err, fs.ErrNotExist) { // the directory has been moved to its host
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		b.replace(public, joinLine.ReplaceAll(config, []byte(line)), string(h), "zoo.cfg")
+	}
+	return nil
 }
 
 // updateLists adds the new versions of the files that list the hosts, and returns the paths of those that the user has edited.

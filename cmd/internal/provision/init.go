@@ -167,10 +167,8 @@ func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
 	}
 	if s.BootstrapExpect == 1 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost "+
-			"its disk, until its zoo.cfg lists the other hosts")
+			"its disk, until it has its new zoo.cfg")
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "note: once the new hosts have joined, list the current hosts in the join= line of every zoo.cfg, on the "+
-		"hosts and in %s; a rebuild from a backup waits for each listed host\n", i.out)
 	out := cmd.OutOrStdout()
 	i.printStart(out, hosts)
 	if len(replaced) > 0 {
@@ -180,6 +178,7 @@ func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
 		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
 	}
 	fmt.Fprintln(out, "\nStart one host at a time; it joins the running ensemble. Check it with troupe status.")
+	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host. No restart is needed.")
 	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
 	return nil
 }

@@ -115,6 +115,9 @@ func TestInitEnvironment(t *testing.T) {
 	provisionIn(t, dir, "init zk1 zk2 ::3 --out DIR", 0, "")
 	provisionIn(t, dir, "init zk4 --replace zk2 --out DIR", 0, "")
 	files := provisionedFiles(t, dir)
+	if !strings.Contains(files["zk1/zoo.cfg"], "\njoin=zk1:3888,[::3]:3888,zk4:3888\n") {
+		t.Errorf("an earlier host does not list the current ones:\n%s", files["zk1/zoo.cfg"])
+	}
 	const script = `. "$1/admin/env" && echo "$TROUPE_SERVER" && echo "$TROUPE_SASL_PASSWORD" && cat "$TROUPE_TLS_TRUST_STORE"`
 	r := cmdtest.Command(t, "sh", "-euc", script, "sh", dir).Run()
 	if r.Stdout != "zk1:2281,[::3]:2281,zk4:2281\n"+files["admin/password"]+files["zk4/member-ca.pem"] {
