@@ -46,7 +46,7 @@ func TestOnlyMembersMayCall(t *testing.T) {
 	if !slices.Contains(names, "backup") || !slices.Contains(names, "restore") {
 		t.Fatalf("the registered calls are %v", names)
 	}
-	open := []string{"join.enter", "join.look", "members.confirm", "recovery.state", "standing", "status", "status-stages"}
+	open := []string{"join.enter", "join.look", "members.confirm", "recovery.state", "standing", "status", "status-security", "status-stages"}
 	for _, claimed := range []messages.ServerID{0, 77, list[1].env().Members.Self()} {
 		calls := members.New(members.Options{Self: claimed})
 		root := target.Runtime.System.Root

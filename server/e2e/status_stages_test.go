@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,7 +81,8 @@ func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
 		text = e.Members[0].HTTP(http.MethodGet, "/status", "").Body
 		return strings.Contains(text, "stage.rule.secret (one value on servers 1, 2; another on server 3)")
 	})
-	if strings.Contains(text, "hunter") || strings.Contains(text, "stage.rule.file") || strings.Contains(text, `"settings"`) {
+	digests := regexp.MustCompile(`"settings":\{[^}]*secret"`)
+	if strings.Contains(text, "hunter") || strings.Contains(text, "stage.rule.file") || digests.MatchString(text) {
 		t.Error(text)
 	}
 }

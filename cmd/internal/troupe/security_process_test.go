@@ -46,6 +46,7 @@ var operations = []operation{
 	{"cli move-leader 1", `1`, 0, ownerAllowed},
 	{"cli who", `admin`, 0, ownerAllowed},
 	{"cli top", `(?i)session`, 0, ownerAllowed},
+	{"user list", `NAME +ROLE`, 0, loginNeeded},
 	{"recover --dry-run", `leader`, 1, ownerAllowed},
 	{"takeover --dry-run", `no Troupe server is following ZooKeeper`, 1, ownerAllowed},
 	{"roll --yes", `all servers were restarted and are in sync`, 0, ownerAllowed},
@@ -54,8 +55,8 @@ var operations = []operation{
 
 // otherCommands need no role: they work on files, start servers, or are ordinary clients.
 var otherCommands = []string{
-	"backup inspect", "bench", "compare", "completion", "context", "ensemble", "help", "import", "lock", "log", "new-stage", "register",
-	"serve", "snapshot", "version",
+	"backup inspect", "bench", "cert", "compare", "completion", "context", "ensemble", "help", "import", "init", "lock", "log", "new-stage",
+	"register", "serve", "snapshot", "version",
 }
 
 // TestEveryCommandIsClassified makes sure that TestSecurityRecipe covers new commands.
