@@ -154,6 +154,7 @@ func startFollowers(t *testing.T, p *predecessor, voters int) *servertest.Ensemb
 		Change: func(m *servertest.Member, o *server.Options) { o.Tune = p.lead(messages.ServerID(m.ID)) },
 	})
 	startFollowing(e.Members...)
+	e.AwaitLinks()
 	return e
 }
 

@@ -49,7 +49,9 @@ type Ensemble struct {
 // Start starts an ensemble and returns when all of its members serve clients.
 func Start(t testing.TB, o Options) *Ensemble {
 	t.Helper()
-	return New(t, o).StartAll()
+	e := New(t, o).StartAll()
+	e.AwaitLinks()
+	return e
 }
 
 // Standalone starts one server in the test's process. Each key has the form of a line of zoo.cfg, such as "tickTime=50".

@@ -1,6 +1,7 @@
 package servertest
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -45,4 +46,29 @@ func (m *Member) checkLog() {
 			return
 		}
 	}
+}
+
+// AwaitLinks waits until each running voter in the test's process has an election link to all others. Members can serve before that,
+// but a change of leader may then elect another member than the chosen one, or disconnect clients. Start includes this wait.
+func (e *Ensemble) AwaitLinks() {
+	e.t.Helper()
+	voters := slices.DeleteFunc(e.Founders()[:e.options.Voters], func(m *Member) bool { return !m.Running() || m.Program != nil })
+	for _, m := range voters {
+		for _, other := range voters {
+			if other != m {
+				Eventually(e.t, fmt.Sprintf("%v has an election link to %v", m, other), func() bool { return m.linkedTo(other) })
+			}
+		}
+	}
+}
+
+// linkedTo reports whether the last log line about the election link to another member says that the link is up.
+func (m *Member) linkedTo(other *Member) (up bool) {
+	about := fmt.Sprintf(`"component":"election peer","server":%d,`, other.ID)
+	for line := range strings.Lines(m.Log()) {
+		if strings.Contains(line, about) && strings.Contains(line, `"message":"election link `) {
+			up = strings.Contains(line, `"message":"election link up"`)
+		}
+	}
+	return up
 }
