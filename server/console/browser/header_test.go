@@ -37,8 +37,10 @@ func TestWrongPassword(t *testing.T) {
 	s.fill("Password", "wrong")
 	s.keys("\r")
 	s.see("Not authenticated")
-	s.click("Cancel")
-	s.click("Log in")
+	// The dialog must open again even if the browser has not yet sent the close event of the previous one.
+	eval[bool](s.tab, `(document.querySelector("dialog[open] button[type=button]").click(),
+		queueMicrotask(() => document.querySelector("main button.go").click()), true)`)
+	s.await(`document.querySelector("dialog[open]") !== null && !document.body.innerText.includes("Not authenticated")`)
 	s.fill("User", "vera")
 	s.fill("Password", "secret")
 	s.keys("\r")

@@ -30,6 +30,10 @@ export function User({ users, onUser }) {
 export function LoginButton({ look = "go", onUser, children }) {
   const [asking, setAsking] = useState(false);
   const [failure, setFailure] = useState("");
+  const close = () => {
+    setFailure("");
+    setAsking(false);
+  };
   const login = async () => {
     const data = new FormData(/** @type {HTMLFormElement} */ (document.querySelector("dialog[open] form")));
     try {
@@ -38,14 +42,13 @@ export function LoginButton({ look = "go", onUser, children }) {
       setFailure(/** @type {Error} */ (error).message);
       return;
     }
-    setFailure("");
-    setAsking(false);
+    close();
     onUser();
   };
   return html`<button type="button" class=${look} onClick=${() => setAsking(true)}>${children}</button>
     ${
       asking &&
-      html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${() => setAsking(false)}>
+      html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${close}>
       <p class="dim">Log in with the SASL or digest password that you use as a client. The login lasts 12 hours, or until you log out.</p>
       ${failure && html`<p class="notice warn" role="alert">${visible(failure)}</p>`}
       <p><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>

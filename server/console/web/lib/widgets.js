@@ -66,13 +66,19 @@ export function Ask({ title, action, danger, busy, disabled, onYes, onNo, childr
     event.preventDefault();
     if (!busy && !disabled) onYes();
   };
-  return html`<dialog ref=${box} aria-label=${title} onClose=${onNo}>
+  // The browser sends the close event later, when the user may have opened the dialog again, so onNo must not wait for it.
+  const cancel = () => {
+    box.current?.close();
+    onNo();
+  };
+  const closed = (/** @type {Event} */ event) => event.target === box.current && cancel();
+  return html`<dialog ref=${box} aria-label=${title} onCancel=${closed} onClose=${closed}>
     <form onSubmit=${submit}>
       <h2>${title}</h2>
       ${children}
       <p class="row">
         <button class=${danger ? "danger" : "go"} disabled=${busy || disabled}>${action}</button>
-        <button type="button" onClick=${() => box.current?.close()}>Cancel</button>
+        <button type="button" onClick=${cancel}>Cancel</button>
       </p>
     </form>
   </dialog>`;
