@@ -49,9 +49,7 @@ type Ensemble struct {
 // Start starts an ensemble and returns when all of its members serve clients.
 func Start(t testing.TB, o Options) *Ensemble {
 	t.Helper()
-	e := New(t, o).StartAll()
-	e.AwaitLinks()
-	return e
+	return New(t, o).StartAll()
 }
 
 // Standalone starts one server in the test's process. Each key has the form of a line of zoo.cfg, such as "tickTime=50".

@@ -49,7 +49,8 @@ func (m *Member) checkLog() {
 }
 
 // AwaitLinks waits until each running voter in the test's process has an election link to all others. Members can serve before that,
-// but a change of leader may then elect another member than the chosen one, or disconnect clients. Start includes this wait.
+// but a change of leader may then elect another member than the chosen one, or disconnect clients. AwaitLinks reads the
+// members' logs, so it does not work if Options.Change replaces the logger.
 func (e *Ensemble) AwaitLinks() {
 	e.t.Helper()
 	voters := slices.DeleteFunc(e.Founders()[:e.options.Voters], func(m *Member) bool { return !m.Running() || m.Program != nil })
