@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -23,10 +24,10 @@ func withSASL(t *testing.T, o *Options) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	users := func(user string) (string, bool) {
+	password := func(user string) (string, bool) {
 		return "sasl-pw", slices.Contains([]string{"admin", "amy", "owner"}, user)
 	}
-	scheme := &auth.SASL{Mechanism: digestmd5.NewServer(digestmd5.Clients, users), Supers: []string{"admin"}}
+	scheme := &auth.SASL{Mechanism: digestmd5.NewServer(digestmd5.Clients, password), Supers: []string{"admin"}}
 	if o.Auth, err = auth.NewRegistry(auth.IP{}, digest, scheme); err != nil {
 		t.Fatal(err)
 	}
@@ -182,6 +183,23 @@ func TestRootACLGrants(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+// TestRootACLGrantsNoRoleWithStoredUsers checks that any stored user turns the ACL of / off as a source of roles, even if none is an admin.
+func TestRootACLGrantsNoRoleWithStoredUsers(t *testing.T) {
+	directory := new(users.Directory)
+	s := newSetup(t, func(o *Options) { withSASL(t, o); o.Auth.SASL().Users = directory })
+	s.root = []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "sasl", ID: "amy"}}}
+	ask := func() int { return s.ask(t, "10.0.0.1", "10.0.0.2", "Authorization", basic("amy:sasl-pw")) }
+	if got := ask(); got != http.StatusOK {
+		t.Fatalf("without stored users: status %d", got)
+	}
+	for _, u := range []users.User{{Name: "amy", Role: users.None}, {Name: "amy", Role: users.Operator}, {Name: "bob", Role: users.Viewer}} {
+		directory.Set(new(users.Table).With(u))
+		if got := ask(); got != http.StatusForbidden {
+			t.Errorf("with the stored %s %s: status %d", u.Role, u.Name, got)
 		}
 	}
 }
