@@ -4,9 +4,11 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/join"
@@ -107,11 +109,38 @@ func TestLearnerNeedsTheJoinToken(t *testing.T) {
 	servertest.Eventually(t, "the status names the learner", func() bool {
 		return strings.Contains(leader.HTTP("GET", "/status", "").Body, ") is not a member, but follows the leader")
 	})
+}
 
-	// A member keeps following while the token is being changed.
-	follower := e.Members[2-leader.ID]
-	follower.Stop()
-	follower.Set("join.token=the-next-token-of-this-ensemble")
-	follower.Start()
-	follower.AwaitServing()
+// TestMemberWithAnotherJoinToken uses three voters, so that the leader stays established while the third one restarts.
+func TestMemberWithAnotherJoinToken(t *testing.T) {
+	t.Parallel()
+	dns := servertest.NewDNS(t)
+	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Keys: servertest.Keys("join.token=" + joinToken)})
+	third := e.Members[2] // it has the highest id, so it dials the others and needs no address
+	for _, m := range e.Members {
+		servertest.Eventually(t, "the roster lists all data directories", func() bool {
+			roster := m.Server().Env().Store.Identity().Roster
+			unknown := slices.ContainsFunc(roster.Entries, func(e messages.RosterEntry) bool { return e.Directory == 0 || !e.Admitted })
+			return roster.Confirmed && len(roster.Entries) == 3 && !unknown
+		})
+	}
+	e.StopAll()
+	dns.Set(third.HostName(), "") // the leader can no longer recognize it by its address
+	e.Members[0].Start()
+	e.Members[1].Start()
+	e.AwaitServing()
+
+	third.Set("join.token=the-previous-token-of-this-ensemble", "quorumListenOnAllIPs=true")
+	third.Restart() // its data directory identifies it
+
+	third.Stop()
+	third.FS = disk.NewMemFS()
+	third.Start()
+	third.AwaitLog("has neither the data directory nor the address of the member with that id")
+	if mode := third.Mode(); mode != "" {
+		t.Fatalf("the refused server serves as %s", mode)
+	}
+
+	dns.Set(third.HostName(), "127.0.0.1") // a member that has lost its disk is identified by its address
+	third.AwaitServing()
 }
