@@ -17,7 +17,7 @@ import (
 )
 
 const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
-the user admin, a root that only admin can change, and daily backups. The command contacts no host and never overwrites a file.
+the user admin, a root that only admin can change, and daily backups. The command contacts no host and never replaces a key or password.
 
   DIR/HOST/   zoo.cfg and its files. Run troupe serve DIR/HOST/zoo.cfg, or copy the files to /etc/troupe on HOST.
   DIR/admin/  The CA keys, admin's password, the shell file env, and a Prometheus configuration. No server needs this directory.
@@ -26,7 +26,8 @@ A HOST is the DNS name or the IP address at which clients and the other members 
 listens only on that address, and one with a DNS name listens on all interfaces.
 
 With --add or --replace, the command writes the directories of further hosts of the ensemble in DIR, with the same settings.
-It also updates the hosts in admin/env and in the Prometheus configuration, unless you have edited these files.
+Only these flags change existing files, and only their lists of hosts: the join= line in each remaining host's zoo.cfg, the
+settings in DIR/admin, and, unless you have edited them, admin/env and the Prometheus configuration.
 
 See troupe help deployment. Exit code: 0 written; 1 failed, and nothing was changed; 2 invalid arguments.`
 
