@@ -1,14 +1,17 @@
 package troupe
 
 import (
+	"bufio"
 	"encoding/base64"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/users"
@@ -222,4 +225,91 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 	third := logIn()
 	mustRunUser(t, m, "admin:found", "", "remove ann")
 	want("removed", http.StatusUnauthorized, third)
+}
+
+// startWithAdmin starts a server whose initial user is admin with the password first.
+func startWithAdmin(t *testing.T, onDisk bool) *servertest.Member {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "initial")
+	text, err := users.Initial("admin", "first")
+	if err = errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	keys := servertest.Keys("users.initialFile="+file, "admin.auth=true")
+	return servertest.Start(t, servertest.Options{OnDisk: onDisk, Keys: keys}).Members[0]
+}
+
+// TestOperatorConnectionLosesItsRights gives each name the admin role again, so that only the connection's own state can reject it.
+func TestOperatorConnectionLosesItsRights(t *testing.T) {
+	m := startWithAdmin(t, false)
+	const request = "GET /users HTTP/1.1\r\nHost: localhost\r\n\r\n"
+	status := func(conn net.Conn) int {
+		r, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err != nil {
+			if errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Error("the connection stays open")
+			}
+			return 0
+		}
+		defer r.Body.Close()
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			t.Error(err)
+		}
+		return r.StatusCode
+	}
+	conns := map[string]net.Conn{}
+	for name, changes := range map[string][]string{
+		"ann": {"remove ann", "add ann --role admin --password-stdin"}, "bob": {"passwd bob --role viewer", "passwd bob --role admin"},
+	} {
+		mustRunUser(t, m, "admin:first", "secret", "add "+name+" --role admin --password-stdin")
+		o := client.Options{Timeout: servertest.Timeout}
+		saslLogin(name, "secret")(&o)
+		conn, err := client.DialOperator(t.Context(), m.Address(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		_, err = io.WriteString(conn, request)
+		if err = errors.Join(err, conn.SetDeadline(time.Now().Add(servertest.Timeout))); err != nil || status(conn) != http.StatusOK {
+			t.Fatalf("%s cannot list the users: %v", name, err)
+		}
+		for _, change := range changes {
+			mustRunUser(t, m, "admin:first", "other", change)
+		}
+		if _, err := io.WriteString(conn, request); err == nil { // otherwise the server has closed the connection already
+			conns[name] = conn
+		}
+	}
+	for name, conn := range conns {
+		if got := status(conn); got != 0 {
+			t.Errorf("the previous connection of %s got a response with status %d", name, got)
+		}
+	}
+}
+
+func TestInitialUsersAreStoredOnlyOnce(t *testing.T) {
+	m := startWithAdmin(t, true)
+	mustRunUser(t, m, "admin:first", "second", "passwd admin --password-stdin")
+	restart := func() {
+		m.Restart()
+		c := m.Connect()
+		servertest.Eventually(t, "the tree has users", func() bool {
+			_, err := c.Exists(t.Context(), messages.UsersTablePath)
+			return errors.Is(err, messages.ErrNoAuth)
+		})
+		wantLogin(t, m, "admin:first", http.StatusUnauthorized)
+		wantLogin(t, m, "admin:second", http.StatusOK)
+		m.Stop()
+	}
+	restart()
+
+	saved, empty := filepath.Join(m.DataDir(), "users.json"), t.TempDir()
+	if info, err := os.Stat(saved); err != nil || info.Mode().Perm() != 0o600 {
+		t.Fatalf("the copy of the users: %v, %v", info, err)
+	}
+	if err := os.Rename(saved, filepath.Join(empty, "users.json")); err != nil {
+		t.Fatal(err)
+	}
+	m.Set("dataDir=" + empty) // a tree without users, as after an import
+	restart()
 }

@@ -197,11 +197,23 @@ func (s *store) saveCopy() {
 	if text == nil || bytes.Equal(text, s.saved) {
 		return
 	}
-	if err := disk.WriteFileAtomic(s.env.FS, s.copyPath(), text); err != nil {
+	if err := disk.WriteFileAtomic(privateFS{s.env.FS}, s.copyPath(), text); err != nil {
 		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "copy users").Err(err).Msg("failed to save the copy of the stored users")
 		return
 	}
 	s.saved = text
+}
+
+// privateFS creates files that only their owner can read, if the file system has modes.
+type privateFS struct{ disk.FS }
+
+// Create implements disk.FS.
+func (p privateFS) Create(name string) (disk.File, error) {
+	f, err := p.FS.Create(name)
+	if file, ok := f.(interface{ Chmod(fs.FileMode) error }); ok && err == nil {
+		_ = file.Chmod(0o600) // some mounts reject this, and the file then has the mode of the transaction log, which has the same hashes
+	}
+	return f, err
 }
 
 func (s *store) findings() []feature.Finding {
