@@ -3,9 +3,11 @@ package server
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // expiryWarningPeriod is how long before a certificate expires the server starts to warn.
@@ -46,6 +48,24 @@ func expiryWarning(e tlsconfig.Expiry, now time.Time) string {
 		return fmt.Sprintf("%v: %s expires in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
 	}
 	return ""
+}
+
+// ownHosts returns a function that lists this member's hosts, both in the configuration and in the membership that is in effect.
+func (s *Server) ownHosts() func() []string {
+	board := s.board
+	configured, _ := s.config.Ensemble.Self()
+	id := messages.ServerID(s.config.Ensemble.MyID)
+	return func() (hosts []string) {
+		now := board.Status()
+		for _, m := range slices.Concat([]messages.Member{configured}, now.Members.Members, now.Moved) {
+			for _, a := range m.Addresses {
+				if m.ID == id && !slices.Contains(hosts, a.Host) {
+					hosts = append(hosts, a.Host)
+				}
+			}
+		}
+		return hosts
+	}
 }
 
 // certificatesRead returns a function that logs the result of reloading a component's certificates.

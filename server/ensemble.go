@@ -47,7 +47,7 @@ func (s *Server) openNetwork() error {
 		}
 		s.warnOfExpiry("peer", source)
 		s.warnOfOmitted("peer", source)
-		s.certificates.Add("members", source)
+		s.certificates.AddMember("members", source, s.ownHosts())
 		network, err := links.NetworkOver(source)
 		if err != nil {
 			return err

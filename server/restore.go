@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
@@ -44,7 +45,9 @@ func (s *Server) startFromBackup() error {
 		return nil
 	}
 	restored, info, err := s.o.loadRestore()
+	var hasUsers, openRoot bool
 	if err == nil {
+		hasUsers, openRoot = protection.StoredUsers(restored) != nil, protection.OpenRoot(restored)
 		err = s.store.BeginWith(restored, !s.config.Ensemble.Distributed(), s.o.Clock.MonoUs)
 	}
 	switch {
@@ -57,6 +60,14 @@ func (s *Server) startFromBackup() error {
 	if info.Incomplete {
 		s.log.Warn().Str("file", s.o.Restore).
 			Msg("the backup may be incomplete: it was saved without a quorum and may lack acknowledged writes")
+	}
+	if hasUsers && s.config.SASL.InitialUsers != "" {
+		s.log.Warn().Str("file", s.o.Restore).
+			Msg("users.initialFile is ignored because the backup has stored users: log in with a password from the time of the backup")
+	}
+	if openRoot && s.config.SASL.RootUsers != "" {
+		s.log.Warn().Str("file", s.o.Restore).
+			Msg("the backup's ACL lets every client change /, and sasl.rootUsers does not apply to restored data: close / with troupe cli setAcl")
 	}
 	s.log.Info().Stringer("backup_zxid", info.Zxid).Uint64("nodes", info.Nodes).Msg("starting with the data from a backup")
 	return nil

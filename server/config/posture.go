@@ -27,7 +27,7 @@ type Posture struct {
 var sharedSecurityKeys = strings.Fields(`sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes skipACL superUser
 	X509AuthenticationProvider.superUser allowSaslFailedClients ssl.clientAuth sslQuorum portUnification ssl.quorum.clientAuth
 	ssl.quorum.hostnameVerification quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl admin.auth
-	admin.forceHttps admin.needClientAuth admin.snapshot.enabled admin.restore.enabled`)
+	admin.forceHttps admin.needClientAuth admin.snapshot.enabled admin.restore.enabled sasl.rootUsers`)
 
 // Posture returns the server's security posture. It reads the JAAS file.
 func (c *Config) Posture() Posture {

@@ -4,6 +4,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -11,11 +12,13 @@ import (
 	"fmt"
 	"math/big"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -220,4 +223,56 @@ func TestFilesOfTLSAreChecked(t *testing.T) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
+}
+
+// TestWrongMemberCertificateIsRefused replaces the keystore of a running member, which its admin port uses too.
+func TestWrongMemberCertificateIsRefused(t *testing.T) {
+	t.Parallel()
+	ours, next := certtest.New(t, "ours"), certtest.New(t, "next")
+	install := func(path string, from ...string) {
+		var text []byte
+		for _, name := range from {
+			part, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			text = append(text, part...)
+		}
+		writeFile(t, path+".new", string(text))
+		if err := os.Rename(path+".new", path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e := servertest.New(t, servertest.Options{Voters: 2, Keys: servertest.Keys("sslQuorum=true", "admin.portUnification=true")})
+	for _, m := range e.Members {
+		m.Set("ssl.quorum.keyStore.location="+keyFile(m), "ssl.quorum.trustStore.location="+trustFile(m))
+		install(keyFile(m), ours.Store(certtest.Named("first", "127.0.0.1")))
+		install(trustFile(m), ours.Trust())
+	}
+	m, other := e.StartAll().Members[0], e.Members[1]
+	awaitStatus := func(refusal string, ca *certtest.Authority) {
+		t.Helper()
+		servertest.Await(t, "the status shows the result of the reload", func() error {
+			body := m.HTTP("GET", "/status", "").Body
+			if strings.Contains(body, `"reload_failed"`) != (refusal != "") || !strings.Contains(body, refusal) {
+				return errors.New(body)
+			}
+			dialer := tls.Dialer{Config: &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS12}}
+			conn, err := dialer.DialContext(servertest.Context(t), "tcp", m.AdminAddress())
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
+	}
+	install(keyFile(m), ours.Store(certtest.Named("neighbor", "127.0.0.2")))
+	awaitStatus("is for 127.0.0.2, not for 127.0.0.1", ours)
+	install(keyFile(m), next.Store(certtest.Named("renewed", "127.0.0.1")))
+	awaitStatus("unknown authority", ours)
+	other.Restart() // its new connections need the previous certificate
+	e.AwaitServing()
+
+	install(trustFile(other), ours.Trust(), next.Trust())
+	install(trustFile(m), ours.Trust(), next.Trust())
+	awaitStatus("", next)
 }

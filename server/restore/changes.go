@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
@@ -39,6 +40,8 @@ type Changes struct {
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
 	// UsersDiffer means that the restore replaces the stored users by ones with other names, passwords or roles.
 	UsersDiffer bool `json:"users_differ,omitempty"`
+	// OpensRoot means that the backup's ACL of / lets every client change it, and the current one does not.
+	OpensRoot bool `json:"opens_root,omitempty"`
 	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
 	Details *preview.Details `json:"details,omitempty"`
 }
@@ -67,21 +70,14 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 		})
 	}
 	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
-	if then := storedUsers(backup); then != nil {
-		live.Read(func(t *tree.Tree) { out.UsersDiffer = !bytes.Equal(storedUsers(t), then) })
+	if then := protection.StoredUsers(backup); then != nil {
+		live.Read(func(t *tree.Tree) { out.UsersDiffer = !bytes.Equal(protection.StoredUsers(t), then) })
 	}
+	live.Read(func(t *tree.Tree) { out.OpensRoot = protection.OpenRoot(backup) && !protection.OpenRoot(t) })
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
 	return out
-}
-
-// storedUsers returns the encoded stored users of a tree, or nil if it has none.
-func storedUsers(t *tree.Tree) []byte {
-	if n, ok := t.LookupString(messages.UsersTablePath); ok && messages.IsUserStoreACL(n.ACL()) {
-		return n.Data()
-	}
-	return nil
 }
 
 type comparison struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 )
 
 // treeOf returns a tree in which each node's data is its own path. A path prefixed with ~ is ephemeral.
@@ -69,7 +70,7 @@ func TestChangesReportOtherUsers(t *testing.T) {
 	}
 	for backup, want := range map[*tree.Tree]bool{with("ann"): false, with("bob"): true, treeOf(t): false} {
 		if got := compare(tree.NewShared(with("ann")), backup).UsersDiffer; got != want {
-			t.Errorf("the backup has the users %q, and UsersDiffer is %v", storedUsers(backup), got)
+			t.Errorf("the backup has the users %q, and UsersDiffer is %v", protection.StoredUsers(backup), got)
 		}
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -22,6 +24,7 @@ const (
 	securityDiffers = "security_differs"
 	reloadFailed    = "reload_failed"
 	fileNotInUse    = "file_not_in_use"
+	rootOpen        = "root_open"
 )
 
 const securityHelp = "troupe help security"
@@ -32,8 +35,14 @@ type Security struct {
 	Settings      map[string]string `json:"settings"`       // the security settings that all members should share
 	FailedReloads []string          `json:"failed_reloads"` // one error for each file that has changed and cannot be loaded
 	NotInUse      []string          `json:"not_in_use"`     // files that have changed and are loaded only at startup
+	RootOpen      bool              `json:"root_open"`      // the ACL of / lets every client change it; false while the server is not serving
 
 	secrets map[string]string // see config.Posture.Secrets
+}
+
+// rootShouldBeClosed reports whether / is open although the configuration requests a closed one.
+func (s *Security) rootShouldBeClosed() bool {
+	return s.RootOpen && s.Settings["sasl.rootUsers"] != "unset"
 }
 
 type securityResponse struct {
@@ -48,6 +57,9 @@ func (c *Collector) readSecurity() *Security {
 		p.Secrets["the stored users"] = c.env.Auth.StoredUsers().Refresh().Fingerprint()
 	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
+	if view := c.env.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = protection.OpenRoot(t) })
+	}
 	if p.LoginError != nil {
 		s.FailedReloads = append(s.FailedReloads, "the JAAS file: "+config.HideSecrets(p.LoginError.Error()))
 	}
@@ -108,8 +120,8 @@ func (a *assessment) security() {
 			compared = append(compared, m)
 		}
 		for _, text := range m.Facts.Security.FailedReloads {
-			a.find(reloadFailed, Degraded, m.ID, securityHelp, "%s uses the previous contents and could not restart, because it failed to "+
-				"reload %s", m.name(), text)
+			a.find(reloadFailed, Degraded, m.ID, securityHelp, "%s uses the previous contents and may not work after a restart, because it "+
+				"failed to reload %s", m.name(), text)
 		}
 		for _, file := range m.Facts.Security.NotInUse {
 			a.find(fileNotInUse, Note, m.ID, "troupe help tls", "%s has changed, but is not in use yet on %s: restart the server, and set "+
@@ -117,6 +129,10 @@ func (a *assessment) security() {
 		}
 	}
 	a.compareSecurity(compared)
+	if slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.rootShouldBeClosed() }) {
+		a.find(rootOpen, Note, 0, securityHelp, "every client can change /, because sasl.rootUsers applies only to a new database: close /, "+
+			"/zookeeper and /zookeeper/quota with troupe cli setAcl")
+	}
 	texts, groups := groupBy(known, func(m *Member) string { return strings.Join(m.Facts.Security.Open, ", ") })
 	for i, group := range groups {
 		subject := servers(group) + " are"
@@ -154,5 +170,5 @@ func (a *assessment) compareSecurity(all []*Member) {
 
 // aboutPosture reports whether a finding would show an unauthenticated caller where the ensemble is weak.
 func (f Finding) aboutPosture() bool {
-	return slices.Contains([]string{openToNetwork, securityDiffers, reloadFailed, fileNotInUse}, f.Code)
+	return slices.Contains([]string{openToNetwork, securityDiffers, reloadFailed, fileNotInUse, rootOpen}, f.Code)
 }

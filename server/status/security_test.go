@@ -24,6 +24,8 @@ func TestSecurityFindings(t *testing.T) {
 		{[]*Security{{Open: []string{"no login"}}, {Open: []string{"no login"}}}, openToNetwork, OK},
 		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
 		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
+		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "admin"}}}, rootOpen, OK},
+		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "unset"}}}, "", OK},
 	} {
 		a := &assessment{Report: &Report{}}
 		for i, s := range c.postures {

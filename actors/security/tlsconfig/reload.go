@@ -79,7 +79,9 @@ type watched[T any] struct {
 	now     atomic.Pointer[T]
 	mu      sync.Mutex // held while checking the files; other goroutines use the current value
 	files   files
-	failure error // of the last reload
+	failure error                       // of the last reload
+	pending *T                          // the value for the current files, while accept refuses it
+	accept  func(current, next T) error // returns why next must not replace current; may be nil
 }
 
 func newWatched[T any](reload bool, onReload func(error), from func(files) (T, error)) (*watched[T], error) {
@@ -89,20 +91,33 @@ func newWatched[T any](reload bool, onReload func(error), from func(files) (T, e
 	return w, err
 }
 
-// get returns the value for the current files, or the last good value if the files are invalid.
+// get returns the value for the current files, or the last good value if the files are invalid or refused.
 func (w *watched[T]) get() T {
 	if w.reload && w.mu.TryLock() {
 		defer w.mu.Unlock()
-		if w.files.changed() {
-			w.files = files{}
-			made, err := w.make(w.files)
-			if w.failure = err; err == nil {
-				w.now.Store(&made)
-			}
-			if w.onReload != nil {
-				w.onReload(err)
-			}
-		}
+		w.refresh()
 	}
 	return *w.now.Load()
+}
+
+// refresh loads changed files. It offers a refused value again on every call, because the decision may depend on other files and the time.
+func (w *watched[T]) refresh() {
+	report := w.files.changed()
+	if report {
+		w.files, w.pending = files{}, nil
+		made, err := w.make(w.files)
+		if w.failure = err; err == nil {
+			w.pending = &made
+		}
+	}
+	if w.pending != nil && w.accept != nil {
+		w.failure = w.accept(*w.now.Load(), *w.pending)
+	}
+	if w.pending != nil && w.failure == nil {
+		w.now.Store(w.pending)
+		w.pending, report = nil, true
+	}
+	if report && w.onReload != nil {
+		w.onReload(w.failure)
+	}
 }

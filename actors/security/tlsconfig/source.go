@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -81,8 +80,9 @@ func (s *Source) config() *tls.Config {
 
 // keys returns the private keys in order of preference; the first one that the peer supports is used. As in Java, keys whose certificate
 // is outside its validity period come after the others, and keys whose certificate does not permit the role come last.
-func (s *Source) keys(role certpath.Role) []tls.Certificate {
-	keys := s.key.get()
+func (s *Source) keys(role certpath.Role) []tls.Certificate { return preferred(s.key.get(), role) }
+
+func preferred(keys []tls.Certificate, role certpath.Role) []tls.Certificate {
 	if len(keys) < 2 {
 		return keys
 	}
@@ -200,26 +200,6 @@ func (s *Source) ClientAt(ctx context.Context, host string, remote net.Addr) *tl
 		return s.checkRevoked(ctx, chains)
 	}
 	return c
-}
-
-// CheckOwn returns why a peer with the same truststore would reject this source's certificate for host, or nil. It does not check an
-// empty host, and uses no network.
-func (s *Source) CheckOwn(host string) error {
-	keys := s.keys(certpath.Server)
-	if len(keys) == 0 {
-		return nil
-	}
-	chain, err := x509.ParseCertificates(slices.Concat(keys[0].Certificate...))
-	if err != nil {
-		return err
-	}
-	if _, err := s.verify(tls.ConnectionState{PeerCertificates: chain}, certpath.Server); err != nil {
-		return err
-	}
-	if host != "" && !s.o.SkipHostname && !s.names(chain[0], host) {
-		return fmt.Errorf("the certificate is for %s, not for %s", allNames(chain[0]), host)
-	}
-	return nil
 }
 
 // checkRevoked checks the verified certificate chains for revocation.

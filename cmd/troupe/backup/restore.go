@@ -160,6 +160,8 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 	return r.flags.Print(r.cmd, result, func(w io.Writer) {
 		if r.flags.Yes {
 			writePlan(w, result)
+		} else {
+			warnOfOpenRoot(w, result.Changes)
 		}
 		writeOutcome(w, result.Outcome)
 	})

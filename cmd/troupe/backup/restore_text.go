@@ -35,12 +35,21 @@ func writePlan(w io.Writer, plan *restore.Report) {
 		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
 			"know an admin's password from that time, and repeat later changes of users afterwards: see `troupe help users`")
 	}
+	warnOfOpenRoot(w, c)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")
 	for _, s := range c.Subtrees {
 		fmt.Fprintf(t, "  %d\t%d\t%d\t  %s\n", s.Added, s.Changed, s.Deleted, messages.Printable(s.Path))
 	}
 	_ = t.Flush()
+}
+
+// warnOfOpenRoot prints a warning if a restore opens /. The argument c may be nil.
+func warnOfOpenRoot(w io.Writer, c *restore.Changes) {
+	if c != nil && c.OpensRoot {
+		fmt.Fprintln(w, "warning: the backup's ACL of / lets every client change /, unlike the ACL that it replaces.\n"+
+			"After the restore, close /, /zookeeper and /zookeeper/quota with `troupe cli setAcl`")
+	}
 }
 
 // writeMetadataOnly prints how many of the changed nodes have the same content after the restore, if any have.

@@ -1,0 +1,66 @@
+package tlsconfig
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
+)
+
+// CheckOwn returns why a peer with the same truststore would reject this source's certificate for host, or nil. It does not check an
+// empty host, and uses no network.
+func (s *Source) CheckOwn(host string) error {
+	keys := s.keys(certpath.Server)
+	if len(keys) == 0 {
+		return nil
+	}
+	if err := s.checkTrusted(keys[0]); err != nil || host == "" {
+		return err
+	}
+	return s.checkNames(keys[0].Leaf, []string{host})
+}
+
+// checkTrusted verifies a key's chain against the source's own truststore.
+func (s *Source) checkTrusted(key tls.Certificate) error {
+	chain, err := x509.ParseCertificates(slices.Concat(key.Certificate...))
+	if err == nil {
+		_, err = s.verify(tls.ConnectionState{PeerCertificates: chain}, certpath.Server)
+	}
+	return err
+}
+
+// checkNames checks that c names one of hosts, unless host name verification is disabled.
+func (s *Source) checkNames(c *x509.Certificate, hosts []string) error {
+	if s.o.SkipHostname || slices.ContainsFunc(hosts, func(host string) bool { return s.names(c, host) }) {
+		return nil
+	}
+	return fmt.Errorf("the certificate is for %s, not for %s", allNames(c), strings.Join(hosts, " or "))
+}
+
+// checkRenewal returns why members would reject the next keys of a member with the given hosts, if they accept its current ones.
+//
+// The member's own truststore stands in for those of its peers. It does not if it rejects the current certificate too, nor if both
+// certificates are self-signed, because only the peers need to list those.
+func (s *Source) checkRenewal(current, next []tls.Certificate, hosts []string) error {
+	old, renewed := preferred(current, certpath.Server)[0], preferred(next, certpath.Server)[0]
+	if informative := s.checkTrusted(old) == nil; !informative {
+		return nil
+	}
+	var err error
+	if !selfIssued(old.Leaf) || !selfIssued(renewed.Leaf) {
+		err = s.checkTrusted(renewed)
+	}
+	if err == nil && s.checkNames(old.Leaf, hosts) == nil {
+		err = s.checkNames(renewed.Leaf, hosts)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %s: other members would reject it: %w", ErrKey, s.o.Key, err)
+	}
+	return nil
+}
+
+func selfIssued(c *x509.Certificate) bool { return bytes.Equal(c.RawIssuer, c.RawSubject) }

@@ -1,0 +1,2 @@
+// Package protection reads the security state that is part of a tree, and that a restore therefore replaces.
+package protection

@@ -1,0 +1,25 @@
+package protection
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// OpenRoot reports whether the ACL of / gives every client more than the read permission.
+func OpenRoot(t *tree.Tree) bool {
+	root, _ := t.LookupString(messages.RootPath)
+	acl := root.ACL()
+	return len(acl) == 0 || slices.ContainsFunc(acl, func(entry messages.ACL) bool {
+		return entry.ID.Scheme == messages.SchemeWorld && entry.Perms&^messages.PermRead != 0
+	})
+}
+
+// StoredUsers returns the encoded stored users of a tree, or nil if it has none.
+func StoredUsers(t *tree.Tree) []byte {
+	if n, ok := t.LookupString(messages.UsersTablePath); ok && messages.IsUserStoreACL(n.ACL()) {
+		return n.Data()
+	}
+	return nil
+}
