@@ -31,6 +31,10 @@ type Metrics struct {
 	Timeline timeline.Timeline // of writes
 	Busy     metric.BusyTimes  // of actors
 
+	// PathObserver, if not nil, is called for each answered operation and each watch event. It is called concurrently, on the path of
+	// requests, and must not block.
+	PathObserver atomic.Pointer[func(PathTraffic)]
+
 	PacketsReceived, PacketsSent     Counter
 	BytesReceived, BytesSent         Counter
 	ConnRequests, ConnRejected       Counter // sessions asked for; connections rejected

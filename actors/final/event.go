@@ -14,6 +14,9 @@ const shareAfter = 8 << 10
 func (f *Processor) event(c *connState, zxid int64, e messages.EventType, path string) {
 	f.touch(c)
 	f.metrics.WatchBytes.Add(int64(len(path)))
+	if observe := f.metrics.PathObserver.Load(); observe != nil {
+		(*observe)(engine.PathTraffic{Path: path, Out: eventSize + len(path)})
+	}
 	o := &c.pending
 	if f.share(o, zxid, e, path) {
 		f.cost += len(f.events.last()) / lentShare

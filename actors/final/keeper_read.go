@@ -127,6 +127,7 @@ func (f *Processor) multiRead(c *connState, r *messages.Request, d *jute.Decoder
 		if h.Err = s.read(op.Op, &q); h.Err != messages.ErrOK {
 			c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames[:at], h)
 		}
+		f.endPart(c, s.start)
 	}
 	c.pending.Frames = jute.AppendMultiEnd(c.pending.Frames)
 	s.end()

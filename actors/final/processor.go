@@ -54,6 +54,7 @@ type Processor struct {
 	replies    int              // since the last Flush
 	cost       int              // of those replies
 	lent       int              // bytes that the reply in hand refers to
+	partEnds   []int            // offsets in that reply; see endPart
 	held       int              // requests that wait for their connection's window
 	overdrawn  int              // cost of what was answered because a write couldn't wait
 	lists      *listCache
@@ -212,7 +213,7 @@ func (f *Processor) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	}
 	f.ops.answered(r.Op, code)
 	o.Last, o.Op, o.Xid = zxid, r.Op, xid
-	f.lent = 0
+	f.lent, f.partEnds = 0, nil
 	return start
 }
 
@@ -228,6 +229,9 @@ func (f *Processor) end(c *connState, r *messages.Request, start int) {
 	o := &c.pending
 	o.Frames = jute.EndFrame(o.Frames, start)
 	cost := len(o.Frames) - start
+	if observe := f.metrics.PathObserver.Load(); observe != nil {
+		f.observeReply(*observe, r, cost+f.lent)
+	}
 	if f.lent > 0 {
 		binary.BigEndian.PutUint32(o.Frames[start:], uint32(cost-4+f.lent))
 		cost += f.lent / lentShare

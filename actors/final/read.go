@@ -280,6 +280,7 @@ func (f *Processor) plainMultiRead(c *connState, r *messages.Request, d *jute.De
 	start, pieces := f.ok(c, r), len(c.pending.Pieces)
 	for i := range ops {
 		f.readPart(c, r, ops[i].Op, ops[i].Record.(jute.PathWatch).Path)
+		f.endPart(c, start)
 		if len(c.pending.Frames)-start+f.lent > multiReadLimit {
 			c.pending.Frames, c.pending.Pieces = c.pending.Frames[:start], c.pending.Pieces[:pieces]
 			f.fail(c, r, messages.ErrMarshalling)

@@ -56,8 +56,12 @@ type Watching struct {
 	Missing  []Missing `json:"missing"`
 }
 
-// AnswerList lists clients. The parameters are the fields of Query.
+// AnswerList lists clients. The parameters are the fields of Query. With group=path, it returns Subtrees instead, after measuring for
+// one second. The parameters are then path, depth, by and limit.
 func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
+	if v.Get("group") == byPath {
+		return s.answerSubtrees(ctx, v)
+	}
 	q := Query{
 		By: v.Get("by"), Filter: v.Get("filter"), Address: v.Get("address"), User: v.Get("user"), State: v.Get("state"), Group: v.Get("group"),
 	}

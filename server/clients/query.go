@@ -91,7 +91,7 @@ func (q *Query) check() error {
 		return misuse("cannot sort clients by %q: use one of %s", q.By, strings.Join(Columns(), ", "))
 	}
 	if q.Group != "" && q.Group != ByAddress && q.Group != ByUser {
-		return misuse("cannot group clients by %q: use %s or %s", q.Group, ByAddress, ByUser)
+		return misuse("cannot group clients by %q: use %s, %s or %s", q.Group, ByAddress, ByUser, byPath)
 	}
 	if q.State != "" && q.State != Connected && q.State != Gone && q.State != Unknown {
 		return misuse("invalid client state %q: use %s, %s or %s", q.State, Connected, Gone, Unknown)

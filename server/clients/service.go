@@ -26,6 +26,7 @@ const (
 	callWatched  = "clients.watched"
 	callWatchers = "clients.watchers"
 	callBelow    = "clients.below"
+	callSubtrees = "clients.subtrees"
 )
 
 const (
@@ -50,16 +51,18 @@ type Options struct {
 type Service struct {
 	o       Options
 	sampler sampler
+	meter   meter
 }
 
 // Start creates a Service and registers its handlers for calls from other members.
 func Start(o Options) *Service {
-	s := &Service{o: o}
+	s := &Service{o: o, meter: meter{rt: o.Runtime}}
 	handle(o.Members, callList, s.ownList)
 	handle(o.Members, callLeft, s.ownLeft)
 	handle(o.Members, callWatched, s.ownWatched)
 	handle(o.Members, callWatchers, s.ownWatchers)
 	handle(o.Members, callBelow, s.ownBelow)
+	handle(o.Members, callSubtrees, s.ownSubtrees)
 	return s
 }
 

@@ -17,13 +17,16 @@ import (
 
 func topCommand() *Command {
 	return &Command{
-		Name: "top", Usage: "[-by column] [-group what] [-n number]",
-		About: "shows the busiest clients of all members; on a terminal it refreshes every two seconds until q or Ctrl-C. Use --admin if the " +
-			"admin port is not the default",
+		Name: "top", Usage: "[-by column] [-group what] [-depth levels] [-n number] [path]", Most: 1,
+		About: "shows the busiest clients of all members, or with -group path the busiest subtrees below a path; on a terminal it refreshes " +
+			"every two seconds until q or Ctrl-C. Use --admin if the admin port is not the default. To slow a client down, run " +
+			"troupe limit add --address IP --rate N --for 1h",
 		Example: "top -by watches -group address",
 		Options: []Option{
-			{"by", "column", "sort by requests (default), bytes, latency, waiting, watches or ephemerals"},
-			{"group", "what", "group clients by address or user, largest group first"}, {"n", "number", "number of rows (default 20)"},
+			{"by", "column", "sort by requests (default), bytes or watches; clients also by latency, waiting or ephemerals"},
+			{"group", "what", "group by address, user or path, largest group first"},
+			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
+			{"n", "number", "number of rows (default 20)"},
 		},
 		Run: runTop,
 	}
@@ -41,28 +44,41 @@ func runTop(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
+	query := url.Values{"by": {a.value("by")}, "group": {a.value("group")}, "limit": {strconv.Itoa(n)}}
+	if a.value("group") == "path" {
+		return env.topSubtrees(ctx, a, query)
+	}
+	if a.has("depth") || len(a.rest) > 0 {
+		return a.Misuse("a path and -depth require -group path")
+	}
 	server, err := env.findAdmin(ctx, false)
 	if err != nil {
 		return err
 	}
-	query := url.Values{"by": {a.value("by")}, "group": {a.value("group")}, "limit": {strconv.Itoa(n)}}
 	var first clients.List
 	if err := server.callPath(ctx, http.MethodGet, "/sessions", query, &first); err != nil {
 		return err
 	}
+	return env.refresh(ctx, topFirstInterval, topInterval, func(erase func()) error {
+		erase()
+		return env.showClients(ctx, server, query)
+	})
+}
+
+// refresh calls show after the first delay. On a terminal it repeats that until the user quits, and erase clears the screen.
+func (env *Env) refresh(ctx context.Context, first, interval time.Duration, show func(erase func()) error) error {
 	if env.Columns == 0 || env.Progress == nil || !env.Output.ForPeople() {
 		select {
-		case <-time.After(topFirstInterval):
-			return env.showClients(ctx, server, query)
+		case <-time.After(first):
+			return show(func() {})
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 	keys, restore := terminal.Keys()
 	defer restore()
-	for wait := topFirstInterval; !waitOrQuit(ctx, keys, wait); wait = topInterval {
-		fmt.Fprint(screen.Raw(env.Progress), eraseScreen)
-		if err := env.showClients(ctx, server, query); err != nil && ctx.Err() == nil {
+	for wait := first; !waitOrQuit(ctx, keys, wait); wait = interval {
+		if err := show(func() { fmt.Fprint(screen.Raw(env.Progress), eraseScreen) }); err != nil && ctx.Err() == nil {
 			return err
 		}
 		if err := env.Flush(); err != nil {
