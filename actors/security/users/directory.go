@@ -23,6 +23,9 @@ type Directory struct {
 
 	mu    sync.Mutex
 	lives map[string]lifetime // by user name
+
+	changed context.Context //nolint:containedctx // canceled by the next Set; nil until NextChange is called
+	notify  context.CancelFunc
 }
 
 // lifetime is a context that is canceled when the user with this id is removed or gets a lower role.
@@ -56,6 +59,10 @@ func (d *Directory) Set(t *Table) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.table.Store(t)
+	if d.changed != nil {
+		d.notify()
+		d.changed = nil
+	}
 	for name, life := range d.lives {
 		u, ok := t.Find(name)
 		if !ok || u.ID != life.id || slices.Index(ascendingRoles, u.Role) < slices.Index(ascendingRoles, life.role) {
@@ -66,6 +73,19 @@ func (d *Directory) Set(t *Table) {
 		life.role = u.Role
 		d.lives[name] = life
 	}
+}
+
+// NextChange returns a context that is canceled when the users are next replaced.
+func (d *Directory) NextChange() context.Context {
+	if d == nil {
+		return context.Background()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.changed == nil {
+		d.changed, d.notify = context.WithCancel(context.Background())
+	}
+	return d.changed
 }
 
 // SetUnverified is like Set, for users whose passwords may have been replaced.

@@ -154,11 +154,14 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 }
 
 // feedEndsAfter opens the change feed, and checks that the server ends the stream after revoke.
-func feedEndsAfter(t *testing.T, m *servertest.Member, login string, revoke func()) {
+func feedEndsAfter(t *testing.T, m *servertest.Member, headers []string, revoke func()) {
 	t.Helper()
-	r, err := http.NewRequestWithContext(servertest.Context(t), http.MethodGet, "http://"+login+"@"+m.AdminAddress()+"/feed?path=/", nil)
+	r, err := http.NewRequestWithContext(servertest.Context(t), http.MethodGet, "http://"+m.AdminAddress()+"/feed?path=/", nil)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
 	}
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
@@ -199,7 +202,6 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 	wantLogin(t, m, "admin:found", http.StatusOK)
 
 	mustRunUser(t, m, "admin:found", "secret", "add ann --role admin --password-stdin")
-	feedEndsAfter(t, m, "ann:secret", func() { mustRunUser(t, m, "admin:found", "", "passwd ann --role viewer") })
 	logIn := func() []string {
 		r := m.HTTP(http.MethodPost, "/console/api/login", "", basicLogin("ann:secret")...)
 		cookie, attributes, _ := strings.Cut(r.Header.Get("Set-Cookie"), ";")
@@ -213,6 +215,12 @@ func TestStoredUsersOnAnOpenServer(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", when, r.Status, status)
 		}
 	}
+	feedEndsAfter(t, m, logIn(), func() {
+		mustRunUser(t, m, "admin:found", "interim", "passwd ann --keep-old --password-stdin")
+		mustRunUser(t, m, "admin:found", "", "passwd ann --drop-old")
+	})
+	mustRunUser(t, m, "admin:found", "secret", "passwd ann --password-stdin")
+	feedEndsAfter(t, m, basicLogin("ann:secret"), func() { mustRunUser(t, m, "admin:found", "", "passwd ann --role viewer") })
 	first, second := logIn(), logIn()
 	want("logged in", http.StatusOK, first)
 	want("a request that another origin could send", http.StatusUnauthorized, first[:2])

@@ -29,7 +29,7 @@ type consoleLogin struct {
 	secret  *digestmd5.Secret // the hash of the SASL password that was used, if any
 	network string
 	expires int64           // monotonic time in µs
-	ctx     context.Context //nolint:containedctx // canceled by a logout, or when the stored user is removed
+	ctx     context.Context //nolint:containedctx // canceled by a logout, a new password, or the removal of the stored user
 	cancel  context.CancelFunc
 }
 
@@ -108,9 +108,29 @@ func (z *Authorizer) LogIn(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	l.ctx, l.cancel = context.WithCancel(c.lifetime)
+	if l.secret != nil {
+		z.endWithPassword(l)
+	}
 	token := rand.Text()
 	z.remember(token, l)
 	setCookie(w, r, token, int(loginLifetime.Seconds()))
+}
+
+// endWithPassword ends a login as soon as its password is no longer accepted. Otherwise a stream would outlive the password until the
+// next request with that cookie.
+func (z *Authorizer) endWithPassword(l *consoleLogin) {
+	changed := z.o.Auth.StoredUsers().NextChange() // precedes the check, so that a concurrent change is not missed
+	if !z.accepts(l.user, *l.secret) {
+		l.cancel()
+		return
+	}
+	either, release := context.WithCancel(changed)
+	stop := context.AfterFunc(l.ctx, release)
+	context.AfterFunc(either, func() {
+		if stop() {
+			z.endWithPassword(l)
+		}
+	})
 }
 
 // remember adds a login. At a limit, it ends the oldest login of the network that has the most.
