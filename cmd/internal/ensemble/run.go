@@ -173,6 +173,9 @@ func (e *ensemble) introduce() {
 	if port := e.layout.Servers[0].AdminPort; port != 0 {
 		fmt.Fprintf(e.out, "  operate  troupe status --admin %s    (or backup, history …)\n", loopback(port))
 	}
+	if address := e.layout.consoleAddress(); address != "" {
+		fmt.Fprintf(e.out, "  console  %s\n", address)
+	}
 	if e.keys {
 		fmt.Fprintf(e.out, "  keys     a digit selects a server, then: k kill -9, s stop, p pause or resume, r restart\n")
 		fmt.Fprintf(e.out, "  stop     q or Ctrl-C; the data is kept\n\n")
