@@ -85,6 +85,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		env.Members.Handle(callStages, c.serveStages)
 		env.Members.Handle(callSecurity, c.serveSecurity)
 		env.Members.Handle(callRecords, c.serveRecords)
+		env.Members.Handle(callStopping, c.serveStopping)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
 		env.Members.Handle(callActors, c.serveActors)
@@ -117,6 +118,7 @@ func (c *Collector) Close() {
 		c.monitorTask.Stop()
 	}
 	c.saveShortfall()
+	c.announceStop()
 }
 
 // round takes the periodic measurements.

@@ -68,6 +68,7 @@ func chartsOf(records []record, nowUs, nowMs int64) *Charts {
 			series[id][name][i] = &value
 		}
 	}
+	events := slices.DeleteFunc(slices.Clone(records), func(r record) bool { return r.Event == nil })
 	lastSample, firstRun, listed := map[uint64]int64{}, map[messages.ServerID]uint64{}, map[string]bool{}
 	for _, r := range records {
 		if _, known := firstRun[r.Member]; !known {
@@ -78,7 +79,7 @@ func chartsOf(records []record, nowUs, nowMs int64) *Charts {
 			if e.Kind == eventStart && r.Run != firstRun[r.Member] {
 				text = strings.Replace(text, " started", " restarted", 1)
 			}
-			if e.Key == "" || !listed[e.Key] {
+			if (e.Key == "" || !listed[e.Key]) && (e.Kind != eventLoss || !plannedLoss(r, events)) {
 				c.Events = append(c.Events, chartEvent{AtMs: wall(r), Kind: e.Kind, Member: e.Subject, Text: text})
 			}
 			listed[e.Key] = true

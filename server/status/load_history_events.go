@@ -13,6 +13,7 @@ import (
 // The kinds of events.
 const (
 	eventStart      = "start"
+	eventStop       = "stop" // an orderly shutdown
 	eventElection   = "election"
 	eventLoss       = "loss" // a member lost its leader, or the leader lost a member
 	eventMembership = "membership"

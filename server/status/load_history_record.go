@@ -156,8 +156,6 @@ func (c *Collector) copyRecords(ctx context.Context) {
 		}
 	}
 	r.copiedUs = now
-	var known positions
-	c.withLog(func(l *courseLog, _ int64) { known = l.positions() })
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var all sync.WaitGroup
@@ -165,11 +163,15 @@ func (c *Collector) copyRecords(ctx context.Context) {
 		if id == c.self() {
 			continue
 		}
-		all.Go(func() {
-			if records, err := members.Ask[[]record](ctx, c.env.Members, id, callRecords, known); err == nil {
-				c.withLog(func(l *courseLog, nowUs int64) { l.merge(nowUs, records) })
-			}
-		})
+		all.Go(func() { c.copyFrom(ctx, id) })
 	}
 	all.Wait()
+}
+
+func (c *Collector) copyFrom(ctx context.Context, id messages.ServerID) {
+	var known positions
+	c.withLog(func(l *courseLog, _ int64) { known = l.positions() })
+	if records, err := members.Ask[[]record](ctx, c.env.Members, id, callRecords, known); err == nil {
+		c.withLog(func(l *courseLog, nowUs int64) { l.merge(nowUs, records) })
+	}
 }
