@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/internal/record"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
@@ -32,6 +34,7 @@ const (
 
 type recordFlags struct {
 	servers, listen string
+	context         string
 	force, quiet    bool
 }
 
@@ -50,14 +53,39 @@ being recorded. See "troupe help replay".`,
 	set := c.Flags()
 	set.StringVarP(&f.servers, "servers", "s", "127.0.0.1:2181", "comma-separated host[:port] of the servers to forward to")
 	acceptServerFlag(set)
+	set.StringVar(&f.context, "context", "", "forward to the servers of the context `NAME` (see troupe context)")
 	set.StringVar(&f.listen, "listen", "127.0.0.1:2182", "address for the clients; a port alone means loopback, 0.0.0.0:PORT all interfaces")
 	set.BoolVar(&f.force, "force", false, "replace FILE if it exists")
 	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 	return c
 }
 
+// serversOf returns the servers of a context. The proxy needs none of its other settings, because the clients log in themselves.
+func serversOf(name string) (string, error) {
+	file, err := connect.Add(pflag.NewFlagSet("", pflag.ContinueOnError), nil).File()
+	if err != nil {
+		return "", err
+	}
+	p, err := file.Find(name)
+	if err != nil {
+		return "", err
+	}
+	for _, s := range p.Settings {
+		if s.Key == "server" {
+			return s.Value, nil
+		}
+	}
+	return "", fmt.Errorf("the context %s has no server", name)
+}
+
 func (f *recordFlags) run(c *cobra.Command, name string) error {
 	c.SilenceUsage = true
+	if f.context != "" && !c.Flags().Changed("servers") {
+		var err error
+		if f.servers, err = serversOf(f.context); err != nil {
+			return wrongUse(fmt.Errorf("--context: %w", err))
+		}
+	}
 	servers, chroot, err := client.ParseServers(f.servers)
 	if err != nil {
 		return wrongUse(fmt.Errorf("invalid --servers: %w", err))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -98,10 +99,20 @@ func (f *Flags) Repeat() string {
 	var b strings.Builder
 	f.visit(func(flag *pflag.Flag) {
 		if flag.Changed && flag.Name != auth {
-			fmt.Fprintf(&b, " --%s=%s", flag.Name, flag.Value)
+			fmt.Fprintf(&b, " --%s=%s", flag.Name, shellWord(flag.Value.String()))
 		}
 	})
 	return b.String()
+}
+
+var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// shellWord quotes text for a POSIX shell, if necessary.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // Connection resolves the settings from the flags, which must have been parsed, and from all other sources.

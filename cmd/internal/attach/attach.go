@@ -15,6 +15,7 @@ type Shell struct {
 	Port      adminport.Options // the servers, and an HTTP client with the shell's login
 	Secure    bool              // TLS is configured
 	Context   connect.Context
+	Login     string                       // the flags for TLS and credentials that suggested commands repeat
 	Confirmed []string                     // protected contexts named with --confirm
 	Chroot    string                       // "" if there is none
 	Answer    func(question string) string // prompts the user; nil in a script
@@ -32,6 +33,20 @@ func From(ctx context.Context) *Shell {
 	}
 	s, _ := ctx.Value(key{}).(*Shell)
 	return s
+}
+
+type loginKey struct{ context string }
+
+// WithLogin returns a context that carries the shell's flags for TLS and credentials. They apply while the shell uses the named context,
+// which is "" if it has started without one. The parent may be nil.
+func WithLogin(ctx context.Context, name, flags string) context.Context {
+	return context.WithValue(cmp.Or(ctx, context.Background()), loginKey{name}, flags)
+}
+
+// Login returns the flags that WithLogin has stored for a named context, or "".
+func Login(ctx context.Context, name string) string {
+	flags, _ := ctx.Value(loginKey{name}).(string)
+	return flags
 }
 
 // ServerPath puts an absolute path below the shell's chroot. An empty path stays empty.

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
@@ -110,7 +111,7 @@ func newCLICommand() *cobra.Command {
 		o.Terminal, o.OutTerminal, o.History = isTerminal(os.Stderr), isTerminal(os.Stdout), historyFile()
 		o.Color = os.Getenv("NO_COLOR") == ""
 		o.Typing = isTerminal(os.Stdin) && (o.OutTerminal || o.Terminal)
-		if code := runShell(cmd.Context(), o, flags.Args()); code != 0 {
+		if code := runShell(attach.WithLogin(cmd.Context(), o.Context.Name, operate.Login(cmd)), o, flags.Args()); code != 0 {
 			return operate.ExitCode(code)
 		}
 		return nil
@@ -146,9 +147,6 @@ func addOutputFlags(flags *pflag.FlagSet, o *shell.Options) {
 }
 
 func runShell(ctx context.Context, o shell.Options, words []string) int {
-	if ctx == nil {
-		ctx = context.Background()
-	}
 	s := shell.New(o)
 	if len(words) == 0 && o.Typing {
 		return s.Interactive(ctx)

@@ -15,7 +15,7 @@ func doubleDashes(flags *pflag.FlagSet, args []string) []string {
 	out := make([]string, 0, len(args))
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
-		if name, is := strings.CutPrefix(arg, "@"); is && name != "" {
+		if name, is := contextName(arg); is {
 			out = append(out, "--context="+name)
 			continue
 		}
@@ -41,8 +41,8 @@ func doubleDashes(flags *pflag.FlagSet, args []string) []string {
 	return out
 }
 
-// flagsFirst returns the long flags of cli among the words of a command, followed by the remaining words. The command keeps its own
-// options and their values, all single letters (-s is not --server there), and everything after --.
+// flagsFirst returns the long flags of cli and the context among the words of a command, followed by the remaining words. The command
+// keeps its own options and their values, all single letters (-s is not --server there), @FILE and everything after --.
 func flagsFirst(flags *pflag.FlagSet, words []string) []string {
 	own := commandOptions(words[0])
 	var moved []string
@@ -57,6 +57,8 @@ func flagsFirst(flags *pflag.FlagSet, words []string) []string {
 		takesValue, isOwn := own[name]
 		flag := flags.Lookup(name)
 		switch {
+		case namesContext(word) && !isValue(kept):
+			moved = append(moved, "--context="+word[1:])
 		case long == word, !isOwn && flag == nil:
 			kept = append(kept, word)
 		case isOwn:
@@ -74,6 +76,17 @@ func flagsFirst(flags *pflag.FlagSet, words []string) []string {
 		}
 	}
 	return append(moved, kept...)
+}
+
+// isValue reports whether the argument that follows the words of a command may start with @, as a file's contents or a credential do.
+func isValue(words []string) bool {
+	all := commands.All()
+	i := slices.IndexFunc(all, func(c *commands.Command) bool { return strings.EqualFold(c.Name, words[0]) })
+	if i < 0 {
+		return false
+	}
+	next := all[i].Next(commands.Words(words[1:]))
+	return next == commands.DataArgument || next == "auth" || strings.HasPrefix(next, "@")
 }
 
 // commandOptions maps the names of a shell command's options to whether they take a value.

@@ -33,7 +33,7 @@ func completeCLI(cmd *cobra.Command, o shell.Options, access *connect.Flags, arg
 		return nil, cobra.ShellCompDirectiveDefault // the value of another flag, which may be a file name
 	}
 	words := flags.Args()
-	if name, is := strings.CutPrefix(word, "@"); is && len(words) == 0 {
+	if name, is := strings.CutPrefix(word, "@"); is && (len(words) == 0 || !isValue(words) && !slices.Contains(words, "--")) {
 		names, directive := access.CompleteProfile(cmd, args, name)
 		for i := range names {
 			names[i] = "@" + names[i]

@@ -94,19 +94,40 @@ func (p Program) newRoot() *cobra.Command {
 }
 
 func execute(root *cobra.Command, args []string) error {
-	root.SetArgs(args)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd(args...)
 	addScripts(root)
 	checkUsage(root)
+	offerContexts(root)
+	args, err := withContexts(root, args)
+	if err != nil {
+		return err
+	}
+	root.SetArgs(args)
 	if err := unknownCommand(root, args); err != nil {
 		return err
 	}
 	if completeOptions(root, args) {
 		return nil
 	}
-	return root.Execute()
+	c, err := root.ExecuteC()
+	if err != nil {
+		return suggesting{err, c}
+	}
+	return nil
 }
+
+// suggesting is the error of a command. Each command that its text suggests repeats the caller's connection flags.
+type suggesting struct {
+	err error
+	cmd *cobra.Command
+}
+
+// Error implements error.
+func (s suggesting) Error() string { return operate.Suggest(s.cmd, s.err.Error()) }
+
+// Unwrap returns the command's own error.
+func (s suggesting) Unwrap() error { return s.err }
 
 // exitWith prints the error, unless the command has already done so, and returns the exit code. The message may be the last line of a
 // server's log, so it is escaped and written like a log line, even to a file.

@@ -1,9 +1,6 @@
 package troupe
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/wrap"
@@ -19,10 +16,7 @@ func addTarget(cmd *cobra.Command) *wrap.Target {
 	t.Access = connect.Add(flags, nil)
 	t.Access.Complete(cmd)
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, word string) ([]string, cobra.ShellCompDirective) {
-		if len(args) == 0 && strings.HasPrefix(word, "@") {
-			return completeCLI(cmd, shell.Options{}, t.Access, nil, word)
-		}
-		if slices.ContainsFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "@") }) {
+		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveDefault // the path is complete, and the command and its arguments may be files
 		}
 		return completeCLI(cmd, shell.Options{}, t.Access, append(args, "stat"), word) // the shell's stat takes any path

@@ -47,7 +47,7 @@ func TestInvalidCommandLinesFailWithoutWaitingForTheLock(t *testing.T) {
 		{"lock --try --wait 1s /l -- true", 2, "mutually exclusive"},
 		{"lock -E 256 /l -- true", 2, "0 to 255"},
 		{"lock --grace 1h /l -- true", 2, "needs a session timeout of at least 6h"},
-		{"lock @missing /l -- true", 2, "missing"},
+		{"lock --context missing /l -- true", 2, "missing"},
 	} {
 		f.troupe(strings.Fields(c.args)...).exits(c.code, c.message)
 	}

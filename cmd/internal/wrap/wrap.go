@@ -48,7 +48,7 @@ type Target struct {
 type invocation struct {
 	cmd      *cobra.Command
 	target   *Target
-	operands []string // the arguments before --, without the context
+	operands []string // the arguments before --
 	job      job.Job
 	options  client.Options
 	ctrlC    bool // see job.Result.CtrlC
@@ -87,7 +87,7 @@ func (v *invocation) runJob() (job.Result, error) {
 	return result, err
 }
 
-// parse splits the arguments into the context, the operands and the command.
+// parse splits the arguments into the operands and the command.
 func (v *invocation) parse(operands string, args []string) error {
 	expected := fmt.Sprintf("expected: %s %s -- COMMAND [ARGUMENT…]", v.cmd.CommandPath(), operands)
 	dash := v.cmd.ArgsLenAtDash()
@@ -95,12 +95,6 @@ func (v *invocation) parse(operands string, args []string) error {
 		return fmt.Errorf("no command follows --; %s", expected)
 	}
 	v.operands, v.job.Args = args[:dash], args[dash:]
-	if dash > 0 && len(args[0]) > 1 && args[0][0] == '@' {
-		if err := v.cmd.Flags().Set("context", args[0][1:]); err != nil {
-			return err
-		}
-		v.operands = v.operands[1:]
-	}
 	if len(v.operands) != len(strings.Fields(operands)) {
 		return fmt.Errorf("wrong number of arguments before --; %s", expected)
 	}

@@ -68,7 +68,7 @@ const (
 	serverFlag  = "server"
 )
 
-// options returns the client options for one side. The name argument is a connection string or a context name.
+// options returns the client options for one side. The name argument is a connection string or a context name, with or without @.
 func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client.Options, err error) {
 	letter := strings.ToUpper(prefixes[side][:1])
 	wrong := func(err error) (client.Options, error) {
@@ -89,7 +89,8 @@ func (s *bothSides) options(cmd *cobra.Command, side int, name string) (o client
 		return wrong(err)
 	}
 	target := serverFlag
-	if _, err := file.Find(name); err == nil {
+	name, marked := strings.CutPrefix(name, "@")
+	if _, err := file.Find(name); err == nil || marked {
 		target = contextFlag
 	} else if !strings.ContainsAny(name, ":,/") {
 		s.hosts = append(s.hosts, name)

@@ -80,6 +80,7 @@ func Add(cmd *cobra.Command, changes bool) *Flags {
 // HTTP returns the options for admin requests, with credentials from flags, environment variables and contexts. It prints warnings to
 // standard error.
 func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
+	keepTarget(cmd)
 	if shell := attach.From(cmd.Context()); shell != nil {
 		f.Servers, f.Admin, f.secure, f.confirmed = shell.Port.Servers, shell.Port.Admin, shell.Secure, shell.Confirmed
 		return f.guard(cmd, shell.Context, shell.Port)

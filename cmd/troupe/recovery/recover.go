@@ -136,7 +136,11 @@ func (c *command) agree(ctx context.Context, r *recovery.Report, word func() str
 	}
 	acts := r.Possible && !c.dryRun && (c.Yes || isatty.IsTerminal(os.Stdin.Fd()))
 	if !c.JSON || !acts {
-		if err := c.Print(c.cmd, r, func(w io.Writer) { show(w, r, !acts) }); err != nil {
+		if err := c.Print(c.cmd, r, func(w io.Writer) {
+			var text strings.Builder
+			show(&text, r, !acts)
+			_, _ = io.WriteString(w, operate.Suggest(c.cmd, text.String())) // write errors are detected when the command ends
+		}); err != nil {
 			return false, err
 		}
 	}
@@ -197,7 +201,8 @@ func (c *command) await(ctx context.Context, port *adminport.Port, announced *re
 			}
 			if pending = r.Pending(announced); pending == "" {
 				return c.Print(c.cmd, r, func(w io.Writer) {
-					fmt.Fprintf(w, "\nServer %d is the leader, and the ensemble is serving again. To check its health, run: troupe status\n", r.Leader)
+					_, _ = fmt.Fprintf(w, "\nServer %d is the leader, and the ensemble is serving again. To check its health, run: troupe status%s\n",
+						r.Leader, operate.Target(c.cmd))
 				})
 			}
 		}

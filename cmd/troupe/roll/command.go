@@ -65,7 +65,7 @@ func New() *cobra.Command {
 			return err
 		}
 		if dry {
-			return errors.Join(flags.Print(cmd, plan, func(w io.Writer) { printPlan(w, plan) }), incomplete(plan))
+			return errors.Join(flags.Print(cmd, plan, func(w io.Writer) { printPlan(w, cmd, plan) }), incomplete(plan))
 		}
 		if err := flags.Confirm(cmd, question(plan)); err != nil {
 			return err
@@ -110,9 +110,9 @@ func question(plan *probes.Plan) string {
 }
 
 // printPlan prints the restart order as a table, followed by the obstacles.
-func printPlan(w io.Writer, plan *probes.Plan) {
+func printPlan(w io.Writer, cmd *cobra.Command, plan *probes.Plan) {
 	if plan.Error != "" {
-		fmt.Fprintf(w, "Cannot determine which members are in sync: %s\n\n", plan.Error)
+		fmt.Fprintf(w, "Cannot determine which members are in sync: %s\n\n", operate.Suggest(cmd, plan.Error))
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "order\tserver\thost\tclient address\tstate\tsafe to stop\tversion")
@@ -125,7 +125,7 @@ func printPlan(w io.Writer, plan *probes.Plan) {
 		}
 		fmt.Fprintf(table, "%d\t%d\t%s\t%s\t%s\t%s\t%s\n", i+1, m.ID, cell(m.Host), cell(m.Client), cell(state(plan, m)), safe, cell(version(m)))
 		if why := obstacle(m); why != "" && plan.Error == "" {
-			fmt.Fprintf(&obstacles, "server %d: %s\n", m.ID, messages.Printable(why))
+			fmt.Fprintf(&obstacles, "server %d: %s\n", m.ID, messages.Printable(operate.Suggest(cmd, why)))
 		}
 	}
 	_ = table.Flush() // the command's output records write errors

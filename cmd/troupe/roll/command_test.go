@@ -23,7 +23,7 @@ func TestPrintPlan(t *testing.T) {
 	plan.Members[0].Role, plan.Members[0].Client, plan.Members[0].Release = "participant", "zk2:2181", "1\n3"
 	plan.Members[0].SafeToStop = true
 	var out strings.Builder
-	printPlan(&out, &plan)
+	printPlan(&out, New(), &plan)
 	const want = `order  server  host  client address  state        safe to stop  version
 1      2       zk2   zk2:2181        participant  yes           1\n3
 2      1       zk1   -               leader       no            -

@@ -79,7 +79,11 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 		fmt.Fprintln(r.out, "interrupted: "+summary)
 		return done, operate.Interrupted
 	}
-	return done, fmt.Errorf("%w\n%s. Fix the problem, then run troupe roll again", err, summary)
+	again := "troupe roll again"
+	if r.hook != "" { // the hook may contain a password
+		again += ", with the same --hook"
+	}
+	return done, fmt.Errorf("%w\n%s. Fix the problem, then run %s", err, summary, again)
 }
 
 // absenceChecks is the number of consecutive polls in which a member must be missing before the rolling restart is aborted. One poll is

@@ -54,7 +54,7 @@ func (c *command) showMember(r *status.Report) error {
 		fmt.Fprintf(w, "server %s: %s\n", idOf(*m), m.State)
 		for _, f := range r.Findings {
 			if f.Member == m.ID {
-				fmt.Fprintf(w, "%s: %s\n", f.Severity, printable(f.Text))
+				fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(f.Text))
 				if next := c.next(f.Next); f.Next != fmt.Sprintf("troupe status %d", m.ID) {
 					fmt.Fprintf(w, "  next: %s\n", printable(next))
 				}

@@ -151,14 +151,17 @@ func report(ctx context.Context, o adminport.Options) (*status.Report, error) {
 
 // next adds the flags that select the ensemble and log in to a suggested troupe command.
 func (c *command) next(command string) string {
-	if !strings.HasPrefix(command, "troupe ") || strings.HasPrefix(command, "troupe help ") {
+	if c.target == "" || operate.Suggest(c.cmd, command) == command {
 		return command
 	}
-	if rest, ok := strings.CutPrefix(command, "troupe cli "); ok { // later flags would belong to the shell's command
-		return "troupe cli" + c.target + " " + rest
+	if !strings.HasPrefix(command, "troupe ") || strings.HasPrefix(command, "troupe cli ") { // later flags belong to the shell's command
+		return operate.Suggest(c.cmd, command)
 	}
 	return command + c.target
 }
+
+// sentence returns the text of a finding for printing.
+func (c *command) sentence(text string) string { return printable(operate.Suggest(c.cmd, text)) }
 
 func isTerminal(w io.Writer) bool {
 	f, ok := w.(interface{ Fd() uintptr })

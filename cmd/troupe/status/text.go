@@ -14,7 +14,7 @@ import (
 
 // write prints a report in human-readable form: the health status, suggested commands, and then the metrics.
 func (c *command) write(w io.Writer, r *status.Report) {
-	fmt.Fprintf(w, "%s: %s\n", verdict(r), printable(headline(r)))
+	fmt.Fprintf(w, "%s: %s\n", verdict(r), c.sentence(headline(r)))
 	c.findings(w, r.Findings)
 	if len(r.Members) == 0 { // the server has no ensemble yet
 		return
@@ -60,7 +60,7 @@ func (c *command) findings(w io.Writer, list []status.Finding) {
 		list = list[1:]
 	}
 	for _, f := range list {
-		fmt.Fprintf(w, "%s: %s\n", f.Severity, printable(f.Text))
+		fmt.Fprintf(w, "%s: %s\n", f.Severity, c.sentence(f.Text))
 		if next := c.next(f.Next); next != lastNext {
 			lastNext = next
 			fmt.Fprintf(w, "  next: %s\n", printable(next))

@@ -64,14 +64,24 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 		return exitDown
 	}
 	if running {
-		fmt.Fprint(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or specify "+
-			"the admin address\n"+
-			"  next: troupe status --admin HOST:PORT     # admin.serverAddress and admin.serverPort in zoo.cfg\n")
+		_, _ = fmt.Fprintf(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or "+
+			"specify the admin address\n"+
+			"  next: troupe status --admin HOST:PORT%s     # admin.serverAddress and admin.serverPort in zoo.cfg\n",
+			messages.Printable(c.access()))
 		return exitDown
 	}
 	fmt.Fprint(out, "Check on the servers' machines whether they are running\n"+
 		"  next: systemctl status troupe             # to start it: systemctl start troupe, or troupe serve zoo.cfg\n")
 	return exitDown
+}
+
+// access returns the flags that provide the caller's TLS settings and credentials for another address.
+func (c *command) access() string {
+	flags := operate.Login(c.cmd)
+	if name := c.cmd.Flags().Lookup("context"); name.Changed {
+		flags = " --context " + name.Value.String() + flags
+	}
+	return flags
 }
 
 // probeResult is the result of probing a server's client port.
@@ -105,6 +115,10 @@ func probeClientPort(ctx context.Context, server string) probeResult {
 	}
 	if mode := srvr.Parse(text).Mode; mode != "" {
 		return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
+	}
+	if !strings.Contains(text, "not currently serving") {
+		return probeResult{running: true, text: server + " (client port): running, but it does not answer a plaintext srvr: it may require " +
+			"TLS, or this machine may be at its connection limit (maxClientCnxns)"}
 	}
 	return probeResult{running: true, text: server + " (client port): running but not serving; there may be no quorum"}
 }

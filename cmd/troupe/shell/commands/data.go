@@ -34,7 +34,7 @@ func (env *Env) data(ctx context.Context, a Arguments, i int) ([]byte, error) {
 	case isFile && name != "":
 		data, err := env.readData(ctx, name)
 		if errors.As(err, new(*fs.PathError)) {
-			err = fmt.Errorf("%w; to pass the text literally, write @%s", err, word)
+			err = fmt.Errorf("%w; to pass the text literally, write @%s; to select a context, put it before the command", err, word)
 		}
 		return data, err
 	}

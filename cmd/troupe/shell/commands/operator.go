@@ -86,6 +86,7 @@ func (env *Env) runOperator(ctx context.Context, cmd *cobra.Command, a Arguments
 		flags["json"] = "true"
 	}
 	// The commands that the output suggests repeat these flags.
+	shell.Login = attach.Login(ctx, shell.Context.Name)
 	switch {
 	case shell.Context.Name != "":
 		flags["context"] = shell.Context.Name
@@ -112,6 +113,8 @@ func (env *Env) runOperator(ctx context.Context, cmd *cobra.Command, a Arguments
 		return Status(code)
 	case operate.Hint(err) != "":
 		return &hinted{err, "authenticate with addauth, for example: addauth digest user:password"}
+	case err != nil && operate.Suggest(cmd, err.Error()) != err.Error():
+		return errors.New(operate.Suggest(cmd, err.Error()))
 	}
 	return err
 }
