@@ -14,9 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
-	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/feature"
-	"github.com/troupekeeper/troupe/server/loopback"
+	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -24,7 +23,6 @@ const (
 	applyCall      = "users.apply" // its argument is the zxid of a change, or 0 to test whether the member supports stored users
 	changeTimeout  = 20 * time.Second
 	memberTimeout  = 3 * time.Second
-	applyInterval  = 5 * time.Millisecond
 	maxChangeBytes = 4 << 10
 )
 
@@ -116,12 +114,8 @@ func (s *store) apply(ctx context.Context, r *members.Request, answer io.Writer)
 	if err := r.Read(&zxid); err != nil {
 		return err
 	}
-	for s.env.View().LastZxid() < messages.Zxid(zxid) {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(applyInterval):
-		}
+	if err := systemnode.Await(ctx, s.env, messages.Zxid(zxid)); err != nil {
+		return err
 	}
 	s.update()
 	s.saveCopy()
@@ -130,81 +124,19 @@ func (s *store) apply(ctx context.Context, r *members.Request, answer io.Writer)
 
 // write replaces the users by the result of edit, which it calls again after a concurrent change.
 func (s *store) write(ctx context.Context, address string, edit func(*users.Table) (*users.Table, error)) error {
-	c, err := s.env.Connect(loopback.WithVia(ctx, "users"), address, []messages.Identity{messages.UserStore()})
-	if err != nil {
-		return err
-	}
-	defer c.Close() //nolint:errcheck // the session owns no nodes
-	for {
-		err := s.writeOnce(ctx, c, edit)
-		if !errors.Is(err, messages.ErrBadVersion) && !errors.Is(err, messages.ErrNodeExists) {
-			return err
+	return table.Write(ctx, s.env, address, func(text []byte, exists bool) ([]byte, error) {
+		if !exists {
+			s.mu.Lock()
+			seed := s.seed
+			s.mu.Unlock()
+			return encode(edit(seed))
 		}
-	}
-}
-
-func (s *store) writeOnce(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
-	if err := c.Sync(ctx, messages.SystemPath); err != nil {
-		return err
-	}
-	acl, _, err := c.ACL(ctx, messages.UsersPath)
-	switch {
-	case errors.Is(err, messages.ErrNoNode):
-		return s.create(ctx, c, edit)
-	case err != nil:
-		return err
-	case !messages.IsUserStoreACL(acl):
-		return s.replaceForeign(ctx, c, edit)
-	}
-	text, stat, err := c.Get(ctx, messages.UsersTablePath)
-	if errors.Is(err, messages.ErrNoNode) { // a superuser has deleted it through an earlier release
-		return s.create(ctx, c, edit)
-	}
-	if err != nil {
-		return err
-	}
-	t, err := users.Parse(text)
-	if err != nil {
-		return refusal{err}
-	}
-	if text, err = encode(edit(t)); err == nil {
-		_, err = c.Set(ctx, messages.UsersTablePath, text, stat.Version)
-	}
-	return err
-}
-
-// create writes the first table. It fails with ErrNodeExists if another server has done so.
-func (s *store) create(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
-	s.mu.Lock()
-	seed := s.seed
-	s.mu.Unlock()
-	text, err := encode(edit(seed))
-	if err != nil {
-		return err
-	}
-	o := client.CreateOptions{ACL: []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}}
-	parent, table := client.CreateOp(messages.UsersPath, nil, o), client.CreateOp(messages.UsersTablePath, text, o)
-	if acl, _, err := c.ACL(ctx, messages.UsersPath); err == nil && messages.IsUserStoreACL(acl) {
-		_, err = c.Multi(ctx, table)
-		return err
-	}
-	_, err = c.Multi(ctx, parent, table)
-	return err
-}
-
-// replaceForeign deletes the nodes that a client has created at the reserved path, and then writes the first table.
-func (s *store) replaceForeign(ctx context.Context, c *client.Client, edit func(*users.Table) (*users.Table, error)) error {
-	s.log.Warn().Str("path", messages.UsersPath).Msg("deleting nodes that a client has created at the path reserved for stored users")
-	// This identity is a superuser, but unlike that of c, it cannot delete a table that another server creates concurrently.
-	super, err := s.env.Connect(loopback.WithVia(ctx, "users"), "127.0.0.1", []messages.Identity{{Scheme: messages.SchemeSuper}})
-	if err != nil {
-		return err
-	}
-	defer super.Close() //nolint:errcheck // the session owns no nodes
-	if _, err := super.DeleteTree(ctx, messages.UsersPath, client.DeleteTreeOptions{}); err != nil {
-		return err
-	}
-	return s.create(ctx, c, edit)
+		t, err := users.Parse(text)
+		if err != nil {
+			return nil, refusal{err}
+		}
+		return encode(edit(t))
+	})
 }
 
 func encode(t *users.Table, err error) ([]byte, error) {

@@ -24,6 +24,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/systemnode"
 )
 
 const (
@@ -31,6 +32,8 @@ const (
 	maxTableBytes = 512 << 10
 	pollInterval  = time.Second // bounds how late a member closes a removed user's connections if it has missed the call
 )
+
+var table = systemnode.Table{Name: "users", Path: messages.UsersTablePath}
 
 type store struct {
 	env       *command.Environment
@@ -125,7 +128,7 @@ func (s *store) update() {
 	before := s.mzxid
 	s.mzxid = 0
 	view.Tree.Read(func(t *tree.Tree) {
-		if n, ok := t.LookupString(messages.UsersTablePath); ok && messages.IsUserStoreACL(n.ACL()) {
+		if n, ok := table.Lookup(t); ok {
 			if s.mzxid = n.Mzxid(); s.mzxid != before || !bytes.Equal(n.Data(), s.text) { // a restore can keep a zxid
 				s.text, before = bytes.Clone(n.Data()), 0
 			}
