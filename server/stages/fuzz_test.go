@@ -15,7 +15,7 @@ func FuzzParseLimits(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		limits, _, _ := parseLimits(text)
 		for name, l := range limits {
-			if usable := l.rate >= 0 && l.rate <= 1e9 && l.burst > 0 && l.burst <= 1e9; !usable {
+			if usable := l.Rate >= 0 && l.Rate <= 1e9 && l.Burst > 0 && l.Burst <= 1e9; !usable {
 				t.Errorf("%q has the limit %+v", name, l)
 			}
 		}

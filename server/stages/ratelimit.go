@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
 )
 
 // RateLimit is the stage that limits the rate of each tenant's requests on a server. A tenant is the part of a path below a
@@ -57,12 +58,7 @@ func rateLimitFilter(s custom.Settings) (f custom.Filter) {
 // rateLook is how often the node with the limits is looked at.
 const rateLook = time.Second
 
-type limit struct{ rate, burst float64 }
-
-type bucket struct {
-	tokens float64
-	at     int64 // monotonic microseconds
-}
+type limit = tokenbucket.Limit
 
 type rateLimit struct {
 	env      *custom.Env
@@ -74,7 +70,7 @@ type rateLimit struct {
 	fallback limit
 	limits   map[string]limit
 	seen     messages.Zxid // of the node's data
-	buckets  map[string]*bucket
+	buckets  map[string]*tokenbucket.Bucket
 	kept     []waiting
 	armed    bool
 
@@ -92,19 +88,12 @@ func newRateLimit(env *custom.Env) (*rateLimit, error) {
 	s := env.Settings
 	r := &rateLimit{
 		env: env, by: s.Text("by"), prefix: s.Text("prefix"), wait: s.Duration("wait").Microseconds(), writes: s.Bool("writes"),
-		node: s.Text("node"), fallback: newLimit(float64(s.Whole("rate")), float64(s.Whole("burst"))),
-		limits: map[string]limit{}, buckets: map[string]*bucket{},
+		node: s.Text("node"), fallback: tokenbucket.NewLimit(float64(s.Whole("rate")), float64(s.Whole("burst"))),
+		limits: map[string]limit{}, buckets: map[string]*tokenbucket.Bucket{},
 		waited: env.Counter("waited"), throttled: env.Counter("throttled"),
 	}
 	r.look()
 	return r, nil
-}
-
-func newLimit(rate, burst float64) limit {
-	if burst == 0 {
-		burst = max(rate, 1)
-	}
-	return limit{rate, burst}
 }
 
 // Handle implements actors.Stage.
@@ -157,7 +146,7 @@ func (r *rateLimit) reason(tenant string) string {
 	if !ok {
 		l = r.fallback
 	}
-	rate := strconv.FormatFloat(l.rate, 'f', -1, 64)
+	rate := strconv.FormatFloat(l.Rate, 'f', -1, 64)
 	return "tenant " + strconv.Quote(tenant) + " has exceeded its limit of " + rate + " requests per second; retry later"
 }
 
@@ -170,20 +159,15 @@ func (r *rateLimit) spend(tenant string, now int64) bool {
 	if !ok {
 		l = r.fallback
 	}
-	if l.rate == 0 && !ok {
+	if l.Rate == 0 && !ok {
 		return true
 	}
 	b := r.buckets[tenant]
 	if b == nil {
-		b = &bucket{tokens: l.burst, at: now}
+		b = new(tokenbucket.Bucket)
 		r.buckets[tenant] = b
 	}
-	b.tokens = min(l.burst, b.tokens+l.rate*float64(now-b.at)/1e6)
-	if b.at = now; b.tokens < 1 {
-		return false
-	}
-	b.tokens--
-	return true
+	return b.Take(l, 1, now)
 }
 
 // tenant is whose request it is, "" if nobody's rate counts it.
@@ -220,7 +204,7 @@ func (r *rateLimit) look() []custom.Item {
 	r.readNode()
 	now := r.env.Clock.MonoUs()
 	for tenant, b := range r.buckets { // each by itself: the order makes no difference
-		if now-b.at > int64(time.Minute/time.Microsecond) {
+		if now-b.LastUsed() > int64(time.Minute/time.Microsecond) {
 			delete(r.buckets, tenant)
 		}
 	}
@@ -249,7 +233,7 @@ func (r *rateLimit) readNode() {
 		return
 	}
 	r.limits = limits
-	r.fallback = newLimit(float64(r.env.Settings.Whole("rate")), float64(r.env.Settings.Whole("burst")))
+	r.fallback = tokenbucket.NewLimit(float64(r.env.Settings.Whole("rate")), float64(r.env.Settings.Whole("burst")))
 	if fallback != nil {
 		r.fallback = *fallback
 	}
@@ -274,7 +258,7 @@ func parseLimits(text string) (limits map[string]limit, fallback *limit, err err
 		if !ok || wrong != nil || !(rate >= 0 && rate <= 1e9) || !(burst >= 0 && burst <= 1e9) {
 			return nil, nil, fmt.Errorf("invalid line %d %q: expected name=rate or name=rate,burst, with numbers from 0 to 1e9", n+1, line)
 		}
-		l := newLimit(rate, burst)
+		l := tokenbucket.NewLimit(rate, burst)
 		if name = strings.TrimSpace(name); name == "*" {
 			fallback = &l
 			continue
