@@ -51,6 +51,7 @@ type connActor struct {
 	writing   bool        // it waits, for others' turn or for the client …
 	rest      []byte      // … to whom the transport writes this
 	taken     bool        // the client has taken something since closeLate was scheduled
+	limits    limitLink
 	budgets   *budgets
 	large     int64 // this connection's share of the budget for requests …
 	limited   int64 // … of the limit for large ones …
@@ -96,14 +97,14 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.read(ctx, m.bytes)
 	case *messages.Output:
 		a.output(m)
-	case *messages.SessionReady:
-		a.sessionReady(ctx, m)
-	case *messages.SessionRefused:
-		a.core.SessionRefused()
+	case *messages.SessionReady, *messages.SessionRefused:
+		a.endHandshake(ctx)
 	case *messages.CloseConn:
 		a.closeOnRequest(m)
 	case stage.Relink, Suspend, *suspension:
 		a.changeLeader(ctx)
+	case delayEnded, keepAliveDue:
+		a.receiveDelay(ctx)
 	case handshakeLate:
 		a.handshakeLate(ctx)
 	case evictSessionless:
@@ -193,6 +194,7 @@ func (a *connActor) start(ctx actor.Context) {
 	self, root := ctx.Self(), a.rt.System.Root
 	a.rt.Conns.Add(engine.ConnEntry{ID: a.id, PID: self, Stats: a.stats})
 	a.awaitSession(ctx)
+	a.startLimits(self)
 	a.transport = a.rt.OnConnLoop(uint64(a.id), a.transport)
 	a.transport.Start(func(chunk []byte, err error) {
 		if len(chunk) > 0 {
@@ -222,7 +224,12 @@ func (a *connActor) limitReattach(ctx actor.Context, timeoutMs int32) {
 	}
 }
 
-func (a *connActor) sessionReady(ctx actor.Context, m *messages.SessionReady) {
+func (a *connActor) endHandshake(ctx actor.Context) {
+	m, ready := ctx.Message().(*messages.SessionReady)
+	if !ready {
+		a.core.SessionRefused()
+		return
+	}
 	a.handshake.Stop()
 	a.stats.Session.Store(int64(m.Session))
 	a.stats.Timeout.Store(m.Timeout)
@@ -272,23 +279,17 @@ func (a *connActor) drained(ctx actor.Context) {
 	if a.stopping {
 		return
 	}
-	if a.suspended == nil && a.core.batch != nil {
-		batch := a.core.TakeRequests()
-		n := int64(len(batch.Items))
-		a.counted += n
-		a.rt.CountOutstanding(n)
-		a.rt.Metrics.PacketsReceived.Add(n)
-		a.stats.Received.Add(n)
-		a.stats.Outstanding.Store(a.counted)
-		if !a.answerReads(batch) {
-			ctx.Send(a.links.Entry(), batch)
-		}
-	}
 	if len(a.core.identities) != a.known { // a connection only gains identities
 		ids := a.core.identities // declared here, as each one that is stored takes memory of its own
 		a.known = len(ids)
 		a.stats.Identities.Store(&ids)
 		a.watchUser(ctx)
+		a.send(ctx, a.core.identitiesChanged(a.rt.Clock.MonoUs()))
+	}
+	a.forward(ctx)
+	if a.core.delays.abandoned {
+		a.core.failAbandoned(a.rt.Clock.MonoUs())
+		a.forward(ctx)
 	}
 	a.write(ctx)
 	if a.stopping { // the connection has left the budgets
@@ -297,6 +298,23 @@ func (a *connActor) drained(ctx actor.Context) {
 	a.flow(ctx)
 	if _, _, closing := a.core.Closing(); closing {
 		a.leave(ctx)
+	}
+}
+
+// forward answers the requests that have been read, or sends them to the pipeline.
+func (a *connActor) forward(ctx actor.Context) {
+	if a.suspended != nil || a.core.batch == nil {
+		return
+	}
+	batch := a.core.TakeRequests()
+	n := int64(len(batch.Items))
+	a.counted += n
+	a.rt.CountOutstanding(n)
+	a.rt.Metrics.PacketsReceived.Add(n)
+	a.stats.Received.Add(n)
+	a.stats.Outstanding.Store(a.counted)
+	if !a.answerReads(batch) {
+		ctx.Send(a.links.Entry(), batch)
 	}
 }
 
@@ -344,6 +362,7 @@ func (a *connActor) finish(ctx actor.Context) {
 	a.stranger.leave()
 	a.rt.Conns.Remove(a.id)
 	a.leaveBudgets()
+	a.endDelays()
 	a.out = Unwritten{} // the socket lingers, and this actor with it
 	a.core.dropOutput()
 	a.core.dropInput()

@@ -17,7 +17,7 @@ func (a *connActor) flow(ctx actor.Context) {
 	if a.stuck() {
 		pending = a.out.Bytes + a.core.waiting()
 	}
-	pause := a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
+	pause := a.accountDelays(ctx) || a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
 		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full() ||
 		a.suspendedInputFull()
 	if a.core.backlogged() {
@@ -58,6 +58,9 @@ type budgets struct {
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
 	// closed. At least one connection with pending output is always left open.
 	output ledger
+	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
+	delayed atomic.Int64
+	limiter atomic.Pointer[Limiter]
 }
 
 // outputTooLarge orders a connection to close immediately and discard its remaining output.

@@ -22,7 +22,9 @@ func (c *Conn) InputEnded() {
 // the handshake, or to the last thing that the server reads from a connection, after which the answer closes it.
 func (c *Conn) closeIfAnswered() {
 	awaited := c.waits() || c.phase == phaseClosed || c.batch != nil || c.outstanding > 0 || c.backlogged()
-	if c.inputEnded && !awaited {
+	if c.inputEnded && c.delays.queue.Len() > 0 {
+		c.delays.abandoned = true // a block would keep the connection open indefinitely
+	} else if c.inputEnded && !awaited {
 		c.close("the client closed the connection", true)
 	}
 }

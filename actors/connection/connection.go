@@ -37,6 +37,7 @@ type Conn struct {
 	admitSession func(reattached bool) bool
 	// admitLarge tells whether there is room for a large request, of which only the length has come or all.
 	admitLarge func(size int, whole bool) bool
+	limits     limitSource // nil if no limit can apply
 	id         messages.ConnID
 	peer       auth.Peer
 
@@ -63,6 +64,7 @@ type Conn struct {
 	lastBatch      int                // size of the last batch, for the capacity of the next one
 	outstanding    int64              // requests without an answer
 	input          input
+	delays         delays
 	out            []byte           // the newest output
 	pieces         []messages.Piece // of out, see messages.Output
 	full           []Unwritten      // what comes before it
@@ -200,7 +202,7 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 	}
 	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
 	c.phase, c.allowsReadOnly = phaseWaiting, r.ReadOnly
-	return messages.Outbox{}.To(messages.SlotRequest, &messages.Connect{
+	return c.openSession(&messages.Connect{
 		Conn:     c.id,
 		Session:  r.Session,
 		Password: r.Password,
@@ -250,11 +252,8 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	}
 	d := jute.NewDecoder(frame)
 	h := jute.DecodeRequestHeader(&d)
-	switch h.Op {
-	case messages.OpAuth:
-		return c.authenticate(h.Xid, &d)
-	case messages.OpSASL:
-		return c.sasl(h.Xid, &d)
+	if h.Op == messages.OpAuth || h.Op == messages.OpSASL {
+		return c.credentials(h, &d)
 	}
 	if !c.allowed() {
 		c.reply(h.Xid, messages.ErrSessionClosedNeedsAuth)
@@ -265,29 +264,42 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	if !known && h.Op < 0 {
 		h.Op = messages.OpError // the server's own operations, such as createSession, are not for clients
 	}
-	large := c.isLarge(len(frame))
-	if large && !c.admitLarge(len(frame), true) {
+	if c.isLarge(len(frame)) && !c.admitLarge(len(frame), true) {
 		c.closeLarge(len(frame))
 		return nil
 	}
-	c.input.request(len(frame), large)
 	c.noteKeeper(h.Op, d.Rest())
-	c.enqueue(h, d.Rest(), nowUs)
+	c.submit(h, d.Rest(), len(frame), nowUs)
 	if h.Op == messages.OpCloseSession || (h.Op == messages.OpCheck && !c.opts.ReadOnly) || !known {
 		c.phase = phaseClosed // final answers, then the connection ends; what follows is not read
 	}
 	return nil
 }
 
+// credentials handles an auth or SASL packet.
+func (c *Conn) credentials(h jute.RequestHeader, d *jute.Decoder) (out messages.Outbox) {
+	if h.Op == messages.OpAuth {
+		out = c.authenticate(h.Xid, d)
+	} else {
+		out = c.sasl(h.Xid, d)
+	}
+	c.authenticated()
+	return out
+}
+
+func (c *Conn) newRequest(h jute.RequestHeader, body []byte, nowUs int64) messages.Request {
+	return messages.Request{
+		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: body,
+		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
+	}
+}
+
 // enqueue adds a request to the next batch.
-func (c *Conn) enqueue(h jute.RequestHeader, body []byte, nowUs int64) {
+func (c *Conn) enqueue(r messages.Request) {
 	if c.batch == nil {
 		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
 	}
-	c.batch.Items = append(c.batch.Items, messages.Request{
-		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: body,
-		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
-	})
+	c.batch.Items = append(c.batch.Items, r)
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {

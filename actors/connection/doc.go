@@ -12,6 +12,7 @@
 //   - No actor blocks on a socket. The server stops reading from a client that does not read its replies. All pending output shares one
 //     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed.
 //   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
+//   - Requests that a Limiter delays wait here, in order, and keep their session alive (delay.go).
 //   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).
 //   - While the server has lost its leader, no request is forwarded or answered, except for authentication (actor_suspend.go).
 //   - A connection removes itself from the connection table before it reports that it has closed.

@@ -95,9 +95,8 @@ func (c *Conn) discard(out *messages.Outbox, nowUs int64) bool {
 		c.closeOversized(o)
 	case o.left == 0:
 		c.intake.discarding = nil
-		c.input.request(0, false)
 		rejected := stage.Rejected(&messages.Request{Op: h.Op}, messages.ErrBadArguments)
-		c.enqueue(jute.RequestHeader{Xid: h.Xid, Op: rejected.Op}, rejected.Body, nowUs)
+		c.submit(jute.RequestHeader{Xid: h.Xid, Op: rejected.Op}, rejected.Body, 0, nowUs)
 		c.feedStalled()
 	}
 	return true

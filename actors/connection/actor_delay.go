@@ -1,0 +1,105 @@
+package connection
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Limiter decides when a client's request may enter the pipeline. It is called concurrently, and must not block.
+//
+// It returns nil if the request may proceed now. Otherwise it calls wake once, unless the Delay is canceled first. If the argument of wake
+// is true, the request may then proceed; if it is false, the request must be presented again. A new session is presented as
+// messages.OpCreateSession. Pings, closeSession, reattachments and the requests of in-process connections are not presented.
+type Limiter func(ids []messages.Identity, op messages.OpCode, body []byte, wake func(granted bool)) *Delay
+
+// Delay is the wait of one request for a Limiter.
+type Delay struct {
+	// Blocked means that the wait lasts until the limits change.
+	Blocked bool
+	// Cancel ends the wait. It returns false if it is too late to prevent the call of wake.
+	Cancel func() bool
+}
+
+// SetLimiter makes all current and future connections of a server present their requests to l. nil removes the limiter.
+func SetLimiter(rt *engine.Runtime, l Limiter) {
+	if l == nil {
+		budgetsOf(rt).limiter.Store(nil)
+	} else {
+		budgetsOf(rt).limiter.Store(&l)
+	}
+}
+
+type (
+	delayEnded   struct{ granted bool }
+	keepAliveDue struct{}
+)
+
+// limitLink is the limitSource of a connection's actor, and the actor's state for waiting requests.
+type limitLink struct {
+	limiter *atomic.Pointer[Limiter]
+	wake    func(granted bool)
+	timer   engine.Timer // sends keepAliveDue; nil if it is not set
+	bytes   int64        // this connection's share of budgets.delayed
+}
+
+func (l *limitLink) limiting() bool { return l.limiter.Load() != nil }
+
+func (l *limitLink) admit(ids []messages.Identity, op messages.OpCode, body []byte) *Delay {
+	if limiter := l.limiter.Load(); limiter != nil {
+		return (*limiter)(ids, op, body, l.wake)
+	}
+	return nil
+}
+
+// startLimits subjects the connection to the server's limiter, unless the server itself has opened it.
+func (a *connActor) startLimits(self *actor.PID) {
+	if _, own := a.transport.(trustedTransport); !own {
+		root := a.rt.System.Root
+		a.limits = limitLink{limiter: &a.budgets.limiter, wake: func(granted bool) { root.Send(self, delayEnded{granted}) }}
+		a.core.limits = &a.limits
+	}
+}
+
+func (a *connActor) receiveDelay(ctx actor.Context) {
+	now := a.rt.Clock.MonoUs()
+	switch m := ctx.Message().(type) {
+	case delayEnded:
+		a.send(ctx, a.core.resume(m.granted, now))
+	case keepAliveDue:
+		if a.limits.timer = nil; a.suspended == nil {
+			a.send(ctx, a.core.keepAlive(a.rt.Clock.WallMs()-max(a.stats.LastReply.Load(), a.stats.Established), now))
+		}
+	}
+}
+
+// accountDelays updates the connection's share of the memory for waiting requests, and schedules keepAlive. It reports whether the
+// connection must stop reading.
+func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
+	l, d := &a.limits, &a.core.delays
+	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 {
+		return false
+	}
+	total := a.budgets.delayed.Add(int64(d.bytes) - l.bytes)
+	l.bytes = int64(d.bytes)
+	if l.timer == nil {
+		self, root := ctx.Self(), a.rt.System.Root
+		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
+		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
+	}
+	return a.core.delaysFull(total)
+}
+
+// endDelays discards the waiting requests of a connection that has ended.
+func (a *connActor) endDelays() {
+	if a.limits.timer != nil {
+		a.limits.timer.Stop()
+	}
+	a.core.cancelDelay()
+	a.core.delays = delays{}
+	a.budgets.delayed.Add(-a.limits.bytes)
+}

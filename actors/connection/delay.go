@@ -1,0 +1,243 @@
+package connection
+
+import (
+	"bytes"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// A Limiter delays requests here, before they count as outstanding, so a limited client uses none of the budgets that other clients share.
+//
+//   - Requests wait in order. Pings, authentication and the probes of server/client's leases overtake them.
+//   - The connection continues to read, in order to see those, until the waiting requests reach maxDelayed bytes.
+//   - Beyond that the client's pings are stuck in the socket, so the connection pings in its place; see keepAlive.
+//   - Waiting requests are never executed after the client has given them up by closing its connection or its session.
+
+const (
+	// maxDelayed is the memory, in bytes, that one connection's waiting requests may use before it stops reading. While those of all
+	// connections exceed delayedBudget, minDelayed applies instead.
+	maxDelayed, minDelayed, delayedBudget = 1 << 20, 16 << 10, 32 << 20
+	// delayedOverhead is the memory that a waiting request uses in addition to its body.
+	delayedOverhead = 160
+	// keepAlivesPerTimeout is how often keepAlive runs in each session timeout. It exceeds the ping rate of every known client.
+	keepAlivesPerTimeout = 8
+	// probesPerKeepAlive is how many probes may overtake between two calls of keepAlive. A lease needs at most three.
+	probesPerKeepAlive = 4
+	// closeAfterKeepAlives is how many calls of keepAlive a closeSession waits for the requests before it.
+	closeAfterKeepAlives = 3
+	// lastProbeXid is the highest xid that server/client gives to the probes of a lease.
+	lastProbeXid = -1 << 16
+	// errAbandoned is the error of a waiting request that is never executed. Every client knows it as ConnectionLoss.
+	errAbandoned messages.ErrCode = -4
+)
+
+// limitSource connects a Conn to its server's Limiter.
+type limitSource interface {
+	// limiting reports whether the server has limits. It is the only cost of limits while there are none.
+	limiting() bool
+	// admit is Limiter.Admit. It returns nil if there are no limits.
+	admit(ids []messages.Identity, op messages.OpCode, body []byte) *Delay
+}
+
+// delayedRequest is a request that waits for a limit, or behind one that does.
+type delayedRequest struct {
+	messages.Request
+	size int // of the frame
+}
+
+// delays is the state of a connection's waiting requests. It stays zero for a client that no limit has delayed.
+type delays struct {
+	queue     engine.FIFO[delayedRequest]
+	bytes     int
+	handshake *messages.Connect // waits instead of the queue; nil if there is none
+	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
+	stalled   bool              // reading has stopped at some time since the last keepAlive
+	probes    int               // have overtaken since the last keepAlive
+	closing   bool              // the last request is a closeSession …
+	closeAge  int               // … which has waited for so many calls of keepAlive
+	abandoned bool              // the waiting requests are to fail as soon as all earlier ones are answered
+}
+
+// submit forwards a request, or makes it wait. size is that of its frame.
+func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) {
+	d := &c.delays
+	if d.queue.Len() > 0 && !c.overtakes(h) || d.queue.Len() == 0 && c.limiting() && c.mustWait(h, body) {
+		c.delay(h, body, size)
+		return
+	}
+	c.input.request(size, c.isLarge(size))
+	c.enqueue(c.newRequest(h, body, nowUs))
+}
+
+func (c *Conn) limiting() bool { return c.limits != nil && c.limits.limiting() }
+
+// mustWait presents a request that has no waiting predecessor to the limiter.
+func (c *Conn) mustWait(h jute.RequestHeader, body []byte) bool {
+	if h.Op == messages.OpCloseSession || c.overtakes(h) {
+		return false
+	}
+	c.delays.head = c.limits.admit(c.identities, h.Op, body)
+	return c.delays.head != nil
+}
+
+// overtakes reports whether a request maintains the session and needs no place in the order of requests. A client whose probes waited
+// would give up its locks. Any client can claim that a sync is a probe, so their number is limited.
+func (c *Conn) overtakes(h jute.RequestHeader) bool {
+	if h.Op != messages.OpSync || h.Xid > lastProbeXid || !c.reasons {
+		return h.Op == messages.OpPing
+	}
+	c.delays.probes++
+	return c.delays.probes <= probesPerKeepAlive
+}
+
+// delay appends a request to the queue. It copies the body, which would otherwise retain everything that was read with it.
+func (c *Conn) delay(h jute.RequestHeader, body []byte, size int) {
+	d := &c.delays
+	d.queue.Add(delayedRequest{c.newRequest(h, bytes.Clone(body), 0), size})
+	d.bytes += len(body) + delayedOverhead
+	d.closing = h.Op == messages.OpCloseSession
+	c.abandonIfBlocked()
+}
+
+// abandonIfBlocked lets a session close without waiting for a block to end.
+func (c *Conn) abandonIfBlocked() {
+	if d := &c.delays; d.closing && d.head != nil && d.head.Blocked {
+		d.abandoned = true
+	}
+}
+
+// authenticated is called after each auth or SASL packet. The packet has been answered, because it may prove that the client is exempt.
+// It still counts as a request, so a flood of them fills the queue.
+func (c *Conn) authenticated() {
+	d, h := &c.delays, jute.RequestHeader{Op: messages.OpAuth}
+	if c.phase != phaseClosed && (d.queue.Len() > 0 || c.limiting() && c.mustWait(h, nil)) {
+		c.delay(h, nil, 0)
+	}
+}
+
+// identitiesChanged presents the first waiting request to the limiter again, because other limits may now apply.
+func (c *Conn) identitiesChanged(nowUs int64) messages.Outbox {
+	if d := &c.delays; d.head == nil || !d.head.Cancel() {
+		return nil
+	}
+	return c.resume(false, nowUs)
+}
+
+// openSession returns the message that opens or reattaches a session, or nothing if it has to wait. A reattachment never waits, because
+// the session could expire meanwhile.
+func (c *Conn) openSession(m *messages.Connect) messages.Outbox {
+	d := &c.delays
+	if m.Session == 0 && c.limiting() {
+		if d.head = c.limits.admit(c.identities, messages.OpCreateSession, nil); d.head != nil {
+			d.handshake = m
+			return nil
+		}
+	}
+	return messages.Outbox{}.To(messages.SlotRequest, m)
+}
+
+// resume ends the current wait, and forwards requests until another one has to wait. If granted is false, the limits have changed and the
+// first request is presented again.
+func (c *Conn) resume(granted bool, nowUs int64) messages.Outbox {
+	d := &c.delays
+	d.head = nil
+	if c.closeReason != "" || d.abandoned {
+		return nil
+	}
+	if m := d.handshake; m != nil {
+		if d.handshake, m.Received = nil, nowUs; granted {
+			return messages.Outbox{}.To(messages.SlotRequest, m)
+		}
+		return c.openSession(m)
+	}
+	for ; d.queue.Len() > 0; granted = false {
+		if r := d.queue.First(); !granted && r.Op != messages.OpCloseSession {
+			if d.head = c.limits.admit(c.identities, r.Op, r.Body); d.head != nil {
+				c.abandonIfBlocked()
+				return nil
+			}
+		}
+		c.forwardFirst(nowUs)
+	}
+	return nil
+}
+
+// forwardFirst moves the first waiting request to the next batch. Its latency starts now, or the stages would reject it as stale.
+func (c *Conn) forwardFirst(nowUs int64) {
+	if r := c.takeFirst(); r.Op != messages.OpAuth {
+		r.Received = nowUs
+		c.input.request(r.size, c.isLarge(r.size))
+		c.enqueue(r.Request)
+	}
+}
+
+func (c *Conn) takeFirst() delayedRequest {
+	d := &c.delays
+	r := *d.queue.First()
+	d.bytes -= len(r.Body) + delayedOverhead
+	if d.queue.Drop(1); d.queue.Len() == 0 {
+		d.queue = engine.FIFO[delayedRequest]{}
+	}
+	return r
+}
+
+// failAbandoned answers abandoned requests with an error, once that keeps the replies in order, and forwards the closeSession after them.
+func (c *Conn) failAbandoned(nowUs int64) {
+	d := &c.delays
+	if c.batch != nil || c.outstanding > 0 || c.closeReason != "" {
+		return
+	}
+	c.cancelDelay()
+	for d.abandoned = false; d.queue.Len() > 0; {
+		if d.queue.First().Op == messages.OpCloseSession {
+			c.forwardFirst(nowUs)
+			return
+		}
+		if r := c.takeFirst(); r.Op != messages.OpAuth {
+			c.reply(r.Xid, errAbandoned)
+		}
+	}
+	c.close("the client closed the connection", true)
+}
+
+func (c *Conn) cancelDelay() {
+	if d := &c.delays; d.head != nil {
+		d.head.Cancel()
+		d.head = nil
+	}
+}
+
+// delaysFull reports whether the waiting requests use enough memory to stop reading. total is the memory of all connections' requests.
+func (c *Conn) delaysFull(total int64) bool {
+	d := &c.delays
+	full := d.bytes >= maxDelayed || d.bytes >= minDelayed && total > delayedBudget
+	d.stalled = d.stalled || full
+	return full
+}
+
+// keepAlive keeps the session and the connection of a client alive while its requests wait. silentMs is the time since the last reply.
+//
+// A client that is sending requests does not ping, but disconnects after two thirds of the timeout without a reply. It therefore gets
+// the reply to a ping that it has not sent, which clients accept at any time. An idle client pings after a third of the timeout, and needs
+// none. If the connection is not reading, it also touches the session, and answers each ping that server/client may have sent.
+func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
+	d := &c.delays
+	stalled := d.stalled || c.phase == phaseClosed
+	d.stalled, d.probes = false, 0
+	if d.queue.Len() == 0 || c.closeReason != "" {
+		return nil
+	}
+	if d.closing {
+		d.closeAge++
+		d.abandoned = d.abandoned || d.closeAge >= closeAfterKeepAlives
+	}
+	if !d.abandoned && (silentMs >= int64(c.timeout)*2/5 || stalled && c.reasons) {
+		c.submit(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
+	}
+	if stalled {
+		return c.touch(nowUs)
+	}
+	return nil
+}

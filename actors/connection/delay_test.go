@@ -1,0 +1,178 @@
+package connection
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// fakeLimits admits as many requests as it has tokens.
+type fakeLimits struct {
+	tokens   int
+	blocked  bool
+	canceled int
+}
+
+func (*fakeLimits) limiting() bool { return true }
+
+func (f *fakeLimits) admit([]messages.Identity, messages.OpCode, []byte) *Delay {
+	if f.tokens > 0 {
+		f.tokens--
+		return nil
+	}
+	return &Delay{Blocked: f.blocked, Cancel: func() bool { f.canceled++; return true }}
+}
+
+func limitedConn(t *testing.T, limits *fakeLimits, xids ...int32) *Conn {
+	t.Helper()
+	c := serving(t)
+	c.limits = limits
+	for _, xid := range xids {
+		c.Bytes(requestFrame(xid, messages.OpGetData), 3000)
+	}
+	return c
+}
+
+func wantForwarded(t *testing.T, c *Conn, want ...int32) {
+	t.Helper()
+	var got []int32
+	for _, r := range taken(c) {
+		got = append(got, r.Xid)
+	}
+	if !slices.Equal(got, want) {
+		t.Fatalf("forwarded the xids %v, want %v", got, want)
+	}
+}
+
+func errorFrame(xid int32, code messages.ErrCode) []byte {
+	return frame(jute.AppendReplyHeader(nil, jute.ReplyHeader{Xid: xid, Err: code}))
+}
+
+func TestDelayedRequestsKeepTheirOrder(t *testing.T) {
+	limits := &fakeLimits{tokens: 1}
+	c := limitedConn(t, limits, 1, 2, 3, 4)
+	limits.tokens = 1 // a later request must not take it
+	c.Bytes(slices.Concat(requestFrame(5, messages.OpExists), requestFrame(messages.XidPing, messages.OpPing)), 3000)
+	wantForwarded(t, c, 1, messages.XidPing)
+	c.resume(true, 9000)
+	if got := c.batch.Items[0].Received; got != 9000 {
+		t.Errorf("the latency of a delayed request starts at %d", got)
+	}
+	wantForwarded(t, c, 2, 3)
+	c.resume(false, 9000)
+	wantForwarded(t, c)
+	limits.tokens = 2
+	c.resume(false, 9000)
+	wantForwarded(t, c, 4, 5)
+	if c.delays.bytes != 0 {
+		t.Errorf("%d bytes are still counted", c.delays.bytes)
+	}
+}
+
+func TestOnlyAFewProbesOvertake(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{}, 1)
+	c.reasons = true
+	c.Bytes(requestFrame(2, messages.OpSync), 3000)
+	wantForwarded(t, c)
+	for range 2 {
+		c.Bytes(bytes.Repeat(requestFrame(lastProbeXid, messages.OpSync), 100), 3000)
+		wantForwarded(t, c, slices.Repeat([]int32{lastProbeXid}, probesPerKeepAlive)...)
+		c.keepAlive(0, 3000)
+	}
+}
+
+func TestKeepAliveOfALimitedClient(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{}, 1)
+	if out := c.keepAlive(3400, 10e6); out != nil || c.delaysFull(2*delayedBudget) {
+		t.Errorf("a client whose pings are read must keep its session alive itself: %v", out)
+	}
+	wantForwarded(t, c)
+	c.keepAlive(4000, 11e6)
+	wantForwarded(t, c, messages.XidPing)
+
+	c.Bytes(setData(2, minDelayed), 11e6)
+	if c.delaysFull(delayedBudget) || !c.delaysFull(delayedBudget+1) {
+		t.Error("the shared budget does not decide whether the connection reads")
+	}
+	c.Bytes(bytes.Repeat(requestFrame(3, messages.OpGetData), maxDelayed/delayedOverhead), 11e6)
+	if !c.delaysFull(0) {
+		t.Error("the connection continues to read")
+	}
+	if out := c.keepAlive(0, 20e6); len(out) != 1 || out[0].Slot != messages.SlotSessions {
+		t.Errorf("a connection that does not read must touch its session: %v", out)
+	}
+}
+
+func TestCloseBehindDelayedRequests(t *testing.T) {
+	closeSession := requestFrame(9, messages.OpCloseSession)
+	t.Run("it waits for a short queue", func(t *testing.T) {
+		c := limitedConn(t, &fakeLimits{}, 1)
+		c.Bytes(closeSession, 3000)
+		c.keepAlive(0, 3000)
+		c.resume(true, 3000)
+		wantForwarded(t, c, 1, 9)
+	})
+	for name, end := range map[string]func(*Conn){
+		"blocked":      func(c *Conn) { c.limits.(*fakeLimits).blocked = true; c.resume(false, 3000) },
+		"disconnected": (*Conn).InputEnded,
+		"too slow": func(c *Conn) {
+			for range closeAfterKeepAlives {
+				c.keepAlive(0, 3000)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			limits := &fakeLimits{tokens: 1}
+			c := limitedConn(t, limits, 1, 2, 3)
+			c.Bytes(closeSession, 3000)
+			wantForwarded(t, c, 1)
+			if end(c); !c.delays.abandoned {
+				t.Fatal("the close still waits")
+			}
+			c.failAbandoned(3000) // too early: the first request has no reply yet
+			c.Output(&messages.Output{Frames: errorFrame(1, messages.ErrOK), Replies: 1})
+			c.failAbandoned(3000)
+			wantForwarded(t, c, 9)
+			want := slices.Concat(errorFrame(1, messages.ErrOK), errorFrame(2, errAbandoned), errorFrame(3, errAbandoned))
+			if got := written(c); !bytes.Equal(got, want) || limits.canceled != 1 {
+				t.Errorf("wrote %x, want %x; canceled %d waits", got, want, limits.canceled)
+			}
+		})
+	}
+}
+
+func TestDelayedRequestsEndWithTheirConnection(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{blocked: true}, 1)
+	c.InputEnded()
+	c.resume(true, 3000)
+	c.failAbandoned(3000)
+	wantForwarded(t, c)
+	wantClosed(t, c, "the client closed")
+}
+
+func TestOnlyNewSessionsWait(t *testing.T) {
+	for session, waits := range map[messages.SessionID]bool{0: true, 9: false} {
+		c := testConn(t)
+		c.limits = &fakeLimits{}
+		out := c.Bytes(connectFrame(0, 10000, session, false), 0)
+		if waits != (len(out) == 0) || waits && len(c.resume(true, 5)) != 1 {
+			t.Errorf("the handshake for session %v gave %v", session, out)
+		}
+	}
+}
+
+func TestCredentialsAreAnsweredAndCounted(t *testing.T) {
+	limits := &fakeLimits{}
+	c := limitedConn(t, limits)
+	packet := jute.AppendString(jute.AppendString(jute.AppendInt(nil, 0), "digest"), "ann:secret")
+	c.Bytes(slices.Concat(requestFrame(messages.XidAuth, messages.OpAuth, packet...), requestFrame(1, messages.OpGetData)), 3000)
+	if got := written(c); !bytes.Equal(got, errorFrame(messages.XidAuth, messages.ErrOK)) || c.delays.queue.Len() != 2 {
+		t.Errorf("wrote %x, and %d requests wait", got, c.delays.queue.Len())
+	}
+	limits.tokens = 2
+	c.identitiesChanged(3000)
+	wantForwarded(t, c, 1)
+}
