@@ -9,12 +9,18 @@ const (
 	UsersTablePath = UsersPath + "/table"
 )
 
-// UserStore returns the identity with which a server writes the stored users. An ACL that consists of this identity excludes everyone
-// else, including superusers. No client can authenticate as it or put it into an ACL, on any release of Troupe or ZooKeeper, so that ACL
-// also proves that a server has created the node.
+// The nodes that hold the limits on clients, which are protected like the stored users. They exist once a limit has been added.
+const (
+	LimitsPath      = SystemPath + "/client-limits"
+	LimitsTablePath = LimitsPath + "/table"
+)
+
+// UserStore returns the identity with which a server writes the stored users and limits. An ACL that consists of this identity excludes
+// everyone else, including superusers. No client can authenticate as it or put it into an ACL, on any release of Troupe or ZooKeeper, so
+// that ACL also proves that a server has created the node.
 func UserStore() Identity { return Identity{Scheme: SchemeSuper, ID: "stored-users"} }
 
-// IsUserStoreACL reports whether acl is the ACL of the nodes that hold the stored users.
+// IsUserStoreACL reports whether acl is the ACL of the nodes that hold the stored users and limits.
 func IsUserStoreACL(acl []ACL) bool { return len(acl) == 1 && acl[0].ID == UserStore() }
 
 // IsUserStore reports whether ids include UserStore.

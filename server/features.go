@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/internal/backups"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/userstore"
 )
@@ -27,6 +28,7 @@ func (s *Server) features() []starter {
 		backups.StartSchedule,
 		s.startClients,
 		userstore.Start,
+		limits.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

@@ -18,6 +18,7 @@ var mustDiffer = []exempt{
 	{pathNames(messages.ConfigPath), Everything, true}, // lists the service's own members; absent in 3.4
 	{pathNames(messages.ConsumersPath), Everything, true},
 	{pathNames(messages.UsersPath), Everything, true},
+	{pathNames(messages.LimitsPath), Everything, true},
 	{pathNames(messages.SystemPath), Cversion | Pzxid, false}, // these reflect the creation of the nodes above
 	{append(pathNames(messages.QuotaPath), "**", messages.QuotaStatNode), Data, false},
 }

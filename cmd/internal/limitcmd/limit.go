@@ -1,0 +1,238 @@
+package limitcmd
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+)
+
+// setting, change and report are the JSON documents of server/internal/limits, which validates them.
+type setting struct {
+	Address string  `json:"address,omitempty"`
+	User    string  `json:"user,omitempty"`
+	Path    string  `json:"path,omitempty"`
+	Rate    float64 `json:"rate,omitempty"`
+	Block   bool    `json:"block,omitempty"`
+}
+
+type change struct {
+	setting
+	Action string `json:"action"`
+	ForMs  int64  `json:"for_ms,omitempty"`
+	All    bool   `json:"all,omitempty"`
+}
+
+type report struct {
+	Limits []struct {
+		setting
+		UntilMs    int64 `json:"until_ms,omitempty"`
+		LeftMs     int64 `json:"left_ms,omitempty"`
+		PathHidden bool  `json:"path_hidden,omitempty"`
+		Delayed    int64 `json:"delayed"`
+		Waiting    int   `json:"waiting"`
+	} `json:"limits"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// New returns the limit command.
+func New() *cobra.Command {
+	c := &cobra.Command{
+		Use: "limit", Short: "Slow down or block clients, without a restart",
+		Long: "Manages the limits that the ensemble stores. A limit delays the requests of the clients that it selects, on all members.\n" +
+			"Their sessions stay alive, and admins are exempt. Changes require the operator role. See `troupe help client-limits`.",
+		Example: "  troupe limit add --address 10.0.0.5 --rate 100 --for 1h\n  troupe limit list\n  troupe limit remove --address 10.0.0.5",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usage(fmt.Sprintf("unknown command %q: use add, list or remove", args[0]))
+			}
+			return cmd.Help()
+		},
+	}
+	c.AddCommand(newAdd(), newList(), newRemove())
+	return c
+}
+
+func usage(text string) error { return operate.UsageError{Err: errors.New(text)} }
+
+// once is a flag that must be neither empty nor repeated. Otherwise an unset shell variable would widen a limit, and a second value would
+// silently replace the first.
+type once string
+
+// String implements pflag.Value.
+func (o *once) String() string { return string(*o) }
+
+// Type implements pflag.Value.
+func (*once) Type() string { return "string" }
+
+// Set implements pflag.Value.
+func (o *once) Set(value string) error {
+	if value == "" || *o != "" {
+		return errors.New("specify one value that is not empty; each limit needs its own command")
+	}
+	*o = once(value)
+	return nil
+}
+
+func (s *setting) addSelector(c *cobra.Command) {
+	c.Flags().Var((*once)(&s.Address), "address", "select the clients at an `IP` address or in a CIDR block")
+	c.Flags().Var((*once)(&s.User), "user", "select the clients that have logged in as `NAME` or SCHEME:NAME")
+	c.Flags().Var((*once)(&s.Path), "path", "select the requests for `PATH` and the nodes below it")
+}
+
+// selector describes the selected requests. It is empty if there is no selector.
+func (s *setting) selector() string {
+	var parts []string
+	for _, field := range [][2]string{{"address", s.Address}, {"user", s.User}, {"path", s.Path}} {
+		if field[1] != "" {
+			parts = append(parts, field[0]+" "+messages.Printable(field[1]))
+		}
+	}
+	return strings.Join(parts, " and ")
+}
+
+func (s *setting) rate() string {
+	if s.Block {
+		return "blocked"
+	}
+	return strconv.FormatFloat(s.Rate, 'f', -1, 64) + "/s"
+}
+
+func newAdd() *cobra.Command {
+	c := &cobra.Command{
+		Use: "add", Short: "Add a limit, or replace the limit with the same selector", Args: cobra.NoArgs,
+		Example: "  troupe limit add --address 10.0.0.0/24 --rate 100 --for 1h\n  troupe limit add --user batch --path /queue --block",
+	}
+	add := change{Action: "add"}
+	add.addSelector(c)
+	c.Flags().Float64Var(&add.Rate, "rate", 0, "allow `N` requests per second on each member, for all selected clients together")
+	c.Flags().BoolVar(&add.Block, "block", false, "hold the selected requests until the limit ends; sessions stay alive")
+	duration := c.Flags().Duration("for", 0, "remove the limit after this time, such as 30m or 1h; by default it does not expire")
+	f := operate.Add(c, true)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch add.ForMs = duration.Milliseconds(); {
+		case add.selector() == "":
+			return usage("select clients with --address, --user or --path")
+		case cmd.Flags().Changed("rate") == add.Block:
+			return usage("specify either --rate N or --block")
+		case !add.Block && (add.Rate <= 0 || math.IsNaN(add.Rate) || math.IsInf(add.Rate, 0)):
+			return usage("invalid --rate: use a positive number of requests per second, or --block")
+		case cmd.Flags().Changed("for") && add.ForMs <= 0:
+			return usage("invalid --for: use a positive duration, such as 30m or 1h")
+		}
+		done, until := "limited "+add.selector()+" to "+add.rate()+" on each member", "until `troupe limit remove`"
+		if add.Block {
+			done = "blocked " + add.selector()
+		}
+		if add.ForMs > 0 {
+			until = "for " + duration.String()
+		}
+		return send(cmd, f, &add, done+", "+until)
+	}
+	return c
+}
+
+func newRemove() *cobra.Command {
+	c := &cobra.Command{
+		Use: "remove", Short: "Remove a limit, and release the requests that wait for it", Args: cobra.NoArgs,
+		Example: "  troupe limit remove --address 10.0.0.0/24\n  troupe limit remove --all",
+	}
+	remove := change{Action: "remove"}
+	remove.addSelector(c)
+	c.Flags().BoolVar(&remove.All, "all", false, "remove all limits")
+	f := operate.Add(c, true)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		switch {
+		case remove.All != (remove.selector() == ""):
+			return usage("specify either the limit's --address, --user and --path, or --all")
+		case remove.All:
+			return send(cmd, f, &remove, "removed all limits")
+		}
+		return send(cmd, f, &remove, "removed the limit for "+remove.selector())
+	}
+	return c
+}
+
+func newList() *cobra.Command {
+	c := &cobra.Command{Use: "list", Short: "List the limits that are in effect", Example: "  troupe limit list --json", Args: cobra.NoArgs}
+	f := operate.Add(c, false)
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		r, err := request(cmd, f, http.MethodGet, nil)
+		if err != nil {
+			return err
+		}
+		var table bytes.Buffer
+		w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
+		if len(r.Limits) == 0 {
+			fmt.Fprintln(w, "no limits")
+		} else {
+			fmt.Fprintln(w, "ADDRESS\tUSER\tPATH\tRATE\tLEFT\tDELAYED\tWAITING")
+		}
+		cell := func(text string) string { return cmp.Or(messages.Printable(text), "-") }
+		for _, l := range r.Limits {
+			left := "-"
+			if l.UntilMs != 0 {
+				left = (time.Duration((l.LeftMs+999)/1000) * time.Second).String()
+			}
+			if l.PathHidden {
+				l.Path = "[hidden by an ACL]"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%d\t%d\n", cell(l.Address), cell(l.User), cell(l.Path), l.rate(), left, l.Delayed, l.Waiting)
+		}
+		return errors.Join(w.Flush(), f.Print(cmd, r, func(w io.Writer) { fmt.Fprint(w, table.String()) }))
+	}
+	return c
+}
+
+func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
+	body, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	r, err := request(cmd, f, http.MethodPost, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	return f.Print(cmd, r, func(w io.Writer) { fmt.Fprintln(w, done) })
+}
+
+// request calls the route and prints the warnings in its response.
+func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader) (r report, err error) {
+	ctx, stop := operate.Context(cmd)
+	defer stop()
+	port, err := f.Port(ctx, cmd)
+	if err != nil {
+		return r, err
+	}
+	response, err := port.Do(ctx, method, "/limits", nil, body)
+	e := (*adminport.Error)(nil)
+	switch {
+	case errors.As(err, &e) && e.Status == http.StatusNotFound:
+		return r, fmt.Errorf("%s runs an earlier release and does not enforce limits: upgrade it, or name another member in --server", port)
+	case e != nil && e.Status == http.StatusBadRequest:
+		return r, operate.UsageError{Err: err}
+	case err != nil:
+		return r, err
+	}
+	defer response.Body.Close()
+	err = json.NewDecoder(response.Body).Decode(&r)
+	for _, warning := range r.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", messages.Printable(warning))
+	}
+	return r, err
+}

@@ -1,0 +1,132 @@
+package limits
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/connection"
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
+	"github.com/troupekeeper/troupe/server/internal/systemnode"
+)
+
+// pollInterval bounds how late a limit expires, and how late a member applies the limits after a start or if it has missed applyCall.
+const pollInterval = 500 * time.Millisecond
+
+var table = systemnode.Table{Name: "limits", Path: messages.LimitsTablePath}
+
+// store keeps a member's limiter in sync with the tree.
+type store struct {
+	env     *command.Environment
+	log     zerolog.Logger
+	admins  []messages.Identity
+	limiter limiter
+
+	mu      sync.Mutex
+	text    []byte  // of the table
+	stored  []limit // in text
+	invalid error   // text cannot be parsed
+	active  []limit // the stored limits that have not expired
+}
+
+// Start starts the feature.
+func Start(env *command.Environment) (feature.Parts, error) {
+	s := &store{
+		env: env, log: env.Runtime.Log.With().Str("component", "limits").Logger(), admins: config.Identities(env.Config.AdminAccess.Admins),
+	}
+	s.limiter.clock, s.limiter.exempt = env.Runtime.Clock, s.isAdmin
+	env.Members.Handle(applyCall, s.apply)
+	task := periodic.Start(env.Runtime, periodic.Options{Name: "limits", Interval: pollInterval, Run: func(context.Context) { s.update() }})
+	return feature.Parts{Stop: task.Stop, Findings: s.findings, Metrics: s.metrics(), Routes: []feature.Route{
+		{Pattern: "GET /limits", Need: access.Viewer, Handler: s.listRoute},
+		// The route is not marked Always: a client could then lock out the server's own user by changing the ACL of /.
+		{Pattern: "POST /limits", Need: access.Operator, Handler: s.changeRoute},
+	}}, nil
+}
+
+// isAdmin reports whether a client has the admin role. The ACL of / does not count, because a client could put itself there.
+func (s *store) isAdmin(ids []messages.Identity) bool {
+	return auth.IsSuper(ids) || s.env.Auth.Listed(s.admins, ids) || s.env.Auth.StoredRole(ids) == users.Admin
+}
+
+// update makes the limits in the tree effective. A server without a tree keeps its limits until they expire.
+func (s *store) update() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	changed := false
+	if view := s.env.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) {
+			var text []byte
+			if n, ok := table.Lookup(t); ok {
+				text = n.Data()
+			}
+			if changed = !bytes.Equal(text, s.text); changed {
+				s.text = bytes.Clone(text)
+			}
+		})
+	}
+	if changed {
+		s.stored, s.invalid = parse(s.text)
+	}
+	if active := inEffect(s.stored, s.env.Runtime.Clock.WallMs()); !slices.Equal(active, s.active) {
+		s.active = active
+		s.limiter.set(active)
+		if len(active) == 0 {
+			connection.SetLimiter(s.env.Runtime, nil)
+		} else {
+			connection.SetLimiter(s.env.Runtime, s.limiter.admit)
+		}
+		s.log.Info().Int("limits", len(active)).Msg("the limits on clients have changed")
+	}
+}
+
+// state returns the limits that are in effect, and an error if the stored ones cannot be parsed.
+func (s *store) state() (active []limit, invalid error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.active, s.invalid
+}
+
+// findings reports the limits only on the leader or a standalone server, because they are the same on all members.
+func (s *store) findings() []feature.Finding {
+	active, invalid := s.state()
+	if invalid != nil {
+		return []feature.Finding{{
+			Code: "limits_unreadable", Degraded: true, Text: "no limits on clients are enforced: " + invalid.Error(),
+			Next: "troupe help client-limits",
+		}}
+	}
+	if status, member := s.env.Ensemble(); len(active) == 0 || member && status.Leader != s.env.Members.Self() {
+		return nil
+	}
+	text := fmt.Sprintf("%d limits on clients are in effect", len(active))
+	if len(active) == 1 {
+		text = "1 limit on clients is in effect"
+	}
+	return []feature.Finding{{Code: "client_limits", Text: text, Next: "troupe limit list"}}
+}
+
+func (s *store) metrics() []prometheus.Collector {
+	return []prometheus.Collector{
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Namespace: feature.Namespace, Name: "client_limits", Help: "Number of limits on clients that are in effect.",
+		}, func() float64 { return float64(len(s.limiter.current())) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{
+			Namespace: feature.Namespace, Name: "client_limit_delays_total", Help: "Number of requests that have waited for a limit on clients.",
+		}, func() float64 { return float64(s.limiter.delayed.Load()) }),
+	}
+}
