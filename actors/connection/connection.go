@@ -256,7 +256,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return c.credentials(h, &d)
 	}
 	if !c.allowed() {
-		c.reply(h.Xid, messages.ErrSessionClosedNeedsAuth)
+		c.reply(h.Xid, c.needsAuthCode(h.Op, d.Rest()))
 		c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
 		return nil
 	}

@@ -32,3 +32,11 @@ func (c *Conn) usesKeeper(op messages.OpCode, body []byte) bool {
 func (c *Conn) discovers(path string) bool {
 	return !c.reasons && (path == messages.KeeperFlagsPath || path == messages.KeeperAPIVersionPath && c.allowsReadOnly)
 }
+
+// needsAuthCode returns the error for a request of a client that has not authenticated. ClickHouse does not know ZooKeeper's code for it.
+func (c *Conn) needsAuthCode(op messages.OpCode, body []byte) messages.ErrCode {
+	if c.stream != nil || op == messages.OpGetData && c.discovers(jute.PeekPath(body)) {
+		return messages.ErrAuthFailed
+	}
+	return messages.ErrSessionClosedNeedsAuth
+}

@@ -43,3 +43,17 @@ func TestConnRecognizesClientsOfKeeper(t *testing.T) {
 		}
 	}
 }
+
+func TestClickHouseWithoutALoginGetsACodeThatItKnows(t *testing.T) {
+	for path, want := range map[string]messages.ErrCode{
+		messages.KeeperFlagsPath: messages.ErrAuthFailed, "/other": messages.ErrSessionClosedNeedsAuth,
+	} {
+		conn := serving(t)
+		conn.opts.RequireScheme = []string{"digest"}
+		conn.dropOutput()
+		conn.Bytes(requestFrame(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(path)}).Append(nil)...), 3000)
+		if d := jute.NewDecoder(conn.out[4:]); jute.DecodeReplyHeader(&d).Err != want {
+			t.Errorf("%s: got the reply %x, want the code %d", path, conn.out, want)
+		}
+	}
+}

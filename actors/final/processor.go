@@ -84,6 +84,7 @@ type connState struct {
 	walks      []*walk // the newest last
 	dirty      bool
 	closed     bool
+	clickHouse bool // the client has looked for Keeper's features; see clientCode
 }
 
 // New makes the processor around a tree. alive tells whether a connection still exists.
@@ -207,7 +208,11 @@ func (f *Processor) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	if r.Op == messages.OpPing {
 		xid = messages.XidPing
 	}
-	o.Frames = jute.AppendReplyHeader(o.Frames, jute.ReplyHeader{Xid: xid, Zxid: zxid, Err: code})
+	header := jute.ReplyHeader{Xid: xid, Zxid: zxid}
+	if code != messages.ErrOK {
+		header.Err = f.clientCode(c, r, code)
+	}
+	o.Frames = jute.AppendReplyHeader(o.Frames, header)
 	if code == messages.ErrMarshalling {
 		f.metrics.BadRecords.Inc()
 	}

@@ -182,10 +182,10 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	if c == nil {
 		return
 	}
-	if forKeeper, ok := stage.RejectedForMemory(outcome); ok {
+	if outOfMemory, ok := stage.RejectedForMemory(outcome); ok {
 		f.metrics.WritesRejectedMemory.Inc()
-		if r.Keeper {
-			outcome = &forKeeper
+		if r.Keeper || !f.isOwnClient(c) {
+			outcome = &outOfMemory
 		}
 	}
 	if outcome.Err == messages.ErrNotReadOnly && !f.readOnly {
@@ -203,7 +203,7 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 		// The connection is already being closed.
 	case r.Op == messages.OpMulti && outcome.Results != nil:
 		start := f.begin(c, r, last, messages.ErrOK)
-		c.pending.Frames = appendMultiErrors(c.pending.Frames, outcome.Results)
+		f.appendMultiErrors(c, r, outcome.Results)
 		f.appendReason(c, outcome.Rejection)
 		f.end(c, r, start)
 	default:
@@ -214,10 +214,11 @@ func (f *Processor) completeWithoutTxn(r *messages.Request, outcome *messages.Co
 	}
 }
 
-func appendMultiErrors(dst []byte, results []messages.ErrCode) []byte {
+func (f *Processor) appendMultiErrors(c *connState, r *messages.Request, results []messages.ErrCode) {
+	dst := c.pending.Frames
 	for _, code := range results {
-		res := jute.MultiResult{Op: messages.OpError, Err: code}
+		res := jute.MultiResult{Op: messages.OpError, Err: f.clientCode(c, r, code)}
 		dst = res.Append(dst)
 	}
-	return jute.AppendMultiEnd(dst)
+	c.pending.Frames = jute.AppendMultiEnd(dst)
 }
