@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/cli"
 	"github.com/troupekeeper/troupe/cmd/internal/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/job"
+	"github.com/troupekeeper/troupe/cmd/internal/limitcmd"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
 	"github.com/troupekeeper/troupe/cmd/internal/provision"
 	"github.com/troupekeeper/troupe/cmd/internal/usercmd"
@@ -75,6 +76,7 @@ func (p Program) newRoot() *cobra.Command {
 		history.New(),
 		history.NewUndelete(),
 		leave.New(),
+		limitcmd.New(),
 		usercmd.New(),
 		moving.NewCompare(),
 		moving.NewExport(),

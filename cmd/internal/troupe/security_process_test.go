@@ -47,6 +47,8 @@ var operations = []operation{
 	{"cli who", `admin`, 0, ownerAllowed},
 	{"cli top", `(?i)session`, 0, ownerAllowed},
 	{"user list", `NAME +ROLE`, 0, loginNeeded},
+	{"limit add --path /unused --rate 5", `limited path /unused`, 0, ownerAllowed},
+	{"limit remove --all", `removed all limits`, 0, ownerAllowed},
 	{"recover --dry-run", `leader`, 1, ownerAllowed},
 	{"takeover --dry-run", `no Troupe server is following ZooKeeper`, 1, ownerAllowed},
 	{"roll --yes", `all servers were restarted and are in sync`, 0, ownerAllowed},
