@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,9 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
 )
@@ -30,6 +34,9 @@ func check(o Options, warnings []config.Warning) error {
 	if strict {
 		if err := checkMemberCertificate(o.Config); err != nil {
 			fmt.Fprintln(os.Stderr, "warning: other members may reject ssl.quorum.keyStore.location:", messages.Printable(err.Error()))
+		}
+		if err := checkBucket(o.Config.Backup.Dir); err != nil {
+			fmt.Fprintln(os.Stderr, "warning: with this process's AWS settings, backups to backup.dir fail:", err)
 		}
 	}
 	return startcheck.Confirm(os.Stdout)
@@ -81,7 +88,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 			k.key(s.Key, startcheck.Readable(s.Value))
 		}
 	}
-	if c.Backup.Dir != "" {
+	if c.Backup.Dir != "" && !bucket.IsURL(c.Backup.Dir) {
 		k.key("backup.dir", startcheck.Directory(c.Backup.Dir, false))
 	}
 	for _, file := range []string{c.File, c.Ensemble.DynamicFile} {
@@ -90,9 +97,40 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		}
 	}
 	if o.Restore != "" && o.Restore != "-" {
-		k.add(startcheck.Readable(o.Restore))
+		k.add(checkRestore(&o))
 	}
 	return k.problems
+}
+
+// checkRestore returns an error if the backup or the backup directory of --restore cannot be opened.
+func checkRestore(o *Options) error {
+	fsys := bucket.Mount(context.Background(), disk.OSFS{}, o.Restore)
+	switch dir, err := o.restoresDirectory(fsys); {
+	case err != nil:
+		return err
+	case dir:
+		backups, _, err := archive.List(fsys, o.Restore)
+		if err == nil && len(backups) == 0 {
+			err = fmt.Errorf("--restore: %s has no backups", o.Restore)
+		}
+		return err
+	case bucket.IsURL(o.Restore):
+		f, err := fsys.Open(o.Restore)
+		if err != nil {
+			return err
+		}
+		return f.Close()
+	}
+	return startcheck.Readable(o.Restore)
+}
+
+// checkBucket returns why backup.dir cannot be listed, if it is a bucket. That is only a warning, because the server starts anyway, and
+// because the service may have other AWS_* variables than the operator's shell.
+func checkBucket(dir string) (err error) {
+	if bucket.IsURL(dir) {
+		_, err = bucket.Mount(context.Background(), disk.OSFS{}, dir).ReadDir(dir)
+	}
+	return err
 }
 
 func namesInputFile(key string) bool {

@@ -70,7 +70,9 @@ func mainServe(args []string, stages []custom.Spec) int {
 		sayLast(err)
 		return 1
 	}
-	return runServer(Options{Config: conf, Stages: stages, Restore: f.Restore}, warnings)
+	return runServer(Options{
+		Config: conf, Stages: stages, Restore: f.Restore, RestoreAt: f.RestoreAt, RestoreEnsemble: f.RestoreEnsemble,
+	}, warnings)
 }
 
 var errTooManyFiles = errors.New("expected at most one configuration file")

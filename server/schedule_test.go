@@ -136,6 +136,7 @@ func TestFailedBackupIsTriedAgain(t *testing.T) {
 	if _, ok := s.Last(); ok || s.Failures() != 1 || len(s.files()) != 0 {
 		t.Errorf("on a full disk: %d failures, files %v", s.Failures(), s.files())
 	}
+	s.wantFinding(disk.ErrFull.Error())
 	s.disk.Clear()
 	s.clock.pass(2 * time.Minute)
 	s.Check(t.Context())

@@ -28,13 +28,13 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/loopback"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restart"
 	"github.com/troupekeeper/troupe/server/stages"
-	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 // Options are what a server is made from. Only Config is required.
@@ -59,9 +59,13 @@ type Options struct {
 	RecentLog func() []byte
 	// Manual has the manual's pages in Markdown, for the console; nil: it says where to read them.
 	Manual fs.FS
+	// RestoreAt and RestoreEnsemble apply if Restore is a backup directory or a prefix in a bucket. By default, the server starts with
+	// the newest state of the only ensemble there.
+	RestoreAt       archive.When
+	RestoreEnsemble messages.EnsembleID
 
-	restoreInput *userfile.Input // the open file that Restore names; nil unless Serve has opened it
-	warnings     func() []byte   // returns the latest warnings as JSON lines; nil unless Serve has opened the log
+	restoreSource *restoreSource // nil unless Serve has opened Restore
+	warnings      func() []byte  // returns the latest warnings as JSON lines; nil unless Serve has opened the log
 
 	moved []messages.Member // set by Join; see cluster.Options.Moved
 

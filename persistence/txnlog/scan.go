@@ -51,11 +51,11 @@ func (s *segmentScanner) readHeader(seg Segment, databaseID uint64) error {
 		return fmt.Errorf("get size of log segment %s: %w", s.path, err)
 	}
 	s.size = size
-	b, err := s.window(0, headerSize)
-	if err != nil {
+	// Many callers need only the header, and the segment may be in an object store.
+	if err := s.fill(0, headerSize); err != nil {
 		return err
 	}
-	head, what := decodeSegmentHeader(b)
+	head, what := decodeSegmentHeader(s.buf)
 	if what == "" && head.first != seg.First {
 		what = fmt.Sprintf("the segment header has first zxid %s, but the file name has %s", messages.Zxid(head.first), messages.Zxid(seg.First))
 	}
@@ -80,7 +80,7 @@ func (s *segmentScanner) readHeader(seg Segment, databaseID uint64) error {
 func (s *segmentScanner) window(off int64, n int) ([]byte, error) {
 	n = int(max(0, min(int64(n), s.size-off)))
 	if off < s.start || off+int64(n) > s.start+int64(len(s.buf)) {
-		if err := s.fill(off, n); err != nil {
+		if err := s.fill(off, max(n, scanBuffer)); err != nil {
 			return nil, err
 		}
 	}
@@ -90,7 +90,7 @@ func (s *segmentScanner) window(off int64, n int) ([]byte, error) {
 }
 
 func (s *segmentScanner) fill(off int64, n int) error {
-	want := int(min(int64(max(n, scanBuffer)), s.size-off))
+	want := int(min(int64(n), s.size-off))
 	if cap(s.buf) < want {
 		s.buf = make([]byte, want)
 	}

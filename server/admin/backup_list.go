@@ -64,8 +64,9 @@ func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog
 	return c, nil
 }
 
-// registerBackupListCall lets other members list this server's backups.
+// registerBackupListCall lets other members list and read this server's backups.
 func (a *Server) registerBackupListCall() {
+	a.env.Members.Handle(backupFileCall, a.serveBackupFile)
 	a.env.Members.Handle(backupListCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
 		var withRanges bool
 		if err := r.Read(&withRanges); err != nil {

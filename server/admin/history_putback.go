@@ -163,6 +163,7 @@ type SubtreeRestore struct {
 //
 //	POST /restore/subtree?path=/app&dry_run=true         the body is the backup; only reports what would change
 //	POST /restore/subtree?path=/app&at_zxid=0x100000005  as of that zxid (or at_ms), from this server's files and backup.dir
+//	POST /restore/subtree?path=/app&name=x.backup        from that backup in backup.dir
 func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	q, err := historyQuery(r)
 	out := SubtreeRestore{}
@@ -211,10 +212,17 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 	_ = writeAnswer(w, out)
 }
 
-// backupTree builds the tree for the requested point in time, or from the uploaded backup.
+// backupTree builds the tree for the requested point in time, or from the named or uploaded backup.
 func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree, error) {
 	v, when := r.URL.Query(), archive.When{}
-	var err error
+	stored, _, err := a.namedBackup(r)
+	if err != nil {
+		return nil, err
+	}
+	if stored != nil {
+		defer stored.Close()
+		return a.receivedTree(r.Context(), stored)
+	}
 	if text := v.Get("at_zxid"); text != "" {
 		when.Zxid, err = parseZxid("at_zxid", text)
 	} else if text := v.Get("at_ms"); text != "" {

@@ -17,8 +17,8 @@ import (
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
-// restoreRoute restores the backup in the request body. ?dry_run only reports what would change. With ?progress, each of the leader's
-// reports is streamed as a JSON line. Otherwise they are merged into one document.
+// restoreRoute restores the backup in the request body, or the one in backup.dir that ?name specifies. ?dry_run only reports what would
+// change. With ?progress, each of the leader's reports is streamed as a JSON line. Otherwise they are merged into one document.
 func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	wanted := restore.Request{}
@@ -34,11 +34,19 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	stored, status, err := a.namedBackup(r)
+	if err != nil {
+		http.Error(w, "nothing was restored: "+err.Error(), status)
+		return
+	}
+	if stored != nil {
+		defer stored.Close()
+	}
 	w, finish := pacedResponse(w)
 	defer finish()
 	if !progress {
 		sum := &restore.Report{}
-		err := a.restore(w, r, wanted, sum.Add)
+		err := a.restore(w, r, wanted, stored, sum.Add)
 		if err != nil {
 			sum.Fail(err)
 			a.writeJSON(w, sum.Status, sum)
@@ -59,7 +67,7 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 			_ = control.Flush()
 		}
 	}
-	if err := a.restore(w, r, wanted, notify); err != nil {
+	if err := a.restore(w, r, wanted, stored, notify); err != nil {
 		failed := &restore.Report{}
 		failed.Fail(err)
 		if !started {
@@ -87,13 +95,22 @@ func parseRestorePoint(query url.Values, q *restore.Request) (err error) {
 	return nil
 }
 
-// restore forwards the request body to the restore service and records the caller in the audit log.
-func (a *Server) restore(w http.ResponseWriter, r *http.Request, q restore.Request, notify func(*restore.Report)) error {
-	q.Bytes = max(r.ContentLength, 0)
-	body := pacedUpload(w, r)
-	last, err := a.env.Restores.Restore(r.Context(), q, body, notify)
-	if err != nil {
-		_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
+// restore forwards a stored backup or, if that is nil, the request body to the restore service. It records the caller in the audit log.
+func (a *Server) restore(
+	w http.ResponseWriter, r *http.Request, q restore.Request, stored *storedBackup, notify func(*restore.Report),
+) error {
+	var last *restore.Report
+	var err error
+	if stored != nil {
+		q.Bytes = stored.size
+		last, err = a.env.Restores.Restore(r.Context(), q, stored, notify)
+		err = stored.explain(err)
+	} else {
+		q.Bytes = max(r.ContentLength, 0)
+		body := pacedUpload(w, r)
+		if last, err = a.env.Restores.Restore(r.Context(), q, body, notify); err != nil {
+			_, _ = io.Copy(io.Discard, body) // a client that is still sending would not receive the response
+		}
 	}
 	if err == nil && last.Outcome == nil && !q.DryRun {
 		err = errors.New("the leader did not report the outcome of the restore")
@@ -159,7 +176,7 @@ func (a *Server) restoreCommand() http.HandlerFunc {
 		w, finish := pacedResponse(w)
 		defer finish()
 		sum, began := &restore.Report{}, time.Now()
-		if err := a.restore(w, r, restore.Request{Once: true}, sum.Add); err != nil {
+		if err := a.restore(w, r, restore.Request{Once: true}, nil, sum.Add); err != nil {
 			a.env.Runtime.Metrics.RestoreErrors.Inc()
 			sum.Fail(err)
 			a.writeCommand(w, about, sum.Status, sum.Error)

@@ -24,11 +24,14 @@ const scheduledPrefix = "scheduled-"
 // scheduledName returns the file name of a scheduled backup. The name includes the ensemble id (or the data directory's id if there is
 // none), because two ensembles may save the same zxid in the same second.
 func scheduledName(i file.Info, store *persistence.Store) string {
-	owner := i.Ensemble.String()
-	if i.Ensemble == 0 {
-		owner = messages.DirectoryID(store.Dir().DatabaseID).String()
+	return fileName(scheduledPrefix, i, ownerOf(i.Ensemble, store)+"-")
+}
+
+func ownerOf(ensemble messages.EnsembleID, store *persistence.Store) string {
+	if ensemble == 0 {
+		return messages.DirectoryID(store.Dir().DatabaseID).String()
 	}
-	return fileName(scheduledPrefix, i, owner+"-")
+	return ensemble.String()
 }
 
 func fileName(prefix string, i file.Info, owner string) string {

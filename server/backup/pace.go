@@ -25,6 +25,9 @@ func (p paced) Open(name string) (disk.File, error) {
 	return pacedFile{f}, nil
 }
 
+// Unwrap returns the file system without throttling.
+func (p paced) Unwrap() disk.FS { return p.FS }
+
 type pacedFile struct{ disk.File }
 
 // Read implements io.Reader.

@@ -1,9 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -15,7 +18,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
@@ -26,12 +31,15 @@ const (
 	checkInterval = 10 * time.Second
 	// retryAfter is the delay before retrying a failed backup.
 	retryAfter = time.Minute
+	// leaderListInterval and followerListInterval are how often a server without work lists a bucket, in order to notice an outage.
+	leaderListInterval   = time.Minute
+	followerListInterval = 10 * time.Minute
 )
 
 // ScheduleOptions specify when and where backups are saved.
 type ScheduleOptions struct {
 	FS      disk.FS
-	Dir     string
+	Dir     string // a path or an s3:// URL
 	Every   config.Schedule
 	Keep    config.Retention
 	Store   *persistence.Store
@@ -48,10 +56,14 @@ type Schedule struct {
 	service   *Service
 	cache     lineage.Cache
 	copier    archive.Copier
-	notBefore time.Time // earliest time of the next attempt
+	notBefore time.Time  // earliest time of the next attempt
+	mustPrune bool       // a backup has been saved, and the old ones have not been removed yet
+	checked   localState // before the last successful check
+	checkedAt time.Time
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
+	problem  atomic.Pointer[error] // nil unless the last check failed
 }
 
 // NewSchedule creates a Schedule. Call Start to run it.
@@ -65,6 +77,14 @@ func (s *Schedule) Last() (at time.Time, ok bool) {
 
 // Failures returns the number of failed backups and log copies since the server started.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
+
+// Problem returns the reason why the last attempt to list, save, archive or remove files failed, or nil if it succeeded.
+func (s *Schedule) Problem() error {
+	if err := s.problem.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // Start runs the schedule as a supervised actor on the runtime's clock, until stop is called.
 func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
@@ -89,56 +109,108 @@ func (s *Schedule) Run(ctx context.Context) {
 
 // Check performs any backup, archiving or cleanup that is due.
 func (s *Schedule) Check(ctx context.Context) {
-	now := s.o.Now()
-	if now.Before(s.notBefore) {
+	now, seen := s.o.Now(), s.observe()
+	if now.Before(s.notBefore) || s.idle(seen, now) {
 		return
 	}
-	failed := true // a panic is a failure too
+	err := errors.New("the backup schedule panicked; see the log")
 	defer func() {
-		if failed {
+		if err == nil {
+			s.checked, s.checkedAt = seen, now
+			s.problem.Store(nil)
+		} else if ctx.Err() == nil {
 			s.failures.Add(1)
+			s.problem.Store(&err)
 			s.notBefore = now.Add(retryAfter)
 		}
 	}()
-	err := s.check(ctx, now)
-	if failed = err != nil && ctx.Err() == nil; failed {
+	if err = s.check(ctx, now); err != nil && ctx.Err() == nil {
 		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("scheduled backup failed; retrying in %v", retryAfter)
 	}
 }
 
+// localState is the part of a server's state whose changes give the schedule work.
+type localState struct {
+	leads      bool
+	generation int    // of the pipeline
+	segment    uint64 // the first zxid of the newest log segment that has an applied transaction
+}
+
+func (s *Schedule) observe() (l localState) {
+	view := s.service.o.View()
+	if view == nil || !bucket.IsURL(s.o.Dir) || !s.o.Leads() {
+		return l
+	}
+	l.leads, l.generation = true, view.Generation
+	segments, _ := txnlog.ListSegments(s.o.FS, s.o.Store.Dir().LogDir) // the next check reports an error
+	for _, segment := range segments {
+		if messages.Zxid(segment.First) <= view.LastZxid() {
+			l.segment = segment.First
+		}
+	}
+	return l
+}
+
+// idle reports whether a check of a bucket can be skipped, because nothing has changed locally and nothing is due. Requests are billed.
+func (s *Schedule) idle(seen localState, now time.Time) bool {
+	if !bucket.IsURL(s.o.Dir) || s.Problem() != nil || seen != s.checked || now.Before(s.checkedAt) {
+		return false
+	}
+	if !seen.leads {
+		return now.Sub(s.checkedAt) < followerListInterval
+	}
+	last, ok := s.Last()
+	return ok && !Due(s.o.Every, last, now) && now.Sub(s.checkedAt) < leaderListInterval
+}
+
 func (s *Schedule) check(ctx context.Context, now time.Time) error {
-	place, h, err := s.list()
+	fsys := bucket.Mount(ctx, s.o.FS, s.o.Dir)
+	place, h, err := s.list(fsys)
 	if err != nil || place.Upto == lineage.Unlimited || !s.o.Leads() {
 		return err
 	}
-	if s.due(h, now) {
-		if err := s.save(ctx); err != nil {
+	due := s.due(h, now) || s.Problem() != nil && h.Detached() // the log was purged during an outage
+	if due || s.Problem() != nil {
+		bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) })
+	}
+	if due {
+		if err := s.save(ctx, fsys); err != nil {
 			return err
 		}
-		if place, h, err = s.list(); err != nil || place.Upto == lineage.Unlimited {
-			return err
-		}
-		if err := s.prune(place, scheduled(h.Backups), now); err != nil {
-			return err
-		}
-		if place, h, err = s.list(); err != nil || place.Upto == lineage.Unlimited {
+		s.mustPrune = true
+		if place, h, err = s.list(fsys); err != nil || place.Upto == lineage.Unlimited {
 			return err
 		}
 	}
-	own := scheduled(h.Backups)
-	if len(own) == 0 {
-		return nil
+	var pruneErr error // it must not stop the archiving
+	if s.mustPrune {
+		pruneErr = s.prune(place, scheduled(h.Backups), now)
+		s.mustPrune = pruneErr != nil
+		if place, h, err = s.list(bucket.Mount(ctx, s.o.FS, s.o.Dir)); err != nil || place.Upto == lineage.Unlimited {
+			return cmp.Or(pruneErr, err)
+		}
 	}
-	if _, err := s.copier.Copy(place, own[0].Info.Zxid); err != nil {
-		return fmt.Errorf("copy the transaction log: %w", err)
+	if own := scheduled(h.Backups); len(own) > 0 {
+		if _, err := s.copier.Copy(place, own[0].Info.Zxid); err != nil {
+			return fmt.Errorf("copy the transaction log: %w", err)
+		}
 	}
-	return nil
+	return pruneErr
+}
+
+// owns reports whether this ensemble's schedule writes the object with a URL.
+func (s *Schedule) owns(h *lineage.History, url string) bool {
+	name := path.Base(url)
+	if url == bucket.Join(s.o.Dir, name) {
+		return strings.HasPrefix(name, scheduledPrefix) && strings.Contains(name, "-"+ownerOf(s.o.Store.EnsembleID(), s.o.Store)+"-")
+	}
+	return slices.ContainsFunc(h.Archived, func(l *lineage.Log) bool { return url == bucket.Join(l.Dir, name) })
 }
 
 // list selects this ensemble's files in the directory and records the time of the newest backup. While the server is not serving, the
 // Upto field of the returned Place is lineage.Unlimited.
-func (s *Schedule) list() (archive.Place, *lineage.History, error) {
-	p := archive.Place{FS: s.o.FS, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
+func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
+	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
 	if view := s.service.o.View(); view != nil {
 		p.Upto, p.Tree = s.o.Applied(), view.Tree
 	}
@@ -174,8 +246,8 @@ func Due(every config.Schedule, last, now time.Time) bool {
 }
 
 // save takes a backup and writes it to the backup directory.
-func (s *Schedule) save(ctx context.Context) error {
-	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
+func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
+	if err := s.prepare(fsys); err != nil {
 		return err
 	}
 	stream, err := s.service.Take(ctx)
@@ -183,13 +255,35 @@ func (s *Schedule) save(ctx context.Context) error {
 		return err
 	}
 	defer stream.Close()
-	name := path.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
-	info, err := file.Save(paced{s.o.FS}, name, stream, nil)
+	name := bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
+	var info file.Info
+	if bucket.IsURL(name) {
+		info, err = bucket.SaveBackup(paced{fsys}, name, stream, stream.Bytes, nil)
+	} else {
+		info, err = file.Save(paced{fsys}, name, stream, nil)
+	}
 	if err != nil {
 		return err
 	}
 	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
 	return nil
+}
+
+// prepare creates the backup directory. For a bucket, it tests after a failure whether writes succeed again, because every attempt to
+// save a backup leaves a snapshot on the server's disk.
+func (s *Schedule) prepare(fsys disk.FS) error {
+	if !bucket.IsURL(s.o.Dir) {
+		return disk.MkdirDurable(fsys, s.o.Dir)
+	}
+	if s.Problem() == nil {
+		return nil
+	}
+	name := "write-test-" + ownerOf(s.o.Store.EnsembleID(), s.o.Store) + disk.TempSuffix
+	if err := bucket.WriteFile(fsys, s.o.Dir, name, []byte("Troupe tests whether it can write here.\n")); err != nil {
+		return err
+	}
+	disk.Discard(fsys, nil, bucket.Join(s.o.Dir, name))
+	return bucket.Failure(fsys)
 }
 
 // scheduled returns the backups that the schedule created and may therefore remove.
@@ -210,7 +304,7 @@ func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Tim
 	}
 	removed := 0
 	for removed < len(own)-1 && Outlived(s.o.Keep, len(own)-removed, now.Sub(own[removed].Info.Time)) {
-		if err := disk.RemoveIfExists(s.o.FS, own[removed].Path); err != nil {
+		if err := disk.RemoveIfExists(place.FS, own[removed].Path); err != nil {
 			return fmt.Errorf("remove an old backup: %w", err)
 		}
 		removed++

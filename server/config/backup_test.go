@@ -21,7 +21,7 @@ func TestBackupKeys(t *testing.T) {
 	}
 	for _, keys := range []map[string]string{
 		{"backup.every": "24:00"}, {"backup.every": "10s"}, {"backup.every": "d"}, {"backup.every": "5"}, {"backup.keep": "0"},
-		{"backup.keep": "-3d"}, {"backup.keep": "all"},
+		{"backup.keep": "-3d"}, {"backup.keep": "all"}, {"backup.dir": "gs://bucket/troupe"}, {"backup.dir": "s3://"},
 	} {
 		if _, _, err := Load("", nil, keys); err == nil {
 			t.Errorf("%v was accepted", keys)

@@ -6,8 +6,9 @@ var backupGroup = &keyGroup{
 		"point in time.",
 	keys: []*keyRow{
 		keyText("backup.dir", "", func(c *Config) any { return &c.Backup.Dir },
-			"Directory for scheduled backups. Put it on a different disk or machine than dataDir. All members may share one directory. If empty, "+
-				"scheduled backups are disabled.").ours().ofFile(),
+			"Directory for scheduled backups, or s3://BUCKET/PREFIX for object storage, which the standard AWS_* environment variables configure. "+
+				"Put a directory on a different disk or machine than dataDir. All members may share it. If empty, scheduled backups are "+
+				"disabled.").ours().ofFile(),
 		keyText("backup.every", "24h", func(c *Config) any { return &c.Backup.Every },
 			"Backup schedule: either an interval with the unit m, h or d (for example 6h), or a time of day for a daily backup (for example "+
 				"03:00).").ours(),

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"strconv"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
 // Backup configures the scheduled backups that the leader saves.
 type Backup struct {
-	Dir   string // empty disables scheduled backups
+	Dir   string // a path or an s3:// URL; empty disables scheduled backups
 	Every string // unparsed value; see Schedule
 	Keep  string // unparsed value; see Retention
 }
@@ -65,6 +67,9 @@ func parseAge(text string) (time.Duration, error) {
 
 func (l *loader) validateBackup() {
 	b := l.cfg.Backup
+	if err := s3url.Check(b.Dir); err != nil {
+		l.fail("backup.dir", err.Error())
+	}
 	if _, err := b.Schedule(); err != nil {
 		l.fail("backup.every", err.Error())
 	}

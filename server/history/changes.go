@@ -76,7 +76,7 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 		return nil, err
 	}
 	defer r.close()
-	l := &lister{Query: q, reader: r}
+	l := &lister{Query: q, reader: r, notes: r.unavailable}
 	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap})
 	if err == nil && !q.Below && !l.complete && len(r.line.Bases) > 0 {
 		err = l.fromSnapshot(r.line.Bases[0], true)

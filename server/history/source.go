@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -32,16 +34,25 @@ type reader struct {
 	line    *lineage.History
 	release func()
 	pace    pace
+
+	unavailable []string // has a note if Archive is a bucket that cannot be read
 }
 
 func (s Source) open(ctx context.Context) (*reader, error) {
-	release := s.Store.Hold()
-	line, err := lineage.Open(lineage.Options{FS: s.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree})
+	r := &reader{Source: s, ctx: ctx, release: lineage.Hold(s.Store, s.Archive)}
+	r.FS = bucket.Mount(ctx, s.FS, s.Archive)
+	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree}
+	var err error
+	if r.line, err = lineage.Open(o); bucket.Failure(r.FS) != nil && ctx.Err() == nil {
+		r.unavailable = []string{"only this server's own files were read: " + err.Error()}
+		r.FS, o.FS, o.Dir = s.FS, s.FS, ""
+		r.line, err = lineage.Open(o)
+	}
 	if err != nil {
-		release()
+		r.release()
 		return nil, err
 	}
-	return &reader{Source: s, ctx: ctx, line: line, release: release}, nil
+	return r, nil
 }
 
 func (r *reader) close() { r.release() }
@@ -103,7 +114,7 @@ func (r *reader) visit(v visitor) (first messages.Zxid, err error) {
 			err = v.txn(&t)
 		}
 	}
-	return first, notDone(err)
+	return first, cmp.Or(bucket.Failure(r.FS), notDone(err))
 }
 
 // skip moves a cursor that has stopped to the next known state. It returns errDone at the end.

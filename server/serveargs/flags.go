@@ -1,25 +1,33 @@
 package serveargs
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/s3url"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
 )
 
 // Flags holds the flags of the serve command.
 type Flags struct {
 	HelpConfig bool   // print the configuration keys instead of starting a server
-	Restore    string // the backup that initializes the data; "" for none
+	Restore    string // the backup or backup directory that initializes the data; "" for none
+	// RestoreAt and RestoreEnsemble select a state in the directory that Restore names. They are zero by default.
+	RestoreAt       archive.When
+	RestoreEnsemble messages.EnsembleID
 
 	set      *pflag.FlagSet
 	pairs    []string
@@ -68,8 +76,29 @@ func Add(set *pflag.FlagSet) *Flags {
 	set.BoolVar(&f.check, "check", false, "load the configuration and every file that it names, report all problems, and exit")
 	set.StringVar(&f.pprof, "pprof", "", "serve Go pprof profiles at this address, for example 127.0.0.1:6060")
 	set.StringVar(&f.Restore, "restore", "",
-		"initialize the data from this backup; use it on every member of a new ensemble, at the first start only")
+		"initialize the data from this backup, backup directory or s3:// URL; use it on every member of a new ensemble, at the first start only")
+	set.Func("restore-at", "with --restore DIRECTORY: the `point` to restore instead of the newest state, as a zxid or an RFC 3339 time",
+		f.setRestoreAt)
+	set.Func("restore-ensemble", "with --restore DIRECTORY: the `id` of the ensemble to restore, if several share the directory",
+		func(text string) (err error) {
+			f.RestoreEnsemble, err = archive.ParseEnsemble(text)
+			return err
+		})
 	return f
+}
+
+// setRestoreAt accepts only absolute forms, because all members must select the same state.
+func (f *Flags) setRestoreAt(text string) error {
+	if zxid, err := strconv.ParseUint(text, 0, 64); err == nil && zxid != 0 && strings.HasPrefix(text, "0x") {
+		f.RestoreAt = archive.When{Zxid: messages.Zxid(zxid)}
+		return nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return errors.New("expected a zxid such as 0x100000005, or a time such as 2026-01-31T03:12:00Z")
+	}
+	f.RestoreAt = archive.When{Time: at}
+	return nil
 }
 
 // Load reads the configuration from the flags, the environment and a file: the first of args, or else $TROUPE_CONFIG. The stages are
@@ -78,6 +107,12 @@ func (f *Flags) Load(args []string, stages []custom.Spec) (*config.Config, []con
 	path := os.Getenv("TROUPE_CONFIG")
 	if len(args) > 0 {
 		path = args[0]
+	}
+	if f.Restore == "" && (f.set.Changed("restore-at") || f.set.Changed("restore-ensemble")) {
+		return nil, nil, errors.New("--restore-at and --restore-ensemble require --restore")
+	}
+	if err := s3url.Check(f.Restore); err != nil {
+		return nil, nil, fmt.Errorf("--restore: %w", err)
 	}
 	flags, err := f.settings()
 	if err != nil {
@@ -126,14 +161,15 @@ func (f *Flags) PrepareProcess(conf *config.Config, profiles http.Handler) error
 	return nil
 }
 
-// withoutRestore removes --restore and its value from a command line. A restart re-executes os.Args, and --restore fails on a server
-// that already has data.
+// withoutRestore removes --restore and its companions from a command line. A restart re-executes os.Args, and --restore fails on a
+// server that already has data.
 func withoutRestore(args []string) (kept []string) {
 	for i := 0; i < len(args); i++ {
-		if args[i] == "--restore" {
-			i++
-		} else if !strings.HasPrefix(args[i], "--restore=") {
+		name, _, hasValue := strings.Cut(args[i], "=")
+		if name != "--restore" && name != "--restore-at" && name != "--restore-ensemble" {
 			kept = append(kept, args[i])
+		} else if !hasValue {
+			i++
 		}
 	}
 	return kept

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
 // Policy specifies what happens to an existing file. An empty file, such as one from mktemp, is replaced under every policy.
@@ -77,6 +79,9 @@ func (t Target) Check() error {
 
 // checkExisting returns the size of the file that may be replaced, or -1 if the name is unused.
 func (t Target) checkExisting() (size int64, err error) {
+	if s3url.Is(t.Name) {
+		return 0, errors.New("the output must be a local file, not a URL")
+	}
 	info, err := os.Stat(t.Name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -15,6 +15,8 @@ import (
 	"unicode"
 
 	"github.com/spf13/pflag"
+
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 // Names in the output directory.
@@ -78,7 +80,7 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.RequireCerts, "require-client-certs", false, "require a certificate from every TLS client")
 	set.BoolVar(&s.OpenRoot, "open-root", false, "leave the ACL of / open, so that every client can create top-level nodes")
 	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
-	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` on the members for scheduled backups; prefer another disk or a share")
+	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` for scheduled backups, ideally on a share, or s3://BUCKET/PREFIX")
 	for _, p := range s.ports() {
 		set.IntVar(p.value, p.name, p.fallback, p.usage)
 	}
@@ -101,9 +103,12 @@ func (s *settings) check() error {
 	}
 	dir := s.BackupDir
 	unusual := func(r rune) bool { return r == '\\' || r > unicode.MaxASCII || unicode.IsControl(r) }
-	if dir == "" || dir != strings.TrimSpace(dir) || strings.ContainsFunc(dir, unusual) || strings.Contains(dir, "://") ||
-		!path.IsAbs(dir) && !filepath.IsLocal(dir) {
-		return fmt.Errorf("invalid --backup-dir %q: expected the path of a directory on the members, in ASCII and without backslashes", dir)
+	if err := bucket.Check(dir); err != nil {
+		return fmt.Errorf("invalid --backup-dir: %w", err)
+	}
+	if dir == "" || dir != strings.TrimSpace(dir) || strings.ContainsFunc(dir, unusual) ||
+		!bucket.IsURL(dir) && (strings.Contains(dir, "://") || !path.IsAbs(dir) && !filepath.IsLocal(dir)) {
+		return fmt.Errorf("invalid --backup-dir %q: expected a directory on the members or an s3:// URL, in ASCII and without backslashes", dir)
 	}
 	return nil
 }

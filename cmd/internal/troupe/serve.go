@@ -52,6 +52,7 @@ func (p Program) serve(out io.Writer, f *serveargs.Flags, args []string) error {
 		return err
 	}
 	o := server.Options{Config: conf, Restore: f.Restore, Progress: recoveryProgress(conf.Logging), Manual: p.Manual, Stages: p.Stages}
+	o.RestoreAt, o.RestoreEnsemble = f.RestoreAt, f.RestoreEnsemble
 	return server.Serve(o, warnings, func(out io.Writer, s *server.Server) { printScreen(out, s, conf) })
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -137,6 +138,9 @@ func saveRefusal(err error, allowIncomplete bool) error {
 func shellQuote(file string) string {
 	if strings.ContainsAny(file, " '\"$`\\") {
 		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
+	}
+	if bucket.IsURL(file) {
+		return file
 	}
 	return filepath.Clean(file)
 }

@@ -2,17 +2,23 @@ package backup
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
-// openInput opens the backup that an argument names: a file, a pipe or "-", plain or compressed with gzip.
+// openInput opens the backup that an argument names: a file, an s3:// URL, a pipe or "-", plain or compressed with gzip.
 func openInput(ctx context.Context, cmd *cobra.Command, name string) (*userfile.Input, error) {
+	if err := checkLocation(name); err != nil {
+		return nil, err
+	}
 	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	source := userfile.Source{Name: name, Stdin: cmd.InOrStdin(), Progress: func(n int64) { p.Show("reading: %s", messages.FormatSize(n)) }}
@@ -22,3 +28,33 @@ func openInput(ctx context.Context, cmd *cobra.Command, name string) (*userfile.
 	}
 	return in, err
 }
+
+// checkLocation rejects a URL that is invalid or has an unsupported scheme.
+func checkLocation(name string) error {
+	if err := bucket.Check(name); err != nil {
+		return operate.UsageError{Err: err}
+	}
+	return nil
+}
+
+// isDirectory reports whether an argument names a directory or a prefix in a bucket.
+func isDirectory(ctx context.Context, name string) (bool, error) {
+	if err := checkLocation(name); err != nil {
+		return false, err
+	}
+	if bucket.IsURL(name) {
+		return bucket.IsDir(ctx, name)
+	}
+	return name != "-" && isDir(name), nil
+}
+
+// addEnsembleFlag adds the flag that selects one of the ensembles that share a directory.
+func addEnsembleFlag(c *cobra.Command, id *messages.EnsembleID) {
+	c.Flags().Func("from-ensemble", "with DIRECTORY: the `id` of the ensemble whose files to use, if several share the directory",
+		func(text string) (err error) {
+			*id, err = archive.ParseEnsemble(text)
+			return err
+		})
+}
+
+var errEnsembleFlag = operate.UsageError{Err: errors.New("--from-ensemble requires a directory or an s3:// prefix as the argument")}

@@ -17,7 +17,7 @@ import (
 )
 
 const inspectLong = `Reads a whole backup, verifies it by building its tree in memory, and prints a summary. No server is contacted.
-FILE may be a pipe or "-" (standard input), and may be compressed with gzip.
+FILE may be an s3:// URL, a pipe or "-" (standard input), and may be compressed with gzip.
 
 Exit codes: 0 the backup is intact; 1 it is damaged or cannot be read; 2 usage error.`
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -18,10 +19,12 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 const listLong = `Lists the backups in backup.dir of a running ensemble, and the range of time that "troupe backup restore --at" covers. The
-command can be sent to any member and requires the admin role. Given a directory, it lists that directory and contacts no server.
+command can be sent to any member and requires the admin role. Given a directory or s3://BUCKET/PREFIX, it lists that
+location and contacts no member.
 
 Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. To determine the range, the transaction logs
 are read from start to end; --quick omits the range.
@@ -31,16 +34,17 @@ Exit codes: 0 listed; 1 the directory cannot be read or the request failed; 2 us
 func newList() *cobra.Command {
 	var flags *operate.Flags
 	var quick bool
+	var ensemble messages.EnsembleID
 	c := &cobra.Command{
 		Use:     "list [DIRECTORY]",
 		Short:   "List backups and the range of point-in-time restore",
 		Long:    listLong,
-		Example: "  troupe backup list --server zk1:2181\n  troupe backup list /mnt/backups",
+		Example: "  troupe backup list --server zk1:2181\n  troupe backup list /mnt/backups\n  troupe backup list s3://backups/troupe",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := operate.Context(cmd)
 			defer stop()
-			read, err := catalogSource(ctx, cmd, flags, args, !quick)
+			read, err := catalogSource(ctx, cmd, flags, args, ensemble, !quick)
 			if err != nil {
 				return err
 			}
@@ -53,13 +57,17 @@ func newList() *cobra.Command {
 	}
 	flags = operate.Add(c, false)
 	c.Flags().BoolVar(&quick, "quick", false, "do not read the transaction logs to determine the range of point-in-time restore")
+	addEnsembleFlag(c, &ensemble)
 	return c
 }
 
 // catalogSource returns a function that lists the directory in args or, without one, the ensemble's backup directory.
 func catalogSource(
-	ctx context.Context, cmd *cobra.Command, flags *operate.Flags, args []string, withRanges bool,
+	ctx context.Context, cmd *cobra.Command, flags *operate.Flags, args []string, ensemble messages.EnsembleID, withRanges bool,
 ) (func() (*archive.Catalog, error), error) {
+	if len(args) == 0 && ensemble != 0 {
+		return nil, errEnsembleFlag
+	}
 	if len(args) == 0 {
 		port, err := flags.Port(ctx, cmd)
 		return func() (*archive.Catalog, error) {
@@ -67,16 +75,23 @@ func catalogSource(
 			return c, port.Get(ctx, "/backups", url.Values{"ranges": {strconv.FormatBool(withRanges)}}, c)
 		}, err
 	}
-	stat, err := os.Stat(args[0])
-	if err != nil {
-		return nil, fmt.Errorf("list backups: %w", err)
+	if err := checkLocation(args[0]); err != nil {
+		return nil, err
 	}
-	if !stat.IsDir() {
+	directory := !strings.HasSuffix(args[0], archive.Suffix)
+	if !bucket.IsURL(args[0]) {
+		stat, err := os.Stat(args[0])
+		if err != nil {
+			return nil, fmt.Errorf("list backups: %w", err)
+		}
+		directory = stat.IsDir()
+	}
+	if !directory {
 		return nil, operate.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
 			shellQuote(args[0]))}
 	}
 	return func() (*archive.Catalog, error) {
-		return archive.Place{FS: disk.OSFS{}, Backups: args[0]}.Catalog(ctx, withRanges)
+		return archive.Place{FS: disk.OSFS{}, Backups: args[0], Ensemble: ensemble}.Catalog(ctx, withRanges)
 	}, nil
 }
 

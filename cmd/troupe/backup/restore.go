@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,7 +20,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
-	"github.com/troupekeeper/troupe/server/userfile"
 )
 
 const restoreLong = `Replaces all data of a running ensemble with a backup or with the state at an earlier point in time. The command
@@ -31,7 +30,11 @@ leader then saves the current data and replaces it. Data, ACLs and timestamps co
 continue above any value that clients have seen. All sessions expire. If a member is unreachable, new sessions and this command wait until
 the old sessions have timed out. The ensemble's membership does not change.
 
-FILE may be a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip.
+FILE may be an s3:// URL, a pipe or "-" (standard input, which requires --yes or --dry-run), and may be compressed with gzip. If this
+machine has no such file, FILE may be a name that "troupe backup list" shows; the ensemble then reads it from its backup.dir.
+
+DIRECTORY is a backup directory or s3://BUCKET/PREFIX, possibly of another ensemble. The command rebuilds the newest state from the backups
+and archived logs there, or the state that --at selects.
 
 --dry-run --diff also shows the first nodes that differ, with excerpts of their current and restored values.
 
@@ -47,16 +50,18 @@ type restoreFlags struct {
 	diff   bool
 	at     string
 	path   string
+	from   messages.EnsembleID
 }
 
 func newRestore() *cobra.Command {
 	f := restoreFlags{}
 	c := &cobra.Command{
-		Use:   "restore [FILE]",
+		Use:   "restore [FILE|DIRECTORY]",
 		Short: "Replace the data of a running ensemble with a backup",
 		Long:  restoreLong,
 		Example: `  troupe backup restore before-upgrade.backup --dry-run --server zk1:2181
   troupe backup restore before-upgrade.backup --server zk1:2181,zk2:2181
+  troupe backup restore s3://backups/troupe --at 03:12 --server zk1:2181
   troupe backup restore --at 03:12 --server zk1:2181
   troupe backup restore --at 03:12 --path /app --server zk1:2181`,
 		Args: cobra.MaximumNArgs(1),
@@ -66,13 +71,11 @@ func newRestore() *cobra.Command {
 			if f.diff && !f.dryRun {
 				return operate.UsageError{Err: errors.New("--diff requires --dry-run")}
 			}
-			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}}
+			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}, close: func() {}}
 			if err := r.selectSource(ctx, args); err != nil {
 				return err
 			}
-			if r.input != nil {
-				defer r.input.Close()
-			}
+			defer r.close()
 			if err := r.warnAboutOrigin(ctx); err != nil {
 				return err
 			}
@@ -88,50 +91,23 @@ func newRestore() *cobra.Command {
 	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
 		"0x100000005")
 	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
+	addEnsembleFlag(c, &f.from)
 	return c
 }
 
 // restoreRun holds the state of one invocation of `troupe backup restore`.
 type restoreRun struct {
-	flags *restoreFlags
-	cmd   *cobra.Command
-	port  *adminport.Port
-	file  string          // "" for a point-in-time restore
-	query url.Values      // selects the point in time
-	input *userfile.Input // the contents of file
-	info  backup.Info     // its header
+	flags   *restoreFlags
+	cmd     *cobra.Command
+	port    *adminport.Port
+	file    string            // the argument; "" if there is none
+	query   url.Values        // selects a point in time or a backup in the ensemble's backup.dir
+	input   *io.SectionReader // the backup to send; nil if query selects the state
+	close   func()            // releases input
+	info    backup.Info       // the header of the backup
+	rebuilt bool              // file is a directory, and input is a state that was rebuilt from it
 
 	ensemble string // the id of the ensemble behind port; "" if unknown
-}
-
-// selectSource determines what to restore. It opens and checks a backup file before any server is contacted.
-func (r *restoreRun) selectSource(ctx context.Context, args []string) error {
-	switch {
-	case r.flags.at != "" && len(args) > 0:
-		return operate.UsageError{Err: errors.New("specify either a backup file or --at, not both: a backup contains only one state")}
-	case r.flags.at != "":
-		at, zxid, err := operate.Moment("--at", r.flags.at, time.Now())
-		if zxid != 0 {
-			r.query.Set("at_zxid", zxid.String())
-		} else if err == nil {
-			r.query.Set("at_ms", strconv.FormatInt(at.UnixMilli(), 10))
-		}
-		return err
-	case len(args) == 0:
-		return operate.UsageError{Err: errors.New("specify a backup file to restore, or a point in time with --at")}
-	}
-	r.file = args[0]
-	in, err := openInput(ctx, r.cmd, r.file)
-	if err != nil {
-		return fmt.Errorf("nothing was restored: %w", err)
-	}
-	contents, err := backup.OpenSource(in.Reader(ctx), in.Name)
-	if err != nil {
-		in.Close()
-		return fmt.Errorf("nothing was restored: %w", err)
-	}
-	r.input, r.info = in, contents.Info()
-	return contents.Close()
 }
 
 func (r *restoreRun) run(ctx context.Context) (err error) {
@@ -170,9 +146,7 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 // request sends the restore request, shows the leader's progress, and returns the merged reports.
 func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report, error) {
 	query := url.Values{"progress": {""}}
-	for key, value := range r.query {
-		query[key] = value
-	}
+	maps.Copy(query, r.query)
 	if dryRun {
 		query.Set("dry_run", "true")
 	}
@@ -182,16 +156,19 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	defer cancel(nil)
 	silence := time.AfterFunc(uploadSilence, func() { cancel(errSilent) })
 	defer silence.Stop()
+	if r.query.Has("name") {
+		silence.Stop() // the server is silent while it reads the backup from its backup.dir
+	}
 	lost := func(err error) error {
 		return fmt.Errorf("the connection was lost (%w)", cmp.Or(context.Cause(ctx), err))
 	}
 	var body io.Reader
 	if r.input != nil {
-		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p, silence: silence}
+		body = &uploadReader{in: io.NewSectionReader(r.input, 0, r.input.Size()), total: r.input.Size(), p: p, silence: silence}
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
 	if err != nil {
-		if errors.As(err, new(*adminport.Error)) || dryRun {
+		if errors.As(err, new(*adminport.Error)) || errors.As(err, new(readError)) || dryRun {
 			return nil, err
 		}
 		return nil, r.unknownOutcome(lost(err))
@@ -246,11 +223,20 @@ type uploadReader struct {
 
 // Read implements io.Reader.
 func (s *uploadReader) Read(b []byte) (int, error) {
+	if s.silence != nil {
+		s.silence.Stop() // a slow bucket is not the server's silence
+	}
 	n, err := s.in.Read(b)
 	s.sent += int64(n)
 	if s.silence != nil {
 		s.silence.Reset(uploadSilence)
 	}
 	showBytes(s.p, "sending", s.sent, s.total)
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = readError{fmt.Errorf("nothing was restored: %w", err)}
+	}
 	return n, err
 }
+
+// readError reports that the backup could not be read, so that the server cannot have received all of it.
+type readError struct{ error }

@@ -113,6 +113,12 @@ func (r *restoreRun) unknownOutcome(cause error) error {
 	if r.file != "" {
 		what = shellQuote(r.file)
 	}
+	if r.rebuilt {
+		what += " --at " + r.info.Zxid.String()
+		if r.info.Ensemble != 0 {
+			what += " --from-ensemble " + r.info.Ensemble.String()
+		}
+	}
 	return fmt.Errorf("%w. The ensemble has either its previous data or the restored data, never a mixture. To "+
 		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
 		cause, what, r.flags.Servers)

@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"mime"
 	"net/http"
 	"net/url"
@@ -18,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
 
@@ -27,6 +30,9 @@ can be sent to any member and requires the admin role. The leader creates the ba
 The backup is renamed to FILE only after it is completely on disk and has been read back. Until then, and after any failure, an existing
 FILE is left unchanged. If FILE is a directory, a new file with a timestamp in its name is created there; the default is the current
 directory. If FILE is "-" (standard output) or a pipe, the backup is written to it and is not read back.
+
+FILE may be an s3:// URL: the backup is then streamed to the bucket with this machine's AWS credentials, and read back. A URL that ends
+with a slash is a directory. See troupe help object-storage.
 
 An existing FILE is replaced only if it is an earlier backup of the same ensemble and is not write-protected, or with --overwrite.
 
@@ -39,7 +45,7 @@ Exit codes: 0 saved; 1 not saved; 2 usage error.`
 type saveRun struct {
 	flags                      *operate.Flags
 	allowIncomplete, overwrite bool
-	saved                      *backup.Info // nil until the new backup has been verified
+	saved                      *backup.Info // nil until the header of the new backup is known
 }
 
 func newSave() *cobra.Command {
@@ -49,6 +55,7 @@ func newSave() *cobra.Command {
 		Short: "Save the data of a running ensemble",
 		Long:  saveLong,
 		Example: `  troupe backup save /backups/before-upgrade.backup --server zk1:2181,zk2:2181
+  troupe backup save s3://backups/troupe/before-upgrade.backup
   troupe backup save - | ssh store 'cat > troupe.backup'`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -76,10 +83,12 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 		return operate.UsageError{Err: errors.New("refusing to write a binary backup to a terminal: specify a file, or redirect the output " +
 			"with | or >")}
 	}
-	if !userfile.IsStdout(file) && !isDir(file) {
-		if err := s.target(cmd, file).Check(); err != nil {
-			return fmt.Errorf("nothing was saved: %w", err)
-		}
+	directory, err := isDirectory(ctx, file)
+	if err == nil && !directory {
+		err = s.check(ctx, cmd, file)
+	}
+	if err != nil {
+		return fmt.Errorf("nothing was saved: %w", err)
 	}
 	port, err := s.flags.Port(ctx, cmd)
 	if err != nil {
@@ -100,21 +109,28 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	in := &stream{body: resp.Body, total: resp.ContentLength, p: p}
-	if file, err = destination(file, resp); err != nil {
-		return err
+	if directory {
+		if file, err = destination(ctx, file, resp); err != nil {
+			return err
+		}
 	}
 	write := func(w io.Writer) error {
 		_, err := io.Copy(w, in)
 		p.Done()
 		return err
 	}
-	if userfile.IsStdout(file) {
-		err = write(cmd.OutOrStdout())
-	} else if err = s.target(cmd, file).Write(ctx, write); err != nil {
-		err = fmt.Errorf("nothing was saved: %w", err)
+	switch {
+	case userfile.IsStdout(file):
+		if err := write(cmd.OutOrStdout()); err != nil {
+			return err
+		}
+	case bucket.IsURL(file):
+		err = s.upload(ctx, cmd, file, in)
+	default:
+		err = s.target(cmd, file).Write(ctx, write)
 	}
 	if err != nil {
-		return err
+		return fmt.Errorf("nothing was saved: %w", err)
 	}
 	if s.saved == nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s; run `troupe backup inspect FILE` to verify the received file\n", messages.FormatSize(in.read))
@@ -125,6 +141,53 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 		fmt.Fprintf(w, "saved and verified %s\n", shellQuote(file))
 		d.write(w)
 	})
+}
+
+// check returns an error if the destination cannot be written or must not be replaced, so that the server takes no backup in vain.
+func (s *saveRun) check(ctx context.Context, cmd *cobra.Command, file string) (err error) {
+	if bucket.IsURL(file) {
+		_, err = s.checkObject(ctx, cmd, file)
+	} else if !userfile.IsStdout(file) {
+		err = s.target(cmd, file).Check()
+	}
+	return err
+}
+
+// checkObject applies the rules for an existing file to the object at a URL, and reports whether there is one that may be replaced.
+func (s *saveRun) checkObject(ctx context.Context, cmd *cobra.Command, url string) (exists bool, err error) {
+	f, err := bucket.Mount(ctx, disk.OSFS{}, url).Open(url)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	if size, err := f.Size(); err != nil || size == 0 || s.overwrite {
+		return size > 0, err
+	}
+	t := s.target(cmd, url)
+	if err := t.Supersedes(f); err != nil {
+		return true, fmt.Errorf("%s already exists and %w; %s", url, err, t.Remedy)
+	}
+	return true, nil
+}
+
+// upload streams the backup to a bucket.
+func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in *stream) error {
+	replaces := false
+	info, err := bucket.SaveBackup(bucket.Mount(ctx, disk.OSFS{}, url), url, in, in.total, func(next backup.Info) (err error) {
+		s.saved = &next
+		replaces, err = s.checkObject(ctx, cmd, url)
+		return err
+	})
+	if in.p.Done(); err != nil {
+		return cmp.Or(ctx.Err(), in.failed, err)
+	}
+	if s.saved = &info; replaces {
+		fmt.Fprintln(cmd.ErrOrStderr(), "replaced the existing object", messages.Printable(url))
+	}
+	return nil
 }
 
 func (s *saveRun) target(cmd *cobra.Command, file string) userfile.Target {
@@ -167,10 +230,11 @@ func checkSuperseded(previous, next backup.Info) error {
 	return nil
 }
 
-// destination returns the path to save to. If file is a directory, it appends the file name that the server suggests.
-func destination(file string, resp *http.Response) (string, error) {
-	if userfile.IsStdout(file) || !isDir(file) {
-		return file, nil
+// destination returns the path to save to in a directory, with the file name that the server suggests.
+func destination(ctx context.Context, file string, resp *http.Response) (string, error) {
+	join := func(name string) string { return filepath.Join(file, name) }
+	if bucket.IsURL(file) {
+		join = func(name string) string { return bucket.Join(file, name) }
 	}
 	_, disposition, err := mime.ParseMediaType(resp.Header.Get("Content-Disposition"))
 	name := filepath.Base(disposition["filename"])
@@ -178,15 +242,15 @@ func destination(file string, resp *http.Response) (string, error) {
 		return "", fmt.Errorf("%s is a directory, and the server did not suggest a name for the backup: specify a file", file)
 	}
 	// Backups of two ensembles can get the same name if they have the same zxid and are saved in the same second.
-	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(filepath.Join(file, name), id) {
+	if id := resp.Header.Get("Troupe-Ensemble"); id != "" && ofAnotherEnsemble(ctx, join(name), id) {
 		name = filepath.Base(id) + "-" + name
 	}
-	return filepath.Join(file, name), nil
+	return join(name), nil
 }
 
 // ofAnotherEnsemble reports whether a file is a backup with a different ensemble id.
-func ofAnotherEnsemble(file, id string) bool {
-	in, err := backup.Open(disk.OSFS{}, file)
+func ofAnotherEnsemble(ctx context.Context, file, id string) bool {
+	in, err := backup.Open(bucket.Mount(ctx, disk.OSFS{}, file), file)
 	if err != nil {
 		return false
 	}
@@ -204,6 +268,7 @@ type stream struct {
 	body        io.Reader
 	read, total int64
 	p           *screen.Progress
+	failed      error // the error that interrupted the download
 }
 
 // Read implements io.Reader.
@@ -215,6 +280,7 @@ func (s *stream) Read(b []byte) (int, error) {
 		err = fmt.Errorf("the download was interrupted after %s of %s (%w); check the server's log for the cause, or retry, which may use "+
 			"another member",
 			messages.FormatSize(s.read), messages.FormatSize(s.total), err)
+		s.failed = err
 	}
 	return n, err
 }

@@ -54,7 +54,7 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	defer p.Done()
 	var body io.Reader
 	if r.input != nil {
-		body = &uploadReader{in: r.input.Reader(ctx), total: r.input.Size(), p: p}
+		body = &uploadReader{in: io.NewSectionReader(r.input, 0, r.input.Size()), total: r.input.Size(), p: p}
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, body)
 	if err != nil {

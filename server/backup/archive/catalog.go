@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
-	"path"
 	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -46,6 +47,7 @@ type Range struct {
 // Catalog lists the backups in p.Backups. If withRanges is true, it also reads all logs to determine the ranges, because only the
 // records show where a log file ends.
 func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
+	p = p.mounted(ctx)
 	c := &Catalog{Dir: p.Backups, Backups: []Entry{}, Problems: []string{}}
 	if p.Store != nil && p.Store.EnsembleID() != 0 {
 		c.Ensemble = p.Store.EnsembleID().String()
@@ -67,15 +69,18 @@ func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
 	if withRanges {
 		var err error
 		if c.Ranges, err = p.ranges(ctx, &cache); err != nil {
+			if errors.Is(err, ErrShared) {
+				err = fmt.Errorf("%w: select one with --from-ensemble ID", err)
+			}
 			c.Problems = append(c.Problems, "cannot determine the range of point-in-time restore: "+err.Error())
 		}
 	}
-	return c, ctx.Err()
+	return c, cmp.Or(ctx.Err(), bucket.Failure(p.FS))
 }
 
 func entryOf(b *lineage.Backup) Entry {
 	i := &b.Info
-	e := Entry{File: path.Clean(b.Path), Time: i.Time.UTC(), Zxid: i.Zxid.String(), FileBytes: i.FileBytes, Nodes: i.Nodes}
+	e := Entry{File: b.Path, Time: i.Time.UTC(), Zxid: i.Zxid.String(), FileBytes: i.FileBytes, Nodes: i.Nodes}
 	if e.Incomplete = i.Incomplete; i.Ensemble != 0 {
 		e.Ensemble = i.Ensemble.String()
 	}
@@ -84,9 +89,7 @@ func entryOf(b *lineage.Backup) Entry {
 
 // ranges follows the logs from the oldest snapshot or backup, and after each gap from the next one.
 func (p Place) ranges(ctx context.Context, cache *lineage.Cache) ([]Range, error) {
-	if p.Store != nil {
-		defer p.Store.Hold()()
-	}
+	defer lineage.Hold(p.Store, p.Backups)()
 	line, err := p.open(cache)
 	if err != nil {
 		return nil, err

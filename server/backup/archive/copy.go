@@ -1,14 +1,17 @@
 package archive
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"path"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -20,8 +23,13 @@ type Copier struct {
 // Copy archives the finished log segments of p.Store that contain zxids greater than the argument after, which is the zxid of the
 // oldest backup. It returns the number of segments copied. It starts where the copies made by earlier leaders end. It copies only
 // segments whose transactions are all committed, so the archive never contains a transaction that did not become part of the history.
+//
+// An upload to a bucket does not keep the server from purging its log, because a slow store must not fill the disk. A segment that is
+// purged before its upload starts leaves a gap in the archive.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
-	defer p.Store.Hold()()
+	if p = p.mounted(context.Background()); !bucket.IsURL(p.Backups) {
+		defer p.Store.Hold()()
+	}
 	h, err := p.open(&c.cache)
 	if err != nil {
 		return 0, err
@@ -44,28 +52,55 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
 			continue
 		}
-		name := path.Join(to, path.Base(own.Segments[i].Path))
+		name := bucket.Join(to, path.Base(own.Segments[i].Path))
 		if _, err := p.FS.Stat(name); err == nil {
 			continue
 		}
-		if err := disk.MkdirDurable(p.FS, to); err != nil {
-			return copied, err
+		in, err := p.FS.Open(own.Segments[i].Path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // purged since the scan
 		}
-		if err := copyFile(p.FS, own.Segments[i].Path, name); err != nil {
+		if err != nil {
+			return copied, fmt.Errorf("copy log file: %w", err)
+		}
+		if bucket.IsURL(name) {
+			err = upload(p.FS, in, name)
+		} else {
+			err = copyFile(p.FS, in, name)
+		}
+		if _ = in.Close(); err != nil {
 			return copied, err
 		}
 		copied++
 	}
-	return copied, nil
+	return copied, bucket.Failure(p.FS)
+}
+
+// upload copies a file to a bucket and verifies the object by reading it back.
+func upload(fsys disk.FS, in disk.File, to string) error {
+	size, err := in.Size()
+	if err != nil {
+		return err
+	}
+	var sum uint32
+	if err := bucket.Put(fsys, to, size, func(w io.Writer) (err error) {
+		sum, err = transfer(w, in)
+		return err
+	}); err != nil {
+		return err
+	}
+	if err := compare(fsys, to, sum); err != nil {
+		disk.Discard(fsys, nil, to)
+		return fmt.Errorf("verify %s: %w", to, err)
+	}
+	return nil
 }
 
 // copyFile makes a durable copy and verifies it by reading it back.
-func copyFile(fsys disk.FS, from, to string) error {
-	in, err := fsys.Open(from)
-	if err != nil {
-		return fmt.Errorf("copy log file: %w", err)
+func copyFile(fsys disk.FS, in io.Reader, to string) error {
+	if err := disk.MkdirDurable(fsys, path.Dir(to)); err != nil {
+		return err
 	}
-	defer in.Close()
 	temp := to + disk.TempSuffix
 	out, err := disk.CreateFresh(fsys, temp)
 	if err != nil {
@@ -83,7 +118,7 @@ func copyFile(fsys disk.FS, from, to string) error {
 	}
 	if err != nil {
 		disk.Discard(fsys, nil, temp)
-		return fmt.Errorf("copy %s to %s: %w", from, to, err)
+		return fmt.Errorf("copy log file to %s: %w", to, err)
 	}
 	return nil
 }
@@ -116,6 +151,7 @@ func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, e
 // RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
 // other ensembles and of abandoned branches.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
+	p = p.mounted(context.Background())
 	h, err := p.open(nil)
 	if err != nil {
 		return 0, err
@@ -131,5 +167,5 @@ func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
 			removed++
 		}
 	}
-	return removed, nil
+	return removed, bucket.Failure(p.FS)
 }

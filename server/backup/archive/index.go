@@ -1,7 +1,10 @@
 package archive
 
 import (
+	"context"
+
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -13,7 +16,7 @@ type Index struct {
 // List returns the backups of all ensembles in a directory, sorted by zxid. unreadable has an error for each file that has the backup
 // suffix but cannot be read. A missing directory is treated as empty.
 func (x *Index) List(fsys disk.FS, dir string) (files []File, unreadable []error, err error) {
-	backups, unreadable, err := x.cache.Backups(fsys, dir)
+	backups, unreadable, err := x.cache.Backups(bucket.Mount(context.Background(), fsys, dir), dir)
 	for _, b := range backups {
 		files = append(files, File{b.Path, b.Info})
 	}

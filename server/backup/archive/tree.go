@@ -11,6 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
 // When identifies a point in history: Time if it is set, and otherwise Zxid, the last transaction to include.
@@ -25,16 +27,43 @@ type State struct {
 	// Newest reports that no later transaction is known. Without Place.Store, transactions from the last few minutes may not have been
 	// archived yet.
 	Newest bool
+	// Time is the time of the last transaction that was replayed, or else of the backup or snapshot.
+	Time time.Time
+	// Ensemble is the id in the ensemble's newest backup, or 0 if there is none.
+	Ensemble messages.EnsembleID
 }
 
-// TreeAt reconstructs the tree at a point in history. progress may be nil.
+// Latest selects the newest state that the files contain.
+func Latest() When { return When{Zxid: lineage.Unlimited} }
+
+// ErrIncomplete reports that the Latest state cannot be reached, because the log after the newest backup has a gap or is damaged.
+var ErrIncomplete = errors.New("the archived log is incomplete")
+
+// TreeAt reconstructs the tree at a point in history. If p.Backups is a bucket that cannot be read, it uses only the files of p.Store.
+// progress may be nil.
 func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
 	if progress == nil {
 		progress = func(persistence.Progress) {}
 	}
-	if p.Store != nil {
-		defer p.Store.Hold()()
+	defer lineage.Hold(p.Store, p.Backups)()
+	p = p.mounted(ctx)
+	s, err := awaitTree(ctx, p, when, progress)
+	failure := bucket.Failure(p.FS)
+	if failure == nil {
+		return s, err
 	}
+	if p.Store != nil && ctx.Err() == nil {
+		p.Backups = ""
+		if s, err = awaitTree(ctx, p, when, progress); err == nil {
+			return s, nil
+		}
+		return nil, fmt.Errorf("%w; this server's own files do not suffice: %w", failure, err)
+	}
+	return nil, failure
+}
+
+// awaitTree retries while the server's log lags behind its tree.
+func awaitTree(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
 	for attempt := 1; ; attempt++ {
 		s, err := treeAt(ctx, p, when, progress)
 		if !errors.Is(err, errLogBehind) || attempt == logAttempts {
@@ -68,10 +97,15 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 		}
 	}
 	s, err := w.build(ctx, zxid, progress)
+	if err != nil && zxid == lineage.Unlimited {
+		return nil, fmt.Errorf("reconstruct the newest state: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("reconstruct the state at %v: %w", zxid, err)
 	}
-	s.Newest = s.Newest || newest
+	if s.Newest = s.Newest || newest; len(line.Backups) > 0 {
+		s.Ensemble = line.Backups[len(line.Backups)-1].Info.Ensemble
+	}
 	return s, nil
 }
 
@@ -95,7 +129,7 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 			return nil, bad
 		}
 		w.log.MoveTo(b.Zxid)
-		return w.apply(ctx, t, zxid, progress)
+		return w.apply(ctx, t, b.Time, zxid, progress)
 	}
 	return nil, err
 }
@@ -103,21 +137,30 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 // progressEvery is the number of transactions between progress reports.
 const progressEvery = 16384
 
-// apply replays the log onto t up to the given zxid.
-func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, progress func(persistence.Progress)) (*State, error) {
+// apply replays the log onto t, which is the state at the given time, up to the given zxid.
+func (w *walker) apply(
+	ctx context.Context, t *tree.Tree, at time.Time, zxid messages.Zxid, progress func(persistence.Progress),
+) (*State, error) {
 	var result tree.Result
 	for n := int64(1); ; n++ {
 		if t.LastZxid() == zxid {
-			return &State{Tree: t}, nil
+			return &State{Tree: t, Time: at}, nil
 		}
 		s, err := w.next()
 		switch {
+		case errors.Is(err, io.EOF) && zxid == lineage.Unlimited:
+			if damage := w.log.Damage(); damage != nil {
+				return nil, fmt.Errorf("%w after %v: %w", ErrIncomplete, t.LastZxid(), damage)
+			}
+			return &State{Tree: t, Time: at, Newest: true}, nil
+		case errors.As(err, new(*gapError)) && zxid == lineage.Unlimited:
+			return nil, fmt.Errorf("%w after %v: %w", ErrIncomplete, t.LastZxid(), err)
 		case errors.Is(err, io.EOF):
 			return nil, fmt.Errorf("no transactions after %v are known", t.LastZxid())
 		case err != nil:
 			return nil, err
 		case s.zxid() > zxid:
-			return &State{Tree: t}, nil // no transaction has exactly that zxid
+			return &State{Tree: t, Time: at}, nil // no transaction has exactly that zxid
 		case s.restore == nil:
 			err = t.Apply(&s.header, s.body, &result)
 		case w.line.BaseAt(s.zxid()) == nil:
@@ -127,6 +170,9 @@ func (w *walker) apply(ctx context.Context, t *tree.Tree, zxid messages.Zxid, pr
 		}
 		if err != nil {
 			return nil, err
+		}
+		if ms := s.timeMs(); ms != 0 {
+			at = time.UnixMilli(ms)
 		}
 		if n%progressEvery == 0 {
 			if ctx.Err() != nil {

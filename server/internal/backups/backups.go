@@ -2,6 +2,7 @@ package backups
 
 import (
 	"context"
+	"errors"
 	"net"
 	"path"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
@@ -55,7 +57,23 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
-	return feature.Parts{Stop: schedule.Start(env.Runtime)}, nil
+	return feature.Parts{Stop: schedule.Start(env.Runtime), Findings: func() []feature.Finding { return Findings(env, schedule) }}, nil
+}
+
+// Findings reports why a schedule fails. That is only a note on a server that does not save the backups at the moment.
+func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Finding {
+	err := schedule.Problem()
+	if err == nil {
+		return nil
+	}
+	f := feature.Finding{
+		Code: "backup_failing", Degraded: server{env}.leads() && !errors.Is(err, backup.ErrNoLeader),
+		Text: "scheduled backups fail and are retried every minute: " + messages.Printable(err.Error()), Next: "troupe help backup-and-restore",
+	}
+	if bucket.IsURL(env.Config.Backup.Dir) {
+		f.Next = "troupe help object-storage"
+	}
+	return []feature.Finding{f}
 }
 
 // NewSchedule returns a schedule that saves the backups of env.Backups in dir. The schedule is not started.

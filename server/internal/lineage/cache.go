@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 // Suffix is the file name extension of backups.
@@ -46,22 +46,25 @@ func (c *Cache) Backups(fsys disk.FS, dir string) (files []Backup, unreadable []
 		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("list backups in %s: %w", dir, err)
+		return nil, nil, cmp.Or(bucket.Failure(fsys), fmt.Errorf("list backups in %s: %w", dir, err))
 	}
 	known := map[string]cachedBackup{}
 	for _, name := range names {
 		if !strings.HasSuffix(name, Suffix) {
 			continue
 		}
-		file := path.Join(dir, name)
+		file := bucket.Join(dir, name)
 		stat, err := fsys.Stat(file)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // another server has removed it
 		}
 		e, ok := c.backups[name]
-		if !ok || e.stat != stat || err != nil {
+		if !ok || e.stat != stat || err != nil || errors.Is(e.err, fs.ErrPermission) {
 			e = cachedBackup{stat: stat}
 			e.Backup, e.err = readBackup(fsys, file)
+		}
+		if err := bucket.Failure(fsys); err != nil {
+			return nil, nil, err
 		}
 		known[name] = e
 		if e.err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -12,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 // Unlimited is the value of Options.Upto for a caller that does not know the present state.
@@ -19,8 +21,8 @@ const Unlimited = ^messages.Zxid(0)
 
 // Options specify where the files are, and which state they must lead to.
 type Options struct {
-	FS    disk.FS
-	Store *persistence.Store // if nil, only Dir is used, which then must not be shared by several ensembles
+	FS    disk.FS            // a result of bucket.Mount if Dir is a URL
+	Store *persistence.Store // if nil, only Dir is used
 	Dir   string             // the backup directory; empty if there is none
 	Upto  messages.Zxid      // the last transaction that the server has applied; ignored without a Store
 	// Tree is the present state, which records the last disaster recovery. If Tree is nil, the newest recovery in the files is assumed.
@@ -28,6 +30,8 @@ type Options struct {
 	// FromLeader holds the timelines known to the leader. They take precedence over this server's files.
 	FromLeader []backup.Timeline
 	Cache      *Cache // may be nil
+	// Ensemble selects one of the ensembles that share Dir. It is ignored with a Store, and may be 0 if Dir is not shared.
+	Ensemble messages.EnsembleID
 }
 
 // History holds the timelines that lead to a state, and the files that belong to them.
@@ -54,8 +58,35 @@ type Base struct {
 	Backup bool      // false for one of the server's snapshots
 }
 
-// Open scans the files. A caller that reads them afterward must call Store.Hold, so that they are not purged.
+// maxBucketHold limits how long a reader of a bucket keeps a server from purging its own files.
+const maxBucketHold = time.Minute
+
+// Hold keeps the files of a store, which may be nil, from being purged until release is called. If the backup directory is a bucket,
+// the hold expires, because a slow store must not fill the disk. The reader then continues with the archived copies, or reports a gap.
+func Hold(store *persistence.Store, dir string) (release func()) {
+	if store == nil {
+		return func() {}
+	}
+	release = sync.OnceFunc(store.Hold())
+	if !bucket.IsURL(dir) {
+		return release
+	}
+	expire := release
+	timer := time.AfterFunc(maxBucketHold, expire)
+	return func() { timer.Stop(); expire() }
+}
+
+// Open scans the files. A caller that reads them afterward must call Hold, so that they are not purged, and must check bucket.Failure
+// at the end, because a Cursor treats an unreadable segment as a gap.
 func Open(o Options) (*History, error) {
+	h, err := scan(o)
+	if failure := bucket.Failure(o.FS); failure != nil && o.Dir != "" {
+		return nil, failure
+	}
+	return h, err
+}
+
+func scan(o Options) (*History, error) {
 	if o.Cache == nil {
 		o.Cache = &Cache{}
 	}

@@ -59,6 +59,21 @@ func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
 		!slices.ContainsFunc(l.unconfirmed, func(s span) bool { return s.after < zxid && zxid <= s.upto })
 }
 
+// Detached reports whether the server has purged transactions that are newer than everything in the backup directory. Archiving its
+// log then leaves a gap that only a new backup bridges.
+func (h *History) Detached() bool {
+	if h.Own == nil || len(h.Own.Segments) == 0 || len(h.Backups) == 0 {
+		return false
+	}
+	end := h.Backups[len(h.Backups)-1].Info.Zxid
+	for _, l := range h.Archived {
+		if n := len(l.Segments); n > 0 && h.Usable(l, l.Last(n-1)) {
+			end = max(end, l.Last(n-1))
+		}
+	}
+	return h.Own.Segments[0].prev > end
+}
+
 // findUnconfirmed finds the records that may never have been committed. A member that catches up from a snapshot can keep its old log,
 // including the uncommitted proposals at the end. Records in the last epoch of that log count as committed only if a later state of the
 // same epoch is known to be committed. Records of earlier epochs were committed before the last epoch started.

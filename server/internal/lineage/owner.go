@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/bucket"
 )
 
 const (
@@ -32,7 +32,7 @@ type label struct {
 
 // readLabel returns the zero label if the file is missing or invalid.
 func readLabel(fsys disk.FS, dir string) (label, error) {
-	text, err := disk.ReadSmallFile(fsys, path.Join(dir, labelName), maxLabel)
+	text, err := disk.ReadSmallFile(fsys, bucket.Join(dir, labelName), maxLabel)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return label{}, err
 	}
@@ -49,13 +49,10 @@ func replaceLabel(fsys disk.FS, dir string, old, next label) error {
 		return nil
 	}
 	text, err := json.Marshal(next)
-	if err == nil {
-		err = disk.MkdirDurable(fsys, dir)
-	}
 	if err != nil {
 		return err
 	}
-	return disk.WriteFileAtomic(fsys, path.Join(dir, labelName), append(text, '\n'))
+	return bucket.WriteFile(fsys, dir, labelName, append(text, '\n'))
 }
 
 // readSaved returns the label in the data directory, unless it belongs to a different database or ensemble.
@@ -101,7 +98,7 @@ func (h *History) openDirectory() error {
 	}
 	logs, err := h.listArchived()
 	if err == nil && h.o.Store == nil {
-		h.ensemble, err = soleEnsemble(h.o.Dir, backups, logs)
+		h.ensemble, err = selectEnsemble(h.o.Dir, h.o.Ensemble, backups, logs)
 	}
 	if err != nil {
 		return err
@@ -117,7 +114,7 @@ func (h *History) openDirectory() error {
 	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
 	h.Foreign = len(backups) - len(h.Backups)
 	if h.Own != nil {
-		h.ownCopy = path.Join(h.o.Dir, logsName, h.Own.Directory.String())
+		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())
 		if !ours[h.Own.Directory] { // this data directory previously archived logs for another ensemble
 			h.ownCopy += "-" + h.ensemble.String()
 		}
@@ -127,7 +124,7 @@ func (h *History) openDirectory() error {
 
 // listArchived returns the archived logs of all ensembles.
 func (h *History) listArchived() (logs []*Log, err error) {
-	parent := path.Join(h.o.Dir, logsName)
+	parent := bucket.Join(h.o.Dir, logsName)
 	names, err := h.o.FS.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the archived logs: %w", err)
@@ -138,9 +135,9 @@ func (h *History) listArchived() (logs []*Log, err error) {
 		if err != nil || len(digits) != 16 {
 			continue
 		}
-		l := &Log{Dir: path.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.FS}
-		if l.label, err = readLabel(h.o.FS, l.Dir); err == nil {
-			l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir)
+		l := &Log{Dir: bucket.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.FS}
+		if l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir); err == nil {
+			l.label, err = readLabel(h.o.FS, l.Dir)
 		}
 		switch {
 		case err == nil:
@@ -152,8 +149,9 @@ func (h *History) listArchived() (logs []*Log, err error) {
 	return logs, nil
 }
 
-// soleEnsemble returns the only ensemble id in a backup directory, or 0 if there is none.
-func soleEnsemble(dir string, backups []Backup, logs []*Log) (messages.EnsembleID, error) {
+// selectEnsemble returns the wanted ensemble id if a backup directory has files with that id. If wanted is 0, it returns the only id
+// in the directory, or 0 if there is none.
+func selectEnsemble(dir string, wanted messages.EnsembleID, backups []Backup, logs []*Log) (messages.EnsembleID, error) {
 	ids := []messages.EnsembleID{0}
 	for _, b := range backups {
 		ids = append(ids, b.Info.Ensemble)
@@ -162,11 +160,19 @@ func soleEnsemble(dir string, backups []Backup, logs []*Log) (messages.EnsembleI
 		ids = append(ids, l.label.Ensemble)
 	}
 	slices.Sort(ids)
-	if ids = slices.Compact(ids); len(ids) > 2 {
-		return 0, fmt.Errorf("%s is shared by the ensembles %v: a server's data directory is needed to choose one", dir, ids[1:])
+	switch ids = slices.Compact(ids); {
+	case wanted != 0 && !slices.Contains(ids, wanted):
+		return 0, fmt.Errorf("%s has no files of ensemble %v; it has files of the ensembles %v", dir, wanted, ids[1:])
+	case wanted != 0:
+		return wanted, nil
+	case len(ids) > 2:
+		return 0, fmt.Errorf("%s is %w %v", dir, ErrShared, ids[1:])
 	}
 	return ids[len(ids)-1], nil
 }
+
+// ErrShared reports that a backup directory has files of several ensembles, and that the Options select none of them.
+var ErrShared = errors.New("shared by the ensembles")
 
 // directories returns the data directories whose files provably belong to this ensemble, even if the files have no ensemble id:
 //
