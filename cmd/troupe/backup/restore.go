@@ -139,7 +139,7 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 		} else {
 			warnOfOpenRoot(w, result.Changes)
 		}
-		writeOutcome(w, result.Outcome)
+		writeOutcome(w, result.Outcome, operate.Target(r.cmd))
 	})
 }
 

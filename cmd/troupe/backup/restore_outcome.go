@@ -120,8 +120,8 @@ func (r *restoreRun) unknownOutcome(cause error) error {
 		}
 	}
 	return fmt.Errorf("%w. The ensemble has either its previous data or the restored data, never a mixture. To "+
-		"check, run: troupe backup restore %s --dry-run --server %s; if it reports nothing to change, the restore succeeded",
-		cause, what, r.flags.Servers)
+		"check, run: troupe backup restore %s --dry-run; if it reports nothing to change, the restore succeeded",
+		cause, what)
 }
 
 // listOf returns an optional list of a report.

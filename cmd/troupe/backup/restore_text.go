@@ -131,7 +131,7 @@ func excerptText(e *preview.Excerpt) string {
 	return text
 }
 
-func writeOutcome(w io.Writer, o *restore.Outcome) {
+func writeOutcome(w io.Writer, o *restore.Outcome, target string) {
 	fmt.Fprintf(w, "restored the state after transaction %s; new transactions start above %s\n", o.BackupZxid, o.Zxid)
 	if o.Saved.File == "" {
 		return
@@ -141,5 +141,5 @@ func writeOutcome(w io.Writer, o *restore.Outcome) {
 		where = fmt.Sprintf(" on server %d", o.Saved.Server)
 	}
 	fmt.Fprintf(w, "the previous data is saved in %s%s; to undo the restore: troupe backup restore "+
-		"%s\n", o.Saved.File, where, shellQuote(o.Saved.File))
+		"%s%s\n", o.Saved.File, where, shellQuote(o.Saved.File), target)
 }
