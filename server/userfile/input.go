@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
 // ErrEmpty reports an input without contents.
@@ -17,7 +18,7 @@ var ErrEmpty = errors.New("empty")
 
 // Source specifies a file to read.
 type Source struct {
-	Name     string            // "-" means standard input
+	Name     string            // "-" means standard input; Open also accepts an s3:// URL
 	Stdin    io.Reader         // nil if standard input is not available
 	Progress func(bytes int64) // called while a pipe or gzip file is copied; may be nil
 }
@@ -126,13 +127,19 @@ func (s Source) Stream(ctx context.Context, read func(io.Reader)) error {
 type Input struct {
 	Name    string // for messages
 	Spooled bool   // the contents are a temporary copy of a pipe or a gzip file
-	file    *os.File
-	size    int64
+	file    interface {
+		io.ReaderAt
+		io.WriteCloser
+	}
+	size int64
 }
 
 // Open opens a file or pipe of the given format, and decompresses it if it is gzip data. It fails if the input is empty or has another
 // format. The caller must close the Input.
 func (s Source) Open(ctx context.Context, want Kind) (*Input, error) {
+	if s3url.Is(s.Name) {
+		return s.openObject(ctx, want)
+	}
 	in, err := s.open(ctx)
 	if err != nil {
 		return nil, err
