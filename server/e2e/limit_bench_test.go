@@ -18,6 +18,7 @@ const (
 	floodSessions  = 8
 	floodWindow    = 500 // outstanding requests of each session
 	latencySamples = 1000
+	floodSamples   = 100 // of the phase without a limit, in which each sample takes long
 )
 
 // BenchmarkLimitedFlood measures one client's p99 latency on an idle server, during a flood, and while that flood is limited to 100
@@ -45,15 +46,15 @@ func BenchmarkLimitedFlood(b *testing.B) {
 	}
 	var idle, flooded, limited latencies
 	for b.Loop() {
-		idle.measure(b, quiet)
+		idle.measure(b, quiet, latencySamples)
 		ctx, stop := context.WithCancel(b.Context())
 		var floods sync.WaitGroup
 		for _, c := range flooders {
 			floods.Go(func() { floodUntil(ctx, b, c) })
 		}
-		flooded.measure(b, quiet)
+		flooded.measure(b, quiet, floodSamples)
 		change(`{"action": "add", "path": "/flood", "rate": 100}`)
-		limited.measure(b, quiet)
+		limited.measure(b, quiet, latencySamples)
 		stop()
 		change(`{"action": "remove", "all": true}`)
 		floods.Wait()
@@ -90,10 +91,10 @@ func floodUntil(ctx context.Context, b *testing.B, c *client.Client) {
 type latencies [2][]time.Duration
 
 // measure sends one request per millisecond, or waits for the previous reply if that takes longer.
-func (l *latencies) measure(b *testing.B, c *client.Client) {
+func (l *latencies) measure(b *testing.B, c *client.Client, samples int) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for n := range 2 * latencySamples {
+	for n := range 2 * samples {
 		<-tick.C
 		var err error
 		start := time.Now()
