@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
@@ -120,7 +121,7 @@ func (r *rateLimit) pass(now int64) []custom.Item {
 			continue
 		case now >= w.until:
 			r.throttled.Inc()
-			w.item.Reject(messages.ErrThrottledOp, r.reason(w.tenant))
+			w.item.Reject(messages.ErrThrottledOp, r.reason(w))
 			out = append(out, w.item)
 			continue
 		default:
@@ -140,11 +141,17 @@ func (r *rateLimit) pass(now int64) []custom.Item {
 	return out
 }
 
-// reason explains why a request of the tenant is rejected.
-func (r *rateLimit) reason(tenant string) string {
+// reason explains why a request is rejected.
+func (r *rateLimit) reason(w waiting) string {
+	tenant := w.tenant
 	l, ok := r.limits[tenant]
 	if !ok {
 		l = r.fallback
+	}
+	for _, id := range w.item.Identities() {
+		if r.by == "identity" && tenant == id.Scheme+":"+auth.UserName(id) {
+			tenant = id.Scheme + ":" + auth.ReportedName(id) // the name may be a password that was sent without a user name
+		}
 	}
 	rate := strconv.FormatFloat(l.Rate, 'f', -1, 64)
 	return "tenant " + strconv.Quote(tenant) + " has exceeded its limit of " + rate + " requests per second; retry later"

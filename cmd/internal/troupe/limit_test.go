@@ -52,7 +52,7 @@ func TestLimitsInAnEnsemble(t *testing.T) {
 	runLimit(t, one, "add --path /app --block --for 1h")
 	awaitLimits(t, observer, "1")
 	var calls []*client.Call
-	for version := range int32(100) { // each succeeds only after the previous one
+	for version := range int32(8000) { // more than a connection holds; each succeeds only after the previous one
 		calls = append(calls, c.Send(messages.OpSetData, &jute.SetDataRequest{Path: "/app", Version: version}))
 	}
 	awaitDelay(t, observer)
@@ -63,15 +63,15 @@ func TestLimitsInAnEnsemble(t *testing.T) {
 	if out := runLimit(t, observer, "list"); !strings.Contains(out, "/app  blocked") {
 		t.Errorf("the list is:\n%s", out)
 	}
-	if r := e.Leader().HTTP(http.MethodGet, "/status", ""); !strings.Contains(r.Body, "1 limit on clients is in effect") {
-		t.Errorf("the status is %s", r.Body)
-	}
+	servertest.Eventually(t, "a note in the status", func() bool {
+		return strings.Contains(e.Leader().HTTP(http.MethodGet, "/status", "").Body, "1 limit on clients is in effect")
+	})
 	select {
 	case <-calls[0].Done:
 		t.Fatalf("a blocked request has returned %v", calls[0].Err)
 	default:
 	}
-	runLimit(t, one, "add --path /app --rate 1000")
+	runLimit(t, one, "add --path /app --rate 6000")
 	for i, call := range calls {
 		if servertest.Receive(t, "a delayed reply", call.Done); call.Err != nil {
 			t.Fatalf("request %d: %v", i, call.Err)
@@ -122,6 +122,21 @@ func TestLimitsLockOutNoAdmin(t *testing.T) {
 	}
 	if out := runLimit(t, m, "remove --all --json"); !strings.Contains(out, `"limits": []`) {
 		t.Errorf("after the removal, the limits are %s", out)
+	}
+}
+
+func TestRateLimitStageShowsNoPassword(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t, "stages=ratelimit", "stage.ratelimit.by=identity", "stage.ratelimit.rate=1", "stage.ratelimit.wait=0")
+	c := m.Connect(func(o *client.Options) { o.Auth = []client.Auth{{Scheme: "digest", Auth: []byte("hunter2")}} })
+	var call *client.Call
+	servertest.Eventually(t, "a rejection", func() bool {
+		call = c.Send(messages.OpExists, &jute.PathWatch{Path: []byte("/")})
+		servertest.Receive(t, "a reply", call.Done)
+		return call.Rejection != nil
+	})
+	if reason := call.Rejection.Reason; !strings.Contains(reason, `"digest:(no user name)"`) {
+		t.Errorf("the reason is %s", reason)
 	}
 }
 
