@@ -1,8 +1,10 @@
 package zookeeper
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"io"
 	"path"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -35,10 +37,26 @@ func (r *reader) checkEnd() {
 // exported reports whether the snapshot was written by WriteFolder, which writes no log, and has not been used by ZooKeeper since. If
 // ZooKeeper had used it, ZooKeeper would have rewritten the snapshot or started a new epoch.
 func (r *reader) exported() bool {
+	return r.state.Accepted == r.state.Last.Epoch() && (r.markedAsExport() || r.recordedAsExport())
+}
+
+func (r *reader) markedAsExport() bool {
+	f, err := r.fs.Open(r.state.Snapshot)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+	var head [snapshotHeader]byte
+	_, err = io.ReadFull(f, head[:])
+	return err == nil && binary.BigEndian.Uint64(head[8:]) == exportDatabase
+}
+
+// recordedAsExport recognizes the export of an earlier release, which did not mark its snapshots.
+func (r *reader) recordedAsExport() bool {
 	name := path.Join(r.o.DataDir, recordName)
 	var last record
 	b, err := disk.ReadSmallFile(r.fs, name, 1<<12)
-	if err != nil || json.Unmarshal(b, &last) != nil || last.Zxid != uint64(r.state.Last) || r.state.Accepted != r.state.Last.Epoch() {
+	if err != nil || json.Unmarshal(b, &last) != nil || last.Zxid != uint64(r.state.Last) {
 		return false
 	}
 	recorded, err := r.fs.Stat(name)

@@ -1,6 +1,8 @@
 package zookeeper
 
 import (
+	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
@@ -55,5 +57,24 @@ func TestExportIsCompleteWithoutALog(t *testing.T) {
 	}
 	if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || len(s.Missing) > 0 {
 		t.Errorf("%+v, %v\n%s", s, err, fsys.Tree())
+	}
+}
+
+func TestCopiedExportIsCompleteUntilZooKeeperRewritesIt(t *testing.T) {
+	fsys, exported := disk.NewMemFS(), steady(t, 3).tree
+	name, _, err := WriteFolder(fsys, "out", exported, WriteOptions{})
+	if err := errors.Join(err, fsys.Remove("out/"+recordName)); err != nil { // a copy of version-2 lacks the record
+		t.Fatal(err)
+	}
+	if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || len(s.Missing) > 0 {
+		t.Errorf("the copy: %+v, %v", s, err)
+	}
+	var rewritten bytes.Buffer
+	err = WriteSnapshot(&rewritten, exported, WriteOptions{})
+	if err := errors.Join(err, disk.WriteFileAtomic(fsys, name, rewritten.Bytes())); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || len(s.Missing) == 0 {
+		t.Errorf("a snapshot of ZooKeeper without its log: %+v, %v", s, err)
 	}
 }

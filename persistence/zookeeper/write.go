@@ -29,6 +29,17 @@ const progressEvery = 16384
 // new ZooKeeper installation, and ZooKeeper then fills in its own members. Ephemeral nodes without a session are omitted, since
 // ZooKeeper would delete them.
 func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
+	return writeSnapshot(w, t, o, zookeeperDatabase)
+}
+
+// The database ids in a snapshot's header. ZooKeeper always writes the first one, and ignores the field when it reads a snapshot. The
+// second one marks the snapshot of a complete export, wherever it is copied, until ZooKeeper starts on it and rewrites it.
+const (
+	zookeeperDatabase = -1
+	exportDatabase    = 0x5452504545585054 // TRPEEXPT
+)
+
+func writeSnapshot(w io.Writer, t *tree.Tree, o WriteOptions, database int64) error {
 	if o.Report == nil {
 		o.Report = &Report{}
 	}
@@ -38,7 +49,7 @@ func WriteSnapshot(w io.Writer, t *tree.Tree, o WriteOptions) error {
 			"delete and recreate that node, which restarts its numbers at 0", high[0].Node.Path(), high[0].Size, math.MaxInt32)
 	}
 	s := snapshotWriter{t: t, o: o, out: newSealedWriter(w), limit: o.Release.bufferLimit()}
-	s.header()
+	s.header(database)
 	s.sessions()
 	s.acls()
 	for path, n := range t.Walk {
@@ -64,8 +75,8 @@ type snapshotWriter struct {
 	limit int // largest buffer in bytes that the release reads with its default settings
 }
 
-func (s *snapshotWriter) header() {
-	const magic, version, database = 0x5a4b534e, 2, -1
+func (s *snapshotWriter) header(database int64) {
+	const magic, version = 0x5a4b534e, 2
 	s.out.int(magic)
 	s.out.int(version)
 	s.out.long(database)

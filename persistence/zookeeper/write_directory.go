@@ -24,7 +24,7 @@ type record struct {
 	Zxid uint64 `json:"zxid"`
 }
 
-// WriteFolder turns dir into a dataDir from which ZooKeeper can start, by writing the tree with WriteSnapshot. It returns the
+// WriteFolder turns dir into a dataDir from which ZooKeeper can start, by writing the tree like WriteSnapshot. It returns the
 // snapshot's path and its size in bytes. On success all files are durable, and the snapshot from the previous call is removed. On
 // failure the previous snapshot remains usable.
 //
@@ -78,7 +78,7 @@ func writeFile(fsys disk.FS, name string, t *tree.Tree, o WriteOptions) (int64, 
 		return 0, err
 	}
 	w := &disk.SteadyWriter{File: f}
-	if err = WriteSnapshot(w, t, o); err == nil {
+	if err = writeSnapshot(w, t, o, exportDatabase); err == nil {
 		err = f.Sync()
 	}
 	if err != nil {
