@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -216,7 +217,7 @@ func PreviewImport(o StoreOptions, clock func() int64, progress func(Progress)) 
 func PrepareImport(o StoreOptions, clock func() int64, progress func(Progress)) (*Import, error) {
 	s, err := importable(o)
 	switch {
-	case errors.Is(err, ErrPartialImport), errors.Is(err, ErrForeignData):
+	case errors.Is(err, ErrPartialImport), errors.Is(err, ErrForeignData), errors.Is(err, keeperfiles.ErrFound):
 		return nil, err
 	case err != nil:
 		return nil, nil //nolint:nilerr // OpenStore repairs or reports a problem with Troupe's own files
@@ -268,6 +269,9 @@ func importable(o StoreOptions) (*Store, error) {
 	case !due:
 		none := fmt.Errorf("%w in %s", zookeeper.ErrNone, path.Join(o.DataDir, zookeeperSubdir))
 		if err := d.refuseEmptyStart(o.Import); err != nil && d.state != stateReady {
+			if errors.Is(err, keeperfiles.ErrFound) {
+				return nil, err
+			}
 			return nil, fmt.Errorf("%w: %w", none, err)
 		}
 		return nil, none

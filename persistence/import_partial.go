@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
@@ -34,10 +35,16 @@ func (p *Import) Refusal(o ImportOptions) error {
 	return p.Partial()
 }
 
-// refuseEmptyStart refuses a first start without data if there is evidence that ZooKeeper's data is in another directory.
+// refuseEmptyStart refuses a first start without data if there is evidence that ZooKeeper's data is in another directory, or if
+// the directory has the data of ClickHouse Keeper, which the operator probably expects to be served.
 func (d *DataDir) refuseEmptyStart(o ImportOptions) error {
 	if !o.RefusePartial {
 		return nil
+	}
+	for _, dir := range []string{d.zookeeper.dataDir, d.zookeeper.logDir} {
+		if err := keeperfiles.CheckDataDir(d.fs, dir); err != nil {
+			return err
+		}
 	}
 	const remedy = findLogRemedy + ". To start without ZooKeeper's data, move that directory away or choose another dataDir"
 	// A server that follows a ZooKeeper copies the data from it.

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"cmp"
+	"fmt"
 	"net"
 	"os"
 	"sort"
@@ -9,6 +11,8 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
@@ -101,7 +105,11 @@ func Default() *Config {
 // The key may still list them, which sets their order.
 func Load(path string, env []string, flags map[string]string, stages ...custom.Spec) (*Config, []Warning, error) {
 	in := sources{path: path, env: env, flags: flags, readFile: readFile, volumes: osDisk{}, stages: stages}
-	if err := in.read(); err != nil {
+	err := in.read()
+	if keeper := cmp.Or(keeperfiles.Check(disk.OSFS{}, in.path), keeperfiles.CheckFile(in.path, in.text)); keeper != nil {
+		return nil, nil, fmt.Errorf("configuration: %w", keeper)
+	}
+	if err != nil {
 		return nil, nil, fileError(in.path, "configuration file", err)
 	}
 	return load(in)

@@ -1,6 +1,7 @@
 package connect
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/config/shellfile"
 	"github.com/troupekeeper/troupe/server/connect/profile"
@@ -108,7 +110,7 @@ func fromProperties(all map[string]value) source {
 // clientConfiguration reads the file given with zkCli's -client-configuration option.
 func clientConfiguration(path string) (map[string]value, error) {
 	file, err := os.ReadFile(path)
-	if err != nil {
+	if err = cmp.Or(err, keeperfiles.CheckFile(path, file)); err != nil {
 		return nil, fmt.Errorf("--client-configuration: %w", err)
 	}
 	entries, wrong := properties.Parse(file)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 )
 
 // Kind is a file format. Its value is the name that errors use for it.
@@ -74,9 +75,14 @@ func detect(head []byte) (kind Kind, hint string) {
 // that the format's own reader can report a damaged header precisely.
 func checkKind(name string, head []byte, want Kind, strict bool) error {
 	got, hint := detect(head)
+	keeper := keeperfiles.CheckFile(name, head)
 	switch {
-	case len(head) == 0:
+	case len(head) == 0 && keeper == nil:
 		return fmt.Errorf("%s is %w: expected %s", name, ErrEmpty, want)
+	case got == want && hint != "":
+		return nil
+	case keeper != nil:
+		return keeper
 	case got == want:
 		return nil
 	case hint != "":

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -51,6 +52,9 @@ func find(fsys disk.FS, name string, kind placeKind) (Place, error) {
 	info, err := fsys.Stat(name)
 	if err != nil {
 		return Place{}, fmt.Errorf("find the %s: %w", kind.what, err)
+	}
+	if err := keeperfiles.Check(fsys, name); err != nil {
+		return Place{}, err
 	}
 	if !info.IsDir {
 		return placeAt(path.Dir(name), name), nil

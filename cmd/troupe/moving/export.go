@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -272,6 +273,9 @@ type download struct {
 func (a *download) Size() (int64, error) { return a.size, nil }
 
 func (e *exportRun) loadDir(name string) (state, error) {
+	if err := keeperfiles.Check(disk.OSFS{}, name); err != nil {
+		return state{}, err
+	}
 	data, log := name, ""
 	if stat, err := os.Stat(name); err == nil && !stat.IsDir() {
 		conf, _, err := offline.LoadConfig(name, nil, nil)

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/troupekeeper/troupe/cmd/internal/offline"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -27,6 +29,9 @@ func (i *importRun) configure() ([]config.Warning, error) {
 	dir := filepath.Clean(i.source)
 	if userfile.IsStream(i.source) {
 		return nil, fmt.Errorf("%s is a pipe or device: specify the data directory, or the zoo.cfg that the server will start with", i.source)
+	}
+	if err := keeperfiles.Check(disk.OSFS{}, i.source); err != nil {
+		return nil, err
 	}
 	if !info.IsDir() {
 		return i.load(i.source)

@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -178,6 +179,9 @@ func (c *command) locators(configs []string) (find []func() (*dataDir, error)) {
 	}
 	for _, dir := range c.dirs {
 		find = append(find, func() (*dataDir, error) {
+			if err := keeperfiles.Check(disk.OSFS{}, dir); err != nil {
+				return nil, err
+			}
 			text, err := os.ReadFile(filepath.Join(dir, "myid"))
 			if errors.Is(err, os.ErrNotExist) {
 				return nil, fmt.Errorf("%s has no myid file: specify the server's zoo.cfg instead", dir)
