@@ -207,6 +207,9 @@ func TestReportedNameHidesAPasswordWithoutAUser(t *testing.T) {
 			if got := ReportedName(messages.Identity{Scheme: messages.SchemeDigest, ID: d.ID(credentials)}); got != want {
 				t.Errorf("%s, %q: the name is %q, want %q", algorithm, credentials, got, want)
 			}
+			if got := MaskDigest(messages.Identity{Scheme: messages.SchemeDigest, ID: d.ID(credentials)}); got.ID != want+":x" {
+				t.Errorf("%s, %q: the masked id is %q", algorithm, credentials, got.ID)
+			}
 		}
 	}
 }

@@ -25,6 +25,15 @@ var digests = map[string]*Digest{
 	"SHA512": {Hash: func(b []byte) []byte { s := sha512.Sum512(b); return s[:] }},
 }
 
+// digestsByLength maps the length of an id without its user to the provider.
+var digestsByLength = func() map[int]*Digest {
+	all := map[int]*Digest{}
+	for _, d := range digests {
+		all[len(d.ID(""))] = d
+	}
+	return all
+}()
+
 // NewDigest makes the provider. algorithm is SHA1 (or ""), SHA-256 or SHA-512, in Java's spelling or without the
 // hyphen.
 func NewDigest(super, algorithm string) (*Digest, error) {
@@ -66,11 +75,10 @@ func (*Digest) ValidID(aclID string) bool {
 // Proves is true.
 func (*Digest) Proves() bool { return true }
 
-// MaskDigest hides the hash of a digest id from those who may only read: user:x.
+// MaskDigest hides the hash of a digest id from those who may only read: user:x. The user is as in ReportedName.
 func MaskDigest(id messages.Identity) messages.Identity {
 	if id.Scheme == messages.SchemeDigest {
-		user, _, _ := strings.Cut(id.ID, ":")
-		id.ID = user + ":x"
+		id.ID = ReportedName(id) + ":x"
 	}
 	return id
 }
@@ -91,10 +99,9 @@ func ReportedName(id messages.Identity) string {
 	if id.Scheme != messages.SchemeDigest {
 		return name
 	}
-	for _, d := range digests {
-		if d.ID(name) == id.ID {
-			return "(no user name)"
-		}
+	// A read of an ACL gets here for each entry, so only the algorithm that has a hash of this length is tried.
+	if d := digestsByLength[len(id.ID)-len(name)]; d != nil && d.ID(name) == id.ID {
+		return "(no user name)"
 	}
 	return name
 }

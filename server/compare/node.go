@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -133,8 +134,8 @@ func sameACL(a, b []messages.ACL) bool {
 func rights(list []messages.ACL, hide bool) []string {
 	texts := make([]string, len(list))
 	for i, a := range list {
-		if name, _, ok := strings.Cut(a.ID.ID, ":"); ok && hide && a.ID.Scheme == messages.SchemeDigest {
-			a.ID.ID = name + maskedPassword
+		if hide {
+			a.ID = auth.MaskDigest(a.ID)
 		}
 		texts[i] = a.String()
 	}

@@ -177,11 +177,7 @@ func ip(client string) string {
 func aclText(list []messages.ACL) string {
 	entries := make([]string, len(list))
 	for k, e := range list {
-		id := e.ID.ID
-		if e.ID.Scheme == "digest" {
-			id, _, _ = strings.Cut(id, ":")
-		}
-		entries[k] = messages.Printable(e.ID.Scheme + ":" + id + ":" + e.Perms.String())
+		entries[k] = messages.Printable(e.ID.Scheme + ":" + auth.ReportedName(e.ID) + ":" + e.Perms.String())
 	}
 	return strings.Join(entries, ",")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -175,10 +176,7 @@ func isMasked(acl []messages.ACL) bool {
 func mask(acl []messages.ACL) []messages.ACL {
 	acl = slices.Clone(acl)
 	for i, a := range acl {
-		if a.ID.Scheme == messages.SchemeDigest {
-			user, _, _ := strings.Cut(a.ID.ID, ":")
-			acl[i].ID.ID = user + noHash
-		}
+		acl[i].ID = auth.MaskDigest(a.ID)
 	}
 	return acl
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -112,9 +113,7 @@ func excerpt(data []byte, from int) *Excerpt {
 func aclText(acl []messages.ACL) string {
 	var entries []string
 	for _, a := range acl {
-		if user, _, ok := strings.Cut(a.ID.ID, ":"); ok && a.ID.Scheme == messages.SchemeDigest {
-			a.ID.ID = user + ":x"
-		}
+		a.ID = auth.MaskDigest(a.ID)
 		entries = append(entries, a.String())
 	}
 	return shorten(strings.Join(entries, ","))
