@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/dns"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect"
@@ -68,7 +69,7 @@ func (env *Env) httpClient() *http.Client {
 // ZooKeeper and earlier releases it probes the default admin port on their hosts. If the leads argument is true, it then prefers the
 // leader's admin server.
 func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
-	if env.Admin != "" {
+	if env.Admin != "" && !env.defaultAdminClosed(ctx) {
 		return env.adminAt(ctx, env.Admin)
 	}
 	servers, _, err := client.ParseServers(env.Servers)
@@ -102,6 +103,18 @@ func (env *Env) findAdmin(ctx context.Context, leads bool) (admin, error) {
 		return follower, nil
 	}
 	return admin{}, errors.Join(append(failed, none.Tried)...)
+}
+
+// defaultAdminClosed reports whether the user has named no server, and the default admin port refuses connections.
+func (env *Env) defaultAdminClosed(ctx context.Context) bool {
+	if env.Admin != DefaultAdmin || env.Servers != operate.DefaultServer {
+		return false
+	}
+	conn, err := (&net.Dialer{Timeout: adminProbeTimeout}).DialContext(ctx, "tcp", DefaultAdmin)
+	if err == nil {
+		_ = conn.Close() // nothing was written
+	}
+	return err != nil
 }
 
 // adminOf finds the admin server that belongs to the given client address. It verifies the match, because on a host with several

@@ -117,19 +117,20 @@ func (l lineJSON) Rows() any {
 }
 
 func (env *Env) printLine(l lineJSON) {
+	path := messages.Printable(l.Path)
 	switch {
 	case l.Length == 0:
-		env.printf("no holders or waiters at %s\n", l.Path)
+		env.printf("no holders or waiters at %s\n", path)
 		return
 	case l.Recipe == clients.RecipeQueue:
 		part := ""
 		if !l.Whole {
 			part = " (based on a sample)"
 		}
-		env.printf("%s is a queue of %d elements; the oldest was added %s ago%s\n", l.Path, l.Length, sinceMs(l.OldestMs), part)
+		env.printf("%s is a queue of %d elements; the oldest was added %s ago%s\n", path, l.Length, sinceMs(l.OldestMs), part)
 		return
 	}
-	env.printf("%s: %s, %d in line\n", l.Path, l.Recipe, l.Length)
+	env.printf("%s: %s, %d in line\n", path, l.Recipe, l.Length)
 	_ = env.printTable(l)
 }
 
@@ -209,12 +210,17 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	if err := server.callPath(ctx, http.MethodPost, at+"/end", nil, &ended); err != nil {
 		return err
 	}
-	return env.Show(ended, func() { env.printf("session %v has ended\n", ended.Session) })
+	return env.Show(ended, func() {
+		env.printf("session %v has ended\n", ended.Session)
+		if env.Confirm != nil { // only on a terminal
+			env.printf("to slow down a client that reconnects: troupe limit add --address IP --rate N --for 1h\n")
+		}
+	})
 }
 
 func (env *Env) warnMissing(missing []clients.Missing) {
 	for _, m := range missing {
-		env.warn(fmt.Sprintf("cannot list the clients of server %d: %s", m.Member, m.Problem))
+		env.warn(fmt.Sprintf("cannot list the clients of server %d: %s", m.Member, messages.Printable(m.Problem)))
 	}
 }
 
