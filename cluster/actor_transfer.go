@@ -57,6 +57,7 @@ type drainDelayOver struct{ state *transferDraining }
 // actor.
 func (s *serving) beginTransfer(ctx actor.Context, m *zab.LeadershipTransferred) {
 	s.log.Info().Uint8("to", uint8(m.To)).Stringer("zxid", m.Zxid).Msg("leadership transfer started; clients stay connected")
+	s.status.Transfers++
 	t := &transfer{service: s.service, to: m.To, heir: m.To, zxid: m.Zxid, owners: m.Homes, contactMs: s.m.now()}
 	s.admitLearners(ctx, nil)
 	s.drain(ctx, t, 0)

@@ -22,6 +22,7 @@ type PeerStatus struct {
 	Round     uint64              // of the last election
 	Elections zab.Tally           // how long elections took, in milliseconds; Count is how many have ended
 	Looking   int64               // how many have begun
+	Transfers int64               // how many planned leadership transfers it has taken part in
 	SinceUs   int64               // when the state began, monotonic microseconds
 	ReadOnly  bool                // it looks, and serves reads meanwhile
 	Lagging   bool                // it follows a leader, but serves no clients because its data is more than syncLimit old

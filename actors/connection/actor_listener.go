@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
+	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -57,6 +60,7 @@ type listenerActor struct {
 	kept      *listenerState
 	hosts     map[string]int    // connections by address
 	children  map[string]string // address by child
+	spare     map[string]string // the same for spare connections, which do not count toward the limits
 	strangers sessionlessConns
 }
 
@@ -80,7 +84,8 @@ func NewListener(rt *engine.Runtime, acceptor engine.Acceptor, o ListenerOptions
 			Supervisor: engine.Supervisor{Rt: rt, Class: func(*actor.PID) engine.FailureClass { return engine.Private }},
 			log:        rt.Log.With().Str("component", "listener").Str("address", acceptor.Addr()).Logger(),
 			acceptor:   acceptor, opts: o, kept: kept,
-			hosts: map[string]int{}, children: map[string]string{}, strangers: sessionlessConns{limit: o.Sessionless},
+			hosts: map[string]int{}, children: map[string]string{}, spare: map[string]string{},
+			strangers: sessionlessConns{limit: o.Sessionless},
 		}
 	})
 	return props.Configure(actor.WithReceiverMiddleware(func(next actor.ReceiverFunc) actor.ReceiverFunc {
@@ -186,10 +191,14 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	if err != nil {
 		host = t.Remote()
 	}
-	if reason := a.rejectReason(host); reason != "" {
+	reason := a.rejectReason(host)
+	if reason != "" {
 		a.Rt.Metrics.ConnRejected.Inc()
 		engine.Limited(a.Rt).On(&a.log, zerolog.WarnLevel, "connection rejected").Str("client", t.Remote()).
 			Msg("connection rejected: " + reason)
+	}
+	spare := reason != "" && reason != notServing && a.hasSpare(host)
+	if reason != "" && !spare {
 		t.Close()
 		return
 	}
@@ -197,6 +206,10 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	held := s == nil
 	if held {
 		s = &Serve{Options: a.kept.held.Options, Auth: a.kept.held.Auth}
+	}
+	if spare {
+		s = &Serve{Options: s.Options, Auth: s.Auth}
+		s.Options.HandshakeTimeout = min(s.Options.HandshakeTimeout, spareTimeout)
 	}
 	operators := &a.kept.operators
 	next := &sessionlessConn{all: &a.strangers.count}
@@ -206,7 +219,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		c.stranger = next
 		// A message leaves the count after it has entered the inbox, so the count must be read first.
 		c.upToDate = func() bool { return c.stats.InStages.Load() == 0 && inbox.Empty() }
-		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held
+		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held || spare
 		return c
 	})
 	pid, err := ctx.SpawnNamed(props, id.String())
@@ -219,23 +232,31 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	if oldest := a.strangers.add(next); oldest != nil {
 		ctx.Send(oldest.pid, evictSessionless{})
 	}
+	if spare {
+		a.spare[pid.Id] = host
+		return
+	}
 	a.hosts[host]++
 	a.children[pid.Id] = host
 }
 
+// rejectReason returns why a client from a host cannot be served, or "". It records a rejection by a limit.
 func (a *listenerActor) rejectReason(host string) string {
 	switch {
 	case a.kept.serve == nil && (a.kept.held == nil || a.opts.Operator == nil):
 		return notServing
 	case a.opts.PerHost > 0 && a.hosts[host] >= a.opts.PerHost:
+		rejectionsOf(a.Rt).add(rejection{host, a.Rt.Clock.MonoUs()})
 		return fmt.Sprintf("already %d connections from %s (maxClientCnxns)", a.hosts[host], host)
 	case a.opts.Total > 0 && len(a.children) >= a.opts.Total:
+		rejectionsOf(a.Rt).add(rejection{"", a.Rt.Clock.MonoUs()})
 		return fmt.Sprintf("already %d connections in total (maxCnxns)", len(a.children))
 	}
 	return ""
 }
 
 func (a *listenerActor) forget(child string) {
+	delete(a.spare, child)
 	host, ok := a.children[child]
 	if !ok {
 		return
@@ -244,4 +265,59 @@ func (a *listenerActor) forget(child string) {
 	if a.hosts[host]--; a.hosts[host] <= 0 {
 		delete(a.hosts, host)
 	}
+}
+
+// A machine whose applications have used up its connections is often the one on which an operator investigates. A few connections above
+// the limits are therefore accepted as spare ones, which are closed unless they turn out to be operator connections.
+const (
+	maxSpare, maxSparePerHost = 16, 4
+	// spareTimeout is how long a spare connection may take to complete the login of an operator connection.
+	spareTimeout = 2 * time.Second
+)
+
+// maxRejections is the number of addresses whose last rejection is remembered.
+const maxRejections = 16
+
+type rejection struct {
+	host string // "" if the limit was that of all connections
+	us   int64  // monotonic time
+}
+
+// rejections holds the last rejections that connection limits have caused. Only the listener with the limits writes it.
+type rejections struct{ last atomic.Pointer[[]rejection] }
+
+func rejectionsOf(rt *engine.Runtime) *rejections {
+	return engine.Shared(rt, func() *rejections {
+		r := &rejections{}
+		r.last.Store(&[]rejection{})
+		return r
+	})
+}
+
+func (r *rejections) add(next rejection) {
+	list := slices.DeleteFunc(slices.Clone(*r.last.Load()), func(old rejection) bool { return old.host == next.host })
+	list = append(list[max(0, len(list)+1-maxRejections):], next)
+	r.last.Store(&list)
+}
+
+// RejectedSince returns the addresses that ListenerOptions.PerHost has rejected since a monotonic time in microseconds, at most the last
+// 16. An empty address stands for rejections by ListenerOptions.Total.
+func RejectedSince(rt *engine.Runtime, us int64) (hosts []string) {
+	for _, r := range *rejectionsOf(rt).last.Load() {
+		if r.us >= us {
+			hosts = append(hosts, r.host)
+		}
+	}
+	return hosts
+}
+
+// hasSpare reports whether the listener may accept a spare connection from a host.
+func (a *listenerActor) hasSpare(host string) bool {
+	own := 0
+	for _, other := range a.spare {
+		if other == host {
+			own++
+		}
+	}
+	return a.opts.Operator != nil && len(a.spare) < maxSpare && own < maxSparePerHost
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/console"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/symptoms"
 	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
@@ -17,6 +18,7 @@ var ownFeatures = []func(*Server) (feature.Parts, error){
 	(*Server).startPeriods,
 	(*Server).startBackupMetrics,
 	(*Server).startTakeover,
+	func(a *Server) (feature.Parts, error) { return symptoms.Start(a.env) },
 	(*Server).startStatus,
 	(*Server).closePortsAtStop, // waits for requests that use the features above, after those below have closed their endless streams
 	(*Server).startConsole,

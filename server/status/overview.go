@@ -47,6 +47,11 @@ var publicFindings = map[string]bool{
 
 // publicTexts holds the replacements. The word "it" at the start stands for the member that the finding is about.
 var publicTexts = map[string]string{
+	"connection_limit":         "it has reached maxCnxns and rejects new connections",
+	"address_connection_limit": "it rejects new connections from an address that has reached maxClientCnxns",
+	"repeated_elections":       "the ensemble has had repeated unplanned elections",
+	lacksUsers:                 "it runs an earlier release",
+
 	NotServing:       "it is not serving clients",
 	LeaderSilent:     "it is the leader and does not respond to the queried server, but other members still follow it",
 	diskStalled:      "it has a stalled disk",

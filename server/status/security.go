@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -28,6 +30,9 @@ const (
 )
 
 const securityHelp = "troupe help security"
+
+// lacksUsers is the code of the finding for a member that cannot log in the ensemble's stored users.
+const lacksUsers = "member_lacks_users"
 
 // Security is a server's security posture.
 type Security struct {
@@ -99,7 +104,15 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 			continue
 		}
 		all.Go(func() {
-			if r, err := members.Ask[securityResponse](ctx, c.env.Members, answer.ID, callSecurity, nil); err == nil && r.Security != nil {
+			r, err := members.Ask[securityResponse](ctx, c.env.Members, answer.ID, callSecurity, nil)
+			// The call and stored users were introduced in the same release.
+			if errors.Is(err, members.ErrEarlierRelease) && c.env.Auth.StoredUsers().Table() != nil {
+				answer.Facts.findings = append(answer.Facts.findings, feature.Finding{
+					Code: lacksUsers, Next: "troupe help users",
+					Text: "stored users cannot log in, because this member runs an earlier release: upgrade it",
+				})
+			}
+			if err == nil && r.Security != nil {
 				r.Security.secrets = r.Secrets
 				answer.Facts.Security = r.Security
 			}

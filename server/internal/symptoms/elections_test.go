@@ -1,0 +1,26 @@
+package symptoms
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestRepeatedElections(t *testing.T) {
+	minute := time.Minute.Microseconds()
+	e := elections{2: {Us: 1 * minute}, 3: {Us: 2 * minute, Planned: true}, 4: {Us: 3 * minute}}
+	if found := e.finding(4 * minute); found != nil {
+		t.Errorf("two elections and a transfer: %+v", found)
+	}
+	e.merge(elections{3: {Us: -minute}, 5: {Us: -minute}}, 5*minute)
+	if found := e.finding(5 * minute); len(found) != 1 || !strings.Contains(found[0].Text, "3 unplanned elections") {
+		t.Errorf("with the records of a member that has missed the transfer: %+v", found)
+	}
+	if found := e.finding(11 * minute); found != nil {
+		t.Errorf("ten minutes after the first election: %+v", found)
+	}
+	e.merge(elections{4: {Planned: true}}, 5*minute)
+	if found := e.finding(5 * minute); found != nil || e[4].Us != 3*minute {
+		t.Errorf("after another member has reported a transfer: %+v, %+v", found, e)
+	}
+}

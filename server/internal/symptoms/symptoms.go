@@ -1,0 +1,20 @@
+package symptoms
+
+import (
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+)
+
+const troubleshootingHelp = "troupe help troubleshooting"
+
+// Start starts the feature.
+func Start(env *command.Environment) (feature.Parts, error) {
+	if env.Board == nil || env.Members == nil {
+		return feature.Parts{Findings: func() []feature.Finding { return connectionFindings(env) }}, nil
+	}
+	w := watchElections(env)
+	return feature.Parts{
+		Stop:     w.task.Stop,
+		Findings: func() []feature.Finding { return append(connectionFindings(env), w.findings()...) },
+	}, nil
+}
