@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -166,6 +167,10 @@ func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
 	if err != nil {
 		return err
 	}
+	if other := otherToken(i.out, s.Hosts); other != "" {
+		_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "warning: the new hosts got the join token in %s, but %s is different: if the ensemble uses "+
+			"that one, copy it to admin's directory and to the new hosts, or they cannot join\n", filepath.Join(i.out, adminDir, tokenFile), other)
+	}
 	if s.BootstrapExpect == 1 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost "+
 			"its disk, until it has its new zoo.cfg")
@@ -182,6 +187,18 @@ func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
 	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host. No restart is needed.")
 	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
 	return nil
+}
+
+// otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
+func otherToken(dir string, hosts []host) string {
+	original, _ := os.ReadFile(filepath.Join(dir, adminDir, tokenFile)) // it has just been copied
+	for _, h := range hosts {
+		path := filepath.Join(dir, string(h), tokenFile)
+		if token, err := os.ReadFile(path); err == nil && !bytes.Equal(bytes.TrimSpace(token), bytes.TrimSpace(original)) {
+			return path
+		}
+	}
+	return ""
 }
 
 func (i *initCommand) printStart(out io.Writer, hosts []host) {

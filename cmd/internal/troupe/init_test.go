@@ -152,3 +152,21 @@ func TestCertIssuesAndRenews(t *testing.T) {
 		}
 	}
 }
+
+func TestInitWarnsOfAChangedJoinToken(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "out")
+	for _, step := range []struct {
+		line  string
+		warns bool
+	}{{"a b c", false}, {"d --add", false}, {"e --replace a", true}} {
+		if step.warns {
+			if err := os.WriteFile(filepath.Join(dir, "b", "join-token"), []byte("a token that has been changed\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.line), "--out", dir)...)
+		if r.Err != nil || strings.Contains(r.Output, "join token") != step.warns {
+			t.Errorf("troupe init %s: %v", step.line, r)
+		}
+	}
+}
