@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
 )
 
@@ -28,7 +29,8 @@ func topCommand() *Command {
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
 		},
-		Run: runTop,
+		Local: true, // it needs no session, so it also works from a machine that is at its connection limit
+		Run:   runTop,
 	}
 }
 
@@ -40,6 +42,9 @@ const (
 )
 
 func runTop(ctx context.Context, env *Env, a Arguments) error {
+	if env.Chroot == "" { // a session would have set it
+		_, env.Chroot, _ = client.ParseServers(env.Servers) // findAdmin reports an invalid list
+	}
 	n, err := a.number("n", topRows)
 	if err != nil {
 		return err
