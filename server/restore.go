@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
@@ -35,6 +36,9 @@ func (o *Options) openRestore() (done func(), err error) {
 	}
 	o.restoreSource = &restoreSource{at: o.RestoreAt, ensemble: o.RestoreEnsemble}
 	dir, err := o.restoresDirectory(disk.OSFS{})
+	if err == nil && dir && !bucket.IsURL(o.Restore) {
+		err = keeperfiles.Check(disk.OSFS{}, o.Restore)
+	}
 	if err == nil && dir {
 		return func() {}, nil
 	}

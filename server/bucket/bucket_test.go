@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"log"
 	"math/rand/v2"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -256,5 +260,36 @@ func TestSaveBackupVerifiesBothWays(t *testing.T) {
 	})
 	if err := save(good); !errors.Is(err, disk.ErrDamaged) || len(s.Objects()) != 0 {
 		t.Errorf("a backup that the store damaged remains: %v", err)
+	}
+}
+
+func TestCertificateAuthorities(t *testing.T) {
+	buckettest.Start(t)
+	store := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, "<ListBucketResult></ListBucketResult>")
+	}))
+	store.Config.ErrorLog = log.New(io.Discard, "", 0)
+	store.StartTLS()
+	defer store.Close()
+	own := x509.NewCertPool()
+	own.AddCert(store.Certificate())
+	none := func() (*x509.CertPool, error) { return x509.NewCertPool(), nil }
+	if roots := fallbackRoots(none); roots == nil || roots.Equal(x509.NewCertPool()) {
+		t.Error("a system without CAs does not get the built-in ones")
+	}
+	if fallbackRoots(func() (*x509.CertPool, error) { return own, nil }) != nil {
+		t.Error("the built-in CAs replace those of the system")
+	}
+
+	t.Setenv("AWS_ENDPOINT_URL_S3", store.URL)
+	_, err := mounted(t).ReadDir(dir)
+	wantError(t, err, "certificate")
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: store.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("AWS_CA_BUNDLE", file)
+	if _, err := mounted(t).ReadDir(dir); err != nil || fallbackRoots(none) != nil {
+		t.Errorf("with AWS_CA_BUNDLE: %v", err)
 	}
 }

@@ -3,6 +3,7 @@ package bucket
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -111,8 +112,10 @@ func (e *endpoint) cacheHead(h head, data []byte) {
 }
 
 func newClient(ctx context.Context) (*s3.Client, error) {
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithLogger(logging.Nop{}),
-		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(stallTimeout))) // for the credential providers
+	roots := fallbackRoots(x509.SystemCertPool)
+	base := awshttp.NewBuildableClient().WithTimeout(stallTimeout). // the credential providers use it as it is
+									WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithLogger(logging.Nop{}), config.WithHTTPClient(base))
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 )
@@ -25,6 +27,19 @@ func TestBackupKeys(t *testing.T) {
 	} {
 		if _, _, err := Load("", nil, keys); err == nil {
 			t.Errorf("%v was accepted", keys)
+		}
+	}
+}
+
+func TestBucketIsNotARelativePath(t *testing.T) {
+	for _, extra := range []string{"", "paths.relativeTo=config\n"} {
+		file := filepath.Join(t.TempDir(), "zoo.cfg")
+		if err := os.WriteFile(file, []byte(extra+"dataDir=/data\nclientPort=2181\nbackup.dir=s3://bucket/troupe\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, warnings, err := Load(file, nil, nil)
+		if err != nil || len(warnings) > 0 || c.Backup.Dir != "s3://bucket/troupe" {
+			t.Errorf("with %q: %v, %v", extra, warnings, err)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
 // remark warns about values that are allowed but do something else than their writer may believe, or that cost safety.
@@ -49,7 +51,7 @@ var (
 // pathRemark says where a path leads that may be meant otherwise. Nothing in it is resolved, as in ZooKeeper.
 func pathRemark(path string, from originKind) string {
 	full, err := filepath.Abs(path)
-	if path == "" || err != nil {
+	if path == "" || err != nil || strings.HasPrefix(path, s3url.Scheme) {
 		return ""
 	}
 	if literalPath.MatchString(path) {

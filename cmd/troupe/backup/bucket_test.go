@@ -2,6 +2,8 @@ package backup
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -48,6 +50,24 @@ func TestCommandsWithBucket(t *testing.T) {
 		want("`old`", "restore", source, "--dry-run", "--diff", admin)
 	}
 	want("`old`", "restore", dir, "--at", saved.Zxid, "--dry-run", "--diff", admin)
+
+	// The store fails in the middle of a backup, after its header has been read.
+	value, random := make([]byte, 700<<10), rand.NewChaCha8([32]byte{})
+	for range 2 {
+		_, _ = random.Read(value)
+		must[string](t)(c.Create(t.Context(), "/large", value, client.PersistentSequential))
+	}
+	succeed(t, "save", dir+"/large.backup", admin)
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		var first int
+		_, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &first)
+		return err == nil && first > 600<<10 && buckettest.Fail(w, http.StatusInternalServerError, "InternalError", "outage")
+	})
+	for _, source := range []string{dir + "/large.backup", "large.backup"} {
+		for _, scope := range []string{"--path=", "--path=/app"} {
+			fail(t, "large.backup: InternalError: outage", "restore", source, scope, "--yes", admin)
+		}
+	}
 
 	// The caller has no access to the bucket, but the server has.
 	var denied atomic.Bool

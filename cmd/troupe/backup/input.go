@@ -9,6 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/userfile"
@@ -35,6 +37,14 @@ func checkLocation(name string) error {
 		return operate.UsageError{Err: err}
 	}
 	return nil
+}
+
+// checkNotKeeper returns an error if a local file or directory holds the data of ClickHouse Keeper.
+func checkNotKeeper(name string) error {
+	if bucket.IsURL(name) {
+		return nil
+	}
+	return keeperfiles.Check(disk.OSFS{}, name)
 }
 
 // isDirectory reports whether an argument names a directory or a prefix in a bucket.

@@ -86,6 +86,9 @@ func catalogSource(
 		}
 		directory = stat.IsDir()
 	}
+	if err := checkNotKeeper(args[0]); err != nil {
+		return nil, err
+	}
 	if !directory {
 		return nil, operate.UsageError{Err: fmt.Errorf("%s is not a directory; to examine one backup, run: troupe backup inspect %[1]s",
 			shellQuote(args[0]))}

@@ -154,11 +154,8 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	defer p.Done()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(uploadSilence, func() { cancel(errSilent) })
+	silence := time.AfterFunc(r.firstSilence(), func() { cancel(errSilent) })
 	defer silence.Stop()
-	if r.query.Has("name") {
-		silence.Stop() // the server is silent while it reads the backup from its backup.dir
-	}
 	lost := func(err error) error {
 		return fmt.Errorf("the connection was lost (%w)", cmp.Or(context.Cause(ctx), err))
 	}

@@ -31,6 +31,15 @@ const (
 
 var errSilent = errors.New("the server has stopped responding")
 
+// firstSilence returns how long the server may take to respond. It is silent while it reads a backup from its backup.dir, for which it
+// gets the time of several retries, plus a second for each MiB.
+func (r *restoreRun) firstSilence() time.Duration {
+	if r.query.Has("name") {
+		return 4*uploadSilence + time.Duration(r.info.FileBytes>>20)*time.Second
+	}
+	return uploadSilence
+}
+
 // pollOutcome determines the outcome of a restore whose server has not reported it. It queries the members in turn, because that server
 // may be hung. A restore includes a leader election, so the members may be unable to respond at first.
 func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.Duration) (*restore.Report, error) {

@@ -92,7 +92,7 @@ func (r *restoreRun) selectListed(ctx context.Context, openErr error) error {
 		if name := path.Base(e.File); r.file == name || r.file == e.File {
 			fmt.Fprintf(r.cmd.ErrOrStderr(), "using %s from the ensemble's backup.dir\n", messages.Printable(e.File))
 			r.query.Set("name", name)
-			r.info.Incomplete = e.Incomplete
+			r.info.Incomplete, r.info.FileBytes = e.Incomplete, e.FileBytes
 			r.info.Ensemble, _ = archive.ParseEnsemble(e.Ensemble) // 0 if the backup has no id
 			return nil
 		}
@@ -102,6 +102,9 @@ func (r *restoreRun) selectListed(ctx context.Context, openErr error) error {
 
 // rebuild reconstructs a state from the directory in the argument, and converts it into a backup in memory.
 func (r *restoreRun) rebuild(ctx context.Context, when archive.When) error {
+	if err := checkNotKeeper(r.file); err != nil {
+		return err
+	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	state, err := archive.TreeAt(ctx, archive.Place{FS: disk.OSFS{}, Backups: r.file, Ensemble: r.flags.from}, when,
