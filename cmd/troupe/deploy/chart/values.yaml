@@ -138,13 +138,21 @@ persistence:
     existingClaim: ""
     selector: {}
 
-# The leader saves backups and archives its transaction log on a separate volume.
+# The leader saves backups and archives its transaction log in a bucket or on a separate volume.
 backup:
   enabled: false
   # An interval such as 6h, or a time of day in UTC such as "03:00".
   every: 24h
   # The number of backups, or their maximum age such as 30d.
   keep: 14
+  s3:
+    # A location such as s3://bucket/prefix. If it is set, the members have no backup volume.
+    url: ""
+    # The URL of an S3-compatible store. Leave it empty for Amazon S3.
+    endpoint: ""
+    region: ""
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Leave it empty to use the identity of the service account.
+    existingSecret: ""
   persistence:
     # By default all members share one ReadWriteMany volume. If true, each member has a ReadWriteOnce volume.
     perMember: false

@@ -42,6 +42,11 @@ func TestRefusedValues(t *testing.T) {
 		"tls.quorum.enabled=true":             "requires a certificate",
 		"service.disableBaseClientPort=true":  "requires tls.client.enabled",
 		"metrics.serviceMonitor.enabled=true": "require metrics.enabled",
+		"backup.s3.url=gs://b":                "url",
+		"backup.s3.url=s3://b":                "without backup.enabled",
+
+		"backup.enabled=true,backup.s3.url=s3://b,backup.persistence.perMember=true":       "replaces the backup volume",
+		"backup.enabled=true,backup.s3.url=s3://b,networkPolicy.allowExternalEgress=false": "would block backup.s3.url",
 	} {
 		if out, err := exec.Command("helm", "template", chart, "--set", values).CombinedOutput(); err == nil ||
 			!strings.Contains(string(out), message) {
@@ -56,6 +61,23 @@ func TestRenderingIsRepeatable(t *testing.T) {
 	args := []string{"template", chart, "--set", "auth.quorum.existingSecret=quorum,auth.internal.existingSecret=internal"}
 	if first := mustRun(t, "helm", args...); first != mustRun(t, "helm", args...) || strings.Contains(first, "kind: Secret") {
 		t.Errorf("the manifests contain generated values:\n%s", first)
+	}
+}
+
+func TestBucketReplacesTheBackupVolume(t *testing.T) {
+	need(t, "helm")
+	out := mustRun(t, "helm", "template", chart, "--set", "backup.enabled=true,backup.s3.url=s3://bucket/zk,"+
+		"backup.s3.endpoint=https://store.example,backup.s3.region=north,backup.s3.existingSecret=keys")
+	for _, want := range []string{
+		"backup.dir=s3://bucket/zk\n", `{name: AWS_ENDPOINT_URL_S3, value: "https://store.example"}`, `{name: AWS_REGION, value: "north"}`,
+		`{name: "keys", key: "AWS_ACCESS_KEY_ID"}`, `{name: "keys", key: "AWS_SECRET_ACCESS_KEY"}`,
+	} {
+		if !strings.Contains(out, want) {
+			t.Errorf("the manifests lack %q", want)
+		}
+	}
+	if strings.Contains(out, "backups") {
+		t.Errorf("the manifests have a backup volume:\n%s", out)
 	}
 }
 

@@ -55,6 +55,15 @@
 {{- if and $v.backup.persistence.perMember $v.backup.persistence.existingClaim -}}
   {{- fail "backup.persistence.perMember and backup.persistence.existingClaim exclude each other: set only one" -}}
 {{- end -}}
+{{- if ($v.backup.s3).url -}}
+  {{- if not $v.backup.enabled }}{{ fail "backup.s3.url has no effect without backup.enabled=true" }}{{ end -}}
+  {{- if or $v.backup.persistence.perMember $v.backup.persistence.existingClaim -}}
+    {{- fail "backup.s3.url replaces the backup volume: remove backup.persistence.perMember and backup.persistence.existingClaim" -}}
+  {{- end -}}
+  {{- if and $v.networkPolicy.enabled (not (or $v.networkPolicy.allowExternalEgress $v.networkPolicy.extraEgress)) -}}
+    {{- fail "the NetworkPolicy would block backup.s3.url: allow the store in networkPolicy.extraEgress" -}}
+  {{- end -}}
+{{- end -}}
 
 {{- $client := $v.auth.client -}}
 {{- if and $client.enabled (not (or $client.clientUser $client.serverUsers)) -}}

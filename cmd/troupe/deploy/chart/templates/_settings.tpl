@@ -67,6 +67,17 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $s3 := default dict .Values.backup.s3 }}
+{{- with $s3.endpoint }}
+- {name: AWS_ENDPOINT_URL_S3, value: {{ quote . }}}
+{{- end }}
+{{- with $s3.region }}
+- {name: AWS_REGION, value: {{ quote . }}}
+{{- end }}
+{{- with $s3.existingSecret }}
+{{ include "troupe.secretVariable" (list "AWS_ACCESS_KEY_ID" (tpl . $) "AWS_ACCESS_KEY_ID") }}
+{{ include "troupe.secretVariable" (list "AWS_SECRET_ACCESS_KEY" (tpl . $) "AWS_SECRET_ACCESS_KEY") }}
+{{- end }}
 {{- with .Values.jvmFlags }}
 - {name: JVMFLAGS, value: {{ quote . }}}
 {{- end }}
@@ -128,7 +139,7 @@ metricsProvider.className=prometheus
 metricsProvider.httpPort={{ .Values.containerPorts.metrics }}
 {{- end }}
 {{- if .Values.backup.enabled }}
-backup.dir=/backups
+backup.dir={{ default "/backups" (.Values.backup.s3).url }}
 backup.every={{ .Values.backup.every }}
 backup.keep={{ .Values.backup.keep }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- $volume := .Values.backup.persistence }}
-{{- if and .Values.backup.enabled (not (or $volume.perMember $volume.existingClaim)) }}
+{{- if and .Values.backup.enabled (not (or (.Values.backup.s3).url $volume.perMember $volume.existingClaim)) }}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

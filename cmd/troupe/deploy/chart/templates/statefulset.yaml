@@ -8,7 +8,7 @@
   {{- $values := mergeOverwrite (omit $persistence "selector" | deepCopy) $persistence.dataLogDir }}
   {{- $volumes = append $volumes (dict "name" "data-log" "path" . "values" (set $values "existingClaim" $persistence.dataLogDir.existingClaim)) }}
 {{- end }}
-{{- if .Values.backup.enabled }}
+{{- if and .Values.backup.enabled (not (.Values.backup.s3).url) }}
   {{- $values := merge (dict "enabled" true "accessModes" (list "ReadWriteOnce")) .Values.backup.persistence }}
   {{- if not (or $values.perMember $values.existingClaim) }}{{ $_ := set $values "existingClaim" (printf "%s-backups" $name) }}{{ end }}
   {{- $volumes = append $volumes (dict "name" "backups" "path" "/backups" "values" $values) }}
