@@ -55,6 +55,18 @@ need_tool() { # package@version
 	fail "cannot install $1"
 }
 
+# need_conda adds programs from conda-forge to PATH, or skips the step. Later runs find them in a directory of the user's cache.
+need_conda() { # directory 'program...' package...
+	local dir=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci/$1 programs
+	read -ra programs <<<"$2"
+	shift 2
+	PATH=$PATH:$dir/bin
+	! type "${programs[@]}" >/dev/null 2>&1 || return 0
+	[ "$INSTALL_PACKAGES" != 0 ] || skip "needs ${programs[*]}; --install uses micromamba for that"
+	command -v micromamba >/dev/null || skip "micromamba is needed to install $*"
+	micromamba create -y -q -p "$dir" --override-channels -c conda-forge "$@" || skip "cannot install $* from conda-forge"
+}
+
 # extract writes the files of a commit into a new directory.
 extract() { # commit directory
 	rm -rf "$2" && mkdir -p "$2" && git archive "$1" | tar -xf - -C "$2"

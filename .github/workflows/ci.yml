@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - uses: mamba-org/setup-micromamba@v2 # the step chart installs Helm and Kubernetes from conda-forge
+      - uses: mamba-org/setup-micromamba@v2 # the steps chart and bucket install programs from conda-forge
         with:
           init-shell: none
       - uses: actions/cache@v4

@@ -20,4 +20,6 @@
 //
 // The rollbacks need the binaries of earlier versions, which the flags -released and -without-identities name. ZooKeeper runs the same
 // steps without a change of version. A kill does not discard unsynced data; server/killtest and the simulation cover that.
+//
+// The tests in bucket_test.go keep backups in a real S3 server, SeaweedFS, which the flag -weed names. The CI step bucket runs them.
 package proceduretest

@@ -15,6 +15,7 @@ var (
 	binaryFlag   = flag.String("binary", "", "absolute path of the troupe binary; empty: build it from this source tree")
 	releasedFlag = flag.String("released", "", "absolute path of the binary of the last release")
 	ancientFlag  = flag.String("without-identities", "", "absolute path of a binary that predates ensemble ids and directory ids")
+	weedFlag     = flag.String("weed", "", "absolute path of the SeaweedFS binary, which the tests of backups in a bucket need")
 )
 
 func TestMain(m *testing.M) { servertest.Main(m) }
