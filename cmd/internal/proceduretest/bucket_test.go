@@ -87,6 +87,7 @@ func TestBucketRebuildsALostEnsemble(t *testing.T) {
 	}
 	for _, m := range u.e.Members {
 		u.check(os.RemoveAll(m.DataDir()))
+		m.Set(fmt.Sprint("myid=", m.ID))
 	}
 	c = u.start("--restore", bucketURL)
 	u.checkValues()
@@ -149,7 +150,7 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 		u.running = append(u.running, p)
 		u.t.Cleanup(func() {
 			if u.t.Failed() {
-				u.t.Logf("the log of %v:\n%s%s", m, p.Stdout.String(), p.Stderr.String())
+				u.t.Logf("the log of %v:\n%s", m, p.Stdout.String())
 			}
 		})
 	}
