@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
@@ -88,6 +89,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 			k.key(s.Key, startcheck.Readable(s.Value))
 		}
 	}
+	k.key("dataDir", keeperfiles.Check(disk.OSFS{}, c.Data.Dir))
 	if c.Backup.Dir != "" && !bucket.IsURL(c.Backup.Dir) {
 		k.key("backup.dir", startcheck.Directory(c.Backup.Dir, false))
 	}

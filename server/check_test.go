@@ -22,12 +22,17 @@ func TestCheckReportsAllUnusableFiles(t *testing.T) {
 		"secureClientPort": "2281", "ssl.keyStore.location": store, "ssl.trustStore.location": ca.Trust(), "join": "localhost",
 		"sslQuorum": "true", "ssl.quorum.keyStore.location": store, "ssl.quorum.trustStore.location": ca.Trust(),
 	}
+	keeper := t.TempDir()
+	if err := os.WriteFile(filepath.Join(keeper, "changelog_1_100000.bin"), []byte("log"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for name, c := range map[string]struct {
 		bad    map[string]string
 		starts bool
 	}{
 		"valid":            {nil, true},
 		"backup directory": {map[string]string{"backup.dir": garbage}, true},
+		"Keeper's data":    {map[string]string{"dataDir": keeper}, true},
 		"corrupt keystore": {map[string]string{"ssl.keyStore.location": garbage}, false},
 		"many": {map[string]string{
 			"ssl.keyStore.location": missing, "ssl.trustStore.location": missing, "ssl.quorum.keyStore.location": missing,
