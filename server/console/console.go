@@ -28,7 +28,7 @@ type Service struct {
 func Start(env *command.Environment, collector *status.Collector) *Service {
 	s := &Service{env: env, status: collector, streams: make(chan struct{}, maxStreams), tail: history.NewTail()}
 	s.comparisons.slots = make(chan struct{}, maxComparisons)
-	s.sessions.connect = s.connect
+	s.sessions.connect, s.sessions.awaitLeader = s.connect, s.awaitLeader
 	s.life, s.end = context.WithCancel(context.Background())
 	return s
 }

@@ -21,12 +21,14 @@ type Me struct {
 	Users []string `json:"users"`
 	// LoginSchemes lists the authentication schemes of which the user must use one to see nodes. It is empty if no login is needed.
 	LoginSchemes []string `json:"login_schemes,omitempty"`
+	NoQuorum     bool     `json:"no_quorum,omitempty"` // this server has had no leader for longer than an election takes
 }
 
 func (s *Service) me(r *Request) (any, error) {
 	me := configured(s.env.Config.Console)
 	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), []string{}
 	me.LoginSchemes = s.missingSchemes(r.Caller)
+	me.NoQuorum = s.withoutLeader() >= electionGrace
 	if me.Ensemble == "" {
 		hostname, _ := os.Hostname() // empty on failure
 		me.Ensemble = defaultName(s.env.ClientAddress(), cmp.Or(hostname, "localhost"))

@@ -43,6 +43,9 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 			"in at the top of the page. For sasl, use a name and password from the server's JAAS file or sasl.users. With admin.auth=true, a "+
 			"role on the admin port is sufficient", strings.Join(required, " or "))}
 	}
+	if err := s.awaitLeader(ctx); err != nil {
+		return nil, err
+	}
 	c, err := s.env.ConnectWatcher(loopback.WithVia(ctx, "console"), caller.Address, slices.Clone(caller.IDs), onEvent)
 	if err != nil {
 		return nil, &problem{http.StatusServiceUnavailable, fmt.Errorf("%w (%w)", errNotServing, err)}
@@ -53,6 +56,8 @@ func (s *Service) connect(ctx context.Context, caller access.Caller, onEvent fun
 // sessions holds one session for each active console user.
 type sessions struct {
 	connect func(ctx context.Context, caller access.Caller, onEvent func(client.Event)) (*client.Client, error)
+	// awaitLeader returns an error if the server has no quorum.
+	awaitLeader func(ctx context.Context) error
 
 	mu     sync.Mutex
 	all    map[string]*session
@@ -74,6 +79,9 @@ func (s *sessions) of(ctx context.Context, caller access.Caller) (*client.Client
 
 // watcher is like sessions.of, but also returns the session's watches.
 func (s *sessions) watcher(ctx context.Context, caller access.Caller) (*client.Client, *watches, error) {
+	if err := s.awaitLeader(ctx); err != nil { // an open session would wait for the server, too
+		return nil, nil, err
+	}
 	key := keyOf(caller)
 	u, err := s.find(key)
 	if err != nil {

@@ -94,3 +94,13 @@ func TestChartsShowValuesAtTheCursor(t *testing.T) {
 	do(s.tab, "use a phone's width", chromedp.EmulateViewport(390, 700))
 	s.await(`document.documentElement.scrollWidth <= 390`)
 }
+
+func TestCloseEventsShareOneLetter(t *testing.T) {
+	s := open(t, servertest.Options{})
+	s.visit("/console/help")
+	eval[bool](s.tab, `(import(new URL("overview/series.js", document.querySelector("script[type=module]").src)).then(({marksOf}) => {
+		const events = [[0, "start"], [1, "election"], [5, "backup"], [23, "loss"], [24, "stop"], [60, "backup"], [61, "backup"]];
+		window.marks = marksOf(events.map(([at_ms, kind]) => ({at_ms, kind})), event => event.at_ms, 24);
+	}), true)`)
+	s.await(`window.marks?.map(({x, text}) => x + text).join() === "0L+,24S,60B+"`)
+}

@@ -36,3 +36,18 @@ func TestClientsShowMemberAndConsole(t *testing.T) {
 	s.see("127.0.0.1 via the console")
 	s.await(`document.querySelector("tbody a[href='/console/member?id=1']")?.innerText === "server 1"`)
 }
+
+func TestBusiestSubtrees(t *testing.T) {
+	s := open(t, servertest.Options{})
+	c := s.connect()
+	s.create(c, "/app", "", "/app/<b>", "", "/app/<b>/deep", "")
+	if _, _, err := c.GetW(t.Context(), "/app/<b>/deep"); err != nil {
+		t.Fatal(err)
+	}
+	s.visit("/console/clients")
+	s.click("Busiest subtrees")
+	s.click("/app/<b>")
+	s.see("/app/<b>/deep")
+	s.click("Up one level")
+	s.see("Below /app ·")
+}

@@ -86,3 +86,30 @@ func TestLoginOnASASLEnsemble(t *testing.T) {
 	s.see("zookeeper")
 	s.seeVerdict("Healthy", "#2f9150")
 }
+
+func TestTheNameIsNotCutOff(t *testing.T) {
+	s := open(t, servertest.Options{Keys: map[string]string{
+		"console.name": "orders_production_eu_central_1_secondary_blue_2026", "console.write": "true",
+	}})
+	s.visit("/console/locks")
+	s.seeVerdict("Healthy", "#2f9150")
+	for _, width := range []int64{320, 390, 701, 900, 1279, 1280, 1920} {
+		do(s.tab, "set the size", chromedp.EmulateViewport(width, 800))
+		s.await(fmt.Sprintf(`(e => innerWidth === %d && e.scrollWidth <= e.clientWidth && document.documentElement.scrollWidth <= innerWidth)(
+			document.querySelector(".top .name"))`, width))
+	}
+}
+
+// TestPagesWithoutAQuorum checks that the notice appears on an open page, and disappears with the outage.
+func TestPagesWithoutAQuorum(t *testing.T) {
+	s := open(t, servertest.Options{Voters: 3})
+	s.visit("/console/clients")
+	s.seeVerdict("Healthy", "#2f9150")
+	s.Members[2].Stop()
+	s.Members[1].Stop()
+	s.see("This server has no quorum.")
+	s.click("Nodes")
+	s.see("because it has no quorum")
+	s.Members[1].Start()
+	s.await(`!document.querySelector(".no-quorum")`)
+}

@@ -35,6 +35,8 @@ func TestOverviewListsStages(t *testing.T) {
 		s.see(text)
 	}
 	s.await(`document.querySelectorAll(".member-stages .dot.bad").length === 1`)
+	s.await(`document.querySelectorAll(".member-stages tbody tr").length === 3`)
+	s.see("servers 1, 3: up · server 2: not enabled")
 	do(s.tab, "use a phone's width", chromedp.EmulateViewport(375, 700))
 	s.await(`document.documentElement.scrollWidth <= 375`)
 }

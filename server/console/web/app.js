@@ -5,7 +5,7 @@ import { Header } from "./lib/header.js";
 import { forgetHealth } from "./lib/health.js";
 import { LoginButton, LoginRequired } from "./lib/login.js";
 import { follow, usePlace } from "./lib/route.js";
-import { Stale, Tab } from "./lib/tab.js";
+import { NoQuorum, Stale, Tab } from "./lib/tab.js";
 import { Problem, useAnswer } from "./lib/widgets.js";
 import { Changes } from "./pages/changes.js";
 import { Clients } from "./pages/clients.js";
@@ -24,7 +24,7 @@ import { html, render, useEffect, useState } from "./vendor/preact.js";
 /**
  * The response of /console/api/me.
  * @typedef {{ensemble: string, color: string, version: string, server: number, write: boolean, users: string[],
- *   login_schemes?: string[]}} Me
+ *   login_schemes?: string[], no_quorum?: boolean}} Me
  */
 
 /**
@@ -90,6 +90,7 @@ function App() {
       <${Problem} error=${error} />
       ${error instanceof Failure && [401, 403].includes(error.status) && html`<p><${LoginButton} onUser=${onUser}>${user.get() ? "Log in again" : "Log in"}<//></p>`}
       ${me && place.page !== "overview" && html`<${Stale} />`}
+      ${me && html`<${NoQuorum} me=${me} overview=${place.page === "overview"} />`}
       ${me && content(me)}
     </main>
   `;

@@ -1,7 +1,7 @@
 // Client details shared by the Clients and Locks pages.
 
 import { noun, span, visible } from "../lib/format.js";
-import { to } from "../lib/route.js";
+import { go, to } from "../lib/route.js";
 import { html } from "../vendor/preact.js";
 
 /**
@@ -52,3 +52,15 @@ export const rate = (n) => (n === 0 ? "0" : n < 9.95 ? n.toFixed(1) : Math.round
 
 /** @param {number} n */
 export const ephemerals = (n) => noun(n, "ephemeral node");
+
+/**
+ * The column headers, which sort the table when clicked.
+ * @param {{by: string, query: Record<string, string>, names: [string, string][]}} props
+ */
+export function Titles({ by, query, names }) {
+  return names.map(
+    ([name, title]) => html`<th class="n" aria-sort=${by === name ? "descending" : undefined}>
+      <button type="button" onClick=${() => go(to("clients", { ...query, by: name }))}>${title}${by === name && " ↓"}</button>
+    </th>`,
+  );
+}

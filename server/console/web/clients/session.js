@@ -7,11 +7,12 @@ import { Hidden, PathLink, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
 import { From, latency, MemberLink, Missings, rate } from "./client.js";
 import { EndSession } from "./end.js";
+import { selectorsOf } from "./limits.js";
 
 const page = 1000;
 
-/** @param {{id: string, canWrite: boolean}} props */
-export function Session({ id, canWrite }) {
+/** @param {{id: string, canWrite: boolean, action?: (...choices: import("./limits.js").Selector[]) => any}} props */
+export function Session({ id, canWrite, action }) {
   const [paths, setPaths] = useState(0);
   const [watches, setWatches] = useState(0);
   const { value, error, again } = useAnswer(
@@ -28,7 +29,7 @@ export function Session({ id, canWrite }) {
     ${back}
     <${Missings} missing=${client.missing} />
     <section class="card">
-      <header><h1>Session <span class="mono">${client.session}</span></h1>${canWrite && html`<${EndSession} id=${id} onEnd=${again} />`}</header>
+      <header><h1>Session <span class="mono">${client.session}</span></h1>${canWrite && html`<span class="row">${action?.(...selectorsOf(client))}<${EndSession} id=${id} onEnd=${again} /></span>`}</header>
       <${Facts} client=${client} />
     </section>
     <section class="card">

@@ -31,7 +31,7 @@ export function Header({ me, error, pages, place, canWrite, onUser }) {
   return html`<header class="top" onKeyDown=${closeOnEscape}>
     <div class="identity">
       <a class="product" href="/"><${Mark} />Troupe</a>
-      ${me && html`<span class="name" title=${visible(me.ensemble)}>${visible(me.ensemble)}</span>`}
+      ${me && html`<span class="name">${visible(me.ensemble)}</span>`}
       ${me ? html`<${CurrentVerdict} />` : error && html`<${Verdict} verdict=${unreachable ? "lost" : "unknown"} detail=${error.message} />`}
     </div>
     <nav aria-label="Pages">

@@ -3,6 +3,7 @@
 import { html, useEffect } from "../vendor/preact.js";
 import { time } from "./format.js";
 import { icons, timedOut, useHealth, verdictWords } from "./health.js";
+import { to } from "./route.js";
 
 /** An icon cannot use the page's variables. These colors are visible on both light and dark tab bars. */
 const colors = { ok: "#2f9150", degraded: "#c77c00", down: "#d3362c", lost: "#d3362c", unknown: "#807e76" };
@@ -41,4 +42,18 @@ export function Stale() {
   const { error, at } = useHealth();
   if (error !== timedOut) return null;
   return html`<p class="notice bad" role="alert">${error.message}${at > 0 && ` This page was last updated at about ${time(at)}.`}</p>`;
+}
+
+/**
+ * Warns that this server has no quorum. `me` arrives before the first report, which may have to wait for unresponsive members.
+ * @param {{me: import("../app.js").Me, overview: boolean}} props the overview explains the outage itself once it has a report
+ */
+export function NoQuorum({ me, overview }) {
+  const { report, error } = useHealth();
+  const state = report?.members.find((member) => member.id === report.asked)?.state;
+  if (report ? overview || error || (state !== "looking" && state !== "read-only") : !me.no_quorum) return null;
+  return html`<p class="notice bad no-quorum" role="alert">
+    <span><b>This server has no quorum.</b> Nodes, locks and sessions are unavailable here until it has found a leader.</span>
+    ${!overview && html`<a href=${to("overview")}>See the overview</a>`}
+  </p>`;
 }

@@ -132,7 +132,7 @@ function Events({ events, cursor, nearMs, onCursor }) {
   const newest = events.toReversed();
   const key = Object.values(eventKinds).map((kind) => `${kind?.letter} ${kind?.name}`);
   return html`<section class="chart-events" aria-label="Events">
-    <header class="row"><h3>Events</h3><span class="end dim">${key.join(" · ")}</span></header>
+    <header class="row"><h3>Events</h3><span class="end dim">${key.join(" · ")} · + several events</span></header>
     ${!events.length && html`<p class="dim">No events in this range.</p>`}
     <ol>
       ${(all ? newest : newest.slice(0, firstEvents)).map(

@@ -3,7 +3,7 @@
 import { time } from "../lib/format.js";
 import { html, useEffect, useRef } from "../vendor/preact.js";
 import uPlot from "../vendor/uplot.js";
-import { letterOf, tick } from "./series.js";
+import { marksOf, tick } from "./series.js";
 
 /**
  * `times` are in milliseconds, and `lines` has one list of values for each style. `cursor` is one of the times, or null.
@@ -124,26 +124,16 @@ function drawEvents(u, target, { events }) {
   const { ctx, bbox } = u;
   const scale = uPlot.pxRatio;
   const letterWidth = 8 * scale;
-  /** @type {{x: number, letters: Set<string>}[]} */
-  const labels = [];
+  const xOf = (/** @type {import("./series.js").ChartEvent} */ event) => Math.round(u.valToPos(event.at_ms, "x", true));
   ctx.save();
   ctx.fillStyle = colorOf(target, "dim");
   ctx.globalAlpha = 0.35;
-  for (const event of events) {
-    const x = Math.round(u.valToPos(event.at_ms, "x", true));
-    ctx.fillRect(x, bbox.top - 3 * scale, scale, bbox.height + 3 * scale);
-    const last = labels.at(-1);
-    if (last && x - last.x < (last.letters.size + 0.5) * letterWidth) last.letters.add(letterOf(event));
-    else labels.push({ x, letters: new Set([letterOf(event)]) });
-  }
+  for (const x of new Set(events.map(xOf))) ctx.fillRect(x, bbox.top - 3 * scale, scale, bbox.height + 3 * scale);
   ctx.globalAlpha = 1;
   ctx.font = `600 ${10 * scale}px system-ui, sans-serif`;
   ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
-  for (const { x, letters } of labels) {
-    const left = Math.min(x - letterWidth / 2, ctx.canvas.width - letters.size * letterWidth);
-    ctx.fillText([...letters].join(""), left, bbox.top - 3 * scale);
-  }
+  for (const { x, text } of marksOf(events, xOf, 3 * letterWidth)) ctx.fillText(text, x - letterWidth / 2, bbox.top - 3 * scale);
   ctx.restore();
 }
 

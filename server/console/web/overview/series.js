@@ -24,17 +24,42 @@ export const measures = [
   { title: "Sessions", unit: "whole ensemble", series: "sessions", empty: "No samples", whole: true },
 ];
 
-/** The letter that marks each kind of event, and its name. @type {Record<string, {letter: string, name: string} | undefined>} */
+/**
+ * The letter that marks each kind of event, and its name. The most important kind is first.
+ * @type {Record<string, {letter: string, name: string} | undefined>}
+ */
 export const eventKinds = {
-  election: { letter: "E", name: "election" },
-  start: { letter: "R", name: "start or restart" },
-  membership: { letter: "M", name: "membership change" },
-  backup: { letter: "B", name: "backup" },
   loss: { letter: "L", name: "lost contact" },
+  election: { letter: "E", name: "election" },
+  membership: { letter: "M", name: "membership change" },
+  start: { letter: "R", name: "start or restart" },
+  stop: { letter: "S", name: "shutdown" },
+  backup: { letter: "B", name: "backup" },
 };
 
 /** @param {ChartEvent} event */
 export const letterOf = (event) => eventKinds[event.kind]?.letter ?? "?";
+
+/**
+ * Returns the labels for the events of a chart, at least `distance` apart. Events that are closer share the letter of the most important
+ * one, followed by a plus sign.
+ * @param {ChartEvent[]} events oldest first
+ * @param {(event: ChartEvent) => number} xOf
+ * @param {number} distance
+ */
+export function marksOf(events, xOf, distance) {
+  /** @type {{x: number, events: ChartEvent[]}[]} */
+  const groups = [];
+  for (const event of events) {
+    const last = groups.at(-1);
+    if (last && xOf(event) - last.x < distance) last.events.push(event);
+    else groups.push({ x: xOf(event), events: [event] });
+  }
+  return groups.map(({ x, events }) => {
+    const main = Object.keys(eventKinds).flatMap((kind) => events.find((event) => event.kind === kind) ?? [])[0] ?? events[0];
+    return { x, text: letterOf(main) + (events.length > 1 ? "+" : "") };
+  });
+}
 
 const dashes = [[], [6, 3], [2, 2], [8, 2, 2, 2], [12, 4], [2, 5], [6, 2, 2, 2, 2, 2]];
 

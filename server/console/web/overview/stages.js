@@ -1,4 +1,4 @@
-// The stages of all members, grouped by stage so that differences between the members stand out.
+// The stages of all members, with one row for each stage. Members are named only where they differ.
 
 import { noun, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
@@ -15,26 +15,45 @@ export function MemberStages({ report }) {
   return html`<section class="card member-stages" aria-label="Stages">
     <header><h2>Stages</h2><span class="dim"><a href=${to("help", { topic: "custom-actors" })}>About stages</a></span></header>
     <table class="stack">
-      <thead><tr><th>Stage</th><th>Server</th><th>Hook point</th><th>Policy</th><th>State</th></tr></thead>
-      <tbody>${ids.flatMap((id) => report.members.map((member) => html`<${Row} key=${`${id} ${member.id}`} report=${report} id=${id} member=${member} />`))}</tbody>
+      <thead><tr><th>Stage</th><th>Hook point</th><th>Policy</th><th>State</th></tr></thead>
+      <tbody>${ids.map((id) => html`<${Row} key=${id} report=${report} id=${id} />`)}</tbody>
     </table>
   </section>`;
 }
 
-/** @param {{report: Report, id: string, member: Member}} props */
-function Row({ report, id, member }) {
-  const stage = member.facts?.stages?.find((one) => one.id === id);
-  const { text, look } = stage ? stateOf(stage) : absence(report, id, member);
+/** @param {{report: Report, id: string}} props */
+function Row({ report, id }) {
+  const all = report.members.map((member) => {
+    const stage = member.facts?.stages?.find((one) => one.id === id);
+    return { member: member.id, stage, ...(stage ? stateOf(stage) : absence(report, id, member)) };
+  });
+  const look = ["bad", "warn", "ok"].find((worst) => all.some((one) => one.look === worst)) ?? "dim";
+  const setting = (/** @type {"version" | "place" | "policy"} */ name) => {
+    const values = grouped(all.flatMap(({ member, stage }) => (stage?.[name] ? { member, text: stage[name] } : [])));
+    return visible(values.map(({ text, servers }) => (values.length > 1 ? `${text} (${servers})` : text)).join(", "));
+  };
+  const states = grouped(all);
+  const errors = grouped(all.flatMap(({ member, stage }) => (stage?.last_error ? { member, text: stage.last_error } : [])));
   return html`<tr>
-    <td class="who"><i class="dot ${look}" /> <b>${visible(id)}</b> <span class="dim">${visible(stage?.version ?? "")}</span></td>
-    <td class="who" data-name="Server">${member.id || "–"} <span class="dim">${member.id !== 0 && member.id === report.leader && "leader"}</span></td>
-    <td class="who" data-name=${stage && "Hook point"}>${stage && visible(stage.place || "–")}</td>
-    <td data-name=${stage && "Policy"}>${stage && visible(stage.policy || "–")}</td>
+    <td><span class="who"><i class="dot ${look}" /> <b>${visible(id)}</b></span> <span class="dim">${setting("version")}</span></td>
+    <td data-name="Hook point">${setting("place") || "–"}</td>
+    <td data-name="Policy">${setting("policy") || "–"}</td>
     <td class="what">
-      <span class=${look === "ok" ? undefined : look}>${visible(text)}</span>
-      ${stage?.last_error && html`<div class="dim">Last error: ${visible(stage.last_error)}</div>`}
+      ${states.map(
+        ({ text, look, servers }, i) =>
+          html`${i > 0 && " · "}${states.length > 1 && html`<span class="dim">${servers}: </span>`}<span class=${look === "ok" ? undefined : look}>${visible(text)}</span>`,
+      )}
+      ${errors.map(({ text, servers }) => html`<div class="dim">Last error${all.length > 1 && ` on ${servers}`}: ${visible(text)}</div>`)}
     </td>
   </tr>`;
+}
+
+/** Combines the members that have the same text, and names them in `servers`. @param {{member: number, text: string, look?: string}[]} list */
+function grouped(list) {
+  return [...new Set(list.map(({ text }) => text))].map((text) => {
+    const same = list.filter((one) => one.text === text);
+    return { ...same[0], servers: `${same.length > 1 ? "servers" : "server"} ${same.map(({ member }) => member).join(", ")}` };
+  });
 }
 
 /** Describes a stage that a member does not list. @param {Report} report @param {string} id @param {Member} member */

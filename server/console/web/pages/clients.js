@@ -1,7 +1,9 @@
-// The Clients page: the busiest clients of all members, optionally grouped by address or user.
+// The Clients page: the busiest clients of all members, optionally grouped by address or user, or the busiest subtrees.
 
-import { From, latency, MemberLink, Missings, rate, SessionLink } from "../clients/client.js";
+import { From, latency, MemberLink, Missings, rate, SessionLink, Titles } from "../clients/client.js";
+import { selectorsOf, useLimits } from "../clients/limits.js";
 import { Session } from "../clients/session.js";
+import { Subtrees } from "../clients/subtrees.js";
 import { get } from "../lib/api.js";
 import { bytes, count, noun, span, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
@@ -10,6 +12,7 @@ import { html, useRef } from "../vendor/preact.js";
 
 /**
  * @typedef {import("../clients/client.js").Client} Client
+ * @typedef {ReturnType<typeof useLimits>["action"]} Action
  * @typedef {{name: string, clients: number, requests: number, bytes_in: number, bytes_out: number, latency_us: number, waiting: number,
  *   watches: number, ephemerals: number}} Group
  * @typedef {{clients: Client[], groups: Group[], matching: number, connections: number, sessions: number, gone: number,
@@ -31,12 +34,15 @@ const columns = [
 
 /** @param {import("../app.js").PageProps} props */
 export function Clients({ query, me, canWrite }) {
-  if (query.session) return html`<${Session} key=${query.session} id=${query.session} canWrite=${canWrite} />`;
-  return html`<${All} query=${query} ensemble=${me.server !== 0} />`;
+  const { list, action } = useLimits(canWrite);
+  if (query.session) return html`${list}<${Session} key=${query.session} id=${query.session} canWrite=${canWrite} action=${action} />`;
+  if (query.group === "path")
+    return html`${list}<${Subtrees} query=${query} tools=${html`<${Tools} query=${query} />`} action=${action} />`;
+  return html`${list}<${All} query=${query} ensemble=${me.server !== 0} action=${action} />`;
 }
 
-/** @param {{query: Record<string, string>, ensemble: boolean}} props */
-function All({ query, ensemble }) {
+/** @param {{query: Record<string, string>, ensemble: boolean, action: Action}} props */
+function All({ query, ensemble, action }) {
   const { by, filter, address, user, state, group } = query;
   const { value, error } = useAnswer(
     (signal) => get("/console/api/clients", { query: { by, filter, address, user, state, group }, signal }),
@@ -46,12 +52,6 @@ function All({ query, ensemble }) {
   const last = useRef(/** @type {List | undefined} */ (undefined));
   last.current = value ?? last.current; // keep the old rows until the new ones arrive
   const list = last.current;
-  const change = (/** @type {Record<string, string>} */ what, replace = false) => go(to("clients", { ...query, ...what }), replace);
-  const only = [
-    address && `from ${address}`,
-    user && (user === "none" ? "without a user" : `as ${user}`),
-    state && "with a disconnected client",
-  ].filter(Boolean);
   return html`
     <${Problem} error=${error} />
     ${list && html`<${Missings} missing=${list.missing} />`}
@@ -60,59 +60,75 @@ function All({ query, ensemble }) {
         <h1>${list ? noun(list.connections, "connection") : "Clients"}</h1>
         ${list && html`<span class="dim">${noun(list.sessions, "session")}${list.gone > 0 && html`, <a href=${to("clients", { state: list.missing.length ? "unknown" : "gone" })}>${count(list.gone)} without a client</a>`}</span>`}
       </header>
-      <div class="row tools">
-        <input type="search" aria-label="Filter clients" placeholder="Session, address or user" value=${filter ?? ""}
-          onInput=${(/** @type {any} */ event) => change({ filter: event.target.value }, true)} />
-        <label>Group by <select value=${group ?? ""} onChange=${(/** @type {any} */ event) => change({ group: event.target.value, by: "" })}>
-          <option value="">none</option><option value="address">address</option><option value="user">user</option>
-        </select></label>
-        ${only.length > 0 && html`<span>${visible(only.join(" "))} <button type="button" class="link" onClick=${() => change({ address: "", user: "", state: "" })}>Show all</button></span>`}
-      </div>
-      ${list && (group ? html`<${Groups} list=${list} group=${group} by=${by || "clients"} query=${query} />` : html`<${Rows} list=${list} by=${by || "requests"} query=${query} ensemble=${ensemble} />`)}
+      <${Tools} query=${query} />
+      ${list && (group ? html`<${Groups} list=${list} group=${group} by=${by || "clients"} query=${query} action=${action} />` : html`<${Rows} list=${list} by=${by || "requests"} query=${query} ensemble=${ensemble} action=${action} />`)}
     </section>`;
 }
 
-/**
- * The column headers, which sort the table when clicked.
- * @param {{by: string, query: Record<string, string>, names: [string, string][]}} props
- */
-function Titles({ by, query, names }) {
-  return names.map(
-    ([name, title]) => html`<th class="n" aria-sort=${by === name ? "descending" : undefined}>
-      <button type="button" onClick=${() => go(to("clients", { ...query, by: name }))}>${title}${by === name && " ↓"}</button>
-    </th>`,
-  );
+/** The filter and the grouping. @param {{query: Record<string, string>}} props */
+function Tools({ query }) {
+  const { filter, address, user, state, group, depth } = query;
+  const change = (/** @type {Record<string, string>} */ what, replace = false) => go(to("clients", { ...query, ...what }), replace);
+  const only = [
+    address && `from ${address}`,
+    user && (user === "none" ? "without a user" : `as ${user}`),
+    state && "with a disconnected client",
+  ].filter(Boolean);
+  const byPath = group === "path";
+  // Subtrees and clients have different filters.
+  const regroup = (/** @type {string} */ next) =>
+    go(to("clients", byPath || next === "path" ? { group: next } : { ...query, group: next, by: "" }));
+  return html`<div class="row tools">
+    ${
+      !byPath &&
+      html`<input type="search" aria-label="Filter clients" placeholder="Session, address or user" value=${filter ?? ""}
+        onInput=${(/** @type {any} */ event) => change({ filter: event.target.value }, true)} />`
+    }
+    <label>Group by <select value=${group ?? ""} onChange=${(/** @type {any} */ event) => regroup(event.target.value)}>
+      <option value="">none</option><option value="address">address</option><option value="user">user</option><option value="path">path</option>
+    </select></label>
+    ${
+      byPath
+        ? html`<label>Depth <select value=${depth || "2"} onChange=${(/** @type {any} */ event) => change({ depth: event.target.value })}>
+          ${Array.from({ length: 10 }, (_, i) => html`<option value=${i + 1}>${i + 1}</option>`)}
+        </select></label>`
+        : html`<a href=${to("clients", { group: "path" })}>Busiest subtrees</a>`
+    }
+    ${only.length > 0 && html`<span>${visible(only.join(" "))} <button type="button" class="link" onClick=${() => change({ address: "", user: "", state: "" })}>Show all</button></span>`}
+  </div>`;
 }
 
-/** @param {{list: List, by: string, query: Record<string, string>, ensemble: boolean}} props */
-function Rows({ list, by, query, ensemble }) {
+/** @param {{list: List, by: string, query: Record<string, string>, ensemble: boolean, action: Action}} props */
+function Rows({ list, by, query, ensemble, action }) {
   if (!list.clients.length) return html`<p class="dim">No matching clients.</p>`;
   const titles = columns.map(([name, title]) => /** @type {[string, string]} */ ([name, title]));
   return html`<div class="scroll"><table class="stack">
-      <thead><tr><th>Session</th><th>Client</th>${ensemble && html`<th>Member</th>`}<${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th></tr></thead>
+      <thead><tr><th>Session</th><th>Client</th>${ensemble && html`<th>Member</th>`}<${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th>${action && html`<td />`}</tr></thead>
       <tbody>${list.clients.map(
         (client) => html`<tr key=${client.session + client.address}>
           <td><${SessionLink} id=${client.session} /></td><td class="what"><${From} client=${client} /></td>
           ${ensemble && html`<td class="client-member" data-name="Member"><${MemberLink} client=${client} /></td>`}
           ${columns.map(([, title, show]) => html`<td class="n" data-name=${title}>${show(client)}</td>`)}
           <td class="n" data-name="Timeout">${client.timeout_ms ? span(client.timeout_ms) : "–"}</td>
+          ${action && html`<td class="n">${action(...selectorsOf(client))}</td>`}
         </tr>`,
       )}</tbody>
     </table></div>
     ${list.matching > list.clients.length && html`<p class="dim">Showing the first ${count(list.clients.length)} of ${count(list.matching)}.</p>`}`;
 }
 
-/** @param {{list: List, group: string, by: string, query: Record<string, string>}} props */
-function Groups({ list, group, by, query }) {
+/** @param {{list: List, group: string, by: string, query: Record<string, string>, action: Action}} props */
+function Groups({ list, group, by, query, action }) {
   /** @type {[string, string][]} */
   const titles = [["clients", "Clients"], ...columns.map(([name, title]) => /** @type {[string, string]} */ ([name, title]))];
   return html`<div class="scroll"><table class="stack">
-    <thead><tr><th>${group === "user" ? "User" : "Address"}</th><${Titles} by=${by} query=${query} names=${titles} /></tr></thead>
+    <thead><tr><th>${group === "user" ? "User" : "Address"}</th><${Titles} by=${by} query=${query} names=${titles} />${action && html`<td />`}</tr></thead>
     <tbody>${list.groups.map(
       (one) => html`<tr key=${one.name}>
         <td class="what"><a class="mono" href=${to("clients", { ...query, group: "", by: "", [group]: one.name })}>${one.name === "none" && group === "user" ? "no user" : visible(one.name)}</a></td>
         <td class="n" data-name="Clients">${count(one.clients)}</td>
         ${columns.map(([, title, , show]) => html`<td class="n" data-name=${title}>${show(one)}</td>`)}
+        ${action && html`<td class="n">${one.name && one.name !== "none" && action({ [group]: one.name })}</td>`}
       </tr>`,
     )}</tbody>
   </table></div>`;

@@ -1,0 +1,46 @@
+package e2e_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/server/console"
+	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/status"
+)
+
+// TestConsoleReportsShutdownsAndTheLostQuorum checks that a page names the missing quorum instead of waiting for its session.
+func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	e.AwaitLinks()
+	last, stopping := e.Leader(), e.Follower()
+	for attempt := 1; ; attempt++ { // on a busy machine the announcement may time out
+		stopping.Stop()
+		var kinds []string
+		for _, event := range getConsole[status.Charts](t, last, "charts").Events {
+			kinds = append(kinds, event.Kind)
+		}
+		if slices.Contains(kinds, "stop") {
+			break
+		}
+		if attempt == 20 {
+			t.Fatalf("no shutdown among the events %v", kinds)
+		}
+		stopping.Start()
+		e.AwaitServing()
+		e.AwaitLinks()
+	}
+	for _, m := range e.Running(last) {
+		m.Stop()
+	}
+	awaitConsole(t, last, "me", func(me console.Me) bool { return me.NoQuorum })
+	for _, route := range []string{"node?path=/", "changes?path=/"} {
+		r := last.HTTP(http.MethodGet, "/console/api/"+route, "")
+		if r.Status != http.StatusServiceUnavailable || !strings.Contains(r.Body, "no quorum") {
+			t.Errorf("%s: %d %s", route, r.Status, r.Body)
+		}
+	}
+}
