@@ -111,5 +111,5 @@ func TestPagesWithoutAQuorum(t *testing.T) {
 	s.click("Nodes")
 	s.see("because it has no quorum")
 	s.Members[1].Start()
-	s.await(`!document.querySelector(".no-quorum")`)
+	s.await(`!document.body.innerText.includes("no quorum")`)
 }

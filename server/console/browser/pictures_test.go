@@ -98,6 +98,10 @@ func TestPictures(t *testing.T) {
 	s.see("127.0.0.1")
 	s.picture("clients")
 
+	s.visit("/console/clients?group=path")
+	s.see("/orders/config")
+	s.picture("subtrees")
+
 	s.monitoringPictures(gate)
 }
 

@@ -1,6 +1,6 @@
 // Reads a node and detects later changes to it.
 
-import { get } from "../lib/api.js";
+import { Failure, get } from "../lib/api.js";
 import { useCallback, useEffect, useRef, useState } from "../vendor/preact.js";
 import { bytesOf, open } from "./value.js";
 
@@ -67,6 +67,11 @@ export function useNode(path) {
     load();
   }, [path]);
   const current = state.path === path ? state : { path };
+  useEffect(() => {
+    if (!(current.error instanceof Failure) || current.error.status !== 503) return;
+    const timer = setTimeout(() => load(), afterFailure); // the server may have a quorum again
+    return () => clearTimeout(timer);
+  }, [current.error]);
   const known = current.node?.stat.mzxid;
   const missing = !!current.error && "code" in current.error && current.error.code === "NoNode";
   useEffect(() => {
