@@ -212,7 +212,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		s.Options.HandshakeTimeout = min(s.Options.HandshakeTimeout, spareTimeout)
 	}
 	operators := &a.kept.operators
-	next := &sessionlessConn{all: &a.strangers.count}
+	next := &sessionlessConn{all: &a.strangers.count, spare: spare}
 	inbox := new(engine.Inbox)
 	props := a.Rt.InboxProps(inbox, "connection", a.Rt.Dispatchers.Conn(uint64(id)), func() actor.Actor {
 		c := newConnActor(a.Rt, s.Links, s.Options, s.Auth, id, t)
@@ -234,6 +234,8 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	}
 	if spare {
 		a.spare[pid.Id] = host
+		root := a.Rt.System.Root
+		a.Rt.Clock.After(spareSilence, func() { root.Send(pid, evictSessionless{}) })
 		return
 	}
 	a.hosts[host]++
@@ -273,6 +275,8 @@ const (
 	maxSpare, maxSparePerHost = 16, 4
 	// spareTimeout is how long a spare connection may take to complete the login of an operator connection.
 	spareTimeout = 2 * time.Second
+	// spareSilence is how long it may wait before it sends its first byte. Probes expect the prompt close that they get from ZooKeeper.
+	spareSilence = 250 * time.Millisecond
 )
 
 // maxRejections is the number of addresses whose last rejection is remembered.

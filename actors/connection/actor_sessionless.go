@@ -15,6 +15,7 @@ import (
 type sessionlessConn struct {
 	pid   *actor.PID
 	all   *atomic.Int64 // shared count of sessionless connections
+	spare bool          // it is above a connection limit; see maxSpare
 	known atomic.Bool   // set once the connection has sent a request or closed
 }
 
@@ -40,7 +41,8 @@ func (s *sessionlessConns) add(next *sessionlessConn) (oldest *sessionlessConn) 
 	return oldest
 }
 
-// evictSessionless asks a sessionless connection to close in favor of a newer one.
+// evictSessionless asks a sessionless connection to close in favor of a newer one. A spare connection closes only if its
+// client has sent nothing.
 type evictSessionless struct{}
 
 // becomeKnown stops counting the connection as sessionless once the client has sent a request.
@@ -59,6 +61,12 @@ func (s *sessionlessConn) leave() {
 // evict closes the connection if the server is waiting for the client to send something. The connection stays open if the client is
 // waiting for the server.
 func (a *connActor) evict() {
+	if a.stranger.spare {
+		if a.core.phase == phaseFirstBytes && len(a.core.first) == 0 && !engine.TLSBegun(a.transport) {
+			a.core.close("the connection is above a connection limit", true)
+		}
+		return
+	}
 	if a.core.isSessionless() && !engine.ComputesHandshake(a.transport) {
 		a.core.close("too many connections have not sent a request yet, so the oldest of them is closed (maxSessionlessCnxns)", false)
 		a.rt.Metrics.SessionlessExpired.Inc()

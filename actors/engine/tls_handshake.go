@@ -60,6 +60,12 @@ func ComputesHandshake(t Transport) bool {
 	return ok && secure.running.Load()
 }
 
+// TLSBegun reports whether t belongs to a TLS port and has received its first byte. The connection's actor sees no bytes of a handshake.
+func TLSBegun(t Transport) bool {
+	secure, ok := t.(*tlsTransport)
+	return ok && secure.begun.Load()
+}
+
 // Handshakes limits how many TLS handshakes use the CPU at the same time, to leave CPU time for established clients. A handshake gives
 // up its slot while it waits for its client. It then resumes ahead of new handshakes, so a burst of connections does not starve
 // handshakes in progress.

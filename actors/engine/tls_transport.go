@@ -39,6 +39,7 @@ type tlsTransport struct {
 	ended          bool          // the input has ended
 	endErr         error         // why the input ended; nil if the client closed its side
 	endReported    bool          // the end of the input was reported to the `received` callback
+	begun          atomic.Bool   // the client has sent its first byte
 	running        atomic.Bool   // the handshake goroutine is running or waiting for a slot
 	idle           *list.Element // this connection's entry in Handshakes.idle
 	more           chan struct{}
@@ -143,6 +144,7 @@ func (t *tlsTransport) firstByteTimedOut() {
 }
 
 func (t *tlsTransport) firstByte(chunk []byte) {
+	t.begun.Store(true)
 	if t.firstByteTimer != nil {
 		t.firstByteTimer.Stop()
 	}
