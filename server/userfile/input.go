@@ -2,6 +2,7 @@ package userfile
 
 import (
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
@@ -46,7 +49,7 @@ func (s Source) open(ctx context.Context) (*stream, error) {
 	}
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
-		err = fmt.Errorf("%s is a directory: specify a file", s.Name)
+		err = cmp.Or(keeperfiles.Check(disk.OSFS{}, s.Name), fmt.Errorf("%s is a directory: specify a file", s.Name))
 	}
 	if err != nil {
 		_ = f.Close()

@@ -29,7 +29,8 @@ func TestKeeperFilesAreNamed(t *testing.T) {
 	all := append(dirs, files...)
 	for command, names := range map[string][]string{
 		"serve --check": all, "import --dry-run": all, "export --zookeeper out --data": all, "log dump": all, "snapshot check": all,
-		"recover": all, "recover --data-dir": dirs, "log check --config": configs, "backup inspect": files,
+		"recover": all, "recover --data-dir": dirs, "log check --config": configs, "backup inspect": all,
+		"backup list": dirs, "backup restore --dry-run": dirs,
 		"status --client-configuration": configs,
 	} {
 		for _, name := range names {
