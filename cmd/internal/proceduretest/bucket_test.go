@@ -161,9 +161,7 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 }
 
 func (u *bucketUser) run(args ...string) cmdtest.Result {
-	m := u.e.Members[0]
-	args = append(args, "--server", m.Address(), "--admin", m.AdminAddress())
-	return cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...).Run()
+	return cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...).Env("TROUPE_SERVER=" + u.e.Members[0].Address()).Run()
 }
 
 func (u *bucketUser) must(args ...string) string {
