@@ -1,7 +1,6 @@
 package connection
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -50,6 +49,9 @@ type (
 	// Hold takes the pipeline away: all connections are closed, and new ones too, until the next Serve. Operator connections are exempt.
 	Hold struct{ Reason string }
 )
+
+// withoutLinks returns the settings alone. The links would keep the tree of a stopped pipeline in memory after a restore or a snapshot.
+func (s *Serve) withoutLinks() *Serve { return &Serve{Options: s.Options, Auth: s.Auth} }
 
 // listenerActor accepts connections and is the parent of their actors.
 type listenerActor struct {
@@ -109,7 +111,9 @@ func (k *listenerState) note(msg any) {
 			k.serve = &serve
 		}
 	case Hold:
-		k.serve, k.held = nil, cmp.Or(k.serve, k.held)
+		if k.serve != nil {
+			k.serve, k.held = nil, k.serve.withoutLinks()
+		}
 	}
 }
 
@@ -216,7 +220,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	inbox := new(engine.Inbox)
 	props := a.Rt.InboxProps(inbox, "connection", a.Rt.Dispatchers.Conn(uint64(id)), func() actor.Actor {
 		c := newConnActor(a.Rt, s.Links, s.Options, s.Auth, id, t)
-		c.stranger = next
+		c.stranger, s = next, s.withoutLinks() // an operator connection, and with it this function, outlives the pipeline
 		// A message leaves the count after it has entered the inbox, so the count must be read first.
 		c.upToDate = func() bool { return c.stats.InStages.Load() == 0 && inbox.Empty() }
 		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held || spare

@@ -33,7 +33,7 @@ func (a *connActor) handOver(ctx actor.Context) {
 	a.handshake.Stop()
 	a.stranger.leave()
 	a.rt.Conns.Remove(a.id) // it is not a client, so it does not appear in cons or in the connection count
-	a.links = stage.Links{}
+	a.links, a.core.lastZxid = stage.Links{}, nil
 	a.relay.Deliver(a.core.first)
 	a.core.first = nil
 	switch {

@@ -157,7 +157,7 @@ func (f *Flags) PrepareProcess(conf *config.Config, profiles http.Handler) error
 		return fmt.Errorf("--pprof %s: %w", f.pprof, err)
 	}
 	guarded := admin.OnlyKnownNames(conf.Admin, f.pprof, l.Addr(), profiles)
-	go func() { _ = (&http.Server{Handler: guarded, ReadHeaderTimeout: 5 * time.Second}).Serve(l) }()
+	go func() { _ = (&http.Server{Handler: guarded, ReadTimeout: 5 * time.Second}).Serve(l) }()
 	return nil
 }
 
