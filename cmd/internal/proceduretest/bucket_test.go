@@ -161,7 +161,8 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 }
 
 func (u *bucketUser) run(args ...string) cmdtest.Result {
-	return cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...).Env("TROUPE_SERVER=" + u.e.Members[0].Address()).Run()
+	m := u.e.Members[0]
+	return cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...).Env("TROUPE_SERVER="+m.Address(), "TROUPE_ADMIN="+m.AdminAddress()).Run()
 }
 
 func (u *bucketUser) must(args ...string) string {
