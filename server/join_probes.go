@@ -34,7 +34,9 @@ func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func
 		}
 		_, _ = io.WriteString(w, text+"\n")
 	})
-	h := &http.Server{Handler: admin.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadHeaderTimeout: 10 * time.Second}
+	h := &http.Server{
+		Handler: admin.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
+	}
 	go func() { _ = h.Serve(l) }()
 	return func() { _, _ = h.Close(), l.Close() } // h does not know the listener until Serve has started
 }

@@ -34,7 +34,7 @@ func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 	c := a.env.Config.Admin
 	queue := &connQueue{conns: make(chan net.Conn, operatorBacklog)}
 	p := &httpPort{listener: queue, done: make(chan struct{}), http: &http.Server{
-		Handler:  limitBodyTime(maxTransferLag, atDefaultCommandURL(c.CommandURL, a.served)),
+		Handler:  limitBodyTime(maxBodyLag, atDefaultCommandURL(c.CommandURL, a.served)),
 		ErrorLog: log.New(httpErrors{a}, "", 0), ConnState: a.operators.changed,
 		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 			return access.WithClientPort(rememberConn(ctx, conn), conn.(*operatorConn).ids)

@@ -163,7 +163,7 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	}
 	idlers := newIdleConns(maxIdleConns)
 	p := &httpPort{listener: listener, secure: secure, done: make(chan struct{}), http: &http.Server{
-		Handler:  idlers.markActive(limitBodyTime(maxTransferLag, h)),
+		Handler:  idlers.markActive(limitBodyTime(maxBodyLag, h)),
 		ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
 		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
 	}}

@@ -19,6 +19,8 @@ const (
 	maxTransferLag  = time.Minute
 	// maxHistoryLag applies to history. It is below slotTimeout, so that stalled readers cannot cause an undelete to be refused.
 	maxHistoryLag = 20 * time.Second
+	// maxBodyLag applies to the bodies of requests, except for a restore that is receiving its backup. It is below slotTimeout too.
+	maxBodyLag    = 20 * time.Second
 	transferChunk = 64 << 10 // bytes written under one deadline
 	// slotTimeout is how long a request waits for a slot before it is refused.
 	slotTimeout = 30 * time.Second
@@ -122,13 +124,16 @@ func (p *pacedWriter) FlushError() error {
 // Unwrap gives http.ResponseController access to the connection.
 func (p *pacedWriter) Unwrap() http.ResponseWriter { return p.ResponseWriter }
 
-// limitBodyTime limits the time for receiving a request's body, unless the handler sets its own deadline. Otherwise a body that never
-// arrives would hold the connection forever, because net/http waits for it even after a rejection. The deadline ends with the body, so it
-// does not limit the handler.
-func limitBodyTime(limit time.Duration, next http.Handler) http.Handler {
+// limitBodyTime ends a request whose body stalls or falls behind minTransferRate by maxLag. Otherwise a body that never arrives would hold
+// the connection forever, because net/http waits for it even after a rejection. The deadline ends with the body, so it does not limit the
+// handler.
+func limitBodyTime(maxLag time.Duration, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(limit)) // fails only if the connection is closed
+			body := newPacedBody(w, r, maxLag)
+			_ = body.control.SetReadDeadline(body.lag.deadline(time.Now())) // fails only if the connection is closed
+			r = r.WithContext(r.Context())                                  // a copy, because net/http inspects the original body
+			r.Body = body
 		}
 		next.ServeHTTP(w, r)
 	})
@@ -136,14 +141,29 @@ func limitBodyTime(limit time.Duration, next http.Handler) http.Handler {
 
 // pacedBody is a request body without an overall time limit, whose reads fail if the client sends too slowly.
 type pacedBody struct {
-	body    io.Reader
+	io.ReadCloser
 	control *http.ResponseController
 	mu      sync.Mutex // after a failed restore, the handler drains the body while the call to the leader may still be reading it
 	lag     lag
+	minLag  lag // the part of maxTransferLag that this client may not use
 }
 
+func newPacedBody(w http.ResponseWriter, r *http.Request, maxLag time.Duration) *pacedBody {
+	unusable := lag(maxTransferLag - maxLag)
+	return &pacedBody{ReadCloser: r.Body, control: http.NewResponseController(w), lag: unusable, minLag: unusable}
+}
+
+// pacedUpload returns the body of a request that uploads a backup. Unless the request holds a history slot, a client that has sent data
+// may later fall behind by maxTransferLag.
 func pacedUpload(w http.ResponseWriter, r *http.Request) *pacedBody {
-	return &pacedBody{body: r.Body, control: http.NewResponseController(w)}
+	b, ok := r.Body.(*pacedBody)
+	if !ok {
+		b = newPacedBody(w, r, maxBodyLag)
+	}
+	if response, ok := w.(*pacedWriter); !ok || response.minLag == 0 {
+		b.minLag = 0
+	}
+	return b
 }
 
 // Read implements io.Reader.
@@ -151,11 +171,9 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	start := time.Now()
-	if err := b.control.SetReadDeadline(b.lag.deadline(start)); err != nil {
-		return 0, err
-	}
-	n, err := b.body.Read(p)
-	b.lag = b.lag.after(n, time.Since(start))
+	_ = b.control.SetReadDeadline(b.lag.deadline(start)) // if the connection is closed, the read fails too
+	n, err := b.ReadCloser.Read(p)
+	b.lag = max(b.lag.after(n, time.Since(start)), b.minLag)
 	switch {
 	case errors.Is(err, io.EOF): // an expired deadline would cancel the request
 		_ = b.control.SetReadDeadline(time.Time{})

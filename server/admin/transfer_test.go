@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net"
@@ -106,4 +107,43 @@ func TestStalledHistoryReaderLosesItsSlotBeforeOthersAreRefused(t *testing.T) {
 	if w.latest.IsZero() || time.Until(w.latest) >= slotTimeout {
 		t.Errorf("a write may block until %v, but a request waits only %v for a slot", w.latest, slotTimeout)
 	}
+}
+
+func TestStalledBodyLosesItsSlotBeforeOthersAreRefused(t *testing.T) {
+	for name, c := range map[string]struct {
+		read     func(http.ResponseWriter, *http.Request) io.Reader
+		mayPause bool // after it has sent data
+	}{
+		"any route": {read: func(_ http.ResponseWriter, r *http.Request) io.Reader { return r.Body }},
+		"subtree restore": {read: func(w http.ResponseWriter, r *http.Request) io.Reader {
+			w, _ = pacedResponseWithin(w, maxHistoryLag)
+			return pacedUpload(w, r)
+		}},
+		"restore": {mayPause: true, read: func(w http.ResponseWriter, r *http.Request) io.Reader {
+			w, _ = pacedResponse(w)
+			return pacedUpload(w, r)
+		}},
+	} {
+		w, data := &readDeadlineRecorder{ResponseWriter: httptest.NewRecorder()}, make([]byte, 8<<20)
+		limitBodyTime(maxBodyLag, http.HandlerFunc(func(paced http.ResponseWriter, r *http.Request) {
+			body := c.read(paced, r)
+			for _, wantLong := range []bool{false, c.mayPause} {
+				_, err := io.ReadFull(body, data[:len(data)/2])
+				if err != nil || w.wait == 0 || (w.wait > maxBodyLag) != wantLong {
+					t.Errorf("%s: a read may block for %v: %v", name, w.wait, err)
+				}
+			}
+		})).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", bytes.NewReader(data)))
+	}
+}
+
+// readDeadlineRecorder is a response that remembers how long the last read of the request was allowed to take.
+type readDeadlineRecorder struct {
+	http.ResponseWriter
+	wait time.Duration
+}
+
+func (d *readDeadlineRecorder) SetReadDeadline(at time.Time) error {
+	d.wait = time.Until(at)
+	return nil
 }
