@@ -7,11 +7,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/internal/memory"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -29,7 +27,7 @@ type capacity struct {
 }
 
 func (s *Service) serveCapacity(_ context.Context, _ *members.Request, answer io.Writer) (err error) {
-	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: availableMemory(os.DirFS("/"), memory.System(), readRuntimeMemory())}
+	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: memoryForTree()}
 	if c.Disk, err = s.o.FS.Free(c.Dir); err != nil {
 		return err
 	}

@@ -57,18 +57,12 @@ const visitsPerLock = 256
 
 // compare returns the differences between the live tree and a backup. Writes continue during the comparison.
 func compare(live *tree.Shared, backup *tree.Tree) Changes {
-	c := comparison{backup: backup, by: map[string]*Counts{}, parts: 2, todo: []string{messages.RootPath}}
+	c := comparison{live: live, backup: backup, by: map[string]*Counts{}, parts: 2}
 	sessions := 0
 	live.Read(func(t *tree.Tree) { sessions = t.SessionCount() })
-	for len(c.todo) > 0 {
-		live.Read(func(t *tree.Tree) {
-			for n := 0; n < visitsPerLock && len(c.todo) > 0; n++ {
-				path := c.todo[len(c.todo)-1]
-				c.todo = c.todo[:len(c.todo)-1]
-				c.visit(t, path)
-			}
-		})
-	}
+	root, _ := backup.LookupString(messages.RootPath)
+	c.walk(messages.RootPath, root)
+	c.flush()
 	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
 	if then := protection.StoredUsers(backup); then != nil {
 		live.Read(func(t *tree.Tree) { out.UsersDiffer = !bytes.Equal(protection.StoredUsers(t), then) })
@@ -80,12 +74,59 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 	return out
 }
 
+// comparison runs while the server holds two trees, so it keeps little more than the names of the nodes that only the live tree has.
 type comparison struct {
-	backup  *tree.Tree
-	by      map[string]*Counts // keyed by path prefix
-	parts   int                // number of path components in a key
-	todo    []string
-	details preview.Details
+	live     *tree.Shared
+	backup   *tree.Tree
+	by       map[string]*Counts // keyed by path prefix
+	parts    int                // number of path components in a key
+	batch    []string           // paths in the backup that have not been visited yet
+	liveOnly []siblings         // a stack of the nodes that the backup lacks and that have not been visited yet
+	details  preview.Details
+}
+
+// siblings are some children of one node. Each name ends with a slash.
+type siblings struct {
+	parent string
+	names  []byte
+}
+
+// walk visits a node of the backup and its descendants.
+func (c *comparison) walk(path string, n tree.Node) {
+	if c.batch = append(c.batch, path); len(c.batch) == visitsPerLock {
+		c.flush()
+	}
+	for child := range n.Children {
+		c.walk(messages.JoinPath(path, string(child.Name())), child)
+	}
+}
+
+// flush visits the batch, and the nodes below it that only the live tree has.
+func (c *comparison) flush() {
+	c.live.Read(func(t *tree.Tree) {
+		for _, path := range c.batch {
+			c.visit(t, path)
+		}
+	})
+	c.batch = c.batch[:0]
+	for len(c.liveOnly) > 0 {
+		c.live.Read(func(t *tree.Tree) {
+			for n := 0; n < visitsPerLock && len(c.liveOnly) > 0; n++ {
+				c.visit(t, c.nextLiveOnly())
+			}
+		})
+	}
+}
+
+func (c *comparison) nextLiveOnly() string {
+	last := len(c.liveOnly) - 1
+	s := &c.liveOnly[last]
+	name, rest, _ := bytes.Cut(s.names, []byte("/"))
+	path := messages.JoinPath(s.parent, string(name))
+	if s.names = rest; len(rest) == 0 {
+		c.liveOnly = slices.Delete(c.liveOnly, last, last+1)
+	}
+	return path
 }
 
 func (c *comparison) visit(live *tree.Tree, path string) {
@@ -103,27 +144,23 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow:
 		c.at(path).Deleted++
 		c.details.Delete(path, contentOf(path, now).Data)
-	case wasThen && strings.Count(path, "/") >= c.parts:
-		c.at(path).Added += c.addSubtree(path, then) // the whole subtree counts toward one key
-		return
 	case wasThen:
 		c.at(path).Added++
 		c.details.Add(path, contentOf(path, then).Data)
-	default:
+	}
+	if !isNow || now.NumChildren() == 0 {
 		return
 	}
-	prefix := strings.TrimSuffix(path, "/") + "/"
-	if isNow {
-		for _, name := range now.AppendChildren(nil) {
-			c.todo = append(c.todo, prefix+name)
+	var names []byte
+	prefix := []byte(strings.TrimSuffix(path, "/") + "/")
+	prefix = slices.Grow(prefix, 256) // most names are then appended in place
+	now.EachChild(func(name []byte) {
+		if _, known := c.backup.Lookup(append(prefix, name...)); !known {
+			names = append(append(names, name...), '/')
 		}
-	}
-	if wasThen {
-		for _, name := range then.AppendChildren(nil) {
-			if _, known := live.LookupString(prefix + name); !known || !isNow {
-				c.todo = append(c.todo, prefix+name)
-			}
-		}
+	})
+	if names != nil {
+		c.liveOnly = append(c.liveOnly, siblings{path, names})
 	}
 }
 
@@ -135,19 +172,6 @@ func persistentNode(t *tree.Tree, path string) (tree.Node, bool) {
 
 func contentOf(path string, n tree.Node) preview.Content {
 	return preview.Content{Data: messages.WithoutSecrets(path, n.Data()), ACL: n.ACL(), Owner: n.Owner()}
-}
-
-// addSubtree records a node of the backup and its descendants as added, excluding ephemeral nodes, and returns their number.
-func (c *comparison) addSubtree(path string, n tree.Node) (count int) {
-	if n.Owner().IsEphemeral() {
-		return 0
-	}
-	c.details.Add(path, contentOf(path, n).Data)
-	count = 1
-	for child := range n.Children {
-		count += c.addSubtree(messages.JoinPath(path, string(child.Name())), child)
-	}
-	return count
 }
 
 // same compares the fields that a restore brings back. It ignores counters and zxids, which a restore advances.

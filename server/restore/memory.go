@@ -7,6 +7,7 @@ import (
 	"math"
 	"net/http"
 	"os"
+	"runtime"
 	"runtime/metrics"
 	"strings"
 
@@ -20,7 +21,12 @@ import (
 // LoadUpload builds the tree of an uploaded backup that is stored in a temporary file. A small compressed file can expand to any size,
 // so LoadUpload fails as soon as the contents exceed the available memory.
 func LoadUpload(fsys disk.FS, name string) (*tree.Tree, file.Info, error) {
-	return loadWithin(fsys, name, availableMemory(os.DirFS("/"), memory.System(), readRuntimeMemory()))
+	return loadWithin(fsys, name, memoryForTree())
+}
+
+// memoryForTree returns the bytes that another tree may take in this process. A twentieth of the system's limit is left for the runtime.
+func memoryForTree() int64 {
+	return availableMemory(os.DirFS("/"), memory.System()/20*19, readRuntimeMemory())
 }
 
 func loadWithin(fsys disk.FS, name string, bytes int64) (*tree.Tree, file.Info, error) {
@@ -44,6 +50,7 @@ func loadWithin(fsys disk.FS, name string, bytes int64) (*tree.Tree, file.Info, 
 type runtimeMemory struct{ live, reusable int64 }
 
 func readRuntimeMemory() runtimeMemory {
+	runtime.GC() // the last collection may have counted a tree that has been replaced since
 	samples := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/gc/heap/live:bytes"},
 	}
