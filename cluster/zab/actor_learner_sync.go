@@ -119,9 +119,16 @@ func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {
 	if err != nil {
 		return fmt.Errorf("truncate the log after %v: %w", m.After, err)
 	}
-	a.state = state
+	a.replaceState(old, state)
 	ctx.Send(a.link, &messages.Truncated{Last: state.Tree.LastZxid()})
 	return nil
+}
+
+// replaceState continues with another state. It releases the previous tree, because the learner refers to its first state until it stops.
+func (a *learnerActor) replaceState(old, state *persistence.Recovered) {
+	if a.state = state; state != old {
+		old.Tree = nil
+	}
 }
 
 func (a *learnerActor) snapBegin(m *messages.SnapBegin) (err error) {
@@ -147,7 +154,7 @@ func (a *learnerActor) snapChunk(ctx actor.Context, m *messages.SnapChunk) error
 		if err != nil {
 			return errors.Join(err, old.Log.Close())
 		}
-		a.state = state
+		a.replaceState(old, state)
 		a.log.Info().Stringer("zxid", state.SnapshotZxid).Msg("installed the leader's snapshot")
 	}
 	ctx.Send(a.link, &messages.SnapCredit{})
