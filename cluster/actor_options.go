@@ -55,6 +55,7 @@ type Options struct {
 	HoldClients time.Duration
 
 	CommitLogCount int     // committed transactions kept in memory for learners that come back
+	CommitLogBytes int64   // their maximum size; 0 means 64 MiB, which is also the highest value
 	MaxSnapSyncs   int     // learners that are sent a snapshot at a time; 0: no limit
 	MaxDiffSyncs   int     // learners that are sent a part of the log at a time; 0: no limit
 	SnapshotFactor float64 // log to send instead of a snapshot, relative to its size; below 0: always the snapshot
@@ -126,7 +127,7 @@ func (m *member) environment() *zab.Environment {
 	tick := m.Tick.Milliseconds()
 	l := zab.Limits{
 		Tick: tick, InitLimit: tick * int64(m.InitLimit), SyncLimit: tick * int64(m.SyncLimit),
-		EpochWait: m.EpochWait.Milliseconds(), Window: m.CommitLogCount, WindowBytes: windowBytes,
+		EpochWait: m.EpochWait.Milliseconds(), Window: m.CommitLogCount, WindowBytes: min(cmp.Or(m.CommitLogBytes, windowBytes), windowBytes),
 		SnapSyncs: m.MaxSnapSyncs, DiffSyncs: m.MaxDiffSyncs, LastCounter: m.LastCounter,
 	}
 	if l.EpochWait <= 0 {

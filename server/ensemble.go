@@ -183,7 +183,7 @@ func (s *Server) startPeer() (err error) {
 		Several: link.SeveralOptions{AtOnce: e.ReachabilityCheck, Timeout: e.ReachabilityTimeout}, ElectionTries: s.electionTries(),
 		Network: s.ports.network, QuorumAcceptor: s.ports.quorum, ElectionAcceptor: s.ports.election,
 		Tick: c.Session.Tick, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, EpochWait: max(0, e.EpochWaitMax),
-		CommitLogCount: c.Data.CommitLogCount, SnapshotFactor: c.Data.SnapshotSizeFactor,
+		CommitLogCount: c.Data.CommitLogCount, CommitLogBytes: commitLogBytes(), SnapshotFactor: c.Data.SnapshotSizeFactor,
 		MaxSnapSyncs: e.MaxSnapSyncs, MaxDiffSyncs: e.MaxDiffSyncs, ObserverLog: e.SyncEnabled,
 		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes, HoldClients: e.HoldClients,
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,

@@ -1,12 +1,13 @@
 package server
 
 import (
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/memory"
 )
 
-// startMemory derives the tree's memory limit from the configuration, gives it to prep and the commands, and starts its monitor.
+// startMemory derives the memory limits from the configuration, gives them to the stages and the commands, and starts their monitor.
 func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 	available := memory.Available()
 	monitor := memory.NewMonitor(s.config.Limits.TreeMemoryBytes(available), s.members, s.board)
@@ -21,6 +22,20 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 	}
 	line.Int64("limit_bytes", limit).Int64("available_bytes", available).Msg(text)
 	env.MemoryLimit, s.options.Prep.MemoryLimit = monitor.Lowest, func() int64 { return monitor.Lowest().Bytes }
-	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory })
-	return feature.Parts{Stop: monitor.Stop}, nil
+	if bytes := s.config.Limits.ClientMemoryBytes(available); bytes > 0 {
+		s.options.ClientMemory = &stage.ClientMemory{Limit: bytes}
+	}
+	clients := s.options.ClientMemory
+	findings := func() []feature.Finding {
+		if env.View() == nil { // the clients of the last pipeline are gone
+			return nil
+		}
+		return memory.ClientFindings(clients)
+	}
+	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory }, findings)
+	return feature.Parts{Stop: monitor.Stop, Findings: findings, Metrics: memory.ClientMetrics(clients)}, nil
 }
+
+// commitLogBytes returns the memory for a leader's recent transactions: 2% of the available memory, so that a restore can still hold two
+// trees. A follower that needs older transactions gets them from the log.
+func commitLogBytes() int64 { return memory.Available() / 50 }

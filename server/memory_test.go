@@ -3,11 +3,17 @@ package server_test
 import (
 	"errors"
 	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"runtime"
 	"strings"
 	"testing"
+	"weak"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -32,6 +38,10 @@ func TestMemoryLimitReachesClientsOfEveryMember(t *testing.T) {
 		if !errors.Is(err, client.ErrQuotaExceeded) || !strings.Contains(err.Error(), "maxTreeMemory") {
 			t.Errorf("a multi at the limit: %v", err)
 		}
+		foreign := m.Connect(func(o *client.Options) { o.NoReasons = true })
+		if _, err = foreign.Multi(ctx, grow); !errors.Is(err, messages.ErrBadArguments) {
+			t.Errorf("the multi of a ZooKeeper client at the limit: %v", err)
+		}
 		// One of Keeper's operations identifies the client as ClickHouse, whatever its result.
 		_ = c.Send(messages.OpTryRemove, &jute.PathVersion{Path: "/missing", Version: -1}).Wait(ctx)
 		if _, err = c.Multi(ctx, grow); !errors.Is(err, messages.ErrOutOfMemory) {
@@ -43,5 +53,59 @@ func TestMemoryLimitReachesClientsOfEveryMember(t *testing.T) {
 	}
 	if _, err := first.Create(ctx, "/more", value[:50<<10], client.Persistent); err != nil {
 		t.Errorf("a create after a delete: %v", err)
+	}
+}
+
+func TestStatusAndLogNameTheClientThatLeaksWatches(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t, "maxClientMemory=1MiB", "admin.admins=ip:127.0.0.0/8")
+	c := m.Connect()
+	var call *client.Call
+	for n := 0; n < 100 && (call == nil || errors.Is(call.Err, messages.ErrNoNode)); n++ {
+		call = c.Send(messages.OpExists, &jute.PathWatch{Path: fmt.Appendf(nil, "/%020000d", n), Watch: true})
+		_ = call.Wait(t.Context()) // the result is in the call
+	}
+	if !errors.Is(call.Err, client.ErrQuotaExceeded) || call.Rejection == nil || !strings.Contains(call.Rejection.Reason, "maxClientMemory") {
+		t.Fatalf("the last watch: %v, %v", call.Err, call.Rejection)
+	}
+	session, _ := c.Session()
+	named := fmt.Sprintf("(session %v) has watches", session)
+	if body := m.HTTP(http.MethodGet, "/status", "").Body; !strings.Contains(body, "watch_memory_full") || !strings.Contains(body, named) {
+		t.Errorf("the status does not name the client: %s", body)
+	}
+	if body := m.HTTP(http.MethodGet, "/metrics", "").Body; !strings.Contains(body, "\ntroupe_watch_memory_bytes 5") { // about 512 KiB
+		t.Errorf("the metrics lack the memory of the watches: %s", body)
+	}
+	m.AwaitLog(named)
+}
+
+func TestRestoreReleasesThePreviousTree(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys(superDigest)})
+	var trees []weak.Pointer[tree.Tree]
+	for _, m := range e.Members {
+		m.Connect()
+		trees = append(trees, weak.Make(m.Server().Env().View().Tree.Own()))
+		operator, err := net.Dial("tcp", m.Address()) // such a connection stays open during a restore
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = operator.Close() })
+		login := []byte(jute.OperatorMarker + "\x00\x00\x00\x00")
+		if _, err := operator.Write(login); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := io.ReadFull(operator, login); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if r := post(e.Members[0], "/restore", get(e.Members[0], "/backup").Body); r.Status != http.StatusOK {
+		t.Fatalf("%d %s", r.Status, r.Body)
+	}
+	for i, old := range trees {
+		servertest.Eventually(t, fmt.Sprintf("the previous tree of %v to be freed", e.Members[i]), func() bool {
+			runtime.GC()
+			return old.Value() == nil
+		})
 	}
 }

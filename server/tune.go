@@ -64,7 +64,9 @@ func tuneMemory() {
 		last := gcPercentMost
 		debug.SetGCPercent(last)
 		afterEachCollection(func() {
-			if p := gcPercent(liveHeap()); p != last { // to set it stops all goroutines for a moment
+			live, scanned := liveHeap()
+			p := min(gcPercent(live, scanned), gcPercentWithin(live, memory.Available()))
+			if p != last { // to set it stops all goroutines for a moment
 				last = p
 				debug.SetGCPercent(p)
 			}
@@ -133,6 +135,19 @@ func heapNow() heapLook {
 // bytes. If they exceed the floor, as with many connections or many long ACLs, the allowed garbage grows with them.
 func gcPercent(live, scanned uint64) int {
 	return int(min(max(max(gcFloorBytes, scanned)*100/max(live, 1), gcPercentLeast), gcPercentMost))
+}
+
+// heapPercent is the share of the available memory that the heap stays below if its live objects allow that.
+const heapPercent = 85
+
+// gcPercentWithin returns the highest GOGC value for a live heap that approaches the available memory, as it does while a restore holds
+// two trees. The soft limit alone would let garbage fill the rest. Half of the free space is left, because the live heap may be growing.
+func gcPercentWithin(live uint64, available int64) int {
+	if available == 0 {
+		return gcPercentMost
+	}
+	garbage := (available/100*heapPercent - int64(live)) / 2
+	return int(min(max(garbage*100/max(int64(live), 1), gcPercentLeast), gcPercentMost))
 }
 
 // liveHeap returns the bytes that the last collection has left, and how many of them it had to scan for pointers.

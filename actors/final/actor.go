@@ -28,6 +28,8 @@ type finalActor struct {
 	image *tree.Snapshot // the open one, or nil
 	over  bool           // the tree is wrong: nothing of it is shown any more
 
+	watchers watchReporter
+
 	sorting engine.Timer // for sortMore; nil: no children have to be put in order
 	unused  engine.Timer // for dropOrders; nil: there are none to drop
 }
@@ -52,7 +54,8 @@ func NewStage(env *stage.Env) actor.Actor {
 	if env.ZooKeeper != nil {
 		a.core.compare = env.ZooKeeper.Compare
 	}
-	a.core.maxWatches, a.core.overLimit = env.Options.Conn.MaxWatches, env.LogLimit
+	a.core.maxWatches, a.core.overLimit = env.Options.Conn.MaxWatches, a.overLimit
+	a.publishWatches()
 	if env.Custom != nil && len(env.Custom.BeforeReply) > 1 {
 		a.core.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
 	}
@@ -200,6 +203,7 @@ func (a *finalActor) tell(ctx actor.Context, items []messages.Delivery) {
 }
 
 func (a *finalActor) flush(ctx actor.Context) {
+	a.publishWatches()
 	out := a.core.Flush()
 	a.send(ctx, out)
 	a.reads.settle()

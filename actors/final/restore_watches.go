@@ -62,7 +62,10 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 		total += lists[i].count
 	}
 	f.spend(c, len(r.Body))
-	if !f.mayWatch(c, r, total) {
+	// A client that has reconnected has seen a zxid. Troupe's client also uses this request for new watches, and checks the result.
+	if seen != 0 || r.Xid == messages.XidSetWatches {
+		defer f.limitRestoredWatches(c, r)
+	} else if !f.mayWatch(c, r, total) {
 		return
 	}
 	for kind := range lists {

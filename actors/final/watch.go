@@ -1,6 +1,8 @@
 package final
 
 import (
+	"errors"
+
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -12,26 +14,42 @@ const noZxid int64 = -1
 // watchesAtOnce is how many watches of a client that has left are forgotten before others' requests get their turn.
 const watchesAtOnce = 64
 
-// mayWatch tells whether a connection may set so many more watches. If not, it answers the request.
+// mayWatch reports whether a connection may set this many more watches. If not, it answers the request.
 func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
-	room := f.hasWatchRoom(c, r, more)
-	if !room {
+	switch err := f.checkWatches(c, r, more); {
+	case err == nil:
+		return true
+	case errors.Is(err, errWatchMemory) && f.isOwnClient(c):
+		f.reject(c, r, messages.ErrQuotaExceeded, &watchRejection)
+	default:
 		f.fail(c, r, messages.ErrBadArguments)
 	}
-	return room
+	return false
 }
 
-// hasWatchRoom reports whether a connection may set this many more watches, and logs the limit if it may not.
+// hasWatchRoom is like mayWatch, but does not answer the request.
 func (f *Processor) hasWatchRoom(c *connState, r *messages.Request, more int) bool {
-	if f.maxWatches == 0 {
-		return true
+	return f.checkWatches(c, r, more) == nil
+}
+
+// checkWatches logs and returns the limit that this many more watches of a connection would exceed, if any.
+func (f *Processor) checkWatches(c *connState, r *messages.Request, more int) error {
+	err := f.checkWatchCount(c, more)
+	if err == nil && !f.hasWatchMemory(c, r, more) {
+		err = errWatchMemory
 	}
-	has := int64(f.watches.Load(c.id) + more)
-	err := auth.Over(messages.ErrBadArguments, "watches on one connection", "maxWatchesPerConnection", has, int64(f.maxWatches))
 	if err != nil {
 		f.overLimit(r, err)
 	}
-	return err == nil
+	return err
+}
+
+func (f *Processor) checkWatchCount(c *connState, more int) error {
+	if f.maxWatches == 0 {
+		return nil
+	}
+	has := int64(f.watches.Load(c.id) + more)
+	return auth.Over(messages.ErrBadArguments, "watches on one connection", "maxWatchesPerConnection", has, int64(f.maxWatches))
 }
 
 func (f *Processor) addWatch(c *connState, r *messages.Request, d *jute.Decoder) {

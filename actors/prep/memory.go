@@ -110,7 +110,7 @@ func (p *Processor) creditMemory(path string, node *record) {
 // rejectForMemory replaces before the result leaves prep.
 func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	g := p.memory.request
-	if g.total() <= 0 || fromServer(r) {
+	if g.total() <= 0 || fromServer(r) || messages.IsUserStore(r.Identities) { // the server's own tables are small, and needed in a flood
 		return messages.ErrOK
 	}
 	t, limit := p.pending.tree, p.opts.MemoryLimit()

@@ -21,6 +21,8 @@ type requestActor struct {
 	core *Processor
 	kept *persistent
 
+	ledger *sessionLedger // nil without maxClientMemory
+
 	throttle *throttle    // nil if the number of requests in the pipeline is unlimited
 	stall    engine.Timer // timer for the next check for stale requests; nil if none is scheduled
 }
@@ -52,6 +54,9 @@ func NewStage(env *stage.Env) actor.Actor {
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
 		a.throttle = newThrottle(a.core, o, env.Metrics)
 		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, env.LogLimit
+	}
+	if env.Options.ClientMemory != nil {
+		a.ledger = newSessionLedger()
 	}
 	if env.Role != stage.RoleStandalone {
 		a.core.InEnsemble(a.firstRequest())
@@ -117,18 +122,21 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.requests(m)
 		a.flushEarly(ctx)
 	case *messages.Connect:
-		a.core.Connect(m)
+		a.connect(m)
 	case *messages.Revalidated:
 		a.core.Revalidated(m)
 	case *messages.ConnClosed:
+		a.ledger.connClosed(m.Conn)
 		a.connClosed(m)
 	case *messages.SessionClosed:
+		a.ledger.sessionsClosed(m.Session)
 		a.core.SessionClosed(m)
 	case stage.SessionsMoved:
 		a.core.sessionsMoved(m)
 	case stage.HoldWrites, stage.CatchUp, failover.Abandoned, stage.Relink, stage.Resubmitted:
 		a.changeLeader(ctx)
 	case *messages.SessionsExpired:
+		a.ledger.sessionsClosed(m.Sessions...)
 		a.core.Expired(m)
 	case *messages.UpgradeRefused:
 		a.core.UpgradeRejected(m)
@@ -166,6 +174,7 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 		ctx.Send(a.env.Commit, stage.Resubmit{})
 	case stage.Resubmitted:
 		a.core.Resubmitted()
+		a.forgetLostSessions()
 	}
 }
 
@@ -185,6 +194,7 @@ func (a *requestActor) keep() {
 	a.kept.nextSession.Store(int64(a.core.nextID))
 	a.kept.lastRequest.Store(uint64(a.core.lastRequest))
 	a.env.Metrics.LocalSessions.Store(int64(a.core.locals.count()))
+	a.publishSessions()
 }
 
 // flushEarly sends the current batch if it already contains enough writes.

@@ -15,14 +15,14 @@ var memoryRejection = messages.Rejection{
 	Stage: "prep (memory limit)", Reason: "the tree is full; delete nodes, or raise maxTreeMemory on the servers",
 }
 
-// RejectForMemory turns a completion with the code ErrOutOfMemory into one with ErrQuotaExceeded and a reason. ZooKeeper's clients do not
-// know the first code, and a member that runs an earlier release passes any code on to its clients.
+// RejectForMemory turns a completion with the code ErrOutOfMemory into one with ErrQuotaExceeded and a reason. A member that runs an
+// earlier release passes any code on, and no ZooKeeper client knows the first. Other members choose a code for each client.
 func RejectForMemory(c *messages.Completion) {
 	*c = withCode(c, messages.ErrQuotaExceeded)
 	c.Rejection = &memoryRejection
 }
 
-// RejectedForMemory reports whether RejectForMemory has produced c. If so, it also returns c with the code that ClickHouse expects.
+// RejectedForMemory reports whether RejectForMemory has produced c. If so, it also returns c with the code ErrOutOfMemory.
 func RejectedForMemory(c *messages.Completion) (forKeeper messages.Completion, ok bool) {
 	if c.Rejection == nil || c.Rejection.Stage != memoryRejection.Stage {
 		return messages.Completion{}, false

@@ -27,6 +27,9 @@ type Options struct {
 	SessionServer messages.ServerID // the top byte of session ids
 	Passwords     Passwords         // password type for new sessions
 
+	// ClientMemory limits the memory of watches and sessions (maxClientMemory). If it is nil, there is no limit.
+	ClientMemory *ClientMemory
+
 	Stages []Custom // custom stages, in order within each hook point
 	Keeper *Keeper  // ClickHouse Keeper's extensions (keeper.compatible); set it with SetKeeper
 	// KeeperZone is the value of /keeper/availability_zone (keeper.availabilityZone). If it is empty, that node does not exist.

@@ -55,6 +55,7 @@ type connEntry struct {
 	seen   uint64 // the last firing that told this connection
 	load   int    // see Load
 	paths  int    // records
+	memory int64  // see ConnMemory
 	// byPath finds the records by the index of their path. It has all of them or is empty.
 	byPath index
 }
@@ -75,6 +76,7 @@ type Table struct {
 	childTotal int
 	dataPaths  int
 	dataConns  int
+	memory     int64 // see Memory
 }
 
 // New returns an empty table.
@@ -251,6 +253,7 @@ func (t *Table) add(conn messages.ConnID, path string, m modes) {
 		name := strings.Clone(path) // path may be a piece of a whole request
 		p = t.paths.add(pathEntry{name: name, hash: hash, first: none, last: none})
 		t.byPath.add(hash, p)
+		t.memory += pathMemory + nameMemory(len(name))
 	}
 	r := t.record(c, p)
 	if r == none {
@@ -280,6 +283,8 @@ func (t *Table) link(c, p uint32) uint32 {
 	}
 	ce.load += load(pe)
 	ce.paths++
+	ce.memory += MaxMemory(1, len(pe.name))
+	t.memory += recordMemory
 	return r
 }
 
@@ -350,11 +355,14 @@ func (t *Table) unlink(r uint32) {
 	}
 	ce.load -= load(pe)
 	ce.paths--
+	ce.memory -= MaxMemory(1, len(pe.name))
+	t.memory -= recordMemory
 	if ce.byPath.count > 0 {
 		ce.byPath.remove(rec.path, r)
 	}
 	t.records.remove(r)
 	if pe.first == none {
+		t.memory -= pathMemory + nameMemory(len(pe.name))
 		t.byPath.remove(pe.hash, rec.path)
 		t.paths.remove(rec.path)
 	}

@@ -51,7 +51,7 @@ type Options struct {
 	Hooks  Hooks        // callbacks for metrics
 
 	// NoReasons makes the client send exactly ZooKeeper's handshake, and not ask for the reasons of rejections. Errors then
-	// do not name the custom stage that rejected a request; see RejectionOf.
+	// do not name the custom stage that rejected a request; see RejectionOf. A memory limit is reported as ErrBadArguments.
 	NoReasons bool
 
 	// Session and Password take up a session that another Client opened (see Client.Session); 0 opens a new one. Use the same Timeout as

@@ -88,6 +88,9 @@ var limitsGroup = &keyGroup{
 			"Size of the tree in memory above which writes that grow it are rejected: a size such as `8GiB`, a percentage of the available "+
 				"memory, or `off`. The available memory is the lowest of the machine's memory, the cgroup's limit and `GOMEMLIMIT`. An "+
 				"ensemble uses the lowest limit of its voters.").ours(),
+		keyText("maxClientMemory", "15%", func(c *Config) any { return &c.Limits.ClientMemory },
+			"Memory for the watches and sessions of this server, in the same form as maxTreeMemory. A client is refused new watches or "+
+				"sessions once it holds as much as remains free, so one client can take at most half.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
 			"Maximum total size in bytes of the output that is buffered for slow clients, across all connections. Above this limit, the "+
 				"connections with the most buffered output are closed.").

@@ -19,6 +19,12 @@ func (l *Limits) TreeMemoryBytes(available int64) int64 {
 	return bytes
 }
 
+// ClientMemoryBytes is like TreeMemoryBytes for ClientMemory.
+func (l *Limits) ClientMemoryBytes(available int64) int64 {
+	bytes, _ := parseTreeMemory(l.ClientMemory, available)
+	return bytes
+}
+
 func parseTreeMemory(text string, available int64) (int64, error) {
 	if text == "0" || strings.EqualFold(text, "off") {
 		return 0, nil
@@ -37,5 +43,8 @@ func parseTreeMemory(text string, available int64) (int64, error) {
 func (l *loader) validateTreeMemory() {
 	if _, err := parseTreeMemory(l.cfg.Limits.TreeMemory, 0); err != nil {
 		l.fail("maxTreeMemory", err.Error())
+	}
+	if _, err := parseTreeMemory(l.cfg.Limits.ClientMemory, 0); err != nil {
+		l.fail("maxClientMemory", err.Error())
 	}
 }

@@ -81,7 +81,8 @@ type Limits struct {
 	KeeperFrameMax int64  // largest request frame of ClickHouse's sessions, in bytes
 	Oversized      string // response to a request above its limit: close or error
 
-	TreeMemory string // maxTreeMemory: a size, a percentage or "off"; see TreeMemoryBytes
+	TreeMemory   string // maxTreeMemory: a size, a percentage or "off"; see TreeMemoryBytes
+	ClientMemory string // maxClientMemory, in the same form
 
 	// What one client may make a server keep; 0: any number.
 	UnreadBytes                int64 // bytes of output that may wait because clients don't read it, of all connections

@@ -2,15 +2,18 @@ package memory
 
 import (
 	"math"
+	"os"
 	"runtime/debug"
 	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
 
-// System returns the bytes of memory above which the operating system kills the process: the lower of the machine's memory and the limits
-// of the process's cgroup and its ancestors. It returns 0 if the system reports neither.
-func System() int64 { return lowest(memlimit.FromSystem, memlimit.FromCgroup) }
+// System returns the bytes of memory above which the operating system kills or throttles the process: the lower of the machine's memory
+// and the limits of the process's cgroup and its ancestors. It returns 0 if the system reports neither.
+func System() int64 {
+	return lowest(memlimit.FromSystem, memlimit.FromCgroup, memlimit.Limit(cgroupHigh(os.DirFS("/"))))
+}
 
 // Available returns the lower of System and GOMEMLIMIT, or 0 if neither is known. The value is fixed by the first call, so that it does
 // not include a soft limit that the server later derives from it.

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -65,8 +66,9 @@ func NewMonitor(bytes int64, calls *members.Calls, board *cluster.StatusBoard) *
 // Lowest returns the limit that applies to this server.
 func (m *Monitor) Lowest() Limit { return *m.lowest.Load() }
 
-// Start monitors until Stop. size returns the tree's size in bytes, or 0 while the server has no tree.
-func (m *Monitor) Start(rt *engine.Runtime, size func() int64) {
+// Start monitors until Stop. size returns the tree's size in bytes, or 0 while the server has no tree. The findings about clients are
+// logged too.
+func (m *Monitor) Start(rt *engine.Runtime, size func() int64, clients func() []feature.Finding) {
 	log := rt.Log.With().Str("component", "memory").Logger()
 	limiter := engine.NewLimitedLogger(log, 1, logInterval, func() time.Time { return time.UnixMicro(rt.Clock.MonoUs()) })
 	m.task = periodic.Start(rt, periodic.Options{Name: "memory-monitor", Interval: roundInterval, Run: func(ctx context.Context) {
@@ -74,6 +76,9 @@ func (m *Monitor) Start(rt *engine.Runtime, size func() int64) {
 			m.refresh(ctx, &log)
 		}
 		m.report(limiter, size())
+		for _, f := range clients() {
+			limiter.Event(zerolog.WarnLevel, f.Code).Msg(f.Text)
+		}
 	}})
 }
 

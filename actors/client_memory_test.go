@@ -1,0 +1,152 @@
+package actors_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+const testClientMemory = 256 << 10
+
+func newMemoryPipeline(t *testing.T) (*pipeline, *stage.ClientMemory) {
+	t.Helper()
+	m := &stage.ClientMemory{Limit: testClientMemory}
+	return newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.ClientMemory = m }}), m
+}
+
+func longPath(i int) string { return fmt.Sprintf("/%01000d", i) }
+
+// noWatches returns a request with empty lists. A server rejects null ones.
+func noWatches(seen messages.Zxid) jute.SetWatches {
+	none := []string{}
+	return jute.SetWatches{RelativeZxid: seen, Data: none, Exist: none, Child: none, Persistent: none, PersistentRecursive: none}
+}
+
+// restoreWatches sends the request of a client that has reconnected and watches missing nodes. It reports whether the connection is open.
+func (c *client) restoreWatches(from, to int) bool {
+	q := noWatches(1)
+	for i := from; i < to; i++ {
+		q.Exist = append(q.Exist, longPath(i))
+	}
+	c.ask(messages.OpSetWatches, q.Append(nil, messages.OpSetWatches))
+	c.p.settle()
+	for _, f := range c.take() {
+		if f.err != messages.ErrOK {
+			c.p.t.Errorf("a client would not notice this error: %v", f)
+		}
+	}
+	return !c.peer.Closed()
+}
+
+func TestLeakedWatchesAreRefusedAndNamed(t *testing.T) {
+	for name, leak := range map[string]func(path string) (messages.OpCode, []byte){
+		"exists":     func(path string) (messages.OpCode, []byte) { return messages.OpExists, getRequest(path, true) },
+		"persistent": func(path string) (messages.OpCode, []byte) { return messages.OpAddWatch, watchRequest(path) },
+		"recursive": func(path string) (messages.OpCode, []byte) {
+			return messages.OpAddWatch, jute.AppendInt(jute.AppendString(nil, path), int32(messages.WatchPersistentRecursive))
+		},
+		"setWatches": func(path string) (messages.OpCode, []byte) {
+			q := noWatches(0)
+			q.Persistent = []string{path}
+			return messages.OpSetWatches2, q.Append(nil, messages.OpSetWatches2)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, m := newMemoryPipeline(t)
+			leaker := p.connect(nil)
+			n := 0
+			for ; leaker.call(leak(longPath(n))).err != messages.ErrBadArguments; n++ {
+				if n > 1000 || m.Watches.Bytes.Load() > testClientMemory/2 {
+					t.Fatalf("%d watches take %d bytes", n, m.Watches.Bytes.Load())
+				}
+			}
+			if h := m.Watches.Largest.Load(); h == nil || !h.Full || h.Session != leaker.session || h.Count != int64(n) {
+				t.Fatalf("after %d watches the reported client is %+v", n, h)
+			}
+			if f := leaker.call(messages.OpExists, getRequest(longPath(0), true)); f.err != messages.ErrNoNode {
+				t.Errorf("another watch on a watched path: %v", f)
+			}
+			other := p.connect(nil)
+			for i := range 20 {
+				if f := other.call(messages.OpExists, getRequest(longPath(-1-i), true)); f.err != messages.ErrNoNode {
+					t.Fatalf("watch %d of another client: %v", i, f)
+				}
+			}
+			other.mustCreate(longPath(1))
+			if got := leaker.take(); len(got) != 1 || got[0].event.Path != longPath(1) {
+				t.Errorf("a watch from before the limit gave %v", got)
+			}
+			for _, c := range []*client{leaker, other} {
+				c.call(messages.OpCloseSession, nil)
+			}
+			if h := m.Watches.Largest.Load(); h != nil || m.Watches.Bytes.Load() != 0 || m.Sessions.Bytes.Load() != 0 {
+				t.Errorf("without clients: %+v, %d and %d bytes", h, m.Watches.Bytes.Load(), m.Sessions.Bytes.Load())
+			}
+		})
+	}
+}
+
+func TestRestoredWatchesAreKeptOrTheLargestConnectionIsClosed(t *testing.T) {
+	p, m := newMemoryPipeline(t)
+	large, small := p.connect(nil), p.connect(nil)
+	if !large.restoreWatches(0, 230) || m.Watches.Bytes.Load() < testClientMemory {
+		t.Fatalf("watches of %d bytes were not restored above the limit", m.Watches.Bytes.Load())
+	}
+	for i := range 10 {
+		if f := small.call(messages.OpExists, getRequest(longPath(-1-i), true)); f.err != messages.ErrNoNode {
+			t.Fatalf("watch %d of a small client: %v", i, f)
+		}
+	}
+	if !small.restoreWatches(1000, 1100) || !large.peer.Closed() {
+		t.Fatal("the wrong connection was closed")
+	}
+	p.connect(large).mustCreate(longPath(1099)) // the session has survived
+	if got := small.take(); len(got) != 1 || got[0].event.Path != longPath(1099) {
+		t.Errorf("a restored watch gave %v", got)
+	}
+	if small.restoreWatches(2000, 2300) || m.Watches.Bytes.Load() != 0 {
+		t.Errorf("restored watches take %d bytes", m.Watches.Bytes.Load())
+	}
+}
+
+func TestRestoredWatchesAboveTheCountCloseTheConnection(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = 8 }}) // a long path counts four times
+	c := p.connect(nil)
+	if !c.restoreWatches(0, 2) || !c.restoreWatches(0, 2) || c.restoreWatches(2, 3) {
+		t.Error("the connection must be closed exactly when it has more than two watches")
+	}
+}
+
+func TestLeakedSessionsAreRefusedAndNamed(t *testing.T) {
+	p, m := newMemoryPipeline(t)
+	first := p.connect(nil)
+	first.peer.Hangup()
+	n := 1
+	for ; ; n++ {
+		c := p.dial(nil)
+		p.settle()
+		if c.take(); !c.ready {
+			if c.rejected || !c.peer.Closed() {
+				t.Fatal("a refusal must close the connection without reporting an expired session")
+			}
+			break
+		}
+		c.peer.Hangup()
+		if p.settle(); n > 1000 || m.Sessions.Bytes.Load() > testClientMemory/2 {
+			t.Fatalf("%d sessions take %d bytes", n, m.Sessions.Bytes.Load())
+		}
+	}
+	if h := m.Sessions.Largest.Load(); h == nil || !h.Full || h.Count != int64(n) || h.Address == "" {
+		t.Fatalf("after %d sessions the reported client is %+v", n, h)
+	}
+	p.connect(first).call(messages.OpCloseSession, nil)
+	p.pass(time.Minute)
+	if h := m.Sessions.Largest.Load(); h != nil || m.Sessions.Bytes.Load() != 0 {
+		t.Errorf("after the sessions have expired: %+v, %d bytes", h, m.Sessions.Bytes.Load())
+	}
+	p.connect(nil)
+}

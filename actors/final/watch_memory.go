@@ -1,0 +1,90 @@
+package final
+
+import (
+	"errors"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/watch"
+)
+
+// A new watch is refused with an error, which the application sees. Client libraries ignore the result of restoring their watches after a
+// reconnect, so those watches are never refused. They may exceed the limit by half, which is the load that a member of three takes over
+// from another. Beyond that, the connections with the most watches are closed.
+
+// smallWatchBytes is the memory that every connection may use for watches, so that locks and elections always work.
+const smallWatchBytes = 4 << 10
+
+var (
+	errWatchMemory = errors.New("the watches of this connection have reached their share of maxClientMemory")
+	watchRejection = messages.Rejection{
+		Stage: "final (memory limit)", Reason: "this connection has too many watches; remove watches, or raise maxClientMemory on the servers",
+	}
+)
+
+// clientMemory returns the limit for watches and sessions, or nil if there is none.
+func (f *Processor) clientMemory() *stage.ClientMemory {
+	if f.options == nil {
+		return nil
+	}
+	return f.options.ClientMemory
+}
+
+// hasWatchMemory reports whether the memory limit allows the watches of a request, of which there are at most `more`.
+func (f *Processor) hasWatchMemory(c *connState, r *messages.Request, more int) bool {
+	m := f.clientMemory()
+	if m == nil {
+		return true
+	}
+	all, growth := f.watches.Memory(), watch.MaxMemory(more, len(r.Body))
+	allowance := m.Allowance(all, &m.Sessions)
+	if all+growth <= allowance { // no connection has more than all of them
+		return true
+	}
+	if allowance > -m.Limit/2 { // clients with few watches continue when restored watches have filled the limit
+		allowance = max(allowance, m.Limit/int64(4*len(f.conns)))
+	}
+	if _, own := f.watches.ConnMemory(c.id); own+growth <= max(allowance, smallWatchBytes) {
+		return true
+	}
+	// Another watch on a path that the connection watches takes no memory.
+	return r.Op != messages.OpMultiRead && r.Op.Base() != messages.OpSetWatches &&
+		f.watches.Has(c.id, jute.PeekPath(r.Body), messages.WatcherAny)
+}
+
+// limitRestoredWatches closes connections until the watches that c has just restored are within the limits.
+func (f *Processor) limitRestoredWatches(c *connState, r *messages.Request) {
+	if err := f.checkWatchCount(c, 0); err != nil {
+		f.evictWatcher(c.id, r, err)
+	}
+	m := f.clientMemory()
+	for m != nil && m.Allowance(f.watches.Memory(), &m.Sessions) < -m.Limit/2 {
+		conn := f.largestWatcher()
+		if _, bytes := f.watches.ConnMemory(conn); bytes <= smallWatchBytes {
+			return
+		}
+		f.evictWatcher(conn, r, errWatchMemory)
+	}
+}
+
+// evictWatcher closes a connection and frees its watches. The client notices the loss, and keeps its session if it reconnects.
+func (f *Processor) evictWatcher(conn messages.ConnID, r *messages.Request, why error) {
+	if c := f.conns[conn]; c != nil && !c.closed {
+		c.closed = true
+		f.out = f.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: why.Error()})
+		f.overLimit(&messages.Request{Conn: conn, Op: r.Op, Identities: c.identities}, errors.New("connection closed: "+why.Error()))
+	}
+	f.watches.RemoveConn(conn)
+}
+
+// largestWatcher returns the connection whose watches take the most memory, or 0 if there are no watches.
+func (f *Processor) largestWatcher() (largest messages.ConnID) {
+	var most int64
+	f.watches.EachConn(func(conn messages.ConnID, _ int) {
+		if _, bytes := f.watches.ConnMemory(conn); bytes > most || bytes == most && conn > largest {
+			largest, most = conn, bytes
+		}
+	})
+	return largest
+}
