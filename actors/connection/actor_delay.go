@@ -45,6 +45,7 @@ type limitLink struct {
 	wake    func(granted bool)
 	timer   engine.Timer // sends keepAliveDue; nil if it is not set
 	bytes   int64        // this connection's share of budgets.delayed
+	watched bool         // watchPeer has set a limit
 }
 
 func (l *limitLink) limiting() bool { return l.limiter.Load() != nil }
@@ -91,7 +92,25 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
 		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
 	}
-	return a.core.delaysFull(total)
+	full = a.core.delaysFull(total)
+	a.watchPeer(full || l.watched && d.bytes > 0)
+	return full
+}
+
+// watchPeer makes the connection end if the client's host does not acknowledge the replies of keepAlive within the session timeout. A
+// connection that has stopped reading has no other sign of life, and would keep the locks of a failed host until TCP gives up.
+func (a *connActor) watchPeer(on bool) {
+	if on == a.limits.watched {
+		return
+	}
+	a.limits.watched = on
+	var limit time.Duration
+	if on {
+		limit = time.Duration(a.core.timeout) * time.Millisecond
+	}
+	if t, ok := a.transport.(interface{ LimitUnacked(time.Duration) }); ok {
+		t.LimitUnacked(limit)
+	}
 }
 
 // endDelays discards the waiting requests of a connection that has ended.

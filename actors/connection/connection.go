@@ -108,6 +108,7 @@ func (c *Conn) Bytes(chunk []byte, nowUs int64) messages.Outbox {
 			return word
 		}
 	}
+	c.delays.pipelined = c.delays.handshake != nil
 	if c.stream != nil {
 		c.stream.Feed(chunk)
 	} else {
@@ -352,5 +353,6 @@ func (c *Conn) waits() bool { return c.phase == phaseWaiting || c.phase == phase
 // output wait (pending), or because too many requests are outstanding in the whole server and some of them are this
 // connection's.
 func (c *Conn) Pause(outstanding int64, pending int) bool {
-	return c.waits() || pending > c.opts.PendingOutput || (c.outstanding > 0 && outstanding > c.opts.OutstandingLimit)
+	return c.waits() && !c.awaitsInputEnd() || pending > c.opts.PendingOutput ||
+		(c.outstanding > 0 && outstanding > c.opts.OutstandingLimit)
 }

@@ -52,6 +52,7 @@ type delays struct {
 	queue     engine.FIFO[delayedRequest]
 	bytes     int
 	handshake *messages.Connect // waits instead of the queue; nil if there is none
+	pipelined bool              // more input has arrived while the handshake waits
 	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
 	stalled   bool              // reading has stopped at some time since the last keepAlive
 	probes    int               // have overtaken since the last keepAlive
@@ -138,6 +139,10 @@ func (c *Conn) openSession(m *messages.Connect) messages.Outbox {
 	return messages.Outbox{}.To(messages.SlotRequest, m)
 }
 
+// awaitsInputEnd reports whether the connection reads although its handshake waits. A client that has given up would otherwise keep its
+// place and get a session. Reading stops with the first further input, which cannot be handled yet.
+func (c *Conn) awaitsInputEnd() bool { return c.delays.handshake != nil && !c.delays.pipelined }
+
 // resume ends the current wait, and forwards requests until another one has to wait. If granted is false, the limits have changed and the
 // first request is presented again.
 func (c *Conn) resume(granted bool, nowUs int64) messages.Outbox {
@@ -220,8 +225,8 @@ func (c *Conn) delaysFull(total int64) bool {
 // keepAlive keeps the session and the connection of a client alive while its requests wait. silentMs is the time since the last reply.
 //
 // A client that is sending requests does not ping, but disconnects after two thirds of the timeout without a reply. It therefore gets
-// the reply to a ping that it has not sent, which clients accept at any time. An idle client pings after a third of the timeout, and needs
-// none. If the connection is not reading, it also touches the session, and answers each ping that server/client may have sent.
+// the reply to a ping that it has not sent, which the Java client and Kazoo accept. An idle client pings after a third of the timeout, and
+// needs none. If the connection is not reading, it also touches the session, and answers each ping that server/client may have sent.
 func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	d := &c.delays
 	stalled := d.stalled || c.phase == phaseClosed

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -164,6 +166,22 @@ func TestOnlyNewSessionsWait(t *testing.T) {
 	}
 }
 
+func TestWaitingHandshakeEndsWithItsConnection(t *testing.T) {
+	c := testConn(t)
+	c.limits = &fakeLimits{}
+	if c.Bytes(connectFrame(0, 10000, 0, false), 0); c.Pause(0, 0) {
+		t.Error("the connection cannot notice that its client has left")
+	}
+	if c.Bytes(requestFrame(1, messages.OpGetData), 0); !c.Pause(0, 0) {
+		t.Error("the connection buffers input without a bound")
+	}
+	c.InputEnded()
+	if out := c.resume(true, 5); out != nil {
+		t.Errorf("a client that has left gets a session: %v", out)
+	}
+	wantClosed(t, c, "the client closed")
+}
+
 func TestCredentialsAreAnsweredAndCounted(t *testing.T) {
 	limits := &fakeLimits{}
 	c := limitedConn(t, limits)
@@ -175,4 +193,30 @@ func TestCredentialsAreAnsweredAndCounted(t *testing.T) {
 	limits.tokens = 2
 	c.identitiesChanged(3000)
 	wantForwarded(t, c, 1)
+}
+
+// watchedTransport records the calls of LimitUnacked.
+type watchedTransport struct {
+	engine.Transport
+	limits []time.Duration
+}
+
+func (w *watchedTransport) LimitUnacked(limit time.Duration) { w.limits = append(w.limits, limit) }
+
+func TestFullQueueWatchesThePeer(t *testing.T) {
+	limits, transport := &fakeLimits{}, &watchedTransport{}
+	a := &connActor{core: limitedConn(t, limits, 1), transport: transport, budgets: &budgets{}}
+	a.limits.timer = struct{ engine.Timer }{} // keepAlive is already scheduled
+	if a.accountDelays(nil) || transport.limits != nil {
+		t.Fatalf("a short queue stops reading, or has set the limits %v", transport.limits)
+	}
+	a.core.Bytes(bytes.Repeat(requestFrame(2, messages.OpGetData), maxDelayed/delayedOverhead+1), 3000)
+	a.accountDelays(nil)
+	a.accountDelays(nil)
+	limits.tokens = maxDelayed
+	a.core.resume(true, 3000)
+	a.accountDelays(nil)
+	if want := []time.Duration{time.Duration(a.core.timeout) * time.Millisecond, 0}; !slices.Equal(transport.limits, want) {
+		t.Errorf("the limits were %v, want %v", transport.limits, want)
+	}
 }
