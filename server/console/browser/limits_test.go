@@ -8,6 +8,18 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
+func TestLimitOnAnAdminWarns(t *testing.T) {
+	keys := map[string]string{"console.name": "orders", "console.write": "true", "admin.admins": "ip:127.0.0.1"}
+	s := open(t, servertest.Options{Keys: keys})
+	s.connect()
+	s.visit("/console/clients")
+	s.click("Read-only")
+	s.click("Enable writes to orders")
+	s.click("Limit address 127.0.0.1")
+	s.click("Add the limit")
+	s.see("no limit applies to admins")
+}
+
 func TestLimitAClient(t *testing.T) {
 	s := open(t, servertest.Options{Keys: map[string]string{"console.name": "orders", "console.write": "true"}})
 	if err := s.connect().AddAuth(t.Context(), "digest", []byte("<b>ann:secret")); err != nil {
