@@ -223,7 +223,7 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader
 	e := (*adminport.Error)(nil)
 	switch {
 	case errors.As(err, &e) && e.Status == http.StatusNotFound:
-		return r, fmt.Errorf("%s runs an earlier release and does not enforce limits: upgrade it, or name another member in --server", port)
+		return r, fmt.Errorf("%s does not support limits: if it runs an earlier release, upgrade it or connect only to upgraded members", port)
 	case e != nil && e.Status == http.StatusBadRequest:
 		return r, operate.UsageError{Err: err}
 	case err != nil:

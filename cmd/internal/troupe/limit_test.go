@@ -84,6 +84,20 @@ func TestLimitsInAnEnsemble(t *testing.T) {
 	awaitLimits(t, observer, "0")
 }
 
+func TestLimitsApplyToTheFirstRequestAfterAStart(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t)
+	runLimit(t, m, "add --path /app --block")
+	m.Restart()
+	m.AwaitServing()
+	call := m.Connect().Send(messages.OpSetData, &jute.SetDataRequest{Path: "/app"})
+	awaitDelay(t, m)
+	runLimit(t, m, "remove --all")
+	if servertest.Receive(t, "the delayed reply", call.Done); !errors.Is(call.Err, messages.ErrNoNode) {
+		t.Errorf("the delayed request has returned %v", call.Err)
+	}
+}
+
 func TestLimitsLockOutNoAdmin(t *testing.T) {
 	t.Parallel()
 	m, ctx := servertest.Standalone(t), servertest.Context(t)

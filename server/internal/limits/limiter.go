@@ -17,8 +17,8 @@ import (
 const (
 	// minPause is the shortest time between two turns of a lane. At high rates, a turn admits several requests.
 	minPause = 2 * time.Millisecond
-	// blockedSessionRate is the rate of new sessions from a blocked address. It is not zero, because an admin needs a session to log in.
-	blockedSessionRate = 5
+	// minSessionRate is the lowest rate of new sessions from an address, even a blocked one, because an admin needs a session to log in.
+	minSessionRate = 5
 )
 
 // rule is a limit with its state on this member. Only the fields that limiter.mu guards ever change.
@@ -66,9 +66,8 @@ func newRule(l limit) *rule {
 	r := &rule{limit: l}
 	r.block, _ = parseAddress(l.Address) // it is valid or unused
 	r.requests.rule, r.sessions.rule = r, r
-	if r.sessions.rate = tokenbucket.NewLimit(blockedSessionRate, 0); !l.Block {
+	if r.sessions.rate = tokenbucket.NewLimit(max(l.Rate, minSessionRate), 0); !l.Block {
 		r.requests.rate = tokenbucket.NewLimit(l.Rate, 0)
-		r.sessions.rate = r.requests.rate
 	}
 	return r
 }

@@ -1,6 +1,8 @@
 package limits
 
 import (
+	"crypto/sha1" //nolint:gosec // of ZooKeeper's digests
+	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +50,15 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
+func TestReportedNameSelectsAClientWithoutAUserName(t *testing.T) {
+	hash := sha1.Sum([]byte("secret")) //nolint:gosec // ZooKeeper's digest scheme uses SHA-1
+	id := messages.Identity{Scheme: messages.SchemeDigest, ID: "secret:" + base64.StdEncoding.EncodeToString(hash[:])}
+	rule := ruleFor(t, selector{User: "digest:" + auth.ReportedName(id)})
+	if (&request{ids: []messages.Identity{id}}).cost(rule) != 1 || (&request{ids: ann}).cost(rule) != 0 || rule.User == "digest:secret" {
+		t.Errorf("%q does not select exactly the client without a user name", rule.User)
+	}
+}
+
 // TestEveryOperationCounts fails for a new operation whose record does not start with its path, until the function touches handles it.
 func TestEveryOperationCounts(t *testing.T) {
 	byAddress, byPath := ruleFor(t, selector{Address: "10.1.2.3"}), ruleFor(t, selector{Path: "/app"})
@@ -86,6 +97,11 @@ func TestEveryOperationCounts(t *testing.T) {
 	} {
 		if got := (&request{ids: ann, op: op, body: pathBody("/")}).cost(byPath); got != want {
 			t.Errorf("%v of an ancestor costs %d, want %d", op, got, want)
+		}
+	}
+	for prefix, want := range map[string]int{"": 1, "/": 1, "/ap": 1, "/app/": 1, "/ap/": 0, "/apple": 0} {
+		if got := (&request{ids: ann, op: messages.OpGetEphemerals, body: pathBody(prefix)}).cost(byPath); got != want {
+			t.Errorf("getEphemerals with the prefix %q costs %d, want %d", prefix, got, want)
 		}
 	}
 	watch := (&jute.PathMode{Path: "/", Mode: addWatchRecursive}).Append(nil)
@@ -142,7 +158,8 @@ func TestConnectionsShareARate(t *testing.T) {
 		"block":           {[]setting{{selector: byAddress, Rate: 100}, {selector: byPath, Block: true}}, get, 0},
 		"above the burst": {[]setting{{selector: byPath, Rate: 2}}, multi, 6},
 		"sessions":        {[]setting{{selector: byAddress, Rate: 10}}, flood{op: messages.OpCreateSession}, 110},
-		"blocked address": {[]setting{{selector: byAddress, Block: true}}, flood{op: messages.OpCreateSession}, 11 * blockedSessionRate},
+		"blocked address": {[]setting{{selector: byAddress, Block: true}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
+		"slow address":    {[]setting{{selector: byAddress, Rate: 0.05}}, flood{op: messages.OpCreateSession}, 11 * minSessionRate},
 	} {
 		l, clock := newLimiter(c.settings...)
 		floods := slices.Repeat([]flood{c.flood}, 3)

@@ -13,6 +13,9 @@ import (
 // addWatchRecursive is the mode of an addWatch that covers all descendants.
 const addWatchRecursive = 1
 
+// noUserName is how lists of clients show a digest login without a user name.
+const noUserName = "(no user name)"
+
 // request is a request that is being compared with the limits. It decodes its parts only when a limit needs them.
 type request struct {
 	ids  []messages.Identity
@@ -74,6 +77,9 @@ func (r *request) peer() netip.Addr {
 func (r *request) hasUser(user string) bool {
 	for _, id := range r.ids {
 		name := auth.UserName(id)
+		if strings.HasSuffix(user, noUserName) { // only then, because ReportedName computes a hash
+			name = auth.ReportedName(id)
+		}
 		rest, hasScheme := strings.CutPrefix(user, id.Scheme)
 		if id.Scheme != messages.SchemeIP && (user == name || hasScheme && strings.HasPrefix(rest, ":") && rest[1:] == name) {
 			return true
@@ -93,8 +99,10 @@ func touches(op messages.OpCode, body []byte, root string) bool {
 		}) || slices.ContainsFunc(w.PersistentRecursive, func(path string) bool { return target{path, true}.touches(root) })
 	case messages.OpAddWatch:
 		t.below = jute.DecodePathMode(&d).Mode == addWatchRecursive
-	case messages.OpWalk, messages.OpGetAllChildrenNumber, messages.OpListRecursive, messages.OpRemoveRecursive, messages.OpGetEphemerals:
+	case messages.OpWalk, messages.OpGetAllChildrenNumber, messages.OpListRecursive, messages.OpRemoveRecursive:
 		t.below = true
+	case messages.OpGetEphemerals: // its argument is any prefix of a path
+		return strings.HasPrefix(root, strings.TrimSpace(t.path)) || t.touches(root)
 	case messages.OpListWithOptions:
 		t = targetOf(jute.MultiOp{Op: op, Record: jute.DecodeListRequest(&d, op)})
 	case messages.OpReconfig:

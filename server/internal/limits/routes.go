@@ -118,6 +118,9 @@ func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
 		switch {
 		case errors.Is(a.Err, members.ErrEarlierRelease):
 			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d runs an earlier release and does not enforce limits: upgrade it", a.ID))
+		case errors.Is(a.Err, context.DeadlineExceeded):
+			r.Warnings = append(r.Warnings,
+				fmt.Sprintf("server %d has not confirmed the limits within %v, and applies them when it is in sync", a.ID, memberTimeout))
 		case a.Err != nil:
 			r.Warnings = append(r.Warnings,
 				fmt.Sprintf("server %d has not confirmed the limits, and applies them when it is in sync: %v", a.ID, a.Err))

@@ -24,7 +24,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 )
 
-// pollInterval bounds how late a limit expires, and how late a member applies the limits after a start or if it has missed applyCall.
+// pollInterval bounds how late a limit expires, and how late a member applies the limits if it has missed applyCall.
 const pollInterval = 500 * time.Millisecond
 
 var table = systemnode.Table{Name: "limits", Path: messages.LimitsTablePath}
@@ -37,6 +37,7 @@ type store struct {
 	limiter limiter
 
 	mu      sync.Mutex
+	loaded  bool    // update has seen a tree
 	text    []byte  // of the table
 	stored  []limit // in text
 	invalid error   // text cannot be parsed
@@ -49,6 +50,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		env: env, log: env.Runtime.Log.With().Str("component", "limits").Logger(), admins: config.Identities(env.Config.AdminAccess.Admins),
 	}
 	s.limiter.clock, s.limiter.exempt = env.Runtime.Clock, s.isAdmin
+	connection.SetLimiter(env.Runtime, s.loadAndAdmit)
 	env.Members.Handle(applyCall, s.apply)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "limits", Interval: pollInterval, Run: func(context.Context) { s.update() }})
 	return feature.Parts{Stop: task.Stop, Findings: s.findings, Metrics: s.metrics(), Routes: []feature.Route{
@@ -63,12 +65,21 @@ func (s *store) isAdmin(ids []messages.Identity) bool {
 	return auth.IsSuper(ids) || s.env.Auth.Listed(s.admins, ids) || s.env.Auth.StoredRole(ids) == users.Admin
 }
 
+// loadAndAdmit is the server's limiter until update has seen a tree. A blocked client could otherwise send requests before the first poll.
+func (s *store) loadAndAdmit(ids []messages.Identity, op messages.OpCode, body []byte, wake func(granted bool)) *connection.Delay {
+	if s.update(); len(s.limiter.current()) == 0 {
+		return nil
+	}
+	return s.limiter.admit(ids, op, body, wake)
+}
+
 // update makes the limits in the tree effective. A server without a tree keeps its limits until they expire.
 func (s *store) update() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	changed := false
+	changed, first := false, false
 	if view := s.env.View(); view != nil {
+		first, s.loaded = !s.loaded, true
 		view.Tree.Read(func(t *tree.Tree) {
 			var text []byte
 			if n, ok := table.Lookup(t); ok {
@@ -91,6 +102,8 @@ func (s *store) update() {
 			connection.SetLimiter(s.env.Runtime, s.limiter.admit)
 		}
 		s.log.Info().Int("limits", len(active)).Msg("the limits on clients have changed")
+	} else if first {
+		connection.SetLimiter(s.env.Runtime, nil)
 	}
 }
 
