@@ -26,6 +26,7 @@ type restoreSource struct {
 	// The state that was first read from a directory. Other members may have added their first backup since then.
 	at       archive.When
 	ensemble messages.EnsembleID
+	newest   bool // the directory had no later transaction
 }
 
 // openRestore opens the backup of --restore, which may be a pipe or compressed, so that it can be read more than once. It is called
@@ -95,6 +96,7 @@ func (o *Options) loadRestore() (*tree.Tree, file.Info, error) {
 	case err != nil:
 		return nil, file.Info{}, fmt.Errorf("%s: %w", o.Restore, err)
 	}
+	source.newest = source.newest || state.Newest
 	source.at, source.ensemble = archive.When{Zxid: state.Tree.LastZxid()}, state.Ensemble
 	return state.Tree, file.Of(state.Tree.Summary(), state.Time, "", ""), nil
 }
@@ -120,6 +122,10 @@ func (s *Server) startFromBackup() error {
 	if info.Incomplete {
 		s.log.Warn().Str("file", s.o.Restore).
 			Msg("the backup may be incomplete: it was saved without a quorum and may lack acknowledged writes")
+	}
+	if source := s.o.restoreSource; source != nil && source.newest {
+		s.log.Warn().Str("file", s.o.Restore).Stringer("zxid", info.Zxid).Time("until", info.Time).
+			Msg("the restored state is the end of the archive; any later writes were not archived")
 	}
 	if hasUsers && s.config.SASL.InitialUsers != "" {
 		s.log.Warn().Str("file", s.o.Restore).

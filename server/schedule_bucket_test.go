@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/backup/archive"
@@ -195,6 +197,117 @@ func TestBucketOutage(t *testing.T) {
 	}
 	if found := backups.Findings(s.env, s.Schedule); found != nil {
 		t.Errorf("after the outage: %+v", found)
+	}
+}
+
+// wantRebuild checks that the bucket alone yields at least the state at a zxid.
+func (s *scheduled) wantRebuild(zxid messages.Zxid) {
+	s.Helper()
+	state, err := archive.TreeAt(s.Context(), archive.Place{FS: s.disk, Backups: bucketDir}, archive.Latest(), nil)
+	if err != nil {
+		s.Fatal(err)
+	}
+	if state.Tree.LastZxid() < zxid {
+		s.Errorf("rebuilt %v, want %v", state.Tree.LastZxid(), zxid)
+	}
+}
+
+// TestGapWithoutFailure purges the log during a slow upload and between two checks, so that no request fails.
+func TestGapWithoutFailure(t *testing.T) {
+	store := buckettest.Start(t)
+	s := newBucketSchedule(t, 5)
+	restart := func() {
+		s.Schedule = backups.NewSchedule(s.env, bucketDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 5})
+	}
+	fill := func() {
+		for range 6 {
+			s.finishSegment()
+		}
+	}
+	purge := func() {
+		if _, err := s.env.Store.Purge(3, ""); err != nil {
+			t.Error(err)
+		}
+	}
+	s.checkAfter(0)
+	fill()
+	purgeOnce := sync.OnceFunc(purge)
+	store.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/log.") {
+			purgeOnce()
+		}
+		return false
+	})
+	s.checkAfter(0)
+	restart()
+	s.checkAfter(0)
+	s.wantRebuild(s.env.View().LastZxid())
+
+	fill()
+	purge()
+	for range 2 {
+		s.clock.pass(2 * time.Minute)
+		s.Check(t.Context())
+		if s.wantFinding("slower than the ensemble's writes"); len(keysWith(store, "scheduled-")) != 2 {
+			t.Errorf("within an hour, the bucket has %v", keysWith(store, "scheduled-"))
+		}
+	}
+	s.checkAfter(time.Hour)
+	s.wantRebuild(s.env.View().LastZxid())
+}
+
+// TestUnreadableNewestBackup checks that a rebuild does not silently start from an older state.
+func TestUnreadableNewestBackup(t *testing.T) {
+	store := buckettest.Start(t)
+	s := newBucketSchedule(t, 5)
+	s.checkAfter(0)
+	s.write()
+	s.checkAfter(time.Hour)
+	keys := keysWith(store, "scheduled-")
+	newest := store.Objects()[keys[1]]
+	store.Put(keys[1], []byte("damaged"))
+	_, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: bucketDir}, archive.Latest(), nil)
+	if !errors.Is(err, archive.ErrIncomplete) || !strings.Contains(err.Error(), keys[1]) {
+		t.Errorf("with a damaged backup: %v", err)
+	}
+	store.Put(keys[1], newest)
+	store.Put(keys[0], []byte("damaged"))
+	store.Put("troupe/scheduled-20270120T030000Z-0000000000000001-0x500000012.backup", []byte("of another ensemble"))
+	s.wantRebuild(s.env.View().LastZxid())
+}
+
+// TestWriteOnlyBucket denies reads and deletions. The retries must not take and upload a backup each.
+func TestWriteOnlyBucket(t *testing.T) {
+	store := buckettest.Start(t)
+	s := newBucketSchedule(t, 5)
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		denied := r.Method != http.MethodPut && strings.Contains(r.URL.Path, "/troupe/")
+		return denied && buckettest.Fail(w, http.StatusForbidden, "AccessDenied", "Access Denied")
+	})
+	for range 3 {
+		s.write()
+		s.clock.pass(2 * time.Minute)
+		s.Check(t.Context())
+	}
+	if s.Problem() == nil || !strings.Contains(s.Problem().Error(), "AccessDenied") || len(keysWith(store, "scheduled-")) != 1 {
+		t.Errorf("%v; the bucket has %v", s.Problem(), keysWith(store, ""))
+	}
+	store.Intercept(nil)
+	s.checkAfter(2 * time.Minute)
+}
+
+// TestLocalDirectoryNamedLikeBucket uses the directory that release 0.1.0 created for an s3:// URL.
+func TestLocalDirectoryNamedLikeBucket(t *testing.T) {
+	t.Parallel()
+	const dir = "./s3:/bucket/prefix"
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	s.Schedule = backups.NewSchedule(s.env, dir, config.Schedule{Interval: time.Hour}, config.Retention{Count: 2})
+	s.checkAfter(0)
+	s.finishSegment()
+	s.checkAfter(0)
+	state, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: dir}, archive.Latest(), nil)
+	if err != nil || state.Tree.LastZxid() != s.env.View().LastZxid()-1 {
+		t.Errorf("rebuilt %+v, %v", state, err)
 	}
 }
 

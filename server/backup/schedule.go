@@ -34,7 +34,12 @@ const (
 	// leaderListInterval and followerListInterval are how often a server without work lists a bucket, in order to notice an outage.
 	leaderListInterval   = time.Minute
 	followerListInterval = 10 * time.Minute
+	// bridgeInterval limits the extra backups for a store that is too slow for the log. They would otherwise displace all older backups.
+	bridgeInterval = time.Hour
 )
+
+var errBehind = errors.New("the log is not archived, because the server has again purged log files before they were uploaded; the store " +
+	"may be slower than the ensemble's writes. Archiving resumes with the next backup, within an hour")
 
 // ScheduleOptions specify when and where backups are saved.
 type ScheduleOptions struct {
@@ -60,6 +65,7 @@ type Schedule struct {
 	mustPrune bool       // a backup has been saved, and the old ones have not been removed yet
 	checked   localState // before the last successful check
 	checkedAt time.Time
+	bridgedAt time.Time // of the last backup that was saved because of a gap in the archive
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
@@ -169,7 +175,13 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	if err != nil || place.Upto == lineage.Unlimited || !s.o.Leads() {
 		return err
 	}
-	due := s.due(h, now) || s.Problem() != nil && h.Detached() // the log was purged during an outage
+	due, gap := s.due(h, now), false
+	if !due {
+		if gap, err = s.mustBridge(h, now); err != nil {
+			return err
+		}
+		due = gap
+	}
 	if due || s.Problem() != nil {
 		bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) })
 	}
@@ -177,7 +189,9 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		if err := s.save(ctx, fsys); err != nil {
 			return err
 		}
-		s.mustPrune = true
+		if s.mustPrune = true; gap {
+			s.bridgedAt = now
+		}
 		if place, h, err = s.list(fsys); err != nil || place.Upto == lineage.Unlimited {
 			return err
 		}
@@ -196,6 +210,19 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		}
 	}
 	return pruneErr
+}
+
+// mustBridge reports whether a backup is needed now because the archive cannot be continued without a gap. In a directory, only a failure
+// counts as a cause: if each member has its own directory, every change of the leader leaves such a gap.
+func (s *Schedule) mustBridge(h *lineage.History, now time.Time) (bool, error) {
+	failed := s.Problem() != nil && !errors.Is(s.Problem(), errBehind)
+	if !failed && !bucket.IsURL(s.o.Dir) || !h.Detached() {
+		return false, nil
+	}
+	if !failed && now.Sub(s.bridgedAt) < bridgeInterval {
+		return false, errBehind
+	}
+	return true, nil
 }
 
 // owns reports whether this ensemble's schedule writes the object with a URL.
@@ -269,8 +296,8 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
 	return nil
 }
 
-// prepare creates the backup directory. For a bucket, it tests after a failure whether writes succeed again, because every attempt to
-// save a backup leaves a snapshot on the server's disk.
+// prepare creates the backup directory. For a bucket, it tests after a failure whether writes and reads succeed again, because every
+// attempt to save a backup leaves a snapshot on the server's disk.
 func (s *Schedule) prepare(fsys disk.FS) error {
 	if !bucket.IsURL(s.o.Dir) {
 		return disk.MkdirDurable(fsys, s.o.Dir)
@@ -282,8 +309,9 @@ func (s *Schedule) prepare(fsys disk.FS) error {
 	if err := bucket.WriteFile(fsys, s.o.Dir, name, []byte("Troupe tests whether it can write here.\n")); err != nil {
 		return err
 	}
+	_, err := disk.ReadSmallFile(fsys, bucket.Join(s.o.Dir, name), 1<<10)
 	disk.Discard(fsys, nil, bucket.Join(s.o.Dir, name))
-	return bucket.Failure(fsys)
+	return cmp.Or(err, bucket.Failure(fsys))
 }
 
 // scheduled returns the backups that the schedule created and may therefore remove.

@@ -31,7 +31,11 @@ func Join(dir, name string) string {
 	if IsURL(dir) {
 		return strings.TrimSuffix(dir, "/") + "/" + name
 	}
-	return path.Join(dir, name)
+	joined := path.Join(dir, name)
+	if IsURL(joined) { // a local directory such as ./s3:/bucket
+		return "./" + joined
+	}
+	return joined
 }
 
 // IsDir reports whether a URL names a directory instead of an object: a whole bucket, a prefix that ends with a slash, or a prefix

@@ -51,6 +51,7 @@ func Put(fsys disk.FS, url string, size int64, write func(io.Writer) error) erro
 
 // SaveBackup uploads a backup of the given size. It verifies the stream before the object appears, and then reads the object back.
 // accept may be nil; it can reject the backup by its header. fsys may wrap a result of Mount, if it has a method Unwrap that returns it.
+// If the upload succeeds but the object cannot be read back, the error comes with an Info that has only FileBytes.
 func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept func(backup.Info) error) (backup.Info, error) {
 	target := fsys
 	if wrapper, ok := fsys.(interface{ Unwrap() disk.FS }); ok {
@@ -77,7 +78,7 @@ func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept f
 	if err != nil {
 		// After an outage this fails too. The object that remains then was verified on its way to the store.
 		disk.Discard(fsys, nil, url)
-		return backup.Info{}, fmt.Errorf("read the uploaded backup back: %w", err)
+		return backup.Info{FileBytes: size}, fmt.Errorf("read the uploaded backup back: %w", err)
 	}
 	return info, nil
 }

@@ -63,6 +63,7 @@ func TestCommandsWithBucket(t *testing.T) {
 		_, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &first)
 		return err == nil && first > 600<<10 && buckettest.Fail(w, http.StatusInternalServerError, "InternalError", "outage")
 	})
+	fail(t, "uploaded but not verified", "save", dir+"/unverified.backup", admin)
 	for _, source := range []string{dir + "/large.backup", "large.backup"} {
 		for _, scope := range []string{"--path=", "--path=/app"} {
 			fail(t, "large.backup: InternalError: outage", "restore", source, scope, "--yes", admin)

@@ -32,7 +32,7 @@ FILE is left unchanged. If FILE is a directory, a new file with a timestamp in i
 directory. If FILE is "-" (standard output) or a pipe, the backup is written to it and is not read back.
 
 FILE may be an s3:// URL: the backup is then streamed to the bucket with this machine's AWS credentials, and read back. A URL that ends
-with a slash is a directory. See troupe help object-storage.
+with a slash is a directory. If only the reading fails, an existing object has already been replaced. See troupe help object-storage.
 
 An existing FILE is replaced only if it is an earlier backup of the same ensemble and is not write-protected, or with --overwrite.
 
@@ -46,6 +46,7 @@ type saveRun struct {
 	flags                      *operate.Flags
 	allowIncomplete, overwrite bool
 	saved                      *backup.Info // nil until the header of the new backup is known
+	uploaded                   bool         // the object is in the bucket, even if it has not been read back
 }
 
 func newSave() *cobra.Command {
@@ -66,7 +67,7 @@ func newSave() *cobra.Command {
 				file = args[0]
 			}
 			err := s.run(ctx, cmd, file)
-			if errors.Is(err, context.Canceled) {
+			if errors.Is(err, context.Canceled) && !s.uploaded {
 				return errors.New("interrupted; no backup was saved")
 			}
 			return err
@@ -125,7 +126,9 @@ func (s *saveRun) run(ctx context.Context, cmd *cobra.Command, file string) erro
 			return err
 		}
 	case bucket.IsURL(file):
-		err = s.upload(ctx, cmd, file, in)
+		if err = s.upload(ctx, cmd, file, in); err != nil && s.uploaded {
+			return fmt.Errorf("the backup was uploaded but not verified: %w; save it again, or run troupe backup inspect %s", err, shellQuote(file))
+		}
 	default:
 		err = s.target(cmd, file).Write(ctx, write)
 	}
@@ -181,12 +184,14 @@ func (s *saveRun) upload(ctx context.Context, cmd *cobra.Command, url string, in
 		replaces, err = s.checkObject(ctx, cmd, url)
 		return err
 	})
-	if in.p.Done(); err != nil {
-		return cmp.Or(ctx.Err(), in.failed, err)
-	}
-	if s.saved = &info; replaces {
+	in.p.Done()
+	if s.uploaded = info.FileBytes > 0; s.uploaded && replaces {
 		fmt.Fprintln(cmd.ErrOrStderr(), "replaced the existing object", messages.Printable(url))
 	}
+	if err != nil {
+		return cmp.Or(ctx.Err(), in.failed, err)
+	}
+	s.saved = &info
 	return nil
 }
 

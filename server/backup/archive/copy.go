@@ -24,8 +24,9 @@ type Copier struct {
 // oldest backup. It returns the number of segments copied. It starts where the copies made by earlier leaders end. It copies only
 // segments whose transactions are all committed, so the archive never contains a transaction that did not become part of the history.
 //
-// An upload to a bucket does not keep the server from purging its log, because a slow store must not fill the disk. A segment that is
-// purged before its upload starts leaves a gap in the archive.
+// An upload to a bucket does not keep the server from purging its log, because a slow store must not fill the disk. If a segment is
+// purged before its upload starts, Copy uploads no later one until a new backup has bridged the gap. Every server can thus tell from the
+// end of the archive that a backup is needed.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	if p = p.mounted(context.Background()); !bucket.IsURL(p.Backups) {
 		defer p.Store.Hold()()
@@ -35,7 +36,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		return 0, err
 	}
 	to, err := h.Claim()
-	if err != nil {
+	if err != nil || bucket.IsURL(p.Backups) && h.Detached() {
 		return 0, err
 	}
 	for _, l := range h.Archived {
@@ -58,7 +59,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		}
 		in, err := p.FS.Open(own.Segments[i].Path)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // purged since the scan
+			break // purged since the scan
 		}
 		if err != nil {
 			return copied, fmt.Errorf("copy log file: %w", err)

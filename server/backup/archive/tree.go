@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,7 +37,8 @@ type State struct {
 // Latest selects the newest state that the files contain.
 func Latest() When { return When{Zxid: lineage.Unlimited} }
 
-// ErrIncomplete reports that the Latest state cannot be reached, because the log after the newest backup has a gap or is damaged.
+// ErrIncomplete reports that the Latest state cannot be reached, because the log after the newest backup has a gap or is damaged, or
+// because a file that may be newer cannot be read.
 var ErrIncomplete = errors.New("the archived log is incomplete")
 
 // TreeAt reconstructs the tree at a point in history. If p.Backups is a bucket that cannot be read, it uses only the files of p.Store.
@@ -149,7 +151,7 @@ func (w *walker) apply(
 		s, err := w.next()
 		switch {
 		case errors.Is(err, io.EOF) && zxid == lineage.Unlimited:
-			if damage := w.log.Damage(); damage != nil {
+			if damage := cmp.Or(w.log.Damage(), w.line.UnreadableAfter(t.LastZxid())); damage != nil {
 				return nil, fmt.Errorf("%w after %v: %w", ErrIncomplete, t.LastZxid(), damage)
 			}
 			return &State{Tree: t, Time: at, Newest: true}, nil

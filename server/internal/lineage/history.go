@@ -48,6 +48,8 @@ type History struct {
 	saved    label         // the label in the data directory
 	floor    messages.Zxid // the ancestry of earlier zxids is unknown
 	ownCopy  string        // the directory for copies of Own
+
+	unreadableLogs map[messages.DirectoryID]error
 }
 
 // Base is a complete state on disk: a snapshot or a backup.
@@ -93,7 +95,7 @@ func scan(o Options) (*History, error) {
 	if o.Store == nil {
 		o.Upto = Unlimited
 	}
-	h := &History{o: o}
+	h := &History{o: o, unreadableLogs: map[messages.DirectoryID]error{}}
 	if err := h.openStore(); err != nil {
 		return nil, err
 	}

@@ -59,19 +59,29 @@ func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
 		!slices.ContainsFunc(l.unconfirmed, func(s span) bool { return s.after < zxid && zxid <= s.upto })
 }
 
-// Detached reports whether the server has purged transactions that are newer than everything in the backup directory. Archiving its
-// log then leaves a gap that only a new backup bridges.
+// Detached reports whether the server's log lacks transactions that are newer than everything in the backup directory, because it has
+// purged them or has caught up from a snapshot. Archiving that log then leaves a gap that only a new backup bridges.
 func (h *History) Detached() bool {
-	if h.Own == nil || len(h.Own.Segments) == 0 || len(h.Backups) == 0 {
+	if h.Own == nil || len(h.Backups) == 0 {
 		return false
 	}
-	end := h.Backups[len(h.Backups)-1].Info.Zxid
-	for _, l := range h.Archived {
-		if n := len(l.Segments); n > 0 && h.Usable(l, l.Last(n-1)) {
-			end = max(end, l.Last(n-1))
+	var start messages.Zxid // the server's log is contiguous after this zxid
+	for i, s := range h.Own.Segments {
+		if i == 0 || s.prev != s.chain {
+			start = s.prev
 		}
 	}
-	return h.Own.Segments[0].prev > end
+	return h.Backups[len(h.Backups)-1].Info.Zxid < start && !slices.ContainsFunc(h.Archived, func(l *Log) bool {
+		n := len(l.Segments)
+		if n == 0 {
+			return false
+		}
+		end := l.Segments[n-1].First
+		if end < start { // only then is the segment read
+			end = l.Last(n - 1)
+		}
+		return end >= start && h.Usable(l, end)
+	})
 }
 
 // findUnconfirmed finds the records that may never have been committed. A member that catches up from a snapshot can keep its old log,

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -144,9 +146,34 @@ func (h *History) listArchived() (logs []*Log, err error) {
 			logs = append(logs, l)
 		case h.Own != nil && l.Directory == h.Own.Directory: // other logs may belong to another user
 			return nil, err
+		default:
+			h.unreadableLogs[l.Directory] = err
 		}
 	}
 	return logs, nil
+}
+
+// scheduledName matches the name of a scheduled backup, and captures its ensemble id and its zxid.
+var scheduledName = regexp.MustCompile(`^scheduled-\w+-([0-9a-f]{16})-0x([0-9a-f]+)\.backup$`)
+
+// UnreadableAfter returns the error for a file of this ensemble that was skipped and may hold a state later than zxid, or nil. Such a
+// file is a scheduled backup with a higher zxid in its name, or the archived log of a server that has saved one of the backups.
+func (h *History) UnreadableAfter(zxid messages.Zxid) error {
+	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
+		parts, unreadable := scheduledName.FindStringSubmatch(name), h.o.Cache.backups[name].err
+		if unreadable == nil || parts == nil || parts[1] != h.ensemble.String() {
+			continue
+		}
+		if saved, err := strconv.ParseUint(parts[2], 16, 64); err == nil && messages.Zxid(saved) > zxid {
+			return fmt.Errorf("a later backup cannot be read: %w", unreadable)
+		}
+	}
+	for _, b := range h.Backups {
+		if err := h.unreadableLogs[b.directory]; err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // selectEnsemble returns the wanted ensemble id if a backup directory has files with that id. If wanted is 0, it returns the only id
