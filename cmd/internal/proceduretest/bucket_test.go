@@ -162,7 +162,8 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 
 func (u *bucketUser) run(args ...string) cmdtest.Result {
 	m := u.e.Members[0]
-	return cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...).Env("TROUPE_SERVER="+m.Address(), "TROUPE_ADMIN="+m.AdminAddress()).Run()
+	p := cmdtest.Command(u.t, u.binary, args...).Env(u.store.env...)
+	return p.Env("TROUPE_SERVER="+m.Address(), "TROUPE_ADMIN="+m.AdminAddress()).Run()
 }
 
 func (u *bucketUser) must(args ...string) string {
