@@ -116,7 +116,8 @@ func TestRestoredWatchesAreKeptOrTheLargestConnectionIsClosed(t *testing.T) {
 func TestRestoredWatchesAboveTheCountCloseTheConnection(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = 8 }}) // a long path counts four times
 	c := p.connect(nil)
-	if !c.restoreWatches(0, 2) || !c.restoreWatches(0, 2) || c.restoreWatches(2, 3) {
+	first := c.restoreWatches(0, 2)
+	if !first || !c.restoreWatches(0, 2) || c.restoreWatches(2, 3) {
 		t.Error("the connection must be closed exactly when it has more than two watches")
 	}
 }
