@@ -59,17 +59,18 @@ func TestOperatorsAreAdmittedAtAConnectionLimit(t *testing.T) {
 func TestStatusNamesRepeatedElections(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
-	// A member that has just started does not count an election, and the members copy each other's records with a delay.
+	// The leaders are isolated instead of killed, because restarts in quick succession can erase every member's record of an election.
+	for range 3 {
+		e.Isolate(e.Leader())
+		e.AwaitServing()
+		e.Heal()
+		e.AwaitServing()
+	}
 	servertest.Await(t, "the leader reports repeated elections", func() error {
-		leader := e.Leader()
-		r := statusReport(t, leader)
+		r := statusReport(t, e.Leader())
 		if found := findingsWith(r, "repeated_elections"); len(found) == 1 && found[0].Severity == status.Note {
 			return nil
 		}
-		leader.Kill()
-		e.Leader()
-		leader.Start()
-		e.AwaitServing()
 		return fmt.Errorf("it has the findings %+v", r.Findings)
 	})
 }
