@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -91,14 +92,23 @@ func (n *registeredNode) observe(stat client.Stat) {
 // create creates the node in one transaction with the operations in first.
 func (n *registeredNode) create(ctx context.Context, s *client.Client, data []byte, first ...client.Op) (err error) {
 	options := client.CreateOptions{Mode: client.Ephemeral, ACL: n.settings.acl}
+	createOp := func(data []byte) client.Op {
+		op := client.CreateOp(n.path, data, options)
+		op.Op = messages.OpCreate2 // its result has the czxid
+		return op
+	}
 	n.session = s
+	var results []jute.MultiResult
 	if n.seenZero {
-		_, err = s.Multi(ctx, append(first, client.CreateOp(n.path, nil, options), client.SetOp(n.path, data, 0))...)
+		results, err = s.Multi(ctx, append(first, createOp(nil), client.SetOp(n.path, data, 0))...)
 	}
 	if !n.seenZero || errors.Is(err, client.ErrNoAuth) { // a read-only node cannot start at version 1
-		_, err = s.Multi(ctx, append(first, client.CreateOp(n.path, data, options))...)
+		results, err = s.Multi(ctx, append(first, createOp(data))...)
 	}
-	if id, _ := s.Session(); err == nil || client.OutcomeOf(err) == client.OutcomeUnknown {
+	switch id, _ := s.Session(); {
+	case err == nil && len(results) > len(first) && results[len(first)].Stat.Czxid != 0:
+		n.created, n.owner, n.creators = results[len(first)].Stat.Czxid, int64(id), nil
+	case err == nil, client.OutcomeOf(err) == client.OutcomeUnknown:
 		n.creators = append(n.creators, int64(id))
 	}
 	n.started = n.started || err == nil
