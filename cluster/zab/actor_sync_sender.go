@@ -195,9 +195,18 @@ func (a *syncSenderActor) openSnapshot(ctx actor.Context) (err error) {
 	return nil
 }
 
+// maxBytesAhead limits the unacknowledged bytes. It follows the size of the leader's window, which is smaller on a server with little
+// memory, because after a restore the leader sends snapshots to all learners while it still holds the previous tree.
+func (a *syncSenderActor) maxBytesAhead() int64 {
+	if window := a.env.Limits.WindowBytes; window > 0 {
+		return min(max(window/8, 2*partBytes), bytesAhead)
+	}
+	return bytesAhead
+}
+
 // sendParts sends parts while there is credit.
 func (a *syncSenderActor) sendParts(ctx actor.Context) {
-	for a.credits > 0 && a.mode != "" && !a.waiting && a.bytesAhead() < bytesAhead {
+	for a.credits > 0 && a.mode != "" && !a.waiting && int64(a.bytesAhead()) < a.maxBytesAhead() {
 		done, err := a.part(ctx)
 		if err != nil {
 			a.fail(ctx, err)
@@ -233,7 +242,8 @@ func (a *syncSenderActor) part(ctx actor.Context) (done bool, err error) {
 }
 
 func (a *syncSenderActor) snapshotPart(ctx actor.Context) error {
-	var chunk []byte
+	// Growing the chunk would allocate several times its size, and after a restore the leader still holds two trees.
+	chunk := make([]byte, 0, partBytes+partBytes/8)
 	for len(chunk) < partBytes {
 		kind, record, err := a.snapshot.Next()
 		if errors.Is(err, io.EOF) {
