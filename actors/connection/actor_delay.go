@@ -10,7 +10,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Limiter decides when a client's request may enter the pipeline. It is called concurrently, and must not block.
+// Limiter decides when a client's request may enter the pipeline. It is called concurrently on the connections' loops, so it
+// may hold locks briefly, but must not wait for I/O or for another actor.
 //
 // It returns nil if the request may proceed now. Otherwise it calls wake once, unless the Delay is canceled first. If the argument of wake
 // is true, the request may then proceed; if it is false, the request must be presented again. A new session is presented as
@@ -92,13 +93,12 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
 		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
 	}
-	full = a.core.delaysFull(total)
-	a.watchPeer(full || l.watched && d.bytes > 0)
-	return full
+	a.watchPeer(d.bytes > 0)
+	return a.core.delaysFull(total)
 }
 
 // watchPeer makes the connection end if the client's host does not acknowledge the replies of keepAlive within the session timeout. A
-// connection that has stopped reading has no other sign of life, and would keep the locks of a failed host until TCP gives up.
+// session that keepAlive touches has no other sign of life, and would keep the locks of a failed host until TCP gives up.
 func (a *connActor) watchPeer(on bool) {
 	if on == a.limits.watched {
 		return

@@ -12,7 +12,7 @@ import (
 //
 //   - Requests wait in order. Pings, authentication and the probes of server/client's leases overtake them.
 //   - The connection continues to read, in order to see those, until the waiting requests reach maxDelayed bytes.
-//   - Beyond that the client's pings are stuck in the socket, so the connection pings in its place; see keepAlive.
+//   - Beyond that the client's pings are stuck in the socket, and some clients send none while they wait; see keepAlive.
 //   - Waiting requests are never executed after the client has given them up by closing its connection or its session.
 
 const (
@@ -55,6 +55,7 @@ type delays struct {
 	pipelined bool              // more input has arrived while the handshake waits
 	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
 	stalled   bool              // reading has stopped at some time since the last keepAlive
+	pinged    bool              // the client has pinged since the queue last changed
 	probes    int               // have overtaken since the last keepAlive
 	closing   bool              // the last request is a closeSession …
 	closeAge  int               // … which has waited for so many calls of keepAlive
@@ -64,6 +65,9 @@ type delays struct {
 // submit forwards a request, or makes it wait. size is that of its frame.
 func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	d := &c.delays
+	if h.Op == messages.OpPing {
+		d.pinged = true
+	}
 	if d.queue.Len() > 0 && !c.overtakes(h) || d.queue.Len() == 0 && c.limiting() && c.mustWait(h, body) {
 		c.delay(h, body, size)
 		return
@@ -98,7 +102,7 @@ func (c *Conn) delay(h jute.RequestHeader, body []byte, size int) {
 	d := &c.delays
 	d.queue.Add(delayedRequest{c.newRequest(h, bytes.Clone(body), 0), size})
 	d.bytes += len(body) + delayedOverhead
-	d.closing = h.Op == messages.OpCloseSession
+	d.closing, d.pinged = h.Op == messages.OpCloseSession, false
 	c.abandonIfBlocked()
 }
 
@@ -182,6 +186,7 @@ func (c *Conn) takeFirst() delayedRequest {
 	d := &c.delays
 	r := *d.queue.First()
 	d.bytes -= len(r.Body) + delayedOverhead
+	d.pinged = false
 	if d.queue.Drop(1); d.queue.Len() == 0 {
 		d.queue = engine.FIFO[delayedRequest]{}
 	}
@@ -225,8 +230,11 @@ func (c *Conn) delaysFull(total int64) bool {
 // keepAlive keeps the session and the connection of a client alive while its requests wait. silentMs is the time since the last reply.
 //
 // A client that is sending requests does not ping, but disconnects after two thirds of the timeout without a reply. It therefore gets
-// the reply to a ping that it has not sent, which the Java client and Kazoo accept. An idle client pings after a third of the timeout, and
-// needs none. If the connection is not reading, it also touches the session, and answers each ping that server/client may have sent.
+// the reply to a ping that it has not sent, which the Java and C clients and Kazoo accept. An idle client pings after a third of the
+// timeout, and needs none. If the connection is not reading, it answers sooner, because a ping may be stuck in the socket.
+//
+// The C client sends no ping while a request is outstanding, and Kazoo none while replies arrive. Silence therefore lets a session expire
+// only if the connection is reading, and the client is server/client or has pinged since the queue last changed.
 func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	d := &c.delays
 	stalled := d.stalled || c.phase == phaseClosed
@@ -238,10 +246,11 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 		d.closeAge++
 		d.abandoned = d.abandoned || d.closeAge >= closeAfterKeepAlives
 	}
-	if !d.abandoned && (silentMs >= int64(c.timeout)*2/5 || stalled && c.reasons) {
-		c.submit(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
+	if !d.abandoned && (silentMs >= int64(c.timeout)*2/5 || stalled && (c.reasons || silentMs >= int64(c.timeout)/5)) {
+		c.input.request(0, false)
+		c.enqueue(c.newRequest(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, nowUs))
 	}
-	if stalled {
+	if stalled || !c.reasons && !d.pinged {
 		return c.touch(nowUs)
 	}
 	return nil

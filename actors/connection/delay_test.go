@@ -88,6 +88,8 @@ func TestOnlyAFewProbesOvertake(t *testing.T) {
 
 func TestKeepAliveOfALimitedClient(t *testing.T) {
 	c := limitedConn(t, &fakeLimits{}, 1)
+	c.Bytes(requestFrame(messages.XidPing, messages.OpPing), 3000)
+	wantForwarded(t, c, messages.XidPing)
 	if out := c.keepAlive(3400, 10e6); out != nil || c.delaysFull(2*delayedBudget) {
 		t.Errorf("a client whose pings are read must keep its session alive itself: %v", out)
 	}
@@ -105,6 +107,35 @@ func TestKeepAliveOfALimitedClient(t *testing.T) {
 	}
 	if out := c.keepAlive(0, 20e6); len(out) != 1 || out[0].Slot != messages.SlotSessions {
 		t.Errorf("a connection that does not read must touch its session: %v", out)
+	}
+	wantForwarded(t, c)
+	c.delaysFull(0)
+	c.keepAlive(2000, 21e6)
+	wantForwarded(t, c, messages.XidPing) // Kazoo waits only briefly for the reply to a ping that is stuck
+}
+
+func TestSessionOfAClientThatDoesNotPingWhileItWaits(t *testing.T) {
+	c, nowUs := limitedConn(t, &fakeLimits{}, 1, 2), int64(0)
+	ping := func() { c.Bytes(requestFrame(messages.XidPing, messages.OpPing), nowUs) }
+	for _, step := range []struct {
+		after   string
+		do      func()
+		touches bool
+	}{
+		{"a request, as from the C client", func() {}, true},
+		{"a ping reply that was not requested", func() {}, true},
+		{"a ping", ping, false},
+		{"a reply, after which Kazoo does not ping", func() { c.resume(true, nowUs) }, true},
+		{"another ping", ping, false},
+		{"another request", func() { c.Bytes(requestFrame(3, messages.OpGetData), nowUs) }, true},
+		{"a request from server/client", func() { c.reasons = true }, false},
+		{"the last reply", func() { c.reasons = false; c.resume(true, nowUs); c.resume(true, nowUs) }, false},
+	} {
+		step.do()
+		nowUs += 10e6
+		if out := c.keepAlive(5000, nowUs); (len(out) == 1) != step.touches {
+			t.Errorf("after %s, keepAlive sends %v", step.after, out)
+		}
 	}
 }
 
@@ -203,11 +234,11 @@ type watchedTransport struct {
 
 func (w *watchedTransport) LimitUnacked(limit time.Duration) { w.limits = append(w.limits, limit) }
 
-func TestFullQueueWatchesThePeer(t *testing.T) {
+func TestWaitingRequestsWatchThePeer(t *testing.T) {
 	limits, transport := &fakeLimits{}, &watchedTransport{}
 	a := &connActor{core: limitedConn(t, limits, 1), transport: transport, budgets: &budgets{}}
 	a.limits.timer = struct{ engine.Timer }{} // keepAlive is already scheduled
-	if a.accountDelays(nil) || transport.limits != nil {
+	if a.accountDelays(nil) || len(transport.limits) != 1 {
 		t.Fatalf("a short queue stops reading, or has set the limits %v", transport.limits)
 	}
 	a.core.Bytes(bytes.Repeat(requestFrame(2, messages.OpGetData), maxDelayed/delayedOverhead+1), 3000)
