@@ -3,12 +3,14 @@ package limitcmd
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -204,7 +207,7 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 	if err != nil {
 		return err
 	}
-	r, err := request(cmd, f, http.MethodPost, bytes.NewReader(body))
+	r, err := request(cmd, f, http.MethodPost, body)
 	if err != nil {
 		return err
 	}
@@ -212,21 +215,18 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 }
 
 // request calls the route and prints the warnings in its response.
-func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader) (r report, err error) {
+func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (r report, err error) {
 	ctx, stop := operate.Context(cmd)
 	defer stop()
-	port, err := f.Port(ctx, cmd)
+	o, err := f.HTTP(cmd)
 	if err != nil {
 		return r, err
 	}
-	response, err := port.Do(ctx, method, "/limits", nil, body)
-	e := (*adminport.Error)(nil)
-	switch {
-	case errors.As(err, &e) && e.Status == http.StatusNotFound:
-		return r, fmt.Errorf("%s does not support limits: if it runs an earlier release, upgrade it or connect only to upgraded members", port)
-	case e != nil && e.Status == http.StatusBadRequest:
+	response, err := call(ctx, o, method, body)
+	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
 		return r, operate.UsageError{Err: err}
-	case err != nil:
+	}
+	if err != nil {
 		return r, err
 	}
 	defer response.Body.Close()
@@ -235,4 +235,32 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body io.Reader
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", messages.Printable(warning))
 	}
 	return r, err
+}
+
+// call sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
+func call(ctx context.Context, o adminport.Options, method string, body []byte) (*http.Response, error) {
+	port, err := adminport.Find(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		var reader io.Reader
+		if body != nil {
+			reader = bytes.NewReader(body)
+		}
+		response, err := port.Do(ctx, method, "/limits", nil, reader)
+		if e := (*adminport.Error)(nil); !errors.As(err, &e) || e.Status != http.StatusNotFound {
+			return response, err
+		}
+		unsupported := fmt.Errorf("%s does not support limits: if it runs an earlier release, upgrade it or name an upgraded member", port)
+		servers, _, err := client.ParseServers(o.Servers)
+		i := slices.Index(servers, port.String())
+		if err != nil || i < 0 {
+			return nil, unsupported
+		}
+		o.Servers = strings.Join(slices.Delete(servers, i, i+1), ",")
+		if port, err = adminport.FindClientPort(ctx, o); err != nil {
+			return nil, unsupported
+		}
+	}
 }
