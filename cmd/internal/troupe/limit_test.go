@@ -98,6 +98,20 @@ func TestLimitsApplyToTheFirstRequestAfterAStart(t *testing.T) {
 	}
 }
 
+func TestLimitsCannotChangeOnAReadOnlyServer(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: map[string]string{"readonlymode.enabled": "true"}})
+	m := e.Members[0]
+	e.Members[1].Stop()
+	servertest.Eventually(t, "read-only mode", func() bool {
+		return strings.Contains(strings.ReplaceAll(m.HTTP(http.MethodGet, "/commands/isro", "").Body, " ", ""), `"read_only":true`)
+	})
+	r := cmdtest.Run(t, limitcmd.New(), "add", "--path", "/app", "--block", "--admin", m.AdminAddress())
+	if r.Err == nil || !strings.Contains(r.Err.Error(), "it has no quorum") {
+		t.Errorf("the error is %v", r.Err)
+	}
+}
+
 func TestLimitsLockOutNoAdmin(t *testing.T) {
 	t.Parallel()
 	m, ctx := servertest.Standalone(t), servertest.Context(t)

@@ -103,6 +103,17 @@ func (s *selector) normalize() error {
 	return nil
 }
 
+// misunderstandings returns warnings about a valid selector that is likely to select nothing.
+func (s selector) misunderstandings() (warnings []string) {
+	if strings.Contains(s.Path, "*") {
+		warnings = append(warnings, "the path is not a pattern, so * matches only itself; a path selects all nodes below it without one")
+	}
+	if s.User == "world:anyone" {
+		warnings = append(warnings, "no client logs in as world:anyone; to select all clients, use the path /")
+	}
+	return warnings
+}
+
 // String describes the selector for errors and the audit log.
 func (s selector) String() string {
 	var parts []string

@@ -50,6 +50,14 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
+func TestSelectorsThatSelectNothingHaveAWarning(t *testing.T) {
+	for s, want := range map[selector]int{{Path: "/a/*"}: 1, {User: "world:anyone"}: 1, {Path: "/a", User: "anyone"}: 0} {
+		if got := s.misunderstandings(); len(got) != want {
+			t.Errorf("the warnings for %v are %q", s, got)
+		}
+	}
+}
+
 func TestReportedNameSelectsAClientWithoutAUserName(t *testing.T) {
 	hash := sha1.Sum([]byte("secret")) //nolint:gosec // ZooKeeper's digest scheme uses SHA-1
 	id := messages.Identity{Scheme: messages.SchemeDigest, ID: "secret:" + base64.StdEncoding.EncodeToString(hash[:])}

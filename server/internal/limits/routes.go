@@ -31,7 +31,7 @@ const (
 // report is the response of both routes.
 type report struct {
 	Limits   []entry  `json:"limits"`
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []string `json:"warnings,omitempty"` // the console recognizes those about a member by the prefix "server "
 }
 
 type entry struct {
@@ -75,6 +75,9 @@ func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
 		if c.Action == "add" && s.selectsAdmin(c.selector) {
 			result.Warnings = append(result.Warnings, "the limit selects an admin, and no limit applies to admins")
 		}
+		if c.Action == "add" {
+			result.Warnings = append(result.Warnings, c.misunderstandings()...)
+		}
 		feature.WriteJSON(&s.log, w, http.StatusOK, result)
 	}
 }
@@ -83,9 +86,16 @@ func (s *store) write(ctx context.Context, address string, c *change) error {
 	if s.env.View() == nil {
 		return refusal{errors.New(notServing)}
 	}
+	status, member := s.env.Ensemble()
+	if member && status.State == messages.Looking && status.ReadOnly {
+		return refusal{errors.New("this server is read-only, because it has no quorum: see `troupe status`")}
+	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	err := table.Write(ctx, s.env, address, func(text []byte, _ bool) ([]byte, error) { return c.apply(text, s.env.Runtime.Clock.WallMs()) })
+	if errors.Is(err, messages.ErrInvalidACL) && status.Following != nil {
+		return refusal{errors.New("this server follows ZooKeeper, which cannot store limits: they are available after `troupe takeover`")}
+	}
 	if errors.Is(err, messages.ErrInvalidACL) {
 		return refusal{errors.New("the leader runs an earlier release and cannot store limits: upgrade it, or move the leadership")}
 	}
