@@ -2,7 +2,6 @@ package txnlog
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -47,22 +46,11 @@ const CopyRemedy = "start the server with db.autocreate=false so that it copies 
 func CutRemedy(file string, off int64) string {
 	return "restore the file from a copy; in an ensemble, move the troupe directory away instead and " + CopyRemedy +
 		"; as a last resort, discard the log from this offset with: troupe log check --cut " +
-		shellWord(fmt.Sprintf("%s@%d", file, off))
+		messages.ShellWord(fmt.Sprintf("%s@%d", file, off))
 }
 
 // UnknownRemedy is CutRemedy for bytes that are whole but mean nothing to this release. A newer one has very likely written them, and
 // then nothing need be given up.
 func UnknownRemedy(file string, off int64) string {
 	return "run the release of troupe that wrote the file; if that is not possible, " + CutRemedy(file, off)
-}
-
-// shellWord quotes what a shell would not take as one plain word.
-func shellWord(s string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("/._-+:@%,=", r)
-	}
-	if strings.IndexFunc(s, func(r rune) bool { return !plain(r) }) < 0 {
-		return s
-	}
-	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }

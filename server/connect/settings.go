@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -99,20 +99,10 @@ func (f *Flags) Repeat() string {
 	var b strings.Builder
 	f.visit(func(flag *pflag.Flag) {
 		if flag.Changed && flag.Name != auth {
-			fmt.Fprintf(&b, " --%s=%s", flag.Name, shellWord(flag.Value.String()))
+			fmt.Fprintf(&b, " --%s=%s", flag.Name, messages.ShellWord(flag.Value.String()))
 		}
 	})
 	return b.String()
-}
-
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// shellWord quotes text for a POSIX shell, if necessary.
-func shellWord(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // Connection resolves the settings from the flags, which must have been parsed, and from all other sources.
@@ -169,7 +159,7 @@ func (r *resolver) findSources() error {
 func (r *resolver) checkReaders(path string, mode fs.FileMode) {
 	const others = 0o044
 	if runtime.GOOS != "windows" && mode.Perm()&others != 0 {
-		r.note("other users can read the passwords in %s; restrict access with: chmod 600 %s", path, path)
+		r.note("other users can read the passwords in %s; restrict access with: chmod 600 %s", path, messages.ShellWord(path))
 	}
 }
 

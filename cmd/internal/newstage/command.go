@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 const long = `Creates the directory NAME with a Go module: a complete troupe binary with one custom actor, its tests and a README.
@@ -44,7 +44,7 @@ func New() *cobra.Command {
 			if err := writeModule(target, name, src); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), nextSteps, target, cmp.Or(src.version, src.dir), shellWord(target), name)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), nextSteps, target, cmp.Or(src.version, src.dir), messages.ShellWord(target), name)
 			return err
 		},
 	}
@@ -84,12 +84,4 @@ func checkName(name string) error {
 		return fmt.Errorf("invalid stage name %q: this binary already has a stage with that id; choose another name", name)
 	}
 	return nil
-}
-
-// shellWord quotes a path for a POSIX shell, if necessary.
-func shellWord(path string) string {
-	if plainWord.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
@@ -204,7 +205,7 @@ func otherToken(dir string, hosts []host) string {
 func (i *initCommand) printStart(out io.Writer, hosts []host) {
 	fmt.Fprintf(out, "Wrote %s. Copy the files of each host to its /etc/troupe (see troupe help deployment), or run:\n\n", i.out)
 	for _, h := range hosts {
-		fmt.Fprintf(out, "  troupe serve %s\n", shellQuote(filepath.Join(i.out, string(h), "zoo.cfg")))
+		fmt.Fprintf(out, "  troupe serve %s\n", messages.ShellWord(filepath.Join(i.out, string(h), "zoo.cfg")))
 	}
 }
 
@@ -213,5 +214,5 @@ func (i *initCommand) envPath() string {
 	if strings.HasPrefix(path, "-") {
 		path = "./" + path
 	}
-	return shellQuote(path)
+	return messages.ShellWord(path)
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -156,7 +157,7 @@ var templateFiles embed.FS
 
 // render executes the template of a generated file. The host is used only by zoo.cfg.
 func (s *settings) render(name string, h host) ([]byte, error) {
-	t, err := template.New(name+".tmpl").Funcs(template.FuncMap{"join": strings.Join, "quote": shellQuote}).
+	t, err := template.New(name+".tmpl").Funcs(template.FuncMap{"join": strings.Join, "quote": messages.ShellWord}).
 		ParseFS(templateFiles, "templates/"+name+".tmpl")
 	if err != nil {
 		return nil, err
@@ -164,15 +165,4 @@ func (s *settings) render(name string, h host) ([]byte, error) {
 	var text bytes.Buffer
 	err = t.Execute(&text, map[string]any{"S": s, "Host": h})
 	return text.Bytes(), err
-}
-
-// shellQuote returns text as one word of a POSIX shell.
-func shellQuote(text string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-:,", r)
-	}
-	if !strings.ContainsFunc(text, special) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

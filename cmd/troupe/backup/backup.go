@@ -134,13 +134,13 @@ func saveRefusal(err error, allowIncomplete bool) error {
 	return fmt.Errorf("nothing was saved: %w", err)
 }
 
-// shellQuote quotes a file name, if necessary, for use in a shell command.
+// shellQuote returns the name of a file or an object as a word of a shell command.
 func shellQuote(file string) string {
-	if strings.ContainsAny(file, " '\"$`\\") {
-		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
+	if !bucket.IsURL(file) {
+		file = filepath.Clean(file)
 	}
-	if bucket.IsURL(file) {
-		return file
+	if strings.HasPrefix(file, "@") { // it would select a context
+		file = "./" + file
 	}
-	return filepath.Clean(file)
+	return messages.ShellWord(file)
 }

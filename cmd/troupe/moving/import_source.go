@@ -7,10 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"github.com/troupekeeper/troupe/cmd/internal/offline"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
 	"github.com/troupekeeper/troupe/server/config"
@@ -73,21 +73,13 @@ func (i *importRun) load(file string) (warnings []config.Warning, err error) {
 func (i *importRun) serve() string {
 	switch {
 	case i.moved:
-		return "cd " + quoted(filepath.Dir(i.file)) + " && troupe serve " + quoted(filepath.Base(i.file))
+		return "cd " + messages.ShellWord(filepath.Dir(i.file)) + " && troupe serve " + messages.ShellWord(filepath.Base(i.file))
 	case i.file != "":
-		return "troupe serve " + quoted(i.file)
+		return "troupe serve " + messages.ShellWord(i.file)
 	case i.member:
 		return "troupe serve zoo.cfg, with the zoo.cfg of this member"
 	}
-	return "troupe serve --data-dir " + quoted(absolute(i.conf.Data.Dir))
-}
-
-// quoted quotes a file name, if necessary, for use in a shell command.
-func quoted(file string) string {
-	if strings.ContainsAny(file, " '\"$`\\&;()<>|*?") {
-		return "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
-	}
-	return file
+	return "troupe serve --data-dir " + messages.ShellWord(absolute(i.conf.Data.Dir))
 }
 
 func exists(name string) bool {

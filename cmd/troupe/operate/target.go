@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
@@ -82,16 +83,12 @@ func repeat(f *pflag.Flag) string {
 	case f.Value.Type() == "bool":
 		return " --" + f.Name + "=false"
 	}
-	if !plainWord.MatchString(value) {
-		value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
-	}
-	return " --" + f.Name + " " + value
+	return " --" + f.Name + " " + messages.ShellWord(value)
 }
 
 var (
 	digestUser = regexp.MustCompile(`^digest:[^: ]+`)
 	urlLogin   = regexp.MustCompile(`^(\w+://)?.*@`)
-	plainWord  = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
 	suggestion = regexp.MustCompile(`(\bby )?\btroupe (status|roll|leave|recover|takeover|history|undelete|cli|` +
 		`(backup|user|limit) (save|restore|list|add|passwd|remove))\b( --help)?`)
 )
