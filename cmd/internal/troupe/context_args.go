@@ -48,6 +48,9 @@ func withContexts(root *cobra.Command, args []string) ([]string, error) {
 		f := c.Flag(contextFlag)
 		f.Value = &oneContext{Value: f.Value}
 	}
+	if err := checkFlagValues(c, rest); err != nil {
+		return nil, operate.UsageError{Err: err}
+	}
 	for _, i := range contextArguments(c, rest) {
 		name := rest[i][1:]
 		switch {
@@ -124,6 +127,40 @@ func valueFollows(c *cobra.Command, word string) bool {
 		}
 	}
 	return false
+}
+
+// checkFlagValues rejects a command line on which a flag takes the only @NAME as its value, if NAME is a context. In
+// "cli delete -r -export @prod /app", the command would otherwise delete the node of the default ensemble.
+func checkFlagValues(c *cobra.Command, args []string) error {
+	if !takesContext(c) {
+		return nil
+	}
+	if c.DisableFlagParsing {
+		args = doubleDashes(c.Flags(), args)
+	}
+	if end := slices.Index(args, "--"); end >= 0 {
+		args = args[:end]
+	}
+	selects := func(word string) bool { return word == "--context" || strings.HasPrefix(word, "--context=") }
+	if slices.ContainsFunc(args, selects) || len(contextArguments(c, args)) > 0 {
+		return nil
+	}
+	for i := 1; i < len(args); i++ {
+		flag := args[i-1]
+		name, ok := contextName(args[i])
+		if !ok || !strings.HasPrefix(flag, "-") {
+			continue
+		}
+		isOption := func(verb string) bool {
+			return c.DisableFlagParsing && commandOptions(verb)[strings.TrimLeft(flag, "-")]
+		}
+		takesValue := slices.ContainsFunc(args[:i], isOption) ||
+			(!c.DisableFlagParsing || strings.HasPrefix(flag, "--")) && valueFollows(c, flag)
+		if takesValue && slices.Contains(knownContexts(), name) {
+			return fmt.Errorf("%s needs a value, but is followed by the context %s; if that is the value, write %[1]s=%[2]s", flag, args[i])
+		}
+	}
+	return nil
 }
 
 // isOnlyFile reports whether an argument @NAME is the name of an existing file, and NAME is not also a context.
