@@ -51,12 +51,13 @@ func (r *reader) markedAsExport() bool {
 	return err == nil && binary.BigEndian.Uint64(head[8:]) == exportDatabase
 }
 
-// recordedAsExport recognizes the export of an earlier release, which did not mark its snapshots.
+// recordedAsExport recognizes the export of an earlier release, which did not mark its snapshots. It relies on modification times,
+// which a copy may not preserve, so it is not used for other exports.
 func (r *reader) recordedAsExport() bool {
 	name := path.Join(r.o.DataDir, recordName)
 	var last record
 	b, err := disk.ReadSmallFile(r.fs, name, 1<<12)
-	if err != nil || json.Unmarshal(b, &last) != nil || last.Zxid != uint64(r.state.Last) {
+	if err != nil || json.Unmarshal(b, &last) != nil || last.Marked || last.Zxid != uint64(r.state.Last) {
 		return false
 	}
 	recorded, err := r.fs.Stat(name)

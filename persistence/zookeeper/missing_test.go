@@ -78,3 +78,23 @@ func TestCopiedExportIsCompleteUntilZooKeeperRewritesIt(t *testing.T) {
 		t.Errorf("a snapshot of ZooKeeper without its log: %+v, %v", s, err)
 	}
 }
+
+func TestRewrittenExportIsIncompleteWhateverTheFileTimes(t *testing.T) {
+	fsys, exported := disk.NewMemFS(), steady(t, 3).tree
+	name, _, err := WriteFolder(fsys, "out", exported, WriteOptions{})
+	current, readErr := disk.ReadSmallFile(fsys, "out/"+recordName, 1<<12)
+	var rewritten bytes.Buffer
+	err = errors.Join(err, readErr, WriteSnapshot(&rewritten, exported, WriteOptions{}))
+	if err := errors.Join(err, disk.WriteFileAtomic(fsys, name, rewritten.Bytes())); err != nil {
+		t.Fatal(err)
+	}
+	earlier := bytes.Replace(current, []byte(`,"marked":true`), nil, 1)
+	for text, complete := range map[string]bool{string(current): false, string(earlier): true} {
+		if err := disk.WriteFileAtomic(fsys, "out/"+recordName, []byte(text)); err != nil { // as if cp had copied it last
+			t.Fatal(err)
+		}
+		if s, err := Read(fsys, ReadOptions{DataDir: "out"}); err != nil || (len(s.Missing) == 0) != complete {
+			t.Errorf("with the record %s: %+v, %v", text, s, err)
+		}
+	}
+}

@@ -22,6 +22,8 @@ const recordName = "troupe-export.json"
 // WriteFolder refuses to write to a directory that has newer snapshots.
 type record struct {
 	Zxid uint64 `json:"zxid"`
+	// Marked is false in the record of an earlier release, which did not mark the header of its snapshots.
+	Marked bool `json:"marked"`
 }
 
 // WriteFolder turns dir into a dataDir from which ZooKeeper can start, by writing the tree like WriteSnapshot. It returns the
@@ -126,7 +128,7 @@ func removeOlder(fsys disk.FS, dir string, newest messages.Zxid) error {
 			}
 		}
 	}
-	now, err := json.Marshal(record{Zxid: uint64(newest)})
+	now, err := json.Marshal(record{Zxid: uint64(newest), Marked: true})
 	if err != nil {
 		return err
 	}

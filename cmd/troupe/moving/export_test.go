@@ -98,6 +98,15 @@ func TestExport(t *testing.T) {
 	if id, err := os.ReadFile(filepath.Join(dir, "myid")); string(id) != "3\n" {
 		t.Errorf("myid is %q: %v", id, err)
 	}
+	if err := os.Mkdir(filepath.Join(dir, "troupe"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, admin = serve(t)
+	const ignored = "ignores this export"
+	if again := cmdtest.Run(t, NewExport(), "--zookeeper", dir, "--admin", admin, "--json"); strings.Contains(r.Stdout, ignored) ||
+		!strings.Contains(again.Stdout, ignored) {
+		t.Errorf("before a server has started in the directory: %v; afterwards: %v", r, again)
+	}
 }
 
 func TestExportFromAStoppedServer(t *testing.T) {

@@ -43,6 +43,9 @@ func (d *exported) fill(e *exportRun, s state) {
 	d.Nodes, d.Ephemerals, d.Containers, d.TTLNodes = r.Nodes, r.Ephemerals, r.Containers.Count, r.TTL.Count
 	d.Sessions, d.Lost = r.Sessions, r.Strangers
 	d.Settings, d.Warnings = []string{}, []string{}
+	if own := filepath.Join(e.dir, "troupe"); exists(own) {
+		d.warn("a Troupe server that starts in %s continues with its own data in %s, and ignores this export", e.dir, own)
+	}
 	d.owners(e.release)
 	d.sizes(e.release)
 	if r.Strangers > 0 {
