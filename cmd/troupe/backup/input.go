@@ -3,6 +3,9 @@ package backup
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -39,10 +42,14 @@ func checkLocation(name string) error {
 	return nil
 }
 
-// checkNotKeeper returns an error if a local file or directory holds the data of ClickHouse Keeper.
+// checkNotKeeper returns an error if a local file or directory holds the data of ClickHouse Keeper or ZooKeeper, and no backups.
 func checkNotKeeper(name string) error {
-	if bucket.IsURL(name) {
+	names, _ := disk.OSFS{}.ReadDir(name) // empty unless it is a local directory
+	if bucket.IsURL(name) || slices.ContainsFunc(names, func(file string) bool { return strings.HasSuffix(file, archive.Suffix) }) {
 		return nil
+	}
+	if slices.Contains(names, "version-2") && !slices.Contains(names, "troupe") {
+		return fmt.Errorf("%s is a data directory of ZooKeeper or an export, and has no backups: start a server with it as dataDir", name)
 	}
 	return keeperfiles.Check(disk.OSFS{}, name)
 }

@@ -165,10 +165,10 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	}
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
 	if err != nil {
-		if errors.As(err, new(*adminport.Error)) || errors.As(err, new(readError)) || dryRun {
-			return nil, err
+		if err = explainRejection(err); !notStarted(err) && !dryRun {
+			err = r.unknownOutcome(lost(err))
 		}
-		return nil, r.unknownOutcome(lost(err))
+		return nil, err
 	}
 	defer resp.Body.Close()
 	sum, in := &restore.Report{}, json.NewDecoder(resp.Body)

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/restore"
 )
@@ -38,6 +40,19 @@ func (r *restoreRun) firstSilence() time.Duration {
 		return 4*uploadSilence + time.Duration(r.info.FileBytes>>20)*time.Second
 	}
 	return uploadSilence
+}
+
+// notStarted reports whether the error of a request proves that no restore has started.
+func notStarted(err error) bool {
+	return errors.As(err, new(*adminport.Error)) || errors.As(err, new(readError)) || errors.Is(err, connect.ErrUnchanged)
+}
+
+// explainRejection adds the remedy if a member of an earlier release has rejected a backup's name.
+func explainRejection(err error) error {
+	if rejection := (*adminport.Error)(nil); errors.As(err, &rejection) && strings.Contains(rejection.Text, `no parameter "name"`) {
+		return fmt.Errorf("%w; this member runs an earlier release: use an upgraded member, or copy the file to this machine", err)
+	}
+	return err
 }
 
 // pollOutcome determines the outcome of a restore whose server has not reported it. It queries the members in turn, because that server

@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"io"
+	"os"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -139,6 +140,9 @@ func writeOutcome(w io.Writer, o *restore.Outcome, target string) {
 	where := ""
 	if o.Saved.Server != 0 {
 		where = fmt.Sprintf(" on server %d", o.Saved.Server)
+	}
+	if _, err := os.Stat(o.Saved.File); err != nil {
+		where += ", so run the next command on that machine or with a copy of the file"
 	}
 	fmt.Fprintf(w, "the previous data is saved in %s%s; to undo the restore: troupe backup restore "+
 		"%s%s\n", o.Saved.File, where, shellQuote(o.Saved.File), target)

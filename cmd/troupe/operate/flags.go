@@ -57,6 +57,7 @@ type Flags struct {
 	context   connect.Context
 	confirmed []string // protected contexts named with --confirm
 	agreed    bool     // the change to the protected context has been confirmed
+	noted     bool     // the warning about the chroot has been printed
 }
 
 // Add registers the shared flags on cmd. If the changes argument is true, the command requires confirmation and also gets --yes and
@@ -96,12 +97,23 @@ func (f *Flags) HTTP(cmd *cobra.Command) (adminport.Options, error) {
 	for _, note := range to.Notes {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 	}
+	f.noteChroot(cmd)
 	f.secure = to.TLS != nil
 	ask := connect.HTTPOptions{
 		TLS: to.TLS, SASL: to.SASL, Credentials: func() []client.Auth { return to.Auth }, NamedAdmin: f.Admin != "",
 	}.Client()
 	o := adminport.Options{Servers: f.Servers, Admin: f.Admin, HTTP: ask, AnyEnsemble: !cmd.Flags().Changed("server")}
 	return f.guard(cmd, to.Context, o)
+}
+
+// noteChroot warns that the path in the arguments of cmd, if there is one, is not relative to the chroot in --server.
+func (f *Flags) noteChroot(cmd *cobra.Command) {
+	_, chroot, _ := client.ParseServers(f.Servers) // guard reports an invalid list
+	if chroot != "" && !f.noted && (cmd.Flags().Changed("path") || strings.Contains(cmd.Use, " PATH")) {
+		f.noted = true
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this command ignores the chroot %s, so its paths start at the ensemble's root\n",
+			messages.Printable(chroot))
+	}
 }
 
 // guard validates the options and makes their HTTP client enforce the safeguards of the context.

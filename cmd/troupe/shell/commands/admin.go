@@ -203,7 +203,7 @@ func (a admin) send(ctx context.Context, method, path string, query url.Values) 
 	ctx, cancel := context.WithTimeout(ctx, adminTimeout)
 	defer cancel()
 	response, err := a.port.Do(ctx, method, path, query, nil)
-	if errors.As(err, new(*adminport.Error)) {
+	if errors.As(err, new(*adminport.Error)) || errors.Is(err, connect.ErrUnchanged) {
 		return nil, err
 	}
 	if err != nil {
