@@ -31,6 +31,8 @@ const (
 	checkInterval = 10 * time.Second
 	// retryAfter is the delay before retrying a failed backup.
 	retryAfter = time.Minute
+	// hungAfter is how long a listing of the directory may take before it is reported.
+	hungAfter = time.Minute
 	// leaderListInterval and followerListInterval are how often a server without work lists a bucket, in order to notice an outage.
 	leaderListInterval   = time.Minute
 	followerListInterval = 10 * time.Minute
@@ -69,6 +71,7 @@ type Schedule struct {
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
+	listing  atomic.Int64          // when the running listing of the directory began, in Unix milliseconds; 0 if there is none
 	problem  atomic.Pointer[error] // nil unless the last check failed
 }
 
@@ -84,8 +87,14 @@ func (s *Schedule) Last() (at time.Time, ok bool) {
 // Failures returns the number of failed backups and log copies since the server started.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 
-// Problem returns the reason why the last attempt to list, save, archive or remove files failed, or nil if it succeeded.
+// Problem returns the reason why the last attempt to list, save, archive or remove files failed, or nil if it succeeded. It also
+// reports a listing that hangs, as it does on an unreachable share. Requests to a bucket have their own timeouts.
 func (s *Schedule) Problem() error {
+	if began := s.listing.Load(); began != 0 && !bucket.IsURL(s.o.Dir) {
+		if age := s.o.Now().Sub(time.UnixMilli(began)); age > hungAfter {
+			return fmt.Errorf("reading %s has not finished for %v; check its disk or file server", s.o.Dir, age.Round(time.Second))
+		}
+	}
 	if err := s.problem.Load(); err != nil {
 		return *err
 	}
@@ -237,6 +246,8 @@ func (s *Schedule) owns(h *lineage.History, url string) bool {
 // list selects this ensemble's files in the directory and records the time of the newest backup. While the server is not serving, the
 // Upto field of the returned Place is lineage.Unlimited.
 func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
+	s.listing.Store(s.o.Now().UnixMilli())
+	defer s.listing.Store(0)
 	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
 	if view := s.service.o.View(); view != nil {
 		p.Upto, p.Tree = s.o.Applied(), view.Tree

@@ -120,6 +120,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	}
 	emit(&Report{Phase: PhasePrepare, Saved: saved})
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
+	s.started.Add(1)
 	was, err := s.replace(view, restored, zxid, outcome, p)
 	if err != nil {
 		return nil, err

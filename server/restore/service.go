@@ -60,9 +60,13 @@ type Options struct {
 type Service struct {
 	o       Options
 	current atomic.Pointer[progress] // nil unless this server is performing a restore
+	started atomic.Int64
 	mu      sync.Mutex
 	last    done
 }
+
+// Started returns how many restores this server has proposed as the leader. Each of them ends with an election.
+func (s *Service) Started() int64 { return s.started.Load() }
 
 // New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {

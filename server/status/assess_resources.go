@@ -146,7 +146,7 @@ func (a *assessment) certificate(id messages.ServerID, name string, c Certificat
 
 // backups checks that the newest backup across all members is recent enough.
 func (a *assessment) backups() {
-	const next = "troupe backup list"
+	const next = "troupe backup save" // it works even if backup.dir does not
 	if !a.Backup.Configured {
 		return
 	}

@@ -23,3 +23,11 @@ func TestOverviewOmitsDetails(t *testing.T) {
 		t.Errorf("%v: %+v", err, decoded)
 	}
 }
+
+func TestFindingsOfFeaturesHavePublicTexts(t *testing.T) {
+	for _, code := range []string{"backup_failing", "client_limits", "limits_unreadable", "users_unreadable", MemoryLow, MemoryFull} {
+		if text := new(Report).public(Finding{Code: code, Member: 1, Text: "secret"}).Text; text == "secret" || strings.Contains(text, code) {
+			t.Errorf("%s is shown as %q", code, text)
+		}
+	}
+}

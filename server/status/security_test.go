@@ -1,11 +1,19 @@
 package status
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"io"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 func TestSecurityFindings(t *testing.T) {
@@ -52,5 +60,35 @@ func TestOwnWarningsAreNotMasked(t *testing.T) {
 {"level":"warn","component":"mine","message":"password hunter2"}`))
 	if len(list) != 2 || list[0].Text != "password ***" || list[1].Text != "passwords are sent unencrypted" {
 		t.Errorf("got %+v", list)
+	}
+}
+
+func TestEarlierReleaseLacksStoredUsers(t *testing.T) {
+	text, err := users.Initial("admin", "password")
+	table, parseErr := users.Parse(text)
+	scheme := &auth.SASL{Users: new(users.Directory)}
+	registry, registryErr := auth.NewRegistry(scheme)
+	if err := errors.Join(err, parseErr, registryErr); err != nil {
+		t.Fatal(err)
+	}
+	calls := members.New(members.Options{Self: 1})
+	defer calls.Close()
+	failure := members.ErrEarlierRelease
+	calls.Handle(callSecurity, func(context.Context, *members.Request, io.Writer) error { return failure })
+	findings := func() []feature.Finding {
+		facts := &Facts{}
+		(&Collector{env: &command.Environment{Members: calls, Auth: registry}}).addSecurity(t.Context(), []Answer{{ID: 1, Facts: facts}})
+		return facts.findings
+	}
+	if found := findings(); len(found) > 0 {
+		t.Errorf("without stored users: %+v", found)
+	}
+	scheme.Users.Set(table)
+	if found := findings(); len(found) != 1 || found[0].Code != lacksUsers || found[0].Degraded {
+		t.Errorf("with stored users: %+v", found)
+	}
+	failure = errors.New("another failure")
+	if found := findings(); len(found) > 0 {
+		t.Errorf("for a member of this release: %+v", found)
 	}
 }

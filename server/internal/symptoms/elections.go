@@ -34,7 +34,7 @@ const (
 // election is the start of an epoch.
 type election struct {
 	Us      int64 `json:"us"`      // the monotonic time; in a call, the time relative to the response
-	Planned bool  `json:"planned"` // the previous leader has transferred its leadership
+	Planned bool  `json:"planned"` // the previous leader has transferred its leadership, or restored a backup
 }
 
 // elections holds the elections within electionWindow by their epochs.
@@ -77,9 +77,9 @@ type electionWatch struct {
 	known atomic.Pointer[elections] // is replaced, never modified
 
 	// Only the task uses these.
-	epoch     uint32 // of the last established leader; 0 if there was none
-	transfers int64  // the count of leadership transfers when that leader was first seen
-	copies    int    // rounds in which to copy the other members' records
+	epoch   uint32 // of the last established leader; 0 if there was none
+	planned int64  // the count of leadership transfers and restores when that leader was first seen
+	copies  int    // rounds in which to copy the other members' records
 }
 
 func watchElections(env *command.Environment) *electionWatch {
@@ -101,10 +101,11 @@ func (w *electionWatch) check(ctx context.Context) {
 	}
 	known := maps.Clone(*w.known.Load())
 	if s.Epoch != w.epoch {
+		planned := s.Transfers + w.env.Restores.Started()
 		if w.epoch != 0 { // a server that has just started cannot tell when or why its leader was elected
-			known.merge(elections{s.Epoch: {Planned: s.Transfers != w.transfers}}, now)
+			known.merge(elections{s.Epoch: {Planned: planned != w.planned}}, now)
 		}
-		w.epoch, w.transfers, w.copies = s.Epoch, s.Transfers, copyRounds
+		w.epoch, w.planned, w.copies = s.Epoch, planned, copyRounds
 	} else {
 		w.copies--
 		ctx, cancel := context.WithTimeout(ctx, copyTimeout)
