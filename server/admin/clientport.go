@@ -40,6 +40,7 @@ func (a *Server) ServeClientPort() func(net.Conn, []messages.Identity) bool {
 			return access.WithClientPort(rememberConn(ctx, conn), conn.(*operatorConn).ids)
 		},
 		IdleTimeout: c.IdleTimeout, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
+		DisableGeneralOptionsHandler: true,
 	}}
 	a.ports = append(a.ports, p)
 	go func() {

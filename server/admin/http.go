@@ -19,6 +19,8 @@ type httpCommands struct {
 	base    string // path of the list, without a slash at its end
 	log     zerolog.Logger
 	streams map[string]http.HandlerFunc // commands whose answer isn't a JSON document
+
+	watchLists slots
 }
 
 // allow answers a request of another method than those given, and tells whether it did not have to.
@@ -50,6 +52,16 @@ func (h *httpCommands) command(w http.ResponseWriter, r *http.Request) {
 	if about.Streams {
 		h.streams[about.Names[0]](w, r)
 		return
+	}
+	if slices.Contains(about.Names, "wchc") || slices.Contains(about.Names, "wchp") { // these take more memory than the watches themselves
+		if err := h.watchLists.acquire(r.Context()); err != nil {
+			h.reject(w, r, &access.Rejection{Status: http.StatusServiceUnavailable, Text: err.Error()})
+			return
+		}
+		defer h.watchLists.release()
+		var finish func()
+		w, finish = pacedResponseWithin(w, maxHistoryLag)
+		defer finish()
 	}
 	body, err := command.AnswerJSONTo(h.env, by, name, r.URL.Query())
 	h.write(w, name, body, err, func() { w.WriteHeader(about.Status(h.env.Config)) })

@@ -56,7 +56,7 @@ func (a *Server) dataRoutes() []route {
 // commandRoutes returns the routes of the admin commands.
 func (a *Server) commandRoutes() []route {
 	base := "/" + strings.Trim(a.env.Config.Admin.CommandURL, "/")
-	commands := &httpCommands{env: a.env, base: base, log: a.log, streams: a.streams()}
+	commands := &httpCommands{env: a.env, base: base, log: a.log, streams: a.streams(), watchLists: a.slots.watchLists}
 	return []route{
 		{pattern: base, need: access.Viewer, handler: commands.list},
 		{pattern: base + "/{$}", need: access.Viewer, handler: commands.list},

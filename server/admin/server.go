@@ -166,6 +166,7 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 		Handler:  idlers.markActive(limitBodyTime(maxBodyLag, h)),
 		ErrorLog: log.New(httpErrors{a}, "", 0), ConnContext: rememberConn, ConnState: idlers.changed,
 		IdleTimeout: idle, ReadHeaderTimeout: adminHeaderTimeout, WriteTimeout: adminWriteTimeout, MaxHeaderBytes: adminHeaderBytes,
+		DisableGeneralOptionsHandler: true,
 	}}
 	a.ports = append(a.ports, p)
 	go func() {

@@ -17,7 +17,8 @@ import (
 const (
 	minTransferRate = 64 << 10 // bytes per second
 	maxTransferLag  = time.Minute
-	// maxHistoryLag applies to history. It is below slotTimeout, so that stalled readers cannot cause an undelete to be refused.
+	// maxHistoryLag applies to history and to lists of all watches. It is below slotTimeout, so that a stalled reader cannot cause the next
+	// request to be refused.
 	maxHistoryLag = 20 * time.Second
 	// maxBodyLag applies to the bodies of requests, except for a restore that is receiving its backup. It is below slotTimeout too.
 	maxBodyLag    = 20 * time.Second
@@ -36,12 +37,13 @@ type slots struct {
 func newSlots(what string, n int) slots { return slots{what, make(chan struct{}, n), slotTimeout} }
 
 // expensiveSlots holds the slots for each kind of expensive request.
-type expensiveSlots struct{ history, backups, bundles, storedACL slots }
+type expensiveSlots struct{ history, backups, bundles, storedACL, watchLists slots }
 
 func newExpensiveSlots() expensiveSlots {
 	return expensiveSlots{
 		history: newSlots("history reads, undeletes and subtree restores", 2), backups: newSlots("backup downloads", 4),
 		bundles: newSlots("support bundles", 1), storedACL: newSlots("reads of the stored data", 1),
+		watchLists: newSlots("lists of all watches", 1),
 	}
 }
 
@@ -126,7 +128,7 @@ func (p *pacedWriter) Unwrap() http.ResponseWriter { return p.ResponseWriter }
 
 // limitBodyTime ends a request whose body stalls or falls behind minTransferRate by maxLag. Otherwise a body that never arrives would hold
 // the connection forever, because net/http waits for it even after a rejection. The deadline ends with the body, so it does not limit the
-// handler.
+// handler. The server must set DisableGeneralOptionsHandler, because net/http's own handler for "OPTIONS *" has no such limit.
 func limitBodyTime(maxLag time.Duration, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
@@ -135,7 +137,9 @@ func limitBodyTime(maxLag time.Duration, next http.Handler) http.Handler {
 			r = r.WithContext(r.Context())                                  // a copy, because net/http inspects the original body
 			r.Body = body
 		}
-		next.ServeHTTP(w, r)
+		if r.Method != http.MethodOptions || r.RequestURI != "*" { // the reply to that is an empty 200
+			next.ServeHTTP(w, r)
+		}
 	})
 }
 

@@ -64,7 +64,7 @@ func TestStalledClientIsDisconnected(t *testing.T) {
 
 func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 	a := &Server{env: idleEnvironment(t), slots: newExpensiveSlots()}
-	for _, s := range []*slots{&a.slots.history, &a.slots.backups, &a.slots.bundles} {
+	for _, s := range []*slots{&a.slots.history, &a.slots.backups, &a.slots.bundles, &a.slots.watchLists} {
 		for range cap(s.taken) {
 			if err := s.acquire(t.Context()); err != nil {
 				t.Fatal(err)
@@ -72,7 +72,14 @@ func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 		}
 		s.timeout = 0
 	}
+	run := func(name string) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) {
+			r.SetPathValue("name", name)
+			(&httpCommands{env: a.env, watchLists: a.slots.watchLists}).command(w, r)
+		}
+	}
 	for name, handler := range map[string]http.HandlerFunc{
+		"watches": run("watches"), "watches by path": run("wchp"),
 		"history": a.historyRoute, "value": a.historyValueRoute, "undelete": a.undeleteRoute, "subtree": a.subtreeRoute,
 		"backup": a.backupRoute, "snapshot": a.snapshotCommand(), "bundle": a.bundleRoute,
 	} {
@@ -81,6 +88,15 @@ func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 		if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "is busy") {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
+	}
+}
+
+func TestBodyOfOptionsForTheServerIsLimited(t *testing.T) {
+	w := &readDeadlineRecorder{ResponseWriter: httptest.NewRecorder()}
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodOptions, "*", strings.NewReader("body"))
+	limitBodyTime(maxBodyLag, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it reached the routes") })).ServeHTTP(w, r)
+	if w.wait == 0 {
+		t.Error("the body has no deadline")
 	}
 }
 
