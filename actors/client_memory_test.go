@@ -28,7 +28,7 @@ func noWatches(seen messages.Zxid) jute.SetWatches {
 
 // restoreWatches sends the request of a client that has reconnected and watches missing nodes. It reports whether the connection is open.
 func (c *client) restoreWatches(from, to int) bool {
-	q := noWatches(1)
+	q := noWatches(max(c.last, 1))
 	for i := from; i < to; i++ {
 		q.Exist = append(q.Exist, longPath(i))
 	}
@@ -104,6 +104,9 @@ func TestRestoredWatchesAreKeptOrTheLargestConnectionIsClosed(t *testing.T) {
 	if !small.restoreWatches(1000, 1100) || !large.peer.Closed() {
 		t.Fatal("the wrong connection was closed")
 	}
+	if e := m.Evicted.Load(); e == nil || e.Client.Session != large.session || e.Client.Count != 230 {
+		t.Errorf("the reported connection is %+v", e)
+	}
 	p.connect(large).mustCreate(longPath(1099)) // the session has survived
 	if got := small.take(); len(got) != 1 || got[0].event.Path != longPath(1099) {
 		t.Errorf("a restored watch gave %v", got)
@@ -117,8 +120,65 @@ func TestRestoredWatchesAboveTheCountCloseTheConnection(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = 8 }}) // a long path counts four times
 	c := p.connect(nil)
 	first := c.restoreWatches(0, 2)
-	if !first || !c.restoreWatches(0, 2) || c.restoreWatches(2, 3) {
-		t.Error("the connection must be closed exactly when it has more than two watches")
+	if !first || !c.restoreWatches(0, 3) || c.restoreWatches(3, 4) {
+		t.Error("the connection must be closed exactly when it exceeds its limit of two watches by more than half")
+	}
+}
+
+func TestAcceptedWatchesCanBeRestored(t *testing.T) {
+	for limit := 1; limit < 10; limit++ {
+		p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.MaxWatches = limit }})
+		c, n := p.connect(nil), 0
+		for n < 10 && c.call(messages.OpExists, getRequest(longPath(n), true)).err == messages.ErrNoNode {
+			n++
+		}
+		if n != limit/4 || !p.connect(c).restoreWatches(0, n) {
+			t.Errorf("with a limit of %d, %d watches were accepted, or could not be restored", limit, n)
+		}
+	}
+}
+
+// If the connection ends between two parts, the client restores its watches relative to the zxid of the last reply.
+func TestPartOfARestoreDoesNotAdvanceTheClient(t *testing.T) {
+	p, _ := newMemoryPipeline(t)
+	c := p.connect(nil)
+	c.mustCreate("/a")
+	part, last := noWatches(c.last), noWatches(c.last)
+	c.mustCreate("/b")
+	newest := c.last
+	for i := range 128 {
+		part.Exist = append(part.Exist, longPath(i))
+	}
+	c.last, last.Data = part.RelativeZxid, []string{"/a"}
+	c = p.connect(c)
+	if f := c.call(messages.OpSetWatches, part.Append(nil, messages.OpSetWatches)); f.zxid != part.RelativeZxid {
+		t.Errorf("the first part: %v at %v", f, f.zxid)
+	}
+	if f := c.call(messages.OpSetWatches, last.Append(nil, messages.OpSetWatches)); f.zxid != newest {
+		t.Errorf("the last part: %v at %v", f, f.zxid)
+	}
+}
+
+func TestFiredWatchIsRenewedWhileAnotherClientLeaks(t *testing.T) {
+	p, _ := newMemoryPipeline(t)
+	steady, leaker := p.connect(nil), p.connect(nil)
+	watch := func(c *client, i int) messages.ErrCode {
+		return c.call(messages.OpExists, getRequest(longPath(i), true)).err
+	}
+	for i := range 80 {
+		if code := watch(steady, i); code != messages.ErrNoNode {
+			t.Fatalf("watch %d: %v", i, code)
+		}
+	}
+	for i := 1000; i < 2000; i++ {
+		if watch(leaker, i) != messages.ErrNoNode {
+			break
+		}
+	}
+	leaker.mustCreate(longPath(0))
+	steady.take()
+	if renewed, added := watch(steady, 0), watch(steady, 80); renewed != messages.ErrOK || added != messages.ErrBadArguments {
+		t.Errorf("the renewed watch: %v; a further one: %v", renewed, added)
 	}
 }
 

@@ -30,7 +30,7 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 		if env.View() == nil { // the clients of the last pipeline are gone
 			return nil
 		}
-		return memory.ClientFindings(clients)
+		return memory.ClientFindings(clients, s.runtime.Clock.MonoUs())
 	}
 	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory }, findings)
 	return feature.Parts{Stop: monitor.Stop, Findings: findings, Metrics: memory.ClientMetrics(clients)}, nil

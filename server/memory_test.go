@@ -79,6 +79,34 @@ func TestStatusAndLogNameTheClientThatLeaksWatches(t *testing.T) {
 	m.AwaitLog(named)
 }
 
+func TestUndeleteWorksWhileNewSessionsAreRefused(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t, "maxClientMemory=1MiB", "maxClientCnxns=0", "admin.admins=ip:127.0.0.0/8", "maxSessionTimeout=600000")
+	c := m.Connect()
+	if _, err := c.Create(t.Context(), "/gone", nil, client.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Delete(t.Context(), "/gone", -1); err != nil {
+		t.Fatal(err)
+	}
+	hello := jute.ConnectRequest{Timeout: 600_000, Password: make([]byte, 16)}
+	for n, refused := 0, false; !refused; n++ {
+		conn, err := net.Dial("tcp", m.Address())
+		if err != nil || n > 100 {
+			t.Fatalf("session %d: %v", n, err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+		if _, err := conn.Write(jute.AppendBuffer(nil, hello.Append(nil))); err != nil {
+			t.Fatal(err)
+		}
+		_, err = conn.Read(make([]byte, 1))
+		refused = err != nil
+	}
+	if r := m.HTTP(http.MethodPost, "/undelete?path=/gone", ""); !strings.Contains(r.Body, `"finished":true`) {
+		t.Errorf("%d %s", r.Status, r.Body)
+	}
+}
+
 func TestRestoreReleasesThePreviousTree(t *testing.T) {
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys(superDigest)})

@@ -85,6 +85,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 	}
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
 	a.core.adoptIdentities(t)
+	_, a.stats.InProcess = t.(trustedTransport)
 	return a
 }
 

@@ -18,6 +18,8 @@ type ConnStats struct {
 	Secure      bool   // it came to a port for TLS alone
 	// Via names the part of this server that opened an in-process connection, such as "console". It is empty for other connections.
 	Via string
+	// InProcess is true if the connection was opened inside this process, whether or not Via is set.
+	InProcess bool
 
 	Session     atomic.Int64
 	Timeout     atomic.Int32

@@ -54,7 +54,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	if env.ZooKeeper != nil {
 		a.core.compare = env.ZooKeeper.Compare
 	}
-	a.core.maxWatches, a.core.overLimit = env.Options.Conn.MaxWatches, a.overLimit
+	a.core.maxWatches, a.core.overLimit, a.core.evicting = env.Options.Conn.MaxWatches, a.overLimit, a.evicting
 	a.publishWatches()
 	if env.Custom != nil && len(env.Custom.BeforeReply) > 1 {
 		a.core.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
@@ -250,3 +250,16 @@ func changes(items []messages.Delivery) bool {
 }
 
 func (a *finalActor) sessionOf(id messages.ConnID) messages.SessionID { return a.env.Conns.Session(id) }
+
+// evicting reports a connection that is being closed for its watches. Its client reconnects and may be closed again without end, while it
+// keeps its locks, and nothing else shows that.
+func (a *finalActor) evicting(conn messages.ConnID, setting string) {
+	const text = "closing a connection because restored watches exceed a limit"
+	paths, bytes := a.core.watches.ConnMemory(conn)
+	h := stage.MemoryHolder{Address: a.env.Conns.Remote(conn), Session: a.env.Conns.Session(conn), Count: int64(paths), Bytes: bytes}
+	engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.WarnLevel, text).
+		Str("client", h.Address).Stringer("session", h.Session).Int("paths", paths).Str("limit", setting).Msg(text)
+	if m := a.core.clientMemory(); m != nil {
+		m.Evicted.Store(&stage.WatchEviction{Client: h, Setting: setting, At: a.core.now})
+	}
+}

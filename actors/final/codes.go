@@ -1,6 +1,8 @@
 package final
 
 import (
+	"slices"
+
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -27,6 +29,26 @@ func (f *Processor) clientCode(c *connState, r *messages.Request, code messages.
 		return messages.ErrBadArguments
 	}
 	return messages.ErrSystemError
+}
+
+// clickHouseResults returns the results for a multi of ClickHouse that a limit or a rule has rejected as a whole, and nil for any other
+// request. ClickHouse raises a logical error if such a multi has no failed operation, so the first one gets the code. Codes that describe a
+// node are not attributed to it, because ClickHouse would draw conclusions about that node.
+func (f *Processor) clickHouseResults(c *connState, r *messages.Request, code messages.ErrCode) []messages.ErrCode {
+	if r.Op != messages.OpMulti || !r.Keeper && !c.clickHouse || f.isOwnClient(c) {
+		return nil
+	}
+	if sent := f.clientCode(c, r, code); sent != messages.ErrSystemError && sent != messages.ErrBadArguments && sent != messages.ErrNoAuth {
+		return nil
+	}
+	d := jute.NewDecoder(r.Body)
+	ops := jute.DecodeMulti(&d, false)
+	if d.Err() != nil || len(ops) == 0 {
+		return nil
+	}
+	results := slices.Repeat([]messages.ErrCode{messages.ErrRuntimeInconsistency}, len(ops))
+	results[0] = code
+	return results
 }
 
 // isOwnClient reports whether the client has asked for the reasons of rejections, which only Troupe's client does.

@@ -87,3 +87,29 @@ func TestCodeOfTheMemoryLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestClickHouseFindsAFailedOperationInARejectedMulti(t *testing.T) {
+	remove := jute.MultiOp{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/a", Version: -1}}
+	for kind, wantResults := range map[string]bool{
+		"ClickHouse": true, "ClickHouse without keeper.compatible": true, "ZooKeeper": false, "Troupe": false,
+	} {
+		k := codeClient(t, kind)
+		r := messages.Request{Conn: 1, Op: messages.OpMulti, Keeper: k.keeper, Body: jute.AppendMulti(nil, []jute.MultiOp{remove, remove})}
+		k.deliver(messages.Delivery{Request: stage.Rejected(&r, messages.ErrNodeExists)})
+		k.want(k.replies()[0].ReplyHeader.Err, messages.ErrNodeExists)
+		for _, d := range []messages.Delivery{
+			{Request: stage.Rejected(&r, messages.ErrThrottledOp)}, {Request: r, Refusal: &messages.Completion{Err: messages.ErrThrottledOp}},
+		} {
+			k.deliver(d)
+			reply := k.replies()[0]
+			if !wantResults {
+				k.want(reply.ReplyHeader.Err, messages.ErrThrottledOp)
+				continue
+			}
+			got := jute.DecodeMultiResults(&reply.Decoder)
+			if len(got) != 2 || got[0].Err != messages.ErrSystemError || got[1].Err != messages.ErrRuntimeInconsistency {
+				t.Errorf("%s: got %v with %+v", kind, reply.ReplyHeader.Err, got)
+			}
+		}
+	}
+}

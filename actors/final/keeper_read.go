@@ -145,7 +145,7 @@ func (s *reading) read(op messages.OpCode, q *jute.ListRequest) messages.ErrCode
 		return messages.ErrNoNode
 	case found && !s.maySee(e):
 		return messages.ErrNoAuth
-	case q.Watch && !s.f.hasWatchRoom(s.c, s.r, 1):
+	case q.Watch && !s.f.hasWatchRoom(s.c, s.r, oneWatch(len(q.Path))):
 		return messages.ErrBadArguments
 	}
 	code, watch := messages.ErrNoNode, s.f.watches.AddData

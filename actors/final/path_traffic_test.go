@@ -57,7 +57,7 @@ func TestPathTrafficOfEveryOperation(t *testing.T) {
 		k := newReadsKit(t)
 		seen := k.observe()
 		r := messages.Request{Conn: 1, Op: op, Body: body, Keeper: true}
-		k.deliver(messages.Delivery{Request: r, Refusal: &messages.Completion{Err: messages.ErrNoAuth}})
+		k.deliver(messages.Delivery{Request: r, Refusal: &messages.Completion{Err: messages.ErrNoNode}})
 		var paths []string
 		in, out := 0, 0
 		for _, one := range *seen {

@@ -31,6 +31,8 @@ type Processor struct {
 	maxWatches int                                  // of a connection; 0: any number
 	overLimit  func(r *messages.Request, err error) // hears of requests that were rejected for that
 
+	evicting func(conn messages.ConnID, setting string) // called before evictWatcher frees the watches; may be nil
+
 	panicked func(r *messages.Request, reason any) // called for a contained panic (contain.go); if nil, no panic is recovered
 
 	outcomeLost func(r *messages.Request) // called for a connection that is closed for that reason (lost_outcome.go); may be nil

@@ -114,7 +114,7 @@ func (f *Processor) wanted(c *connState, r *messages.Request, d *jute.Decoder) (
 	if code != messages.ErrOK {
 		f.fail(c, r, code)
 	}
-	return q, n, code == messages.ErrOK && (!q.Watch || f.mayWatch(c, r, 1))
+	return q, n, code == messages.ErrOK && (!q.Watch || f.mayWatch(c, r, oneWatch(len(q.Path))))
 }
 
 func (f *Processor) getData(c *connState, r *messages.Request, d *jute.Decoder) {
@@ -144,7 +144,7 @@ func (f *Processor) exists(c *connState, r *messages.Request, d *jute.Decoder) {
 	}
 	n, code := f.readable(r.Identities, q.Path)
 	if q.Watch && code != messages.ErrNoAuth {
-		if !f.mayWatch(c, r, 1) {
+		if !f.mayWatch(c, r, oneWatch(len(q.Path))) {
 			return
 		}
 		f.watches.AddData(c.id, string(q.Path))
@@ -334,6 +334,12 @@ func (f *Processor) rejectedByStage(c *connState, r *messages.Request) {
 
 // reject replies with an error code. If a custom stage rejected the request, a client that has asked for reasons also gets `by`.
 func (f *Processor) reject(c *connState, r *messages.Request, code messages.ErrCode, by *messages.Rejection) {
+	if results := f.clickHouseResults(c, r, code); results != nil {
+		start := f.ok(c, r)
+		f.appendMultiErrors(c, r, results)
+		f.end(c, r, start)
+		return
+	}
 	start := f.begin(c, r, f.tree.LastZxid(), code)
 	f.appendReason(c, by)
 	f.end(c, r, start)

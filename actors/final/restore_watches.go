@@ -18,12 +18,16 @@ const (
 	watchLists
 )
 
+// A client restores many watches in parts of about 128 KiB. A request of at least restorePartBytes may therefore be followed by another.
+const restorePartBytes = 64 << 10
+
 // pathList is a validated list of paths in a request. After a failover all clients restore their watches at once, so the paths are used
 // in place instead of being copied.
 type pathList struct {
 	paths jute.Decoder // positioned at the next path
 	count int
 	null  bool
+	cost  watchCost
 }
 
 // scanPaths skips a list of paths. It returns false if one of them is malformed or null.
@@ -31,9 +35,11 @@ func scanPaths(d *jute.Decoder) (l pathList, ok bool) {
 	l.count, l.null = d.Count(4)
 	l.paths = *d
 	for range l.count {
-		if _, ok := d.View(); !ok {
+		path, ok := d.View()
+		if !ok {
 			return l, false
 		}
+		l.cost = l.cost.plus(oneWatch(len(path)))
 	}
 	return l, d.Err() == nil
 }
@@ -48,7 +54,7 @@ func (l *pathList) next() string {
 // setWatches registers the watches of a client that has reconnected. Changes since the last zxid that the client has seen are reported
 // at once, before the reply.
 func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decoder) {
-	seen, total := d.Long(), 0
+	seen, total := d.Long(), watchCost{}
 	lists := make([]pathList, watchLists)
 	if r.Op == messages.OpSetWatches {
 		lists = lists[:persistentWatches]
@@ -59,12 +65,12 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 			f.fail(c, r, messages.ErrMarshalling)
 			return
 		}
-		total += lists[i].count
+		total = total.plus(lists[i].cost)
 	}
 	f.spend(c, len(r.Body))
 	// A client that has reconnected has seen a zxid. Troupe's client also uses this request for new watches, and checks the result.
 	if seen != 0 || r.Xid == messages.XidSetWatches {
-		defer f.limitRestoredWatches(c, r)
+		defer f.limitRestoredWatches(c)
 	} else if !f.mayWatch(c, r, total) {
 		return
 	}
@@ -81,7 +87,12 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 			}
 		}
 	}
-	f.header(c, r, f.tree.LastZxid(), messages.ErrOK)
+	zxid := f.tree.LastZxid()
+	if seen > 0 && len(r.Body) >= restorePartBytes {
+		// The Java client takes this zxid as seen. If the connection ended before its last part, it would miss the changes up to there.
+		zxid = min(zxid, messages.Zxid(seen))
+	}
+	f.header(c, r, zxid, messages.ErrOK)
 }
 
 // restoreOneShots sets each watch of a list, or fires it if its node has changed since the zxid `seen`.

@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/watch"
 )
 
 // noZxid is the zxid of events that no single transaction has caused.
@@ -14,8 +15,23 @@ const noZxid int64 = -1
 // watchesAtOnce is how many watches of a client that has left are forgotten before others' requests get their turn.
 const watchesAtOnce = 64
 
-// mayWatch reports whether a connection may set this many more watches. If not, it answers the request.
-func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
+// watchCost is the most that new watches add to what the limits count for their connection.
+type watchCost struct {
+	load   int
+	memory int64
+}
+
+// oneWatch returns the cost of a watch on a path of this length.
+func oneWatch(length int) watchCost {
+	return watchCost{load: watch.PathLoad(length), memory: watch.MaxMemory(1, length)}
+}
+
+func (w watchCost) plus(more watchCost) watchCost {
+	return watchCost{load: w.load + more.load, memory: w.memory + more.memory}
+}
+
+// mayWatch reports whether a connection may set more watches. If not, it answers the request.
+func (f *Processor) mayWatch(c *connState, r *messages.Request, more watchCost) bool {
 	switch err := f.checkWatches(c, r, more); {
 	case err == nil:
 		return true
@@ -28,14 +44,14 @@ func (f *Processor) mayWatch(c *connState, r *messages.Request, more int) bool {
 }
 
 // hasWatchRoom is like mayWatch, but does not answer the request.
-func (f *Processor) hasWatchRoom(c *connState, r *messages.Request, more int) bool {
+func (f *Processor) hasWatchRoom(c *connState, r *messages.Request, more watchCost) bool {
 	return f.checkWatches(c, r, more) == nil
 }
 
-// checkWatches logs and returns the limit that this many more watches of a connection would exceed, if any.
-func (f *Processor) checkWatches(c *connState, r *messages.Request, more int) error {
-	err := f.checkWatchCount(c, more)
-	if err == nil && !f.hasWatchMemory(c, r, more) {
+// checkWatches logs and returns the limit that more watches of a connection would exceed, if any.
+func (f *Processor) checkWatches(c *connState, r *messages.Request, more watchCost) error {
+	err := f.checkWatchCount(c, more.load)
+	if err == nil && !f.hasWatchMemory(c, r, more.memory) {
 		err = errWatchMemory
 	}
 	if err != nil {
@@ -59,7 +75,7 @@ func (f *Processor) addWatch(c *connState, r *messages.Request, d *jute.Decoder)
 		f.fail(c, r, messages.ErrMarshalling)
 		return
 	}
-	if !f.mayWatch(c, r, 1) {
+	if !f.mayWatch(c, r, oneWatch(len(q.Path))) {
 		return
 	}
 	f.watches.AddPersistent(c.id, q.Path, mode == messages.WatchPersistentRecursive)

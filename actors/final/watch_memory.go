@@ -6,11 +6,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
-	"github.com/troupekeeper/troupe/persistence/watch"
 )
 
 // A new watch is refused with an error, which the application sees. Client libraries ignore the result of restoring their watches after a
-// reconnect, so those watches are never refused. They may exceed the limit by half, which is the load that a member of three takes over
+// reconnect, so those watches are never refused. They may exceed the limits by half, which is the load that a member of three takes over
 // from another. Beyond that, the connections with the most watches are closed.
 
 // smallWatchBytes is the memory that every connection may use for watches, so that locks and elections always work.
@@ -31,19 +30,20 @@ func (f *Processor) clientMemory() *stage.ClientMemory {
 	return f.options.ClientMemory
 }
 
-// hasWatchMemory reports whether the memory limit allows the watches of a request, of which there are at most `more`.
-func (f *Processor) hasWatchMemory(c *connState, r *messages.Request, more int) bool {
+// hasWatchMemory reports whether the memory limit allows new watches that take at most `growth` bytes.
+func (f *Processor) hasWatchMemory(c *connState, r *messages.Request, growth int64) bool {
 	m := f.clientMemory()
 	if m == nil {
 		return true
 	}
-	all, growth := f.watches.Memory(), watch.MaxMemory(more, len(r.Body))
+	all := f.watches.Memory()
 	allowance := m.Allowance(all, &m.Sessions)
 	if all+growth <= allowance { // no connection has more than all of them
 		return true
 	}
-	if allowance > -m.Limit/2 { // clients with few watches continue when restored watches have filled the limit
-		allowance = max(allowance, m.Limit/int64(4*len(f.conns)))
+	if allowance-growth >= -m.Limit/2 {
+		// When others have filled the limit, clients with few watches continue, and every client may renew the watches that have fired.
+		allowance = max(allowance, m.Limit/int64(4*len(f.conns)), f.watches.ConnPeak(c.id))
 	}
 	if _, own := f.watches.ConnMemory(c.id); own+growth <= max(allowance, smallWatchBytes) {
 		return true
@@ -54,9 +54,9 @@ func (f *Processor) hasWatchMemory(c *connState, r *messages.Request, more int) 
 }
 
 // limitRestoredWatches closes connections until the watches that c has just restored are within the limits.
-func (f *Processor) limitRestoredWatches(c *connState, r *messages.Request) {
-	if err := f.checkWatchCount(c, 0); err != nil {
-		f.evictWatcher(c.id, r, err)
+func (f *Processor) limitRestoredWatches(c *connState) {
+	if f.maxWatches > 0 && f.watches.Load(c.id)-f.maxWatches > f.maxWatches/2 {
+		f.evictWatcher(c.id, "maxWatchesPerConnection")
 	}
 	m := f.clientMemory()
 	for m != nil && m.Allowance(f.watches.Memory(), &m.Sessions) < -m.Limit/2 {
@@ -64,16 +64,19 @@ func (f *Processor) limitRestoredWatches(c *connState, r *messages.Request) {
 		if _, bytes := f.watches.ConnMemory(conn); bytes <= smallWatchBytes {
 			return
 		}
-		f.evictWatcher(conn, r, errWatchMemory)
+		f.evictWatcher(conn, "maxClientMemory")
 	}
 }
 
 // evictWatcher closes a connection and frees its watches. The client notices the loss, and keeps its session if it reconnects.
-func (f *Processor) evictWatcher(conn messages.ConnID, r *messages.Request, why error) {
+// `setting` is the limit that the watches exceed.
+func (f *Processor) evictWatcher(conn messages.ConnID, setting string) {
 	if c := f.conns[conn]; c != nil && !c.closed {
 		c.closed = true
-		f.out = f.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: why.Error()})
-		f.overLimit(&messages.Request{Conn: conn, Op: r.Op, Identities: c.identities}, errors.New("connection closed: "+why.Error()))
+		f.out = f.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: "restored watches exceed " + setting})
+		if f.evicting != nil {
+			f.evicting(conn, setting)
+		}
 	}
 	f.watches.RemoveConn(conn)
 }

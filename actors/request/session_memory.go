@@ -14,12 +14,14 @@ import (
 const (
 	sessionMemory = 512
 	connMemory    = 8 << 10
+	tlsConnMemory = 24 << 10
 )
 
 var (
 	errSessionMemory = errors.New("the sessions of this address have reached their share of maxClientMemory")
 	sessionRejection = messages.Rejection{
-		Stage: "request (memory limit)", Reason: "this address has too many sessions; close sessions, or raise maxClientMemory on the servers",
+		Stage:  "request (memory limit)",
+		Reason: "the server has no memory for more sessions from this address; close sessions, or raise maxClientMemory on the servers",
 	}
 )
 
@@ -28,26 +30,34 @@ var (
 type sessionLedger struct {
 	addresses map[string]*stage.MemoryHolder
 	sessions  map[messages.SessionID]*stage.MemoryHolder
-	conns     map[messages.ConnID]*stage.MemoryHolder
+	conns     map[messages.ConnID]connCharge
+	connBytes int64               // the sum of conns
 	largest   *stage.MemoryHolder // among the addresses that have connected since it became the largest
 	changed   bool                // since the last publishSessions
+}
+
+// connCharge is the memory of a connection, and the address that it is charged to.
+type connCharge struct {
+	holder *stage.MemoryHolder
+	bytes  int64
 }
 
 func newSessionLedger() *sessionLedger {
 	return &sessionLedger{
 		addresses: map[string]*stage.MemoryHolder{}, sessions: map[messages.SessionID]*stage.MemoryHolder{},
-		conns: map[messages.ConnID]*stage.MemoryHolder{}, largest: &stage.MemoryHolder{}, changed: true,
+		conns: map[messages.ConnID]connCharge{}, largest: &stage.MemoryHolder{}, changed: true,
 	}
 }
 
-func (l *sessionLedger) addConn(conn messages.ConnID, address string) *stage.MemoryHolder {
+func (l *sessionLedger) addConn(conn messages.ConnID, address string, bytes int64) *stage.MemoryHolder {
 	h := l.addresses[address]
 	if h == nil {
 		h = &stage.MemoryHolder{Address: address}
 		l.addresses[address] = h
 	}
-	l.conns[conn] = h
-	l.charge(h, connMemory)
+	l.conns[conn] = connCharge{h, bytes}
+	l.connBytes += bytes
+	l.charge(h, bytes)
 	return h
 }
 
@@ -64,9 +74,10 @@ func (l *sessionLedger) connClosed(conn messages.ConnID) {
 	if l == nil {
 		return
 	}
-	if h := l.conns[conn]; h != nil {
+	if c, ok := l.conns[conn]; ok {
 		delete(l.conns, conn)
-		l.charge(h, -connMemory)
+		l.connBytes -= c.bytes
+		l.charge(c.holder, -c.bytes)
 		l.changed = true
 	}
 }
@@ -91,12 +102,16 @@ func (a *requestActor) connect(m *messages.Connect) {
 	if l != nil && stats == nil && m.Session == 0 {
 		return // the client has left, so it could never learn the session's id
 	}
-	if l == nil || stats == nil || stats.Via != "" || strings.HasPrefix(stats.Remote, stage.RemotePrefix) {
+	if l == nil || stats == nil || stats.InProcess || strings.HasPrefix(stats.Remote, stage.RemotePrefix) {
 		a.core.Connect(m)
 		return
 	}
 	address := auth.PeerIdentity(auth.Peer{Remote: stats.Remote})
-	h := l.addConn(m.Conn, address.ID)
+	bytes := int64(connMemory)
+	if stats.Secure {
+		bytes = tlsConnMemory
+	}
+	h := l.addConn(m.Conn, address.ID, bytes)
 	l.changed = true
 	if m.Session != 0 {
 		a.core.Connect(m)
@@ -118,7 +133,7 @@ func (a *requestActor) connect(m *messages.Connect) {
 func (a *requestActor) sessionAllowance() (all, allowance int64) {
 	sessions := a.core.locals.count()
 	a.env.Tree.Read(func(t *tree.Tree) { sessions += t.SessionCount() })
-	all = int64(sessions)*sessionMemory + int64(len(a.ledger.conns))*connMemory
+	all = int64(sessions)*sessionMemory + a.ledger.connBytes
 	m := a.env.Options.ClientMemory
 	return all, m.Allowance(all, &m.Watches)
 }
@@ -134,7 +149,8 @@ func (a *requestActor) publishSessions() {
 	var holder *stage.MemoryHolder
 	if stage.NearAllowance(l.largest.Bytes, allowance) {
 		holder = new(*l.largest)
-		holder.Full = holder.Bytes+2*(connMemory+sessionMemory) > allowance
+		usual := max(l.connBytes/int64(max(len(l.conns), 1)), connMemory)
+		holder.Full = holder.Bytes+2*(usual+sessionMemory) > allowance
 	}
 	use := &a.env.Options.ClientMemory.Sessions
 	use.Bytes.Store(all)

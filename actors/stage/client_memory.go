@@ -14,6 +14,15 @@ type ClientMemory struct {
 	Limit    int64 // bytes; must be positive
 	Watches  MemoryUse
 	Sessions MemoryUse // including their connections
+	// Evicted is the last connection that was closed for its watches, or nil.
+	Evicted atomic.Pointer[WatchEviction]
+}
+
+// WatchEviction describes a connection that was closed because watches that clients restored after a reconnect exceeded a limit.
+type WatchEviction struct {
+	Client  MemoryHolder
+	Setting string // the key of the limit
+	At      int64  // monotonic microseconds
 }
 
 // MemoryUse is the memory of either watches or sessions. Only one stage writes it.

@@ -33,3 +33,11 @@ func (t *Table) ConnMemory(conn messages.ConnID) (paths int, bytes int64) {
 	ce := t.conns.at(c)
 	return ce.paths, ce.memory
 }
+
+// ConnPeak returns the most bytes that ConnMemory has had for a connection since it last had no watches.
+func (t *Table) ConnPeak(conn messages.ConnID) int64 {
+	if c, ok := t.byConn[conn]; ok {
+		return t.conns.at(c).peak
+	}
+	return 0
+}

@@ -56,6 +56,7 @@ type connEntry struct {
 	load   int    // see Load
 	paths  int    // records
 	memory int64  // see ConnMemory
+	peak   int64  // see ConnPeak
 	// byPath finds the records by the index of their path. It has all of them or is empty.
 	byPath index
 }
@@ -164,7 +165,10 @@ func (t *Table) Load(conn messages.ConnID) int {
 
 const loadBytes = 256
 
-func load(p *pathEntry) int { return 1 + len(p.name)/loadBytes }
+// PathLoad returns what a watch on a path of this length adds to the Load of its connection.
+func PathLoad(length int) int { return 1 + length/loadBytes }
+
+func load(p *pathEntry) int { return PathLoad(len(p.name)) }
 
 // Total is the number of watches as ZooKeeper counts them: those of the data table, one for each pair of connection and
 // path.
@@ -284,6 +288,7 @@ func (t *Table) link(c, p uint32) uint32 {
 	ce.load += load(pe)
 	ce.paths++
 	ce.memory += MaxMemory(1, len(pe.name))
+	ce.peak = max(ce.peak, ce.memory)
 	t.memory += recordMemory
 	return r
 }

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -10,29 +11,79 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// ClientFindings names the clients whose watches or sessions are near or at their share of the limit. m is nil if there is no limit.
-func ClientFindings(m *stage.ClientMemory) (findings []feature.Finding) {
+const (
+	// usedUpBytes is the free memory below which the limit counts as used up. A session with a TLS connection needs about that much.
+	usedUpBytes = 25 << 10
+	// evictionShown is how long a connection that was closed for its watches is reported. A client that is closed again returns sooner.
+	evictionShown = time.Minute
+)
+
+// ClientFindings reports watches or sessions that are near or at the limit, and names the client that is responsible, if there is one. m is
+// nil if there is no limit. now is in monotonic microseconds.
+func ClientFindings(m *stage.ClientMemory, now int64) (findings []feature.Finding) {
 	if m == nil {
 		return nil
 	}
-	add := func(kind, what, holds, next string, h *stage.MemoryHolder, use *stage.MemoryUse) {
-		code, state := "_memory_low", "will soon be"
-		if h.Full {
-			code, state = "_memory_full", "are"
+	for _, p := range []pressure{pressureOn(m, "watch", "watches", &m.Watches, &m.Sessions),
+		pressureOn(m, "session", "sessions", &m.Sessions, &m.Watches)} {
+		if p.largest != nil || p.free < m.Limit/10 {
+			findings = append(findings, p.finding())
 		}
-		findings = append(findings, feature.Finding{Code: kind + code, Degraded: true, Next: next, Text: fmt.Sprintf(
-			"%s, which take %s of memory (all %s: %s; maxClientMemory: %s), so its new %s %s refused: fix the client or raise the limit",
-			holds, messages.FormatSize(h.Bytes), what, messages.FormatSize(use.Bytes.Load()), messages.FormatSize(m.Limit), what, state)})
 	}
-	if h := m.Watches.Largest.Load(); h != nil && h.Address != "" { // without an address, the connection has just closed
-		holds := fmt.Sprintf("the client %s (session %v) has watches on %d paths", h.Address, h.Session, h.Count)
-		add("watch", "watches", holds, fmt.Sprint("troupe cli who ", h.Session), h, &m.Watches)
-	}
-	if h := m.Sessions.Largest.Load(); h != nil {
-		holds := fmt.Sprintf("the address %s has opened %d sessions", h.Address, h.Count)
-		add("session", "sessions", holds, "troupe cli top -group address", h, &m.Sessions)
+	if e := m.Evicted.Load(); e != nil && now-e.At < evictionShown.Microseconds() {
+		findings = append(findings, feature.Finding{
+			Code: "watcher_disconnected", Degraded: true, Next: fmt.Sprint("troupe cli who ", e.Client.Session), Text: fmt.Sprintf(
+				"the client %s (session %v) was disconnected with watches on %d paths, because the watches restored after a reconnect exceed %s; "+
+					"it keeps its session and locks, and may be disconnected again: fix the client or raise the limit",
+				e.Client.Address, e.Client.Session, e.Client.Count, e.Setting),
+		})
 	}
 	return findings
+}
+
+// pressure is the state of the memory of either watches or sessions.
+type pressure struct {
+	kind, plural      string
+	limit, used, free int64
+	largest           *stage.MemoryHolder // nil unless it is near its share
+}
+
+func pressureOn(m *stage.ClientMemory, kind, plural string, use, other *stage.MemoryUse) pressure {
+	p := pressure{kind: kind, plural: plural, limit: m.Limit, used: use.Bytes.Load()}
+	p.free = m.Allowance(p.used, other)
+	// The other kind may have shrunk since the stage published its client. Without an address, the connection has just closed.
+	if h := use.Largest.Load(); h != nil && h.Address != "" && stage.NearAllowance(h.Bytes, p.free) {
+		p.largest = h
+	}
+	return p
+}
+
+func (p pressure) finding() feature.Finding {
+	f, state := feature.Finding{Code: p.kind + "_memory_low", Degraded: true, Next: "troupe cli top -group address"}, "will soon be"
+	h, usedUp := p.largest, p.free < usedUpBytes
+	if usedUp || h != nil && h.Full {
+		f.Code, state = p.kind+"_memory_full", "are"
+	}
+	used, limit := messages.FormatSize(p.used), messages.FormatSize(p.limit)
+	if h == nil || h.Bytes < p.used/10 { // no single client is the cause
+		f.Text = fmt.Sprintf("the %s of all clients take %s of memory (maxClientMemory: %s), so new %s %s refused: raise the limit",
+			p.plural, used, limit, p.plural, state)
+		return f
+	}
+	holds, refused := fmt.Sprintf("the address %s has opened %d sessions", h.Address, h.Count), "its new "+p.plural
+	switch {
+	case h.Session != 0:
+		holds = fmt.Sprintf("the client %s (session %v) has watches on %d paths", h.Address, h.Session, h.Count)
+		f.Next = fmt.Sprint("troupe cli who ", h.Session)
+	case h.Count == 0:
+		holds = fmt.Sprintf("the address %s has resumed sessions", h.Address)
+	}
+	if usedUp && h.Session == 0 {
+		refused = "new sessions from every address"
+	}
+	f.Text = fmt.Sprintf("%s, which take %s of memory (all %s: %s; maxClientMemory: %s), so %s %s refused: fix the client or raise the limit",
+		holds, messages.FormatSize(h.Bytes), p.plural, used, limit, refused, state)
+	return f
 }
 
 // ClientMetrics returns the gauges of the memory of watches and sessions. There are none if m is nil.
