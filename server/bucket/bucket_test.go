@@ -252,6 +252,12 @@ func TestSaveBackupVerifiesBothWays(t *testing.T) {
 	if err := save(bad); !errors.Is(err, disk.ErrDamaged) || !bytes.Equal(s.Objects()["p/x.backup"], good) {
 		t.Errorf("a damaged stream replaced the backup: %v", err)
 	}
+	s.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		return r.Method == http.MethodGet && buckettest.Fail(w, http.StatusForbidden, "AccessDenied", "Access Denied")
+	})
+	if err := save(good); !errors.Is(err, fs.ErrPermission) || !bytes.Equal(s.Objects()["p/x.backup"], good) {
+		t.Errorf("a backup that may not be read was deleted: %v", err)
+	}
 	s.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodGet {
 			s.Put("p/x.backup", bad)
@@ -291,5 +297,57 @@ func TestCertificateAuthorities(t *testing.T) {
 	t.Setenv("AWS_CA_BUNDLE", file)
 	if _, err := mounted(t).ReadDir(dir); err != nil || fallbackRoots(none) != nil {
 		t.Errorf("with AWS_CA_BUNDLE: %v", err)
+	}
+}
+
+func TestWebPageIsNotAnEmptyBucket(t *testing.T) {
+	buckettest.Start(t).Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+		_, _ = io.WriteString(w, "<html><body>Log in</body></html>")
+		return true
+	})
+	_, err := mounted(t).ReadDir(dir)
+	wantError(t, err, "AWS_ENDPOINT_URL")
+}
+
+func TestRoleWithoutRegion(t *testing.T) {
+	s := buckettest.Start(t)
+	token := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(token, []byte("token"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("AWS_ACCESS_KEY_ID", "")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
+	t.Setenv("AWS_ENDPOINT_URL_STS", os.Getenv("AWS_ENDPOINT_URL")) // the credential providers ignore AWS_ENDPOINT_URL
+	t.Setenv("AWS_WEB_IDENTITY_TOKEN_FILE", token)
+	t.Setenv("AWS_ROLE_ARN", "arn:aws:iam::1:role/backups")
+	s.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method != http.MethodPost {
+			return false
+		}
+		_, _ = io.WriteString(w, "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>"+
+			"<AccessKeyId>role</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>session</SessionToken>"+
+			"<Expiration>2999-01-01T00:00:00Z</Expiration>"+
+			"</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>")
+		return true
+	})
+	if _, err := mounted(t).ReadDir(dir); err != nil {
+		t.Error(err)
+	}
+}
+
+// The leader replaces its unfinished log segment while others read it.
+func TestOnlySegmentsMayGrow(t *testing.T) {
+	s := buckettest.Start(t)
+	data := random(4 * minBlock)
+	for name, grows := range map[string]bool{"log.0000000100000001": true, "x.backup": false} {
+		s.Put("p/"+name, data[:2*minBlock])
+		f, err := mounted(t).Open(dir + "/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Put("p/"+name, data)
+		if got, err := io.ReadAll(f); (err == nil) != grows || grows && !bytes.Equal(got, data[:2*minBlock]) {
+			t.Errorf("%s: read %d bytes, %v", name, len(got), err)
+		}
 	}
 }

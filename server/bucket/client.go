@@ -1,7 +1,6 @@
 package bucket
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -115,7 +114,8 @@ func newClient(ctx context.Context) (*s3.Client, error) {
 	roots := fallbackRoots(x509.SystemCertPool)
 	base := awshttp.NewBuildableClient().WithTimeout(stallTimeout). // the credential providers use it as it is
 									WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithLogger(logging.Nop{}), config.WithHTTPClient(base))
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithLogger(logging.Nop{}), config.WithHTTPClient(base),
+		config.WithDefaultRegion(defaultRegion)) // the providers of role credentials need it too
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,6 @@ func newClient(ctx context.Context) (*s3.Client, error) {
 		}
 		return &watchedConn{c, timeout}, nil
 	}
-	cfg.Region = cmp.Or(cfg.Region, defaultRegion)
 	return s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.HTTPClient = &http.Client{
 			Transport: transport, Timeout: requestTimeout,

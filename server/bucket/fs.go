@@ -12,7 +12,9 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
@@ -195,6 +197,9 @@ func (m *mount) list(dir key) (map[string]entry, error) {
 			if page, err = c.ListObjectsV2(m.ctx, in, o); err != nil {
 				return err
 			}
+			if isWebPage(page) {
+				return errors.New("the response is not a listing: check that AWS_ENDPOINT_URL is the address of the store's S3 API")
+			}
 			next := aws.ToString(page.NextContinuationToken)
 			if more = aws.ToBool(page.IsTruncated); more && (next == "" || next == aws.ToString(in.ContinuationToken)) {
 				return errors.New("the store returned a truncated listing without a new continuation token")
@@ -213,6 +218,12 @@ func (m *mount) list(dir key) (map[string]entry, error) {
 		in.ContinuationToken = page.NextContinuationToken
 	}
 	return entries, nil
+}
+
+// isWebPage reports whether a listing is really an HTML page, which the library parses as a listing without entries.
+func isWebPage(page *s3.ListObjectsV2Output) bool {
+	response, ok := middleware.GetRawResponse(page.ResultMetadata).(*smithyhttp.Response)
+	return ok && page.Name == nil && strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")
 }
 
 func (k key) parent() (dir key, name string) {

@@ -24,7 +24,8 @@ const (
 	blockAttempts = 3
 )
 
-// Open implements disk.FS. The file is read-only, and its reads fail if the object is replaced.
+// Open implements disk.FS. The file is read-only, and its reads fail if the object is replaced. The exception is a log segment
+// that is replaced by a longer copy: the file then keeps its size.
 func (m *mount) Open(name string) (disk.File, error) {
 	k, ok := keyOf(name)
 	if !ok {
@@ -134,6 +135,13 @@ func (o *object) fetch(offset int64, wanted int) error {
 
 var errReplaced = errors.New("the object was replaced while it was being read")
 
+// isSegment reports whether a key has the name of a log segment. Every later copy of a segment starts with the earlier ones.
+func isSegment(k key) bool {
+	_, name := k.parent()
+	_, ok := disk.ParseNumberedName("log.", name)
+	return ok
+}
+
 // receive reads a block from a response.
 func (o *object) receive(out *s3.GetObjectOutput, offset, length int64) error {
 	first, last, size := int64(0), int64(0), aws.ToInt64(out.ContentLength) // a store may ignore the range
@@ -144,13 +152,14 @@ func (o *object) receive(out *s3.GetObjectOutput, offset, length int64) error {
 	} else if out.ContentLength == nil {
 		return errors.New("the response has neither Content-Range nor Content-Length")
 	}
-	if o.size >= 0 && size != o.size || o.etag != "" && aws.ToString(out.ETag) != o.etag {
+	grown := o.size >= 0 && size > o.size && isSegment(o.key)
+	if !grown && (o.size >= 0 && size != o.size || o.etag != "" && aws.ToString(out.ETag) != o.etag) {
 		return errReplaced
 	}
 	if o.etag = aws.ToString(out.ETag); o.size < 0 {
 		o.size = size
 	}
-	length = max(min(length, size-offset), 0)
+	length = max(min(length, o.size-offset), 0)
 	if int64(cap(o.block)) < length {
 		o.block = make([]byte, 0, length)
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"crypto/md5" //nolint:gosec // S3 defines Content-MD5, which only detects transmission errors
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -51,7 +53,8 @@ func Put(fsys disk.FS, url string, size int64, write func(io.Writer) error) erro
 
 // SaveBackup uploads a backup of the given size. It verifies the stream before the object appears, and then reads the object back.
 // accept may be nil; it can reject the backup by its header. fsys may wrap a result of Mount, if it has a method Unwrap that returns it.
-// If the upload succeeds but the object cannot be read back, the error comes with an Info that has only FileBytes.
+// If the upload succeeds but the store refuses or fails the read, the object is kept, and the error comes with an Info that has only
+// FileBytes. An object that is read back with other contents is deleted.
 func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept func(backup.Info) error) (backup.Info, error) {
 	target := fsys
 	if wrapper, ok := fsys.(interface{ Unwrap() disk.FS }); ok {
@@ -75,12 +78,14 @@ func SaveBackup(fsys disk.FS, url string, stream io.Reader, size int64, accept f
 		return backup.Info{}, err
 	}
 	info, err := backup.Verify(fsys, url)
-	if err != nil {
-		// After an outage this fails too. The object that remains then was verified on its way to the store.
-		disk.Discard(fsys, nil, url)
+	switch {
+	case err == nil:
+		return info, nil
+	case Failure(target) != nil || errors.Is(err, fs.ErrPermission): // the object was verified on its way, and may have replaced another
 		return backup.Info{FileBytes: size}, fmt.Errorf("read the uploaded backup back: %w", err)
 	}
-	return info, nil
+	disk.Discard(fsys, nil, url)
+	return backup.Info{}, fmt.Errorf("read the uploaded backup back: %w; it was discarded, and any earlier object of that name is lost", err)
 }
 
 // sized is a stream whose size is known.
