@@ -128,7 +128,7 @@ func TestBucketFailsAtEveryRequest(t *testing.T) {
 		if reached = after >= before+failing; reached != (err != nil) || reached && !strings.Contains(err.Error(), "InternalError: outage") {
 			t.Fatalf("request %d fails: %v", failing, err)
 		}
-		if !reached && state.Tree.LastZxid() != s.env.View().LastZxid()-1 {
+		if !reached && state.Tree.LastZxid() != s.env.View().LastZxid() {
 			t.Errorf("rebuilt %v, but the server is at %v", state.Tree.LastZxid(), s.env.View().LastZxid())
 		}
 	}
@@ -212,6 +212,46 @@ func (s *scheduled) wantRebuild(zxid messages.Zxid) {
 	}
 }
 
+// TestQuietEnsembleIsArchived writes without finishing a log segment.
+func TestQuietEnsembleIsArchived(t *testing.T) {
+	store := buckettest.Start(t)
+	s := newBucketSchedule(t, 5)
+	s.checkAfter(0)
+	for range 3 {
+		s.write()
+		s.checkAfter(time.Minute)
+		s.wantRebuild(s.env.View().LastZxid())
+	}
+	if logs := keysWith(store, "/log."); len(logs) != 1 {
+		t.Errorf("the archived segments are %v, want one", logs)
+	}
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		return r.Method == http.MethodPut && buckettest.Fail(w, http.StatusBadRequest, "Unexpected", "an upload without a new write")
+	})
+	s.checkAfter(time.Minute)
+}
+
+// TestOtherEnsemblesLogIsNotRead moves the log of an earlier ensemble to an archive storage class.
+func TestOtherEnsemblesLogIsNotRead(t *testing.T) {
+	store := buckettest.Start(t)
+	old := newBucketSchedule(t, 5)
+	old.checkAfter(0)
+	old.finishSegment()
+	old.checkAfter(0)
+	frozen := keysWith(store, "/log.")
+	t.Setenv("AWS_REGION", "other") // empties the cache of headers
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		return slices.Contains(frozen, strings.TrimPrefix(r.URL.Path, "/bucket/")) &&
+			buckettest.Fail(w, http.StatusForbidden, "InvalidObjectState", "archived")
+	})
+	s := newBucketSchedule(t, 5)
+	s.checkAfter(0)
+	place := archive.Place{FS: s.disk, Backups: bucketDir, Ensemble: s.env.Store.EnsembleID()}
+	if _, err := archive.TreeAt(t.Context(), place, archive.Latest(), nil); err != nil || len(frozen) == 0 {
+		t.Errorf("with the unreadable objects %v: %v", frozen, err)
+	}
+}
+
 // TestGapWithoutFailure purges the log during a slow upload and between two checks, so that no request fails.
 func TestGapWithoutFailure(t *testing.T) {
 	store := buckettest.Start(t)
@@ -262,7 +302,11 @@ func TestUnreadableNewestBackup(t *testing.T) {
 	s := newBucketSchedule(t, 5)
 	s.checkAfter(0)
 	s.write()
-	s.checkAfter(time.Hour)
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool { // otherwise the log would lead to the same state
+		return strings.Contains(r.URL.Path, "/log.") && buckettest.Fail(w, http.StatusForbidden, "AccessDenied", "Access Denied")
+	})
+	s.clock.pass(time.Hour)
+	s.Check(t.Context())
 	keys := keysWith(store, "scheduled-")
 	newest := store.Objects()[keys[1]]
 	store.Put(keys[1], []byte("damaged"))

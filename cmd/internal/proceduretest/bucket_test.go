@@ -211,7 +211,7 @@ func (u *bucketUser) create(c *client.Client, name string, size int) messages.Zx
 	return stat.Czxid
 }
 
-// finishSegment writes until the current log file has ended, because only finished files are archived.
+// finishSegment writes until the current log file has ended, so that it is archived within seconds.
 func (u *bucketUser) finishSegment(c *client.Client) {
 	u.t.Helper()
 	for range 2 * segmentLength {

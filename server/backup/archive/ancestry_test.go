@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/bucket/buckettest"
 	"github.com/troupekeeper/troupe/server/history"
 )
 
@@ -44,13 +46,18 @@ func (m *member) identify(id messages.EnsembleID) {
 
 // create logs the creation of a node in its own segment.
 func (m *member) create(epoch, counter uint32, at int, path string, data []byte) {
+	m.append(epoch, counter, at, path, data)
+	disktest.Must(m.t, m.state.Log.Roll())
+}
+
+// append logs the creation of a node in the current segment.
+func (m *member) append(epoch, counter uint32, at int, path string, data []byte) {
 	h := messages.TxnHeader{Zxid: messages.MakeZxid(epoch, counter), Time: second(at).UnixMilli(), Op: messages.OpCreate}
 	body := &messages.CreateTxn{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), ParentCreates: int32(at)}
 	encoded, err := messages.EncodeTxn(&h, body)
 	disktest.Must(m.t, err)
 	disktest.Must(m.t, m.state.ApplyHistory([]messages.Proposal{{Header: h, Body: body, Encoded: encoded}}))
 	disktest.Must(m.t, m.state.Log.Sync())
-	disktest.Must(m.t, m.state.Log.Roll())
 }
 
 // archive saves a backup and copies the finished log segments.
@@ -177,5 +184,101 @@ func TestGapIsNotCrossed(t *testing.T) {
 	}
 	if _, err := history.Value(t.Context(), m.source(), "/a", messages.MakeZxid(1, 3)); err == nil {
 		t.Error("a value that the missing segment may have changed")
+	}
+}
+
+// A rebuild does not end early because the only segment of a log cannot be read.
+func TestUnreadableLogIsNoticed(t *testing.T) {
+	m := newMember(t, disktest.New(t, backups), 1, 0xa)
+	m.create(1, 1, 10, "/a", nil)
+	m.archive(10)
+	m.create(1, 2, 20, "/b", nil)
+	m.create(1, 3, 30, "/c", nil)
+	_, err := new(Copier).Copy(m.place(), messages.MakeZxid(1, 1))
+	disktest.Must(t, err)
+	name := logDir(backups, 1) + "/log.0000000100000002"
+	disktest.Must(t, disk.WriteFileAtomic(m.fs, name, []byte("damaged")))
+	_, err = TreeAt(t.Context(), Place{FS: m.fs, Backups: backups}, Latest(), nil)
+	if !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), name) {
+		t.Errorf("got %v, want an error that names the segment", err)
+	}
+}
+
+// TestUnfinishedSegmentsInBucket alternates between two leaders, which leave partial copies of their segments behind.
+func TestUnfinishedSegmentsInBucket(t *testing.T) {
+	store, fsys := buckettest.Start(t), disktest.New(t, backups)
+	a, b := newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xa)
+	copiers, nodes := map[*member]*Copier{a: {}, b: {}}, 0
+	write := func(epoch, counter uint32, data []byte) {
+		nodes++
+		a.append(epoch, counter, nodes, fmt.Sprint("/n", nodes), data)
+		b.append(epoch, counter, nodes, fmt.Sprint("/n", nodes), data)
+	}
+	// archive runs a leader's Copier after it has committed upto, and checks the newest state in the bucket.
+	archive := func(leader *member, upto, want messages.Zxid) {
+		t.Helper()
+		p := leader.place()
+		p.Backups, p.Upto = buckettest.URL, upto
+		_, err := copiers[leader].Copy(p, 0)
+		disktest.Must(t, err)
+		s, err := TreeAt(t.Context(), Place{FS: fsys, Backups: buckettest.URL}, Latest(), nil)
+		disktest.Must(t, err)
+		if s.Tree.LastZxid() != want {
+			t.Errorf("the bucket ends at %v, want %v", s.Tree.LastZxid(), want)
+		}
+	}
+	write(1, 1, nil)
+	a.archive(1)
+	first, err := disk.ReadSmallFile(fsys, backups+"/1-1"+Suffix, 1<<20)
+	disktest.Must(t, err)
+	store.Put("first"+Suffix, first)
+
+	write(1, 2, nil)
+	write(1, 3, nil)
+	archive(a, 0x100000002, 0x100000002)
+	archive(a, 0x100000003, 0x100000003)
+	write(1, 4, nil)
+	disktest.Must(t, a.state.Log.Roll())
+	write(1, 5, nil)
+	archive(a, 0x100000004, 0x100000004) // the newest segment has nothing committed
+	archive(a, 0x100000005, 0x100000005)
+
+	write(2, 1, nil)
+	archive(b, 0x200000001, 0x200000001)
+	disktest.Must(t, a.state.Log.Roll())
+	write(2, 2, nil)
+	archive(b, 0x200000002, 0x200000002)
+	write(3, 1, nil)
+	archive(a, 0x300000001, 0x300000001) // its previous segment remains partial
+
+	write(3, 2, nil)
+	disktest.Must(t, a.state.Log.Roll())
+	write(3, 3, nil)
+	archive(a, 0x300000003, 0x300000003) // this one is completed
+
+	for counter := range uint32(8) {
+		write(3, 4+counter, make([]byte, currentBytesPerCopy/8))
+	}
+	archive(a, 0x30000000b, 0x30000000b)
+	write(3, 12, nil)
+	archive(a, 0x30000000c, 0x30000000b) // a large segment is uploaded less often
+	archive(a, 0x30000000c, 0x30000000c)
+}
+
+// The log of a leader that has saved no backup may be the newest one, unless it may belong to another ensemble.
+func TestUnreadableLogDirectory(t *testing.T) {
+	m := newMember(t, disktest.New(t, backups), 1, 0xa)
+	m.create(1, 1, 10, "/a", nil)
+	m.archive(10)
+	disktest.Must(t, m.fs.MkdirAll(logDir(backups, 2)+"/timelines"))
+	place := Place{FS: m.fs, Backups: backups, Ensemble: 0xa}
+	if _, err := TreeAt(t.Context(), place, Latest(), nil); !errors.Is(err, ErrIncomplete) {
+		t.Errorf("got %v, want %v", err, ErrIncomplete)
+	}
+	other := newMember(t, m.fs, 3, 0xb)
+	other.create(1, 1, 10, "/b", nil)
+	other.archive(10)
+	if _, err := TreeAt(t.Context(), place, Latest(), nil); err != nil {
+		t.Errorf("in a shared directory: %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +18,13 @@ import (
 
 // Copier copies finished log segments to the backup directory. It is not safe for concurrent use.
 type Copier struct {
-	cache lineage.Cache
+	cache   lineage.Cache
+	current messages.Zxid // the last transaction in the last upload of an unfinished segment
+	pause   int64         // the number of calls that must pass before the next such upload
 }
+
+// currentBytesPerCopy limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
+const currentBytesPerCopy = 4 << 20
 
 // Copy archives the finished log segments of p.Store that contain zxids greater than the argument after, which is the zxid of the
 // oldest backup. It returns the number of segments copied. It starts where the copies made by earlier leaders end. It copies only
@@ -27,6 +33,9 @@ type Copier struct {
 // An upload to a bucket does not keep the server from purging its log, because a slow store must not fill the disk. If a segment is
 // purged before its upload starts, Copy uploads no later one until a new backup has bridged the gap. Every server can thus tell from the
 // end of the archive that a backup is needed.
+//
+// A bucket also gets the committed part of the unfinished segment, which later calls replace with a longer one. A directory does not,
+// because release 0.1.0 would never complete such a copy.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	if p = p.mounted(context.Background()); !bucket.IsURL(p.Backups) {
 		defer p.Store.Hold()()
@@ -53,36 +62,84 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
 			continue
 		}
-		name := bucket.Join(to, path.Base(own.Segments[i].Path))
-		if _, err := p.FS.Stat(name); err == nil {
-			continue
-		}
-		in, err := p.FS.Open(own.Segments[i].Path)
-		if errors.Is(err, fs.ErrNotExist) {
-			break // purged since the scan
+		done, err := copySegment(p.FS, own.Segments[i], to, 0)
+		if errors.Is(err, errPurged) {
+			return copied, bucket.Failure(p.FS)
 		}
 		if err != nil {
-			return copied, fmt.Errorf("copy log file: %w", err)
-		}
-		if bucket.IsURL(name) {
-			err = upload(p.FS, in, name)
-		} else {
-			err = copyFile(p.FS, in, name)
-		}
-		if _ = in.Close(); err != nil {
 			return copied, err
 		}
-		copied++
+		if done {
+			copied++
+		}
 	}
-	return copied, bucket.Failure(p.FS)
+	if bucket.IsURL(to) {
+		err = c.copyCurrent(p, h, to, after)
+	}
+	return copied, cmp.Or(err, bucket.Failure(p.FS))
+}
+
+// copyCurrent uploads the committed part of the newest segment that has one, if it goes beyond the zxid after.
+func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messages.Zxid) error {
+	if c.pause > 0 {
+		c.pause--
+		return nil
+	}
+	var current *lineage.Segment
+	for _, s := range h.Own.Segments {
+		if s.First <= p.Upto {
+			current = s
+		}
+	}
+	if current == nil || p.Upto <= after || p.Upto == c.current {
+		return nil
+	}
+	size, last := h.Committed(current)
+	if last <= after {
+		return nil
+	}
+	done, err := copySegment(p.FS, current, to, size)
+	if err != nil && !errors.Is(err, errPurged) {
+		return err
+	}
+	if c.current = last; done {
+		c.pause = size / currentBytesPerCopy
+	}
+	return nil
+}
+
+var errPurged = errors.New("the segment was purged after the scan")
+
+// copySegment copies a segment into the directory to, unless it is there already. For a bucket, a size other than 0 selects only the
+// start of the segment, and a shorter object is replaced.
+func copySegment(fsys disk.FS, s *lineage.Segment, to string, size int64) (copied bool, err error) {
+	name := bucket.Join(to, path.Base(s.Path))
+	existing, err := fsys.Stat(name)
+	if err == nil && !bucket.IsURL(name) {
+		return false, nil
+	}
+	in, err := fsys.Open(s.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, errPurged
+	}
+	if err != nil {
+		return false, fmt.Errorf("copy log file: %w", err)
+	}
+	defer in.Close()
+	if !bucket.IsURL(name) {
+		return true, copyFile(fsys, in, name)
+	}
+	if size == 0 {
+		size, err = in.Size()
+	}
+	if err != nil || existing.Size >= size {
+		return false, err
+	}
+	return true, upload(fsys, io.LimitReader(in, size), size, name)
 }
 
 // upload copies a file to a bucket and verifies the object by reading it back.
-func upload(fsys disk.FS, in disk.File, to string) error {
-	size, err := in.Size()
-	if err != nil {
-		return err
-	}
+func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 	var sum uint32
 	if err := bucket.Put(fsys, to, size, func(w io.Writer) (err error) {
 		sum, err = transfer(w, in)

@@ -29,7 +29,7 @@ type Backup struct {
 // goroutine may use it.
 type Cache struct {
 	backups  map[string]cachedBackup
-	segments map[string]map[string]*Segment // by directory and path; archived segments never change
+	segments map[string]map[string]*Segment // by directory and path; an archived segment can only grow
 }
 
 type cachedBackup struct {
@@ -105,6 +105,11 @@ func (c *Cache) listSegments(fsys disk.FS, dir string) ([]*Segment, error) {
 				continue
 			}
 			s = &Segment{Path: f.Path, First: messages.Zxid(f.First), prev: messages.Zxid(prev), chain: messages.Zxid(chain)}
+		}
+		if bucket.IsURL(dir) { // the size is in the listing
+			if stat, err := fsys.Stat(f.Path); err == nil && stat.Size != s.size {
+				s.size, s.last, s.compared, s.shared = stat.Size, 0, false, false
+			}
 		}
 		list, known[f.Path] = append(list, s), s
 	}

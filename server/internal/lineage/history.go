@@ -50,6 +50,7 @@ type History struct {
 	ownCopy  string        // the directory for copies of Own
 
 	unreadableLogs map[messages.DirectoryID]error
+	shared         bool // the backup directory may have files of other ensembles
 }
 
 // Base is a complete state on disk: a snapshot or a backup.

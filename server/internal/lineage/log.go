@@ -28,6 +28,7 @@ type Segment struct {
 	// from the header: the zxid of the state before First, and the zxid of the last record in the preceding file
 	prev, chain      messages.Zxid
 	last             messages.Zxid // cached for a log's newest file
+	size             int64         // of an object, when last was cached
 	compared, shared bool          // the result of endsInOwnLog
 }
 
@@ -57,6 +58,25 @@ func (l *Log) open(after messages.Zxid) (*txnlog.Reader, error) {
 func (h *History) Usable(l *Log, zxid messages.Zxid) bool {
 	return zxid <= l.limit && h.Contains(zxid) &&
 		!slices.ContainsFunc(l.unconfirmed, func(s span) bool { return s.after < zxid && zxid <= s.upto })
+}
+
+// Committed returns the length of the start of a segment of the server's log that has only ancestors of the present state, and the last
+// zxid in it. Both are 0 if there is no such record. The server may be appending to the segment.
+func (h *History) Committed(s *Segment) (size int64, last messages.Zxid) {
+	r, err := h.Own.open(s.prev)
+	if err != nil {
+		return 0, 0
+	}
+	defer r.Close()
+	for last < h.o.Upto {
+		rec, err := r.Next()
+		if err != nil || rec.File != s.Path || !h.Usable(h.Own, messages.Zxid(rec.Zxid)) {
+			break
+		}
+		size, _ = r.Progress() // the reader started in this segment
+		last = messages.Zxid(rec.Zxid)
+	}
+	return size, last
 }
 
 // Detached reports whether the server's log lacks transactions that are newer than everything in the backup directory, because it has

@@ -94,7 +94,7 @@ func (h *History) openDirectory() error {
 	if h.o.Dir == "" {
 		return nil
 	}
-	backups, _, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // an unreadable backup is not fatal, because another one may suffice
+	backups, unreadable, err := h.o.Cache.Backups(h.o.FS, h.o.Dir) // an unreadable backup is not fatal, because another one may suffice
 	if err != nil {
 		return err
 	}
@@ -115,6 +115,7 @@ func (h *History) openDirectory() error {
 	h.Archived = slices.DeleteFunc(logs, func(l *Log) bool { return !owns(l.label.Ensemble, l.Directory) })
 	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
 	h.Foreign = len(backups) - len(h.Backups)
+	h.shared = h.Foreign > 0 || len(unreadable) > 0 || len(h.Archived) < len(logs)
 	if h.Own != nil {
 		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())
 		if !ours[h.Own.Directory] { // this data directory previously archived logs for another ensemble
@@ -124,8 +125,13 @@ func (h *History) openDirectory() error {
 	return nil
 }
 
-// listArchived returns the archived logs of all ensembles.
+// listArchived returns the archived logs of all ensembles. It omits the segments of a log whose label names another ensemble, so that
+// they need not be readable.
 func (h *History) listArchived() (logs []*Log, err error) {
+	wanted := h.ensemble
+	if h.o.Store == nil {
+		wanted = h.o.Ensemble
+	}
 	parent := bucket.Join(h.o.Dir, logsName)
 	names, err := h.o.FS.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -138,8 +144,11 @@ func (h *History) listArchived() (logs []*Log, err error) {
 			continue
 		}
 		l := &Log{Dir: bucket.Join(parent, name), Directory: messages.DirectoryID(id), fs: h.o.FS}
-		if l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir); err == nil {
+		if _, err = h.o.FS.ReadDir(l.Dir); err == nil || errors.Is(err, fs.ErrNotExist) { // a bucket then knows whether there is a label
 			l.label, err = readLabel(h.o.FS, l.Dir)
+		}
+		if foreign := wanted != 0 && l.label.Ensemble != 0 && l.label.Ensemble != wanted; err == nil && !foreign {
+			l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir)
 		}
 		switch {
 		case err == nil:
@@ -157,7 +166,8 @@ func (h *History) listArchived() (logs []*Log, err error) {
 var scheduledName = regexp.MustCompile(`^scheduled-\w+-([0-9a-f]{16})-0x([0-9a-f]+)\.backup$`)
 
 // UnreadableAfter returns the error for a file of this ensemble that was skipped and may hold a state later than zxid, or nil. Such a
-// file is a scheduled backup with a higher zxid in its name, or the archived log of a server that has saved one of the backups.
+// file is a scheduled backup with a higher zxid in its name, the newest segment of an archived log, or a whole archived log. In a shared
+// directory, the latter counts only if its server has saved one of the backups, because it may belong to another ensemble.
 func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 	for _, name := range slices.Sorted(maps.Keys(h.o.Cache.backups)) {
 		parts, unreadable := scheduledName.FindStringSubmatch(name), h.o.Cache.backups[name].err
@@ -168,9 +178,18 @@ func (h *History) UnreadableAfter(zxid messages.Zxid) error {
 			return fmt.Errorf("a later backup cannot be read: %w", unreadable)
 		}
 	}
-	for _, b := range h.Backups {
-		if err := h.unreadableLogs[b.directory]; err != nil {
+	for _, l := range h.Archived {
+		files, err := txnlog.ListSegments(l.fs, l.Dir)
+		if len(files) > 0 {
+			_, _, err = txnlog.ReadLinks(l.fs, files[len(files)-1])
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
+		}
+	}
+	for _, directory := range slices.Sorted(maps.Keys(h.unreadableLogs)) {
+		if !h.shared || slices.ContainsFunc(h.Backups, func(b Backup) bool { return b.directory == directory }) {
+			return h.unreadableLogs[directory]
 		}
 	}
 	return nil
