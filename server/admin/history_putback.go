@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -268,7 +269,7 @@ func (a *Server) receivedTree(ctx context.Context, body io.Reader) (*tree.Tree, 
 	defer func() { _ = disk.RemoveIfExists(a.env.FS, name) }()
 	available := max(free-subtreeDiskReserve, 0)
 	n, err := io.Copy(&disk.SteadyWriter{File: f}, io.LimitReader(body, available+1))
-	if err = errors.Join(err, f.Close(), ctx.Err()); err != nil {
+	if err = cmp.Or(err, f.Close(), ctx.Err()); err != nil {
 		return nil, err
 	}
 	if n > available {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"sync"
 	"time"
 
@@ -181,7 +182,7 @@ func (b *pacedBody) Read(p []byte) (int, error) {
 	switch {
 	case errors.Is(err, io.EOF): // an expired deadline would cancel the request
 		_ = b.control.SetReadDeadline(time.Time{})
-	case err != nil && time.Duration(b.lag) >= maxTransferLag:
+	case errors.Is(err, os.ErrDeadlineExceeded), err != nil && time.Duration(b.lag) >= maxTransferLag:
 		err = fmt.Errorf("the upload stalled or was slower than %s per second; send it from a machine closer to the server: %w",
 			messages.FormatSize(minTransferRate), err)
 	}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 )
 
@@ -88,6 +89,13 @@ func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 		if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "is busy") {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
+	}
+}
+
+func TestUploadThatTimesOutIsExplained(t *testing.T) {
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", iotest.ErrReader(os.ErrDeadlineExceeded))
+	if _, err := io.ReadAll(pacedUpload(httptest.NewRecorder(), r)); err == nil || !strings.Contains(err.Error(), "the upload stalled") {
+		t.Errorf("got %v", err)
 	}
 }
 
