@@ -9,23 +9,23 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// minTreeMemory is the lowest limit in bytes. A lower number is most likely a percentage or a size whose unit is missing.
-const minTreeMemory = 1 << 20
+// minMemoryLimit is the lowest limit in bytes. A lower number is most likely a percentage or a size whose unit is missing.
+const minMemoryLimit = 1 << 20
 
 // TreeMemoryBytes returns the limit that TreeMemory specifies for a process that may use the given bytes of memory. It returns 0 if there
 // is no limit, or if the value is invalid, which loading a configuration reports.
 func (l *Limits) TreeMemoryBytes(available int64) int64 {
-	bytes, _ := parseTreeMemory(l.TreeMemory, available)
+	bytes, _ := parseMemoryLimit(l.TreeMemory, available)
 	return bytes
 }
 
 // ClientMemoryBytes is like TreeMemoryBytes for ClientMemory.
 func (l *Limits) ClientMemoryBytes(available int64) int64 {
-	bytes, _ := parseTreeMemory(l.ClientMemory, available)
+	bytes, _ := parseMemoryLimit(l.ClientMemory, available)
 	return bytes
 }
 
-func parseTreeMemory(text string, available int64) (int64, error) {
+func parseMemoryLimit(text string, available int64) (int64, error) {
 	if text == "0" || strings.EqualFold(text, "off") {
 		return 0, nil
 	}
@@ -33,18 +33,18 @@ func parseTreeMemory(text string, available int64) (int64, error) {
 		if percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64); err == nil && percent > 0 && percent <= 100 {
 			return int64(float64(available) * percent / 100), nil
 		}
-	} else if bytes, err := humanize.ParseBytes(text); err == nil && bytes >= minTreeMemory && bytes <= math.MaxInt64 &&
+	} else if bytes, err := humanize.ParseBytes(text); err == nil && bytes >= minMemoryLimit && bytes <= math.MaxInt64 &&
 		!strings.Contains(text, ",") { // the library would read 1,5GiB as 15GiB
 		return int64(bytes), nil
 	}
 	return 0, errors.New("invalid limit; allowed: a size of at least 1MiB such as 8GiB, a percentage up to 100% such as 40%, or off")
 }
 
-func (l *loader) validateTreeMemory() {
-	if _, err := parseTreeMemory(l.cfg.Limits.TreeMemory, 0); err != nil {
+func (l *loader) validateMemoryLimits() {
+	if _, err := parseMemoryLimit(l.cfg.Limits.TreeMemory, 0); err != nil {
 		l.fail("maxTreeMemory", err.Error())
 	}
-	if _, err := parseTreeMemory(l.cfg.Limits.ClientMemory, 0); err != nil {
+	if _, err := parseMemoryLimit(l.cfg.Limits.ClientMemory, 0); err != nil {
 		l.fail("maxClientMemory", err.Error())
 	}
 }

@@ -213,7 +213,7 @@ func (l *loader) validate() {
 	if super := c.Access.SuperDigest; super != "" && !strings.Contains(super, ":") {
 		l.fail("DigestAuthenticationProvider.superDigest", "not of the form super:<base64 of the SHA1 of super:password>")
 	}
-	l.validateTreeMemory()
+	l.validateMemoryLimits()
 	l.validateClientPort()
 	l.validateClientTLS()
 	l.validateImport()
