@@ -297,6 +297,9 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
 	var info file.Info
 	if bucket.IsURL(name) {
 		info, err = bucket.SaveBackup(paced{fsys}, name, stream, stream.Bytes, nil)
+		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
+			disk.Discard(fsys, nil, name)
+		}
 	} else {
 		info, err = file.Save(paced{fsys}, name, stream, nil)
 	}
