@@ -55,6 +55,11 @@ var publicTexts = map[string]string{
 	"limits_unreadable":        "it cannot read the limits on clients, and enforces none",
 	"users_unreadable":         "it cannot read the stored users",
 	"feature_failed":           "it has a status check that fails",
+	"watch_memory_low":         "it is running out of memory for watches",
+	"watch_memory_full":        "it refuses new watches for lack of memory",
+	"session_memory_low":       "it is running out of memory for sessions",
+	"session_memory_full":      "it refuses new sessions for lack of memory",
+	"watcher_disconnected":     "it has disconnected a client with too many watches",
 	lacksUsers:                 "it runs an earlier release",
 
 	NotServing:       "it is not serving clients",
