@@ -138,24 +138,19 @@ func TestAcceptedWatchesCanBeRestored(t *testing.T) {
 	}
 }
 
-// If the connection ends between two parts, the client restores its watches relative to the zxid of the last reply.
-func TestPartOfARestoreDoesNotAdvanceTheClient(t *testing.T) {
+// Clients take the zxid of any reply as the last that they have seen, and use it to reject a server that is behind.
+func TestLargeRestoreOfWatchesDoesNotLowerTheZxid(t *testing.T) {
 	p, _ := newMemoryPipeline(t)
 	c := p.connect(nil)
 	c.mustCreate("/a")
-	part, last := noWatches(c.last), noWatches(c.last)
-	c.mustCreate("/b")
-	newest := c.last
+	part := noWatches(c.last)
 	for i := range 128 {
 		part.Exist = append(part.Exist, longPath(i))
 	}
-	c.last, last.Data = part.RelativeZxid, []string{"/a"}
-	c = p.connect(c)
-	if f := c.call(messages.OpSetWatches, part.Append(nil, messages.OpSetWatches)); f.zxid != part.RelativeZxid {
-		t.Errorf("the first part: %v at %v", f, f.zxid)
-	}
-	if f := c.call(messages.OpSetWatches, last.Append(nil, messages.OpSetWatches)); f.zxid != newest {
-		t.Errorf("the last part: %v at %v", f, f.zxid)
+	c.mustCreate("/b")
+	newest := c.last
+	if f := c.call(messages.OpSetWatches, part.Append(nil, messages.OpSetWatches)); f.zxid != newest {
+		t.Errorf("got %v at %v, want %v", f, f.zxid, newest)
 	}
 }
 

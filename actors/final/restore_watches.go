@@ -18,9 +18,6 @@ const (
 	watchLists
 )
 
-// A client restores many watches in parts of about 128 KiB. A request of at least restorePartBytes may therefore be followed by another.
-const restorePartBytes = 64 << 10
-
 // pathList is a validated list of paths in a request. After a failover all clients restore their watches at once, so the paths are used
 // in place instead of being copied.
 type pathList struct {
@@ -87,12 +84,7 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 			}
 		}
 	}
-	zxid := f.tree.LastZxid()
-	if seen > 0 && len(r.Body) >= restorePartBytes {
-		// The Java client takes this zxid as seen. If the connection ended before its last part, it would miss the changes up to there.
-		zxid = min(zxid, messages.Zxid(seen))
-	}
-	f.header(c, r, zxid, messages.ErrOK)
+	f.header(c, r, f.tree.LastZxid(), messages.ErrOK)
 }
 
 // restoreOneShots sets each watch of a list, or fires it if its node has changed since the zxid `seen`.
