@@ -3,7 +3,9 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -263,6 +265,24 @@ func TestUnfinishedSegmentsInBucket(t *testing.T) {
 	write(3, 12, nil)
 	archive(a, 0x30000000c, 0x30000000b) // a large segment is uploaded less often
 	archive(a, 0x30000000c, 0x30000000c)
+	disktest.Must(t, a.state.Log.Roll())
+	write(3, 13, nil)
+	archive(a, 0x30000000d, 0x30000000d) // which does not delay the next segment
+
+	write(3, 14, nil)
+	var uploaded atomic.Bool
+	store.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/log.") {
+			uploaded.Store(true)
+		}
+		return r.Method == http.MethodGet && uploaded.Swap(false) && buckettest.Fail(w, http.StatusNotFound, "NoSuchKey", "not yet")
+	})
+	p := a.place()
+	p.Backups = buckettest.URL
+	if _, err := copiers[a].Copy(p, 0); err == nil {
+		t.Error("an upload that could not be read back was not reported")
+	}
+	archive(a, 0x30000000d, 0x30000000e) // but it was kept
 }
 
 // The log of a leader that has saved no backup may be the newest one, unless it may belong to another ensemble.

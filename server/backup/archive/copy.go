@@ -20,7 +20,8 @@ import (
 type Copier struct {
 	cache   lineage.Cache
 	current messages.Zxid // the last transaction in the last upload of an unfinished segment
-	pause   int64         // the number of calls that must pass before the next such upload
+	segment string        // the path of that segment
+	pause   int64         // the number of calls that must pass before its next upload
 }
 
 // currentBytesPerCopy limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
@@ -81,15 +82,15 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 
 // copyCurrent uploads the committed part of the newest segment that has one, if it goes beyond the zxid after.
 func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messages.Zxid) error {
-	if c.pause > 0 {
-		c.pause--
-		return nil
-	}
 	var current *lineage.Segment
 	for _, s := range h.Own.Segments {
 		if s.First <= p.Upto {
 			current = s
 		}
+	}
+	if current != nil && current.Path == c.segment && c.pause > 0 {
+		c.pause--
+		return nil
 	}
 	if current == nil || p.Upto <= after || p.Upto == c.current {
 		return nil
@@ -103,7 +104,7 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 		return err
 	}
 	if c.current = last; done {
-		c.pause = size / currentBytesPerCopy
+		c.segment, c.pause = current.Path, size/currentBytesPerCopy
 	}
 	return nil
 }
@@ -138,7 +139,8 @@ func copySegment(fsys disk.FS, s *lineage.Segment, to string, size int64) (copie
 	return true, upload(fsys, io.LimitReader(in, size), size, name)
 }
 
-// upload copies a file to a bucket and verifies the object by reading it back.
+// upload copies a file to a bucket and verifies the object by reading it back. It keeps an object that cannot be read, or that still
+// appears with another size, because that object has replaced the only copy of earlier transactions.
 func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 	var sum uint32
 	if err := bucket.Put(fsys, to, size, func(w io.Writer) (err error) {
@@ -148,7 +150,9 @@ func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 		return err
 	}
 	if err := compare(fsys, to, sum); err != nil {
-		disk.Discard(fsys, nil, to)
+		if differs := (differsError{}); errors.As(err, &differs) && differs.size == size {
+			disk.Discard(fsys, nil, to)
+		}
 		return fmt.Errorf("verify %s: %w", to, err)
 	}
 	return nil
@@ -188,6 +192,11 @@ func transfer(to io.Writer, from io.Reader) (uint32, error) {
 	return sum.Sum32(), err
 }
 
+// differsError means that a copy of this size has the wrong checksum.
+type differsError struct{ size int64 }
+
+func (differsError) Error() string { return "the data read back differs from the data written" }
+
 func compare(fsys disk.FS, name string, want uint32) error {
 	f, err := fsys.Open(name)
 	if err != nil {
@@ -196,7 +205,8 @@ func compare(fsys disk.FS, name string, want uint32) error {
 	defer f.Close()
 	got, err := transfer(io.Discard, f)
 	if err == nil && got != want {
-		err = errors.New("the data read back differs from the data written")
+		size, sizeErr := f.Size()
+		err = cmp.Or(sizeErr, error(differsError{size}))
 	}
 	return err
 }
