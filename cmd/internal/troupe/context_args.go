@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
 	"github.com/troupekeeper/troupe/server/connect"
 )
 
@@ -129,8 +130,8 @@ func valueFollows(c *cobra.Command, word string) bool {
 	return false
 }
 
-// checkFlagValues rejects a command line on which a flag takes the only @NAME as its value, if NAME is a context. In
-// "cli delete -r -export @prod /app", the command would otherwise delete the node of the default ensemble.
+// checkFlagValues rejects a command line on which a flag takes the only @NAME as a file name, if NAME is a context. In
+// "cli delete -r -export @prod /app", the command would otherwise delete the node of the default ensemble. Other flags may take such text.
 func checkFlagValues(c *cobra.Command, args []string) error {
 	if !takesContext(c) {
 		return nil
@@ -148,19 +149,27 @@ func checkFlagValues(c *cobra.Command, args []string) error {
 	for i := 1; i < len(args); i++ {
 		flag := args[i-1]
 		name, ok := contextName(args[i])
-		if !ok || !strings.HasPrefix(flag, "-") {
-			continue
-		}
-		isOption := func(verb string) bool {
-			return c.DisableFlagParsing && commandOptions(verb)[strings.TrimLeft(flag, "-")]
-		}
-		takesValue := slices.ContainsFunc(args[:i], isOption) ||
-			(!c.DisableFlagParsing || strings.HasPrefix(flag, "--")) && valueFollows(c, flag)
-		if takesValue && slices.Contains(knownContexts(), name) {
+		if ok && strings.HasPrefix(flag, "-") && takesFile(c, args[:i-1], flag) && slices.Contains(knownContexts(), name) {
 			return fmt.Errorf("%s needs a value, but is followed by the context %s; if that is the value, write %[1]s=%[2]s", flag, args[i])
 		}
 	}
 	return nil
+}
+
+// takesFile reports whether the help calls the value of a flag a file or a directory. For cli, the earlier arguments include the verb.
+func takesFile(c *cobra.Command, earlier []string, flag string) bool {
+	name, value := strings.TrimLeft(flag, "-"), ""
+	if f := c.Flag(name); f != nil && strings.HasPrefix(flag, "--") {
+		value, _ = pflag.UnquoteUsage(f)
+	}
+	for _, verb := range commands.All() {
+		for _, o := range verb.Options {
+			if c.DisableFlagParsing && o.Name == name && slices.Contains(earlier, verb.Name) {
+				value = o.Value
+			}
+		}
+	}
+	return slices.Contains([]string{"file", "dir", "directory"}, strings.ToLower(value))
 }
 
 // isOnlyFile reports whether an argument @NAME is the name of an existing file, and NAME is not also a context.

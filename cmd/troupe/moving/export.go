@@ -92,7 +92,7 @@ func newExportRun() *exportRun {
 	}
 	e.Flags = operate.Add(e.cmd, false)
 	set := e.cmd.Flags()
-	set.StringVar(&e.dir, "zookeeper", "", "directory to write, for use as ZooKeeper's dataDir")
+	set.StringVar(&e.dir, "zookeeper", "", "`directory` to write, for use as ZooKeeper's dataDir")
 	set.StringVar(&e.releaseFlag, "release", "", "target ZooKeeper release, such as 3.6; the default suits 3.5 and later")
 	set.StringSliceVar(&e.data, "data", nil, "data directory or zoo.cfg of a stopped server; can be repeated")
 	set.Uint8Var(&e.myID, "myid", 0, "also write a myid file for the ensemble member with this id")

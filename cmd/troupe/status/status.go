@@ -75,7 +75,7 @@ func New() *cobra.Command {
 	set.BoolVar(&c.actors, "actors", false, "show the actors of a member (by default the one that responds) and their bottleneck")
 	set.DurationVar(&c.every, "every", 2*time.Second, "polling interval for --watch")
 	set.StringVar(&c.bundle, "bundle", "", "write a support bundle (status, configuration, logs, metrics and profiles of all members, "+
-		"without secrets) to this file, or - for standard output")
+		"without secrets) to this `FILE`, or - for standard output")
 	set.BoolVar(&c.overwrite, "overwrite", false, "with --bundle: replace an existing file")
 	return c.cmd
 }
