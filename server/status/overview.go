@@ -140,7 +140,8 @@ func (r *Report) Overview() *Overview {
 
 // public returns a finding without its details.
 func (r *Report) public(f Finding) Finding {
-	if !strings.HasPrefix(f.Next, "troupe ") || strings.Contains(f.Next, "/") {
+	// A slash indicates a path, and 0x a session id or a zxid.
+	if !strings.HasPrefix(f.Next, "troupe ") || strings.Contains(f.Next, "/") || strings.Contains(f.Next, " 0x") {
 		f.Next = "troupe help troubleshooting"
 	}
 	if f.Path = ""; publicFindings[f.Code] {

@@ -25,9 +25,13 @@ func TestOverviewOmitsDetails(t *testing.T) {
 }
 
 func TestFindingsOfFeaturesHavePublicTexts(t *testing.T) {
-	for _, code := range []string{"backup_failing", "client_limits", "limits_unreadable", "users_unreadable", MemoryLow, MemoryFull} {
-		if text := new(Report).public(Finding{Code: code, Member: 1, Text: "secret"}).Text; text == "secret" || strings.Contains(text, code) {
-			t.Errorf("%s is shown as %q", code, text)
+	for _, code := range []string{
+		"backup_failing", "client_limits", "limits_unreadable", "users_unreadable", "watch_memory_full", "watcher_disconnected", MemoryLow,
+		MemoryFull,
+	} {
+		f := new(Report).public(Finding{Code: code, Member: 1, Text: "secret", Next: "troupe cli who 0x1000a"})
+		if f.Text == "secret" || strings.Contains(f.Text, code) || strings.Contains(f.Next, "1000a") {
+			t.Errorf("%s is shown as %+v", code, f)
 		}
 	}
 }
