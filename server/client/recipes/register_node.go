@@ -2,6 +2,7 @@ package recipes
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,7 +29,7 @@ type registeredNode struct {
 
 	session  *client.Client // the last session that tried to create the node
 	creators []int64        // the sessions with a create that may have succeeded and whose node has not been read yet
-	created  messages.Zxid  // czxid of the last own node; 0 before the first
+	created  messages.Zxid  // czxid of the last own node, or an upper bound until it has been read; 0 before the first
 	owner    int64          // session of the last own node
 	started  bool           // a node has been created, so other clients' nodes are no longer replaced
 	seenZero bool           // the last node that was read had version 0
@@ -37,7 +38,7 @@ type registeredNode struct {
 
 // owns reports whether this registration created the node. The session alone does not show that, because two registrations can share one.
 func (n *registeredNode) owns(_ []byte, stat client.Stat) bool {
-	return stat.Czxid == n.created && stat.EphemeralOwner == n.owner || slices.Contains(n.creators, stat.EphemeralOwner)
+	return stat.Czxid <= n.created && stat.EphemeralOwner == n.owner || slices.Contains(n.creators, stat.EphemeralOwner)
 }
 
 // reconcile returns nil when the node exists on session s with the data of update, or with the current data if update is nil.
@@ -106,8 +107,8 @@ func (n *registeredNode) create(ctx context.Context, s *client.Client, data []by
 		results, err = s.Multi(ctx, append(first, createOp(data))...)
 	}
 	switch id, _ := s.Session(); {
-	case err == nil && len(results) > len(first) && results[len(first)].Stat.Czxid != 0:
-		n.created, n.owner, n.creators = results[len(first)].Stat.Czxid, int64(id), nil
+	case err == nil && len(results) > len(first): // ZooKeeper 3.8 omits the czxid, so the session's last zxid is the best bound
+		n.created, n.owner, n.creators = cmp.Or(results[len(first)].Stat.Czxid, s.LastZxid()), int64(id), nil
 	case err == nil, client.OutcomeOf(err) == client.OutcomeUnknown:
 		n.creators = append(n.creators, int64(id))
 	}
