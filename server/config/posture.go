@@ -32,9 +32,9 @@ var sharedSecurityKeys = strings.Fields(`sessionRequireClientSASLAuth enforce.au
 // Posture returns the server's security posture. It reads the JAAS file.
 func (c *Config) Posture() Posture {
 	p := Posture{Open: c.openPorts(), Settings: map[string]string{}, Secrets: map[string]string{}}
-	for _, s := range c.Settings() {
-		if slices.Contains(sharedSecurityKeys, s.Key) {
-			p.Settings[s.Key] = cmp.Or(s.Value, "unset")
+	for _, key := range keyTable {
+		if key.bind != nil && !key.family && slices.Contains(sharedSecurityKeys, key.name) {
+			p.Settings[key.name] = cmp.Or(shownValue(key.name, key.format(c)), "unset")
 		}
 	}
 	p.Settings["plaintext clients"] = fmt.Sprint(c.ClientListen() != "")
