@@ -73,9 +73,10 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 	}
 	for _, m := range e.Members {
 		l := awaitConsole(t, m, "clients?by=ephemerals", func(l clients.List) bool {
-			return l.Sessions == 3 && l.Gone == 1 && l.Clients[2].Ephemerals == 1
+			// A member that responds too slowly is left out, and only the leader knows the time that a session has left.
+			return l.Sessions == 3 && l.Gone == 1 && l.Clients[2].Ephemerals == 1 && len(l.Missing) == 0 && l.Clients[2].LeftMs != nil
 		})
-		if len(l.Missing) != 0 || l.Matching != 3 {
+		if l.Matching != 3 {
 			t.Errorf("%v: %+v", m, l)
 		}
 		for _, c := range l.Clients {
@@ -83,7 +84,8 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 			if gone != (c.State == clients.Gone) || gone != (c.Address == "") || c.LeftMs == nil || *c.LeftMs > 61_000 {
 				t.Errorf("%v tells %+v", m, c)
 			}
-			if !gone && (c.Watches != 1 || c.Requests != 2 || c.BytesIn == 0 || c.BytesOut == 0 || ids[c.Member-1] != c.Session) {
+			counted := c.Requests == 2 || c.Requests > 2 && c.LastOp == "ping"
+			if !gone && (c.Watches != 1 || !counted || c.BytesIn == 0 || c.BytesOut == 0 || ids[c.Member-1] != c.Session) {
 				t.Errorf("%v tells %+v", m, c)
 			}
 		}

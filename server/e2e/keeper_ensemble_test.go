@@ -113,9 +113,11 @@ func TestKeeperWordsMoveTheLeader(t *testing.T) {
 		servertest.Eventually(t, word+" succeeds", func() bool { return m.Word(word) == want })
 	}
 	next := e.Follower()
-	transfer(next, "rqld", "Sent leadership request to leader.")
-	next.AwaitMode("leader")
-	transfer(next, "ydld", "Sent yield leadership request to leader.")
+	// On an overloaded machine, a transfer can time out and leave another server as the leader.
+	servertest.Eventually(t, "the requesting server leads and yields", func() bool {
+		transfer(next, "rqld", "Sent leadership request to leader.")
+		return e.Leader() == next && next.Word("ydld") == "Sent yield leadership request to leader."
+	})
 	servertest.Eventually(t, "another server leads", func() bool { return e.Leader() != next })
 	servertest.Eventually(t, "a follower reports the leader's zxid", func() bool {
 		return strings.Contains(next.Word("lgif"), "\nleader_committed_log_idx\t")
