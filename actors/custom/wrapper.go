@@ -173,8 +173,7 @@ func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 	n = 0
 	for i := range flight {
 		if flight[i].msg == nil {
-			flight[i].item.verdict, flight[i].item.reason = items[n].verdict, items[n].reason
-			flight[i].item.endsBatch = flight[i].item.endsBatch || items[n].endsBatch
+			flight[i].item.adopt(&items[n])
 			n++
 		}
 	}
@@ -213,8 +212,7 @@ func (w *wrapper) release(items []Item) error {
 		if line[0].n != seq {
 			return fmt.Errorf("the stage returned item %d before the earlier item %d: items were reordered or skipped", seq, line[0].n)
 		}
-		line[0].item.verdict, line[0].item.reason = items[i].verdict, items[i].reason
-		line[0].item.endsBatch = line[0].item.endsBatch || items[i].endsBatch
+		line[0].item.adopt(&items[i])
 		delete(w.keyOf, seq)
 		n := 1
 		for n < len(line) && line[n].msg != nil {

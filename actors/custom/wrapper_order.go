@@ -28,8 +28,7 @@ func (w *wrapper) releaseAnyOrder(items []Item) {
 		if items[i].verdict == abandoned {
 			w.applyPolicy(e, abandonedReason)
 		} else {
-			e.item.verdict, e.item.reason = items[i].verdict, items[i].reason
-			e.item.endsBatch = e.item.endsBatch || items[i].endsBatch
+			e.item.adopt(&items[i])
 		}
 		n := 0
 		for ; n < len(line) && (line[n].done || line[n].msg != nil); n++ {

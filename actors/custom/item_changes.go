@@ -1,0 +1,147 @@
+package custom
+
+import (
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// Path is the path that a request names, for a multi or multiRead the first one; "" if there is none.
+func (i *Item) Path() string {
+	if i.txn != nil || i.request.Op.IsWrite() {
+		if list := i.Changes(); len(list) > 0 {
+			return list[0].Path
+		}
+		return ""
+	}
+	d := jute.NewDecoder(i.request.Body)
+	op := i.request.Op
+	if op == messages.OpMultiRead {
+		op = jute.DecodeMultiHeader(&d).Op
+	}
+	switch op.Base() {
+	case messages.OpExists, messages.OpGetData, messages.OpGetACL, messages.OpGetChildren, messages.OpSync,
+		messages.OpGetAllChildrenNumber, messages.OpGetEphemerals, messages.OpAddWatch, messages.OpRemoveWatches, messages.OpCheckWatches,
+		messages.OpChildrenPage, messages.OpWalk:
+		path, _ := d.View()
+		return string(path)
+	}
+	return ""
+}
+
+// Change describes a write to one node: the requested change for a request, and the resulting change for a transaction.
+type Change struct {
+	Op        messages.OpCode // create, delete, setData, setACL or check
+	Path      string
+	Data      []byte         // of create and setData; shared: don't change it
+	ACL       []messages.ACL // of create and setACL
+	Version   int32          // for a request the expected version, for a transaction the new one
+	Ephemeral bool
+	Container bool
+	// Sequential is set for a request that appends a sequence number to Path.
+	Sequential bool
+}
+
+// Changes returns one Change for each node that the item writes, in order. It returns nil for a read, and for a malformed request,
+// which prep rejects.
+func (i *Item) Changes() []Change {
+	if i.txn != nil {
+		return TxnChanges(i.txn)
+	}
+	return requestChanges(i.request)
+}
+
+// TxnChanges lists the nodes that a transaction changes. It returns nil for a change of the stored users.
+func TxnChanges(p *messages.Proposal) []Change {
+	if writesUsers(p.Body) {
+		return nil
+	}
+	if m, ok := p.Body.(*messages.MultiTxn); ok && p.Header.Op == messages.OpPut {
+		return txnChanges(nil, &messages.MultiTxn{Ops: messages.PutOps(m)})
+	}
+	return txnChanges(nil, p.Body)
+}
+
+// RequestChanges lists what the request of an item asks for, even if there is a transaction by now. It is nil if the item
+// has no request.
+func RequestChanges(i *Item) []Change {
+	if i.request == nil {
+		return nil
+	}
+	return requestChanges(i.request)
+}
+
+func txnChanges(list []Change, body messages.TxnBody) []Change {
+	switch t := body.(type) {
+	case *messages.CreateTxn:
+		return append(list, Change{
+			Op: messages.OpCreate, Path: t.Path, Data: t.Data, ACL: t.ACL, Ephemeral: t.Owner.IsEphemeral(),
+			Container: t.Owner.IsContainer(),
+		})
+	case *messages.DeleteTxn:
+		return append(list, Change{Op: messages.OpDelete, Path: t.Path})
+	case *messages.SetDataTxn:
+		return append(list, Change{Op: messages.OpSetData, Path: t.Path, Data: t.Data, Version: t.Version})
+	case *messages.SetACLTxn:
+		return append(list, Change{Op: messages.OpSetACL, Path: t.Path, ACL: t.ACL, Version: t.Version})
+	case *messages.CloseSessionTxn:
+		for _, path := range t.Paths {
+			list = append(list, Change{Op: messages.OpDelete, Path: path, Ephemeral: true})
+		}
+	case *messages.MultiTxn:
+		for _, op := range t.Ops {
+			list = txnChanges(list, op.Body)
+		}
+	}
+	return list
+}
+
+func requestChanges(r *messages.Request) []Change {
+	d := jute.NewDecoder(r.Body)
+	var list []Change
+	switch r.Op.Base() {
+	case messages.OpCreate:
+		list = recordChange(nil, r.Op, jute.DecodeCreateRequest(&d, r.Op))
+	case messages.OpDelete:
+		list = recordChange(nil, r.Op, jute.DecodePathVersion(&d))
+	case messages.OpDeleteContainer:
+		list = []Change{{Op: messages.OpDelete, Path: d.String(), Version: -1, Container: true}}
+	case messages.OpCheck:
+		list = recordChange(nil, r.Op, jute.DecodeCheckRequest(&d))
+	case messages.OpSetData:
+		list = recordChange(nil, r.Op, jute.DecodeSetDataRequest(&d))
+	case messages.OpSetACL:
+		q := jute.DecodeSetACLRequest(&d)
+		list = []Change{{Op: messages.OpSetACL, Path: q.Path, ACL: q.ACL, Version: q.Version}}
+	case messages.OpPut:
+		q := jute.DecodePutRequest(&d)
+		c := Change{Op: messages.OpCreate, Path: q.Path, Data: q.Data, ACL: q.ACL, Container: q.Owner.IsContainer()}
+		if q.Mode == jute.PutChange {
+			c = Change{Op: messages.OpSetData, Path: q.Path, Data: q.Data, Version: -1}
+		}
+		list = []Change{c}
+	case messages.OpMulti:
+		for _, op := range jute.DecodeMulti(&d, false) {
+			list = recordChange(list, op.Op, op.Record)
+		}
+	}
+	if d.Err() != nil {
+		return nil
+	}
+	return list
+}
+
+func recordChange(list []Change, op messages.OpCode, record any) []Change {
+	switch q := record.(type) {
+	case jute.CreateRequest:
+		return append(list, Change{
+			Op: messages.OpCreate, Path: q.Path, Data: q.Data, ACL: q.ACL, Ephemeral: stage.MakesEphemeral(op, q.Flags),
+			Container: op == messages.OpCreateContainer, Sequential: stage.IsSequentialFlag(q.Flags),
+		})
+	case jute.PathVersion:
+		return append(list, Change{Op: op, Path: q.Path, Version: q.Version})
+	case jute.SetDataRequest:
+		return append(list, Change{Op: op, Path: q.Path, Data: q.Data, Version: q.Version})
+	}
+	return list
+}

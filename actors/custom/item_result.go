@@ -1,0 +1,30 @@
+package custom
+
+import "github.com/troupekeeper/troupe/messages"
+
+// Refuse is Reject without a reason.
+func (i *Item) Refuse(code messages.ErrCode) { i.Reject(code, "") }
+
+// Reject makes the request fail with the given code when the item is released; messages.ErrOK cancels an earlier rejection. Reject has no
+// effect on a request that closes a session, or on a committed transaction.
+//
+// The reason is one sentence. The shell, the console, the server's log and Troupe's Go client show it with the stage's id; other clients
+// receive only the code. The reason is truncated to messages.MaxReasonBytes. It must not reveal data that the client may not read.
+func (i *Item) Reject(code messages.ErrCode, reason string) {
+	if code == messages.ErrOK {
+		reason = ""
+	}
+	i.verdict, i.reason = code, reason
+}
+
+// Reason returns the reason that was passed to Reject.
+func (i *Item) Reason() string { return i.reason }
+
+// Refused returns the code that the item is rejected with, or ErrOK.
+func (i *Item) Refused() messages.ErrCode { return i.verdict }
+
+// adopt copies the stage's decisions from the copy that it has released.
+func (i *Item) adopt(released *Item) {
+	i.verdict, i.reason = released.verdict, released.reason
+	i.endsBatch = i.endsBatch || released.endsBatch
+}
