@@ -208,6 +208,9 @@ func (a *wrapperActor) pass(ctx actor.Context) {
 	var rejected []*Item
 	for i := range out {
 		e := &out[i]
+		if e.item.replaced != nil {
+			a.replace(e)
+		}
 		if e.msg != nil || e.item.verdict == messages.ErrOK {
 			continue
 		}

@@ -5,7 +5,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Item is a request, a transaction or a reply, depending on the hook point. A stage can reject an item, but cannot modify it.
+// Item is a request, a transaction or a reply, depending on the hook point. A stage can reject an item or replace its values.
 type Item struct {
 	seq     uint64 // 0: the item didn't come from a wrapper
 	verdict messages.ErrCode
@@ -15,6 +15,8 @@ type Item struct {
 	reply   *replySeen
 	conns   *engine.ConnTable
 	keeper  *translation // set if request stands for one of Keeper's operations
+
+	replaced *replacement // see ReplaceData and ReplaceValue
 
 	endsBatch bool // see EndBatch
 }

@@ -27,4 +27,5 @@ func (i *Item) Refused() messages.ErrCode { return i.verdict }
 func (i *Item) adopt(released *Item) {
 	i.verdict, i.reason = released.verdict, released.reason
 	i.endsBatch = i.endsBatch || released.endsBatch
+	i.replaced = released.replaced.seal()
 }

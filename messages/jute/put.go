@@ -44,6 +44,9 @@ type PutRequest struct {
 	// ExcessCreates is the part of the count above 2³¹-1; see messages.SplitCreates. Unless it is 0, the put fails with ErrBadArguments
 	// if a member lacks keeper.compatible.
 	ExcessCreates int64
+	// Stored indicates that Data comes from a snapshot or a transaction log, and not from a reply. Custom stages have already had the
+	// opportunity to replace such a value, and cannot replace it again. Earlier releases ignore the field.
+	Stored bool
 }
 
 // Creates64 returns the complete count of creates.
@@ -60,9 +63,14 @@ func (r *PutRequest) Append(dst []byte) []byte {
 	dst = AppendLong(AppendLong(AppendLong(dst, int64(r.Owner)), r.Ctime), r.Mtime)
 	dst = AppendInt(AppendInt(dst, r.Version), r.Aversion)
 	if r.ExcessCreates != 0 {
-		return AppendLong(AppendBool(AppendInt(dst, longCreates), r.Counted), r.Creates64())
+		dst = AppendLong(AppendBool(AppendInt(dst, longCreates), r.Counted), r.Creates64())
+	} else {
+		dst = AppendBool(AppendInt(dst, r.Creates), r.Counted)
 	}
-	return AppendBool(AppendInt(dst, r.Creates), r.Counted)
+	if r.Stored {
+		dst = AppendBool(dst, true)
+	}
+	return dst
 }
 
 // DecodePutRequest reads the record.
@@ -76,5 +84,6 @@ func DecodePutRequest(d *Decoder) PutRequest {
 			r.Creates, r.ExcessCreates = messages.SplitCreates(count)
 		}
 	}
+	r.Stored = len(d.Rest()) > 0 && d.Bool()
 	return r
 }

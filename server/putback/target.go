@@ -74,6 +74,7 @@ type sent struct {
 }
 
 func (w *writer) put(q *jute.PutRequest) error {
+	q.Stored = true
 	return w.send(messages.OpPut, q.Path, len(q.Data), q)
 }
 
