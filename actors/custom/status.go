@@ -43,6 +43,8 @@ type Stats struct {
 
 	consumer   *ConsumerStatus // nil unless the stage is a Consumer
 	processing atomic.Bool     // a call of the Consumer is running, possibly from an earlier pipeline
+
+	skip atomic.Pointer[func(to messages.Zxid, done func(error))] // see SkipBatch; nil until the Consumer has run
 }
 
 // Status is the state of a stage at one moment.
