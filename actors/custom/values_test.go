@@ -59,7 +59,8 @@ func mustDo(t *testing.T, c *stagetest.Client, op messages.OpCode, body []byte) 
 }
 
 func createOf(op messages.OpCode, path, data string, flags int32) jute.MultiOp {
-	return jute.MultiOp{Op: op, Record: jute.CreateRequest{Path: path, Data: []byte(data), ACL: messages.WorldACL(messages.PermAll), Flags: flags}}
+	r := jute.CreateRequest{Path: path, Data: []byte(data), ACL: messages.WorldACL(messages.PermAll), Flags: flags}
+	return jute.MultiOp{Op: op, Record: r}
 }
 
 // bodyOf encodes an operation as a request of its own.
