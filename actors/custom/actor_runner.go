@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"context"
 	"fmt"
 	"runtime/debug"
 	"sync"
@@ -32,6 +33,8 @@ type runner struct {
 	queue    []func()
 	running  bool // a call is running, on either goroutine
 	ended    bool
+	ctx      context.Context // see context; nil until the stage needs it
+	cancel   context.CancelFunc
 
 	loop          *engine.Loop // the pipeline's; nil: every call has the stage's own goroutine
 	clock         engine.Clock
@@ -195,6 +198,9 @@ func (r *runner) end(closing bool) {
 		return
 	}
 	r.ended = true
+	if r.cancel != nil {
+		r.cancel()
+	}
 	r.queue = []func(){func() {
 		defer func() {
 			_ = recover()

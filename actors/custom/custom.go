@@ -78,6 +78,9 @@ type Spec struct {
 	Policy FailurePolicy       // can be overridden with the key stage.<id>.policy
 	Limit  time.Duration       // 0 means DefaultLimit; can be overridden with the key stage.<id>.limit
 	Keys   []Key
+	// Concurrency is the number of items that the stage works on at a time, at most MostHeld. Further items wait in the server, where
+	// sessions take turns and no deadline runs. 0 lets the server choose. It can be overridden with the key stage.<id>.concurrency.
+	Concurrency int
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.
 	Filter func(s Settings) Filter
@@ -119,6 +122,8 @@ func (s *Spec) Check() error {
 		return fmt.Errorf("stage %s: invalid Class %v: use Rebuildable or Ordered", s.ID, s.Class)
 	case s.consumer != nil && s.Filter != nil:
 		return fmt.Errorf("stage %s: a Consumer cannot have a Filter: select its subtree with Consumer.Path", s.ID)
+	case s.Concurrency < 0 || s.Concurrency > MostHeld:
+		return fmt.Errorf("stage %s: invalid Concurrency %d: use 0 to %d", s.ID, s.Concurrency, MostHeld)
 	case s.Limit < 0:
 		return fmt.Errorf("stage %s: Limit must not be negative", s.ID)
 	}

@@ -17,6 +17,7 @@ type Item struct {
 	keeper  *translation // set if request stands for one of Keeper's operations
 
 	replaced *replacement // see ReplaceData and ReplaceValue
+	deadline int64        // see Env.TimeLeft; monotonic microseconds, or 0 if the stage declares no Concurrency
 
 	endsBatch bool // see EndBatch
 }

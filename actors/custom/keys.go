@@ -129,7 +129,19 @@ func (s *Spec) AllKeys() []Key {
 	policy, limit := policyKey, limitKey
 	policy.Default = s.Policy.String()
 	limit.Default = strconv.FormatInt(s.limit().Milliseconds(), 10)
-	return append([]Key{policy, limit}, s.Keys...)
+	return slices.Concat([]Key{policy, limit}, s.concurrencyKey(), s.Keys)
+}
+
+// concurrencyKey returns the key for Concurrency, unless the stage is a Consumer or has its own key with that name.
+func (s *Spec) concurrencyKey() []Key {
+	key := Key{
+		Name: "concurrency", Kind: KeyWhole, Default: strconv.Itoa(s.Concurrency), Max: MostHeld,
+		Help: "How many items the stage receives at a time; 0 lets the server choose.",
+	}
+	if s.consumer != nil || slices.ContainsFunc(s.Keys, func(k Key) bool { return k.Name == key.Name }) {
+		return nil
+	}
+	return []Key{key}
 }
 
 func (s *Spec) limit() time.Duration {
@@ -178,6 +190,9 @@ func (s Spec) Configure(texts map[string]string) (Active, error) {
 		active.Policy = PassOn
 	}
 	active.Limit = active.Settings.Duration(limitKey.Name)
+	for _, k := range s.concurrencyKey() {
+		active.Concurrency = int(active.Settings.Whole(k.Name))
+	}
 	if err := s.validate(active.Settings); err != nil {
 		return active, err
 	}
