@@ -110,7 +110,11 @@ func (a *commitActor) catchUp(ctx actor.Context, m *failover.CatchUp) {
 }
 
 func (a *commitActor) resubmit(ctx actor.Context) {
-	for part := range messages.Batches(a.core.resubmitAfterCatchUp(), (*messages.Request).Size) {
+	items := a.core.resubmitAfterCatchUp()
+	for i := range items {
+		items[i].Repeated = true
+	}
+	for part := range messages.Batches(items, (*messages.Request).Size) {
 		ctx.Send(a.env.Writes, &messages.Requests{Items: part})
 	}
 	ctx.Send(a.env.Request, stage.Resubmitted{})

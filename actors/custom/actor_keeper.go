@@ -11,7 +11,9 @@ import (
 )
 
 const (
-	subtreeRemedy     = "set Spec.Subtrees in the stage, or narrow its Filter"
+	subtreeRemedy = "set Spec.Subtrees in the stage, or narrow its Filter"
+	scanReason    = "the stage cannot check the nodes that a walk or a page of children reads, so clients fall back to plain reads; " +
+		subtreeRemedy
 	subtreeReadReason = "the listing also reads descendants, which the stage cannot check; read the nodes one at a time, " + subtreeRemedy
 )
 
@@ -20,7 +22,43 @@ func (g *gate) present(i Item) Item {
 	if i.request != nil && i.keeper == nil && g.a.env.Options.Keeper.Enabled() {
 		i.translate()
 	}
+	if g.a.stage.Subtrees && i.request != nil && namesSeveral(i.request.Op) {
+		i.parts = &parts{}
+		first := i.Path()
+		for _, a := range g.filter.selectedAccesses(i.sent()) {
+			if a.Path != first {
+				i.parts.named = append(i.parts.named, a.Path)
+			}
+		}
+	}
 	return i
+}
+
+// enterParts passes the parts of a request to the stage. The caller passes the request itself afterward.
+func (g *gate) enterParts(whole *entry) {
+	if r := whole.item.request; r == nil || !hasParts(r.Op) || g.a.stage.Subtrees || !g.a.stage.RunsOn(g.a.env.Role) {
+		return
+	}
+	for _, item := range g.filter.split(&whole.item) {
+		g.enter(entry{item: item, key: whole.key})
+	}
+}
+
+// guardScan answers a walk or a page of children that reaches the filter's nodes as ZooKeeper does, which lacks these operations. Clients
+// then read the nodes one at a time, so the stage decides on each.
+func (g *gate) guardScan(r *messages.Request) {
+	list, _ := requestAccesses(r)
+	if !slices.ContainsFunc(list, func(a Access) bool { return a.Scope != ScopeNode && g.filter.selects(a) }) {
+		return
+	}
+	g.logGuard(r, "stage "+g.a.stage.ID+": "+scanReason)
+	*r = stage.RejectedBy(r, messages.ErrUnimplemented, messages.NewRejection(g.a.stage.ID, scanReason))
+}
+
+func (g *gate) logGuard(r *messages.Request, text string) {
+	if line := engine.Limited(g.a.env.Runtime).On(&g.a.env.Log, zerolog.InfoLevel, text); line != nil {
+		line.Stringer("session", r.Session).Msg(text)
+	}
 }
 
 // guardSubtrees keeps a request from deleting or reading descendants that the stage cannot check. Before prep, the descendants are not
@@ -28,7 +66,12 @@ func (g *gate) present(i Item) Item {
 // one at a time. A listing is replaced by a rejection.
 func (g *gate) guardSubtrees(r *messages.Request) {
 	a := g.a
-	if a.stage.Subtrees || !a.env.Options.Keeper.Enabled() || !a.stage.RunsOn(a.env.Role) {
+	scan := r.Op == messages.OpWalk || r.Op == messages.OpChildrenPage
+	if a.stage.Subtrees || !scan && !a.env.Options.Keeper.Enabled() || !a.stage.RunsOn(a.env.Role) {
+		return
+	}
+	if scan {
+		g.guardScan(r)
 		return
 	}
 	parts := keeperParts(r)
@@ -37,10 +80,7 @@ func (g *gate) guardSubtrees(r *messages.Request) {
 	}
 	if r.Op.IsWrite() {
 		r.Body = g.filter.confine(r.Op, parts)
-		text := "stage " + a.stage.ID + " cannot check a recursive removal, which therefore fails if the node has children; " + subtreeRemedy
-		if line := engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.InfoLevel, text); line != nil {
-			line.Stringer("session", r.Session).Msg(text)
-		}
+		g.logGuard(r, "stage "+a.stage.ID+" cannot check a recursive removal, which therefore fails if the node has children; "+subtreeRemedy)
 		return
 	}
 	item := g.present(Item{request: r})

@@ -1,12 +1,9 @@
 package custom
 
 import (
-	"bytes"
-	"maps"
-	"slices"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // Node is a copy of a znode.
@@ -14,54 +11,55 @@ type Node struct {
 	Path      string
 	Data      []byte
 	Ephemeral bool
+	Container bool
+	TTL       time.Duration // 0 if the node has no time to live
 }
 
 // Children returns copies of the children of a node, sorted by path. It returns nil if the node has no children or does not exist. It does
 // not check ACLs. The pipeline waits while the data is copied, so use it for a stage's own configuration and not for large directories.
 //
 // When called for a batch at BeforeProposal, Children also reflects the writes of earlier batches that are not committed yet. It does not
-// reflect the writes of the current batch, because a stage may still reject them. See Item.EndBatch.
+// reflect the writes of the current batch, because a stage may still reject them. See Item.EndBatch and TreeAfter.
 func (e *Env) Children(path string) []Node {
-	nodes := map[string]Node{}
-	var applied messages.Zxid
-	accepted := e.runner.accepted.Load() // loaded before the tree is read, so that no transaction is missing from both
-	e.Read(func(t *tree.Tree) {
-		applied = t.LastZxid()
-		if parent, ok := t.LookupString(path); ok {
-			for n := range parent.Children {
-				child := messages.JoinPath(path, string(n.Name()))
-				nodes[child] = Node{Path: child, Data: bytes.Clone(messages.WithoutSecrets(child, n.Data())), Ephemeral: n.Owner().IsEphemeral()}
-			}
-		}
-	})
-	if accepted != nil {
-		for i := range *accepted {
-			if txn := &(*accepted)[i]; txn.Header.Zxid > applied {
-				changeChildren(nodes, path, TxnChanges(txn))
-			}
-		}
+	v := e.Committed()
+	if accepted := e.runner.accepted.Load(); accepted != nil { // loaded before the tree is read, so that no transaction is missing from both
+		v.pending, v.upTo = &pendingWrites{accepted: *accepted}, ^messages.Zxid(0)
 	}
-	var list []Node
-	for _, child := range slices.Sorted(maps.Keys(nodes)) {
-		list = append(list, nodes[child])
-	}
-	return list
+	return v.Children(path)
 }
 
-// changeChildren applies the changes that affect children of parent to nodes.
-func changeChildren(nodes map[string]Node, parent string, changes []Change) {
-	for _, c := range changes {
-		if c.Path == parent || messages.ParentPath(c.Path) != parent {
-			continue
-		}
-		switch c.Op {
-		case messages.OpCreate, messages.OpSetData:
-			nodes[c.Path] = Node{Path: c.Path, Data: bytes.Clone(c.Data), Ephemeral: c.Ephemeral || nodes[c.Path].Ephemeral}
-		case messages.OpDelete:
-			delete(nodes, c.Path)
-		}
+// Committed returns a view of this server's tree, which changes as transactions are applied. It lacks the writes that are still in flight,
+// so a rule that compares it with a limit lets concurrent writes exceed that limit. Use TreeAfter for such a rule.
+func (e *Env) Committed() View { return View{read: e.env.Tree.Read} }
+
+// TreeAfter returns a view of the tree as it will be if the item is committed. The view includes all earlier writes, whether or not they
+// are committed, and all operations of the item itself. It is valid until the item is released. TreeAfter panics at hook points other
+// than BeforeProposal, where the order and the outcome of the writes are not known.
+//
+// If an earlier write of the same batch is rejected, the server discards the stage's result for the item, even a rejection, and gives the
+// item to the stage again with a new view. A rule that depends only on the item and this view is therefore exact.
+func (e *Env) TreeAfter(item *Item) View { return e.viewAt(item, item.Zxid()) }
+
+// TreeBefore is like TreeAfter, but excludes the item's own changes. It shows the values that the item replaces.
+func (e *Env) TreeBefore(item *Item) View { return e.viewAt(item, item.Zxid()-1) }
+
+func (e *Env) viewAt(item *Item, zxid messages.Zxid) View {
+	if item.pending == nil {
+		panic("Env.TreeAfter and Env.TreeBefore need an item at the hook point BeforeProposal: change Spec.Place, or use Env.Committed")
 	}
+	item.pending.viewed.Store(true)
+	v := e.Committed()
+	v.pending, v.upTo = item.pending, zxid
+	return v
 }
+
+// Repeated reports whether the stage may have received this request before, on this or another member. The earlier result has been
+// discarded, so the stage must decide again, but should not repeat a side effect.
+//
+// A request is repeated at BeforeProposal if another write of its batch is rejected or ends the batch, at any hook point after the stage
+// has panicked, and at BeforePrep and BeforeProposal after a change of leader. The new leader recognizes only the repeated requests of its
+// own clients. Session and Request().Ticket identify a write on any leader.
+func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.request.Repeated }
 
 // EndBatch makes this write the last one of its batch at BeforeProposal. The stage must still release the later items, but need not check
 // them: the server ignores the results, and validates those writes again in a later batch, when the outcome of this write is certain.

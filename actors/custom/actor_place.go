@@ -83,6 +83,7 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 			ctx.Send(next, part(m, first, i))
 		}
 		first = i + 1
+		g.enterParts(&e)
 		g.enter(e)
 	}
 	if first == 0 {
@@ -119,7 +120,7 @@ func (p *requestPlace) take(ctx actor.Context, msg any) bool {
 
 func (p *requestPlace) send(ctx actor.Context, out []entry) {
 	p.inside.leave(out)
-	p.a.sendRequests(ctx, p.next(), out)
+	p.a.sendRequests(ctx, p.next(), mergeParts(out))
 }
 
 // sendRequests sends requests that came together, and pass together, as one message. So a batch still belongs to one

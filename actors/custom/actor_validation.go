@@ -14,8 +14,9 @@ type proposalPlace struct {
 	gate
 	round int // the speculation round that prep is waiting for
 
-	accepted []messages.Proposal // see stage.Validation
-	earlier  []stage.TxnFilter   // filters of the stages before this one
+	accepted []messages.Proposal  // see stage.Validation
+	txns     []*messages.Proposal // transactions of the round that have arrived so far
+	earlier  []stage.TxnFilter    // filters of the stages before this one
 }
 
 // needs returns the stage's current filter. A failed stage with the policy PassOn may miss a write that would have widened its paths, so
@@ -42,6 +43,13 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 	if !ok {
 		return false
 	}
+	if m.Round != p.round {
+		p.txns = make([]*messages.Proposal, 0, len(m.Items))
+	}
+	for i := range m.Items {
+		p.txns = append(p.txns, m.Items[i].Txn)
+	}
+	pending := &pendingWrites{accepted: m.Accepted, round: slices.Clip(p.txns)}
 	p.round, p.accepted, p.earlier = m.Round, m.Accepted, m.Filters
 	if r := p.a.runner; r != nil {
 		r.accepted.Store(&m.Accepted)
@@ -53,7 +61,7 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 			p.a.core.take(entry{msg: otherTxn{*item}})
 			continue
 		}
-		shown := p.present(Item{request: item.Request, txn: item.Txn, conns: p.a.env.Conns, endsBatch: item.EndsBatch})
+		shown := p.present(Item{request: item.Request, txn: item.Txn, conns: p.a.env.Conns, endsBatch: item.EndsBatch, pending: pending})
 		p.a.core.take(entry{item: shown, index: item.Index})
 	}
 	return true
@@ -74,6 +82,7 @@ func (p *proposalPlace) send(ctx actor.Context, out []entry) {
 		batch.Items[i] = stage.ValidationItem{Index: out[i].index, Request: item.sent(), Txn: item.txn, Code: item.verdict}
 		if item.verdict != messages.ErrOK {
 			batch.Items[i].Rejection = p.a.rejection(item)
+			batch.Items[i].Tentative = item.pending.viewed.Load()
 		}
 		batch.Items[i].EndsBatch = item.endsBatch
 	}

@@ -158,7 +158,7 @@ func TestConsumerTakesOverNodesThatAClientCreated(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			k := &sink{down: true}
 			spec := k.spec("sink", "/n0")
-			spec.Roles = []stage.Role{stage.RoleLeader}
+			spec.Roles = []stage.Role{stage.RoleFollower}
 			s := stagetest.New(t, stagetest.Options{}, spec)
 			c := s.Connect()
 			if code := c.Login("user", "password"); code != messages.ErrOK {

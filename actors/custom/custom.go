@@ -73,7 +73,7 @@ type Spec struct {
 	ID     string // lowercase letters, digits and dashes; the stage's keys in zoo.cfg start with stage.<id>.
 	Help   string // one-sentence description of the stage
 	Place  stage.Place
-	Roles  []stage.Role        // roles in which the stage runs; nil means every role that has its hook point
+	Roles  []stage.Role        // roles in which the stage runs; nil means all that have its hook point; RoleLeader includes RoleStandalone
 	Class  engine.FailureClass // after a failure, Rebuildable (the default) restarts only the stage; Ordered restarts the pipeline
 	Policy FailurePolicy       // can be overridden with the key stage.<id>.policy
 	Limit  time.Duration       // 0 means DefaultLimit; can be overridden with the key stage.<id>.limit
@@ -84,9 +84,10 @@ type Spec struct {
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.
 	Filter func(s Settings) Filter
-	// Subtrees declares that a stage at BeforeRequest or BeforePrep checks Item.Subtrees, or has no rule that depends on the nodes there.
-	// Without it, ClickHouse Keeper's operations cannot reach descendants that the Filter selects: a recursive removal deletes only a node
-	// without children, and a listing that is recursive or includes values or Stats is rejected.
+	// Subtrees declares that a stage at BeforeRequest or BeforePrep checks Item.Accesses or Item.Subtrees, or has no rule that depends on the
+	// nodes there. It then receives one item for each request. Otherwise the server protects the nodes that the Filter selects: the stage
+	// also receives the parts of a read of several nodes (see Item.Part), and clients must replace walks and pages by plain reads. ClickHouse
+	// Keeper's recursive removal deletes only a node without children, and a listing that is recursive or has values or Stats is rejected.
 	Subtrees bool
 	// Version is optional. Change it when the stage's rules change: troupe status reports members that run different versions.
 	Version string
@@ -151,7 +152,7 @@ func (s Spec) RunsOn(r stage.Role) bool {
 	if s.Place == stage.AfterCommit && r == stage.RoleReadOnly {
 		return false
 	}
-	return s.Roles == nil || slices.Contains(s.Roles, r)
+	return s.Roles == nil || slices.Contains(s.Roles, r) || r == stage.RoleStandalone && slices.Contains(s.Roles, stage.RoleLeader)
 }
 
 // Active is a stage together with the settings that a server runs it with.

@@ -155,6 +155,8 @@ func (m *matcher) request(r *messages.Request) bool {
 	switch {
 	case isMulti(r.Op) || r.Op.IsKeeper():
 		return m.parts(r)
+	case (r.Op.Base() == messages.OpSetWatches || r.Op == messages.OpChildrenPage) && len(m.selectedAccesses(r)) > 0:
+		return true
 	case m.ops&effects(r.Op) == 0:
 		return false
 	}
@@ -275,7 +277,7 @@ func (m *matcher) contains(path string) bool {
 // completes reports whether appending a sequence number to prefix can produce the root of one of the subtrees.
 func (m *matcher) completes(prefix string) bool {
 	for _, root := range m.roots {
-		if rest, ok := strings.CutPrefix(root, prefix); ok && strings.Trim(rest, "-0123456789") == "" {
+		if addsSequence(root, prefix) {
 			return true
 		}
 	}

@@ -19,7 +19,12 @@ type Item struct {
 	replaced *replacement // see ReplaceData and ReplaceValue
 	deadline int64        // see Env.TimeLeft; monotonic microseconds, or 0 if the stage declares no Concurrency
 
+	pending *pendingWrites // set at BeforeProposal; see Env.TreeAfter
+	parts   *parts         // set for a read of several nodes, and for its parts
+	part    *Access        // see Part
+
 	endsBatch bool // see EndBatch
+	repeated  bool // see Repeated
 }
 
 // replySeen is what a stage may know of a reply.
@@ -61,7 +66,8 @@ func (i *Item) Client() string {
 	return i.conns.Remote(i.Conn())
 }
 
-// Identities returns the client's authenticated identities. Do not modify them.
+// Identities returns the client's identities as ACLs compare them. Do not modify or log them. The user name in a digest identity proves
+// nothing without the hash that follows it, so use HasIdentity or Principals for authorization.
 func (i *Item) Identities() []messages.Identity {
 	if i.request != nil {
 		return i.request.Identities

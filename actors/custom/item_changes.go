@@ -1,12 +1,14 @@
 package custom
 
 import (
+	"time"
+
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Path is the path that a request names, for a multi or multiRead the first one; "" if there is none.
+// Path is the path that a request names, for a multi or multiRead the first one; "" if there is none. A rule should use Accesses.
 func (i *Item) Path() string {
 	if i.txn != nil || i.request.Op.IsWrite() {
 		if list := i.Changes(); len(list) > 0 {
@@ -40,6 +42,8 @@ type Change struct {
 	Container bool
 	// Sequential is set for a request that appends a sequence number to Path.
 	Sequential bool
+	// TTL is the time to live of the node that a create makes, or 0 if the node has none.
+	TTL time.Duration
 }
 
 // Changes returns one Change for each node that the item writes, in order. It returns nil for a read, and for a malformed request,
@@ -76,7 +80,7 @@ func txnChanges(list []Change, body messages.TxnBody) []Change {
 	case *messages.CreateTxn:
 		return append(list, Change{
 			Op: messages.OpCreate, Path: t.Path, Data: t.Data, ACL: t.ACL, Ephemeral: t.Owner.IsEphemeral(),
-			Container: t.Owner.IsContainer(),
+			Container: t.Owner.IsContainer(), TTL: ttl(t.Owner.TTL()),
 		})
 	case *messages.DeleteTxn:
 		return append(list, Change{Op: messages.OpDelete, Path: t.Path})
@@ -115,13 +119,15 @@ func requestChanges(r *messages.Request) []Change {
 		list = []Change{{Op: messages.OpSetACL, Path: q.Path, ACL: q.ACL, Version: q.Version}}
 	case messages.OpPut:
 		q := jute.DecodePutRequest(&d)
-		c := Change{Op: messages.OpCreate, Path: q.Path, Data: q.Data, ACL: q.ACL, Container: q.Owner.IsContainer()}
+		c := Change{Op: messages.OpCreate, Path: q.Path, Data: q.Data, ACL: q.ACL, Container: q.Owner.IsContainer(), TTL: ttl(q.Owner.TTL())}
 		if q.Mode == jute.PutChange {
 			c = Change{Op: messages.OpSetData, Path: q.Path, Data: q.Data, Version: -1}
 		}
 		list = []Change{c}
 	case messages.OpMulti:
-		for _, op := range jute.DecodeMulti(&d, false) {
+		ops := jute.DecodeMulti(&d, false)
+		stage.NameCreates(ops) // in a multi, the flags determine the type of a node
+		for _, op := range ops {
 			list = recordChange(list, op.Op, op.Record)
 		}
 	}
@@ -134,9 +140,12 @@ func requestChanges(r *messages.Request) []Change {
 func recordChange(list []Change, op messages.OpCode, record any) []Change {
 	switch q := record.(type) {
 	case jute.CreateRequest:
+		if !stage.IsTTLFlag(q.Flags) {
+			q.TTL = 0
+		}
 		return append(list, Change{
 			Op: messages.OpCreate, Path: q.Path, Data: q.Data, ACL: q.ACL, Ephemeral: stage.MakesEphemeral(op, q.Flags),
-			Container: op == messages.OpCreateContainer, Sequential: stage.IsSequentialFlag(q.Flags),
+			Container: op == messages.OpCreateContainer, Sequential: stage.IsSequentialFlag(q.Flags), TTL: ttl(q.TTL),
 		})
 	case jute.PathVersion:
 		return append(list, Change{Op: op, Path: q.Path, Version: q.Version})
@@ -144,4 +153,9 @@ func recordChange(list []Change, op messages.OpCode, record any) []Change {
 		return append(list, Change{Op: op, Path: q.Path, Data: q.Data, Version: q.Version})
 	}
 	return list
+}
+
+// ttl converts a TTL in milliseconds. It does not overflow for values that prep rejects.
+func ttl(ms int64) time.Duration {
+	return time.Duration(min(max(ms, 0), messages.MaxTTL+1)) * time.Millisecond
 }

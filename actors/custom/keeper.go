@@ -17,13 +17,24 @@ type translation struct {
 	subtrees []string
 }
 
-// Subtrees returns the paths whose descendants the request may delete or read, although neither Path nor Changes names them. Only
-// ClickHouse Keeper's operations have such paths. See Spec.Subtrees.
-func (i *Item) Subtrees() []string {
-	if i.keeper == nil {
-		return nil
+// Subtrees returns the paths at and below which the request may delete, read or watch nodes that neither Path nor Changes names. For a
+// stage that declares Spec.Subtrees, these include the paths of a multiRead or setWatches that its Filter selects. See also Accesses.
+func (i *Item) Subtrees() (list []string) {
+	if i.keeper != nil {
+		list = slices.Clip(i.keeper.subtrees)
 	}
-	return i.keeper.subtrees
+	if i.parts != nil {
+		list = append(list, i.parts.named...)
+	}
+	if i.keeper != nil || i.request == nil || i.request.Op.IsWrite() {
+		return list
+	}
+	for _, a := range i.Accesses() {
+		if a.Scope == ScopeChildren || a.Scope == ScopeSubtree {
+			list = append(list, a.Path)
+		}
+	}
+	return slices.Compact(list)
 }
 
 // sent returns the request as the client has sent it.

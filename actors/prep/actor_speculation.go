@@ -198,6 +198,7 @@ func (a *speculatingActor) handleResults(ctx actor.Context, m *stage.Validation)
 		return
 	}
 	a.core.withdraw(a.savepoint)
+	a.reconsider()
 	if a.keep < len(a.items) {
 		a.requeue(&messages.Requests{Items: slices.Clone(a.items[a.keep:])})
 		a.window = a.keep
@@ -207,6 +208,22 @@ func (a *speculatingActor) handleResults(ctx actor.Context, m *stage.Validation)
 	}
 	a.items = a.items[:a.keep]
 	a.speculate(ctx)
+}
+
+// reconsider prepares the requests of a withdrawn speculation for the next ones. It ends the batch before the first tentative rejection
+// that assumed a transaction which is now rejected.
+func (a *speculatingActor) reconsider() {
+	first := len(a.items) // the first rejected request
+	for _, i := range a.requestOf {
+		a.items[i].Repeated = true
+		switch item, rejected := a.rejected[i]; {
+		case !rejected:
+		case i <= first:
+			first = i
+		case item.Tentative:
+			a.keep = min(a.keep, i)
+		}
+	}
 }
 
 // accept sends out the validated transactions.

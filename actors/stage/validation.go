@@ -31,4 +31,7 @@ type ValidationItem struct {
 	Rejection *messages.Rejection // that stage and its reason; nil if Code is ErrOK
 	// EndsBatch is set if a stage wants prep to validate the later requests of the round again, in another round.
 	EndsBatch bool
+	// Tentative is set if the rejection may depend on the earlier transactions of the round. If one of those is rejected too, prep validates
+	// the request again, in another round.
+	Tentative bool
 }
