@@ -253,7 +253,7 @@ func (h libraryHandler) Handle(ctx context.Context, r slog.Record) error {
 
 func withoutMessage(a slog.Attr) slog.Attr {
 	if a.Key == "message" {
-		a.Value = slog.StringValue(fmt.Sprintf("%T", a.Value.Any()))
+		return slog.String("message_type", fmt.Sprintf("%T", a.Value.Any())) // each line already has the key "message"
 	}
 	return a
 }

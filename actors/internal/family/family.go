@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -53,6 +54,7 @@ type Family struct {
 	rt      *engine.Runtime
 	name    string
 	owner   Owner
+	log     *slog.Logger
 	stepped bool // a test or the simulation decides when actors run
 
 	waiting atomic.Int64
@@ -63,7 +65,6 @@ type Family struct {
 	root     *member
 	early    []any // messages for the root that arrived before Start
 	members  map[*actor.PID]*member
-	routers  map[*router]struct{}
 	timers   map[*timer]struct{}
 	spawned  int
 	spawning bool // Start is creating the root
@@ -73,12 +74,12 @@ type Family struct {
 	sweep    engine.Timer
 }
 
-// New creates a family without a root. name becomes part of the names of its actors.
+// New creates a family without a root. name becomes part of the names of its actors, and is the component in their log lines.
 func New(rt *engine.Runtime, name string, owner Owner) *Family {
 	_, loops := rt.Dispatchers.Shared().(*engine.Loop)
 	return &Family{
-		rt: rt, name: name, owner: owner, stepped: !loops,
-		members: map[*actor.PID]*member{}, routers: map[*router]struct{}{}, timers: map[*timer]struct{}{},
+		rt: rt, name: name, owner: owner, stepped: !loops, log: newLogger(rt.Log.With().Str("component", name).Logger()),
+		members: map[*actor.PID]*member{}, timers: map[*timer]struct{}{},
 	}
 }
 
@@ -114,27 +115,18 @@ func (f *Family) Start(root actor.Actor) {
 	f.checkExit()
 }
 
-// adopt returns a copy of props for a member.
-func (f *Family) adopt(props *actor.Props) *actor.Props {
-	return props.Clone(actor.WithMailbox(f.newMember), actor.WithContextDecorator(f.decorate), actor.WithSpawnMiddleware(f.spawn))
+// member returns the member with the given PID, which must be the pointer that its context returns, or nil.
+func (f *Family) member(pid *actor.PID) *member {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.members[pid]
 }
 
-// spawn is the middleware through which members spawn their children.
-func (f *Family) spawn(next actor.SpawnFunc) actor.SpawnFunc {
-	return func(system *actor.ActorSystem, id string, props *actor.Props, parent actor.SpawnerContext) (*actor.PID, error) {
-		if f.closed.Load() {
-			return nil, errClosed
-		}
-		pid, err := next(system, id, f.adopt(props), parent)
-		if err == nil {
-			f.adoptRouter(pid)
-		}
-		return pid, err
-	}
-}
-
-// Send sends a message to the root. Before Start, the message waits.
+// Send sends a message to the root. Before Start, the message waits. Send runs no code of the user, so the caller may hold a lock.
 func (f *Family) Send(msg any) {
+	if _, batch := actor.UnwrapEnvelopeMessage(msg).(actor.MessageBatch); batch {
+		msg = unexpanded{msg}
+	}
 	f.mu.Lock()
 	root := f.root
 	if root != nil && !f.spawning {
@@ -211,8 +203,8 @@ func (f *Family) stopAll() {
 	f.mu.Unlock()
 	for _, m := range members {
 		m.stop()
+		m.stopRouters()
 	}
-	f.stopRouters()
 }
 
 // join adds a member that is being spawned.
@@ -259,7 +251,6 @@ func (f *Family) checkExit() {
 	}
 	f.closed.Store(true)
 	sweep.Stop()
-	f.stopRouters()
 	if parent != nil {
 		f.rt.System.ProcessRegistry.Remove(parent)
 	}

@@ -3,7 +3,7 @@ package family
 import (
 	"errors"
 	"fmt"
-	"runtime/debug"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -24,16 +24,32 @@ type member struct {
 	isRoot      bool
 	release     func() // frees the dispatcher
 
+	routers []*router // the children that are routers and have not terminated; the family's mutex guards it
+
 	// These fields belong to the actor's turns.
-	stopping, restarting bool
-	crashed              bool          // the actor has panicked, and has not been restarted or resumed since
-	timeout              time.Duration // the receive timeout; 0 means none
-	idleTimer            engine.Timer
-	idleRound            int
+	stopping, restarting    bool
+	inSystemMessage, exited bool
+	crashed                 bool          // the actor has panicked, and has not been restarted or resumed since
+	timeout                 time.Duration // the receive timeout; 0 means none
+	idleTimer               engine.Timer
+	idleRound               int
 }
 
 // idle reports that a receive timeout has expired. It is obsolete if the timeout has been set again since that round.
 type idle struct{ round int }
+
+// unexpanded holds an actor.MessageBatch that the root expands in its own turn.
+type unexpanded struct{ msg any }
+
+// expand passes the messages of a batch to deliver, and then msg itself. The library's mailboxes do the same.
+func expand(msg any, deliver func(any)) {
+	if batch, ok := actor.UnwrapEnvelopeMessage(msg).(actor.MessageBatch); ok {
+		for _, part := range batch.GetMessages() {
+			expand(part, deliver)
+		}
+	}
+	deliver(msg)
+}
 
 func (f *Family) newMember() actor.Mailbox {
 	m := &member{family: f, release: func() {}}
@@ -44,24 +60,41 @@ func (f *Family) newMember() actor.Mailbox {
 // RegisterHandlers implements actor.Mailbox. It ignores the dispatcher of the props. On a real server each turn runs on a new goroutine:
 // a pinned loop would cost every idle worker a goroutine and file descriptors.
 func (m *member) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatcher) {
-	ctx := invoker.(actor.Context) // the library passes the actor's context
-	m.invoker, m.pid, m.parent = invoker, ctx.Self(), ctx.Parent()
+	m.invoker = invoker
 	dispatcher := actor.NewDefaultDispatcher(throughput)
 	if m.family.stepped {
 		dispatcher, m.release = m.family.rt.Dispatchers.Pinned(m.family.name)
 	}
 	m.Mailbox.RegisterHandlers(m, dispatcher)
-	m.family.join(m)
 }
 
 // PostUserMessage implements actor.Mailbox.
-func (m *member) PostUserMessage(msg any) {
+func (m *member) PostUserMessage(msg any) { expand(msg, m.post) }
+
+func (m *member) post(msg any) {
 	if m.family.closed.Load() {
 		return
 	}
 	m.family.waiting.Add(1)
 	m.Mailbox.PostUserMessage(msg)
 	m.family.checkWaiting()
+}
+
+// PostSystemMessage implements actor.Mailbox.
+func (m *member) PostSystemMessage(msg any) {
+	if b, ok := msg.(binding); ok {
+		if m.pid == nil { // props that pass through the family twice have two hooks
+			m.pid, m.parent = b.ctx.Self(), b.ctx.Parent()
+			m.family.join(m)
+		}
+		return
+	}
+	m.Mailbox.PostSystemMessage(msg)
+	if t, ok := msg.(*actor.Terminated); ok && strings.HasSuffix(t.Who.GetId(), routerSuffix) {
+		if r := m.routerOf(t.Who.Id); r != nil {
+			r.terminate()
+		}
+	}
 }
 
 func (m *member) stop() { m.PostSystemMessage(&actor.Stop{}) }
@@ -88,11 +121,17 @@ func (m *member) InvokeUserMessage(msg any) {
 			m.setTimeout(0)
 			m.invoker.InvokeUserMessage(&actor.ReceiveTimeout{})
 		}
+	case unexpanded:
+		expand(msg.msg, m.receive)
 	default:
-		m.invoker.InvokeUserMessage(msg)
-		if _, passive := actor.UnwrapEnvelopeMessage(msg).(actor.NotInfluenceReceiveTimeout); m.timeout > 0 && !passive {
-			m.setTimeout(m.timeout)
-		}
+		m.receive(msg)
+	}
+}
+
+func (m *member) receive(msg any) {
+	m.invoker.InvokeUserMessage(msg)
+	if _, passive := actor.UnwrapEnvelopeMessage(msg).(actor.NotInfluenceReceiveTimeout); m.timeout > 0 && !passive {
+		m.setTimeout(m.timeout)
 	}
 }
 
@@ -109,7 +148,14 @@ func (m *member) InvokeSystemMessage(msg any) {
 			return // the library would revive the actor
 		}
 	}
-	m.invoker.InvokeSystemMessage(msg)
+	if m.invoker == nil {
+		return // an OnInit hook has panicked
+	}
+	m.inSystemMessage = true
+	defer func() { m.inSystemMessage = false }()
+	if m.invoker.InvokeSystemMessage(msg); m.exited {
+		m.family.awaitRouter(m.parent)
+	}
 }
 
 // EscalateFailure implements actor.MessageInvoker.
@@ -147,60 +193,11 @@ func (m *member) setTimeout(d time.Duration) {
 
 // exit is called after the actor has received Stopped.
 func (m *member) exit() {
+	if m.exited {
+		return
+	}
+	m.exited = true
 	m.PostSystemMessage(&actor.ResumeMailbox{}) // a suspended mailbox would keep its messages, which count as waiting
 	m.release()
 	m.family.leave(m)
 }
-
-// memberContext is the context that a member's Receive method gets.
-type memberContext struct {
-	actor.Context
-	member *member
-}
-
-func (f *Family) decorate(next actor.ContextDecoratorFunc) actor.ContextDecoratorFunc {
-	return func(ctx actor.Context) actor.Context {
-		f.mu.Lock()
-		m := f.members[ctx.Self()]
-		f.mu.Unlock()
-		return next(&memberContext{Context: ctx, member: m})
-	}
-}
-
-// Receive implements actor.Context. It catches panics while the actor stops or restarts, because the library would never finish either.
-func (c *memberContext) Receive(envelope *actor.MessageEnvelope) {
-	m := c.member
-	switch envelope.Message.(type) {
-	case *actor.Started:
-		m.restarting, m.crashed = false, false
-	case *actor.Restarting:
-		m.restarting = true
-	case *actor.Stopped:
-		defer m.exit()
-	}
-	if m.stopping || m.restarting {
-		defer func() {
-			m.setTimeout(0)
-			if reason := recover(); reason != nil {
-				m.panicked(reason, envelope.Message, debug.Stack())
-			}
-		}()
-	}
-	c.Context.Receive(envelope)
-}
-
-// SetReceiveTimeout implements actor.Context. The library's own timer uses the machine's clock and has a data race.
-func (c *memberContext) SetReceiveTimeout(d time.Duration) {
-	if d < time.Millisecond {
-		d = 0
-	}
-	if d != c.member.timeout {
-		c.member.setTimeout(d)
-	}
-}
-
-// CancelReceiveTimeout implements actor.Context.
-func (c *memberContext) CancelReceiveTimeout() { c.member.setTimeout(0) }
-
-// ReceiveTimeout implements actor.Context.
-func (c *memberContext) ReceiveTimeout() time.Duration { return c.member.timeout }

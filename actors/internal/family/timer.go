@@ -1,6 +1,8 @@
 package family
 
 import (
+	"fmt"
+	"runtime/debug"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -20,6 +22,11 @@ func (f *Family) After(d time.Duration, fn func()) engine.Timer {
 		f.timers[t] = struct{}{}
 		f.waiting.Add(1)
 		t.clock = f.rt.Clock.After(d, func() {
+			defer func() { // a send runs the code of a router or a batch on this goroutine
+				if reason := recover(); reason != nil {
+					f.Fail(fmt.Errorf("panic in a timer: %v", reason), debug.Stack())
+				}
+			}()
 			if t.remove() {
 				fn()
 			}
