@@ -56,7 +56,7 @@ func (a *standaloneActor) recover() (r *persistence.Recovered, done func(), err 
 	}
 	var own *tree.Tree
 	if kept != nil {
-		own = kept.Own()
+		own = kept.Reclaim()
 	}
 	if r, err = a.Store.Resume(own, a.rt.Clock.MonoUs, a.Progress); err != nil {
 		m.Done(nil, err)

@@ -173,7 +173,7 @@ func (a *peerActor) start(ctx actor.Context) {
 func (a *peerActor) recover(kept *tree.Shared) *persistence.Recovered {
 	var own *tree.Tree
 	if kept != nil {
-		own = kept.Own()
+		own = kept.Reclaim()
 	}
 	r, err := a.m.Store.Resume(own, a.m.rt.Clock.MonoUs, a.m.Progress)
 	if err == nil {

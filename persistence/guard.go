@@ -153,7 +153,7 @@ func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 	s := g.store
 	s.files.locked(func() {
 		s.files.deferred = func() {
-			if err := errors.Join(g.repair(shared.Own(), logged), g.log.Close()); err != nil {
+			if err := errors.Join(g.repair(shared.Reclaim(), logged), g.log.Close()); err != nil {
 				s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced and could not be rewritten: %v", s.dir.EpochDir, err))
 				return
 			}

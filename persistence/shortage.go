@@ -50,7 +50,7 @@ func (f *Shortage) SaveLater(shared *tree.Shared) {
 	s := f.store
 	s.files.locked(func() {
 		s.files.deferred = func() {
-			if err := errors.Join(f.save(shared.Own()), f.log.Close()); err != nil {
+			if err := errors.Join(f.save(shared.Reclaim()), f.log.Close()); err != nil {
 				s.o.Notice(fmt.Sprintf("failed to write the tree that was kept in memory while the disk was full: %v", err))
 			}
 		}

@@ -31,6 +31,7 @@ type Env struct {
 	env    *stage.Env
 	stats  *Stats
 	runner *runner
+	tree   *tree.Borrower
 }
 
 // startInstance starts a new instance of the stage. The runner calls its New, which may block.
@@ -66,7 +67,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 func (a *wrapperActor) customEnv(r *runner) *Env {
 	return &Env{
 		ID: a.stage.ID, Place: a.stage.Place, Role: a.env.Role, Server: a.env.Options.SessionServer, Settings: a.stage.Settings,
-		Log: a.env.Log, Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r,
+		Log: a.env.Log, Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r, tree: a.borrowTree(),
 	}
 }
 
@@ -86,10 +87,22 @@ func (e *Env) After(d time.Duration, f func() []Item) engine.Timer {
 // counters; further names, and names that cannot be metric labels, share the counter "(others)".
 func (e *Env) Counter(name string) *engine.Counter { return e.stats.counter(name) }
 
-// Read calls f with this server's tree, which doesn't change during the call. f must be short, because the pipeline waits
-// for it. It must not keep a Node, nor the bytes that Data returns or EachChild yields: copy them. What ACL returns may be
-// kept.
-func (e *Env) Read(f func(*tree.Tree)) { e.env.Tree.Read(f) }
+// Read calls f with a view of this server's tree, which does not change during the call. f must not keep a Node, or the bytes that Data
+// returns or EachChild yields: copy them. It may keep what ACL returns. After the stage has stopped, Read may return without calling f.
+//
+// f holds no lock, and may call any method of Env; a nested read may see a later state. Keep f short. A write waits for it for 20 ms, or
+// up to a second in a large tree. The server then copies the tree in order to continue, logs a warning and counts it in slow_reads.
+func (e *Env) Read(f func(*tree.Tree)) { e.tree.Read(f) }
+
+// borrowTree returns the stage's access to the tree. All instances share it, and with it the limit on the copies that they keep alive.
+func (a *wrapperActor) borrowTree() *tree.Borrower {
+	env, stats, id := a.env, a.stats, a.stage.ID
+	return env.Tree.Borrower(id, func(waited time.Duration) {
+		stats.counter("slow_reads").Inc()
+		engine.Limited(env.Runtime).On(&env.Log, zerolog.WarnLevel, "slow read in stage "+id).
+			Msgf("stage %s stalled the pipeline for %v inside Env.Read; the server has copied its tree in order to continue", id, waited)
+	})
+}
 
 // LastZxid is the last transaction in this server's tree.
 func (e *Env) LastZxid() messages.Zxid { return e.env.Tree.LastZxid() }

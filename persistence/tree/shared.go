@@ -13,12 +13,15 @@ type Shared struct {
 	mu   sync.RWMutex
 	tree *Tree
 	zxid atomic.Uint64
+
+	lending lending
 }
 
 // NewShared takes the tree over: from now on nobody may use it but through the result.
 func NewShared(t *Tree) *Shared {
 	t.cursors = nil // those of an earlier writer
 	s := &Shared{tree: t}
+	s.lending.drained, s.lending.borrowers = make(chan struct{}, 1), map[string]*Borrower{}
 	s.zxid.Store(uint64(t.LastZxid()))
 	return s
 }
@@ -35,6 +38,10 @@ func (s *Shared) Read(f func(*Tree)) {
 func (s *Shared) Write(f func(*Tree)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.lending.reads.Load() > 0 {
+		s.recall()
+	}
+	s.lending.stale = true
 	defer func() { s.zxid.Store(uint64(s.tree.LastZxid())) }()
 	f(s.tree)
 }
