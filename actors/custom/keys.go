@@ -21,7 +21,7 @@ const (
 	KeyText   KeyKind = iota
 	KeyWhole          // a whole number between Min and Max
 	KeyBool           // true, false, yes or no
-	KeyMillis         // milliseconds between Min and Max, read as a duration
+	KeyMillis         // a duration between Min and Max milliseconds, written with a unit (250ms, 1m30s) or as a number of milliseconds
 	KeyWord           // one of Words
 	KeyPath           // the path of a node; another text is allowed if it is the default
 )
@@ -65,7 +65,7 @@ func (k *Key) Range() string {
 	case KeyPath:
 		return "a path, such as /app"
 	case KeyMillis:
-		unit = " ms"
+		unit = " ms, or with a unit, such as 5s"
 	}
 	if k.Max == 0 {
 		return fmt.Sprintf("%d or more%s", k.Min, unit)
@@ -102,6 +102,9 @@ func (k *Key) parse(text string) (any, error) {
 		most = math.MaxInt64 / int64(time.Millisecond)
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil && k.Kind == KeyMillis {
+		n, err = wholeMillis(text)
+	}
 	if err != nil || n < k.Min || n > most {
 		return nil, wrong
 	}
@@ -109,6 +112,18 @@ func (k *Key) parse(text string) (any, error) {
 		return time.Duration(n) * time.Millisecond, nil
 	}
 	return n, nil
+}
+
+// wholeMillis parses a duration with a unit. It allows a space before the unit.
+func wholeMillis(text string) (int64, error) {
+	if number, unit, ok := strings.Cut(text, " "); ok && !strings.ContainsAny(unit, "0123456789") {
+		text = number + unit
+	}
+	d, err := time.ParseDuration(text)
+	if err == nil && d%time.Millisecond != 0 {
+		err = errors.New("not a whole number of milliseconds")
+	}
+	return d.Milliseconds(), err
 }
 
 // Every stage has these two keys.

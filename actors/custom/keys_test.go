@@ -1,0 +1,21 @@
+package custom
+
+import (
+	"testing"
+	"time"
+)
+
+func TestDurationsAcceptUnits(t *testing.T) {
+	key := Key{Name: "wait", Kind: KeyMillis, Min: 1, Max: 120_000}
+	for text, want := range map[string]any{
+		"1500": 1500 * time.Millisecond, "250ms": 250 * time.Millisecond, "1.5s": 1500 * time.Millisecond, "1m30s": 90 * time.Second,
+		"5 s": 5 * time.Second, "0s": nil, "-1s": nil, "3m": nil, "1500us": nil, "1.5": nil, "1 5s": nil, "5x": nil, "": nil,
+	} {
+		if got, err := key.parse(text); got != want || (err == nil) != (want != nil) {
+			t.Errorf("%q is parsed as %v with the error %v, want %v", text, got, err, want)
+		}
+	}
+	if got, err := (&Key{Kind: KeyWhole}).parse("5s"); err == nil {
+		t.Errorf("an integer setting accepts 5s as %v", got)
+	}
+}
