@@ -107,7 +107,11 @@ func (a *assessment) standalone() {
 		m.Problem = answer.Problem
 	}
 	if a.VotersInStep == 0 && (m.Facts == nil || !m.Facts.DiskStalled) { // a stalled disk has its own finding
-		a.find(NotServing, Down, m.ID, bundleCommand, "the server is not serving clients%s", because(m.Problem))
+		problem := m.Problem
+		if m.Facts != nil && !m.Facts.Responsive {
+			problem = "its request pipeline does not respond"
+		}
+		a.find(NotServing, Down, m.ID, bundleCommand, "the server is not serving clients%s", because(problem))
 	}
 	a.Members = append(a.Members, m)
 }

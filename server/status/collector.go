@@ -44,7 +44,8 @@ type Collector struct {
 
 	monitor     stageMonitor
 	monitorTask *periodic.Task // nil on a standalone server
-	inferred    sync.Map       // *inferredStages by server id
+	watchTask   *periodic.Task
+	inferred    sync.Map // *inferredStages by server id
 
 	recorder     recorder
 	actorSamples actorSamples
@@ -92,6 +93,8 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})
+	watch := &pipelineWatch{rt: env.Runtime}
+	c.watchTask = periodic.Start(env.Runtime, periodic.Options{Name: "pipeline-watch", Interval: sampleInterval, Run: watch.round})
 	if env.Members != nil && env.Board != nil {
 		c.monitorTask = periodic.Start(env.Runtime, periodic.Options{Name: "stages-monitor", Interval: sampleInterval, Run: c.monitorStages})
 		c.recorder.copyTask = periodic.Start(env.Runtime, periodic.Options{Name: "chart-copier", Interval: sampleInterval, Run: c.copyRecords})
@@ -113,6 +116,7 @@ func (c *Collector) SetAdmin(address string) { c.admin.Store(address) }
 // Close stops the monitoring.
 func (c *Collector) Close() {
 	c.task.Stop()
+	c.watchTask.Stop()
 	c.recorder.copyTask.Stop()
 	if c.monitorTask != nil {
 		c.monitorTask.Stop()
