@@ -60,3 +60,16 @@ func TestActorsText(t *testing.T) {
 		}
 	}
 }
+
+func TestActorsTextHasOneNameForAStage(t *testing.T) {
+	a := &status.Actors{Tree: []status.ActorTree{{Name: "stage rule", Node: "stage-rule", Count: 1, Children: []status.ActorTree{
+		{Name: "rule actor", Node: "stage.rule", Count: 1}, {Name: "rule children", Node: "stage.rule/children", Count: 1},
+	}}}}
+	a.Nodes = []status.ActorNode{{ID: "stage-rule"}, {ID: "stage.rule", Step: -1}, {ID: "stage.rule/children", Step: -1}}
+	a.Bottleneck = &status.Bottleneck{Node: "stage.rule/children"}
+	var out bytes.Buffer
+	(&command{}).writeActors(&out, a)
+	if text := out.String(); strings.Count(text, "rule") != 7 || strings.Count(text, "stage-rule") != 7 {
+		t.Errorf("the stage has several names in:\n%s", text)
+	}
+}

@@ -26,7 +26,7 @@ func actorsHeadline(a *status.Actors) string {
 	case a.Bottleneck == nil:
 		return server + ": no bottleneck"
 	}
-	return fmt.Sprintf("%s: the bottleneck is %s. %s", server, a.Bottleneck.Node, a.Bottleneck.Reason)
+	return fmt.Sprintf("%s: the bottleneck is %s. %s", server, actorName(a.Bottleneck.Node), a.Bottleneck.Reason)
 }
 
 // writeActors prints the bottleneck, the measurements of each actor, and the supervision tree.
@@ -58,10 +58,22 @@ func (c *command) writeActors(w io.Writer, a *status.Actors) {
 	writeRows(w, treeRows([][]string{{"supervision tree", "restarts", "last failure"}}, a.Tree, ""))
 }
 
+// actorName returns the name of a node. The names of a stage's own actors extend the name of the stage, which their ids do not.
+func actorName(id string) string {
+	name, own := strings.CutPrefix(id, "stage.")
+	if own && !strings.Contains(name, "/") {
+		name += "/actor"
+	}
+	if own {
+		name = "stage-" + name
+	}
+	return name
+}
+
 var actorColumns = []string{"actor", "msg/s", "req/s", "mailbox", "waiting", "busy", "restarts"}
 
 func actorCells(n *status.ActorNode) []string {
-	name, requests := n.ID, "-"
+	name, requests := actorName(n.ID), "-"
 	if n.Group {
 		name += fmt.Sprintf(" (%d)", n.Count)
 	}
@@ -107,6 +119,9 @@ func treeRows(rows [][]string, list []status.ActorTree, indent string) [][]strin
 	for i := range list {
 		t := &list[i]
 		name, failure := indent+t.Name, "-"
+		if node := actorName(t.Node); strings.HasPrefix(node, "stage-") {
+			name = indent + node
+		}
 		switch {
 		case t.Count == 0:
 			name += " (stopped)"
