@@ -11,7 +11,7 @@ import (
 // This file inserts custom stages into the pipeline. Each custom stage has a wrapper, which is an ordinary stage. The wrappers at the
 // hook points BeforeRequest, AfterCommit and BeforeReply keep running across a role change, like the built-in stages next to them. If a
 // custom stage does not run in the new role, its wrapper passes everything through. The wrappers at BeforePrep and BeforeProposal start
-// and stop with prep. If no custom stages are configured, no wrappers are created.
+// and stop with prep, as do those of services that run only on the leader. If no custom stages are configured, no wrappers are created.
 
 // customName returns the actor name of a stage's wrapper.
 func customName(s stage.Custom) string { return "stage-" + s.StageID() }
@@ -27,7 +27,8 @@ func customNames(stages []stage.Custom) []string {
 // customStages returns the wrappers at one hook point.
 func customStages(env *stage.Env, place stage.Place) (list []stage.Spec) {
 	for _, s := range env.Options.Stages {
-		stays := place == stage.BeforeRequest || place == stage.AfterCommit || place == stage.BeforeReply
+		stays := place == stage.BeforeRequest || place == stage.AfterCommit || place == stage.BeforeReply ||
+			place == stage.Service && (s.RunsOn(stage.RoleFollower) || s.RunsOn(stage.RoleObserver))
 		if s.StagePlace() == place && (stays || s.RunsOn(env.Role)) {
 			list = append(list, stage.Spec{ID: customName(s), Class: engine.Ordered, Stays: stays, New: s.Wrapper(len(list))})
 		}
@@ -46,7 +47,7 @@ func withCustom(stages []stage.Spec, env *stage.Env) []stage.Spec {
 		all = append(all, customStages(env, place)...)
 	}
 	all = append(all, stages...)
-	for _, place := range []stage.Place{stage.BeforeProposal, stage.BeforePrep, stage.BeforeRequest} {
+	for _, place := range []stage.Place{stage.BeforeProposal, stage.BeforePrep, stage.BeforeRequest, stage.Service} {
 		all = append(all, customStages(env, place)...)
 	}
 	return all

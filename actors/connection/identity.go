@@ -22,11 +22,11 @@ func via(t any) string {
 }
 
 // adoptIdentities takes the client's identities from the transport, if the transport supplies them. Such a client does not have to
-// authenticate. It also gets a higher frame size limit. A put request has more fields than a create request, so under the normal limit
-// a put could not restore a node that was created with the maximum amount of data.
+// authenticate, and its sessions are not throttled. It also gets a higher frame size limit. A put request has more fields than a create
+// request, so under the normal limit a put could not restore a node that was created with the maximum amount of data.
 func (c *Conn) adoptIdentities(t any) {
 	if v, ok := t.(trustedTransport); ok {
-		c.identities, c.opts.RequireScheme = v.Identities(), nil
+		c.identities, c.opts.RequireScheme, c.opts.Throttle.Tokens = v.Identities(), nil, 0
 		c.split.Limit += 4 << 10
 	}
 }

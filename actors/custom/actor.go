@@ -44,6 +44,7 @@ type wrapperActor struct {
 	timer     engine.Timer
 	restart   engine.Timer
 	own       ownSession
+	fence     sessionFence
 
 	replacing   bool  // the instance has panicked, and the next one starts as soon as its calls have returned
 	unexplained error // a panic of an Ordered stage whose cause is being searched for
@@ -92,7 +93,7 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 	case engine.Drained:
 		a.step(ctx)
 	case *actor.Stopping, *actor.Restarting:
-		a.endSession(ctx)
+		a.stopSessions()
 		a.stop()
 	default:
 		if !a.session(ctx, m) && !a.place.take(ctx, m) {
@@ -121,9 +122,6 @@ func (a *wrapperActor) applyRole(ctx actor.Context) {
 		a.runner.end(true)
 		a.runner, a.unexplained = nil, nil
 		a.instance++
-		if len(a.own.waiting) > 0 {
-			a.endSession(ctx) // the next leader must not execute what the stage has submitted
-		}
 		a.pass(ctx)
 	case !on:
 		a.core.state = stateOff

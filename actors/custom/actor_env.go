@@ -36,6 +36,9 @@ type Env struct {
 
 // startInstance starts a new instance of the stage. The runner calls its New, which may block.
 func (a *wrapperActor) startInstance(ctx actor.Context) {
+	if a.postponeRestart() {
+		return
+	}
 	a.instance++
 	a.replacing = false
 	self, root := ctx.Self(), a.env.System.Root
@@ -45,7 +48,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	}
 	r.rt, r.load = a.env.Runtime, &a.stats.load
 	r.loop, _ = a.env.Dispatchers.Shared().(*engine.Loop)
-	a.runner = r
+	a.runner, r.life = r, a.beginSessions(self)
 	a.core.start(a.env.Clock.MonoUs())
 	env := a.customEnv(r)
 	if a.stage.Actor != nil {

@@ -23,6 +23,8 @@ func newPlace(a *wrapperActor, index int) place {
 	}
 	g := gate{a: a, index: index, filter: newMatcher(a.stage.filter())}
 	switch a.stage.Place {
+	case stage.Service:
+		return servicePlace{}
 	case stage.BeforeRequest:
 		return &requestPlace{gate: g}
 	case stage.BeforePrep:

@@ -44,6 +44,7 @@ type runner struct {
 	stage   Stage       // used by one call at a time
 	process ProcessFunc // set if the stage is a Consumer
 	host    *host       // replaces stage if the stage is an actor
+	life    *lifetime   // nil if the calls are not those of a stage
 
 	accepted atomic.Pointer[[]messages.Proposal] // see stage.Validation; nil at other hook points than BeforeProposal
 	narrowed atomic.Pointer[matcher]             // see Env.Narrow; nil if only the Filter applies
@@ -189,6 +190,9 @@ func (r *runner) call(kind callKind, f func() ([]Item, error)) {
 // end lets the present call finish and frees the goroutine. Calls that wait are dropped. With closing the stage's Close is
 // called.
 func (r *runner) end(closing bool) {
+	if r.life != nil {
+		r.life.end()
+	}
 	if r.host != nil {
 		r.host.stop(!closing)
 	}

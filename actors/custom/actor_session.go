@@ -28,21 +28,34 @@ type Answer struct {
 }
 
 // Submit has an operation done in the stage's own session; the first call opens that session. body is the record that a
-// client would send. The session may do everything, whatever the ACLs say, and ends with the stage's pipeline. done is
-// called with the outcome like the stage's other methods, and may return items that the stage has kept; it may be nil.
-// Operations happen in the order of the calls. Stages BeforePrep and later places see these operations like all others, this
-// stage too: Item.Client begins with "stage:".
+// client would send. The session may do everything, whatever the ACLs say. done is called with the outcome like the stage's
+// other methods, and may return items that the stage has kept; it may be nil. Operations happen in the order of the calls.
+// Stages BeforePrep and later places see these operations like all others, this stage too: Item.Client begins with "stage:".
+//
+// The session is closed when this instance of the stage stops or fails. Its operations that have no answer by then are either executed
+// before the first operation of the next instance, or not at all. Later calls are ignored.
 func (e *Env) Submit(op messages.OpCode, body []byte, done func(Answer) []Item) {
+	e.submit(&stageSubmit{op: op, body: body, done: done})
+}
+
+func (e *Env) submit(m *stageSubmit) {
 	if h := e.runner.host; h != nil {
-		if done = h.submit(done); done == nil {
+		if m.done = h.submit(m.done); m.done == nil {
 			return
 		}
 	}
-	e.runner.tell(&stageSubmit{instance: e.runner.instance, op: op, body: body, done: done})
+	m.instance = e.runner.instance
+	e.runner.tell(m)
 }
 
-// Create submits the creation of a node that everybody may read and write. flags are those of the client protocol.
+// Create submits the creation of a node. flags are those of the client protocol. Every client may read and write the node, unless it is
+// a state node; see StatePath.
 func (e *Env) Create(path string, data []byte, flags int32, done func(Answer) []Item) {
+	if messages.HasPathPrefix(path, e.StatePath("")) {
+		r := jute.CreateRequest{Path: path, Data: data, ACL: stateACL(e.env.Options), Flags: flags}
+		e.submit(&stageSubmit{op: messages.OpCreate, body: r.Append(nil, messages.OpCreate), done: done, state: path})
+		return
+	}
 	r := jute.CreateRequest{Path: path, Data: data, ACL: messages.WorldACL(messages.PermAll), Flags: flags}
 	e.Submit(messages.OpCreate, r.Append(nil, messages.OpCreate), done)
 }
@@ -64,6 +77,7 @@ type stageSubmit struct {
 	op       messages.OpCode
 	body     []byte
 	done     func(Answer) []Item
+	state    string // the path of the state node that the operation creates; otherwise empty
 	xid      int32
 	sent     bool
 }
@@ -87,24 +101,32 @@ type ownSession struct {
 // session handles messages about the stage's own session, and tells whether msg was one.
 func (a *wrapperActor) session(ctx actor.Context, msg any) bool {
 	s := &a.own
+	late := a.stage.Place != stage.BeforeReply // elsewhere, a message for another connection belongs to a session that has ended
 	switch m := msg.(type) {
 	case *stageSubmit:
-		if m.instance == a.instance {
-			s.waiting = append(s.waiting, m)
-			a.submit(ctx)
+		switch {
+		case m.instance != a.instance || a.fence.life.ctx.Err() != nil:
+		case a.fence.life.access.Err() != nil:
+			a.answer(m, Answer{Err: ErrSession})
+		default:
+			s.waiting = append(append(s.waiting, a.protectState(m)...), m)
+			a.submit()
 		}
-		return true
+	case checkOldSessions:
+		a.checkOldSessions(m)
+	case serverStopping:
+		a.serverStopping()
 	case *messages.SessionReady:
 		if s.conn == 0 || m.Conn != s.conn {
-			return false
+			return late
 		}
 		s.id, s.ready = m.Session, true
 		s.stats.Session.Store(int64(m.Session))
 		s.stats.Timeout.Store(m.Timeout)
-		a.submit(ctx)
+		a.submit()
 	case *messages.Output:
 		if s.conn == 0 || m.Conn != s.conn {
-			return false
+			return late
 		}
 		a.output(m)
 		if m.Report {
@@ -112,12 +134,13 @@ func (a *wrapperActor) session(ctx actor.Context, msg any) bool {
 		}
 	case *messages.SessionRefused, *messages.CloseConn:
 		if s.conn == 0 || stage.ConnOf(m) != s.conn {
-			return false
+			return late
 		}
 		if closed, ok := m.(*messages.CloseConn); ok {
 			s.closedBy = closed.Rejection
 		}
-		a.endSession(ctx)
+		a.endSession()
+		a.closeOldSessions()
 	default:
 		return false
 	}
@@ -125,14 +148,17 @@ func (a *wrapperActor) session(ctx actor.Context, msg any) bool {
 }
 
 // submit sends what waits, once there is a session.
-func (a *wrapperActor) submit(ctx actor.Context) {
-	s := &a.own
+func (a *wrapperActor) submit() {
+	s, root := &a.own, a.env.System.Root
 	if s.conn == 0 {
-		stats := &engine.ConnStats{Remote: stage.RemotePrefix + a.stage.ID, Established: a.env.Clock.WallMs()}
+		if len(s.waiting) == 0 || a.mustAwaitOldSessions() {
+			return
+		}
+		stats := &engine.ConnStats{Remote: stage.RemotePrefix + a.stage.ID, Established: a.env.Clock.WallMs(), InProcess: true}
 		stats.Reasons.Store(true)
 		*s = ownSession{conn: a.env.Conns.NextID(), stats: stats, waiting: s.waiting, split: jute.Splitter{Limit: 1 << 30}}
-		a.env.Conns.Add(engine.ConnEntry{ID: s.conn, PID: ctx.Self(), Stats: stats})
-		ctx.Send(a.env.Request, &messages.Connect{Conn: s.conn, Timeout: stageSessionTimeout})
+		a.env.Conns.Add(engine.ConnEntry{ID: s.conn, PID: a.fence.self, Stats: stats})
+		root.Send(a.env.Request, &messages.Connect{Conn: s.conn, Timeout: stageSessionTimeout})
 	}
 	if !s.ready {
 		return
@@ -144,13 +170,10 @@ func (a *wrapperActor) submit(ctx actor.Context) {
 		}
 		s.xid++
 		w.xid, w.sent = s.xid, true
-		items = append(items, messages.Request{
-			Conn: s.conn, Session: s.id, Xid: w.xid, Op: w.op, Body: w.body,
-			Identities: []messages.Identity{{Scheme: messages.SchemeSuper}},
-		})
+		items = append(items, messages.Request{Conn: s.conn, Session: s.id, Xid: w.xid, Op: w.op, Body: w.body, Identities: stageIdentities()})
 	}
 	if len(items) > 0 {
-		ctx.Send(a.env.Request, &messages.Requests{Items: items})
+		root.Send(a.env.Request, &messages.Requests{Items: items})
 	}
 }
 
@@ -175,25 +198,31 @@ func (a *wrapperActor) output(m *messages.Output) {
 }
 
 func (a *wrapperActor) answer(w *stageSubmit, answer Answer) {
-	if w.done != nil && w.instance == a.instance && a.runner != nil {
+	if w.done != nil && w.instance == a.instance && a.fence.life.ctx.Err() == nil {
 		a.runner.do(callOther, func() ([]Item, error) { return w.done(answer), nil })
 	}
 }
 
-// endSession gives up what waits for an answer. The next operation opens a new session.
-func (a *wrapperActor) endSession(ctx actor.Context) {
-	s := &a.own
-	if s.conn == 0 {
-		return
+// stageIdentities returns the identities of a stage's sessions.
+func stageIdentities() []messages.Identity {
+	return []messages.Identity{{Scheme: messages.SchemeSuper}}
+}
+
+// endSession gives up the session and the operations that wait for an answer. The next operation opens a new session.
+func (a *wrapperActor) endSession() {
+	s, root := a.own, a.env.System.Root
+	a.own = ownSession{}
+	if s.conn != 0 {
+		a.env.Conns.Remove(s.conn)
+		closed := &messages.ConnClosed{Conn: s.conn, Session: s.id}
+		root.Send(a.env.Request, closed)
+		root.Send(a.env.Final, closed)
 	}
-	a.env.Conns.Remove(s.conn)
-	closed := &messages.ConnClosed{Conn: s.conn, Session: s.id}
-	ctx.Send(a.env.Request, closed)
-	ctx.Send(a.env.Final, closed)
-	waiting, closedBy := s.waiting, s.closedBy
-	*s = ownSession{}
-	for _, w := range waiting {
-		a.answer(w, Answer{Err: ErrSession, Rejection: closedBy})
+	if s.ready {
+		a.fence.add(s.id)
+	}
+	for _, w := range s.waiting {
+		a.answer(w, Answer{Err: ErrSession, Rejection: s.closedBy})
 	}
 }
 

@@ -114,7 +114,7 @@ func (s *Spec) Check() error {
 	case !stageID.MatchString(s.ID):
 		return fmt.Errorf("invalid stage ID %q: it must start with a letter and contain only lowercase letters, digits and dashes", s.ID)
 	case s.Place.String() == "":
-		return fmt.Errorf("stage %s: invalid Place %d: use one of the constants from BeforeRequest to BeforeReply", s.ID, s.Place)
+		return fmt.Errorf("stage %s: invalid Place %d: use one of the constants from BeforeRequest to Service", s.ID, s.Place)
 	case s.New == nil && s.Actor == nil:
 		return fmt.Errorf("stage %s: New is nil: set either New or Actor", s.ID)
 	case s.New != nil && s.Actor != nil:
@@ -123,6 +123,8 @@ func (s *Spec) Check() error {
 		return fmt.Errorf("stage %s: invalid Class %v: use Rebuildable or Ordered", s.ID, s.Class)
 	case s.consumer != nil && s.Filter != nil:
 		return fmt.Errorf("stage %s: a Consumer cannot have a Filter: select its subtree with Consumer.Path", s.ID)
+	case s.Place == stage.Service && (s.Filter != nil || s.Class == engine.Ordered):
+		return fmt.Errorf("stage %s: a Service receives no items, so it cannot have a Filter or the Class Ordered", s.ID)
 	case s.Concurrency < 0 || s.Concurrency > MostHeld:
 		return fmt.Errorf("stage %s: invalid Concurrency %d: use 0 to %d", s.ID, s.Concurrency, MostHeld)
 	case s.Limit < 0:
@@ -149,7 +151,7 @@ func (s Spec) RunsOn(r stage.Role) bool {
 	if (s.Place == stage.BeforePrep || s.Place == stage.BeforeProposal) && r != stage.RoleStandalone && r != stage.RoleLeader {
 		return false
 	}
-	if s.Place == stage.AfterCommit && r == stage.RoleReadOnly {
+	if (s.Place == stage.AfterCommit || s.Place == stage.Service) && r == stage.RoleReadOnly {
 		return false
 	}
 	return s.Roles == nil || slices.Contains(s.Roles, r) || r == stage.RoleStandalone && slices.Contains(s.Roles, stage.RoleLeader)

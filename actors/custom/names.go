@@ -34,6 +34,9 @@ const (
 	// BeforeReply receives all replies of this server except replies to pings, each together with its request. A reply is sent to the
 	// client after the stage has returned that reply. Rejecting a reply closes the connection.
 	BeforeReply = stage.BeforeReply
+	// Service is the Place of a stage without a hook point. It receives no items, and no request waits for it. It does not run on a read-only
+	// server. Package server/service provides the Go client for it.
+	Service = stage.Service
 )
 
 // The roles of a server.

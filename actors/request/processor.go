@@ -193,7 +193,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 		if p.locals != nil {
 			p.openLocal(m)
 		} else {
-			p.open(m)
+			p.open(m, nil)
 		}
 		return
 	}
@@ -235,12 +235,17 @@ func (p *Processor) Connect(m *messages.Connect) {
 	}
 }
 
-func (p *Processor) open(m *messages.Connect) {
+// open opens a global session. mark replaces the end of its password; see stage.SessionMark.
+func (p *Processor) open(m *messages.Connect, mark []byte) {
 	id := p.newID()
 	p.bound[id] = m.Conn
+	password := p.password(id)
+	if mark != nil {
+		password = slices.Concat(password[:len(password)-len(mark)], mark)
+	}
 	p.Submit([]messages.Request{{
 		Conn: m.Conn, Session: id, Op: messages.OpCreateSession, Received: m.Received,
-		Body: jute.AppendBuffer(jute.AppendInt(nil, m.Timeout), p.password(id)),
+		Body: jute.AppendBuffer(jute.AppendInt(nil, m.Timeout), password),
 	}})
 }
 

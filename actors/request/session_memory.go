@@ -99,6 +99,13 @@ func (l *sessionLedger) sessionsClosed(ids ...messages.SessionID) {
 // connect opens or resumes a session. Only a new session can be refused for memory, and never one of the server itself.
 func (a *requestActor) connect(m *messages.Connect) {
 	l, stats := a.ledger, a.env.Conns.Stats(m.Conn)
+	if stats != nil && m.Session == 0 && !a.core.readOnly {
+		// A stage's session is never local, because only a global session can be closed from another member.
+		if mark := stage.SessionMark(stats.Remote); mark != nil {
+			a.core.open(m, mark)
+			return
+		}
+	}
 	if l != nil && stats == nil && m.Session == 0 {
 		return // the client has left, so it could never learn the session's id
 	}

@@ -22,6 +22,7 @@ const (
 	BeforeProposal
 	AfterCommit
 	BeforeReply
+	Service // no hook point
 )
 
 // String returns the name used in log messages and in the output of the stages command.
@@ -29,5 +30,5 @@ func (p Place) String() string { return placeNames[p] }
 
 var placeNames = map[Place]string{
 	BeforeRequest: "before-request", BeforePrep: "before-prep",
-	BeforeProposal: "before-proposal", AfterCommit: "after-commit", BeforeReply: "before-reply",
+	BeforeProposal: "before-proposal", AfterCommit: "after-commit", BeforeReply: "before-reply", Service: "service",
 }

@@ -78,6 +78,17 @@ func (t *Tree) Sessions() []messages.SessionInfo {
 	return out
 }
 
+// SessionsWithSuffix returns the open sessions whose passwords end with suffix, sorted by id.
+func (t *Tree) SessionsWithSuffix(suffix []byte) (ids []messages.SessionID) {
+	for i := range t.sessions.records {
+		if r := &t.sessions.records[i]; r.id != 0 && bytes.HasSuffix(r.password, suffix) {
+			ids = append(ids, r.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 func (t *Tree) openSession(h *messages.TxnHeader, b *messages.CreateSessionTxn, out *Result) error {
 	if h.Session == 0 {
 		return errors.New("the session id is 0")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -92,7 +93,9 @@ func (a *assessment) missingStage(s *Stage, having, lacking []*Member) {
 	case s.runsAs(Leader) && slices.ContainsFunc(lacking, func(m *Member) bool { return m.ID == a.Leader }):
 		code, member = LeaderLacksStage, a.Leader
 		consequence = fmt.Sprintf("the leader, server %d, accepts requests without this check", a.Leader)
-		if s.singleton() {
+		if s.Place == custom.Service.String() {
+			consequence = fmt.Sprintf("the service does not run while server %d is the leader", a.Leader)
+		} else if s.singleton() {
 			consequence = fmt.Sprintf("no commits are processed while server %d is the leader", a.Leader)
 		}
 	case !s.runsAs(Follower) && !s.runsAs(Observer):

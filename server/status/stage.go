@@ -64,7 +64,8 @@ type stageDetails struct {
 func describeStage(spec *custom.Spec) Stage {
 	s := Stage{ID: spec.ID, Version: spec.Version, Place: spec.Place.String(), Policy: spec.Policy.String(), State: stageOff}
 	// A stage at BeforeReply sees a write only after it is applied. It counts only if its policy marks it as a rule.
-	s.Enforcing = spec.Place != custom.AfterCommit && (spec.Place != custom.BeforeReply || spec.Policy == custom.Refuse)
+	s.Enforcing = spec.Place != custom.AfterCommit && spec.Place != custom.Service &&
+		(spec.Place != custom.BeforeReply || spec.Policy == custom.Refuse)
 	s.Roles = []string{}
 	for _, r := range []custom.Role{custom.RoleStandalone, custom.RoleLeader, custom.RoleFollower, custom.RoleObserver, custom.RoleReadOnly} {
 		if spec.RunsOn(r) {
@@ -161,7 +162,7 @@ func (f *Facts) stage(id string) *Stage {
 	return nil
 }
 
-// singleton reports whether the stage follows the commits on the leader alone, as a durable consumer does.
+// singleton reports whether the stage follows the commits on the leader alone, as a durable consumer does, or is a service there.
 func (s *Stage) singleton() bool {
-	return s.Place == custom.AfterCommit.String() && s.runsAs(Leader) && !s.runsAs(Follower)
+	return (s.Place == custom.AfterCommit.String() || s.Place == custom.Service.String()) && s.runsAs(Leader) && !s.runsAs(Follower)
 }

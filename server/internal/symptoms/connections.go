@@ -27,9 +27,9 @@ func connectionFindings(env *command.Environment) (found []feature.Finding) {
 	limits := env.Config.Client
 	open, total := map[string]int{}, 0
 	for _, c := range env.Runtime.Conns.All() {
-		// Connections without a session include the caller's own, and those that are about to be rejected. Port 0 marks the
-		// server's own sessions, such as those of the console, to which the limits do not apply.
-		if host, port, err := net.SplitHostPort(c.Stats.Remote); err == nil && port != "0" && c.Stats.Session.Load() != 0 {
+		// Connections without a session include the caller's own, and those that are about to be rejected. The limits do not
+		// apply to the server's own sessions, such as those of the console and of stages.
+		if host, _, err := net.SplitHostPort(c.Stats.Remote); err == nil && !c.Stats.InProcess && c.Stats.Session.Load() != 0 {
 			open[host]++
 			total++
 		}
