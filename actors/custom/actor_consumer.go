@@ -31,6 +31,10 @@ type consumerPlace struct {
 	history history
 	run     *consumerRun // nil unless this server runs the consumer
 
+	// These fields outlive a run, because a panic ends the run.
+	failing []messages.Zxid // the commits of the batch whose last attempt has failed
+	skipped Gap             // commits that an admin has skipped, until the consumer has accepted the gap; To is 0 if there are none
+
 	loggedUs int64 // when an error was last logged, in monotonic microseconds
 }
 
@@ -62,11 +66,13 @@ func newConsumerPlace(a *wrapperActor) *consumerPlace {
 	p := &consumerPlace{a: a, root: a.stage.Settings.Text(pathKey)}
 	a.env.Tree.Read(func(t *tree.Tree) { p.history.last, p.first = t.LastZxid(), firstPosition(t) })
 	p.readNode()
+	p.setFailing(nil)
 	p.check()
 	return p
 }
 
 func (p *consumerPlace) begin(ctx actor.Context) error {
+	p.acceptSkips(ctx.Self())
 	p.readNode()
 	p.start(ctx.Self())
 	return nil
@@ -85,16 +91,38 @@ func (p *consumerPlace) start(self *actor.PID) {
 		return
 	}
 	p.store(r.queue.end)
+	var origin messages.Zxid
+	p.a.env.Tree.Read(func(t *tree.Tree) { r.queue.timelines, origin = timelinesOf(t), originOf(t) })
+	switch {
+	case r.queue.end < origin: // the position is that of the backup's ensemble, so it has no meaning in this log
+		r.queue.addGap(origin, GapRewound)
+	case r.queue.end < p.skipped.To:
+		r.queue.end = p.skipped.After
+		r.queue.addGap(p.skipped.To, GapSkipped)
+	}
 }
 
 func (p *consumerPlace) fail() {
+	if p.a.core.state == stateOff {
+		p.forgetFailure()
+	}
 	if r := p.run; r != nil {
+		if p.a.core.state == stateFailed && r.batch != nil {
+			p.setFailing(r.batch)
+		}
 		p.run = nil
 		r.cancel()
 		stopTimer(&r.timer)
 		stopTimer(&r.idle)
 	}
 	p.recovered()
+}
+
+// forgetFailure is called when the failing batch is no longer the next one of this server.
+func (p *consumerPlace) forgetFailure() {
+	if p.skipped = (Gap{}); p.failing != nil {
+		p.setFailing(nil)
+	}
 }
 
 func (p *consumerPlace) send(actor.Context, []entry) {}
@@ -107,6 +135,8 @@ func (p *consumerPlace) take(_ actor.Context, msg any) bool {
 		if m.run == p.run {
 			m.f()
 		}
+	case skipRequest:
+		m.done(p.skipBatch(m.to))
 	default:
 		return false
 	}
@@ -141,7 +171,11 @@ func (p *consumerPlace) nodeWritten() {
 	p.readNode()
 	r := p.run
 	switch {
-	case r == nil || p.node.mzxid == before.mzxid:
+	case p.node.mzxid == before.mzxid:
+	case r == nil:
+		if p.node.text != before.text {
+			p.forgetFailure()
+		}
 	case r.storing != "" && p.node.exists && p.node.text == r.storing:
 		r.storing = ""
 		stopTimer(&r.timer)
@@ -150,6 +184,9 @@ func (p *consumerPlace) nodeWritten() {
 		if before.exists && p.node.err == nil {
 			p.a.env.Log.Warn().Stringer("from", before.position).Stringer("to", p.position()).
 				Msg("the consumer's position node was changed or deleted; continuing from the new position")
+		}
+		if p.node.text != before.text {
+			p.forgetFailure()
 		}
 		p.start(r.self)
 	}

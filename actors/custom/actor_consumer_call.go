@@ -12,11 +12,17 @@ import (
 // errStillRunning means that the call of an earlier leadership ignores its context.
 var errStillRunning = errors.New("an earlier call has not returned although its context was canceled")
 
+// maxRetryAfter limits RetryError.After, so that a wrong value cannot stop a consumer for long.
+const maxRetryAfter = 10 * time.Minute
+
 // process passes the current batch to the consumer, on the runner's goroutine.
 func (p *consumerPlace) process() {
 	r, runner, stats, limit, notify := p.run, p.a.runner, p.a.stats, p.a.stage.Limit, p.notifier()
 	if r.batch == nil {
 		r.batch = r.queue.batch(int(p.a.stage.Settings.Whole(batchKey)))
+		if gap := r.batch[0].Gap; gap != nil {
+			p.reportGap(*gap)
+		}
 	}
 	batch := slices.Clone(r.batch)
 	ctx, cancel := context.WithCancelCause(r.ctx)
@@ -26,6 +32,7 @@ func (p *consumerPlace) process() {
 		if !returned {
 			err := fmt.Errorf("the call did not return within %v (stage.%s.limit)", limit, p.a.stage.ID)
 			cancel(err)
+			p.setFailing(r.batch)
 			p.report(p.batchError(err))
 		}
 	})
@@ -39,12 +46,16 @@ func (p *consumerPlace) process() {
 			defer stats.load.processing(0)
 			err = callConsumer(ctx, runner.process, batch)
 		}
-		if err != nil && ctx.Err() != nil {
-			err = context.Cause(ctx)
+		var retry RetryError
+		if e, ok := errors.AsType[*RetryError](err); ok && e != nil {
+			retry = *e
+		}
+		if retry.Err = err; err != nil && ctx.Err() != nil {
+			retry.Err = context.Cause(ctx)
 		}
 		notify(func() {
 			returned = true
-			p.processed(err)
+			p.processed(retry)
 		})
 		return nil, nil
 	})
@@ -61,13 +72,23 @@ func callConsumer(ctx context.Context, process ProcessFunc, batch []Commit) erro
 	return process(ctx, batch)
 }
 
-func (p *consumerPlace) processed(err error) {
+// processed continues after a call, which has succeeded if result.Err is nil.
+func (p *consumerPlace) processed(result RetryError) {
 	r := p.run
 	stopTimer(&r.timer)
-	if err != nil {
-		p.retry(p.batchError(err))
+	if result.Err != nil {
+		if done := min(result.Done, len(r.batch)-1); done > 0 {
+			r.queue.finish(done) // the position is stored with the rest of the batch
+			r.batch, r.backoff = r.batch[done:], 0
+		}
+		if result.Failed > 0 {
+			r.batch = r.batch[:min(result.Failed, len(r.batch))]
+		}
+		p.setFailing(r.batch)
+		p.retry(p.batchError(result.Err), min(result.After, maxRetryAfter))
 		return
 	}
+	p.forgetFailure()
 	position := r.queue.finish(len(r.batch))
 	r.batch, r.busy, r.backoff = nil, false, 0
 	p.recovered()
@@ -77,17 +98,20 @@ func (p *consumerPlace) processed(err error) {
 // batchError adds the range of the batch to an error, so that an operator can skip the batch.
 func (p *consumerPlace) batchError(err error) error {
 	batch := p.run.batch
+	if gap := batch[0].Gap; gap != nil {
+		return fmt.Errorf("failed to process the notice of the gap from %v to %v: %w", gap.After, gap.To, err)
+	}
 	return fmt.Errorf("failed to process the commits from %v to %v: %w", batch[0].Zxid, batch[len(batch)-1].Zxid, err)
 }
 
-// retry reports an error and pauses the run for between half the backoff and the full backoff.
-func (p *consumerPlace) retry(err error) {
+// retry reports an error and pauses the run for between half the backoff and the full backoff, but at least for minDelay.
+func (p *consumerPlace) retry(err error, minDelay time.Duration) {
 	r := p.run
 	p.report(err)
 	r.backoff = min(max(2*r.backoff, minPause), maxPause)
 	var random [8]byte
 	p.a.env.FillRandom(random[:])
-	p.pause(r.backoff - time.Duration(binary.BigEndian.Uint64(random[:])%uint64(r.backoff/2)))
+	p.pause(max(minDelay, r.backoff-time.Duration(binary.BigEndian.Uint64(random[:])%uint64(r.backoff/2))))
 }
 
 func (p *consumerPlace) pause(d time.Duration) {

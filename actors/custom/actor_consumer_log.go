@@ -25,10 +25,13 @@ type logCursor struct {
 func (p *consumerPlace) readLog() {
 	r, store, upTo, notify := p.run, p.a.env.Store, p.history.last, p.notifier()
 	r.busy = true
-	read, last := &commitQueue{root: p.root, end: r.queue.end}, r.cursor.last
+	read, last := &commitQueue{root: p.root, end: r.queue.end, timelines: r.queue.timelines}, r.cursor.last
 	p.a.runner.do(callOther, func() ([]Item, error) {
 		defer store.Hold()()
 		after := read.end
+		if newest := read.timelines.Of(upTo); newest > after {
+			read.timelines = withLoggedRestores(store, read.timelines, after)
+		}
 		err := readBacklog(store, read, &last, upTo)
 		var resume messages.Zxid
 		switch {
@@ -48,6 +51,20 @@ func (p *consumerPlace) readLog() {
 	})
 }
 
+// withLoggedRestores adds the restores up to a zxid that are still in the log. The tree shows only the last restore, which is not enough
+// for the commits before it.
+func withLoggedRestores(store *persistence.Store, timelines Timelines, upTo messages.Zxid) Timelines {
+	for at := messages.Zxid(0); ; {
+		var err error
+		if at, err = store.LogResumes(at); err != nil || at == 0 || at > upTo { // the read of the backlog reports the error
+			return timelines
+		}
+		if persistence.IsRestore(at) {
+			timelines = timelines.with(fork{start: at})
+		}
+	}
+}
+
 // logRead continues after a read of the log. If resume is not 0, the log is unreadable up to that zxid.
 func (p *consumerPlace) logRead(read *commitQueue, resume messages.Zxid, err error) {
 	r := p.run
@@ -57,13 +74,12 @@ func (p *consumerPlace) logRead(read *commitQueue, resume messages.Zxid, err err
 		r.queue.extend(read)
 		p.recovered()
 	case resume != 0:
-		r.queue.addGap(resume)
-		p.reportGap(*r.queue.commits[0].Gap)
+		r.queue.addGap(resume, GapMissing)
 	case errors.Is(err, ErrLogBehind) && r.cursor.waits < maxTapWaits:
 		r.cursor.waits++
 		p.pause(tapWait)
 	default:
-		p.retry(fmt.Errorf("failed to read the log after %v: %w", r.queue.end, err))
+		p.retry(fmt.Errorf("failed to read the log after %v: %w", r.queue.end, err), 0)
 	}
 }
 

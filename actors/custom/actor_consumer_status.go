@@ -1,6 +1,10 @@
 package custom
 
-import "time"
+import (
+	"time"
+
+	"github.com/rs/zerolog"
+)
 
 // errorLogInterval is how often a consumer that keeps failing logs its error.
 const errorLogInterval = time.Minute
@@ -52,6 +56,13 @@ func (p *consumerPlace) recovered() {
 
 func (p *consumerPlace) reportGap(gap Gap) {
 	p.a.stats.updateConsumer(func(s *ConsumerStatus) { s.Gaps, s.LastGap, s.LastGapMs = s.Gaps+1, gap, p.a.env.Clock.WallMs() })
-	p.a.env.Log.Error().Stringer("after", gap.After).Stringer("to", gap.To).
-		Msg("transactions that the consumer has not processed are not in this server's log; it receives the notice of a gap instead")
+	level, event := zerolog.ErrorLevel, "transactions that the consumer has not processed are not in this server's log"
+	switch gap.Cause {
+	case GapRewound:
+		event = "a restore or a recovery may have undone commits that the consumer has processed"
+	case GapSkipped:
+		level, event = zerolog.WarnLevel, "an admin has skipped commits that the consumer failed to process"
+	case GapMissing:
+	}
+	p.a.env.Log.WithLevel(level).Stringer("after", gap.After).Stringer("to", gap.To).Msg(event + "; it receives the notice of a gap instead")
 }

@@ -36,10 +36,27 @@ type Consumer struct {
 
 // ProcessFunc handles the next commits of a Consumer and may block. Calls on one server never overlap. Returning nil marks all commits
 // as done. After an error, the function is called again with the same commits, following a delay that doubles from 100 ms to 30 s. A
-// new leader may repeat the last batch, so the function must be idempotent. It must not modify the commits.
+// new leader may repeat the last batch, so the function must be idempotent. It must not modify the commits. See RetryError for a
+// longer delay and for partial progress.
 //
 // The context is canceled when this server stops leading, or when the call has taken longer than stage.<id>.limit (one minute).
 type ProcessFunc func(ctx context.Context, commits []Commit) error
+
+// RetryError is an error with which a ProcessFunc controls the next attempt. Only Err is required.
+type RetryError struct {
+	Err   error
+	After time.Duration // minimum delay before the next attempt; at most ten minutes are used
+	Done  int           // number of commits at the start of the batch that are done; the next attempt omits them
+	// Failed is the number of commits after those that have caused the error, or 0 for all of them. The next attempt receives only these
+	// commits, and an admin who skips the batch skips only these.
+	Failed int
+}
+
+// Error implements error.
+func (e *RetryError) Error() string { return fmt.Sprint(e.Err) }
+
+// Unwrap returns Err.
+func (e *RetryError) Unwrap() error { return e.Err }
 
 // Commit is a committed transaction that changes the consumer's subtree, or the notice of a gap.
 type Commit struct {
@@ -47,14 +64,44 @@ type Commit struct {
 	TimeMs  int64         // the leader's wall clock, in milliseconds since 1970
 	Session messages.SessionID
 	Changes []Change // only the changes in the subtree
-	// Gap is nil unless transactions are unavailable. The Commit then has no other field but Zxid, and is the only one in its batch. A
-	// consumer that maintains a copy of the data must read the subtree again.
+	// Gap is nil unless transactions are unavailable or undone. The Commit then has no other fields but Zxid and Timeline, and is the only
+	// one in its batch. A consumer that maintains a copy of the data must read the subtree again.
 	Gap *Gap
+	// Timeline is the id of the commit's timeline; see Timelines. Zxids increase within a timeline, but a new one may reuse them.
+	Timeline messages.Zxid
 }
 
-// Gap is the range of zxids (After, To] whose transactions are not in the leader's log: the leader received them as part of a snapshot, a
-// backup was restored, or the log exceeded stage.<id>.retainMiB.
-type Gap struct{ After, To messages.Zxid }
+// Gap is a range of zxids (After, To] whose transactions the consumer does not receive.
+type Gap struct {
+	After, To messages.Zxid
+	Cause     GapCause
+}
+
+// GapCause is the reason for a Gap.
+type GapCause uint8
+
+// The reasons for a Gap.
+const (
+	// GapMissing means that the transactions are not in the leader's log: the leader received them as part of a snapshot, or the log
+	// exceeded stage.<id>.retainMiB.
+	GapMissing GapCause = iota
+	// GapRewound means that a restore or `troupe recover` has started a timeline. Commits that the consumer has received may be undone.
+	GapRewound
+	// GapSkipped means that an admin has skipped commits that the consumer failed to process.
+	GapSkipped
+)
+
+// String returns "missing", "rewound" or "skipped".
+func (c GapCause) String() string {
+	switch c {
+	case GapRewound:
+		return "rewound"
+	case GapSkipped:
+		return "skipped"
+	default:
+		return "missing"
+	}
+}
 
 // ConsumerStatus is the progress of a Consumer, as one member sees it. The leader has the most precise lag, and all errors and gaps.
 type ConsumerStatus struct {
@@ -69,6 +116,8 @@ type ConsumerStatus struct {
 	Gaps            int64  // gaps since this server started
 	LastGap         Gap
 	LastGapMs       int64 // wall clock, in milliseconds since 1970; 0 if there was no gap
+	// FailingFrom and FailingTo are the first and the last commit of the batch that is failing and can be skipped; 0 if there is none.
+	FailingFrom, FailingTo messages.Zxid
 }
 
 // The keys that every consumer has.

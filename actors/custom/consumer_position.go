@@ -18,6 +18,9 @@ import (
 // the leader cannot overwrite an operator's change.
 const consumersPath = messages.ConsumersPath
 
+// recoveryTxns is the number of transactions that `troupe recover` writes.
+const recoveryTxns = 2
+
 func positionPath(id string) string { return consumersPath + "/" + id }
 
 // positionNode is the state of a consumer's position node.
@@ -40,6 +43,8 @@ func readPosition(t *tree.Tree, id string) positionNode {
 	digits, prefixed := strings.CutPrefix(text, "0x")
 	n, err := strconv.ParseUint(digits, 16, 64)
 	switch {
+	case text == "now" && persistence.IsRestore(p.mzxid):
+		p.position = p.mzxid - 1 // the consumer must receive the restore as a gap
 	case text == "now":
 		p.position = p.mzxid
 	case err != nil || !prefixed || messages.Zxid(n) > p.mzxid:
@@ -58,7 +63,7 @@ func pastPositionWrites(t *tree.Tree, position messages.Zxid) messages.Zxid {
 	for child := range parent.Children {
 		writes = append(writes, child.Mzxid())
 	}
-	for slices.Contains(writes, position+1) {
+	for slices.Contains(writes, position+1) && !persistence.IsRestore(position+1) {
 		position++
 	}
 	return position
@@ -69,6 +74,9 @@ func firstPosition(t *tree.Tree) messages.Zxid {
 	last := t.LastZxid()
 	if persistence.IsRestore(last) {
 		return last - 1 // the backup has no position node, and the consumer must receive the restore as a gap
+	}
+	if mark, _ := persistence.RecoveryMarkOf(t); mark != nil && last == messages.MakeZxid(mark.Epoch, recoveryTxns) {
+		return mark.LastZxid // the node may have been among the lost changes
 	}
 	return last
 }

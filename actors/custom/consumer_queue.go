@@ -22,19 +22,30 @@ type commitQueue struct {
 	sizes   []int // bytes that each commit keeps in memory
 	bytes   int
 	skipped bool // add has dropped a transaction that is not a position write
+
+	timelines Timelines
 }
 
 func (q *commitQueue) full() bool { return len(q.commits) >= maxQueued || q.bytes >= maxQueuedBytes }
 
 // add appends the transaction that follows q.end.
 func (q *commitQueue) add(txn *messages.Proposal) {
-	q.end = txn.Header.Zxid
+	zxid := txn.Header.Zxid
+	timeline := q.timelines.Of(zxid)
+	if timeline > q.end {
+		if q.addGap(timeline, GapRewound); timeline == zxid { // the first transaction of a recovery is part of its gap
+			return
+		}
+	}
+	q.end = zxid
 	changes, positions := consumerChanges(txn, q.root)
 	if len(changes) == 0 {
 		q.skipped = q.skipped || !positions
 		return
 	}
-	q.commits = append(q.commits, Commit{Zxid: q.end, TimeMs: txn.Header.Time, Session: txn.Header.Session, Changes: changes})
+	q.commits = append(q.commits, Commit{
+		Zxid: zxid, TimeMs: txn.Header.Time, Session: txn.Header.Session, Changes: changes, Timeline: timeline,
+	})
 	q.sizes = append(q.sizes, len(txn.Encoded))
 	q.bytes += len(txn.Encoded)
 }
@@ -43,18 +54,27 @@ func (q *commitQueue) add(txn *messages.Proposal) {
 func (q *commitQueue) extend(more *commitQueue) {
 	q.commits, q.sizes = append(q.commits, more.commits...), append(q.sizes, more.sizes...)
 	q.end, q.bytes, q.skipped = more.end, q.bytes+more.bytes, q.skipped || more.skipped
+	q.timelines = more.timelines
 }
 
-// addGap appends the notice that the transactions from q.end up to a zxid are missing. The queue must be empty.
-func (q *commitQueue) addGap(to messages.Zxid) {
-	q.commits, q.sizes = []Commit{{Zxid: to, Gap: &Gap{After: q.end, To: to}}}, []int{0}
-	q.end = to
+// addGap appends the notice that the transactions from q.end up to a zxid are missing. A gap that includes the start of a timeline
+// always has the cause GapRewound.
+func (q *commitQueue) addGap(to messages.Zxid, cause GapCause) {
+	if persistence.IsRestore(to) {
+		q.timelines = q.timelines.with(fork{start: to})
+	}
+	timeline := q.timelines.Of(to)
+	if timeline > q.end {
+		cause = GapRewound
+	}
+	q.commits = append(q.commits, Commit{Zxid: to, Timeline: timeline, Gap: &Gap{After: q.end, To: to, Cause: cause}})
+	q.sizes, q.end = append(q.sizes, 0), to
 }
 
 // batch returns a copy of the oldest commits: at least one, and at most limit. The queue must not be empty.
 func (q *commitQueue) batch(limit int) []Commit {
 	n, bytes := 1, q.sizes[0]
-	for ; n < min(limit, len(q.commits)) && q.commits[0].Gap == nil && bytes+q.sizes[n] <= maxBatchBytes; n++ {
+	for ; n < min(limit, len(q.commits)) && q.commits[0].Gap == nil && q.commits[n].Gap == nil && bytes+q.sizes[n] <= maxBatchBytes; n++ {
 		bytes += q.sizes[n]
 	}
 	return slices.Clone(q.commits[:n])

@@ -108,6 +108,9 @@ func (t *Tree) Reserve(source messages.Zxid, survived bool) int32 {
 // Fork records that this tree starts a new ensemble from a backup that ends at the given zxid.
 func (t *Tree) Fork(backup messages.Zxid) { t.tombstones.forked = backup }
 
+// ForkPoint returns the zxid that was passed to Fork, or 0 if this ensemble was not bootstrapped from a backup.
+func (t *Tree) ForkPoint() messages.Zxid { return t.tombstones.forked }
+
 // ForkedAfter reports whether this ensemble was bootstrapped from a backup that includes the given zxid. Clients of the backup's
 // original ensemble may have seen later changes, of which this tree has no record.
 func (t *Tree) ForkedAfter(source messages.Zxid) bool {

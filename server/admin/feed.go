@@ -24,10 +24,11 @@ const (
 
 // feedEvent is an event as the stream has it.
 type feedEvent struct {
-	Zxid    string       `json:"zxid"`
-	Time    int64        `json:"time"`    // milliseconds since 1970
-	Session string       `json:"session"` // whose transaction it is
-	Changes []feedChange `json:"changes"`
+	Zxid     string       `json:"zxid"`
+	Timeline string       `json:"timeline"`
+	Time     int64        `json:"time"`    // milliseconds since 1970
+	Session  string       `json:"session"` // whose transaction it is
+	Changes  []feedChange `json:"changes"`
 }
 
 type feedChange struct {
@@ -42,9 +43,11 @@ type feedChange struct {
 //
 //	GET /feed?path=/app            from now on
 //	GET /feed?path=/app&after=0x5  those behind a zxid; the header Last-Event-ID does the same and wins
+//	GET /feed?after=0x5&timeline=0x0  only if the zxid is on that timeline; "any" checks nothing
 //
 // Each event has the zxid as its id, the name "change", and a JSON object. An id alone tells that nothing below the path has
 // changed up to there. 410 Gone: the changes behind that zxid are not to be had from this server. All streams close when ctx is done.
+// With the parameter timeline, each id is followed by the field "timeline".
 func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 	places := make(chan struct{}, feedMost)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -73,7 +76,7 @@ func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 		defer done()
 		defer context.AfterFunc(ctx, done)()
 		defer access.AfterRevocation(r, done)()
-		stream := &feedStream{w: w, control: http.NewResponseController(w), sub: sub}
+		stream := &feedStream{w: w, control: http.NewResponseController(w), sub: sub, timelines: r.URL.Query().Has("timeline")}
 		stream.run(inner)
 	}
 }
@@ -94,7 +97,15 @@ func subscribe(feed *stages.Feed, r *http.Request) (*stages.Subscription, error)
 		}
 		after = messages.Zxid(n)
 	}
-	return feed.Subscribe(path, after)
+	sub, err := feed.Subscribe(path, after)
+	if text := r.URL.Query().Get("timeline"); err == nil && text != "" && text != "any" {
+		id, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 64)
+		if err != nil {
+			return nil, fmt.Errorf("timeline: invalid id %q: use the timeline of the last event, such as 0x0, or \"any\"", text)
+		}
+		sub.OnTimeline(messages.Zxid(id))
+	}
+	return sub, err
 }
 
 // feedStream is one reader.
@@ -103,6 +114,16 @@ type feedStream struct {
 	control *http.ResponseController
 	sub     *stages.Subscription
 	begun   bool
+
+	timelines bool // the reader has requested the field "timeline"
+}
+
+// position returns the fields that let the reader resume after a zxid.
+func (s *feedStream) position(zxid, timeline messages.Zxid) string {
+	if s.timelines {
+		return fmt.Sprintf("id: %v\ntimeline: %v\n", zxid, timeline)
+	}
+	return fmt.Sprintf("id: %v\n", zxid)
 }
 
 func (s *feedStream) run(ctx context.Context) {
@@ -115,6 +136,9 @@ func (s *feedStream) run(ctx context.Context) {
 		cancel()
 		switch {
 		case errors.Is(err, stages.ErrFeedGone) && !s.begun:
+			if errors.Is(err, stages.ErrFeedRewound) {
+				s.w.Header().Set("Troupe-Gap", "rewound")
+			}
 			http.Error(s.w, err.Error(), http.StatusGone)
 			return
 		case ctx.Err() != nil, err != nil && wait.Err() == nil:
@@ -140,12 +164,14 @@ func (s *feedStream) write(event *stages.Event) error {
 		s.w.WriteHeader(http.StatusOK)
 	}
 	if event == nil {
-		if _, err := fmt.Fprintf(s.w, "id: %v\n\n", s.sub.At()); err != nil {
+		if _, err := fmt.Fprintf(s.w, "%s\n", s.position(s.sub.At(), s.sub.Timeline())); err != nil {
 			return err
 		}
 		return s.control.Flush()
 	}
-	body := feedEvent{Zxid: event.Zxid.String(), Time: event.Time, Session: event.Session.String(), Changes: []feedChange{}}
+	body := feedEvent{
+		Zxid: event.Zxid.String(), Timeline: event.Timeline.String(), Time: event.Time, Session: event.Session.String(), Changes: []feedChange{},
+	}
 	for _, c := range event.Changes {
 		body.Changes = append(body.Changes, feedChange{Type: c.Type, Path: c.Path, Data: c.Data, Ephemeral: c.Ephemeral, Version: c.Version})
 	}
@@ -153,7 +179,7 @@ func (s *feedStream) write(event *stages.Event) error {
 	if err != nil {
 		return err
 	}
-	if _, err := fmt.Fprintf(s.w, "id: %v\nevent: change\ndata: %s\n\n", event.Zxid, text); err != nil {
+	if _, err := fmt.Fprintf(s.w, "%sevent: change\ndata: %s\n\n", s.position(event.Zxid, event.Timeline), text); err != nil {
 		return err
 	}
 	return s.control.Flush()

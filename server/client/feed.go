@@ -25,6 +25,9 @@ type FeedOptions struct {
 	Client  *http.Client  // nil: one without a limit on time
 	// Position hears how far the feed has come, also where nothing below the path has changed; may be nil.
 	Position func(messages.Zxid)
+	// Timeline is the timeline of After, or nil if it is unknown. With it, Feed also detects that an ensemble which was started from a
+	// backup has reused that zxid.
+	Timeline *messages.Zxid
 }
 
 // FeedEvent is one committed transaction with what it has changed below the path.
@@ -33,6 +36,9 @@ type FeedEvent struct {
 	Time    int64         `json:"time"`    // the proposer's clock, milliseconds since 1970
 	Session string        `json:"session"` // whose transaction it is
 	Changes []FeedChange  `json:"changes"`
+	// Timeline identifies the branch of the history; every restore and recovery starts one. It is 0 for the initial timeline, and from a
+	// server of an earlier release.
+	Timeline messages.Zxid `json:"-"`
 }
 
 // FeedChange is one node's change. Type is created, changed, deleted or acl.
@@ -46,6 +52,9 @@ type FeedChange struct {
 
 // ErrFeedGone tells that no server has the changes behind the zxid any more: the nodes have to be read anew.
 var ErrFeedGone = errors.New("the changes after that zxid are no longer available")
+
+// errFeedRewound is final even if other servers are unreachable, as lost members are after a recovery.
+var errFeedRewound = fmt.Errorf("%w", ErrFeedGone)
 
 // feedPause is how long Feed waits when all servers have been tried in vain.
 const feedPause = 100 * time.Millisecond
@@ -68,6 +77,8 @@ func Feed(ctx context.Context, o FeedOptions, f func(*FeedEvent) error) error {
 			return ctx.Err()
 		case r.stopped != nil:
 			return r.stopped
+		case errors.Is(err, errFeedRewound):
+			return err
 		case errors.Is(err, ErrFeedGone):
 			if gone++; gone == len(o.Servers) {
 				return err
@@ -104,7 +115,11 @@ func (r *feedReader) follow(ctx context.Context, server string) error {
 	if !ok {
 		scheme, host = "http", server
 	}
-	target := url.URL{Scheme: scheme, Host: host, Path: "/feed", RawQuery: url.Values{"path": {r.o.Path}}.Encode()}
+	query := url.Values{"path": {r.o.Path}, "timeline": {"any"}}
+	if r.o.Resume && r.o.Timeline != nil {
+		query.Set("timeline", r.o.Timeline.String())
+	}
+	target := url.URL{Scheme: scheme, Host: host, Path: "/feed", RawQuery: query.Encode()}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
 	if err != nil {
 		return err
@@ -120,12 +135,20 @@ func (r *feedReader) follow(ctx context.Context, server string) error {
 	if answer.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10))
 		if answer.StatusCode == http.StatusGone {
-			return fmt.Errorf("%w: %s: %s", ErrFeedGone, server, strings.TrimSpace(string(text)))
+			gone := ErrFeedGone
+			if answer.Header.Get("Troupe-Gap") == "rewound" {
+				gone = errFeedRewound
+			}
+			return fmt.Errorf("%w: %s: %s", gone, server, strings.TrimSpace(string(text)))
 		}
 		return fmt.Errorf("%s: %s: %s", target.Redacted(), answer.Status, strings.TrimSpace(string(text)))
 	}
-	lines := bufio.NewReader(answer.Body)
-	var id, data string
+	return r.read(bufio.NewReader(answer.Body), silence)
+}
+
+// read parses server-sent events until the stream ends.
+func (r *feedReader) read(lines *bufio.Reader, silence *time.Timer) error {
+	var id, timeline, data string
 	for {
 		line, err := lines.ReadString('\n')
 		if err != nil {
@@ -136,26 +159,35 @@ func (r *feedReader) follow(ctx context.Context, server string) error {
 		switch value = strings.TrimPrefix(value, " "); field {
 		case "id":
 			id = value
+		case "timeline":
+			timeline = value
 		case "data":
 			data = value
 		case "":
-			if err := r.event(id, data); err != nil {
+			if err := r.event(id, timeline, data); err != nil {
 				return err
 			}
-			id, data = "", ""
+			id, timeline, data = "", "", ""
 		}
 	}
 }
 
 // event deals with one event, or with the word on how far the feed has come.
-func (r *feedReader) event(id, data string) error {
+func (r *feedReader) event(id, timelineID, data string) error {
 	n, err := strconv.ParseUint(strings.TrimPrefix(id, "0x"), 16, 64)
 	if err != nil {
 		return fmt.Errorf("invalid event id %q: not a zxid", id)
 	}
 	zxid := messages.Zxid(n)
+	var timeline *messages.Zxid // nil from a server of an earlier release
+	if n, err := strconv.ParseUint(strings.TrimPrefix(timelineID, "0x"), 16, 64); err == nil {
+		timeline = new(messages.Zxid(n))
+	}
 	if data != "" && (!r.o.Resume || zxid > r.o.After) {
 		e := &FeedEvent{Zxid: zxid}
+		if timeline != nil {
+			e.Timeline = *timeline
+		}
 		if err := json.Unmarshal([]byte(data), e); err != nil {
 			return fmt.Errorf("event %v: %w", zxid, err)
 		}
@@ -164,7 +196,7 @@ func (r *feedReader) event(id, data string) error {
 		}
 	}
 	if !r.o.Resume || zxid > r.o.After {
-		r.o.After, r.o.Resume = zxid, true
+		r.o.After, r.o.Resume, r.o.Timeline = zxid, true, timeline
 		if r.o.Position != nil {
 			r.o.Position(zxid)
 		}

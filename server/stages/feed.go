@@ -20,6 +20,8 @@ type Event struct {
 	Time    int64 // the proposer's clock, milliseconds since 1970
 	Session messages.SessionID
 	Changes []Change
+	// Timeline is the id of the transaction's timeline; see custom.Timelines.
+	Timeline messages.Zxid
 }
 
 // Change is one node's change. Type is created, changed, deleted or acl.
@@ -36,6 +38,10 @@ type Change struct {
 // never had them one by one. Another server may; else the reader must read the nodes anew and go on from there.
 var ErrFeedGone = errors.New("the changes after that zxid are not available on this server")
 
+// ErrFeedRewound means that a restore or a recovery may have undone changes that the reader has received. It wraps ErrFeedGone, and no
+// other server can continue there either.
+var ErrFeedRewound = fmt.Errorf("%w: a restore or a recovery has started a new timeline", ErrFeedGone)
+
 // ErrFeedNotYet tells that the server has not served since it was started.
 var ErrFeedNotYet = errors.New("the server is not serving yet")
 
@@ -43,7 +49,7 @@ var ErrFeedNotYet = errors.New("the server is not serving yet")
 const Now = ^messages.Zxid(0)
 
 const (
-	feedKept  = 8192 // transactions that are kept in memory, at least
+	feedKept  = 8192 // transactions that are kept in memory, unless they exceed feedBytes
 	feedBytes = 32 << 20
 	feedBatch = 1024    // transactions that a reader takes at once …
 	feedAhead = 4 << 20 // … and about how many bytes of them it may have in hand
@@ -58,6 +64,8 @@ type Feed struct {
 	kept   []*messages.Proposal // (base, last]
 	bytes  int
 	change chan struct{} // closed when there are new transactions; nil while no reader waits
+
+	timelines custom.Timelines
 }
 
 // NewFeed makes the feed of a server.
@@ -71,14 +79,14 @@ func (f *Feed) Stage() custom.Spec {
 		Help: "Streams the committed changes under a path in order, at /feed on the admin port and through a Go API. A reader can resume from " +
 			"any recent zxid.",
 		New: func(env *custom.Env) (custom.Stage, error) {
+			last, timelines := env.LastZxid(), env.Timelines()
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			if f.env == nil {
-				f.base = env.LastZxid()
-				f.last = f.base
-				f.wake()
+				f.base, f.last = last, last
 			}
-			f.env = env
+			f.env, f.timelines = env, timelines
+			f.wake()
 			return &feedStage{f}, nil
 		},
 	}
@@ -124,18 +132,17 @@ func (s *feedStage) Handle(batch []custom.Item) []custom.Item {
 	return batch
 }
 
-// trim forgets the older half when there is too much.
+// trim drops the oldest transactions down to both limits once either limit is exceeded twofold.
 func (f *Feed) trim() {
-	if len(f.kept) < 2*feedKept && (f.bytes < 2*feedBytes || len(f.kept) < 2) {
+	if len(f.kept) < 2*feedKept && f.bytes < 2*feedBytes {
 		return
 	}
-	n := len(f.kept) / 2
+	n := 0
+	for ; len(f.kept)-n > feedKept || f.bytes > feedBytes; n++ {
+		f.bytes -= len(f.kept[n].Encoded)
+	}
 	f.base = f.kept[n-1].Header.Zxid
 	f.kept = append(make([]*messages.Proposal, 0, len(f.kept)+feedBatch), f.kept[n:]...) // readers may still use the old array
-	f.bytes = 0
-	for _, txn := range f.kept {
-		f.bytes += len(txn.Encoded)
-	}
 }
 
 func (f *Feed) wake() {
@@ -152,6 +159,9 @@ type Subscription struct {
 	at    messages.Zxid
 	ready []*Event
 	bytes int // of the transactions of ready, as it was filled
+
+	timelines custom.Timelines // as of the last read
+	claimed   *messages.Zxid   // see OnTimeline; nil once it has been checked
 }
 
 // Wait blocks until the feed's stage has started, so that Subscribe no longer returns ErrFeedNotYet. The stage starts on its own
@@ -187,9 +197,29 @@ func (f *Feed) Subscribe(path string, after messages.Zxid) (*Subscription, error
 		return nil, ErrFeedNotYet
 	}
 	if after == Now {
-		after = f.last
+		after = max(f.last, f.timelines.Of(Now))
 	}
-	return &Subscription{feed: f, path: path, at: after}, nil
+	return &Subscription{feed: f, path: path, at: after, timelines: f.timelines}, nil
+}
+
+// OnTimeline specifies the timeline of the zxid that was passed to Subscribe. Next then fails if this server has that zxid on another
+// timeline. Only this check detects that an ensemble which was started from a backup has reused the zxid.
+func (s *Subscription) OnTimeline(id messages.Zxid) { s.claimed = &id }
+
+// Timeline returns the id of the timeline that At belongs to.
+func (s *Subscription) Timeline() messages.Zxid { return s.timelines.Of(s.At()) }
+
+// checkTimeline returns an error if the reader has seen a history that this server's data does not continue.
+func (s *Subscription) checkTimeline() error {
+	own := s.timelines.Of(s.at)
+	switch {
+	case s.timelines.Abandoned(s.at), s.claimed != nil && *s.claimed < own:
+		return fmt.Errorf("%w after %v; read the nodes again", ErrFeedRewound, s.at)
+	case s.claimed != nil && *s.claimed != own: // this server may be the one that has missed a recovery
+		return fmt.Errorf("%w: it does not have the timeline %v", ErrFeedGone, *s.claimed)
+	}
+	s.claimed = nil
+	return nil
 }
 
 // At is how far the reader has come: the zxid of the last event that Next has given, or a later one when nothing below the path
@@ -218,7 +248,7 @@ func (s *Subscription) Next(ctx context.Context) (*Event, error) {
 		}
 	}
 	e := s.ready[0]
-	s.ready = s.ready[1:]
+	s.ready[0], s.ready = nil, s.ready[1:]
 	return e, nil
 }
 
@@ -231,12 +261,16 @@ func (s *Subscription) read() (wait <-chan struct{}, err error) {
 		f.change = make(chan struct{})
 	}
 	env, base, wait := f.env, f.base, f.change
+	s.timelines = f.timelines
 	var list []*messages.Proposal
 	if s.at >= base {
 		n := sort.Search(len(f.kept), func(i int) bool { return f.kept[i].Header.Zxid > s.at })
 		list = f.kept[n:min(len(f.kept), n+feedBatch)]
 	}
 	f.mu.Unlock()
+	if err := s.checkTimeline(); err != nil {
+		return nil, err
+	}
 	switch {
 	case s.at >= base && len(list) == 0:
 		return wait, nil
@@ -279,7 +313,9 @@ func (s *Subscription) take(txn *messages.Proposal) {
 	}
 	if len(changes) > 0 {
 		s.bytes += len(txn.Encoded)
-		s.ready = append(s.ready, &Event{Zxid: s.at, Time: txn.Header.Time, Session: txn.Header.Session, Changes: changes})
+		s.ready = append(s.ready, &Event{
+			Zxid: s.at, Time: txn.Header.Time, Session: txn.Header.Session, Changes: changes, Timeline: s.timelines.Of(s.at),
+		})
 	}
 }
 

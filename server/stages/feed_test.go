@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/stagetest"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // A reader that is far behind receives all changes, but holds only some of them in memory at a time.
@@ -38,5 +39,19 @@ func TestWaitEndsWithItsContextWhileTheStageHasNotStarted(t *testing.T) {
 	cancel()
 	if err := NewFeed().Wait(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
+	}
+}
+
+func TestFeedKeepsALimitedNumberOfBytes(t *testing.T) {
+	f, large := NewFeed(), make([]byte, 1<<20)
+	for i := range feedKept + 500 { // small transactions, and then one batch of large ones
+		txn := &messages.Proposal{Header: messages.TxnHeader{Zxid: messages.Zxid(i + 1)}}
+		if i >= feedKept {
+			txn.Encoded = large
+		}
+		f.kept, f.bytes = append(f.kept, txn), f.bytes+len(txn.Encoded)
+	}
+	if f.trim(); f.bytes != feedBytes || len(f.kept) != feedBytes>>20 || f.base != f.kept[0].Header.Zxid-1 {
+		t.Errorf("the feed keeps %d transactions with %d bytes after %v", len(f.kept), f.bytes, f.base)
 	}
 }

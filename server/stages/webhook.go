@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // WebhookID is the ID of the webhook stage.
@@ -46,9 +45,30 @@ func Webhook() custom.Spec {
 type webhook struct {
 	env    *custom.Env
 	target *webhookTarget // nil until it is loaded, and after a failure
-	// A batch may need several requests. If one fails, the retry skips the commits that the receiver has accepted.
-	batch    messages.Zxid // the first zxid of that batch
-	accepted messages.Zxid
+	// After a response with the status 413, requests are limited to reducedBytes until the monotonic time reducedUntilUs.
+	reducedBytes   int
+	reducedUntilUs int64
+}
+
+// reducedSizePeriod is how long the webhook keeps its requests small after a 413, before it tries stage.webhook.maxBytes again.
+const reducedSizePeriod = 10 * time.Minute
+
+// responseError is a response whose status is not 2xx.
+type responseError struct {
+	status     int
+	retryAfter time.Duration // 0 if the response requests no delay
+}
+
+// Error implements error.
+func (e *responseError) Error() string {
+	if e.status/100 == 3 {
+		return fmt.Sprintf("the receiver responded with a redirect (%d), which is not followed: set the final URL", e.status)
+	}
+	text := fmt.Sprintf("the receiver responded with %d %s", e.status, http.StatusText(e.status))
+	if e.retryAfter > 0 {
+		text += fmt.Sprintf(" and requested a delay of %v", e.retryAfter.Round(time.Second))
+	}
+	return text
 }
 
 func (w *webhook) process(ctx context.Context, commits []custom.Commit) (err error) {
@@ -57,26 +77,43 @@ func (w *webhook) process(ctx context.Context, commits []custom.Commit) (err err
 			return err
 		}
 	}
-	if w.batch != commits[0].Zxid {
-		w.batch, w.accepted = commits[0].Zxid, 0
-	}
-	for len(commits) > 0 && commits[0].Zxid <= w.accepted {
-		commits = commits[1:]
-	}
-	for len(commits) > 0 {
-		body, n, err := webhookBody(commits, w.env.Settings.Bool("values"), int(w.env.Settings.Whole("maxBytes")))
+	for done := 0; done < len(commits); {
+		body, n, err := webhookBody(commits[done:], w.env.Settings.Bool("values"), w.maxBytes())
 		if err == nil {
 			err = w.post(ctx, body)
 		}
-		if err != nil {
-			w.target.client.CloseIdleConnections()
-			w.target = nil
-			return err
+		if err == nil {
+			done += n
+			continue
 		}
-		w.accepted, commits = commits[n-1].Zxid, commits[n:]
+		retry := &custom.RetryError{Err: err, Done: done, Failed: n}
+		if response, ok := errors.AsType[*responseError](err); ok {
+			retry.After = response.retryAfter
+			switch {
+			case response.status != http.StatusRequestEntityTooLarge:
+			case n == 1:
+				retry.Err = fmt.Errorf("%w; the request has %d bytes and cannot be split: raise the receiver's limit, or skip the commit",
+					err, len(body))
+			default:
+				w.reducedBytes, w.reducedUntilUs = len(body)/2, w.env.Clock.MonoUs()+reducedSizePeriod.Microseconds()
+				if w.env.Counter("splits").Inc(); retry.After == 0 {
+					continue
+				}
+			}
+		}
+		w.target.client.CloseIdleConnections()
+		w.target = nil
+		return retry
 	}
-	w.batch = 0
 	return nil
+}
+
+// maxBytes returns the current limit on the size of a request body.
+func (w *webhook) maxBytes() int {
+	if w.reducedBytes > 0 && w.env.Clock.MonoUs() < w.reducedUntilUs {
+		return w.reducedBytes
+	}
+	return int(w.env.Settings.Whole("maxBytes"))
 }
 
 // post sends one request. Its errors never contain the URL, which may include credentials, nor any text from the receiver's body.
@@ -97,14 +134,27 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 	if response.StatusCode != http.StatusSwitchingProtocols { // that body is the raw connection, to which no timeout applies
 		_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxResponseBytes)) // only the status matters
 	}
-	switch code := response.StatusCode; code / 100 {
-	case 2:
+	if response.StatusCode/100 == 2 {
 		return nil
-	case 3:
-		return fmt.Errorf("the receiver responded with a redirect (%d), which is not followed: set the final URL", code)
-	default:
-		return fmt.Errorf("the receiver responded with %d %s", code, http.StatusText(code))
 	}
+	return &responseError{response.StatusCode, retryAfter(response.Header, time.UnixMilli(w.env.Clock.WallMs()))}
+}
+
+// retryAfter returns the delay that the header Retry-After requests, or 0 if it is missing, invalid or in the past. A date is relative to
+// the header Date if there is one, because the receiver's clock may differ from this server's.
+func retryAfter(header http.Header, now time.Time) time.Duration {
+	text := header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return time.Duration(seconds) * time.Second
+	}
+	at, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	if date, err := http.ParseTime(header.Get("Date")); err == nil {
+		now = date
+	}
+	return max(at.Sub(now), 0)
 }
 
 // withoutURL removes the URL from an error of the HTTP client. It also removes text quoted from a response, which may repeat the URL.

@@ -2,6 +2,7 @@ package stages
 
 import (
 	"encoding/json"
+	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
@@ -9,10 +10,11 @@ import (
 
 // webhookEvent has the same fields as an event of the change feed.
 type webhookEvent struct {
-	Zxid    string          `json:"zxid"`
-	Time    int64           `json:"time"`
-	Session string          `json:"session"`
-	Changes []webhookChange `json:"changes"`
+	Zxid     string          `json:"zxid"`
+	Timeline string          `json:"timeline"`
+	Time     int64           `json:"time"`
+	Session  string          `json:"session"`
+	Changes  []webhookChange `json:"changes"`
 }
 
 type webhookChange struct {
@@ -26,7 +28,8 @@ type webhookChange struct {
 // webhookBody encodes the first n commits: as many as fit into maxBytes, and at least one.
 func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byte, n int, err error) {
 	if gap := commits[0].Gap; gap != nil {
-		return []byte(`{"type":"gap","after":"` + gap.After.String() + `","to":"` + gap.To.String() + `","events":[]}`), 1, nil
+		return fmt.Appendf(nil, `{"type":"gap","after":"%v","to":"%v","cause":"%v","timeline":"%v","events":[]}`,
+			gap.After, gap.To, gap.Cause, commits[0].Timeline), 1, nil
 	}
 	const end = "]}"
 	body = []byte(`{"type":"changes","events":[`)
@@ -47,7 +50,9 @@ func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byt
 }
 
 func newWebhookEvent(commit *custom.Commit, values bool) webhookEvent {
-	event := webhookEvent{Zxid: commit.Zxid.String(), Time: commit.TimeMs, Session: commit.Session.String()}
+	event := webhookEvent{
+		Zxid: commit.Zxid.String(), Timeline: commit.Timeline.String(), Time: commit.TimeMs, Session: commit.Session.String(),
+	}
 	for _, c := range commit.Changes {
 		change := webhookChange{Type: changeTypes[c.Op], Path: c.Path, Version: c.Version, Ephemeral: c.Ephemeral && c.Op == messages.OpCreate}
 		if values {
