@@ -28,6 +28,8 @@ func Schema() custom.Spec {
 				Help: "Root of the subtree that schemas can apply to. Writes elsewhere bypass the stage, even while it has failed."},
 			{Name: "steps", Kind: custom.KeyWhole, Default: "200000", Min: 100_000, Max: 10_000_000,
 				Help: "Maximum work to validate one write, in addition to one step per byte. A step is about one subschema applied to one JSON value."},
+			{Name: "clientSteps", Kind: custom.KeyWhole, Default: "1000000", Max: 1_000_000_000,
+				Help: "Steps per second that one session may use on average; an address may use twice as many. 0 removes the limit."},
 		},
 		Filter: func(s custom.Settings) custom.Filter {
 			return custom.Filter{
@@ -43,7 +45,10 @@ type schemaStage struct {
 	env       *custom.Env
 	dir, root string
 	budget    *budget
+	clients   clientLimits
 	rules     *ruleSet
+	compiled  int64 // work for compiling stored schemas during the current write
+	now       func() int64
 	validated interface{ Inc() }
 
 	// The rules change only through writes that this stage passes, but it is not notified whether such a write is accepted. It therefore
@@ -56,7 +61,9 @@ type schemaStage struct {
 func newSchemaStage(env *custom.Env) (custom.Stage, error) {
 	s := &schemaStage{
 		env: env, dir: env.Settings.Text("node"), root: env.Settings.Text("root"), rules: newRuleSet(nil), stale: true,
+		now:    env.Clock.MonoUs,
 		budget: &budget{perWrite: env.Settings.Whole("steps") * step}, validated: env.Counter("validated"),
+		clients: clientLimits{perSecond: env.Settings.Whole("clientSteps") * step, paidAt: map[clientKey]int64{}},
 	}
 	if s.dir == "" || s.root == "" || messages.HasPathPrefix(s.root, s.dir) {
 		return nil, fmt.Errorf("invalid stage.schema.node %q or stage.schema.root %q: both must be set, and the root must be outside the node",
@@ -77,7 +84,7 @@ func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
 	s.budget.spent = 0
 	for i := range batch {
 		item := &batch[i]
-		changesRules, err := s.check(item)
+		changesRules, err := s.checkForClient(item)
 		if err != nil {
 			item.Reject(messages.ErrBadArguments, err.Error())
 		} else if changesRules {
@@ -106,6 +113,9 @@ func (s *schemaStage) load() {
 		if r == nil || !bytes.Equal(r.source, n.Data) {
 			if r = parseRule(n.Path, n.Data); r.err != nil {
 				s.logInvalid(r)
+			} else if expires(n) {
+				s.env.Log.Warn().Str("path", n.Path).
+					Msg("a stored schema is a container or has a TTL, so the server may delete it; recreate it as a persistent node")
 			}
 		}
 		rules[n.Path] = r
@@ -129,13 +139,31 @@ func (s *schemaStage) logInvalid(r *rule) {
 		Msg("invalid stored schema; rejecting writes to the paths that it names, if any, until it is replaced or deleted")
 }
 
+// checkForClient validates one transaction within its client's share of the work.
+func (s *schemaStage) checkForClient(item *custom.Item) (changesRules bool, err error) {
+	before := s.budget.spent
+	s.compiled = 0
+	s.budget.reset(s.clients.exceeded(item, s.now))
+	changesRules, err = s.check(item)
+	switch {
+	case errors.Is(err, errClientOverLimit):
+		s.env.Counter("over_client_limit").Inc()
+		return false, errClientOverLimit
+	case !s.budget.limited:
+		s.clients.charge(item, s.budget.spent-before-s.compiled, err != nil, s.now)
+	}
+	return changesRules, err
+}
+
 // check validates one transaction. A multi is atomic, so its values must match the schemas as they are after the whole multi.
 func (s *schemaStage) check(item *custom.Item) (changesRules bool, err error) {
 	changes := item.Changes()
-	s.budget.reset()
 	rules := s.rules
 	for i := range changes {
 		c := &changes[i]
+		if c.Path == s.dir && c.Op == messages.OpCreate && (c.Ephemeral || c.Container || c.TTL > 0) {
+			return false, fmt.Errorf("%s holds the schemas, so it must be a persistent node without a TTL", s.dir)
+		}
 		if c.Path == s.dir || !messages.HasPathPrefix(c.Path, s.dir) || !writesValue(c) && c.Op != messages.OpDelete {
 			continue
 		}
@@ -144,7 +172,7 @@ func (s *schemaStage) check(item *custom.Item) (changesRules bool, err error) {
 		}
 		if c.Op == messages.OpDelete {
 			delete(rules.byNode, c.Path)
-		} else if rules.byNode[c.Path], err = s.checkRule(c); err != nil {
+		} else if rules.byNode[c.Path], err = s.checkRule(item, c); err != nil {
 			return false, fmt.Errorf("invalid schema %s: %w", c.Path, err)
 		}
 	}
@@ -170,12 +198,21 @@ func (s *schemaStage) governs(path string) bool {
 }
 
 // checkRule validates a write below the node that holds the schemas, and returns the new rule.
-func (s *schemaStage) checkRule(c *custom.Change) (*rule, error) {
+func (s *schemaStage) checkRule(item *custom.Item, c *custom.Change) (*rule, error) {
+	after := s.env.TreeAfter(item)
+	node, _ := after.Node(c.Path)
+	dir, _ := after.Node(s.dir)
 	switch {
 	case messages.ParentPath(c.Path) != s.dir:
 		return nil, fmt.Errorf("a schema must be a direct child of %s", s.dir)
-	case c.Ephemeral || c.Container:
-		return nil, errors.New("a schema must be a persistent node")
+	case expires(node):
+		return nil, errors.New("a schema must be a persistent node, not an ephemeral node, a container or a node with a TTL")
+	case expires(dir) && c.Op == messages.OpCreate:
+		return nil, fmt.Errorf("%s is a container or has a TTL, so it could be deleted with its ACL; recreate it as a persistent node", s.dir)
+	}
+	s.budget.left = min(s.budget.left, s.budget.perWrite) // the schema must also compile later, without the rest of this multi
+	if err := s.budget.allow(len(c.Data)); err != nil {
+		return nil, err
 	}
 	r := parseRule(c.Path, c.Data)
 	if r.err != nil {
@@ -187,18 +224,21 @@ func (s *schemaStage) checkRule(c *custom.Change) (*rule, error) {
 				quote(p.text), s.root, messages.SystemPath, s.dir)
 		}
 	}
-	s.budget.left = min(s.budget.left, s.budget.perWrite) // the schema must also compile later, without the rest of this multi
-	s.budget.allow(len(c.Data))
 	return r, r.compile(s.budget)
 }
+
+// expires reports whether the server may delete a node without a client's request.
+func expires(n custom.Node) bool { return n.Ephemeral || n.Container || n.TTL > 0 }
 
 // checkValue validates a value against all schemas that match its path.
 func (s *schemaStage) checkValue(matches []binding, c *custom.Change, creates bool) error {
 	if len(matches) == 0 {
 		return nil
 	}
+	if err := s.budget.allow(len(c.Data)); err != nil {
+		return err
+	}
 	s.validated.Inc()
-	s.budget.allow(len(c.Data))
 	var doc *document
 	for _, m := range matches {
 		var err error
@@ -223,13 +263,13 @@ func (s *schemaStage) checkValue(matches []binding, c *custom.Change, creates bo
 func (s *schemaStage) validate(r *rule, doc *document) error {
 	if r.compiled == nil && r.err == nil {
 		// The write does not pay for compiling a stored schema, so that its result does not depend on earlier writes.
-		left := s.budget.left
-		s.budget.reset()
-		s.budget.allow(len(r.source))
-		if r.compile(s.budget) != nil {
+		before := *s.budget
+		s.budget.reset(false)
+		if s.budget.allow(len(r.source)) != nil || r.compile(s.budget) != nil {
 			s.logInvalid(r)
 		}
-		s.budget.left = left
+		s.compiled += s.budget.spent - before.spent
+		s.budget.left, s.budget.limited = before.left, before.limited
 	}
 	if r.err != nil { // the cause could reveal the schema to a client that may not read it
 		return errors.New("the stored schema is invalid; replace or delete it (the leader's log has the cause)")

@@ -5,11 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/big"
-	"regexp"
-	"regexp/syntax"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -30,23 +26,37 @@ type budget struct {
 	left     int64 // for the current write
 	spent    int64 // in the current batch
 	depth    int   // of the current value; the library copies the location for each violation, so deep values cost more
+	limited  bool  // the client has used up its share, so the current write gets only freeWork
 }
 
-type budgetExhausted struct{}
+type budgetExhausted struct{ limited bool }
 
-func (b *budget) reset() { b.left = b.perWrite }
+// parseCost is the cost of parsing one byte of JSON.
+const parseCost = 3
 
-// allow extends the budget for a value of the given size, and accounts for parsing it.
-func (b *budget) allow(size int) {
-	b.left += int64(size) * step
-	b.spent += int64(size) * 4
+// reset starts the budget for a write.
+func (b *budget) reset(limited bool) {
+	if b.left, b.limited = b.perWrite, limited; limited {
+		b.left = freeWork
+	}
+}
+
+// allow extends the budget for a value of the given size, and accounts for parsing it. It fails if a limited client cannot pay for that.
+func (b *budget) allow(size int) error {
+	if !b.limited {
+		b.left += int64(size) * step
+	} else if b.left -= int64(size) * parseCost; b.left < 0 {
+		return errClientOverLimit
+	}
+	b.spent += int64(size) * parseCost
+	return nil
 }
 
 func (b *budget) charge(cost int) {
 	total := int64(cost) * int64(1+b.depth/16)
 	b.spent += total
 	if b.left -= total; b.left < 0 {
-		panic(budgetExhausted{})
+		panic(budgetExhausted{b.limited})
 	}
 }
 
@@ -123,11 +133,12 @@ func chainLength(s *jsonschema.Schema, known map[*jsonschema.Schema]int) int {
 // meterOne makes s charge for its own keywords and for starting its subschemas. The subschemas cannot charge for that themselves, because
 // the library skips the format check for a boolean schema and for a value of the wrong type.
 func (b *budget) meterOne(s *jsonschema.Schema, tracksEvaluated bool) {
-	if s.Ref != nil && s.DraftVersion < 2019 { // these drafts ignore the keywords next to $ref
-		s.Const = nil
-	}
 	branches := len(sameValueSchemas(s))
-	fixed := branches*step + len(s.Required) + len(s.Dependencies) + len(s.DependentRequired)
+	started := branches - b.meterAnyOf(s)
+	if s.Then != nil && s.Else != nil {
+		started--
+	}
+	fixed := started*step + len(s.Required) + len(s.Dependencies) + len(s.DependentRequired)
 	for _, names := range s.DependentRequired {
 		fixed += len(names)
 	}
@@ -135,17 +146,9 @@ func (b *budget) meterOne(s *jsonschema.Schema, tracksEvaluated bool) {
 		names, _ := dependency.([]string)
 		fixed += len(names)
 	}
-	if s.Enum != nil { // the library checks enum and const before the format, so they move to subschemas, which are checked after it
-		fixed += step + compareCost(s.Enum.Values)
-		s.AllOf, s.Enum = append(s.AllOf, &jsonschema.Schema{Location: s.Location, Enum: s.Enum}), nil
-	}
-	if s.Const != nil {
-		fixed += step + compareCost(*s.Const)
-		s.AllOf, s.Const = append(s.AllOf, &jsonschema.Schema{Location: s.Location, Const: s.Const}), nil
-	}
-	if s.UniqueItems {
-		s.UniqueItems, s.Extensions = false, append(s.Extensions, uniqueItems{b})
-	}
+	b.replaceComparisons(s)
+	numeric := s.Minimum != nil || s.Maximum != nil || s.ExclusiveMinimum != nil || s.ExclusiveMaximum != nil || s.MultipleOf != nil ||
+		s.Types != nil && slices.Contains(s.Types.ToStrings(), "integer")
 	perProperty := 2 + step*len(s.PatternProperties)
 	perProperty += step * len(appendSchemas(nil, s.PropertyNames, s.AdditionalProperties, s.UnevaluatedProperties))
 	perItem := step * min(len(appendSchemas(nil, s.Items, s.AdditionalItems, s.Items2020, s.UnevaluatedItems)), 1)
@@ -172,7 +175,9 @@ func (b *budget) meterOne(s *jsonschema.Schema, tracksEvaluated bool) {
 				cost += len(v)
 			}
 		case json.Number:
-			cost += compareCost(v) / 2
+			if numeric {
+				cost += compareCost(v) / 2
+			}
 		}
 		if b.charge(cost); format == nil {
 			return nil
@@ -180,6 +185,38 @@ func (b *budget) meterOne(s *jsonschema.Schema, tracksEvaluated bool) {
 		return format.Validate(v)
 	}
 	s.Format = metered
+}
+
+// meterAnyOf makes the later alternatives of anyOf charge only when they are reached, because the library stops at the first match. It
+// inserts an alternative that never matches and charges for the next few. It returns the number of alternatives that are charged this way.
+func (b *budget) meterAnyOf(s *jsonschema.Schema) (deferred int) {
+	const group = 4
+	var list []*jsonschema.Schema
+	for alternatives := range slices.Chunk(s.AnyOf, group) {
+		if list != nil {
+			deferred += len(alternatives)
+			list = append(list, &jsonschema.Schema{Location: s.Location, Format: &jsonschema.Format{Validate: func(any) error {
+				b.charge((len(alternatives) + 1) * step)
+				return errors.ErrUnsupported
+			}}})
+		}
+		list = append(list, alternatives...)
+	}
+	s.AnyOf = list
+	return deferred
+}
+
+// replaceComparisons replaces the keywords that compare values by checks that use a set and charge their own work.
+func (b *budget) replaceComparisons(s *jsonschema.Schema) {
+	if s.Enum != nil {
+		s.Enum, s.Extensions = nil, append(s.Extensions, newOneOfValues(b, s.Enum.Values, &kind.Enum{}))
+	}
+	if s.Const != nil {
+		s.Const, s.Extensions = nil, append(s.Extensions, newOneOfValues(b, []any{*s.Const}, &kind.Const{}))
+	}
+	if s.UniqueItems {
+		s.UniqueItems, s.Extensions = false, append(s.Extensions, uniqueItems{b})
+	}
 }
 
 // compareCost returns the maximum cost of comparing v with another value.
@@ -202,108 +239,4 @@ func compareCost(v any) int {
 		}
 	}
 	return cost
-}
-
-// uniqueItems replaces the library's check, which takes quadratic time for nested arrays that differ only in their structure.
-type uniqueItems struct{ budget *budget }
-
-// Validate implements jsonschema.SchemaExt.
-func (u uniqueItems) Validate(ctx *jsonschema.ValidatorContext, v any) {
-	list, _ := v.([]any)
-	seen := map[string]bool{}
-	for _, element := range list {
-		key := string(u.appendCanonical(nil, element))
-		if seen[key] {
-			ctx.AddError(&kind.UniqueItems{})
-			return
-		}
-		seen[key] = true
-	}
-}
-
-// appendCanonical appends a text that is the same for two values only if they are equal.
-func (u uniqueItems) appendCanonical(text []byte, v any) []byte {
-	u.budget.charge(step)
-	switch v := v.(type) {
-	case json.Number:
-		u.budget.charge(compareCost(v) / 2)
-		n, _ := new(big.Rat).SetString(string(v)) // parseJSON has limited the size
-		text = append(text, n.RatString()...)
-	case string:
-		u.budget.charge(len(v) / 4)
-		text = strconv.AppendQuote(text, v)
-	case []any:
-		text = append(text, '[')
-		for _, element := range v {
-			text = u.appendCanonical(text, element)
-		}
-	case map[string]any:
-		text = append(text, '{')
-		for _, name := range slices.Sorted(maps.Keys(v)) {
-			text = u.appendCanonical(u.appendCanonical(text, name), v[name])
-		}
-	default:
-		text = fmt.Append(text, v)
-	}
-	return append(text, ';')
-}
-
-// meteredRegexp charges for each match. In the worst case, a match runs each instruction of the program for each byte.
-type meteredRegexp struct {
-	*regexp.Regexp
-	size   int
-	budget *budget
-}
-
-// MatchString implements jsonschema.Regexp.
-func (r *meteredRegexp) MatchString(s string) bool {
-	r.budget.charge(int(min(int64(len(s)+1)*int64(r.size)/2, 1<<30)))
-	return r.Regexp.MatchString(s)
-}
-
-// compileRegexp compiles a pattern of a schema, or a value with the format "regex".
-func (b *budget) compileRegexp(text string) (jsonschema.Regexp, error) {
-	// The parser copies a table for each Unicode class, and visits each character of a case-insensitive range.
-	b.charge(step*(10+len(text)/2) + 250*step*(strings.Count(text, `\p`)+strings.Count(text, `\P`)))
-	if foldsWideRanges(text) {
-		for range strings.Count(text, "-") {
-			b.charge(20_000 * step)
-		}
-	}
-	tree, err := syntax.Parse(text, syntax.Perl)
-	if err != nil {
-		return nil, err
-	}
-	size := programSize(tree)
-	b.charge(size * step / 2)
-	re, err := regexp.Compile(text)
-	if err != nil {
-		return nil, err
-	}
-	return &meteredRegexp{re, size, b}, nil
-}
-
-// foldsWideRanges reports whether a pattern may contain a case-insensitive range that extends beyond Latin-1.
-func foldsWideRanges(text string) bool {
-	if !strings.Contains(text, `\x{`) && !strings.ContainsFunc(text, func(r rune) bool { return r > 0xff }) {
-		return false
-	}
-	return slices.ContainsFunc(strings.Split(text, "(?")[1:], func(group string) bool {
-		return strings.HasPrefix(strings.TrimLeft(group, "msU"), "i")
-	})
-}
-
-// programSize estimates the number of instructions that a pattern compiles to.
-func programSize(re *syntax.Regexp) int {
-	size := 1
-	if re.Op == syntax.OpLiteral {
-		size = len(re.Rune)
-	}
-	for _, sub := range re.Sub {
-		size += programSize(sub)
-	}
-	if re.Op == syntax.OpRepeat {
-		size *= max(re.Min, re.Max, 1)
-	}
-	return size
 }

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -13,13 +15,13 @@ import (
 func checkJSON(schema, value string) string {
 	b := &budget{perWrite: 200_000 * step}
 	r := parseRule("/s", []byte(`{"path":"/a","schema":`+schema+`}`))
-	b.reset()
-	b.allow(len(r.source))
+	b.reset(false)
+	_ = b.allow(len(r.source))
 	if err := r.compile(b); err != nil {
 		return "schema: " + err.Error()
 	}
-	b.reset()
-	b.allow(len(value))
+	b.reset(false)
+	_ = b.allow(len(value))
 	doc, err := parseJSON([]byte(value))
 	if err == nil {
 		err = validateDocument(r.compiled, doc, b)
@@ -74,6 +76,13 @@ func TestSchemaReasons(t *testing.T) {
 		{`{"type":"integer"}`, `"secret"`, `the value violates "type": expected integer, found string`},
 		{`{"enum":["secret"]}`, `"guess"`, `the value violates "enum"`},
 		{`{"enum":["a",1]}`, `1.0`, ``},
+		{`{"enum":[0,{"a":[10]}]}`, `{"a":[1e1]}`, ``},
+		{`{"const":0}`, `-0`, ``},
+		{`{"const":"1"}`, `1`, `the value violates "const"`},
+		{`{"const":null}`, `[]`, `the value violates "const"`},
+		{`{` + draft7 + `"$ref":"#/definitions/a","const":1,"definitions":{"a":true}}`, `2`, ``},
+		{`{"anyOf":[false,false,false,false,false,{"const":1}]}`, `1`, ``},
+		{`{"anyOf":[false,false,false,false,false,{"const":1}]}`, `2`, `the value violates "anyOf"`},
 		{`{"not":{"const":1}}`, `1`, `the value violates "not"`},
 		{`{"not":{"const":1}}`, `2`, ``},
 		{`{"pattern":"^secret"}`, `"guess"`, `the value violates "pattern"`},
@@ -139,7 +148,7 @@ func TestSchemaBudgetStopsExpensiveValidations(t *testing.T) {
 	for name, c := range map[string]struct{ schema, value string }{
 		"allOf":       {doubling("allOf", 30, `true`), `1`},
 		"anyOf":       {doubling("anyOf", 30, `{"type":"null"}`), `1`},
-		"enum":        {doubling("anyOf", 12, `{"enum":[`+repeated(5000, "1e400")+`]}`), `1`},
+		"enum":        {doubling("anyOf", 12, `{"enum":[[]]}`), `[` + repeated(5000, "1e400") + `]`},
 		"recursion":   {`{"allOf":[{"items":{"$ref":"#"}},{"items":{"$ref":"#"}}]}`, nested(60, "")},
 		"violations":  {`{"allOf":[` + repeated(900, `{"items":false}`) + `]}`, `[` + repeated(20_000, "0") + `]`},
 		"unevaluated": {`{"unevaluatedItems":true,"allOf":[` + repeated(1900, `true`) + `]}`, `[` + repeated(20_000, "0") + `]`},
@@ -156,6 +165,7 @@ func TestSchemaBudgetStopsExpensiveValidations(t *testing.T) {
 }
 
 func TestSchemaBudgetAllowsLargeOrdinaryValues(t *testing.T) {
+	const label = `[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?`
 	servers := joined(15_000, func(i int) string { return fmt.Sprintf(`{"host":"h%d.example.org","port":%d,"role":"b"}`, i, i+1) })
 	for name, c := range map[string]struct{ schema, value string }{
 		"records": {`{"uniqueItems":true,"items":{"type":"object","required":["host"],"additionalProperties":false,"properties":{
@@ -163,7 +173,11 @@ func TestSchemaBudgetAllowsLargeOrdinaryValues(t *testing.T) {
 		"numbers": {`{"items":{"type":"integer","minimum":0}}`, `[` + repeated(50_000, "1234") + `]`},
 		"text":    {`{"pattern":"^[A-Za-z0-9+/=]*$"}`, `"` + strings.Repeat("a", 1_000_000) + `"`},
 		"shapes":  {`{"uniqueItems":true}`, `[` + joined(4096, shape) + `]`},
-		"schema":  {`{"properties":{` + joined(1900, func(i int) string { return fmt.Sprintf(`"p%d":{"type":"string"}`, i) }) + `}}`, `{}`},
+		"hosts":   {`{"items":{"pattern":"^` + label + `(\\.` + label + `)*$"}}`, `[` + repeated(1500, `"host-1.rack-1.dc.example.com"`) + `]`},
+		"enum":    {`{"items":{"enum":[` + joined(1000, strconv.Itoa) + `]}}`, `[` + repeated(20_000, "999") + `]`},
+		"anyOf": {`{"items":{"anyOf":[` + joined(200, func(i int) string { return fmt.Sprintf(`{"const":%d}`, i) }) + `]}}`,
+			`[` + repeated(3000, "5") + `]`},
+		"schema": {`{"properties":{` + joined(1900, func(i int) string { return fmt.Sprintf(`"p%d":{"type":"string"}`, i) }) + `}}`, `{}`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := checkJSON(c.schema, c.value); got != "" {
@@ -205,4 +219,70 @@ func FuzzSchema(f *testing.F) {
 			t.Error(got)
 		}
 	})
+}
+
+// FuzzSchemaPattern compares the metered matcher with package regexp.
+func FuzzSchemaPattern(f *testing.F) {
+	for _, pattern := range []string{
+		``, `^$`, `a`, `^a|b$`, `^(a|ab)*c$`, `(?i)^é.`, `(?s)^a.b`, `a.b`, `(?m)^b$`, `\bb\B`, `^a{2,3}$`, `(a*)*b`, `[^a]$`, `^\pL+$`, `x*?`,
+		`[^\s\S]`,
+	} {
+		for _, text := range []string{"", "a", "aa", "aaaa", "ababac", "a\nb", "Éx", "a bc", "\xff"} {
+			f.Add(pattern, text)
+		}
+	}
+	f.Fuzz(func(t *testing.T, pattern, text string) {
+		want, err := regexp.Compile(pattern)
+		if err != nil {
+			return
+		}
+		got, err := (&budget{left: 1 << 62}).compileRegexp(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // the matcher keeps state between calls
+			if got.MatchString(text) != want.MatchString(text) {
+				t.Fatalf("%q on %q: want %v", pattern, text, want.MatchString(text))
+			}
+		}
+	})
+}
+
+// BenchmarkSchemaStep reports the time of a step for each kind of work. The costs are right if these times are similar.
+func BenchmarkSchemaStep(b *testing.B) {
+	const label = `[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?`
+	list := func(n int, element string) string { return `[` + repeated(n, element) + `]` }
+	for name, c := range map[string]struct{ schema, value string }{
+		"parse":      {`true`, list(3000, `{"host":"h1.example.org","port":80}`)},
+		"hosts":      {`{"items":{"pattern":"^` + label + `(\\.` + label + `)*$"}}`, list(1500, `"host-1.rack-1.dc.example.com"`)},
+		"text":       {`{"pattern":"^[A-Za-z0-9+/=]*$"}`, `"` + strings.Repeat("a", 100_000) + `"`},
+		"pattern":    {`{"pattern":"(a?){1000}b"}`, `"` + strings.Repeat("a", 10_000) + `"`},
+		"enum":       {`{"items":{"enum":[` + joined(100, strconv.Itoa) + `]}}`, list(2000, "5")},
+		"fractions":  {`{"items":{"enum":[1.5]}}`, list(2000, "1.5")},
+		"numbers":    {`{"items":{"type":"integer","minimum":0}}`, list(10_000, "1234")},
+		"records":    {`{"items":{"required":["a"],"properties":{"a":{"type":"string"},"b":{"type":"null"}}}}`, list(3000, `{"a":"x","b":null}`)},
+		"unique":     {`{"uniqueItems":true}`, `[` + joined(3000, func(i int) string { return fmt.Sprintf(`{"a":%d,"b":"x"}`, i) }) + `]`},
+		"allOf":      {doubling("allOf", 30, `true`), `1`},
+		"anyOf":      {doubling("anyOf", 30, `{"type":"null"}`), `1`},
+		"violations": {`{"items":false}`, list(20_000, "0")},
+	} {
+		b.Run(name, func(b *testing.B) {
+			work := &budget{perWrite: 200_000 * step}
+			work.reset(false)
+			r := parseRule("/s", []byte(`{"path":"/a","schema":`+c.schema+`}`))
+			if err := r.compile(work); err != nil {
+				b.Fatal(err)
+			}
+			work.spent = 0
+			for b.Loop() {
+				work.reset(false)
+				doc, err := parseJSON([]byte(c.value))
+				if err != nil || work.allow(len(c.value)) != nil {
+					b.Fatal(err)
+				}
+				_ = validateDocument(r.compiled, doc, work) // some cases exhaust the budget
+			}
+			b.ReportMetric(float64(b.Elapsed())/float64(work.spent/step), "ns/step")
+		})
+	}
 }
