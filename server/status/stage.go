@@ -42,6 +42,9 @@ type Consumer struct {
 	Failing    bool       `json:"failing"`     // its last attempt returned an error, and it is retrying
 	Gaps       int64      `json:"gaps"`        // how often it has missed transactions since the server started
 	LastGap    *time.Time `json:"last_gap"`    // null if there was none
+
+	LastGapCause string `json:"last_gap_cause,omitempty"` // missing, rewound or skipped
+	FailingTo    string `json:"failing_to,omitempty"`     // the last zxid of the failing batch, if an admin can skip it
 }
 
 // The values of Stage.State that this package checks.
@@ -109,6 +112,10 @@ func consumerOf(s *custom.Status) *Consumer {
 	c := &Consumer{Gaps: progress.Gaps}
 	if progress.LastGapMs != 0 {
 		c.LastGap = new(time.UnixMilli(progress.LastGapMs).UTC())
+		c.LastGapCause = progress.LastGap.Cause.String()
+	}
+	if progress.FailingTo != 0 {
+		c.FailingTo = progress.FailingTo.String()
 	}
 	if s.State != stageOff {
 		c.Lag, c.LagSeconds, c.Failing = progress.LagTransactions, progress.LagMs/1000, progress.LastError != ""
