@@ -5,6 +5,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/internal/consumers"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
@@ -29,6 +30,7 @@ func (s *Server) features() []starter {
 		s.startClients,
 		userstore.Start,
 		limits.Start,
+		consumers.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/custom"
 )
 
 // stages adds the findings about each member's stages, and about differences between the members.
@@ -40,7 +42,7 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		case stageUnstable:
 			what = fmt.Sprintf("keeps failing (%d failures)", s.Failures)
 		}
-		a.find(StageFailed, Degraded, m.ID, next, "stage %s on %s %s%s: %s", s.ID, m.name(), what, s.consequence(), remedy)
+		a.find(StageFailed, Degraded, m.ID, next, "stage %s on %s %s%s: %s%s", s.ID, m.name(), what, s.consequence(), remedy, s.skipAdvice())
 	}
 	c := s.Consumer
 	if c == nil {
@@ -49,20 +51,35 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 	switch {
 	case s.broken():
 	case c.Failing:
-		a.find(ConsumerFailing, Degraded, m.ID, next, "stage %s on %s cannot process commits and is retrying: fix the cause of its last error",
-			s.ID, m.name())
+		a.find(ConsumerFailing, Degraded, m.ID, next, "stage %s on %s cannot process commits and is retrying: fix the cause of its last error%s",
+			s.ID, m.name(), s.skipAdvice())
 	case c.LagSeconds >= int64(maxConsumerLag/time.Second):
 		a.find(ConsumerBehind, Degraded, m.ID, next, "stage %s on %s is %s (%d commits) behind: speed up its receiver, or raise "+
 			"stage.%s.batch", s.ID, m.name(), spanOfSeconds(c.LagSeconds), c.Lag, s.ID)
 	}
 	if c.LastGap != nil {
 		severity, age, expiry := Note, max(a.Time.Sub(*c.LastGap), 0), ""
-		if age < recentGap {
+		if age < recentGap && c.LastGapCause != custom.GapSkipped.String() {
 			severity, expiry = Degraded, "; this finding becomes a note in "+Span(recentGap-age)
 		}
-		a.find(ConsumerGap, severity, m.ID, "troupe help troubleshooting", "stage %s on %s missed commits %s ago, because they were not in the "+
-			"log: resynchronize its receiver%s", s.ID, m.name(), Span(age), expiry)
+		event := "missed commits %s ago, because they were not in the log"
+		switch c.LastGapCause {
+		case custom.GapRewound.String():
+			event = "reported a gap %s ago, because a restore or a recovery may have undone commits"
+		case custom.GapSkipped.String():
+			event = "missed commits %s ago, because an admin skipped them"
+		}
+		a.find(ConsumerGap, severity, m.ID, "troupe help troubleshooting", "stage %s on %s %s: resynchronize its receiver%s",
+			s.ID, m.name(), fmt.Sprintf(event, Span(age)), expiry)
 	}
+}
+
+// skipAdvice returns a clause with the command that skips a consumer's failing batch, or "" if there is no such batch.
+func (s *Stage) skipAdvice() string {
+	if s.Consumer == nil || s.Consumer.FailingTo == "" {
+		return ""
+	}
+	return fmt.Sprintf("; if the batch can never succeed, run `troupe consumer skip %s --to %s`", s.ID, s.Consumer.FailingTo)
 }
 
 // consequence describes what a failure of the stage means for clients, as a clause that follows a statement.

@@ -121,15 +121,18 @@ func TestStageHealth(t *testing.T) {
 		}
 	}
 	checkStageCases(t, map[string]stageCase{
-		"starting":       {state("starting"), "", ""},
-		"failed":         {state(stageFailed), "degraded stage_failed 1", "stage rule on server 1 (zk1:2181) has failed, so the requests"},
-		"stuck":          {state(stageStuck), "degraded stage_failed 1", "is stuck"},
-		"unstable":       {state(stageUnstable), "degraded stage_failed 1", "keeps failing"},
-		"a little lag":   {progress(Consumer{Lag: 5000, LagSeconds: 5}), "", ""},
-		"far behind":     {progress(Consumer{Lag: 7, LagSeconds: 120}), "degraded consumer_behind 1", "2 min (7 commits)"},
-		"retrying":       {progress(Consumer{Failing: true, LagSeconds: 120}), "degraded consumer_failing 1", "stage hook"},
-		"a recent gap":   {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-time.Minute))}), "degraded consumer_gap 1", "a note in 59 min"},
-		"an earlier gap": {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-2 * time.Hour))}), "note consumer_gap 1", ""},
+		"starting":        {state("starting"), "", ""},
+		"failed":          {state(stageFailed), "degraded stage_failed 1", "stage rule on server 1 (zk1:2181) has failed, so the requests"},
+		"stuck":           {state(stageStuck), "degraded stage_failed 1", "is stuck"},
+		"unstable":        {state(stageUnstable), "degraded stage_failed 1", "keeps failing"},
+		"a little lag":    {progress(Consumer{Lag: 5000, LagSeconds: 5}), "", ""},
+		"far behind":      {progress(Consumer{Lag: 7, LagSeconds: 120}), "degraded consumer_behind 1", "2 min (7 commits)"},
+		"retrying":        {progress(Consumer{Failing: true, LagSeconds: 120}), "degraded consumer_failing 1", "stage hook"},
+		"a failing batch": {progress(Consumer{Failing: true, FailingTo: "0x5"}), "degraded consumer_failing 1", "consumer skip hook --to 0x5"},
+		"a skipped batch": {progress(Consumer{Gaps: 1, LastGap: new(noon), LastGapCause: "skipped"}), "note consumer_gap 1", "an admin"},
+		"a recovery":      {progress(Consumer{Gaps: 1, LastGap: new(noon), LastGapCause: "rewound"}), "degraded consumer_gap 1", "undone"},
+		"a recent gap":    {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-time.Minute))}), "degraded consumer_gap 1", "a note in 59 min"},
+		"an earlier gap":  {progress(Consumer{Gaps: 1, LastGap: new(noon.Add(-2 * time.Hour))}), "note consumer_gap 1", ""},
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"io"
 	"math"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -18,9 +17,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -239,28 +238,5 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (
 
 // call sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
 func call(ctx context.Context, o adminport.Options, method string, body []byte) (*http.Response, error) {
-	port, err := adminport.Find(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	for {
-		var reader io.Reader
-		if body != nil {
-			reader = bytes.NewReader(body)
-		}
-		response, err := port.Do(ctx, method, "/limits", nil, reader)
-		if e := (*adminport.Error)(nil); !errors.As(err, &e) || e.Status != http.StatusNotFound {
-			return response, err
-		}
-		unsupported := fmt.Errorf("%s does not support limits: if it runs an earlier release, upgrade it or name an upgraded member", port)
-		servers, _, err := client.ParseServers(o.Servers)
-		i := slices.Index(servers, port.String())
-		if err != nil || i < 0 {
-			return nil, unsupported
-		}
-		o.Servers = strings.Join(slices.Delete(servers, i, i+1), ",")
-		if port, err = adminport.FindClientPort(ctx, o); err != nil {
-			return nil, unsupported
-		}
-	}
+	return admincall.Do(ctx, o, admincall.Request{Feature: "limits", Method: method, Path: "/limits", Body: body})
 }

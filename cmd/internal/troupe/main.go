@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/consumercmd"
 	"github.com/troupekeeper/troupe/cmd/internal/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/internal/limitcmd"
@@ -71,6 +72,7 @@ func (p Program) newRoot() *cobra.Command {
 	root.AddCommand(p.newServeCommand(), newCLICommand(), newLogCommand(), newSnapshotCommand(), newBenchCommand(), p.newVersionCommand())
 	root.AddCommand(
 		backup.New(),
+		consumercmd.New(),
 		contexts.New(),
 		ensemble.New(),
 		history.New(),
