@@ -47,8 +47,7 @@ type schemaStage struct {
 	budget    *budget
 	clients   clientLimits
 	rules     *ruleSet
-	compiled  int64 // work for compiling stored schemas during the current write
-	now       func() int64
+	compiled  bool // the current write has compiled a stored schema, for which its client does not pay
 	validated interface{ Inc() }
 
 	// The rules change only through writes that this stage passes, but it is not notified whether such a write is accepted. It therefore
@@ -61,7 +60,6 @@ type schemaStage struct {
 func newSchemaStage(env *custom.Env) (custom.Stage, error) {
 	s := &schemaStage{
 		env: env, dir: env.Settings.Text("node"), root: env.Settings.Text("root"), rules: newRuleSet(nil), stale: true,
-		now:    env.Clock.MonoUs,
 		budget: &budget{perWrite: env.Settings.Whole("steps") * step}, validated: env.Counter("validated"),
 		clients: clientLimits{perSecond: env.Settings.Whole("clientSteps") * step, paidAt: map[clientKey]int64{}},
 	}
@@ -141,16 +139,17 @@ func (s *schemaStage) logInvalid(r *rule) {
 
 // checkForClient validates one transaction within its client's share of the work.
 func (s *schemaStage) checkForClient(item *custom.Item) (changesRules bool, err error) {
-	before := s.budget.spent
-	s.compiled = 0
-	s.budget.reset(s.clients.exceeded(item, s.now))
+	before, beganUs := s.budget.spent, s.env.Clock.MonoUs()
+	s.compiled = false
+	s.budget.reset(s.clients.exceeded(item, beganUs))
 	changesRules, err = s.check(item)
-	switch {
+	switch work := s.budget.spent - before; {
 	case errors.Is(err, errClientOverLimit):
 		s.env.Counter("over_client_limit").Inc()
 		return false, errClientOverLimit
-	case !s.budget.limited:
-		s.clients.charge(item, s.budget.spent-before-s.compiled, err != nil, s.now)
+	case work > freeWork && !s.compiled:
+		now := s.env.Clock.MonoUs()
+		s.clients.charge(item, max(work, (now-beganUs)*workPerUs), err != nil, now)
 	}
 	return changesRules, err
 }
@@ -268,8 +267,7 @@ func (s *schemaStage) validate(r *rule, doc *document) error {
 		if s.budget.allow(len(r.source)) != nil || r.compile(s.budget) != nil {
 			s.logInvalid(r)
 		}
-		s.compiled += s.budget.spent - before.spent
-		s.budget.left, s.budget.limited = before.left, before.limited
+		s.budget.left, s.budget.limited, s.compiled = before.left, before.limited, true
 	}
 	if r.err != nil { // the cause could reveal the schema to a client that may not read it
 		return errors.New("the stored schema is invalid; replace or delete it (the leader's log has the cause)")

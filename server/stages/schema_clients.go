@@ -14,6 +14,7 @@ import (
 const (
 	freeWork        = 500 * step // a write that costs at most this is neither counted nor limited
 	rejectionFactor = 4          // work for a rejected write counts this many times
+	workPerUs       = 4 * step   // a slow validation counts by its time, so that the limit also holds on a slow or busy machine
 	addressFactor   = 2
 	sessionBurstUs  = 4_000_000 // a client may use the work of this time in advance
 	addressBurstUs  = 6_000_000
@@ -49,20 +50,16 @@ func (c *clientLimits) keys(item *custom.Item) (session, address clientKey, ok b
 }
 
 // exceeded reports whether the item's client has used up its share.
-func (c *clientLimits) exceeded(item *custom.Item, nowUs func() int64) bool {
+func (c *clientLimits) exceeded(item *custom.Item, now int64) bool {
 	if len(c.paidAt) == 0 {
 		return false
 	}
 	session, address, ok := c.keys(item)
-	now := nowUs()
 	return ok && (c.paidAt[session] > now+sessionBurstUs || c.paidAt[address] > now+addressBurstUs)
 }
 
 // charge records the work for an item.
-func (c *clientLimits) charge(item *custom.Item, work int64, rejected bool, nowUs func() int64) {
-	if work <= freeWork {
-		return
-	}
+func (c *clientLimits) charge(item *custom.Item, work int64, rejected bool, now int64) {
 	session, address, ok := c.keys(item)
 	if !ok {
 		return
@@ -70,7 +67,7 @@ func (c *clientLimits) charge(item *custom.Item, work int64, rejected bool, nowU
 	if rejected {
 		work *= rejectionFactor
 	}
-	now, us := nowUs(), work*1_000_000/c.perSecond
+	us := work * 1_000_000 / c.perSecond
 	if len(c.paidAt) >= c.sweepAt {
 		maps.DeleteFunc(c.paidAt, func(_ clientKey, at int64) bool { return at <= now })
 		c.sweepAt = 2*len(c.paidAt) + 64

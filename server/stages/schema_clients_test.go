@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -33,7 +34,7 @@ func TestSchemaLimitsTheWorkForEachClient(t *testing.T) {
 	}
 	s := start("10000")
 	first := s.Connect()
-	if n := untilLimited(first, large); n != 14 {
+	if n := untilLimited(first, large); n != 15 { // the first compiles the schema and is free
 		t.Errorf("a session has written %d valid values, want those of four seconds", n)
 	}
 	wantCode(t, first.Set("/a", `"small"`), accepted)
@@ -94,5 +95,28 @@ func TestSchemaMustNotExpire(t *testing.T) {
 				stagetest.CreateOp(schemaNode, typeRule("/a", "integer"))), accepted)
 			wantCode(t, c.Create("/a", "1"), accepted)
 		})
+	}
+}
+
+// slowClock advances by a tenth of a second with every reading.
+type slowClock struct {
+	engine.Clock
+	us int64
+}
+
+func (c *slowClock) MonoUs() int64 { c.us += 100_000; return c.us }
+
+func TestSchemaCountsTheTimeOfASlowValidation(t *testing.T) {
+	spec := stages.Schema()
+	spec.New = func(env *custom.Env) (custom.Stage, error) {
+		env.Clock = &slowClock{Clock: env.Clock}
+		return stages.Schema().New(env)
+	}
+	c := withIntegerRule(t, stagetest.New(t, stagetest.Options{}, spec).Connect())
+	for range 6 { // each costs few steps, but 1.6 s of the session's share
+		wantCode(t, c.Set("/a", `"`+strings.Repeat("x", 4000)+`"`), invalid)
+	}
+	if reason := c.Rejection().Reason; !strings.Contains(reason, "clientSteps") {
+		t.Errorf("the reason is %q", reason)
 	}
 }
