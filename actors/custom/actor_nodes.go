@@ -30,7 +30,7 @@ func (e *Env) Children(path string) []Node {
 
 // Committed returns a view of this server's tree, which changes as transactions are applied. It lacks the writes that are still in flight,
 // so a rule that compares it with a limit lets concurrent writes exceed that limit. Use TreeAfter for such a rule.
-func (e *Env) Committed() View { return View{read: e.env.Tree.Read} }
+func (e *Env) Committed() View { return View{read: e.Read} }
 
 // TreeAfter returns a view of the tree as it will be if the item is committed. The view includes all earlier writes, whether or not they
 // are committed, and all operations of the item itself. It is valid until the item is released. TreeAfter panics at hook points other

@@ -178,6 +178,9 @@ func readAccesses(r *messages.Request) (list []Access, known bool) {
 }
 
 func walkAccesses(q jute.WalkRequest) []Access {
+	if q.IsLookup() {
+		return []Access{{Op: messages.OpExists, Path: q.Path}}
+	}
 	list := []Access{
 		{Op: messages.OpGetChildren, Path: q.Path, Scope: ScopeSubtree}, {Op: messages.OpExists, Path: q.Path, Scope: ScopeSubtree},
 	}

@@ -249,9 +249,9 @@ func (m *matcher) confine(op messages.OpCode, parts []jute.MultiOp) (body []byte
 	return last.Append(nil)
 }
 
-// impliedReads calls read for each plain read whose result is contained in the reply to Keeper's listings, apart from the listings
+// listedReads calls read for each plain read whose result is contained in the reply to Keeper's listings, apart from the listings
 // themselves. It returns false if the reply is malformed.
-func impliedReads(r *messages.Request, reply []byte, read func(op messages.OpCode, path string)) bool {
+func listedReads(r *messages.Request, reply []byte, read func(op messages.OpCode, path string)) bool {
 	parts := keeperParts(r)
 	if !slices.ContainsFunc(parts, func(p jute.MultiOp) bool { return reachOf(p).ops != 0 }) {
 		return true

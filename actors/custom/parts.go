@@ -23,10 +23,11 @@ type parts struct {
 // watch is dropped by itself. See Spec.Subtrees.
 func (i *Item) Part() bool { return i.part != nil }
 
-// hasParts reports whether a request may read nodes that Item.Path does not name, and is not one that guardSubtrees stops.
+// hasParts reports whether a request that guardSubtrees has let pass may include reads that Item.Op and Item.Path do not show.
 func hasParts(op messages.OpCode) bool {
 	switch op {
-	case messages.OpMultiRead, messages.OpSetWatches, messages.OpSetWatches2, messages.OpAddWatch, messages.OpGetAllChildrenNumber:
+	case messages.OpMultiRead, messages.OpSetWatches, messages.OpSetWatches2, messages.OpAddWatch, messages.OpGetAllChildrenNumber,
+		messages.OpWalk:
 		return true
 	}
 	return false
@@ -53,11 +54,11 @@ func (m *matcher) split(whole *Item) (list []Item) {
 			read.Op, read.Body = plainRead(r.Op, a, path)
 			list = append(list, Item{request: &read, conns: whole.conns, parts: shared, part: &a})
 		}
-		if namesSeveral(r.Op) {
+		if namesSeveral(r.Op) || r.Op == messages.OpWalk && a.Scope == ScopeNode {
 			add(a.Path)
 		}
 		for _, root := range m.roots {
-			if a.Scope == ScopeSubtree && root != a.Path && messages.HasPathPrefix(root, a.Path) {
+			if a.Scope == ScopeSubtree && r.Op != messages.OpWalk && root != a.Path && messages.HasPathPrefix(root, a.Path) {
 				add(root)
 			}
 		}
@@ -138,4 +139,41 @@ func (p *parts) apply(e *entry) {
 	r.Body = q.Append(nil, r.Op)
 	e.from, e.index = &messages.Requests{Items: []messages.Request{r}}, 0
 	e.item.Reject(messages.ErrOK, "") // a rule that checks Accesses has also rejected the request, because of the dropped watches
+}
+
+// impliesReads reports whether the reply to an operation can contain the results of several plain reads.
+func impliesReads(op messages.OpCode) bool {
+	return op.IsKeeper() || op == messages.OpMultiRead || op == messages.OpWalk || op == messages.OpChildrenPage
+}
+
+// impliedReads calls read for each plain read whose result a reply contains, although Item.Op and Item.Path do not show that read. It
+// returns false if the reply is malformed.
+func impliedReads(r *messages.Request, reply []byte, read func(op messages.OpCode, path string)) bool {
+	request, d := jute.NewDecoder(r.Body), jute.NewDecoder(reply)
+	switch r.Op {
+	case messages.OpMultiRead:
+		parts, _ := requestParts(r)
+		for _, p := range parts {
+			read(p.Op.Equivalent().Base(), partPath(p))
+		}
+	case messages.OpChildrenPage:
+		path := jute.DecodeChildrenPageRequest(&request).Path
+		read(messages.OpGetChildren, path)
+		for _, child := range jute.DecodeChildrenPageReply(&d).Children {
+			if !child.Denied {
+				read(messages.OpExists, messages.JoinPath(path, child.Name))
+			}
+		}
+	case messages.OpWalk:
+		accesses := walkAccesses(jute.DecodeWalkRequest(&request))
+		step := jute.DecodeWalkReply(&d)
+		for i := range step.Nodes {
+			for _, a := range accesses {
+				if !step.Nodes[i].Denied {
+					read(a.Op, step.Nodes[i].Path)
+				}
+			}
+		}
+	}
+	return d.Err() == nil && listedReads(r, reply, read)
 }

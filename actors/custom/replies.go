@@ -86,7 +86,7 @@ func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	}
 	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency}
 	w.add(r, seen)
-	if r.Op.IsWrite() || seen.code != messages.ErrOK || !r.Op.IsKeeper() && r.Op != messages.OpMultiRead {
+	if r.Op.IsWrite() || seen.code != messages.ErrOK || !impliesReads(r.Op) {
 		return
 	}
 	if !w.addImplied(r, seen, frame[replyHeaderSize:]) {
@@ -94,13 +94,14 @@ func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	}
 }
 
-// addImplied adds a reply for each read of a descendant that one of Keeper's listings includes. See impliedReads.
+// addImplied adds a reply for each plain read that a larger read includes. See impliedReads.
 func (w *Replies) addImplied(r *messages.Request, seen replySeen, reply []byte) bool {
 	implied := *r
 	return impliedReads(r, reply, func(op messages.OpCode, path string) {
 		implied.Op, implied.Body = op, (&jute.PathWatch{Path: []byte(path)}).Append(nil)
 		if w.needed == nil || w.needed.item(&implied, nil) {
 			w.add(&implied, seen)
+			w.seen.items[len(w.seen.items)-1].part = &Access{Op: op, Path: path}
 		}
 	})
 }

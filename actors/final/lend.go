@@ -68,10 +68,10 @@ func (f *Processor) appendChildList(c *connState, path []byte, n tree.Node, list
 	count(&f.nsReads, path, len(list)-lengths+jute.StatSize)
 }
 
-// shownFrame returns the current reply for the stages at BeforeReply. They read only its header, except in Keeper's listings, so only those
-// replies include the data that was lent.
+// shownFrame returns the current reply for the stages at BeforeReply. They read only its header, except in walks and Keeper's listings, so
+// only those replies include the data that was lent.
 func (f *Processor) shownFrame(o *messages.Output, r *messages.Request, start int) []byte {
-	if f.lent == 0 || !r.Op.IsKeeper() && (r.Op != messages.OpMultiRead || !f.keeper.Enabled()) {
+	if f.lent == 0 || !r.Op.IsKeeper() && r.Op != messages.OpWalk && (r.Op != messages.OpMultiRead || !f.keeper.Enabled()) {
 		return o.Frames[start:]
 	}
 	frame, at := make([]byte, 0, len(o.Frames)-start+f.lent), start

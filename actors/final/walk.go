@@ -147,6 +147,9 @@ func (c *connState) admitWalk(nowUs int64) bool {
 
 // visit processes one node and reports whether the step has budget for another.
 func (s *walkStep) visit(path []byte, n tree.Node) bool {
+	if s.q.IsLookup() {
+		s.walker.Skip()
+	}
 	s.nodes--
 	s.work -= len(path) / bytesPerWork
 	if !s.mayRead(n) || s.wouldTruncate(n) {

@@ -23,6 +23,7 @@ type Client struct {
 	last     messages.Zxid
 	got      []Reply
 	wrong    error
+	events   []string
 
 	rejection *messages.Rejection
 	auth      *Reply // the reply to the last auth packet; nil while it is pending
@@ -81,6 +82,14 @@ func (c *Client) Take() []Reply {
 	return got
 }
 
+// Events returns the paths of the watch events that have arrived since the last call.
+func (c *Client) Events() []string {
+	c.receive()
+	events := c.events
+	c.events = nil
+	return events
+}
+
 func (c *Client) receive() {
 	if err := c.split.Feed(c.peer.Receive()); err != nil {
 		c.fault("%v", err)
@@ -112,6 +121,9 @@ func (c *Client) frame(frame []byte) {
 	switch {
 	case h.Xid == messages.XidAuth:
 		c.auth = &Reply{Xid: h.Xid, Err: h.Err}
+		return
+	case h.Xid == messages.XidWatchEvent:
+		c.events = append(c.events, jute.DecodeWatcherEvent(&d).Path)
 		return
 	case h.Xid < 0:
 		return

@@ -64,7 +64,11 @@ func fatalf(t testing.TB) func(string, ...any) {
 }
 
 func start(o Options, fail func(string, ...any), stages ...custom.Spec) *Server {
-	s := newServer(newWorld(o, fail, stages), 0)
+	return startIn(newWorld(o, fail, stages))
+}
+
+func startIn(w *world) *Server {
+	s := newServer(w, 0)
 	s.boot(actors.StandaloneName(), func() (*actor.Props, error) {
 		role := actors.Standalone{Options: &s.settings, Auth: s.auth, Store: s.store, Listeners: []*actor.PID{s.listener}, Failed: s.noteFatal}
 		return actors.NewStandalone(s.rt, role, &s.view), nil

@@ -34,6 +34,7 @@ var checks = []check{
 	{"leader-kill", "The stage keeps working, and misses no commit, when the leader crashes.", (*checked).leaderKill},
 	{"leader-partition", "The stage keeps working, and misses no commit, when the leader is partitioned.", (*checked).leaderPartition},
 	{"rule", "A write that the stage rejects under one leader is rejected under every leader.", (*checked).rule},
+	{"forms", "A read or write that the stage rejects for a node is rejected in every form of request.", (*checked).forms},
 }
 
 // checkTimeout is the real time that a check may take. Without it, a stage whose call does not return would hang the test.

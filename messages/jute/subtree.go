@@ -80,6 +80,13 @@ type WalkRequest struct {
 	Depth, Most int32
 	// LongCreates indicates that the client can read counts of creates above 2³¹-1. Earlier releases neither send nor read the field.
 	LongCreates bool
+	// Single limits the walk to its first node; see IsLookup. It is sent only with LongCreates, and earlier releases ignore it.
+	Single bool
+}
+
+// IsLookup reports whether the request reads only the Stat, the type and the count of creates of the node at Path.
+func (r *WalkRequest) IsLookup() bool {
+	return r.Single && r.Cursor == 0 && !r.Data && !r.ACL && !r.Usage && len(r.Find.Value) == 0
 }
 
 // Append appends the record.
@@ -91,6 +98,9 @@ func (r *WalkRequest) Append(dst []byte) []byte {
 	dst = AppendLong(AppendLong(dst, f.ChangedAfter), f.ChangedBefore)
 	dst = AppendBool(AppendBool(AppendBool(dst, r.Data), r.ACL), r.Usage)
 	if dst = AppendInt(AppendInt(dst, r.Depth), r.Most); r.LongCreates {
+		dst = AppendBool(dst, true)
+	}
+	if r.LongCreates && r.Single {
 		dst = AppendBool(dst, true)
 	}
 	return dst
@@ -105,6 +115,7 @@ func DecodeWalkRequest(d *Decoder) WalkRequest {
 			LeastBytes: int(d.Long()), MostBytes: int(d.Long()), ChangedAfter: d.Long(), ChangedBefore: d.Long(),
 		},
 		Data: d.Bool(), ACL: d.Bool(), Usage: d.Bool(), Depth: d.Int(), Most: d.Int(), LongCreates: len(d.Rest()) > 0 && d.Bool(),
+		Single: len(d.Rest()) > 0 && d.Bool(),
 	}
 }
 

@@ -64,6 +64,8 @@ func (c *Client) ChildrenPage(ctx context.Context, path string, o PageOptions) (
 		var r jute.ChildrenPageReply
 		err := c.do(ctx, &Call{Op: messages.OpChildrenPage}, path, &q, func(d *jute.Decoder) { r = jute.DecodeChildrenPageReply(d) })
 		switch {
+		case errors.Is(err, messages.ErrUnimplemented) && RejectionOf(err) != nil:
+			return c.plainPage(ctx, path, o)
 		case errors.Is(err, messages.ErrUnimplemented):
 			continue
 		case err != nil:

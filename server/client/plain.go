@@ -8,6 +8,7 @@ import (
 
 // ZooKeeper and earlier Troupe releases do not support the operations for large trees: they reply with ErrUnimplemented and close the
 // connection. The client remembers such "plain" servers and falls back to standard ZooKeeper requests for them.
+// A custom stage that must check each node causes the same error with a rejection, which applies only to that request.
 
 const (
 	// maxLossRetries is the maximum number of consecutive retries of a request after a connection loss.

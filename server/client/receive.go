@@ -92,7 +92,9 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte, discarded error) error {
 	if c.queue.head != nil && (wasAlone || c.pending.head == nil) {
 		c.wakeWriter() // sizeCheck may have held back the queue
 	}
-	c.notePlain(call, h.Err)
+	if h.Err == messages.ErrUnimplemented && jute.DecodeRejection(body) == nil {
+		c.notePlain(call, h.Err)
+	}
 	if int64(h.Zxid) > 0 {
 		c.last = max(c.last, h.Zxid)
 	}

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"hash/maphash"
 	"time"
 
@@ -75,7 +76,7 @@ func (c *Client) Walk(ctx context.Context, root string, o WalkOptions, f func(*W
 	if !errors.Is(err, errPlain) {
 		return err
 	}
-	plain := plainWalk{c: c, o: o, f: f}
+	plain := plainWalk{c: c, o: o, f: f, lookups: errors.Is(err, errByStage)}
 	if w.remember(); w.before != nil {
 		plain.visited = &w
 	}
@@ -111,6 +112,9 @@ func (t *visitedSet) first(path string) bool {
 
 // errPlain means that the server does not support walks.
 var errPlain = errors.New("the server does not support this operation")
+
+// errByStage means that a custom stage must check each node, although the server supports walks.
+var errByStage = fmt.Errorf("%w for these nodes", errPlain)
 
 // maxRestarts is the number of restarts after which a walk falls back to standard requests. A walk restarts when the connection is lost
 // or the server has no state for it.
@@ -155,6 +159,8 @@ func (c *Client) runSteps(ctx context.Context, root string, q *jute.WalkRequest,
 		var r jute.WalkReply
 		err := c.await(ctx, call, root, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) })
 		switch {
+		case errors.Is(err, messages.ErrUnimplemented) && RejectionOf(err) != nil:
+			return errByStage
 		case errors.Is(err, messages.ErrUnimplemented):
 			return errPlain
 		case l.shouldRetry(err):

@@ -23,14 +23,15 @@ type plainWalk struct {
 	o       WalkOptions
 	f       func(*Walked) error
 	visited *visitedSet // nil if no nodes were reported before the fallback
+	lookups bool        // the server can report each node's type and count of creates, which standard requests lack
 	seen    int
 	nodes   []*unvisited // stack of discovered nodes that have not been visited
 }
 
 // unvisited is a discovered node. Its calls are nil until the node has been requested.
 type unvisited struct {
-	path                string
-	children, data, acl *Call
+	path                        string
+	children, data, acl, lookup *Call
 }
 
 func (w *plainWalk) run(ctx context.Context, root string) error {
@@ -68,6 +69,9 @@ func (w *plainWalk) request(ctx context.Context, n *unvisited) {
 	}
 	if w.o.ACL {
 		n.acl = w.c.send(ctx, messages.OpGetACL, jute.Path(path))
+	}
+	if w.lookups {
+		n.lookup = w.c.send(ctx, messages.OpWalk, &jute.WalkRequest{Path: path, LongCreates: true, Single: true})
 	}
 	n.children = w.c.send(ctx, messages.OpGetChildren2, &read)
 }
@@ -123,7 +127,25 @@ func (w *plainWalk) wait(ctx context.Context, n *unvisited) (*Walked, []string, 
 	var r jute.ChildrenReply
 	err := w.c.await(ctx, n.children, n.path, func(d *jute.Decoder) { r = jute.DecodeChildrenReply(d, messages.OpGetChildren2) })
 	found.Stat, found.Owner = r.Stat, messages.Owner(r.Stat.EphemeralOwner)
+	if err == nil && n.lookup != nil {
+		err = w.addLookup(ctx, n, found)
+	}
 	return found, r.Children, err
+}
+
+// addLookup adds the fields that only a walk reports.
+func (w *plainWalk) addLookup(ctx context.Context, n *unvisited, found *Walked) error {
+	var r jute.WalkReply
+	if err := w.c.await(ctx, n.lookup, n.path, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }); err != nil {
+		return err
+	}
+	if r.Cursor != 0 { // the session has moved to an earlier release, which has started a complete walk
+		w.c.sendUnbounded(messages.OpWalk, &jute.WalkRequest{Path: w.c.serverPath(n.path), Cursor: r.Cursor, End: true})
+	}
+	if len(r.Nodes) > 0 && !r.Nodes[0].Denied {
+		found.Owner, found.Creates, found.ExcessCreates = r.Nodes[0].Owner, r.Nodes[0].Creates, r.Nodes[0].ExcessCreates
+	}
+	return nil
 }
 
 func (w *plainWalk) matches(n *Walked) bool {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -155,10 +156,13 @@ func TestEveryOperationIsVisibleToStages(t *testing.T) {
 			t.Errorf("%v reaches the stage untranslated; see actors/custom/keeper.go", op)
 		}
 		if item.Path() != s.path {
-			t.Errorf("Item.Path of %v is %q, want %q; see actors/custom/item.go", op, item.Path(), s.path)
+			t.Errorf("Item.Path of %v is %q, want %q; see actors/custom/item_changes.go", op, item.Path(), s.path)
+		}
+		if !slices.ContainsFunc(item.Accesses(), func(a custom.Access) bool { return a.Path == s.path }) {
+			t.Errorf("Item.Accesses of %v is %v; see actors/custom/item_access.go", op, item.Accesses())
 		}
 		if changes := item.Changes(); (len(changes) > 0) != op.IsWrite() {
-			t.Errorf("Item.Changes of %v is %v; see requestChanges in actors/custom/item.go", op, changes)
+			t.Errorf("Item.Changes of %v is %v; see requestChanges in actors/custom/item_changes.go", op, changes)
 		}
 		if r.Err != messages.ErrQuotaExceeded && op != messages.OpCheck {
 			t.Errorf("the result of a rejected %v is %q; see rejectable in actors/custom/item.go", op, r.Err)
@@ -174,7 +178,7 @@ func TestEveryOperationIsRateLimited(t *testing.T) {
 		// The two requests of prepare use up the burst.
 		c := prepare(t, stagetest.New(t, keeperOptions(map[string]string{"rate": "1", "burst": "2", "wait": "0"}), stages.RateLimit()))
 		if r := send(t, c, op, s.body); r.Err != messages.ErrThrottledOp {
-			t.Errorf("%v does not count toward its tenant's rate: the result is %q; see tenant in server/stages/ratelimit.go", op, r.Err)
+			t.Errorf("%v does not count toward its tenant's rate: the result is %q; see tenants in server/stages/ratelimit.go", op, r.Err)
 		}
 	})
 }
@@ -198,4 +202,50 @@ func TestEveryOperationIsAudited(t *testing.T) {
 			t.Errorf("%v is in the audit log: %v, want %v; see server/stages/audit.go", op, logged, want)
 		}
 	})
+}
+
+func TestRateLimitCountsEveryTenantOfAMulti(t *testing.T) {
+	settings := map[string]string{"prefix": "/t", "rate": "1", "wait": "0"}
+	c := stagetest.New(t, stagetest.Options{Settings: settings}, stages.RateLimit()).Connect()
+	c.Get("/t/z")
+	read := func(path string) jute.MultiOp {
+		return jute.MultiOp{Op: messages.OpGetData, Record: jute.PathWatch{Path: []byte(path)}}
+	}
+	body := jute.AppendMulti(nil, []jute.MultiOp{read("/"), read("/t/z")})
+	if r := send(t, c, messages.OpMultiRead, body); r.Err != messages.ErrThrottledOp {
+		t.Errorf("multiRead: %v", r.Err)
+	}
+	if code := c.Multi(stagetest.SetOp("/t/a", ""), stagetest.SetOp("/t/z", "")); code != messages.ErrThrottledOp {
+		t.Errorf("multi: %v", code)
+	}
+	if _, code := c.Get("/t/a"); code != messages.ErrNoNode {
+		t.Errorf("the rejected multi has cost its other tenant a token: %v", code)
+	}
+	watches := jute.SetWatches{Data: []string{"/t/z"}, Exist: []string{}, Child: []string{}}
+	if r := send(t, c, messages.OpSetWatches, watches.Append(nil, messages.OpSetWatches)); r.Err != messages.ErrOK {
+		t.Errorf("restoring watches: %v", r.Err)
+	}
+}
+
+func TestRateLimitTellsDigestPasswordsApart(t *testing.T) {
+	settings := map[string]string{"by": "identity", "rate": "1", "wait": "0"}
+	s := stagetest.New(t, stagetest.Options{Settings: settings}, stages.RateLimit())
+	for _, step := range []struct {
+		passwords []string
+		want      messages.ErrCode
+	}{
+		{[]string{"wrong"}, messages.ErrOK}, {[]string{"wrong"}, messages.ErrThrottledOp},
+		{[]string{"right"}, messages.ErrOK}, {[]string{"other", "right"}, messages.ErrThrottledOp},
+	} {
+		c := s.Connect()
+		for _, password := range step.passwords {
+			c.Login("alice", password)
+		}
+		if _, code := c.Get("/"); code != step.want {
+			t.Errorf("with the passwords %v: %v, want %v", step.passwords, code, step.want)
+		}
+		if by := c.Rejection(); by != nil && !strings.HasPrefix(by.Reason, `tenant "digest:alice" `) {
+			t.Errorf("the reason is %q", by.Reason)
+		}
+	}
 }

@@ -3,6 +3,7 @@ package stages
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,8 +25,8 @@ func RateLimit() custom.Spec {
 		Help: "Limits the request rate per tenant. Excess requests are delayed, then rejected as throttled (-127).",
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},
-				Help: "How tenants are identified: `path` uses the path element after the prefix (of the first operation in a multi or multiRead), " +
-					"`identity` uses the client's identity, and `client` uses its IP address."},
+				Help: "How tenants are identified: `path` uses the path element after the prefix (a multi or multiRead counts once for each of its " +
+					"tenants), `identity` uses the client's verified identity or else its digest credentials, and `client` uses its IP address."},
 			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
 				"other paths are not limited."},
 			{Name: "rate", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,
@@ -80,9 +81,9 @@ type rateLimit struct {
 
 // waiting is a request that is kept, or stands behind one of its session.
 type waiting struct {
-	item   custom.Item
-	tenant string
-	until  int64
+	item    custom.Item
+	tenants []string
+	until   int64
 }
 
 func newRateLimit(env *custom.Env) (*rateLimit, error) {
@@ -101,8 +102,7 @@ func newRateLimit(env *custom.Env) (*rateLimit, error) {
 func (r *rateLimit) Handle(batch []custom.Item) []custom.Item {
 	now := r.env.Clock.MonoUs()
 	for i := range batch {
-		tenant := r.tenant(&batch[i])
-		r.kept = append(r.kept, waiting{batch[i], tenant, now + r.wait})
+		r.kept = append(r.kept, waiting{batch[i], r.tenants(&batch[i]), now + r.wait})
 	}
 	return r.pass(now)
 }
@@ -114,21 +114,22 @@ func (r *rateLimit) pass(now int64) []custom.Item {
 	left := r.kept[:0]
 	for _, w := range r.kept {
 		session := w.item.Session()
-		switch {
-		case held[session]:
-		case w.tenant == "" || r.spend(w.tenant, now):
-			out = append(out, w.item)
+		if held[session] {
+			left = append(left, w)
 			continue
+		}
+		switch exhausted := r.spend(w.tenants, now); {
+		case exhausted == "":
+			out = append(out, w.item)
 		case now >= w.until:
 			r.throttled.Inc()
-			w.item.Reject(messages.ErrThrottledOp, r.reason(w))
+			w.item.Reject(messages.ErrThrottledOp, r.reason(exhausted))
 			out = append(out, w.item)
-			continue
 		default:
 			held[session] = true
 			r.waited.Inc()
+			left = append(left, w)
 		}
-		left = append(left, w)
 	}
 	clear(r.kept[len(left):])
 	if r.kept = left; len(left) > 0 && !r.armed {
@@ -141,69 +142,109 @@ func (r *rateLimit) pass(now int64) []custom.Item {
 	return out
 }
 
-// reason explains why a request is rejected.
-func (r *rateLimit) reason(w waiting) string {
-	tenant := w.tenant
-	l, ok := r.limits[tenant]
-	if !ok {
-		l = r.fallback
-	}
-	for _, id := range w.item.Identities() {
-		if r.by == "identity" && tenant == id.Scheme+":"+auth.UserName(id) {
-			tenant = id.Scheme + ":" + auth.ReportedName(id) // the name may be a password that was sent without a user name
-		}
+// reason explains why a tenant's request is rejected.
+func (r *rateLimit) reason(tenant string) string {
+	l, _ := r.limitOf(tenant)
+	if id, ok := r.digest(tenant); ok {
+		tenant = id.Scheme + ":" + auth.ReportedName(id) // the name may be a password that was sent without a user name
 	}
 	rate := strconv.FormatFloat(l.Rate, 'f', -1, 64)
 	return "tenant " + strconv.Quote(tenant) + " has exceeded its limit of " + rate + " requests per second; retry later"
 }
 
+// digest returns the identity of a tenant that consists of digest credentials.
+func (r *rateLimit) digest(tenant string) (id messages.Identity, ok bool) {
+	id.Scheme, id.ID, _ = strings.Cut(tenant, ":")
+	return id, r.by == "identity" && id.Scheme == messages.SchemeDigest
+}
+
+// limitOf returns a tenant's limit, and reports whether it has one. A line with a digest user's hash precedes one with only the name.
+func (r *rateLimit) limitOf(tenant string) (limit, bool) {
+	if l, ok := r.limits[tenant]; ok {
+		return l, true
+	}
+	if id, ok := r.digest(tenant); ok {
+		if l, ok := r.limits[id.Scheme+":"+auth.UserName(id)]; ok {
+			return l, true
+		}
+	}
+	return r.fallback, r.fallback.Rate != 0
+}
+
 // ratePause is how long what is kept rests before it is looked at again.
 const ratePause = 5 * time.Millisecond
 
-// spend takes a token of the tenant's, if there is one.
-func (r *rateLimit) spend(tenant string, now int64) bool {
-	l, ok := r.limits[tenant]
-	if !ok {
-		l = r.fallback
+// spend takes a token from each tenant and returns "". If a tenant has no token, spend takes none and returns that tenant.
+func (r *rateLimit) spend(tenants []string, now int64) (exhausted string) {
+	for i, tenant := range tenants {
+		l, limited := r.limitOf(tenant)
+		if !limited {
+			continue
+		}
+		b := r.buckets[tenant]
+		if b == nil {
+			b = new(tokenbucket.Bucket)
+			r.buckets[tenant] = b
+		}
+		if b.Take(l, 1, now) {
+			continue
+		}
+		for _, paid := range tenants[:i] {
+			if l, limited := r.limitOf(paid); limited {
+				r.buckets[paid].Take(l, -1, now) // returns the token
+			}
+		}
+		return tenant
 	}
-	if l.Rate == 0 && !ok {
-		return true
-	}
-	b := r.buckets[tenant]
-	if b == nil {
-		b = new(tokenbucket.Bucket)
-		r.buckets[tenant] = b
-	}
-	return b.Take(l, 1, now)
+	return ""
 }
 
-// tenant is whose request it is, "" if nobody's rate counts it.
-func (r *rateLimit) tenant(i *custom.Item) string {
-	if r.writes && !i.Op().IsWrite() || i.Op() == messages.OpCloseSession {
-		return ""
+// tenants returns the distinct tenants whose rates count a request. Restoring watches is never limited, because clients ignore the reply
+// and would lose their watches.
+func (r *rateLimit) tenants(i *custom.Item) (list []string) {
+	if op := i.Op(); r.writes && !op.IsWrite() || op == messages.OpCloseSession || op.Base() == messages.OpSetWatches {
+		return nil
 	}
 	switch r.by {
 	case "identity":
-		for _, id := range i.Identities() {
-			if id.Scheme != messages.SchemeIP {
-				name, _, _ := strings.Cut(id.ID, ":")
-				return id.Scheme + ":" + name
-			}
-		}
-		return "anonymous"
+		return identityTenants(i.Identities())
 	case "client":
 		host := i.Client()
-		if n := strings.LastIndexByte(host, ':'); n >= 0 {
-			host = host[:n]
+		if n := strings.LastIndexByte(host, ':'); n > 0 {
+			list = append(list, host[:n])
+		} else if host != "" {
+			list = append(list, host)
 		}
-		return host
+		return list
 	}
-	path := i.Path()
-	if !messages.HasPathPrefix(path, r.prefix) || path == r.prefix {
-		return ""
+	for _, a := range i.Accesses() {
+		if messages.HasPathPrefix(a.Path, r.prefix) {
+			if name := messages.Namespace(strings.TrimPrefix(a.Path, r.prefix)); name != "" {
+				list = append(list, name)
+			}
+		}
 	}
-	name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(path, r.prefix), "/"), "/")
-	return name
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// identityTenants returns the client's first verified identity, or else all its digest identities. Those include the password's hash, so
+// a client cannot use up the tokens of a user whose password it does not know, or hide behind an identity that it adds first.
+func identityTenants(ids []messages.Identity) (digests []string) {
+	for _, id := range ids {
+		switch id.Scheme {
+		case messages.SchemeIP:
+		case messages.SchemeDigest:
+			digests = append(digests, id.Scheme+":"+id.ID)
+		default:
+			name, _, _ := strings.Cut(id.ID, ":")
+			return []string{id.Scheme + ":" + name}
+		}
+	}
+	if digests == nil {
+		return []string{"anonymous"}
+	}
+	return digests
 }
 
 // look takes the limits of the node over when they have changed, and forgets tenants that are at rest.
@@ -255,7 +296,8 @@ func parseLimits(text string) (limits map[string]limit, fallback *limit, err err
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
-		name, numbers, ok := strings.Cut(line, "=")
+		at := strings.LastIndexByte(line, '=') // a hash or a certificate's subject may contain "="
+		name, numbers, ok := line[:max(at, 0)], line[at+1:], at >= 0
 		first, second, two := strings.Cut(numbers, ",")
 		rate, wrong := strconv.ParseFloat(strings.TrimSpace(first), 64)
 		burst := 0.0

@@ -34,7 +34,11 @@ func (a *audit) Handle(batch []custom.Item) []custom.Item {
 	now := time.UnixMilli(a.env.Clock.WallMs()).UTC().Format(time.RFC3339)
 	for i := range batch {
 		item := &batch[i]
-		_, err := fmt.Fprintf(a.file, "%s %v %s %v %v %q: %v\n", now, item.Session(), item.Client(), item.Identities(), item.Op(), item.Path(),
+		var paths []string
+		for _, access := range item.Accesses() {
+			paths = append(paths, access.Path)
+		}
+		_, err := fmt.Fprintf(a.file, "%s %v %s %q %v %q: %v\n", now, item.Session(), item.Client(), item.Principals(), item.Op(), paths,
 			item.Outcome())
 		if err != nil {
 			panic(err)

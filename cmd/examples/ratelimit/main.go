@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -44,10 +43,15 @@ func (l *limit) Handle(batch []custom.Item) []custom.Item {
 		clear(l.used)
 	}
 	for i := range batch {
-		tenant, _, _ := strings.Cut(strings.TrimPrefix(batch[i].Path(), "/"), "/")
-		if l.used[tenant]++; tenant != "" && l.used[tenant] > l.most {
-			l.refused.Inc()
-			batch[i].Reject(messages.ErrThrottledOp, fmt.Sprintf("tenant %q may write %d times per second", tenant, l.most))
+		for _, a := range batch[i].Accesses() { // each write of a multi counts, whatever its position
+			tenant := messages.Namespace(a.Path)
+			if !a.Write || tenant == "" {
+				continue
+			}
+			if l.used[tenant]++; l.used[tenant] > l.most {
+				l.refused.Inc()
+				batch[i].Reject(messages.ErrThrottledOp, fmt.Sprintf("tenant %q may write %d times per second", tenant, l.most))
+			}
 		}
 	}
 	return batch
