@@ -21,7 +21,7 @@ func (p *consumerPlace) process() {
 	if r.batch == nil {
 		r.batch = r.queue.batch(int(p.a.stage.Settings.Whole(batchKey)))
 		if gap := r.batch[0].Gap; gap != nil {
-			p.reportGap(*gap)
+			p.reportGap(*gap, r.batch[0].GapCause)
 		}
 	}
 	batch := slices.Clone(r.batch)

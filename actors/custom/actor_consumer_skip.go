@@ -52,7 +52,7 @@ func (p *consumerPlace) skipBatch(to messages.Zxid) error {
 	if !slices.Contains(p.failing, to) {
 		return fmt.Errorf("%v is not a commit of the failing batch, which has the commits from %v to %v", to, first, last)
 	}
-	p.skipped = Gap{After: first - 1, To: to, Cause: GapSkipped}
+	p.skipped = Gap{After: first - 1, To: to}
 	p.setFailing(nil)
 	if r := p.run; r != nil { // otherwise the stage has failed, and its next instance starts with the gap
 		p.start(r.self)

@@ -54,10 +54,12 @@ func (p *consumerPlace) recovered() {
 	p.a.stats.updateConsumer(func(s *ConsumerStatus) { s.LastError, s.LastErrorMs = "", 0 })
 }
 
-func (p *consumerPlace) reportGap(gap Gap) {
-	p.a.stats.updateConsumer(func(s *ConsumerStatus) { s.Gaps, s.LastGap, s.LastGapMs = s.Gaps+1, gap, p.a.env.Clock.WallMs() })
+func (p *consumerPlace) reportGap(gap Gap, cause GapCause) {
+	p.a.stats.updateConsumer(func(s *ConsumerStatus) {
+		s.Gaps, s.LastGap, s.LastGapCause, s.LastGapMs = s.Gaps+1, gap, cause, p.a.env.Clock.WallMs()
+	})
 	level, event := zerolog.ErrorLevel, "transactions that the consumer has not processed are not in this server's log"
-	switch gap.Cause {
+	switch cause {
 	case GapRewound:
 		event = "a restore or a recovery may have undone commits that the consumer has processed"
 	case GapSkipped:

@@ -64,18 +64,16 @@ type Commit struct {
 	TimeMs  int64         // the leader's wall clock, in milliseconds since 1970
 	Session messages.SessionID
 	Changes []Change // only the changes in the subtree
-	// Gap is nil unless transactions are unavailable or undone. The Commit then has no other fields but Zxid and Timeline, and is the only
-	// one in its batch. A consumer that maintains a copy of the data must read the subtree again.
-	Gap *Gap
+	// Gap is nil unless transactions are unavailable or undone. The Commit then has no other fields but Zxid, GapCause and Timeline, and is
+	// the only one in its batch. A consumer that maintains a copy of the data must read the subtree again.
+	Gap      *Gap
+	GapCause GapCause
 	// Timeline is the id of the commit's timeline; see Timelines. Zxids increase within a timeline, but a new one may reuse them.
 	Timeline messages.Zxid
 }
 
 // Gap is a range of zxids (After, To] whose transactions the consumer does not receive.
-type Gap struct {
-	After, To messages.Zxid
-	Cause     GapCause
-}
+type Gap struct{ After, To messages.Zxid }
 
 // GapCause is the reason for a Gap.
 type GapCause uint8
@@ -115,6 +113,7 @@ type ConsumerStatus struct {
 	LastErrorMs     int64  // wall clock, in milliseconds since 1970; 0 if LastError is empty
 	Gaps            int64  // gaps since this server started
 	LastGap         Gap
+	LastGapCause    GapCause
 	LastGapMs       int64 // wall clock, in milliseconds since 1970; 0 if there was no gap
 	// FailingFrom and FailingTo are the first and the last commit of the batch that is failing and can be skipped; 0 if there is none.
 	FailingFrom, FailingTo messages.Zxid

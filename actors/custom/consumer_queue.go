@@ -67,7 +67,7 @@ func (q *commitQueue) addGap(to messages.Zxid, cause GapCause) {
 	if timeline > q.end {
 		cause = GapRewound
 	}
-	q.commits = append(q.commits, Commit{Zxid: to, Timeline: timeline, Gap: &Gap{After: q.end, To: to, Cause: cause}})
+	q.commits = append(q.commits, Commit{Zxid: to, Timeline: timeline, Gap: &Gap{After: q.end, To: to}, GapCause: cause})
 	q.sizes, q.end = append(q.sizes, 0), to
 }
 

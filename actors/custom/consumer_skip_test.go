@@ -31,7 +31,7 @@ func TestAdminSkipsAFailingBatch(t *testing.T) {
 				case gap != nil && rejectsGaps:
 					return errors.New("the receiver is down")
 				case gap != nil:
-					seen = append(seen, fmt.Sprint(gap.Cause, gap.To-gap.After))
+					seen = append(seen, fmt.Sprint(commits[0].GapCause, gap.To-gap.After))
 				case commits[0].Changes[0].Path != "/poison0":
 					for _, c := range commits {
 						seen = append(seen, c.Changes[0].Path)

@@ -18,9 +18,12 @@ func TestRecoveryIsAGapAndStartsATimeline(t *testing.T) {
 	var got []string
 	for len(q.commits) > 0 {
 		batch := q.batch(10)
+		if batch[0].Gap != nil && batch[0].GapCause != GapRewound {
+			t.Errorf("the cause of the gap is %v", batch[0].GapCause)
+		}
 		got = append(got, fmt.Sprint(len(batch), batch[0].Timeline, batch[0].Gap, q.finish(len(batch))))
 	}
-	want := "1 0x0 <nil> 0x100000005; 1 0x2000000000001 &{0x100000005 0x2000000000001 rewound} 0x2000000000001; " +
+	want := "1 0x0 <nil> 0x100000005; 1 0x2000000000001 &{0x100000005 0x2000000000001} 0x2000000000001; " +
 		"1 0x2000000000001 <nil> 0x2000000000002"
 	if text := strings.Join(got, "; "); text != want {
 		t.Errorf("got  %s\nwant %s", text, want)

@@ -52,7 +52,7 @@ func (k commitSink) wantRewind(t *testing.T, m *servertest.Member, lost custom.C
 	path := fmt.Sprint("/app/after-", lost.Zxid)
 	createRetrying(t, m.Connect(), path)
 	next, gap := k.until(t, path)
-	if gap.Gap == nil || gap.Gap.Cause != custom.GapRewound || gap.Timeline != next.Timeline || next.Timeline == lost.Timeline {
+	if gap.Gap == nil || gap.GapCause != custom.GapRewound || gap.Timeline != next.Timeline || next.Timeline == lost.Timeline {
 		t.Fatalf("after %+v the consumer received the gap %+v and %+v", lost, gap, next)
 	}
 	read := func(after, timeline messages.Zxid) (got messages.Zxid, err error) {
@@ -145,8 +145,8 @@ func TestFailingBatchIsSkippedThroughAFollower(t *testing.T) {
 			t.Fatalf("%s: %d %s, want %d", step.route, r.Status, r.Body, step.status)
 		}
 	}
-	want := custom.Gap{After: stat.Czxid - 1, To: stat.Czxid, Cause: custom.GapSkipped}
-	if _, gap := k.until(t, "/app/next"); gap.Gap == nil || *gap.Gap != want {
+	want := custom.Gap{After: stat.Czxid - 1, To: stat.Czxid}
+	if _, gap := k.until(t, "/app/next"); gap.Gap == nil || *gap.Gap != want || gap.GapCause != custom.GapSkipped {
 		t.Errorf("the consumer received the gap %v, want %v", gap.Gap, want)
 	}
 }

@@ -29,7 +29,7 @@ type webhookChange struct {
 func webhookBody(commits []custom.Commit, values bool, maxBytes int) (body []byte, n int, err error) {
 	if gap := commits[0].Gap; gap != nil {
 		return fmt.Appendf(nil, `{"type":"gap","after":"%v","to":"%v","cause":"%v","timeline":"%v","events":[]}`,
-			gap.After, gap.To, gap.Cause, commits[0].Timeline), 1, nil
+			gap.After, gap.To, commits[0].GapCause, commits[0].Timeline), 1, nil
 	}
 	const end = "]}"
 	body = []byte(`{"type":"changes","events":[`)

@@ -112,7 +112,7 @@ func consumerOf(s *custom.Status) *Consumer {
 	c := &Consumer{Gaps: progress.Gaps}
 	if progress.LastGapMs != 0 {
 		c.LastGap = new(time.UnixMilli(progress.LastGapMs).UTC())
-		c.LastGapCause = progress.LastGap.Cause.String()
+		c.LastGapCause = progress.LastGapCause.String()
 	}
 	if progress.FailingTo != 0 {
 		c.FailingTo = progress.FailingTo.String()
