@@ -3,6 +3,7 @@ package custom
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -14,6 +15,8 @@ type replyPlace struct {
 	gate
 	cut   map[messages.ConnID]bool // connections that are being closed because a reply was rejected
 	conns map[messages.SessionID]messages.ConnID
+
+	changes map[messages.ConnID][]*replyvalues.Reply // the changed replies in each connection's next output
 }
 
 // otherReply is a reply that this stage does not need, but a later stage may.
@@ -55,18 +58,30 @@ func (p *replyPlace) replies(ctx actor.Context, m *repliesSeen) {
 			last.Session, last.Conn = r.Session, r.Conn
 			p.conns[r.Session] = r.Conn
 		}
+		if item.reply.values != nil && r.Conn == p.a.own.conn {
+			p.keepOwn(item)
+		}
 		switch key := uint64(r.Conn); {
-		case p.filter.item(r, item.txn):
+		case p.selects(item):
 			p.enter(entry{item: p.present(*item), key: key})
-		case p.next() == nil:
+		case p.next() == nil && !item.changed():
 		case p.inside.has(key):
 			p.enter(entry{msg: otherReply{*item}, key: key})
 		default:
-			passed = passed.with(*item)
+			passed = p.passOn(passed, item)
 		}
 	}
 	m.recycle()
 	p.announce(ctx, passed)
+}
+
+// passOn adds a reply to those for the next wrapper, if there is one.
+func (p *replyPlace) passOn(seen *repliesSeen, item *Item) *repliesSeen {
+	if p.next() != nil {
+		return seen.with(*item)
+	}
+	p.noteChanges(item)
+	return nil
 }
 
 // announce sends replies to the next wrapper, ahead of their frames. seen may be nil.
@@ -79,21 +94,23 @@ func (p *replyPlace) announce(ctx actor.Context, seen *repliesSeen) {
 func (p *replyPlace) send(ctx actor.Context, out []entry) {
 	p.inside.leave(out)
 	var seen *repliesSeen
-	last := p.next() == nil
 	for i := range out {
 		e := &out[i]
 		other, isOther := e.msg.(otherReply)
 		switch {
 		case isOther:
-			seen = seen.with(other.item)
+			seen = p.passOn(seen, &other.item)
 		case e.msg != nil:
 			p.announce(ctx, seen)
 			seen = nil
 			p.forward(ctx, e.msg)
+		case p.a.stage.Values:
+			p.settleValues(&e.item)
+			seen = p.passOn(seen, &e.item)
 		case e.rejected():
 			p.closeConn(ctx, &e.item)
-		case !last:
-			seen = seen.with(e.item)
+		default:
+			seen = p.passOn(seen, &e.item)
 		}
 	}
 	p.announce(ctx, seen)
@@ -116,7 +133,10 @@ func (p *replyPlace) closeConn(ctx actor.Context, item *Item) {
 // remain counted in ConnStats.InStages, so the connection's later output cannot bypass the wrappers either.
 func (p *replyPlace) forward(ctx actor.Context, msg any) {
 	id := stage.ConnOf(msg)
-	_, frames := msg.(*messages.Output)
+	output, frames := msg.(*messages.Output)
+	if frames {
+		p.rewrite(output)
+	}
 	_, sessionClosed := msg.(*messages.SessionClosed)
 	switch {
 	case frames && p.cut[id]:
@@ -137,6 +157,11 @@ func (p *replyPlace) check() {
 	for conn := range p.cut { // each entry is independent, so map order does not matter
 		if p.a.env.Conns.PID(conn) == nil {
 			delete(p.cut, conn)
+		}
+	}
+	for conn := range p.changes { // an earlier stage has dropped the output
+		if p.a.env.Conns.PID(conn) == nil {
+			delete(p.changes, conn)
 		}
 	}
 	for session, conn := range p.conns {

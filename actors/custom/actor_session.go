@@ -178,6 +178,9 @@ func (a *wrapperActor) submit() {
 }
 
 func (a *wrapperActor) output(m *messages.Output) {
+	if p, ok := a.place.(*replyPlace); ok {
+		p.rewrite(m)
+	}
 	s := &a.own
 	if err := s.split.Feed(m.Join()); err != nil {
 		panic("malformed reply to the stage's own session: " + err.Error())

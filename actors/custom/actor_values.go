@@ -14,13 +14,19 @@ import (
 // getDataOverhead is the size of a reply to getData apart from the value: the header, the value's length and the Stat.
 const getDataOverhead = 4 + 8 + 4 + 4 + jute.StatSize
 
+// replacedCounter is the stage's counter of the items in which it has replaced values.
+const replacedCounter = "items_replaced"
+
 // replace carries out the replacements of an item that leaves the wrapper, or rejects the item.
 func (a *wrapperActor) replace(e *entry) {
 	replaced := e.item.replaced
 	if e.item.replaced = nil; e.item.verdict != messages.ErrOK {
 		return
 	}
-	if r := replaceInWrite(&e.item, replaced, a.env.Options); r != nil {
+	a.stats.counter(replacedCounter).Inc()
+	if e.item.reply != nil {
+		a.replaceInReply(&e.item, replaced)
+	} else if r := replaceInWrite(&e.item, replaced, a.env.Options); r != nil {
 		e.from, e.index = &messages.Requests{Items: []messages.Request{*r}, Sent: e.from.Sent}, 0
 	}
 }

@@ -89,6 +89,10 @@ type Spec struct {
 	// also receives the parts of a read of several nodes (see Item.Part), and clients must replace walks and pages by plain reads. ClickHouse
 	// Keeper's recursive removal deletes only a node without children, and a listing that is recursive or has values or Stats is rejected.
 	Subtrees bool
+	// Values declares that the stage replaces values, and that no request may succeed without that: stage.<id>.policy cannot be set to
+	// pass, unless Policy is PassOn. At BeforeReply, the stage then receives only the replies that contain a value in its Filter (see
+	// Item.Values), and a rejection fails the read instead of closing the connection.
+	Values bool
 	// Version is optional. Change it when the stage's rules change: troupe status reports members that run different versions.
 	Version string
 	// New creates the stage and may block. It is called again after each failure and for each new pipeline.
@@ -102,6 +106,7 @@ type Spec struct {
 	Validate func(Settings) error
 
 	consumer *Consumer // set by Consumer.Spec
+	codec    *Codec    // set by Codec.Spec
 }
 
 var stageID = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
@@ -134,6 +139,9 @@ func (s *Spec) Check() error {
 		if err := s.consumer.check(); err != nil {
 			return fmt.Errorf("stage %s: %w", s.ID, err)
 		}
+	}
+	if err := s.checkValues(); err != nil {
+		return fmt.Errorf("stage %s: %w", s.ID, err)
 	}
 	for i := range s.Keys {
 		if err := s.Keys[i].check(); err != nil {

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -32,6 +33,9 @@ type replySeen struct {
 	code    messages.ErrCode
 	zxid    messages.Zxid
 	latency int64
+
+	values *replyvalues.Reply // nil unless the reply contains a value that a stage may replace
+	shown  []int              // indexes of the values that the current stage receives; nil unless it has Spec.Values
 }
 
 // Op is the client's operation. For one of ClickHouse Keeper's operations it is the ZooKeeper operation with the same effect.

@@ -6,7 +6,8 @@ import "github.com/troupekeeper/troupe/messages"
 func (i *Item) Refuse(code messages.ErrCode) { i.Reject(code, "") }
 
 // Reject makes the request fail with the given code when the item is released; messages.ErrOK cancels an earlier rejection. Reject has no
-// effect on a request that closes a session, or on a committed transaction.
+// effect on a request that closes a session, or on a committed transaction. Rejecting a reply closes the connection, unless the stage has
+// Spec.Values.
 //
 // The reason is one sentence. The shell, the console, the server's log and Troupe's Go client show it with the stage's id; other clients
 // receive only the code. The reason is truncated to messages.MaxReasonBytes. It must not reveal data that the client may not read.

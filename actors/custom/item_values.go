@@ -21,6 +21,41 @@ func (i *Item) ReplaceData(change int, data []byte) {
 	i.replace(change, data)
 }
 
+// Value is the value of a node in a reply.
+type Value struct {
+	Path string
+	Data []byte // a copy; nil is distinct from empty
+}
+
+// Values returns the values in a reply that belong to the subtrees of the stage's Filter, in the order of the reply, as the previous stage
+// has released them. It covers getData, multiRead, walks and Keeper's listings, and omits the nodes below /zookeeper. Each call copies the
+// values. Values panics unless the stage is at BeforeReply and has Spec.Values.
+func (i *Item) Values() []Value {
+	i.needValues("Values")
+	list := make([]Value, len(i.reply.shown))
+	for k, at := range i.reply.shown {
+		v := &i.reply.values.Values[at]
+		list[k] = Value{Path: v.Path, Data: bytes.Clone(v.Data)}
+	}
+	return list
+}
+
+// ReplaceValue replaces Values()[index] in this client's reply, and sets dataLength in the Stat that accompanies it. It copies data. Later
+// stages get the new value, whereas this item's Values stay as they are.
+//
+// ReplaceValue panics unless the stage is at BeforeReply and has Spec.Values. When the item is released, the read fails with
+// ErrSystemError if the index is out of range, and with ErrBadArguments if the value has grown beyond jute.maxbuffer.
+func (i *Item) ReplaceValue(index int, data []byte) {
+	i.needValues("ReplaceValue")
+	i.replace(index, data)
+}
+
+func (i *Item) needValues(method string) {
+	if i.reply == nil || i.reply.shown == nil {
+		panic("Item." + method + " needs a reply with values: use the hook point BeforeReply and set Spec.Values")
+	}
+}
+
 // replacement is an element of an immutable list, newest first, so that copies of an item do not affect each other.
 type replacement struct {
 	index   int

@@ -208,6 +208,9 @@ func (s Spec) Configure(texts map[string]string) (Active, error) {
 	for _, k := range s.concurrencyKey() {
 		active.Concurrency = int(active.Settings.Whole(k.Name))
 	}
+	if err := s.checkPolicy(active.Policy); err != nil {
+		return active, err
+	}
 	if err := s.validate(active.Settings); err != nil {
 		return active, err
 	}

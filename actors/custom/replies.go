@@ -2,11 +2,13 @@ package custom
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -25,6 +27,8 @@ func replyZxid(frame []byte) messages.Zxid { return messages.Zxid(binary.BigEndi
 type Replies struct {
 	Conns *engine.ConnTable
 	Txn   *messages.Proposal // the transaction being answered, or nil
+	// Values is told the values of the reply that is being encoded. It is nil unless a stage at BeforeReply has Spec.Values.
+	Values *replyvalues.Collector
 
 	needed matchers // nil means every reply
 	seen   *repliesSeen
@@ -38,7 +42,24 @@ type Replies struct {
 //
 // Server plumbing: stages do not use it.
 func NewReplies(conns *engine.ConnTable, stages []stage.Custom) *Replies {
-	return &Replies{Conns: conns, needed: matchersOf(stages, func(s stage.Custom) bool { return s.StagePlace() == stage.BeforeReply })}
+	filters := func(values bool) matchers {
+		return matchersOf(stages, func(s stage.Custom) bool {
+			active, _ := s.(Active)
+			return s.StagePlace() == stage.BeforeReply && active.Values == values
+		})
+	}
+	w := &Replies{Conns: conns, needed: filters(false)}
+	if replacing := filters(true); replacing != nil {
+		w.needed = append(matchers{}, w.needed...) // not nil
+		w.Values = &replyvalues.Collector{
+			Selects: func(r *messages.Request) bool { return replacing.item(r, nil) },
+			Contains: func(path string) bool {
+				return !messages.HasPathPrefix(path, messages.SystemPath) &&
+					slices.ContainsFunc(replacing, func(m matcher) bool { return m.contains(path) })
+			},
+		}
+	}
+	return w
 }
 
 // replyCopy is the memory that the Item of a reply refers to. A stage may retain the item, but the original request is reused.
@@ -77,15 +98,20 @@ const replyHeaderSize = 4 + 4 + 8 + 4
 
 // See adds a reply to the collected replies if a stage needs it. The frame must include its length prefix.
 func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
-	if r.Op == messages.OpPing || len(frame) < replyHeaderSize || w.needed != nil && !w.needed.item(r, w.Txn) {
+	var values *replyvalues.Reply
+	if w.Values != nil {
+		values = w.Values.Take()
+	}
+	if r.Op == messages.OpPing || len(frame) < replyHeaderSize || values == nil && w.needed != nil && !w.needed.item(r, w.Txn) {
 		return
 	}
 	latency := int64(0)
 	if r.Received != 0 {
 		latency = max(nowUs-r.Received, 0)
 	}
-	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency}
+	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency, values: values}
 	w.add(r, seen)
+	seen.values = nil
 	if r.Op.IsWrite() || seen.code != messages.ErrOK || !impliesReads(r.Op) {
 		return
 	}
@@ -156,4 +182,14 @@ func (w *Replies) Bypass(s messages.Send) *actor.PID {
 	}
 	conn.Stats.InStages.Add(1)
 	return nil
+}
+
+// ReplacesValue reports whether one of the stages may replace the value of a node in replies. A page that shows values to ordinary users
+// without reading them as a client must then omit the value.
+//
+// Server plumbing: stages do not use it.
+func ReplacesValue(stages []Active, path string) bool {
+	return !messages.HasPathPrefix(path, messages.SystemPath) && slices.ContainsFunc(stages, func(s Active) bool {
+		return s.Values && s.Place == stage.BeforeReply && new(newMatcher(s.filter())).contains(path)
+	})
 }

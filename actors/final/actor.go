@@ -58,6 +58,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	a.publishWatches()
 	if env.Custom != nil && len(env.Custom.BeforeReply) > 1 {
 		a.core.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
+		a.core.values = a.core.shown.Values
 	}
 	return a
 }

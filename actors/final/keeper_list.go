@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -232,17 +233,35 @@ func (l *listing) encode(nodes selection) {
 		binary.BigEndian.PutUint32(o.Frames[nameAt:], uint32(len(dir)+len(name)))
 		nameAt += 4 + copy(o.Frames[nameAt+4:], dir)
 		nameAt += copy(o.Frames[nameAt:], name)
+		if l.q.WithData {
+			l.appendValue(dir, e, statAt)
+		}
 		if l.q.WithStat {
 			stat := e.stat()
 			statAt = len(jute.AppendStat(o.Frames[:statAt], &stat))
-		}
-		if l.q.WithData {
-			l.f.appendValue(l.c, e)
 		}
 		if left--; left == 0 {
 			return
 		}
 	}
+}
+
+// appendValue appends the data of a listed node, whose Stat is at statAt if the listing has Stats.
+func (l *listing) appendValue(dir string, e entry, statAt int) {
+	o := &l.c.pending
+	at := len(o.Frames)
+	if e.virtual != nil {
+		o.Frames = jute.AppendBuffer(o.Frames, e.data())
+		return
+	}
+	l.f.value(l.c, e.Node, e.data())
+	if l.f.values == nil {
+		return
+	}
+	if !l.q.WithStat {
+		statAt = replyvalues.NoStat
+	}
+	l.f.values.Add(o, messages.JoinPath(string(orRoot(l.q.Path)), dir+string(e.name())), at, statAt)
 }
 
 // reserve extends the reply by n bytes and returns their offset.

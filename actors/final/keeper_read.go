@@ -172,18 +172,12 @@ func (s *reading) getData(path []byte, e entry) messages.ErrCode {
 		return s.tooLarge()
 	}
 	count(&s.f.nsReads, path, size)
-	s.f.appendValue(s.c, e)
-	s.appendStat(e)
-	return messages.ErrOK
-}
-
-// appendValue appends an entry's data to the current reply.
-func (f *Processor) appendValue(c *connState, e entry) {
-	if e.virtual != nil {
-		c.pending.Frames = jute.AppendBuffer(c.pending.Frames, e.data())
+	if stat := e.stat(); e.virtual != nil {
+		s.c.pending.Frames = jute.AppendStat(jute.AppendBuffer(s.c.pending.Frames, e.data()), &stat)
 	} else {
-		f.value(c, e.Node, e.data())
+		s.f.valueAndStat(s.c, path, e.Node, e.data(), &stat)
 	}
+	return messages.ErrOK
 }
 
 func (s *reading) appendStat(e entry) {

@@ -18,8 +18,17 @@ const lendAbove = 16 << 10
 func (f *Processor) data(c *connState, path []byte, n tree.Node) {
 	stat, data := n.Stat(), n.Data()
 	count(&f.nsReads, path, len(data)+jute.StatSize)
+	f.valueAndStat(c, path, n, data, &stat)
+}
+
+func (f *Processor) valueAndStat(c *connState, path []byte, n tree.Node, data []byte, stat *messages.Stat) {
+	o := &c.pending
+	at := len(o.Frames)
 	f.value(c, n, data)
-	c.pending.Frames = jute.AppendStat(c.pending.Frames, &stat)
+	if f.values != nil {
+		f.values.Add(o, string(orRoot(path)), at, len(o.Frames))
+	}
+	o.Frames = jute.AppendStat(o.Frames, stat)
 }
 
 // `value` appends the node's data, or nil, to the current reply and reserves space for a stat after it.

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/failover"
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -66,8 +67,9 @@ type Processor struct {
 	fired      int64        // watches of the node itself, …
 	firedChild int64        // … and of its parent's children
 	queueEvent func(messages.ConnID, messages.EventType, string)
-	reads      []int64         // latencies of this batch, microseconds
-	shown      *custom.Replies // collects replies for the custom stages BeforeReply; nil: there are none
+	reads      []int64                // latencies of this batch, microseconds
+	shown      *custom.Replies        // collects replies for the custom stages BeforeReply; nil: there are none
+	values     *replyvalues.Collector // locates the values in a reply for those stages; nil: none of them replaces values
 	updates    []int64
 	nsReads    namespaces // of this batch, too
 	nsWrites   namespaces
@@ -221,6 +223,9 @@ func (f *Processor) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	f.ops.answered(r.Op, code)
 	o.Last, o.Op, o.Xid = zxid, r.Op, xid
 	f.lent, f.partEnds = 0, nil
+	if f.values != nil {
+		f.values.Begin()
+	}
 	return start
 }
 
@@ -247,6 +252,9 @@ func (f *Processor) end(c *connState, r *messages.Request, start int) {
 	f.replies++
 	f.spend(c, cost)
 	if f.shown != nil {
+		if f.values != nil {
+			f.values.End(o, start)
+		}
 		f.shown.See(r, f.shownFrame(o, r, start), f.now)
 	}
 	if r.Received == 0 {

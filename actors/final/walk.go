@@ -79,6 +79,11 @@ func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
 			w = f.beginWalk(&q)
 		}
 	}
+	if w != nil && len(q.Find.Value) > 0 && f.values != nil && f.values.Selects(r) {
+		// A search in the stored values would miss encoded ones and reveal redacted ones. The client falls back to standard requests.
+		w.walker.Close()
+		w = nil
+	}
 	start := f.ok(c, r)
 	s := walkStep{walk: w, budget: f.newBudget(r, walkWork), f: f, c: c, r: r, q: q, start: len(c.pending.Frames), nodes: walkNodes}
 	c.pending.Frames = jute.AppendInt(c.pending.Frames, 0)
@@ -253,6 +258,7 @@ func (s *walkStep) hasRoom(size int) bool {
 
 func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
 	dst := jute.AppendBool(jute.AppendBuffer(s.c.pending.Frames, orRoot(path)), false)
+	statAt := len(dst)
 	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates64())
 	var acl []messages.ACL
 	if s.q.ACL {
@@ -260,7 +266,11 @@ func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, dat
 		s.chargeACL(acl)
 	}
 	s.c.pending.Frames = jute.AppendACL(dst, acl)
+	at := len(s.c.pending.Frames)
 	s.f.value(s.c, n, data)
+	if s.f.values != nil && s.q.Data {
+		s.f.values.Add(&s.c.pending, string(orRoot(path)), at, statAt)
+	}
 	s.found++
 }
 

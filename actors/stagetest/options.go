@@ -68,7 +68,7 @@ func (o *Options) configure(stages []custom.Spec) ([]custom.Active, error) {
 		}
 		list = append(list, active)
 	}
-	return list, nil
+	return custom.WithDecoders(list)
 }
 
 func hasKey(name string) func(custom.Spec) bool {

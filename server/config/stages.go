@@ -180,7 +180,7 @@ func (c *Config) ActiveStages(more []custom.Spec) ([]custom.Active, error) {
 		}
 		list = append(list, active)
 	}
-	return list, nil
+	return custom.WithDecoders(list)
 }
 
 // writeStagesHelp lists the keys of the stages in this program.

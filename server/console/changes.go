@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
@@ -148,6 +149,7 @@ func (s *Service) describe(ctx context.Context, root string, b burst, known auth
 	// If a transaction can no longer be read, the change keeps only the information from its event.
 	_ = s.tail.Lookup(ctx, history.Source{FS: s.env.FS, Store: s.env.Store}, slices.Compact(zxids), func(changes []history.Change) {
 		// A multi can delete a node and create it again with another ACL. An event then does not prove which value the user may read.
+		// The log also has only the stored form of a value that a custom stage replaces in replies.
 		replaced := map[string]bool{}
 		for _, c := range changes {
 			if c.Change == history.Deleted {
@@ -158,7 +160,7 @@ func (s *Service) describe(ctx context.Context, root string, b burst, known auth
 			}
 		}
 		for _, c := range changes {
-			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok && replaced[c.Path] {
+			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok && (replaced[c.Path] || custom.ReplacesValue(s.env.Stages, c.Path)) {
 				line.Changes[i].Text, line.Changes[i].Cut, line.Changes[i].Bytes = "", false, 0
 			}
 		}

@@ -1,10 +1,12 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/clients"
@@ -38,6 +40,10 @@ func (s *Service) withLabels(answer clients.Answer) func(*Request) (any, error) 
 func (s *Service) label(r *Request, path string, places []clients.Place) {
 	v := s.env.View()
 	if v == nil || s.missingSchemes(r.Caller) != nil {
+		return
+	}
+	hidden := func(p clients.Place) bool { return custom.ReplacesValue(s.env.Stages, messages.JoinPath(path, p.Name)) }
+	if slices.ContainsFunc(places, hidden) { // a client would not receive the stored values
 		return
 	}
 	v.Tree.Read(func(t *tree.Tree) {

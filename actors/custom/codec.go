@@ -1,0 +1,172 @@
+package custom
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Codec describes a stage that stores the values of a subtree in another form than clients see, for example encrypted or compressed:
+//
+//	var compress = custom.Codec{
+//		ID: "compress", Path: "/logs",
+//		New: func(*custom.Env) (encode, decode custom.Transform, err error) { return deflate, inflate, nil },
+//	}.Spec()
+//
+// The stage encodes each write at BeforePrep. A second instance with the ID <id>-replies and the same settings decodes each reply, before
+// any other stage at BeforeReply receives it. Several codecs decode in the reverse order of their encoding. A codec never has the policy
+// PassOn.
+type Codec struct {
+	ID   string // see Spec
+	Help string // see Spec
+	Path string // default of the key stage.<id>.path, the subtree whose values are encoded; empty means "/"
+	Keys []Key  // additional settings
+	// Validate checks the settings when the server starts; see Spec. It may be nil.
+	Validate func(Settings) error
+	// New returns the two directions. It is called for each instance, which uses one of them, and again after a failure.
+	New func(env *Env) (encode, decode Transform, err error)
+}
+
+// Transform returns the new form of a node's value, and may modify data. When a sequential node is created, path lacks the sequence
+// number. Decoding also receives the values that were stored before the stage was enabled.
+//
+// An error fails the request, with its text as the reason. The code is the messages.ErrCode that the error wraps. Otherwise it is
+// ErrBadArguments for a write and ErrSystemError for a read.
+type Transform func(path string, data []byte) ([]byte, error)
+
+// decoderSuffix ends the ID of a Codec's instance at BeforeReply.
+const decoderSuffix = "-replies"
+
+// Spec returns the stage that runs the codec.
+func (c Codec) Spec() Spec {
+	path := Key{Name: pathKey, Kind: KeyPath, Default: cmp.Or(c.Path, messages.RootPath), Help: "Root of the encoded subtree."}
+	return Spec{
+		ID: c.ID, Help: c.Help, Place: BeforePrep, Keys: append([]Key{path}, c.Keys...), Validate: c.Validate, Values: true, Subtrees: true,
+		Filter: codecFilter(messages.OpCreate, messages.OpSetData), New: c.newEncoder, codec: &c,
+	}
+}
+
+func codecFilter(ops ...messages.OpCode) func(Settings) Filter {
+	return func(s Settings) Filter { return Filter{Ops: ops, Paths: []string{s.Text(pathKey)}} }
+}
+
+// checkValues returns an error if the Spec cannot replace values in the way that it declares.
+func (s *Spec) checkValues() error {
+	switch c := s.codec; {
+	case s.Values && s.Place != BeforeRequest && s.Place != BeforePrep && s.Place != BeforeReply:
+		return fmt.Errorf("values cannot be replaced at the hook point %v: use BeforeRequest or BeforePrep for writes, and BeforeReply for "+
+			"replies", s.Place)
+	case c == nil:
+	case c.New == nil:
+		return errors.New("a Codec needs New")
+	case s.Policy != Refuse || s.Roles != nil || s.Place == BeforeReply:
+		return errors.New("a Codec must encode every write: do not change the Policy, Roles or Place of its Spec")
+	case c.Path != "" && !messages.ValidPath(c.Path):
+		return fmt.Errorf("invalid Path %q: use an absolute path without a trailing slash, such as /app", c.Path)
+	case slices.ContainsFunc(c.Keys, func(k Key) bool { return k.Name == pathKey }):
+		return fmt.Errorf("invalid key name %q: every Codec already has this key", pathKey)
+	}
+	return nil
+}
+
+// checkPolicy returns an error if the configured policy would let values pass without their replacement.
+func (s *Spec) checkPolicy(configured FailurePolicy) error {
+	if s.Values && s.Policy == Refuse && configured == PassOn {
+		return &SettingError{Key: policyKey.Name, Problem: "allowed: refuse; with pass, a failure would store or reveal values that the stage " +
+			"must replace"}
+	}
+	return nil
+}
+
+// WithDecoders returns the stages together with the instance at BeforeReply of each Codec.
+//
+// Server plumbing: stages do not use it.
+func WithDecoders(stages []Active) ([]Active, error) {
+	var decoders []Active
+	for _, place := range []Place{BeforePrep, BeforeRequest} {
+		for _, s := range slices.Backward(stages) {
+			if s.codec == nil || s.Place != place {
+				continue
+			}
+			if slices.ContainsFunc(stages, func(other Active) bool { return other.ID == s.ID+decoderSuffix }) {
+				return nil, fmt.Errorf("duplicate stage id %s: stage %s needs it for decoding", s.ID+decoderSuffix, s.ID)
+			}
+			s.ID, s.Place, s.New, s.Filter, s.codec = s.ID+decoderSuffix, BeforeReply, s.codec.newDecoder, codecFilter(messages.OpGetData), nil
+			decoders = append(decoders, s)
+		}
+	}
+	at := slices.IndexFunc(stages, func(s Active) bool { return s.Place == BeforeReply })
+	if at < 0 {
+		at = len(stages)
+	}
+	return slices.Concat(stages[:at], decoders, stages[at:]), nil
+}
+
+func (c *Codec) transforms(env *Env) (encode, decode Transform, err error) {
+	if encode, decode, err = c.New(env); err == nil && (encode == nil || decode == nil) {
+		err = errors.New("the Codec's New returned a nil function")
+	}
+	return encode, decode, err
+}
+
+func (c *Codec) newEncoder(env *Env) (Stage, error) {
+	encode, _, err := c.transforms(env)
+	root := env.Settings.Text(pathKey)
+	return transformEach(messages.ErrBadArguments, func(item *Item) error {
+		if restoresStored(item.sent()) {
+			return nil
+		}
+		for k, change := range item.Changes() {
+			if change.Sequential && mayBecome(change.Path, root) {
+				return fmt.Errorf("a sequential node at %s could become %s, whose value must be encoded", change.Path, root)
+			}
+			if !hasValue(&change) || !writesBelow(&change, root) || writesBelow(&change, messages.SystemPath) {
+				continue
+			}
+			data, err := encode(change.Path, change.Data)
+			if err != nil {
+				return fmt.Errorf("%s: %w", change.Path, err)
+			}
+			item.ReplaceData(k, data)
+		}
+		return nil
+	}), err
+}
+
+// mayBecome reports whether appending a sequence number to prefix can produce path.
+func mayBecome(prefix, path string) bool {
+	const minDigits = 10
+	rest, ok := strings.CutPrefix(path, prefix)
+	return ok && len(rest) >= minDigits && strings.Trim(rest, "-0123456789") == ""
+}
+
+func (c *Codec) newDecoder(env *Env) (Stage, error) {
+	_, decode, err := c.transforms(env)
+	return transformEach(messages.ErrSystemError, func(item *Item) error {
+		for k, v := range item.Values() {
+			data, err := decode(v.Path, v.Data)
+			if err != nil {
+				return fmt.Errorf("%s: %w", v.Path, err)
+			}
+			item.ReplaceValue(k, data)
+		}
+		return nil
+	}), err
+}
+
+// transformEach returns a stage that rejects the items for which f fails. The code is used unless the error wraps its own.
+func transformEach(code messages.ErrCode, f func(*Item) error) Stage {
+	return StageFunc(func(batch []Item) []Item {
+		for i := range batch {
+			if err := f(&batch[i]); err != nil {
+				own, _ := errors.AsType[messages.ErrCode](err)
+				batch[i].Reject(cmp.Or(own, code), err.Error())
+			}
+		}
+		return batch
+	})
+}
