@@ -29,6 +29,7 @@ func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		&metricsCollector{env},
 		&zooKeeperCollector{env},
+		&stageMetricsCollector{env.Runtime},
 	)
 	r.MustRegister(feature.MetricsOf(&env.Features)...)
 	return r

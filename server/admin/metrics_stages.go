@@ -65,3 +65,33 @@ func collectStages(ch chan<- prometheus.Metric, rt *engine.Runtime) {
 		}
 	}
 }
+
+// stageMetricsCollector exports the gauges and histograms that stages register.
+type stageMetricsCollector struct{ rt *engine.Runtime }
+
+// Describe implements prometheus.Collector. It describes nothing, because stages register their metrics while the server runs.
+func (*stageMetricsCollector) Describe(chan<- *prometheus.Desc) {}
+
+// Collect implements prometheus.Collector. It omits stages that are off, so that a former leader does not report stale values.
+func (c *stageMetricsCollector) Collect(ch chan<- prometheus.Metric) {
+	off := map[string]bool{}
+	for _, s := range custom.BoardOf(c.rt).All() {
+		off[s.ID] = s.Status().State == "off"
+	}
+	for _, m := range custom.MetricsOf(c.rt) {
+		if off[m.Stage] {
+			continue
+		}
+		desc := prometheus.NewDesc(m.FullName(), m.Help, nil, nil)
+		if m.Gauge != nil {
+			ch <- series(desc, prometheus.GaugeValue, m.Gauge.Value())
+			continue
+		}
+		count, sum, buckets := m.Histogram.Values()
+		histogram, err := prometheus.NewConstHistogram(desc, count, sum, buckets)
+		if err != nil {
+			histogram = prometheus.NewInvalidMetric(desc, err)
+		}
+		ch <- histogram
+	}
+}
