@@ -53,6 +53,7 @@ func (s *Server) startMembership(*command.Environment) (p feature.Parts, _ error
 		stopRelocator()
 		stop() // stop the reconciler first, or it might request readmission after this server leaves
 		if j.LeaveAtStop {
+			s.closeStageSessions() // a server that has left cannot write
 			s.leaveVote(h)
 		}
 	}

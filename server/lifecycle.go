@@ -12,8 +12,8 @@ import (
 // acknowledged, and a process that hangs at its end is worse.
 const stopPatience = 10 * time.Second
 
-// Stop stops the features, closes the clients' connections, stops the stages, syncs and closes the log, and unlocks the data directory.
-// It may be called more than once, and before Start.
+// Stop stops the features, closes the stages' sessions and the clients' connections, stops the stages, syncs and closes the log, and
+// unlocks the data directory. It may be called more than once, and before Start.
 func (s *Server) Stop() {
 	s.once.Do(s.stop)
 }
@@ -22,6 +22,7 @@ func (s *Server) stop() {
 	if s.stopFeatures != nil {
 		s.stopFeatures()
 	}
+	s.closeStageSessions()
 	s.stopActor(s.loopbackListener)
 	s.stopActor(s.listener)
 	if s.listener == nil && s.client != nil {

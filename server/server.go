@@ -271,6 +271,7 @@ func (s *Server) startRuntime() {
 		Clock: s.o.Clock, Random: s.o.Random, Dispatchers: loops, Log: s.log, Fatal: s.fatal,
 		Library: NewSlogBridge(s.log), Wrap: s.o.Wrap,
 	})
+	custom.SetDialer(s.runtime, s.dialForStage)
 }
 
 // environment is what the commands see of this server.

@@ -1,6 +1,43 @@
 package server
 
-import "github.com/troupekeeper/troupe/actors/custom"
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// stageSessionsTimeout is how long a server that stops waits for the sessions of its stages to close. Closing needs a quorum.
+const stageSessionsTimeout = 2 * time.Second
+
+// dialForStage is the server's custom.Dialer.
+func (s *Server) dialForStage(ctx context.Context, remote string, ids []messages.Identity) (io.ReadWriteCloser, error) {
+	return s.inside.Dial(ctx, remote, ids)
+}
+
+// closeStageSessions stops the services and closes the sessions of all stages, so that their ephemeral nodes do not outlive the server.
+func (s *Server) closeStageSessions() {
+	if s.runtime == nil {
+		return
+	}
+	pending := custom.CloseSessions(s.runtime)
+	if _, serves := s.Serving(); !serves {
+		return
+	}
+	timeout := time.NewTimer(stageSessionsTimeout)
+	defer timeout.Stop()
+	for _, closed := range pending {
+		select {
+		case <-closed:
+		case <-timeout.C:
+			s.log.Warn().Dur("after", stageSessionsTimeout).
+				Msg("failed to close the sessions of the stages before shutdown; their ephemeral nodes remain until the sessions expire")
+			return
+		}
+	}
+}
 
 // activeStages returns the stages that are enabled on this server, in the configured order.
 func (s *Server) activeStages() (list []custom.Active) {

@@ -62,16 +62,17 @@ type Dialer func(ctx context.Context, remote string, ids []messages.Identity) (i
 var ErrNoClient = errors.New("a simulated server, such as that of stagetest, cannot serve the Go client: " +
 	"test the stage with clienttest.Start and clienttest.WithStages")
 
-// Dialer returns a function that opens connections for this instance's sessions, or ErrNoClient.
+// Dialer returns a function that opens connections for this instance's sessions, as the super user or without an identity. The context
+// ends when the instance may no longer use them. The error is nil or ErrNoClient.
 //
 // Server plumbing: stages use service.Dial.
-func (e *Env) Dialer() (func(context.Context) (io.ReadWriteCloser, error), error) {
+func (e *Env) Dialer(super bool) (context.Context, func(context.Context) (io.ReadWriteCloser, error), error) {
 	dial, life := hubOf(e.env.Runtime).dialer.Load(), e.runner.life
 	if dial == nil {
-		return nil, ErrNoClient
+		return nil, nil, ErrNoClient
 	}
 	life.dialed.Store(true)
-	return func(ctx context.Context) (io.ReadWriteCloser, error) {
+	return life.access, func(ctx context.Context) (io.ReadWriteCloser, error) {
 		select {
 		case <-life.fenced:
 		case <-life.access.Done():
@@ -81,7 +82,11 @@ func (e *Env) Dialer() (func(context.Context) (io.ReadWriteCloser, error), error
 		if life.access.Err() != nil {
 			return nil, errors.New("the stage has stopped")
 		}
-		return (*dial)(life.access, stage.RemotePrefix+e.ID, stageIdentities())
+		var ids []messages.Identity
+		if super {
+			ids = stageIdentities()
+		}
+		return (*dial)(life.access, stage.RemotePrefix+e.ID, ids)
 	}, nil
 }
 

@@ -57,15 +57,48 @@ func (l *Listener) ConnectWatcher(
 	return client.Connect(ctx, client.Options{
 		Servers: []string{"127.0.0.1"}, Wait: true, OnEvent: onEvent,
 		Dial: func(context.Context, string) (net.Conn, error) {
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			if l.accepted == nil || l.closed {
-				return nil, errNotServing
-			}
-			ours, theirs := net.Pipe()
-			l.accepted(newTransport(theirs, net.JoinHostPort(address, "0"), via, ids))
-			return ours, nil
+			return l.open(net.JoinHostPort(address, "0"), via, ids)
 		},
 		KeepSession: true,
 	})
+}
+
+// Dial opens a connection for the client address remote, with the given identities. The connection is closed when ctx ends, and no write
+// that starts after that succeeds.
+func (l *Listener) Dial(ctx context.Context, remote string, ids []messages.Identity) (net.Conn, error) {
+	conn, err := l.open(remote, "", ids)
+	if err != nil {
+		return nil, err
+	}
+	return &revocableConn{Conn: conn, ctx: ctx, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}, nil
+}
+
+func (l *Listener) open(remote, via string, ids []messages.Identity) (net.Conn, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.accepted == nil || l.closed {
+		return nil, errNotServing
+	}
+	ours, theirs := net.Pipe()
+	l.accepted(newTransport(theirs, remote, via, ids))
+	return ours, nil
+}
+
+// revocableConn checks its context before each write, because context.AfterFunc closes the connection only some time later.
+type revocableConn struct {
+	net.Conn
+	ctx  context.Context
+	stop func() bool
+}
+
+func (c *revocableConn) Write(b []byte) (int, error) {
+	if c.ctx.Err() != nil {
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(b)
+}
+
+func (c *revocableConn) Close() error {
+	c.stop()
+	return c.Conn.Close()
 }

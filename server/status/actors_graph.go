@@ -216,6 +216,9 @@ func (w actorWindow) addStage(n *ActorNode) {
 	if s.State == stageStuck || micros(s.load.InCallUs) >= minWindow {
 		n.State, n.Busy = stageStuck, 1
 	}
+	if s.Place == custom.Service.String() {
+		n.About = fmt.Sprintf("Runs the stage %s, a service without a hook point.", s.ID)
+	}
 	if s.Consumer != nil {
 		n.Kind, n.Waiting = kindConsumer, s.Consumer.Lag
 		n.About = fmt.Sprintf("Passes committed transactions to the durable consumer %s.", s.ID)

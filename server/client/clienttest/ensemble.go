@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -42,10 +43,17 @@ type Ensemble struct {
 }
 
 // An Option changes the ensemble that [Start] starts.
-type Option struct{ key, value string }
+type Option struct {
+	key, value string
+	stages     *[]custom.Spec // a pointer keeps Option comparable
+}
 
 // WithConfig sets a key of zoo.cfg on every member, for example "maxSessionTimeout" to "1000".
-func WithConfig(key, value string) Option { return Option{key, value} }
+func WithConfig(key, value string) Option { return Option{key: key, value: value} }
+
+// WithStages runs custom stages on every member. Use it for a stage that needs the Go client, such as a service. Pass the settings of a
+// stage with WithConfig, as "stage.<id>.<name>".
+func WithStages(stages ...custom.Spec) Option { return Option{key: "stages", stages: &stages} }
 
 // Start starts an ensemble with the given number of members, and returns when all of them serve clients. The members run in the test's
 // process and keep their data in memory. They grant session timeouts from 100 milliseconds to 10 minutes.
@@ -64,14 +72,19 @@ func Start(t testing.TB, members int, options ...Option) *Ensemble {
 		return External(t, servers)
 	}
 	config := maps.Clone(defaultConfig)
+	var stages []custom.Spec
 	for _, o := range options {
-		config[o.key] = o.value
+		if o.stages != nil {
+			stages = append(stages, *o.stages...)
+		} else {
+			config[o.key] = o.value
+		}
 	}
 	peers := newPeerNetwork(members)
 	t.Cleanup(peers.close)
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
-	embedded, err := server.Embed(ctx, server.EmbedOptions{Servers: members, Keys: config, Change: peers.attach})
+	embedded, err := server.Embed(ctx, server.EmbedOptions{Servers: members, Keys: config, Stages: stages, Change: peers.attach})
 	if err != nil {
 		t.Fatalf("clienttest: start an ensemble of %d members: %v", members, err)
 	}

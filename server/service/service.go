@@ -1,0 +1,111 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"runtime/debug"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+)
+
+// Run returns the Spec.New of a stage that calls f on its own goroutine, with a connection from Dial. The Place of the stage must be
+// custom.Service.
+//
+// ctx is Env.Lifetime, and f should return when it ends. The server does not wait for that. If f returns an error or panics before then,
+// the stage fails, and the server calls f again after a delay, with a new connection. If f returns nil, the connection is closed, and f
+// is not called again until the server creates a new instance, for example after it has become the leader.
+func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) func(*custom.Env) (custom.Stage, error) {
+	return func(env *custom.Env) (custom.Stage, error) {
+		if env.Place != custom.Service {
+			return nil, fmt.Errorf("service.Run needs the Place custom.Service, not %v: at a hook point, use service.Dial", env.Place)
+		}
+		if _, _, err := env.Dialer(true); err != nil {
+			return nil, err
+		}
+		go run(env, f)
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item { return batch }), nil
+	}
+}
+
+func run(env *custom.Env, f func(context.Context, *custom.Env, *client.Conn) error) {
+	ctx, err := env.Lifetime(), errors.New("the service called runtime.Goexit")
+	defer func() {
+		if reason := recover(); reason != nil {
+			err = fmt.Errorf("panic: %v", reason)
+			env.Log.Error().Bytes("stack", debug.Stack()).Msgf("stage %s panicked: %v", env.ID, reason)
+		}
+		if ctx.Err() == nil {
+			env.Fail(err)
+		}
+	}()
+	conn, dialErr := Dial(env, client.Options{})
+	if dialErr != nil {
+		err = dialErr
+		return
+	}
+	if err = f(ctx, env, conn); err == nil {
+		_ = conn.Close() // a session that cannot be closed expires
+	}
+}
+
+// Dial connects the Go client to the stage's own server, and waits until it has a session or the instance stops. The connection is closed
+// when the instance stops or fails. In a simulated server, Dial returns custom.ErrNoClient.
+//
+// The client is the super user, which no ACL restricts. If opts.Auth is set, it has only those identities instead. Its requests pass all
+// stages, including the calling one, with the client address "stage:<id>". A stage at a hook point must therefore not wait for the client
+// in New, or while it holds items.
+//
+// Options that select a server or an existing session, or that secure a socket, must not be set.
+func Dial(env *custom.Env, opts client.Options) (*client.Conn, error) {
+	if len(opts.Servers) > 0 || opts.Dial != nil || opts.LookupHost != nil || opts.TLS != nil || opts.SASL != nil || opts.Session != 0 {
+		return nil, errors.New("service.Dial connects inside the process: do not set Servers, Dial, LookupHost, TLS, SASL or Session")
+	}
+	access, dial, err := env.Dialer(len(opts.Auth) == 0)
+	if err != nil {
+		return nil, err
+	}
+	opts.Servers, opts.Wait = []string{"in-process"}, true
+	opts.Dial = func(ctx context.Context, _ string) (net.Conn, error) {
+		stream, err := dial(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return stream.(net.Conn), nil // package custom does not import net
+	}
+	conn, err := client.Dial(access, "", opts)
+	if err != nil {
+		return nil, err
+	}
+	stop := context.AfterFunc(access, func() { _ = conn.Close() }) // the server closes the session
+	context.AfterFunc(conn.Context(), func() { stop() })
+	return conn, nil
+}
+
+// State returns Env.StatePath(name), after creating that node with an empty value if it does not exist. Every client may read the node,
+// but only stages, the super user and sasl.rootUsers may change or delete it.
+//
+// State blocks until the stage has received the result, so it must not be called from New, Handle or the Receive of the stage's own actor.
+// Use Env.Create there.
+func State(ctx context.Context, env *custom.Env, name string) (string, error) {
+	path, done := env.StatePath(name), make(chan error, 1)
+	env.Create(path, []byte{}, 0, func(a custom.Answer) []custom.Item {
+		done <- a.Err
+		return nil
+	})
+	var err error
+	select {
+	case err = <-done:
+	case <-ctx.Done():
+		err = ctx.Err()
+	case <-env.Lifetime().Done():
+		err = env.Lifetime().Err()
+	}
+	if err != nil && !errors.Is(err, messages.ErrNodeExists) {
+		return "", fmt.Errorf("create the state node %s: %w", path, err)
+	}
+	return path, nil
+}

@@ -1,0 +1,383 @@
+package service_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/stagetest"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/recipes"
+	"github.com/troupekeeper/troupe/server/servertest"
+	"github.com/troupekeeper/troupe/server/service"
+)
+
+var leaderOnly = []custom.Role{custom.RoleLeader}
+
+// instance is one call of a service's function. The function ignores its context, and runs the next function from exit to end.
+type instance struct {
+	ctx  context.Context
+	env  *custom.Env
+	conn *client.Conn
+	exit chan func() error
+}
+
+// probe returns a service that hands each of its instances to the test.
+func probe(t *testing.T, roles []custom.Role) (custom.Spec, chan instance) {
+	instances := make(chan instance, 64)
+	run := func(ctx context.Context, env *custom.Env, conn *client.Conn) error {
+		i := instance{ctx, env, conn, make(chan func() error, 1)}
+		instances <- i
+		select {
+		case f := <-i.exit:
+			return f()
+		case <-t.Context().Done():
+			return nil
+		}
+	}
+	return custom.Spec{ID: "probe", Place: custom.Service, Roles: roles, New: service.Run(run)}, instances
+}
+
+func start(t *testing.T, o servertest.Options, roles []custom.Role) (*servertest.Ensemble, func() instance) {
+	spec, instances := probe(t, roles)
+	o.Stages = append(o.Stages, spec)
+	return servertest.Start(t, o), func() instance { return servertest.Receive(t, "an instance of the service", instances) }
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// own creates an ephemeral node. It fails the test if an earlier instance still has the node.
+func (i instance) own(t *testing.T, path string) {
+	t.Helper()
+	_, err := i.conn.Create(servertest.Context(t), path, nil, client.Ephemeral)
+	must(t, err)
+}
+
+func (i instance) requireStopped(t *testing.T) {
+	t.Helper()
+	servertest.Receive(t, "the end of the instance's context", i.ctx.Done())
+	if _, err := i.conn.Create(servertest.Context(t), "/late", nil, client.Persistent); err == nil {
+		t.Error("a stopped instance has created a node")
+	}
+	servertest.Receive(t, "the end of the instance's connection", i.conn.Context().Done())
+}
+
+func requireGone(t *testing.T, c *client.Client, path string) {
+	t.Helper()
+	must(t, c.Sync(servertest.Context(t), "/"))
+	if _, err := c.Exists(servertest.Context(t), path); !errors.Is(err, client.ErrNoNode) {
+		t.Errorf("%s: got %v, want no node", path, err)
+	}
+}
+
+func moveLeader(t *testing.T, e *servertest.Ensemble) {
+	e.AwaitLinks()
+	must(t, e.Leader().Server().MoveLeader(servertest.Context(t), messages.ServerID(e.Follower().ID)))
+}
+
+func TestWatchesMultisAndLocks(t *testing.T) {
+	e, next := start(t, servertest.Options{}, leaderOnly)
+	i, c, ctx := next(), e.Connect(), servertest.Context(t)
+	for change, err := range i.conn.Watch(ctx, "/in", client.WatchOptions{}) {
+		must(t, err)
+		if change.Type == client.Created {
+			break
+		}
+		_, err = c.Create(ctx, "/in", nil, client.Persistent)
+		must(t, err)
+	}
+	acl := client.CreateOptions{ACL: messages.WorldACL(messages.PermRead)}
+	_, err := i.conn.Multi(ctx, client.DeleteOp("/in", -1), client.CreateOp("/out", nil, acl))
+	must(t, err)
+	if _, err := c.Set(ctx, "/out", nil, -1); !errors.Is(err, client.ErrNoAuth) {
+		t.Errorf("a client's write: got %v, want no auth", err)
+	}
+	_, err = i.conn.Set(ctx, "/out", nil, -1)
+	must(t, err)
+	_, err = recipes.NewMutex(i.conn, "/lock").Lock(ctx)
+	must(t, err)
+	if names, err := c.ChildNames(ctx, "/lock"); len(names) != 1 {
+		t.Errorf("the lock has the nodes %v, %v", names, err)
+	}
+}
+
+func TestFailureRestartsTheService(t *testing.T) {
+	for want, exit := range map[string]func() error{
+		"out of brooms":  func() error { return errors.New("out of brooms") },
+		"panic: broken":  func() error { panic("broken") },
+		"runtime.Goexit": func() error { runtime.Goexit(); return nil },
+	} {
+		t.Run(want, func(t *testing.T) {
+			e, next := start(t, servertest.Options{Panics: true}, nil)
+			first := next()
+			first.own(t, "/owner")
+			first.exit <- exit
+			next().own(t, "/owner")
+			first.requireStopped(t)
+			if body := e.Leader().HTTP("GET", "/commands/stages", "").Body; !strings.Contains(body, want) {
+				t.Errorf("the failure is not reported: %s", body)
+			}
+		})
+	}
+}
+
+func TestFinishedServiceClosesItsSession(t *testing.T) {
+	e, next := start(t, servertest.Options{}, nil)
+	i := next()
+	i.own(t, "/owner")
+	i.exit <- func() error { return nil }
+	must(t, e.Connect().WaitDeleted(servertest.Context(t), "/owner"))
+	if i.ctx.Err() != nil {
+		t.Error("the instance has stopped")
+	}
+}
+
+// The instances write without a pause and ignore their contexts. The log must have the writes of each instance in one run.
+func TestInstancesOnLeadersDoNotInterleave(t *testing.T) {
+	e, next := start(t, servertest.Options{Voters: 3, Faults: true}, leaderOnly)
+	ctx := servertest.Context(t)
+	var writers sync.WaitGroup
+	number := 0
+	write := func(i instance) instance {
+		i.own(t, "/owner")
+		number++
+		path := fmt.Sprintf("/log/%d-", number)
+		if number == 1 {
+			_, err := i.conn.Create(ctx, "/log", nil, client.Persistent)
+			must(t, err)
+		}
+		_, err := i.conn.Create(ctx, path, nil, client.PersistentSequential)
+		must(t, err)
+		for range 2 {
+			writers.Go(func() {
+				for i.conn.Context().Err() == nil {
+					_, _ = i.conn.Create(ctx, path, nil, client.PersistentSequential) // only the order of the successful writes matters
+				}
+			})
+		}
+		return i
+	}
+	current := write(next())
+	var gone *servertest.Member
+	for _, change := range []func(){
+		func() { moveLeader(t, e) },
+		func() { current.env.Fail(errors.New("failed on request")) },
+		func() { e.Isolate(e.Leader()) },
+		func() { gone = e.Leader(); gone.Kill() },
+		func() { gone = e.Leader(); gone.Stop() },
+	} {
+		change()
+		old := current
+		current = write(next())
+		if e.Heal(); gone != nil {
+			gone.Start()
+		}
+		e.AwaitServing()
+		old.requireStopped(t)
+	}
+	must(t, current.conn.Close())
+	writers.Wait()
+	names, err := e.Leader().Connect().ChildNames(ctx, "/log")
+	must(t, err)
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a[2:], b[2:]) })
+	if !slices.IsSortedFunc(names, func(a, b string) int { return strings.Compare(a[:1], b[:1]) }) {
+		t.Errorf("the writes of the instances are interleaved: %v", names)
+	}
+}
+
+func TestServiceOnEveryMember(t *testing.T) {
+	e, next := start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("localSessionsEnabled=true")}, nil)
+	instances := map[int]instance{}
+	path := func(id int) string { return "/member-" + strconv.Itoa(id) }
+	for len(instances) < 4 {
+		i := next()
+		instances[int(i.env.Server)] = i
+		i.own(t, path(int(i.env.Server)))
+	}
+	moveLeader(t, e)
+	e.AwaitServing()
+	for id, i := range instances {
+		if _, err := i.conn.Set(servertest.Context(t), path(id), nil, -1); err != nil {
+			t.Errorf("server %d after the transfer: %v", id, err)
+		}
+	}
+	follower := e.Follower()
+	instances[follower.ID].env.Fail(errors.New("failed on request"))
+	next().own(t, path(follower.ID))
+	for _, m := range []*servertest.Member{follower, e.Leader()} {
+		e.AwaitLinks()
+		m.Stop()
+		instances[m.ID].requireStopped(t)
+		requireGone(t, e.Leader().Connect(), path(m.ID))
+		m.Restart()
+	}
+}
+
+func TestStandaloneServerClosesSessionsBeforeItStops(t *testing.T) {
+	closed := make(chan struct{}, 8)
+	tap := custom.Spec{ID: "tap", Place: custom.BeforeProposal, New: func(*custom.Env) (custom.Stage, error) {
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
+			for i := range batch {
+				if batch[i].Op() == messages.OpCloseSession {
+					closed <- struct{}{}
+				}
+			}
+			return batch
+		}), nil
+	}}
+	e, next := start(t, servertest.Options{Stages: []custom.Spec{tap}}, nil)
+	i := next()
+	i.own(t, "/owner")
+	e.StopAll()
+	i.requireStopped(t)
+	if len(closed) == 0 {
+		t.Error("the server has stopped without closing the session")
+	}
+}
+
+func TestStopWithoutQuorumIsBounded(t *testing.T) {
+	e, next := start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("syncLimit=100000")}, nil)
+	for range 3 {
+		next()
+	}
+	m := e.Follower()
+	e.Isolate(m)
+	m.Stop()
+	m.AwaitLog("failed to close the sessions of the stages")
+}
+
+func TestRestrictionsOfClientPortsDoNotApply(t *testing.T) {
+	spec, instances := probe(t, nil)
+	e := servertest.New(t, servertest.Options{Stages: []custom.Spec{spec}, Keys: servertest.Keys(
+		"maxClientCnxns=1", "maxCnxns=1", "enforce.auth.enabled=true", "enforce.auth.schemes=digest",
+	)})
+	e.Founders()[0].Start()
+	i := servertest.Receive(t, "the service", instances)
+	for n := range 3 {
+		conn, err := service.Dial(i.env, client.Options{})
+		must(t, err)
+		instance{conn: conn}.own(t, "/node-"+strconv.Itoa(n))
+	}
+}
+
+func TestIdentitiesAndOtherStages(t *testing.T) {
+	rule := custom.Spec{ID: "rule", Place: custom.BeforeRequest, New: func(*custom.Env) (custom.Stage, error) {
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
+			for i := range batch {
+				if batch[i].Path() == "/forbidden" {
+					batch[i].Reject(messages.ErrNoAuth, batch[i].Client())
+				}
+			}
+			return batch
+		}), nil
+	}}
+	_, next := start(t, servertest.Options{Stages: []custom.Spec{rule}}, nil)
+	i, ctx := next(), servertest.Context(t)
+	_, err := i.conn.Create(ctx, "/forbidden", nil, client.Persistent)
+	if r := client.RejectionOf(err); r == nil || r.Reason != "stage:probe" {
+		t.Errorf("got %v, want a rejection with the client address", err)
+	}
+	path, err := service.State(ctx, i.env, "x")
+	must(t, err)
+	user, err := service.Dial(i.env, client.Options{Auth: []client.Auth{{Scheme: "digest", Auth: []byte("app:secret")}}})
+	must(t, err)
+	if _, err := user.Set(ctx, path, nil, -1); !errors.Is(err, client.ErrNoAuth) {
+		t.Errorf("a connection with credentials: got %v, want no auth", err)
+	}
+	if _, err := service.Dial(i.env, client.Options{Servers: []string{"other"}}); err == nil {
+		t.Error("Dial has accepted a server address")
+	}
+}
+
+func TestActorUsesTheClient(t *testing.T) {
+	conns := make(chan *client.Conn, 1)
+	spec := custom.Spec{ID: "actor", Place: custom.Service, Actor: func(env *custom.Env) (actor.Actor, error) {
+		conn, err := service.Dial(env, client.Options{Timeout: time.Minute})
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			if _, ok := ctx.Message().(*actor.Started); ok {
+				conns <- conn
+			}
+		}), err
+	}}
+	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{spec}})
+	conn := servertest.Receive(t, "the actor's connection", conns)
+	instance{conn: conn}.own(t, "/owner")
+	e.StopAll()
+	servertest.Receive(t, "the end of the connection", conn.Context().Done())
+}
+
+func TestStateSurvivesTheInstance(t *testing.T) {
+	_, next := start(t, servertest.Options{}, nil)
+	ctx := servertest.Context(t)
+	for _, want := range []string{"", "saved"} {
+		i := next()
+		path, err := service.State(ctx, i.env, "a/b")
+		must(t, err)
+		if data, _, err := i.conn.Get(ctx, path); err != nil || string(data) != want {
+			t.Errorf("got %q, %v; want %q", data, err, want)
+		}
+		_, err = i.conn.Set(ctx, path, []byte("saved"), -1)
+		must(t, err)
+		if _, err := service.State(ctx, i.env, "a//b"); err == nil {
+			t.Error("State has accepted an invalid name")
+		}
+		i.env.Fail(errors.New("failed on request"))
+	}
+}
+
+func TestMetrics(t *testing.T) {
+	e, next := start(t, servertest.Options{Voters: 3}, leaderOnly)
+	for range 2 {
+		i := next()
+		i.env.Gauge("starts", "Starts.").Add(1)
+		i.env.Histogram("size", "With \\ and\n\xff.", 1, 10).Observe(5)
+		i.env.Gauge("size_count", "").Set(7)
+		i.env.Gauge("Not valid", "").Set(7)
+		i.env.Histogram("unsorted", "", 2, 1).Observe(7)
+		i.env.Fail(errors.New("failed on request"))
+	}
+	i, m := next(), e.Leader()
+	body := m.HTTP("GET", "/metrics", "").Body
+	for _, want := range []string{"starts 2", `size_bucket{le="1"} 0`, `size_bucket{le="10"} 2`, "size_sum 10", "size_count 2"} {
+		if !strings.Contains(body, "\ntroupe_custom_probe_"+want+"\n") {
+			t.Errorf("/metrics lacks %s", want)
+		}
+	}
+	if strings.Contains(body, "unsorted") || strings.Contains(body, "Not valid") {
+		t.Error("/metrics has an invalid metric")
+	}
+	m.AwaitLog("the name troupe_custom_probe_size_count already belongs to the metric size of stage probe")
+	moveLeader(t, e)
+	i.requireStopped(t)
+	servertest.Eventually(t, "the former leader drops the metrics", func() bool {
+		return !strings.Contains(m.HTTP("GET", "/metrics", "").Body, "troupe_custom_")
+	})
+}
+
+func TestMisuseIsExplained(t *testing.T) {
+	for place, want := range map[custom.Place]string{custom.Service: "clienttest.WithStages", custom.AfterCommit: "needs the Place"} {
+		spec, _ := probe(t, nil)
+		spec.Place = place
+		s := stagetest.New(t, stagetest.Options{}, spec)
+		s.Await("the failure "+want, func() bool {
+			status, _ := s.Status(spec.ID)
+			return strings.Contains(status.LastFailure, want)
+		})
+	}
+}
