@@ -27,8 +27,8 @@ func replyZxid(frame []byte) messages.Zxid { return messages.Zxid(binary.BigEndi
 type Replies struct {
 	Conns *engine.ConnTable
 	Txn   *messages.Proposal // the transaction being answered, or nil
-	// Values is told the values of the reply that is being encoded. It is nil unless a stage at BeforeReply has Spec.Values.
-	Values *replyvalues.Collector
+	// Values is told the values of the reply that is being encoded. It is empty unless a stage at BeforeReply has Spec.Values.
+	Values replyvalues.Handle
 
 	needed matchers // nil means every reply
 	seen   *repliesSeen
@@ -51,13 +51,13 @@ func NewReplies(conns *engine.ConnTable, stages []stage.Custom) *Replies {
 	w := &Replies{Conns: conns, needed: filters(false)}
 	if replacing := filters(true); replacing != nil {
 		w.needed = append(matchers{}, w.needed...) // not nil
-		w.Values = &replyvalues.Collector{
+		w.Values = replyvalues.HandleOf(&replyvalues.Collector{
 			Selects: func(r *messages.Request) bool { return replacing.item(r, nil) },
 			Contains: func(path string) bool {
 				return !messages.HasPathPrefix(path, messages.SystemPath) &&
 					slices.ContainsFunc(replacing, func(m matcher) bool { return m.contains(path) })
 			},
-		}
+		})
 	}
 	return w
 }
@@ -99,8 +99,8 @@ const replyHeaderSize = 4 + 4 + 8 + 4
 // See adds a reply to the collected replies if a stage needs it. The frame must include its length prefix.
 func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	var values *replyvalues.Reply
-	if w.Values != nil {
-		values = w.Values.Take()
+	if collector := replyvalues.CollectorOf(w.Values); collector != nil {
+		values = collector.Take()
 	}
 	if r.Op == messages.OpPing || len(frame) < replyHeaderSize || values == nil && w.needed != nil && !w.needed.item(r, w.Txn) {
 		return

@@ -85,7 +85,9 @@ func TestRestoringAForbiddenWatchKeepsTheOthers(t *testing.T) {
 	if r, _ := c.Do(messages.OpSetWatches, watches.Append(nil, messages.OpSetWatches)); r.Err != messages.ErrOK {
 		t.Fatalf("setWatches: %v", r.Err)
 	}
-	c.Multi(stagetest.CreateOp("/hidden", ""), stagetest.CreateOp("/open", ""))
+	if code := c.Multi(stagetest.CreateOp("/hidden", ""), stagetest.CreateOp("/open", "")); code != messages.ErrOK {
+		t.Fatalf("multi: %v", code)
+	}
 	if got := c.Events(); !slices.Equal(got, []string{"/open"}) {
 		t.Errorf("events: %v", got)
 	}
@@ -119,7 +121,9 @@ func TestManualShowsTheTestedQuota(t *testing.T) {
 // pipelineQuota sends writes without waiting for replies. It returns a mark for each result, and the number of the tenant's children.
 func pipelineQuota(s *stagetest.Server) (results string, children int) {
 	c := s.Connect()
-	c.Multi(stagetest.CreateOp("/tenants", ""), stagetest.CreateOp("/tenants/a", ""))
+	if code := c.Multi(stagetest.CreateOp("/tenants", ""), stagetest.CreateOp("/tenants/a", "")); code != messages.ErrOK {
+		return code.Error(), 0
+	}
 	next := 0
 	creates := func(n int, more ...jute.MultiOp) {
 		for ; n > 0; n, next = n-1, next+1 {
@@ -282,7 +286,9 @@ func TestIdentitiesAreMarked(t *testing.T) {
 		follower := stagetest.NewEnsemble(t, stagetest.Options{}, spec).Followers()[0]
 		for _, password := range []string{"wrong", "right"} {
 			c := follower.Connect()
-			c.Login("alice", password)
+			if code := c.Login("alice", password); code != messages.ErrOK {
+				t.Fatalf("login: %v", code)
+			}
 			c.Create("/n", "")
 			if want := fmt.Sprint("digest:alice (unverified) ", password == "right", " false"); len(got) == 0 || got[0] != want {
 				t.Errorf("%v with the %s password: %q, want %q", place, password, got, want)

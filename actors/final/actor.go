@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -58,7 +59,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	a.publishWatches()
 	if env.Custom != nil && len(env.Custom.BeforeReply) > 1 {
 		a.core.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
-		a.core.values = a.core.shown.Values
+		a.core.values = replyvalues.CollectorOf(a.core.shown.Values)
 	}
 	return a
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // alias makes v a read-only view of t. The view shares t's memory, and is valid until t changes, or permanently after t.unalias.
-func (v *Tree) alias(t *Tree) {
+func (t *Tree) alias(v *Tree) {
 	v.zxid, v.digest, v.digests, v.size, v.seed = t.zxid, t.digest, t.digests, t.size, t.seed
 	v.nodes, v.dirs, v.extras, v.arena, v.index, v.acls = t.nodes, t.dirs, t.extras, t.arena, t.index, t.acls
 	v.sessions, v.ephemerals, v.ephCount, v.sweepable = t.sessions, t.ephemerals, t.ephCount, t.sweepable

@@ -60,7 +60,7 @@ type Borrower struct {
 // Borrower returns the borrower with the given name, and creates it if necessary. The writer calls overdue, which must not block, when
 // it stops waiting for one of the borrower's reads.
 func (s *Shared) Borrower(name string, overdue func(waited time.Duration)) *Borrower {
-	l := &s.lending
+	l := s.lending
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.borrowers[name] == nil {
@@ -81,7 +81,7 @@ func (b *Borrower) Read(f func(*Tree)) {
 }
 
 func (b *Borrower) borrow() *loan {
-	s, l := b.shared, &b.shared.lending
+	s, l := b.shared, b.shared.lending
 	l.mu.Lock()
 	for b.views >= freeViews && b.bytes >= viewBudget {
 		b.returned.Wait()
@@ -101,7 +101,7 @@ func (b *Borrower) borrow() *loan {
 		l.current, l.stale = &loan{reads: map[*Borrower]int{}}, true
 	}
 	if l.stale {
-		l.current.view.alias(s.tree)
+		s.tree.alias(&l.current.view)
 		l.stale = false
 	}
 	l.current.reads[b]++
@@ -110,7 +110,7 @@ func (b *Borrower) borrow() *loan {
 }
 
 func (b *Borrower) giveBack(from *loan) {
-	l := &b.shared.lending
+	l := b.shared.lending
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	from.reads[b]--
@@ -130,7 +130,7 @@ func (b *Borrower) giveBack(from *loan) {
 
 // recall makes sure that no borrower reads the tree's memory. The caller holds the write lock, which recall releases while it waits.
 func (s *Shared) recall() {
-	l := &s.lending
+	l := s.lending
 	barrier := make(chan struct{})
 	l.barrier.Store(&barrier)
 	open := sync.OnceFunc(func() { l.barrier.Store(nil); close(barrier) })
@@ -156,7 +156,7 @@ func (s *Shared) recall() {
 
 // abandonView leaves the tree's memory to the reads in progress.
 func (s *Shared) abandonView(waited time.Duration) {
-	l := &s.lending
+	l := s.lending
 	var overdue []*Borrower
 	l.mu.Lock()
 	l.current.bytes = s.tree.MemorySize() + viewOverhead

@@ -14,14 +14,13 @@ type Shared struct {
 	tree *Tree
 	zxid atomic.Uint64
 
-	lending lending
+	lending *lending // a pointer keeps Shared comparable
 }
 
 // NewShared takes the tree over: from now on nobody may use it but through the result.
 func NewShared(t *Tree) *Shared {
 	t.cursors = nil // those of an earlier writer
-	s := &Shared{tree: t}
-	s.lending.drained, s.lending.borrowers = make(chan struct{}, 1), map[string]*Borrower{}
+	s := &Shared{tree: t, lending: &lending{drained: make(chan struct{}, 1), borrowers: map[string]*Borrower{}}}
 	s.zxid.Store(uint64(t.LastZxid()))
 	return s
 }

@@ -23,7 +23,7 @@ func (w *pipelineWatch) round(context.Context) {
 	if w.pending.Swap(true) {
 		if w.missed++; w.missed == stallRounds {
 			w.rt.Log.Error().Msgf("pipeline stalled: it has not responded for %v, and this server answers no requests until it does; "+
-				"troupe status --actors --admin HOST:PORT names the blocked actor", stallRounds*sampleInterval)
+				"to find the blocked actor, run troupe status --actors --admin HOST:PORT", stallRounds*sampleInterval)
 		}
 		return
 	}

@@ -86,3 +86,12 @@ func (c *Collector) Take() *Reply {
 	c.Begin()
 	return r
 }
+
+// Handle refers to a Collector from an exported field, without making the Collector's methods part of the public API.
+type Handle struct{ collector *Collector }
+
+// HandleOf returns the Handle of c.
+func HandleOf(c *Collector) Handle { return Handle{c} }
+
+// CollectorOf returns the Collector that h refers to, or nil for the zero Handle.
+func CollectorOf(h Handle) *Collector { return h.collector }
