@@ -21,15 +21,20 @@ func (e *Env) TimeLeft(item Item) time.Duration {
 //
 // If the context ends, the stage should still release the item, and reject it unless it may continue unchecked.
 func (e *Env) Context(item Item) (ctx context.Context, cancel context.CancelFunc) {
-	left := e.TimeLeft(item)
-	ctx, cancel = context.WithTimeout(e.runner.context(), left)
-	if e.runner.loop != nil {
-		return ctx, cancel
+	inner, end := context.WithCancelCause(e.runner.context())
+	timer := e.Clock.After(e.TimeLeft(item), func() { end(context.DeadlineExceeded) })
+	return itemContext{inner}, func() { timer.Stop(); end(nil) }
+}
+
+// itemContext expires by the server's clock. It reports no Deadline, because callers would compare that with the real clock.
+type itemContext struct{ context.Context }
+
+// Err implements context.Context.
+func (c itemContext) Err() error {
+	if c.Context.Err() == nil {
+		return nil
 	}
-	// A test controls the clock.
-	ctx, expire := context.WithCancelCause(ctx)
-	timer, stop := e.Clock.After(left, func() { expire(context.DeadlineExceeded) }), cancel
-	return ctx, func() { timer.Stop(); stop() }
+	return context.Cause(c.Context)
 }
 
 // context returns a context that ends with the instance.

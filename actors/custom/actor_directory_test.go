@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // Each round stands for a pipeline whose actor blocks forever in Started.
@@ -29,6 +30,7 @@ func TestBlockedInstancesAreLimitedAcrossPipelines(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := &stage.Env{}
+	env.Tree = tree.NewShared(tree.New())
 	env.Runtime = engine.NewRuntime(engine.World{Clock: actortest.NewClock(), Dispatchers: loops})
 	env.Options = &stage.Options{Stages: []stage.Custom{active}}
 	for round := range maxInstances + 1 {

@@ -47,7 +47,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 	mine := []custom.Spec{envStage("my-stage", "rate"), envStage("my", "stage-rate", "most-items")}
 	for env, want := range map[string]string{
 		"TROUPE_STAGE_AUDIT_FIEL=x": "environment TROUPE_STAGE_AUDIT_FIEL: stage.audit.fiel = \"x\": unknown key; " +
-			"valid keys: file, limit, policy",
+			"valid keys: concurrency, file, limit, policy",
 		"TROUPE_STAGE_AUDIT_POLICY=maybe":    "environment TROUPE_STAGE_AUDIT_POLICY: stage.audit.policy = \"maybe\": allowed: refuse, pass",
 		"ZOO_STAGE_AUDIT_LIMIT=0":            "environment ZOO_STAGE_AUDIT_LIMIT: stage.audit.limit = \"0\": allowed: 1 or more ms",
 		"TROUPE_STAGE_AUDIT_SESSIONS_FILES=": "",
@@ -58,7 +58,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 		"TROUPE_STAGE_MY_MOST_ITEMS=10": "environment TROUPE_STAGE_MY_MOST_ITEMS: stage.my.most-items = \"10\": " +
 			"allowed: 1 to 9",
 		"TROUPE_STAGE_MY_MOST=1": "environment TROUPE_STAGE_MY_MOST: stage.my.most = \"1\": unknown key; " +
-			"valid keys: limit, most-items, policy, stage-rate",
+			"valid keys: concurrency, limit, most-items, policy, stage-rate",
 	} {
 		_, warnings, err := Load("", []string{"TROUPE_STAGES=audit", env}, nil, mine...)
 		if len(warnings) > 0 || (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

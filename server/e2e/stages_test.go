@@ -101,7 +101,7 @@ func TestStageSettingsAreChecked(t *testing.T) {
 		{"stages=other", `unknown stage "other"; available stages:`},
 		{"stages=test-settings,test-settings", "listed twice"},
 		{"stages=test-settings stage.test-settings.rate=10", "allowed: 1 to 9"},
-		{"stages=test-settings stage.test-settings.speed=10", "unknown key; valid keys: limit, policy, rate"},
+		{"stages=test-settings stage.test-settings.speed=10", "unknown key; valid keys: concurrency, limit, policy, rate"},
 		{"stages=test-settings stage.test-settings.policy=maybe", "allowed: refuse, pass"},
 		{"stages=test-settings stage.test-settings=1", "stage.<id>.<key>"},
 	} {
