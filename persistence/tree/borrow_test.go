@@ -22,7 +22,7 @@ func TestViewKeepsItsStateAfterUnalias(t *testing.T) {
 			w.next(t, tr, out)
 		}
 		then, view := w.m.clone(), &Tree{}
-		tr.alias(&view)
+		tr.alias(view)
 		tr.unalias()
 		for range rapid.IntRange(1, 40).Draw(t, "after") {
 			w.next(t, tr, out)
@@ -67,7 +67,7 @@ func TestAliasCoversEveryField(t *testing.T) {
 	d.createOwned("/ephemeral", messages.Owner(7))
 	d.createOwned("/container", messages.ContainerOwner)
 	view := &Tree{}
-	d.Tree.alias(&view)
+	d.Tree.alias(view)
 	notInView := []string{"snapshot", "cursors", "check", "last", "expected", "deep", "replayer"}
 	a, b := reflect.ValueOf(view).Elem(), reflect.ValueOf(d.Tree).Elem()
 	for i := range a.NumField() {
