@@ -1,0 +1,16 @@
+package custom
+
+import (
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+)
+
+// ReportFailure records a failure that the stage has handled itself, such as a failed request to an external service. The stage keeps
+// running, and must still release its items. The error is logged at a limited rate, and appears in /commands/stages as last_failure, so it
+// must not contain secrets. It counts in troupe_stage_failures_total, and repeated failures make troupe status degraded.
+func (e *Env) ReportFailure(err error) {
+	e.stats.fail(err, e.Clock.WallMs())
+	text := "stage " + e.ID + " failed to process an item"
+	engine.Limited(e.env.Runtime).On(&e.Log, zerolog.WarnLevel, text).Err(err).Msg(text)
+}
