@@ -35,6 +35,7 @@ func referencePages() []referencePage {
 		{"configuration-security", "Configuration reference: TLS and authentication", []*keyGroup{
 			clientTLSGroup, accessGroup, saslGroup, kerberosGroup, adminTLSGroup, quorumTLSGroup, quorumSASLGroup,
 		}},
+		{"configuration-stages", "Configuration reference: stages", []*keyGroup{stagesGroup}},
 		{"configuration-ignored", "Configuration reference: ZooKeeper keys without effect", []*keyGroup{laterGroup, noUseGroup}},
 	}
 	for _, group := range keyGroups {
@@ -59,7 +60,7 @@ func TestReference(t *testing.T) {
 		for _, group := range page.groups {
 			writeReferenceGroup(&b, group)
 		}
-		if i == 0 {
+		if slices.Contains(page.groups, stagesGroup) {
 			writeReferenceStages(&b)
 		}
 		file := filepath.Join(manualDir, page.topic+".md")

@@ -23,7 +23,7 @@ func hides(written string) bool {
 }
 
 const (
-	secretWords = `password|passwd|passphrase|passwort|secret|superdigest|credential|authorization|webhook[._-]?url`
+	secretWords = `password|passwd|passphrase|passwort|secret|superdigest|credential|authorization|(?:webhook|admission)[._-]?url`
 	// secretEnds are suffixes that mark a name as secret. JAAS lists users as user_NAME="password".
 	secretEnds = `pass|pwd|token|api[._-]?key|access[._-]?key|private[._-]?key|\buser_\w+|\bsuper`
 	nameChars  = `[\w.$-]*`

@@ -95,18 +95,21 @@ func TestMessagesHideSecrets(t *testing.T) {
 
 func TestWebhookCredentialsAreHidden(t *testing.T) {
 	const secret = "whsec_hunter2hunter2hunter2hunter2hunter2A"
-	text := "dataDir=/d\nclientPort=2181\nstages=webhook\nstage.webhook.secret=" + secret + "\n#stage.webhook.url=http://127.0.0.1/hunter2\n"
-	c, _, err := loadText(text+"stage.webhook.url=http://127.0.0.1/hook?key=hunter2\n", nil, nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if shown := fmt.Sprint(c.Text, c.Settings()); strings.Contains(shown, "hunter2") {
-		t.Errorf("a credential is shown in %s", shown)
-	}
-	for _, env := range [][]string{nil, {"TROUPE_STAGE_WEBHOOK_URL=ftp://127.0.0.1/hunter2"}} {
-		_, _, err = loadText(text, nil, env, nil)
-		if err == nil || !strings.Contains(err.Error(), "the receiver's URL") || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%v: %v", env, err)
+	for _, id := range []string{"webhook", "admission"} {
+		key := "stage." + id
+		text := "dataDir=/d\nclientPort=2181\nstages=" + id + "\n" + key + ".secret=" + secret + "\n#" + key + ".url=http://127.0.0.1/hunter2\n"
+		c, _, err := loadText(text+key+".url=http://127.0.0.1/hook?key=hunter2\n", nil, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if shown := fmt.Sprint(c.Text, c.Settings()); strings.Contains(shown, "hunter2") {
+			t.Errorf("a credential is shown in %s", shown)
+		}
+		for _, env := range [][]string{nil, {"TROUPE_STAGE_" + strings.ToUpper(id) + "_URL=ftp://127.0.0.1/hunter2"}} {
+			_, _, err = loadText(text, nil, env, nil)
+			if err == nil || !strings.Contains(err.Error(), "the receiver's URL") || strings.Contains(err.Error(), "hunter2") {
+				t.Errorf("%s, %v: %v", id, env, err)
+			}
 		}
 	}
 }

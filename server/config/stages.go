@@ -19,6 +19,7 @@ func init() {
 	custom.RegisterBuiltIn(stages.AuditSessions())
 	custom.RegisterBuiltIn(stages.NewFeed().Stage())
 	custom.RegisterBuiltIn(stages.Webhook())
+	custom.RegisterBuiltIn(stages.Admission())
 }
 
 // Stages says which stages of somebody's own run, and with what settings.

@@ -69,7 +69,7 @@ func TestStageVariablesThatAreWrong(t *testing.T) {
 		}
 		// The same of a program that reads its configuration first and names its stages then.
 		c, warnings, err := Load("", []string{env}, nil)
-		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "matches no known stage (known: audit,") {
+		if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "matches no known stage (known: admission, audit,") {
 			t.Fatalf("%s: %v, %v", env, err, warnings)
 		}
 		if _, err = c.ActiveStages(mine); err == nil || !strings.Contains(err.Error(), want) {

@@ -239,7 +239,9 @@ func TestRateLimitTellsDigestPasswordsApart(t *testing.T) {
 	} {
 		c := s.Connect()
 		for _, password := range step.passwords {
-			c.Login("alice", password)
+			if code := c.Login("alice", password); code != messages.ErrOK {
+				t.Fatal(code)
+			}
 		}
 		if _, code := c.Get("/"); code != step.want {
 			t.Errorf("with the passwords %v: %v, want %v", step.passwords, code, step.want)

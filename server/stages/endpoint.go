@@ -14,7 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 )
 
-var webhookKeys = []custom.Key{
+// endpointKeys are the settings of an endpoint, apart from its timeout.
+var endpointKeys = []custom.Key{
 	{Name: "url", Help: "The http or https URL of the receiver. Required. It may contain credentials, so it is never displayed."},
 	{
 		Name: "secret",
@@ -23,31 +24,27 @@ var webhookKeys = []custom.Key{
 	},
 	{Name: "secretFile", PerMember: true, Help: "File that contains the value of secret. One of the two keys is required."},
 	{Name: "caFile", PerMember: true, Help: "PEM file with the CAs that may sign the receiver's certificate, instead of the system's."},
-	{Name: "values", Kind: custom.KeyBool, Default: "false", Help: "Includes the values of nodes, regardless of their ACLs."},
-	{
-		Name: "maxBytes", Kind: custom.KeyWhole, Default: "1048576", Min: 1024, Max: 64 << 20,
-		Help: "Maximum size of a request body. A single transaction that is larger is sent in its own request.",
-	},
-	{Name: "timeout", Kind: custom.KeyMillis, Default: "10000", Min: 1, Max: 60_000, Help: "Timeout of one request."},
 }
 
 // minSecretBytes is the shortest key that the Standard Webhooks specification allows.
 const minSecretBytes = 24
 
-// webhookTarget is the receiver, with the credentials from the settings and their files.
-type webhookTarget struct {
+// endpoint is the HTTP server to which the webhook or the admission stage posts, with the credentials from the settings and their files.
+// Any goroutine may use it.
+type endpoint struct {
 	url    string
 	keys   [][]byte
 	client *http.Client
 }
 
-// loadWebhookTarget returns a *custom.SettingError if a setting is invalid.
-func loadWebhookTarget(s custom.Settings) (*webhookTarget, error) {
+// loadEndpoint returns the endpoint of the stage id, which keeps up to conns connections open. It returns a *custom.SettingError if a
+// setting is invalid.
+func loadEndpoint(id string, s custom.Settings, conns int) (*endpoint, error) {
 	u, err := url.Parse(s.Text("url"))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
-		return nil, &custom.SettingError{Key: "url", Problem: "the webhook needs the receiver's URL, starting with http:// or https://"}
+		return nil, &custom.SettingError{Key: "url", Problem: "stage " + id + " needs the receiver's URL, starting with http:// or https://"}
 	}
-	keys, err := loadWebhookKeys(s)
+	keys, err := loadSigningKeys(id, s)
 	if err != nil {
 		return nil, err
 	}
@@ -64,14 +61,17 @@ func loadWebhookTarget(s custom.Settings) (*webhookTarget, error) {
 			return nil, &custom.SettingError{Key: "caFile", Problem: file + " contains no certificate in PEM format"}
 		}
 	}
-	return &webhookTarget{url: s.Text("url"), keys: keys, client: &http.Client{
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: 30 * time.Second},
+	return &endpoint{url: s.Text("url"), keys: keys, client: &http.Client{
+		Transport: &http.Transport{
+			Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, IdleConnTimeout: 30 * time.Second,
+			MaxIdleConnsPerHost: conns, MaxResponseHeaderBytes: 1 << 20,
+		},
 		Timeout:       s.Duration("timeout"),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
 
-func loadWebhookKeys(s custom.Settings) (keys [][]byte, err error) {
+func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
 	name, text := "secret", s.Text("secret")
 	if file := s.Text("secretFile"); file != "" {
 		if text != "" {
@@ -83,8 +83,8 @@ func loadWebhookKeys(s custom.Settings) (keys [][]byte, err error) {
 		}
 		name, text = "secretFile", string(content)
 	}
-	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("the webhook needs a secret that consists of whsec_ and at least %d "+
-		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", minSecretBytes)}
+	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("stage %s needs a secret that consists of whsec_ and at least %d "+
+		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", id, minSecretBytes)}
 	for _, word := range strings.Fields(text) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(word, "whsec_"))
 		if err != nil || len(key) < minSecretBytes {
