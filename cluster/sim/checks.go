@@ -235,7 +235,7 @@ func (w *World) compare(s *server, t *tree.Tree) {
 			continue
 		}
 		stat := n.Stat()
-		if string(n.Data()) != want.data || stat.Version != want.version || stat.Czxid != want.czxid ||
+		if w.clientValue(path, n.Data()) != want.data || stat.Version != want.version || stat.Czxid != want.czxid ||
 			messages.SessionID(stat.EphemeralOwner) != want.owner {
 			w.fail("state", "final state of %s: %s is %q, %+v, want %+v", s.name, path, n.Data(), stat, want)
 			return

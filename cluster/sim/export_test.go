@@ -41,6 +41,12 @@ func WithStages(o Options) Options {
 	return o
 }
 
+// WithAbilities returns the options of a run with a worker pool, a codec, a quota and a service.
+func WithAbilities(o Options) Options {
+	o.abilities = true
+	return o
+}
+
 // WithGrowth returns the options of a run in which the operator only grows a standalone server. Such runs also have sizes and roles that
 // the other procedures do not support.
 func WithGrowth(o Options) Options {

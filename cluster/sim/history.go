@@ -181,6 +181,9 @@ func (h *history) add(header *messages.TxnHeader, body messages.TxnBody) {
 	default:
 		h.apply(z, body)
 	}
+	if a := h.w.abilities; a != nil {
+		a.checkQuotas(z)
+	}
 }
 
 // closeSession ends a session. One with many ephemerals may take several transactions: the first ends it, the others delete more.
@@ -222,7 +225,7 @@ func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
 		if b.Path != messages.ConfigPath && (!old.exists || b.Version != old.version+1) {
 			h.w.fail("model", "%v sets %s to version %d, but its previous state was %+v", z, b.Path, b.Version, old)
 		}
-		old.zxid, old.mzxid, old.data, old.version, old.was = z, z, string(b.Data), b.Version, messages.EventNodeDataChanged
+		old.zxid, old.mzxid, old.data, old.version, old.was = z, z, h.w.clientValue(b.Path, b.Data), b.Version, messages.EventNodeDataChanged
 		h.set(b.Path, old)
 	case *messages.MultiTxn:
 		for _, op := range b.Ops {
@@ -236,7 +239,8 @@ func (h *history) create(z messages.Zxid, b *messages.CreateTxn) {
 	if h.at(b.Path, z).exists || !h.at(parent, z).exists {
 		h.w.fail("model", "%v creates %s, which already exists or has no parent", z, b.Path)
 	}
-	s := nodeState{zxid: z, czxid: z, mzxid: z, exists: true, data: string(b.Data), owner: b.Owner.Session(), was: messages.EventNodeCreated}
+	s := nodeState{zxid: z, czxid: z, mzxid: z, exists: true, owner: b.Owner.Session(), was: messages.EventNodeCreated}
+	s.data = h.w.clientValue(b.Path, b.Data)
 	if s.owner != 0 {
 		state := h.sessions[s.owner]
 		if state == nil || state.closed != 0 {
@@ -269,6 +273,9 @@ func (h *history) set(path string, s nodeState) {
 	h.paths[path] = append(h.paths[path], s)
 	if s.was != messages.EventNodeDataChanged {
 		h.kids[parent] = append(h.kids[parent], s.zxid)
+	}
+	if a := h.w.abilities; a != nil {
+		a.checkWrite(path, s)
 	}
 }
 

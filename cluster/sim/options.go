@@ -18,6 +18,7 @@ type Options struct {
 
 	liveness  *livenessOptions // if set, the run ends with permanent faults
 	failover  bool             // the run consists of failovers
+	abilities bool             // the servers run the stages of stages_abilities.go
 	tune      func(*plan)      // of tests that are after something
 	commands  *commands        // if set, an operator works on the ensemble with them
 	bug       interceptor      // a planted bug

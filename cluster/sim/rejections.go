@@ -58,5 +58,5 @@ func (h *history) explains(q question, code messages.ErrCode, z messages.Zxid) b
 	case messages.ErrEphemeralOnLocalSession:
 		return h.w.plan.localSessions && !h.w.plan.localUpgrading
 	}
-	return false
+	return h.w.abilities != nil && h.w.abilities.explains(q, code, z)
 }

@@ -13,3 +13,11 @@ func TestEnsemblesWithStages(t *testing.T) {
 	r := sim.Run(o)
 	sameAgain(t, o, &r)
 }
+
+// TestStageAbilities runs seeds with stages that reject, count, replace values and write, and takes the flags of TestEnsembles.
+func TestStageAbilities(t *testing.T) {
+	runSeeds(t, 4, sim.WithAbilities)
+	o := sim.WithAbilities(sim.Options{Seed: 1, Moves: 300})
+	r := sim.Run(o)
+	sameAgain(t, o, &r)
+}

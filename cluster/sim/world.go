@@ -21,6 +21,7 @@ type World struct {
 	rand       *rand.Rand
 	plan       plan
 	stages     []stage.Custom
+	abilities  *abilities // nil unless the run checks what stages promise
 	steps      *actortest.Steps
 	clock      *Clock
 	net        *clustertest.Network
@@ -118,6 +119,9 @@ func newWorld(o Options) *World {
 	if o.commands != nil {
 		w.operator = newOperator(w, o.commands)
 		w.plan.drawOperations(rand.New(rand.NewPCG(o.Seed, 9)))
+	}
+	if o.abilities {
+		w.addAbilities(o.Seed)
 	}
 	if o.tune != nil {
 		o.tune(&w.plan)
