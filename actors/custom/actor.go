@@ -1,7 +1,6 @@
 package custom
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -36,17 +35,18 @@ type wrapperActor struct {
 	stats *Stats
 	trace stagetrace.Observer
 
-	runner    *runner
-	instance  int
-	hangs     bool // the last instance has failed in a call that hasn't returned
-	pause     time.Duration
-	startedAt int64 // when the instance was started, monotonic microseconds
-	timer     engine.Timer
-	restart   engine.Timer
-	own       ownSession
-	fence     sessionFence
+	runner     *runner
+	instance   int
+	hangs      bool // the last instance has failed in a call that hasn't returned
+	pause      time.Duration
+	startedAt  int64 // when the instance was started, monotonic microseconds
+	timer      engine.Timer
+	restart    engine.Timer
+	closeTimer engine.Timer // see closings
+	own        ownSession
+	fence      sessionFence
 
-	replacing   bool  // the instance has panicked, and the next one starts as soon as its calls have returned
+	replacing   bool  // the instance has panicked or timed out, and the next one starts as soon as its calls have returned
 	unexplained error // a panic of an Ordered stage whose cause is being searched for
 }
 
@@ -60,6 +60,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 		if st.Policy == Refuse && st.Place != stage.AfterCommit {
 			a.core.policy = messages.ErrSystemError
 		}
+		a.core.concurrency, a.core.limit, a.core.pace.on = st.Concurrency, st.Limit.Microseconds(), st.Actor == nil
 		a.place = newPlace(a, index)
 		return a
 	}
@@ -178,22 +179,31 @@ func (a *wrapperActor) step(ctx actor.Context) {
 	}
 	if a.runner != nil && a.runner.host != nil {
 		a.feedActor(a.runner.host)
-	} else if batch := a.core.next(a.env.Clock.MonoUs()); batch != nil {
+	} else if batch := a.nextBatch(a.env.Clock.MonoUs()); batch != nil {
 		r := a.runner
-		if len(batch) == 0 { // only messages, no items
-			if err := a.core.handled(nil); err != nil {
-				panic(err)
-			}
-		} else {
-			a.stats.Shown.Add(int64(len(batch)))
-			r.handle(func() ([]Item, error) { return r.stage.Handle(batch), nil })
-		}
+		a.stats.Shown.Add(int64(len(batch)))
+		r.handle(func() ([]Item, error) { return r.stage.Handle(batch), nil })
 	}
 	a.pass(ctx)
 	if a.trace != nil { // The test kit waits for the number of held items, which a real server publishes only with each check.
 		a.publish()
 	} else if a.env.Inspected() {
 		a.stats.load.publish(a.env.Clock.MonoUs(), &a.core)
+	}
+}
+
+// nextBatch returns the next items for the stage, or nil. It forwards the entries before them that the stage does not receive.
+func (a *wrapperActor) nextBatch(now int64) []Item {
+	if a.stage.Place == stage.BeforeProposal {
+		a.core.skipEndedBatch()
+	}
+	for {
+		if batch := a.core.next(now); batch == nil || len(batch) > 0 {
+			return batch
+		}
+		if err := a.core.handled(nil); err != nil {
+			panic(err)
+		}
 	}
 }
 
@@ -266,23 +276,6 @@ func (a *wrapperActor) failed(ctx actor.Context, err error, stack []byte, hangs 
 	a.restart = a.env.Clock.After(a.pause, func() { root.Send(self, restartStage{instance}) })
 }
 
-// check ends an instance that is stuck.
-func (a *wrapperActor) check(ctx actor.Context) {
-	a.place.check()
-	defer a.publish()
-	since, now := a.core.oldest(), a.env.Clock.MonoUs()
-	if a.core.state == stateFailed || a.core.state == stateOff || since == 0 || now-since < a.stage.Limit.Microseconds() {
-		return
-	}
-	what := "it has been holding an item"
-	if a.core.busy {
-		what = "a call into it has not returned"
-	}
-	a.stats.Stuck.Inc()
-	a.failed(ctx, fmt.Errorf("the stage is stuck: %s for %v, and the limit is %v (stage.%s.limit)",
-		what, time.Duration(now-since)*time.Microsecond, a.stage.Limit, a.stage.ID), nil, a.core.busy)
-}
-
 func (a *wrapperActor) scheduleCheck(ctx actor.Context) {
 	self, root := ctx.Self(), a.env.System.Root
 	pause := min(max(a.stage.Limit/checksPerLimit, time.Millisecond), maxCheckInterval)
@@ -296,7 +289,7 @@ func (a *wrapperActor) publish() {
 }
 
 func (a *wrapperActor) stop() {
-	for _, t := range []engine.Timer{a.timer, a.restart} {
+	for _, t := range []engine.Timer{a.timer, a.restart, a.closeTimer} {
 		if t != nil {
 			t.Stop()
 		}

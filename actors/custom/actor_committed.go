@@ -38,8 +38,12 @@ type (
 	}
 )
 
-// tapAhead is how many transactions may wait in memory for a slow stage.
-const tapAhead = 4 * maxBatch
+// These limit the transactions that wait in memory for a slow stage, and the size of one read of the log.
+const (
+	tapAhead      = 4 * maxBatch
+	tapAheadBytes = 16 << 20
+	tapReadBytes  = tapAheadBytes / 2
+)
 
 // When the log is behind the tree, the wrapper waits for tapWait and reads again, at most maxTapWaits times in a row.
 const (
@@ -111,7 +115,7 @@ func (p *tapPlace) tapped(ctx actor.Context, items []*messages.Proposal) {
 	}
 	for i := range items {
 		if zxid := items[i].Header.Zxid; p.live && zxid > p.shown {
-			if !zxid.Follows(p.shown) || len(p.a.core.backlog) >= tapAhead {
+			if !zxid.Follows(p.shown) || p.a.core.waiting() >= tapAhead || p.a.core.waitingBytes >= tapAheadBytes {
 				p.live = false
 				break
 			}
@@ -143,7 +147,7 @@ func (p *tapPlace) markSkipped() {
 
 // catchUp reads the next transactions from the log, if there are any and the stage has room for them.
 func (p *tapPlace) catchUp(ctx actor.Context) {
-	if p.live || p.asked || p.a.core.state != stateUp || len(p.a.core.backlog) >= maxBatch {
+	if p.live || p.asked || p.a.core.state != stateUp || p.a.core.waiting() >= maxBatch || p.a.core.waitingBytes >= tapReadBytes {
 		return
 	}
 	upTo := p.a.env.Tree.LastZxid()
@@ -159,10 +163,11 @@ func (p *tapPlace) catchUp(ctx actor.Context) {
 	}
 	self, root, store, after, read := ctx.Self(), p.a.env.System.Root, p.a.env.Store, p.shown, p.reads
 	p.runner.do(callOther, func() ([]Item, error) {
-		h := &tapHistory{read: read, upTo: upTo}
+		h, size := &tapHistory{read: read, upTo: upTo}, 0
 		h.err = readHistory(store, after, upTo, func(txn *messages.Proposal) bool {
 			h.items = append(h.items, txn)
-			return len(h.items) < maxBatch
+			size += len(txn.Encoded)
+			return len(h.items) < maxBatch && size < tapReadBytes
 		})
 		root.Send(self, h)
 		return nil, nil

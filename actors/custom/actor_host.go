@@ -203,16 +203,14 @@ func itemsIn(v reflect.Value, list []Item) []Item {
 // feedActor gives the actor all items that it has room for. Unlike a Stage, it gets the next batch before it has handled the last one.
 func (a *wrapperActor) feedActor(h *host) {
 	for now := a.env.Clock.MonoUs(); ; {
-		batch := a.core.next(now)
+		batch := a.nextBatch(now)
 		if batch == nil {
 			return
 		}
 		if err := a.core.handled(nil); err != nil {
 			panic(err)
 		}
-		if len(batch) > 0 {
-			a.stats.Shown.Add(int64(len(batch)))
-			h.deliver(batch)
-		}
+		a.stats.Shown.Add(int64(len(batch)))
+		h.deliver(batch)
 	}
 }

@@ -11,18 +11,19 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// isolates reports whether the wrapper searches for the item that caused a panic. The search may give an item to the stage several times,
-// so it is used only if the other items would otherwise fail. It ends when it has delayed an item for the stage's limit, because a broken
-// stage that starts slowly would hold up its items indefinitely.
+// isolates reports whether the wrapper searches for the item that caused a panic. The search ends when it has made no progress for the
+// stage's limit, because a broken stage that starts slowly would hold up its items indefinitely.
 func (a *wrapperActor) isolates() bool {
-	ordered := a.stage.Class == engine.Ordered
-	if a.stage.Place == stage.AfterCommit {
-		if _, resumes := a.runner.user().(Resumer); resumes || !ordered {
-			return false
-		}
+	return !a.resumes() && a.core.held() > 0 && a.core.delayedFor(a.env.Clock.MonoUs()) < a.core.limit
+}
+
+// resumes reports whether the stage is a Resumer, which must not miss a transaction.
+func (a *wrapperActor) resumes() bool {
+	if a.stage.Place != stage.AfterCommit || a.core.state != stateUp { // a stage that is starting is not safe to read
+		return false
 	}
-	return (ordered || a.stage.Policy == Refuse) && a.core.held() > 0 &&
-		a.core.delayedFor(a.env.Clock.MonoUs()) < a.stage.Limit.Microseconds()
+	_, ok := a.runner.user().(Resumer)
+	return ok
 }
 
 // isolate replaces an instance that has panicked, without a pause. See wrapper_isolation.go.
@@ -37,14 +38,19 @@ func (a *wrapperActor) isolate(ctx actor.Context, err error, stack []byte) {
 		line.Stringer("place", a.stage.Place).Stringer("policy", a.stage.Policy).Int("held", a.core.held()).Bytes("stack", stack).
 			Msgf("%s: %v", text, err)
 	}
-	code, ordered := messages.ErrSystemError, a.stage.Class == engine.Ordered
-	if a.stage.Place == stage.AfterCommit {
-		code = messages.ErrOK
+	code, ordered := a.core.policy, a.stage.Class == engine.Ordered
+	if ordered && a.stage.Place != stage.AfterCommit {
+		code = messages.ErrSystemError
 	}
 	a.unexplained = nil
 	if found := a.core.isolate(a.env.Clock.MonoUs(), code, ordered); !found && ordered && a.stage.Place != stage.AfterCommit {
 		a.unexplained = err
 	}
+	a.replaceInstance(ctx)
+}
+
+// replaceInstance ends the instance. The next one starts as soon as the calls into this one have returned.
+func (a *wrapperActor) replaceInstance(ctx actor.Context) {
 	a.place.fail()
 	a.replacing = true
 	a.runner.end(false)

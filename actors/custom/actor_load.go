@@ -75,7 +75,7 @@ func (m *loadMeter) processing(since int64) { m.update(0, func() { m.process = s
 func (m *loadMeter) publish(now int64, w *wrapper) {
 	m.update(now, func() {
 		m.held, m.since = len(w.keyOf), 0
-		m.total.Waiting = len(w.backlog) + len(w.flight) + len(w.keyOf)
+		m.total.Waiting = w.waiting() + len(w.flight) + len(w.keyOf)
 		if w.busy {
 			m.since = w.since
 		}

@@ -40,10 +40,11 @@ func newPlace(a *wrapperActor, index int) place {
 
 // gate is the common part of the hook points that items pass through, which are all except AfterCommit.
 type gate struct {
-	a      *wrapperActor
-	index  int // position among the stages at the hook point
-	filter matcher
-	inside keyCounts
+	a       *wrapperActor
+	index   int // position among the stages at the hook point
+	filter  matcher
+	inside  keyCounts
+	closing closings
 }
 
 func (*gate) begin(actor.Context) error { return nil }
@@ -74,7 +75,7 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 		switch {
 		case r.Op == messages.OpPing:
 			continue
-		case eligible(r.Op) && g.filter.item(r, nil):
+		case eligible(r.Op) && g.filter.item(r, nil) && (r.Op != messages.OpCloseSession || len(g.closing.bySession) < MostHeld):
 			e.item = g.present(Item{request: r, conns: g.a.env.Conns})
 		case g.inside.has(e.key):
 			e.msg = r
@@ -87,6 +88,9 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 		first = i + 1
 		g.enterParts(&e)
 		g.enter(e)
+		if r.Op == messages.OpCloseSession && e.msg == nil {
+			g.watchClose(ctx, &e)
+		}
 	}
 	if first == 0 {
 		ctx.Send(next, m)
@@ -110,6 +114,8 @@ func (p *requestPlace) take(ctx actor.Context, msg any) bool {
 	switch m := msg.(type) {
 	case *messages.Requests:
 		p.requests(ctx, p.next(), m, func(op messages.OpCode) bool { return op != messages.OpRejected })
+	case closesDue:
+		p.forwardCloses(ctx, p.next())
 	case *messages.Connect:
 		p.follow(ctx, p.next(), m, m.Session)
 	case *messages.ConnClosed:
@@ -122,7 +128,7 @@ func (p *requestPlace) take(ctx actor.Context, msg any) bool {
 
 func (p *requestPlace) send(ctx actor.Context, out []entry) {
 	p.inside.leave(out)
-	p.a.sendRequests(ctx, p.next(), mergeParts(out))
+	p.a.sendRequests(ctx, p.next(), mergeParts(p.closing.leave(out)))
 }
 
 // sendRequests sends requests that came together, and pass together, as one message. So a batch still belongs to one
@@ -157,6 +163,8 @@ func (p *prepPlace) take(ctx actor.Context, msg any) bool {
 	switch m := msg.(type) {
 	case *messages.Requests:
 		p.requests(ctx, p.next(), m, messages.OpCode.IsWrite) // not a sync, or a request that an earlier stage has rejected
+	case closesDue:
+		p.forwardCloses(ctx, p.next())
 	case *messages.SessionOwnership:
 		p.follow(ctx, p.next(), m, m.Session)
 	case stage.HoldPrep, stage.ReleasePrep, *messages.Applied, *messages.DiskSpace, *messages.Followers:
@@ -169,5 +177,5 @@ func (p *prepPlace) take(ctx actor.Context, msg any) bool {
 
 func (p *prepPlace) send(ctx actor.Context, out []entry) {
 	p.inside.leave(out)
-	p.a.sendRequests(ctx, p.next(), out)
+	p.a.sendRequests(ctx, p.next(), p.closing.leave(out))
 }

@@ -13,18 +13,20 @@ import (
 // the stage returns only determine which originals continue and which are rejected. So whatever a stage does, its output is complete,
 // in order and unchanged:
 //
-//   - The stage receives one batch at a time and never holds more than MostHeld items.
+//   - The stage receives one batch at a time and never more items or bytes than it has capacity for (wrapper_queue.go).
 //   - A returned item must be the oldest one with its ordering key. Depending on the hook point, the key is the session, the
 //     connection, or the same for all items. Returning an item twice, out of order, or after a skipped item is a stage failure.
-//   - A stage that holds an item for longer than its limit is stuck, which is also a failure.
+//   - An item that misses its deadline gets the stage's policy. A stage that finishes no item any more has failed (wrapper_timeout.go).
 //   - After a failure, the stage's policy is applied, in order, to all items that it held and to all that arrive until a new instance
 //     is running. After a panic, the wrapper can instead search for the item that caused it (wrapper_isolation.go).
 type wrapper struct {
-	policy messages.ErrCode // error code for the items of a failed stage; ErrOK lets them pass
+	policy      messages.ErrCode // error code for the items of a failed stage; ErrOK lets them pass
+	concurrency int              // see Spec.Concurrency
+	limit       int64            // see Spec.Limit; microseconds
 
 	state   wrapperState
 	last    uint64  // sequence number of the last entry
-	backlog []entry // entries waiting for the stage
+	backlog []entry // entries waiting for the stage, after those in turns
 	flight  []entry // the batch that the stage is handling
 	busy    bool    // a call into the stage is in progress
 	since   int64   // start of that call, in monotonic microseconds
@@ -33,6 +35,14 @@ type wrapper struct {
 	out     []entry           // entries ready to be forwarded
 	size    int               // size of the last batch, used to size the next one
 	spare   []entry           // empty slice kept for reuse
+
+	turns turns
+	pace  pace
+	watch watch
+
+	open         int // items in kept that the stage has not released
+	keptBytes    int
+	waitingBytes int // size of the entries in backlog and turns
 
 	window     int  // maximum number of items in the stage after a panic; 0 means no such limit
 	windowUsed bool // the current instance has received items within the window
@@ -56,7 +66,8 @@ type entry struct {
 	n    uint64
 	key  uint64
 	at   int64 // when the stage received the item
-	done bool  // an actor has released the item, which waits for an earlier one
+	size int32 // see Item.size
+	done bool  // the item has its result, and waits for an earlier one
 
 	delayed   bool  // the stage has panicked while the entry was in the wrapper
 	delayedAt int64 // when that first happened
@@ -67,10 +78,10 @@ type entry struct {
 	index int
 }
 
-const (
-	maxBatch = 1024
-	maxOpen  = MostHeld - maxBatch
-)
+// pending reports whether the entry is an item that still needs a result from the stage.
+func (e *entry) pending() bool { return e.msg == nil && !e.done }
+
+const maxBatch = 1024
 
 // MostHeld is the maximum number of items that a stage may hold. Further items wait in the wrapper.
 const MostHeld = 8192
@@ -80,12 +91,12 @@ func (w *wrapper) take(e entry) {
 	w.last++
 	e.n = w.last
 	if e.msg == nil {
-		e.item.seq = e.n
+		e.item.seq, e.size = e.n, e.item.size()
 	}
 	switch {
 	case w.state == stateOff, w.state == stateFailed:
 		w.settle(e)
-	case e.msg != nil && len(w.backlog)+len(w.flight)+len(w.kept) == 0:
+	case e.msg != nil && w.waiting()+len(w.flight)+len(w.kept) == 0:
 		w.out = append(w.out, e)
 	default:
 		if w.backlog == nil {
@@ -95,12 +106,13 @@ func (w *wrapper) take(e entry) {
 			w.backlog = make([]entry, 0, engine.BatchCap(w.size, 8))
 		}
 		w.backlog = append(w.backlog, e)
+		w.waitingBytes += int(e.size)
 	}
 }
 
 // settle forwards an entry without calling the stage, applying the policy if the stage has failed.
 func (w *wrapper) settle(e entry) {
-	if e.msg == nil && w.state == stateFailed && !e.done {
+	if w.state == stateFailed && e.pending() {
 		w.applyPolicy(&e, failedReason)
 	}
 	w.out = append(w.out, e)
@@ -112,31 +124,34 @@ func (w *wrapper) applyPolicy(e *entry, reason string) {
 	}
 }
 
-// next returns the next batch for the stage, or nil if the stage is busy or no items are waiting.
+// next returns the next batch for the stage, or nil if the stage is busy or has no capacity, or if no items are waiting.
 func (w *wrapper) next(now int64) []Item {
-	if w.state != stateUp || w.busy || len(w.backlog) == 0 || len(w.keyOf) >= maxOpen {
+	if w.watch.progressed {
+		w.watch.progressed, w.watch.progressAt = false, now
+	}
+	if w.state != stateUp || w.busy {
 		return nil
 	}
-	n := min(len(w.backlog), maxBatch)
-	if w.window > 0 {
-		if n = w.fitWindow(n); n == 0 {
-			return nil
-		}
+	w.pace.returned(now, w.since, w.limit)
+	if w.waiting() == 0 {
+		return nil
 	}
-	w.size = n
-	batch := make([]Item, 0, n)
-	if n == len(w.backlog) {
-		w.flight, w.backlog = w.backlog, nil // the full capacity is kept for reuse
-	} else {
-		w.flight, w.backlog = w.backlog[:n:n], w.backlog[n:]
+	if w.flight = w.dequeue(now); len(w.flight) == 0 {
+		return nil
 	}
+	w.size = len(w.flight)
+	batch := make([]Item, 0, w.size)
 	for i := range w.flight {
-		if e := &w.flight[i]; e.msg == nil {
-			e.at = now
+		e := &w.flight[i]
+		w.waitingBytes -= int(e.size)
+		if e.pending() {
+			if e.at = now; w.concurrency > 0 {
+				e.item.deadline = now + w.limit
+			}
 			batch = append(batch, e.item)
 		}
 	}
-	w.busy, w.since = true, now
+	w.busy, w.since, w.pace.items = true, now, len(batch)
 	return batch
 }
 
@@ -159,7 +174,7 @@ func (w *wrapper) handled(items []Item) error {
 func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 	n := 0
 	for i := range flight {
-		if flight[i].msg != nil {
+		if !flight[i].pending() {
 			continue
 		}
 		if n == len(items) || items[n].seq != flight[i].n {
@@ -172,8 +187,9 @@ func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 	}
 	n = 0
 	for i := range flight {
-		if flight[i].msg == nil {
+		if flight[i].pending() {
 			flight[i].item.adopt(&items[n])
+			w.watch.released(&flight[i])
 			n++
 		}
 	}
@@ -187,7 +203,7 @@ func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 
 // keep queues an entry under its ordering key, after the items that the stage already holds for that key.
 func (w *wrapper) keep(e entry) {
-	if e.msg != nil && len(w.kept[e.key]) == 0 {
+	if !e.pending() && len(w.kept[e.key]) == 0 {
 		w.out = append(w.out, e)
 		return
 	}
@@ -197,6 +213,29 @@ func (w *wrapper) keep(e entry) {
 	w.kept[e.key] = append(w.kept[e.key], e)
 	if e.msg == nil {
 		w.keyOf[e.n] = e.key
+		w.keptBytes += int(e.size)
+	}
+	if e.pending() {
+		w.open++
+	}
+}
+
+// finish records that a kept item has its result. It forwards the entries of the item's key that no longer wait for an earlier item.
+func (w *wrapper) finish(e *entry) {
+	e.done = true
+	w.open--
+	key := e.key
+	line, n := w.kept[key], 0
+	for ; n < len(line) && !line[n].pending(); n++ {
+		delete(w.keyOf, line[n].n)
+		w.keptBytes -= int(line[n].size)
+	}
+	w.out = append(w.out, line[:n]...)
+	if n == len(line) {
+		delete(w.kept, key)
+	} else if n > 0 {
+		clear(line[:n]) // the array outlives these entries, and must not keep their data alive
+		w.kept[key] = line[n:]
 	}
 }
 
@@ -213,17 +252,8 @@ func (w *wrapper) release(items []Item) error {
 			return fmt.Errorf("the stage returned item %d before the earlier item %d: items were reordered or skipped", seq, line[0].n)
 		}
 		line[0].item.adopt(&items[i])
-		delete(w.keyOf, seq)
-		n := 1
-		for n < len(line) && line[n].msg != nil {
-			n++
-		}
-		w.out = append(w.out, line[:n]...)
-		if n == len(line) {
-			delete(w.kept, key)
-		} else {
-			w.kept[key] = line[n:]
-		}
+		w.watch.released(&line[0])
+		w.finish(&line[0])
 	}
 	return nil
 }
@@ -231,8 +261,10 @@ func (w *wrapper) release(items []Item) error {
 // fail applies settle to all held and waiting entries, in arrival order, and switches to the given state.
 func (w *wrapper) fail(state wrapperState) {
 	w.state, w.busy, w.window = state, false, 0
-	all := append(w.takeHeld(), w.backlog...)
-	w.backlog = nil
+	w.watch = watch{}
+	w.requeue(w.takeHeld())
+	all := w.backlog
+	w.backlog, w.waitingBytes = nil, 0
 	for _, e := range all {
 		w.settle(e)
 	}
@@ -244,13 +276,18 @@ func (w *wrapper) takeHeld() (all []entry) {
 		all = append(all, line...)
 	}
 	all = append(all, w.flight...)
-	slices.SortFunc(all, func(a, b entry) int { return cmp.Compare(a.n, b.n) })
-	w.kept, w.keyOf, w.flight = nil, nil, nil
+	slices.SortFunc(all, byArrival)
+	w.kept, w.keyOf, w.flight, w.open, w.keptBytes = nil, nil, nil, 0, 0
 	return all
 }
 
+func byArrival(a, b entry) int { return cmp.Compare(a.n, b.n) }
+
 // start makes the wrapper wait for a new instance of the stage.
-func (w *wrapper) start(now int64) { w.state, w.busy, w.since = stateStarting, true, now }
+func (w *wrapper) start(now int64) {
+	w.state, w.busy, w.since = stateStarting, true, now
+	w.pace.items, w.watch.late = 0, 0
+}
 
 // started is called when the new instance is ready.
 func (w *wrapper) started() { w.state, w.busy = stateUp, false }
@@ -258,7 +295,7 @@ func (w *wrapper) started() { w.state, w.busy = stateUp, false }
 // held returns the number of items that the stage holds.
 func (w *wrapper) held() (n int) {
 	for i := range w.flight {
-		if w.flight[i].msg == nil {
+		if w.flight[i].pending() {
 			n++
 		}
 	}
@@ -271,10 +308,8 @@ func (w *wrapper) oldest() (since int64) {
 	if w.busy {
 		since = w.since
 	}
-	for _, line := range w.kept { // computes a minimum, so map order does not matter
-		if since == 0 || line[0].at < since {
-			since = line[0].at
-		}
+	if e := w.front(); e != nil && (since == 0 || e.at < since) {
+		since = e.at
 	}
 	return since
 }

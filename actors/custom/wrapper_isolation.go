@@ -14,7 +14,7 @@ const causeReason = "the stage has failed on this request; the server's log has 
 // unreleased returns the number of items that the stage has not released, and the last of them among the given entries.
 func unreleased(held []entry) (n int, last *entry) {
 	for i := range held {
-		if e := &held[i]; e.msg == nil && !e.done {
+		if e := &held[i]; e.pending() {
 			n, last = n+1, e
 		}
 	}
@@ -31,15 +31,10 @@ func (w *wrapper) isolate(now int64, code messages.ErrCode, confirm bool) (found
 		if !cause.item.housekeeping() && code != messages.ErrOK {
 			cause.item.Reject(code, causeReason)
 		}
-		w.out = append(w.out, held...)
-	} else {
-		for i := range held {
-			held[i].done = false
-			held[i].delay(now)
-		}
-		w.backlog = append(held, w.backlog...)
+		cause.done = true
 	}
-	for i := len(w.backlog) - 1; i >= 0 && !w.backlog[i].delayed; i-- {
+	w.requeue(held)
+	for i := range w.backlog {
 		w.backlog[i].delay(now)
 	}
 	w.window, w.windowUsed = max(n/2, 1), false
@@ -54,11 +49,11 @@ func (e *entry) delay(now int64) {
 	}
 }
 
-// delayedFor returns how long panics have delayed the oldest entry, in microseconds.
+// delayedFor returns how long panics have delayed the oldest entry since the stage last made progress, in microseconds.
 func (w *wrapper) delayedFor(now int64) (longest int64) {
 	note := func(line []entry) {
 		if len(line) > 0 && line[0].delayed {
-			longest = max(longest, now-line[0].delayedAt)
+			longest = max(longest, now-max(line[0].delayedAt, w.watch.progressAt))
 		}
 	}
 	for _, line := range w.kept { // computes a maximum, so map order does not matter
@@ -74,7 +69,7 @@ func (w *wrapper) isolating() bool {
 	return w.window > 0 && (w.windowUsed && w.held() > 0 || len(w.backlog) > 0 && w.backlog[0].delayed)
 }
 
-// fitWindow returns how many of the first n entries of the backlog the stage may receive now.
+// fitWindow returns how many items the stage may receive now, if it has capacity for n.
 func (w *wrapper) fitWindow(n int) int {
 	if !w.isolating() {
 		w.window = 0
@@ -87,13 +82,5 @@ func (w *wrapper) fitWindow(n int) int {
 		w.window = min(2*w.window, maxBatch)
 	}
 	w.windowUsed = true
-	items := 0
-	for i := range w.backlog[:n] {
-		if w.backlog[i].msg == nil {
-			if items++; items > w.window {
-				return i
-			}
-		}
-	}
-	return n
+	return min(n, w.window)
 }

@@ -19,26 +19,20 @@ func (w *wrapper) releaseAnyOrder(items []Item) {
 	for i := range items {
 		key, held := w.keyOf[items[i].seq]
 		if !held {
+			if items[i].seq == w.watch.late {
+				w.watch.late = 0
+			}
 			continue
 		}
 		line := w.kept[key]
 		at, _ := slices.BinarySearchFunc(line, items[i].seq, func(e entry, n uint64) int { return cmp.Compare(e.n, n) })
 		e := &line[at]
-		e.done = true
 		if items[i].verdict == abandoned {
 			w.applyPolicy(e, abandonedReason)
 		} else {
 			e.item.adopt(&items[i])
 		}
-		n := 0
-		for ; n < len(line) && (line[n].done || line[n].msg != nil); n++ {
-			delete(w.keyOf, line[n].n)
-		}
-		w.out = append(w.out, line[:n]...)
-		if n == len(line) {
-			delete(w.kept, key)
-		} else {
-			w.kept[key] = line[n:]
-		}
+		w.watch.released(e)
+		w.finish(e)
 	}
 }
