@@ -211,6 +211,23 @@ func TestAdmissionOfAMulti(t *testing.T) {
 	expectValue(t, c, "/app", "B")
 }
 
+// The manual's rule for a stale old value: a write that passes with version == old_version cannot overwrite another value.
+func TestAdmissionWithAStaleOldValue(t *testing.T) {
+	a := &admitter{}
+	s := stagetest.New(t, hookOptions(t, a, nil), stages.Admission())
+	c := s.Connect()
+	wantCode(t, c.Create("/a", "1"), messages.ErrOK)
+	a.take()
+	for _, value := range []string{"2", "3"} {
+		c.Ask(messages.OpSetData, (&jute.SetDataRequest{Path: "/a", Data: []byte(value), Version: 0}).Append(nil))
+	}
+	s.Settle()
+	a.expect(t, "[setData /a 1@0>2 setData /a 1@0>3]")
+	if r := c.Take(); len(r) != 2 || r[0].Err != messages.ErrOK || r[1].Err != messages.ErrBadVersion {
+		t.Errorf("the replies are %v", r)
+	}
+}
+
 func TestAdmissionOfAPut(t *testing.T) {
 	a := &admitter{}
 	c := stagetest.New(t, hookOptions(t, a, nil), stages.Admission()).Connect()
