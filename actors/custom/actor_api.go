@@ -12,7 +12,7 @@ import (
 
 // Batch is the message that delivers the next items, in order, to the actor that Spec.Actor has created. The actor owns the slice. The
 // actor or one of its children must pass each item to Env.Release within the stage's limit. Further batches arrive in the meantime,
-// until the stage holds MostHeld items.
+// until the stage holds as many items as its Concurrency allows.
 //
 // If a child panics while it handles a message that contains items, the stage's FailurePolicy is applied to those items immediately, and
 // the child's supervisor handles the failure. If the supervisor stops the child, the policy also applies to the items in its mailbox.

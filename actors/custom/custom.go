@@ -13,15 +13,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// FailurePolicy determines what happens to items that a stage cannot handle because the stage has failed, is stuck, or is being
-// restarted.
+// FailurePolicy determines what happens to an item that times out or makes the stage panic, and to all items while the stage has failed.
+// After a timeout or a panic, the next instance receives the other items again.
 type FailurePolicy uint8
 
 const (
 	// Refuse fails requests and transactions with a system error (-1). If the item is a reply, the client's connection is closed. Sessions
-	// can still be opened and closed. After a panic, only the item that caused it fails, and the next instance receives the others again.
+	// can still be opened and closed.
 	Refuse FailurePolicy = iota
-	// PassOn forwards all items as if the stage did not exist.
+	// PassOn forwards the items as if the stage did not exist.
 	PassOn
 )
 
@@ -33,7 +33,7 @@ func (p FailurePolicy) String() string {
 	return "refuse"
 }
 
-// DefaultLimit is how long a stage may hold an item or spend in one call, unless its Spec sets another limit.
+// DefaultLimit is how long a stage may work on one item or take to start, unless its Spec sets another limit.
 const DefaultLimit = 10 * time.Second
 
 // Stage is a custom stage. Its methods are called one at a time, possibly from different goroutines, and each call sees the effects of
@@ -79,7 +79,7 @@ type Spec struct {
 	Limit  time.Duration       // 0 means DefaultLimit; can be overridden with the key stage.<id>.limit
 	Keys   []Key
 	// Concurrency is the number of items that the stage works on at a time, at most MostHeld. Further items wait in the server, where
-	// sessions take turns and no deadline runs. 0 lets the server choose. It can be overridden with the key stage.<id>.concurrency.
+	// sessions take turns and no deadline runs. 0 means MostHeld. It can be overridden with the key stage.<id>.concurrency.
 	Concurrency int
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.

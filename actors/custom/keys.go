@@ -130,10 +130,10 @@ func wholeMillis(text string) (int64, error) {
 var (
 	policyKey = Key{
 		Name: "policy", Kind: KeyWord, Words: []string{"refuse", "pass"},
-		Help: "Whether requests are refused or passed through while the stage is failed or stuck.",
+		Help: "Whether a request is refused or passed through if it times out, makes the stage panic, or meets a failed stage.",
 	}
 	limitKey = Key{
-		Name: "limit", Kind: KeyMillis, Min: 1, Help: "How long the stage may hold an item before it is considered stuck.",
+		Name: "limit", Kind: KeyMillis, Min: 1, Help: "How long the stage may work on one item before the policy applies.",
 	}
 )
 
@@ -151,7 +151,7 @@ func (s *Spec) AllKeys() []Key {
 func (s *Spec) concurrencyKey() []Key {
 	key := Key{
 		Name: "concurrency", Kind: KeyWhole, Default: strconv.Itoa(s.Concurrency), Max: MostHeld,
-		Help: "How many items the stage receives at a time; 0 lets the server choose.",
+		Help: "How many items the stage receives at a time; 0 means the maximum.",
 	}
 	if s.consumer != nil || slices.ContainsFunc(s.Keys, func(k Key) bool { return k.Name == key.Name }) {
 		return nil

@@ -19,8 +19,8 @@ func (w *wrapper) releaseAnyOrder(items []Item) {
 	for i := range items {
 		key, held := w.keyOf[items[i].seq]
 		if !held {
-			if items[i].seq == w.watch.late {
-				w.watch.late = 0
+			if c := &w.watch; items[i].seq == c.late { // its worker can now start on the items that are queued behind it
+				c.late, c.alive, c.progressed = 0, true, true
 			}
 			continue
 		}

@@ -1,9 +1,8 @@
 package custom
 
-// A stage that declares its concurrency works on each item from the moment it receives it, so the item's deadline is the limit after
-// that. Any other stage may queue items internally. Its oldest item therefore times out only when, for a whole limit, the stage has
-// released none of the items that it received before that item or shortly after it. Later items do not count, because steady traffic
-// would hide a lost item.
+// A stage may queue items internally, even if it declares its concurrency: a pool that assigns items in turn does. Its oldest item
+// therefore times out only when, for a whole limit, the stage has released none of the items that it received before that item or shortly
+// after it. Later items do not count, because steady traffic would hide a lost item.
 //
 // Only the oldest item gets the policy. The others may be queued behind a blocked worker, so a new instance receives them again. If an item
 // that has waited through one timeout times out itself, and the stage has released no such item in between, all overdue items get the
@@ -75,7 +74,7 @@ func (w *wrapper) overdue(now int64) (e *entry, since int64) {
 	c.front, c.horizon = e.n, e.at+w.limit/checksPerLimit
 	since, allowed := max(e.at, c.progressAt), w.limit
 	if w.concurrency > 0 {
-		since, allowed = e.at, w.limit+w.limit/(2*checksPerLimit) // a worker that waits for Env.Context gets to release its item first
+		allowed += w.limit / (2 * checksPerLimit) // a worker that waits for Env.Context gets to release its item first
 	}
 	if now-since < allowed {
 		return nil, 0

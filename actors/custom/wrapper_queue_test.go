@@ -1,0 +1,101 @@
+package custom
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+const testLimit = 10_000_000
+
+func pacedWrapper() *wrapper {
+	w := upWrapper()
+	w.limit, w.pace.on = testLimit, true
+	return w
+}
+
+func TestAFunctionThatBlocksForEachItemSurvivesABurst(t *testing.T) {
+	for _, perItem := range []int64{1, testLimit / 100, testLimit / 10} {
+		w, now, calls := pacedWrapper(), int64(1), 0
+		for range 600 {
+			w.take(entry{item: Item{request: &messages.Request{}}, key: 1})
+		}
+		for batch := w.next(now); batch != nil; batch = w.next(now) {
+			now, calls = now+perItem*int64(len(batch)), calls+1
+			if result := w.expire(now, true); result.since != 0 {
+				t.Fatalf("%d µs for each item: a call with %d items timed out", perItem, len(batch))
+			}
+			if err := w.handled(batch); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if n := len(w.flush()); n != 600 || perItem == 1 && calls > 6 {
+			t.Errorf("%d µs for each item: %d items passed in %d calls", perItem, n, calls)
+		}
+	}
+}
+
+func TestItemsWaitForAFunctionThatExceedsTheLimitOnce(t *testing.T) {
+	w := pacedWrapper()
+	feed(w, 1)
+	feed(w, 2, 3)
+	if result := w.expire(1+testLimit, true); !result.replace || passed(w) != "1!" || w.waiting() != 2 {
+		t.Fatalf("%+v, %d items wait", result, w.waiting())
+	}
+	if result := w.expire(1+2*testLimit, true); !result.stuck {
+		t.Errorf("the call has not returned after twice the limit: %+v", result)
+	}
+}
+
+// Whatever mix of releases, timeouts and panics occurs, each key's entries leave once and in order, and the counts return to zero.
+func TestWrapperWithRandomFaults(t *testing.T) {
+	for seed := range uint64(300) {
+		r, w := rand.New(rand.NewPCG(seed, 1)), upWrapper()
+		w.limit, w.concurrency = 100, r.IntN(5)
+		var held []Item
+		var given, left [4]int
+		restart := func() { held = nil; w.start(0); w.started() }
+		for now := int64(1); now < 400 || given != left; now += r.Int64N(8) {
+			if now > 100_000 {
+				t.Fatalf("seed %d: %v of %v entries have left", seed, left, given)
+			}
+			if key := r.IntN(len(given)); now < 400 {
+				e := entry{item: Item{request: &messages.Request{Body: make([]byte, 3)}}, key: uint64(key), index: given[key]}
+				if given[key]++; r.IntN(4) == 0 {
+					e.msg = "message"
+				}
+				w.take(e)
+			}
+			for batch := w.next(now); batch != nil; batch = w.next(now) {
+				if held = append(held, batch...); w.handled(nil) != nil || w.concurrency > 0 && len(held) > w.concurrency {
+					t.Fatalf("seed %d: the stage has %d items", seed, len(held))
+				}
+			}
+			if i := r.IntN(len(held) + 1); i < len(held) && r.Uint64N(20) > seed%20 {
+				w.releaseAnyOrder(held[i : i+1])
+				held = slices.Delete(held, i, i+1)
+			}
+			switch result := w.expire(now, true); {
+			case result.stuck:
+				w.fail(stateFailed)
+				restart()
+			case result.replace:
+				restart()
+			case w.held() > 0 && r.IntN(50) == 0:
+				w.isolate(now, w.policy, false)
+				restart()
+			}
+			for _, e := range w.flush() {
+				if e.index != left[e.key] {
+					t.Fatalf("seed %d: entry %d of key %d left, but %d is next", seed, e.index, e.key, left[e.key])
+				}
+				left[e.key]++
+			}
+		}
+		if w.open != 0 || w.keptBytes != 0 || w.waitingBytes != 0 || w.waiting() != 0 || w.held() != 0 {
+			t.Fatalf("seed %d: the wrapper is not empty: %+v", seed, w)
+		}
+	}
+}
