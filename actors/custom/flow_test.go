@@ -140,9 +140,6 @@ func TestAFaultCostsOnlyItsItem(t *testing.T) {
 	for _, fault := range []string{"/hang", "/late", "/panic"} {
 		t.Run(fault[1:], func(t *testing.T) {
 			eachPool(t, func(t *testing.T, _ *slowPool, spec custom.Spec, s *stagetest.Server) {
-				if spec.Place == custom.BeforeProposal && spec.Policy == custom.PassOn {
-					t.Skip("a write that passes is validated again after each rejection in its batch")
-				}
 				c, paths := s.Connect(), numbered("/n", 80)
 				paths[0], paths[21], paths[70] = fault+"1", fault+"2", fault+"3"
 				startCreates(s, c, paths...)
@@ -321,4 +318,44 @@ func TestTheContextOfAnItemEndsAtItsDeadline(t *testing.T) {
 	held.Refuse(messages.ErrNoAuth)
 	env.Release(held)
 	expectReplies(t, s, c, messages.ErrNoAuth)
+}
+
+func TestABurstOfRepliesWaitsForASlowStage(t *testing.T) {
+	open, maxOpen := 0, 0
+	spec := receiver("test", custom.BeforeReply, func(env *custom.Env, ctx actor.Context) {
+		switch m := ctx.Message().(type) {
+		case *custom.Batch:
+			for _, item := range m.Items {
+				open++
+				env.SendAfter(poolDelay, ctx.Self(), item)
+			}
+			maxOpen = max(maxOpen, open)
+		case custom.Item:
+			open--
+			env.Release(m)
+		}
+	})
+	spec.Limit, spec.Concurrency = poolLimit, 2
+	s := stagetest.New(t, stagetest.Options{}, spec)
+	burst, other := s.Connect(), s.Connect()
+	startCreates(s, burst, numbered("/n", 60)...)
+	startCreates(s, other, "/other")
+	awaitCodes(t, s, other, 1, 4*poolDelay)
+	if codes := awaitCodes(t, s, burst, 60, 5*time.Second); slices.Min(codes) != messages.ErrOK || maxOpen != 2 {
+		t.Errorf("replies %v, with up to %d items in the stage", codes, maxOpen)
+	}
+	expectStage(t, s, "test", "up", "")
+}
+
+func TestAStageWithConcurrencyConformsAtEachHookPoint(t *testing.T) {
+	places := []custom.Place{custom.BeforeRequest, custom.BeforePrep, custom.BeforeProposal, custom.AfterCommit, custom.BeforeReply}
+	for _, place := range places {
+		spec := receiver("test", place, func(env *custom.Env, ctx actor.Context) {
+			if batch, ok := ctx.Message().(*custom.Batch); ok {
+				env.Release(batch.Items...)
+			}
+		})
+		spec.Concurrency = 2
+		t.Run(place.String(), func(t *testing.T) { stagetest.Run(t, stagetest.Options{}, spec) })
+	}
 }
