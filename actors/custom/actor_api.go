@@ -46,7 +46,7 @@ func (e *Env) SendAfter(d time.Duration, to *actor.PID, msg any) engine.Timer {
 // The errors of Env.Send and Env.Request.
 var (
 	// ErrUnknownActor means that this server has no stage with that ID, or that the stage was not created with Spec.Actor.
-	ErrUnknownActor = errors.New("this server has no custom actor with that ID")
+	ErrUnknownActor = errors.New("this server has no stage actor with that ID")
 	// ErrActorOff means that the stage does not run in this server's current role.
 	ErrActorOff = errors.New("the actor does not run in this server's role")
 	// ErrActorFailed means that the stage has failed and has not been restarted yet.

@@ -16,7 +16,7 @@ const (
 	maxInstances = 16
 )
 
-// directory finds the custom actors of a server by ID. It outlives pipelines.
+// directory finds the custom stages of a server by ID. It outlives pipelines.
 type directory struct {
 	mu        sync.Mutex
 	role      stage.Role

@@ -1,6 +1,6 @@
 // Package custom is the API for user-written pipeline stages. A stage inspects requests, transactions or replies as they pass through
-// the server. It can reject them, delay them, or follow committed transactions. "troupe new-stage NAME" creates a module to start from,
-// and "troupe help custom-actors" is the tutorial.
+// the server. It can reject them, delay them, replace their values, or follow committed transactions. "troupe new-stage NAME" creates a
+// module to start from, and "troupe help custom-actors" is the tutorial.
 //
 // # Describe a stage
 //
@@ -19,6 +19,8 @@
 //     children, and calls [Env.Release] when an item is done, in any order.
 //   - A function (Spec.New, with a [StageFunc] or another [Stage]) is the short and fast form. It returns the items that may continue.
 //   - A [Consumer] processes each [Commit] at least once, in order, on one member. Use it for a webhook or a mirror.
+//   - A [Codec] stores the values of a subtree in another form, for example encrypted.
+//   - A [Service] has no hook point. Package server/service gives it the Go client.
 //
 // This function rejects all writes at and below /frozen. The examples of [Batch], [Env.SendAfter] and [Env.Send] show actors.
 //
@@ -40,14 +42,14 @@
 //
 // # Work with items
 //
-// An [Item] is a request, a transaction or a reply. [Item.Changes] lists the nodes that it writes, and [Item.Reject] makes it fail with a
-// code and a reason. The [Env] provides everything else:
+// An [Item] is a request, a transaction or a reply. [Item.Accesses] lists the paths that it reads or writes, [Item.Changes] has the
+// details of its writes, and [Item.Reject] makes it fail with a code and a reason. The [Env] provides everything else:
 //
 //   - Timers: [Env.SendAfter] for an actor, [Env.After] and [Env.Run] for a function.
 //   - Other actors: [Env.Send] and [Env.Request].
-//   - Reading: [Env.Read], [Env.Children], [Env.LastZxid] and [Env.History].
-//   - Writing: [Env.Create], [Env.Set], [Env.Delete] and [Env.Submit], which report an [Answer].
-//   - Monitoring: [Env.Counter] and Env.Log.
+//   - Reading: [Env.Committed], [Env.TreeAfter], [Env.Read], [Env.LastZxid] and [Env.History].
+//   - Writing: [Env.Create], [Env.Set], [Env.Delete] and [Env.Submit], which report an [Answer]. See also [Env.StatePath].
+//   - Monitoring: [Env.Counter], [Env.Gauge], [Env.Histogram], [Env.ReportFailure] and Env.Log.
 //
 // A function stage may implement [Closer]. At AfterCommit, functions and actors may implement [Resumer], [Gapper] and [Skipper].
 //
@@ -66,6 +68,7 @@
 // # Server plumbing
 //
 // The API for stages ends here. The remaining names are exported only because other packages of the server need them, and each is marked
-// "Server plumbing": [Active], [Board], [BoardOf], [CustomStage], [IsBuiltIn], [NeededReads], [NewReplies], [RegisterBuiltIn],
-// [Registered], [Replies], [TellCommitted], and the methods of Spec. actors/DESIGN.md explains how the server runs a stage.
+// "Server plumbing": [Active], [Board], [BoardOf], [CloseSessions], [CustomStage], [Dialer], [IsBuiltIn], [Metric], [MetricsOf],
+// [NeededReads], [NewReplies], [RegisterBuiltIn], [Registered], [ReplacesValue], [Replies], [SetDialer], [TellCommitted], [WithDecoders],
+// and the methods of Spec. actors/DESIGN.md explains how the server runs a stage.
 package custom

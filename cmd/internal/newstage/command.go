@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-const long = `Creates the directory NAME with a Go module: a complete troupe binary with one custom actor, its tests and a README.
+const long = `Creates the directory NAME with a Go module: a complete troupe binary with one custom stage, its tests and a README.
 NAME is also the stage's id. The command never overwrites a file, and the directory must be new or empty.
 
 The module builds against Troupe's source code. Without --source, the command searches for a clone at or above the current

@@ -98,7 +98,7 @@ func TestReadmeLinksEachPage(t *testing.T) {
 
 func TestOldTopicNames(t *testing.T) {
 	for old, title := range map[string]string{
-		"operating": "# Operations", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom actors",
+		"operating": "# Operations", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom stages",
 		"words": "# Glossary", "clients": "# Client programming", "console": "# Web console", "differences": "# Differences from ZooKeeper",
 	} {
 		if page, err := helpOutput(t, "help", old); err != nil || !strings.HasPrefix(page, title) {
