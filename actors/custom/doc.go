@@ -56,9 +56,9 @@
 // # Failures
 //
 // Whatever a stage does, the items that pass it stay complete, in order and unchanged, except that rejected items are answered with an
-// error. A stage that panics, or holds an item for longer than its limit, is restarted. Until it works again, its [FailurePolicy] decides
-// what happens to the items. With the policy [Refuse], a panic fails only the item that caused it: the next instance receives the other
-// items again. A stage holds at most [MostHeld] items.
+// error. A stage receives at most Spec.Concurrency items at a time, or [MostHeld], and further items wait. A panic or a timeout costs only
+// the item that caused it, and the [FailurePolicy] decides what happens to that item. A stage that fails as a whole is restarted, and the
+// policy applies to all items until it works again.
 //
 // # Test a stage
 //

@@ -14,7 +14,7 @@ import (
 func main() { os.Exit(cmd.Main(os.Args[1:], workers)) }
 
 var workers = custom.Spec{
-	ID: "workers", Help: "Rejects values below /config that are not JSON.", Place: custom.BeforePrep, Policy: custom.Refuse,
+	ID: "workers", Help: "Rejects values below /config that are not JSON.", Place: custom.BeforePrep, Policy: custom.Refuse, Concurrency: 4,
 	Filter: func(custom.Settings) custom.Filter { return custom.Filter{Paths: []string{"/config"}} },
 	Actor: func(env *custom.Env) (actor.Actor, error) {
 		return &pool{SupervisorStrategy: actor.RestartingSupervisorStrategy(), env: env}, nil
