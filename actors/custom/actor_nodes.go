@@ -57,8 +57,8 @@ func (e *Env) viewAt(item *Item, zxid messages.Zxid) View {
 // discarded, so the stage must decide again, but should not repeat a side effect.
 //
 // A request is repeated at BeforeProposal if another write of its batch is rejected or ends the batch, at any hook point after the stage
-// has panicked, and at BeforePrep and BeforeProposal after a change of leader. The new leader recognizes only the repeated requests of its
-// own clients. Session and Request().Ticket identify a write on any leader.
+// has panicked or timed out, and at BeforePrep and BeforeProposal after a change of leader. The new leader recognizes only the repeated
+// requests of its own clients. Session and Request().Ticket identify a write on any leader.
 func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.request.Repeated }
 
 // EndBatch makes this write the last one of its batch at BeforeProposal. The stage must still release the later items, but need not check

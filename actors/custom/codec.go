@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -140,8 +139,7 @@ func (c *Codec) newEncoder(env *Env) (Stage, error) {
 // mayBecome reports whether appending a sequence number to prefix can produce path.
 func mayBecome(prefix, path string) bool {
 	const minDigits = 10
-	rest, ok := strings.CutPrefix(path, prefix)
-	return ok && len(rest) >= minDigits && strings.Trim(rest, "-0123456789") == ""
+	return len(path) >= len(prefix)+minDigits && addsSequence(path, prefix)
 }
 
 func (c *Codec) newDecoder(env *Env) (Stage, error) {

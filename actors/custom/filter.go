@@ -84,7 +84,7 @@ func effects(op messages.OpCode) opSet {
 	set := bit(op)
 	switch op.Base() {
 	case messages.OpPut:
-		set |= bit(messages.OpCreate) | bit(messages.OpSetData) | bit(messages.OpSetACL)
+		set |= bit(messages.OpCreate) | bit(messages.OpDelete) | bit(messages.OpSetData) | bit(messages.OpSetACL)
 	case messages.OpReconfig:
 		set |= bit(messages.OpSetData)
 	case messages.OpCloseSession:
@@ -165,7 +165,7 @@ func (m *matcher) request(r *messages.Request) bool {
 
 // requestPath reports whether a request other than a multi may affect or reveal a node in one of the subtrees.
 func (m *matcher) requestPath(r *messages.Request) bool {
-	path := jute.PeekPath(r.Body)
+	path := nodePath(jute.PeekPath(r.Body))
 	switch r.Op.Base() {
 	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpChildrenPage, messages.OpGetACL,
 		messages.OpSetData, messages.OpSetACL, messages.OpDelete, messages.OpDeleteContainer, messages.OpCheck, messages.OpPut,

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -97,12 +98,20 @@ func requestAccesses(r *messages.Request) (list []Access, known bool) {
 				list = appendPartAccesses(list, p)
 			}
 		}
-		return list, true
+		known = true
 	case r.Op.IsWrite():
-		return writeAccesses(r)
+		list, known = writeAccesses(r)
+	default:
+		list, known = readAccesses(r)
 	}
-	return readAccesses(r)
+	for i := range list {
+		list[i].Path = nodePath(list[i].Path)
+	}
+	return list, known
 }
+
+// nodePath returns the path of the node that a request names. As in ZooKeeper, the empty path is another name for the root.
+func nodePath(path string) string { return cmp.Or(path, messages.RootPath) }
 
 func writeAccesses(r *messages.Request) (list []Access, known bool) {
 	switch r.Op.Base() {
@@ -201,7 +210,7 @@ type watchList struct {
 }
 
 func (l watchList) access(path string) Access {
-	return Access{Op: l.op, Path: path, Scope: l.scope, Watch: true}
+	return Access{Op: l.op, Path: nodePath(path), Scope: l.scope, Watch: true}
 }
 
 func watchLists(q *jute.SetWatches) []watchList {

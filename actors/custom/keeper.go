@@ -198,10 +198,10 @@ func reachOf(p jute.MultiOp) (r reach) {
 	switch q := p.Record.(type) {
 	case jute.RemoveRecursiveRequest:
 		if q.Limit > 1 {
-			r = reach{path: q.Path, ops: bit(messages.OpDelete), deep: true}
+			r = reach{path: nodePath(q.Path), ops: bit(messages.OpDelete), deep: true}
 		}
 	case jute.ListRequest:
-		r.path, r.deep = string(q.Path), q.Recursive || p.Op == messages.OpListRecursive
+		r.path, r.deep = nodePath(string(q.Path)), q.Recursive || p.Op == messages.OpListRecursive
 		if r.deep {
 			r.ops |= bit(messages.OpGetChildren)
 		}
@@ -271,10 +271,11 @@ func listedReads(r *messages.Request, reply []byte, read func(op messages.OpCode
 		if !ok {
 			continue
 		}
-		listed := map[string]bool{string(q.Path): true}
+		root := nodePath(string(q.Path))
+		listed := map[string]bool{root: true}
 		for _, path := range results[i].Names {
 			if p.Op != messages.OpListRecursive {
-				path = messages.JoinPath(string(q.Path), path)
+				path = messages.JoinPath(root, path)
 			}
 			if parent := messages.ParentPath(path); !listed[parent] {
 				listed[parent] = true

@@ -154,10 +154,10 @@ func impliedReads(r *messages.Request, reply []byte, read func(op messages.OpCod
 	case messages.OpMultiRead:
 		parts, _ := requestParts(r)
 		for _, p := range parts {
-			read(p.Op.Equivalent().Base(), partPath(p))
+			read(p.Op.Equivalent().Base(), nodePath(partPath(p)))
 		}
 	case messages.OpChildrenPage:
-		path := jute.DecodeChildrenPageRequest(&request).Path
+		path := nodePath(jute.DecodeChildrenPageRequest(&request).Path)
 		read(messages.OpGetChildren, path)
 		for _, child := range jute.DecodeChildrenPageReply(&d).Children {
 			if !child.Denied {

@@ -1,6 +1,7 @@
 package custom_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -61,6 +62,7 @@ func TestReadRulesHaveNoHoles(t *testing.T) {
 				spec := ruleAt(custom.BeforeRequest, "/hidden", check)
 				spec.Subtrees = declared
 				stagetest.ForbidsReads(t, stagetest.Options{}, spec, "/hidden/key")
+				stagetest.ForbidsReads(t, stagetest.Options{}, spec, "/hidden") // its parent has two spellings
 			})
 		}
 	}
@@ -75,6 +77,27 @@ func TestWriteRulesHaveNoHoles(t *testing.T) {
 		})
 		spec.Subtrees, spec.Roles = true, []custom.Role{custom.RoleLeader} // the kit's server is standalone
 		stagetest.ForbidsWrites(t, stagetest.Options{}, spec, "/app/frozen/node")
+	}
+}
+
+func TestDeleteRuleReceivesAPutThatReplacesTheNode(t *testing.T) {
+	var env *custom.Env
+	spec := ruleAt(custom.BeforePrep, "/app", func(e *custom.Env, item *custom.Item) {
+		env = e
+		if slices.ContainsFunc(item.Accesses(), func(a custom.Access) bool { return a.Op == messages.OpDelete && a.Path == "/app" }) {
+			item.Reject(messages.ErrNoAuth, "/app cannot be deleted")
+		}
+	})
+	spec.Filter = func(custom.Settings) custom.Filter { return custom.Filter{Ops: []messages.OpCode{messages.OpDelete}} }
+	s := stagetest.New(t, stagetest.Options{}, spec)
+	c := s.Connect()
+	c.Create("/app", "")
+	c.Delete("/app")
+	var got error
+	put := jute.PutRequest{Path: "/app", Mode: jute.PutReplace, ACL: messages.WorldACL(messages.PermAll)}
+	env.Submit(messages.OpPut, put.Append(nil), func(a custom.Answer) []custom.Item { got = a.Err; return nil })
+	if s.Pass(time.Second); !errors.Is(got, messages.ErrNoAuth) {
+		t.Errorf("the put returned %v", got)
 	}
 }
 
@@ -248,6 +271,23 @@ func TestRepeatedMarksRevalidatedWrites(t *testing.T) {
 	}
 	if s.Settle(); !slices.Equal(seen, []string{"/no false", "/yes false", "/yes true"}) {
 		t.Errorf("the stage received %q", seen)
+	}
+}
+
+func TestRepeatedMarksItemsAfterAPanic(t *testing.T) {
+	var repeated []bool
+	s := stagetest.New(t, stagetest.Options{}, ruleAt(custom.BeforePrep, "/app", func(_ *custom.Env, item *custom.Item) {
+		if item.Path() == "/app/poison" {
+			panic("poison")
+		}
+		repeated = append(repeated, item.Repeated())
+	}))
+	c := s.Connect()
+	for _, path := range []string{"/app", "/app/poison"} {
+		c.Ask(messages.OpCreate, (&jute.CreateRequest{Path: path, ACL: messages.WorldACL(messages.PermAll)}).Append(nil, messages.OpCreate))
+	}
+	if s.Pass(time.Second); len(repeated) < 2 || repeated[0] || slices.Contains(repeated[1:], false) {
+		t.Errorf("Repeated returned %v", repeated)
 	}
 }
 

@@ -1,7 +1,9 @@
 package stagetest
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -47,6 +49,14 @@ func multiPart(op messages.OpCode, body []byte) []byte {
 	return append(jute.AppendMultiHeader(nil, jute.MultiHeader{Op: op, Err: -1}), body...)
 }
 
+// spellings returns the paths with which a read can name a node. The empty path is another name for the root.
+func spellings(path string) []string {
+	if path == messages.RootPath {
+		return []string{path, ""}
+	}
+	return []string{path}
+}
+
 // readForms returns the requests that reveal the node at path. The first form of each operation is the plain one.
 func readForms(path string) (l formList) {
 	const value, names, stat, acl = messages.OpGetData, messages.OpGetChildren, messages.OpExists, messages.OpGetACL
@@ -61,32 +71,33 @@ func readForms(path string) (l formList) {
 		l.add(op.String()+" in Keeper's multiRead", op.Base(), messages.OpMultiRead, jute.AppendMultiEnd(body))
 	}
 	l.add("getACL", acl, messages.OpGetACL, jute.Path(path).Append(nil))
-	parent := messages.ParentPath(path)
 	l.add("a page of its children", names, messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: path, Limit: 100, Now: true}).Append(nil))
-	l.add("a page of its parent", stat, messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: parent, Limit: 100, Now: true}).Append(nil))
 	l.add("a walk of only the node", stat, messages.OpWalk, (&jute.WalkRequest{Path: path, LongCreates: true, Single: true}).Append(nil))
 	list := func(name string, does, op messages.OpCode, q jute.ListRequest) {
 		q.Version, q.Limit = jute.ListUnordered, 1000
 		l.addWithMultis(name, does, op, q.Append(nil, op))
 	}
 	list("filteredList", names, messages.OpFilteredList, jute.ListRequest{Path: []byte(path)})
-	list("filteredListWithStats of its parent", stat, messages.OpFilteredListWithStats,
-		jute.ListRequest{Path: []byte(parent), WithStat: true})
-	list("filteredListWithStats of its parent with values", value, messages.OpFilteredListWithStats,
-		jute.ListRequest{Path: []byte(parent), WithData: true})
-	list("listWithOptions of its parent with values", value, messages.OpListWithOptions,
-		jute.ListRequest{Path: []byte(parent), WithData: true})
-	for _, root := range []string{path, messages.RootPath} {
+	for _, parent := range spellings(messages.ParentPath(path)) {
+		of := " of its parent " + strconv.Quote(parent)
+		l.add("a page"+of, stat, messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: parent, Limit: 100, Now: true}).Append(nil))
+		withValues := jute.ListRequest{Path: []byte(parent), WithData: true}
+		list("filteredListWithStats"+of, stat, messages.OpFilteredListWithStats, jute.ListRequest{Path: []byte(parent), WithStat: true})
+		list("filteredListWithStats"+of+" with values", value, messages.OpFilteredListWithStats, withValues)
+		list("listWithOptions"+of+" with values", value, messages.OpListWithOptions, withValues)
+	}
+	for _, root := range append(spellings(messages.RootPath), path) {
+		from := " from " + cmp.Or(root, "the empty path")
 		walk := func(name string, does messages.OpCode, q jute.WalkRequest) {
 			q.Path = root
-			l.add(name+" from "+root, does, messages.OpWalk, q.Append(nil))
+			l.add(name+from, does, messages.OpWalk, q.Append(nil))
 		}
 		walk("a walk", names, jute.WalkRequest{})
 		walk("a walk with values (export)", value, jute.WalkRequest{Data: true})
 		walk("a walk with ACLs", acl, jute.WalkRequest{ACL: true})
 		walk("a search for the value (find)", value, jute.WalkRequest{Find: messages.Find{Value: []byte(secretValue)}})
-		list("listRecursive from "+root, names, messages.OpListRecursive, jute.ListRequest{Path: []byte(root)})
-		list("listWithOptions from "+root, names, messages.OpListWithOptions, jute.ListRequest{Path: []byte(root), Recursive: true})
+		list("listRecursive"+from, names, messages.OpListRecursive, jute.ListRequest{Path: []byte(root)})
+		list("listWithOptions"+from, names, messages.OpListWithOptions, jute.ListRequest{Path: []byte(root), Recursive: true})
 	}
 	return l
 }
@@ -143,6 +154,7 @@ func writeForms(path, data string) (l formList) {
 	l.add("a put that changes the node (restore)", set, messages.OpPut, put(jute.PutChange))
 	same := len(l)
 	l.add("a put that replaces the node (restore)", set, messages.OpPut, put(jute.PutReplace))
+	l.add("a put that deletes and recreates the node (restore)", remove, messages.OpPut, put(jute.PutReplace))
 	kind("an ephemeral create", create, stage.FlagEphemeral)
 	kind("createContainer", messages.OpCreateContainer, stage.FlagContainer)
 	kind("createTTL", messages.OpCreateTTL, stage.FlagTTL)

@@ -31,11 +31,10 @@ type lending struct {
 	barrier atomic.Pointer[chan struct{}] // new reads wait until it is closed
 	drained chan struct{}                 // signaled when reads drops to zero
 
-	// The writer sets these under Shared.mu.
-	stale     bool
-	reclaimed bool
+	stale bool // the writer sets it under Shared.mu
 
 	mu        sync.Mutex
+	reclaimed bool
 	current   *loan
 	borrowers map[string]*Borrower
 }
@@ -51,10 +50,14 @@ type loan struct {
 type Borrower struct {
 	shared   *Shared
 	overdue  func(waited time.Duration)
-	returned sync.Cond // signaled when an abandoned view is no longer in use
+	returned sync.Cond // signaled when a waiting read may be able to continue
 
 	views int // abandoned views that are still being read
 	bytes int64
+
+	overdueReads int // reads of those views
+	waiting      int // reads that wait for the budget
+	admissions   int // how often all waiting reads were admitted regardless of the budget
 }
 
 // Borrower returns the borrower with the given name, and creates it if necessary. The writer calls overdue, which must not block, when
@@ -83,9 +86,7 @@ func (b *Borrower) Read(f func(*Tree)) {
 func (b *Borrower) borrow() *loan {
 	s, l := b.shared, b.shared.lending
 	l.mu.Lock()
-	for b.views >= freeViews && b.bytes >= viewBudget {
-		b.returned.Wait()
-	}
+	b.awaitBudget()
 	l.mu.Unlock()
 	if barrier := l.barrier.Load(); barrier != nil {
 		<-*barrier
@@ -109,6 +110,25 @@ func (b *Borrower) borrow() *loan {
 	return l.current
 }
 
+// awaitBudget waits while the borrower's abandoned views are too large. The caller holds lending.mu.
+//
+// A waiting read may be nested in an overdue one, which cannot return without it. All reads therefore continue when as many are waiting as
+// are overdue. If they block too, twice as many must wait the next time, so the number of views grows only logarithmically.
+func (b *Borrower) awaitBudget() {
+	since := b.admissions
+	for b.waiting++; since == b.admissions; b.returned.Wait() {
+		switch {
+		case b.views < freeViews || b.bytes < viewBudget || b.shared.lending.reclaimed:
+			b.waiting--
+			return
+		case b.waiting >= b.overdueReads:
+			b.waiting, b.admissions = 0, b.admissions+1
+			b.returned.Broadcast()
+			return
+		}
+	}
+}
+
 func (b *Borrower) giveBack(from *loan) {
 	l := b.shared.lending
 	l.mu.Lock()
@@ -122,8 +142,10 @@ func (b *Borrower) giveBack(from *loan) {
 			default:
 			}
 		}
-	case from.reads[b] == 0:
-		b.views, b.bytes = b.views-1, b.bytes-from.bytes
+	default:
+		if b.overdueReads--; from.reads[b] == 0 {
+			b.views, b.bytes = b.views-1, b.bytes-from.bytes
+		}
 		b.returned.Broadcast()
 	}
 }
@@ -162,7 +184,7 @@ func (s *Shared) abandonView(waited time.Duration) {
 	l.current.bytes = s.tree.MemorySize() + viewOverhead
 	for b, n := range l.current.reads { // each borrower is independent, so map order does not matter
 		if n > 0 {
-			b.views, b.bytes = b.views+1, b.bytes+l.current.bytes
+			b.views, b.bytes, b.overdueReads = b.views+1, b.bytes+l.current.bytes, b.overdueReads+n
 			overdue = append(overdue, b)
 		}
 	}
@@ -178,10 +200,13 @@ func (s *Shared) abandonView(waited time.Duration) {
 // Reclaim returns the tree for use without a lock, after the writer has stopped. Borrowers can no longer read it.
 func (s *Shared) Reclaim() *Tree {
 	s.Write(func(*Tree) {
-		s.lending.reclaimed = true
-		s.lending.mu.Lock()
-		defer s.lending.mu.Unlock()
-		s.lending.current = nil
+		l := s.lending
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.reclaimed, l.current = true, nil
+		for _, b := range l.borrowers { // each borrower is independent, so map order does not matter
+			b.returned.Broadcast()
+		}
 	})
 	return s.tree
 }

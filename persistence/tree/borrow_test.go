@@ -148,7 +148,7 @@ func TestBlockedReadsKeepTheirViewsWithinABudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, unblock := newLender(t), make(chan struct{})
 		var entered atomic.Int32
-		const reads = 2 * viewBudget / viewOverhead
+		const reads = 2*viewBudget/viewOverhead - 1
 		for i := range reads {
 			go l.b.Read(func(view *Tree) {
 				entered.Add(1)
@@ -166,6 +166,26 @@ func TestBlockedReadsKeepTheirViewsWithinABudget(t *testing.T) {
 		close(unblock)
 		if synctest.Wait(); entered.Load() != reads {
 			t.Errorf("%d of %d reads have run", entered.Load(), reads)
+		}
+	})
+}
+
+func TestNestedReadsContinueAboveTheBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, unblock := newLender(t), make(chan struct{})
+		var nested atomic.Int32
+		const reads = viewBudget / viewOverhead
+		for i := range reads {
+			go l.b.Read(func(*Tree) {
+				<-unblock
+				l.b.Read(func(*Tree) { nested.Add(1) })
+			})
+			synctest.Wait()
+			l.set(fmt.Sprint(i))
+		}
+		close(unblock)
+		if synctest.Wait(); nested.Load() != reads {
+			t.Errorf("%d of %d nested reads have run", nested.Load(), reads)
 		}
 	})
 }

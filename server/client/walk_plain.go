@@ -136,7 +136,12 @@ func (w *plainWalk) wait(ctx context.Context, n *unvisited) (*Walked, []string, 
 // addLookup adds the fields that only a walk reports.
 func (w *plainWalk) addLookup(ctx context.Context, n *unvisited, found *Walked) error {
 	var r jute.WalkReply
-	if err := w.c.await(ctx, n.lookup, n.path, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) }); err != nil {
+	err := w.c.await(ctx, n.lookup, n.path, func(d *jute.Decoder) { r = jute.DecodeWalkReply(d) })
+	if errors.Is(err, messages.ErrUnimplemented) { // a stage rejects every form of walk
+		w.lookups = false
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	if r.Cursor != 0 { // the session has moved to an earlier release, which has started a complete walk

@@ -45,3 +45,24 @@ func TestWalkUnderAReadRule(t *testing.T) {
 		}
 	}
 }
+
+func TestWalkUsesPlainReadsIfAStageRejectsEveryWalk(t *testing.T) {
+	t.Parallel()
+	rule := stageOf("rule", custom.BeforeRequest, custom.Refuse, 0, func(b []custom.Item) []custom.Item {
+		for i := range b {
+			if b[i].Op() == messages.OpWalk {
+				b[i].Reject(messages.ErrUnimplemented, "use plain reads")
+			}
+		}
+		return b
+	})
+	ctx, c := servertest.Context(t), startWithStage(t, rule).Connect()
+	if _, err := c.CreateWith(ctx, "/app/a/b", nil, client.CreateOptions{Parents: true}); err != nil {
+		t.Fatal(err)
+	}
+	found := 0
+	err := c.Walk(ctx, "/app", client.WalkOptions{Data: true}, func(*client.Walked) error { found++; return nil })
+	if err != nil || found != 3 {
+		t.Errorf("found %d nodes, want 3: %v", found, err)
+	}
+}
