@@ -37,6 +37,15 @@ type Codec struct {
 // ErrBadArguments for a write and ErrSystemError for a read.
 type Transform func(path string, data []byte) ([]byte, error)
 
+// apply keeps an empty value from becoming null, as it would in a function that appends to a nil slice.
+func (t Transform) apply(path string, data []byte) ([]byte, error) {
+	result, err := t(path, data)
+	if result == nil && len(data) == 0 {
+		result = data
+	}
+	return result, err
+}
+
 // decoderSuffix ends the ID of a Codec's instance at BeforeReply.
 const decoderSuffix = "-replies"
 
@@ -126,7 +135,7 @@ func (c *Codec) newEncoder(env *Env) (Stage, error) {
 			if !hasValue(&change) || !writesBelow(&change, root) || writesBelow(&change, messages.SystemPath) {
 				continue
 			}
-			data, err := encode(change.Path, change.Data)
+			data, err := encode.apply(change.Path, change.Data)
 			if err != nil {
 				return fmt.Errorf("%s: %w", change.Path, err)
 			}
@@ -146,7 +155,7 @@ func (c *Codec) newDecoder(env *Env) (Stage, error) {
 	_, decode, err := c.transforms(env)
 	return transformEach(messages.ErrSystemError, func(item *Item) error {
 		for k, v := range item.Values() {
-			data, err := decode(v.Path, v.Data)
+			data, err := decode.apply(v.Path, v.Data)
 			if err != nil {
 				return fmt.Errorf("%s: %w", v.Path, err)
 			}

@@ -253,3 +253,18 @@ func TestStageReadsDecodedValuesInItsOwnSession(t *testing.T) {
 		}
 	}
 }
+
+func TestCodecKeepsEmptyValuesApartFromNull(t *testing.T) {
+	clone := func(_ string, data []byte) ([]byte, error) { return append([]byte(nil), data...), nil }
+	spec := custom.Codec{ID: "clone", New: func(*custom.Env) (_, _ custom.Transform, _ error) { return clone, clone, nil }}.Spec()
+	c := stagetest.New(t, stagetest.Options{}, spec).Connect()
+	c.Create("/app", "x")
+	for _, data := range [][]byte{{}, nil} {
+		c.Do(messages.OpSetData, (&jute.SetDataRequest{Path: "/app", Data: data, Version: -1}).Append(nil))
+		r, _ := c.Do(messages.OpGetData, (&jute.PathWatch{Path: []byte("/app")}).Append(nil))
+		d := jute.NewDecoder(r.Body)
+		if got := d.Buffer(); r.Err != messages.ErrOK || len(got) != 0 || (got == nil) != (data == nil) {
+			t.Errorf("wrote %#v, read %#v: %v", data, got, r.Err)
+		}
+	}
+}

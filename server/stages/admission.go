@@ -123,6 +123,9 @@ func (a *admission) work(ctx actor.Context) {
 
 // review posts the writes of an item in order and applies the new values. It returns the code and the reason of a rejection, or ErrOK.
 func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages.ErrCode, string) {
+	if i := slices.IndexFunc(writes, isMisleading); i >= 0 {
+		return messages.ErrBadArguments, fmt.Sprintf("invalid path %q", writes[i].Path)
+	}
 	instance, stop := a.env.Context(*item)
 	defer stop()
 	// The stage finishes before the item's deadline. At the deadline the policy pass would let the rest of a long multi through unchecked.
@@ -137,9 +140,12 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 		case err == nil:
 		case errors.Is(ctx.Err(), context.Canceled): // the stage is stopping
 			return messages.ErrSystemError, unavailableReason
+		case errors.Is(err, errResponseTooLarge):
+			a.failed(err)
+			return messages.ErrBadArguments, "the response of the admission server is too large"
 		case ctx.Err() != nil && i > 0:
-			return messages.ErrBadArguments, fmt.Sprintf("only %d of the %d operations could be checked within stage.%s.limit: use a smaller multi",
-				i, len(writes), a.env.ID)
+			return messages.ErrBadArguments, fmt.Sprintf("only %d of the %d operations could be checked within stage.%s.limit: use a smaller "+
+				"multi, or deleteall with a smaller -b", i, len(writes), a.env.ID)
 		default:
 			if a.failed(err); !mayPass {
 				return messages.ErrSystemError, unavailableReason

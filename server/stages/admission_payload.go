@@ -15,6 +15,9 @@ import (
 // maxAdmissionExcess is the number of bytes by which a response may be larger than its request.
 const maxAdmissionExcess = 4 << 20
 
+// errResponseTooLarge rejects a write under either policy, because the response may have been a denial or a replacement.
+var errResponseTooLarge = errors.New("the receiver's response is too large")
+
 // admissionRequest is the body of a request to the admission server. Values are in base64, as in the webhook's events.
 type admissionRequest struct {
 	Operation  string              `json:"operation"`
@@ -104,7 +107,7 @@ func (r *admissionRequest) send(ctx context.Context, env *custom.Env, to *endpoi
 		case err != nil:
 			return withoutURL(err)
 		case len(text) > limit:
-			return fmt.Errorf("the receiver's response has more than %d bytes", limit)
+			return fmt.Errorf("%w: it has more than %d bytes", errResponseTooLarge, limit)
 		}
 		response, err = parseAdmissionResponse(text)
 		return err

@@ -249,13 +249,26 @@ func TestAdmissionOfAPut(t *testing.T) {
 }
 
 func TestAdmissionRejectsAValueThatIsTooLarge(t *testing.T) {
-	a := &admitter{decide: func(http.ResponseWriter, *http.Request, review) string {
-		return `{"allowed": true, "value": "` + strings.Repeat("AAAA", 400_000) + `"}`
-	}}
-	c := stagetest.New(t, hookOptions(t, a, map[string]string{"policy": "pass"}), stages.Admission()).Connect()
-	wantCode(t, c.Create("/a", ""), messages.ErrBadArguments)
-	if reason := c.Rejection().Reason; !strings.Contains(reason, "jute.maxbuffer") {
-		t.Errorf("the reason is %q", reason)
+	for groups, want := range map[int]string{400_000: "jute.maxbuffer", 1_100_000: "response of the admission server is too large"} {
+		a := &admitter{decide: func(http.ResponseWriter, *http.Request, review) string {
+			return `{"allowed": true, "value": "` + strings.Repeat("AAAA", groups) + `"}`
+		}}
+		c := stagetest.New(t, hookOptions(t, a, map[string]string{"policy": "pass"}), stages.Admission()).Connect()
+		wantCode(t, c.Create("/a", ""), messages.ErrBadArguments)
+		if reason := c.Rejection().Reason; !strings.Contains(reason, want) {
+			t.Errorf("the reason is %q, want %q", reason, want)
+		}
+	}
+}
+
+func TestAdmissionDoesNotPostMisleadingPaths(t *testing.T) {
+	a := &admitter{}
+	c := stagetest.New(t, hookOptions(t, a, nil), stages.Admission()).Connect()
+	for _, path := range []string{"/a/../b", "/a//b", "/a/", "/a\x00b"} {
+		wantCode(t, c.Create(path, "1"), messages.ErrBadArguments)
+	}
+	if got := a.take(); len(got) != 0 {
+		t.Errorf("the admission server received %v", got)
 	}
 }
 
@@ -276,18 +289,17 @@ func TestAdmissionFailures(t *testing.T) {
 		decide handler
 		want   string
 	}{
-		"status":    {respond(500, allow), "500 Internal Server Error"},
-		"redirect":  {respond(307, allow), "redirect"},
-		"empty":     {respond(200, ""), "not a JSON object"},
-		"trailing":  {respond(200, allow+"hunter2"), "not a JSON object"},
-		"null":      {respond(200, "null"), `"allowed"`},
-		"missing":   {respond(200, `{"reason": "hunter2"}`), `"allowed"`},
-		"text":      {respond(200, `{"allowed": "true"}`), `"allowed"`},
-		"plain":     {respond(200, `{"allowed": true, "value": "hunter2"}`), "base64"},
-		"array":     {respond(200, `{"allowed": true, "value": [1]}`), "base64"},
-		"oversized": {respond(200, allow+strings.Repeat(" ", 5<<20)), "more than"},
-		"closed":    {func(http.ResponseWriter, *http.Request, review) string { panic(http.ErrAbortHandler) }, "failed to post"},
-		"slow":      {hang, "Timeout"},
+		"status":   {respond(500, allow), "500 Internal Server Error"},
+		"redirect": {respond(307, allow), "redirect"},
+		"empty":    {respond(200, ""), "not a JSON object"},
+		"trailing": {respond(200, allow+"hunter2"), "not a JSON object"},
+		"null":     {respond(200, "null"), `"allowed"`},
+		"missing":  {respond(200, `{"reason": "hunter2"}`), `"allowed"`},
+		"text":     {respond(200, `{"allowed": "true"}`), `"allowed"`},
+		"plain":    {respond(200, `{"allowed": true, "value": "hunter2"}`), "base64"},
+		"array":    {respond(200, `{"allowed": true, "value": [1]}`), "base64"},
+		"closed":   {func(http.ResponseWriter, *http.Request, review) string { panic(http.ErrAbortHandler) }, "failed to post"},
+		"slow":     {hang, "Timeout"},
 		"slow body": {func(w http.ResponseWriter, r *http.Request, got review) string {
 			_ = http.NewResponseController(w).Flush()
 			return hang(w, r, got)

@@ -2,6 +2,8 @@ package stages
 
 import (
 	"bytes"
+	"path"
+	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
@@ -47,14 +49,23 @@ func admissionWrites(item *custom.Item, root string) (writes []admissionWrite) {
 
 // needsAdmission reports whether a change may write a node in the subtree at root, other than the server's own nodes.
 func needsAdmission(c *custom.Change, root string) bool {
-	path := c.Path
+	name := c.Path
 	if c.Sequential {
-		path += "0"
+		name += "0"
 		if !messages.HasPathPrefix(c.Path, root) { // the sequence number may complete the name of the root
 			return custom.Access{Path: c.Path, Scope: custom.ScopeSequential}.Touches(root)
 		}
 	}
-	return messages.HasPathPrefix(path, root) && !messages.HasPathPrefix(path, messages.SystemPath)
+	return messages.HasPathPrefix(name, root) && !messages.HasPathPrefix(name, messages.SystemPath)
+}
+
+// isMisleading reports whether a write has an invalid path that the admission server could take for another one, such as /config/../x.
+func isMisleading(w admissionWrite) bool {
+	name := w.Path
+	if w.Sequential {
+		name += "0"
+	}
+	return name != path.Clean(name) || strings.ContainsRune(name, 0)
 }
 
 // oldNode is the state of a node before a write.

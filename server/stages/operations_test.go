@@ -227,6 +227,22 @@ func TestRateLimitCountsEveryTenantOfAMulti(t *testing.T) {
 	}
 }
 
+func TestRateLimitCountsRequestsThatCoverAllTenants(t *testing.T) {
+	for _, root := range []string{"/", "/t"} {
+		settings := map[string]string{"prefix": "/t", "rate": "1", "wait": "0"}
+		c := stagetest.New(t, stagetest.Options{Settings: settings}, stages.RateLimit()).Connect()
+		c.Create("/t", "")
+		for _, want := range []messages.ErrCode{messages.ErrOK, messages.ErrThrottledOp} {
+			if r := send(t, c, messages.OpWalk, (&jute.WalkRequest{Path: root, Data: true}).Append(nil)); r.Err != want {
+				t.Errorf("walk of %s: %v, want %v", root, r.Err, want)
+			}
+		}
+		if _, code := c.Get("/t"); code != messages.ErrOK {
+			t.Errorf("a plain read of the prefix: %v", code)
+		}
+	}
+}
+
 func TestRateLimitTellsDigestPasswordsApart(t *testing.T) {
 	settings := map[string]string{"by": "identity", "rate": "1", "wait": "0"}
 	s := stagetest.New(t, stagetest.Options{Settings: settings}, stages.RateLimit())

@@ -28,7 +28,7 @@ func RateLimit() custom.Spec {
 				Help: "How tenants are identified: `path` uses the path element after the prefix (a multi or multiRead counts once for each of its " +
 					"tenants), `identity` uses the client's verified identity or else its digest credentials, and `client` uses its IP address."},
 			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
-				"other paths are not limited."},
+				"other paths are not limited, but those that cover all tenants, such as an export of the prefix, count for the tenant `/`."},
 			{Name: "rate", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,
 				Help: "Requests per second per tenant on this server. With 0, only the limits in the znode named by stage.ratelimit.node apply."},
 			{Name: "burst", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,
@@ -56,6 +56,9 @@ func rateLimitFilter(s custom.Settings) (f custom.Filter) {
 	}
 	return f
 }
+
+// allTenants is the tenant of the requests that start at or above the prefix and extend to the tenants' nodes, such as a walk.
+const allTenants = "/"
 
 // rateLook is how often the node with the limits is looked at.
 const rateLook = time.Second
@@ -218,10 +221,12 @@ func (r *rateLimit) tenants(i *custom.Item) (list []string) {
 		return list
 	}
 	for _, a := range i.Accesses() {
-		if messages.HasPathPrefix(a.Path, r.prefix) {
-			if name := messages.Namespace(strings.TrimPrefix(a.Path, r.prefix)); name != "" {
-				list = append(list, name)
-			}
+		name := messages.Namespace(strings.TrimPrefix(a.Path, r.prefix))
+		switch {
+		case name != "" && messages.HasPathPrefix(a.Path, r.prefix):
+			list = append(list, name)
+		case a.Scope == custom.ScopeSubtree && a.Touches(r.prefix), a.Scope == custom.ScopeChildren && a.Path == r.prefix:
+			list = append(list, allTenants)
 		}
 	}
 	slices.Sort(list)

@@ -123,7 +123,13 @@ func (a *assessment) compareStage(id string, having []*Member) {
 	}
 	keys := map[string]bool{}
 	for _, m := range having {
-		for key := range m.Facts.stage(id).settings {
+		settings := m.Facts.stage(id).settings
+		if codec, ok := strings.CutSuffix(id, "-replies"); ok {
+			if s := m.Facts.stage(codec); s != nil && maps.Equal(s.settings, settings) {
+				continue // the decoding half of a codec has no settings of its own
+			}
+		}
+		for key := range settings {
 			keys[key] = true
 		}
 	}

@@ -86,6 +86,13 @@ func TestStageDifferences(t *testing.T) {
 		"roles":            {third(func(s *Stage) { s.Roles = []string{"standalone"} }), differ, "roles"},
 		"setting":          {third(func(s *Stage) { s.settings["path"] = "x" }), differ, "stage.rule.path (one value on servers 1, 2;"},
 		"unknown settings": {third(func(s *Stage) { s.settings = nil }), "", ""},
+		"setting of a codec": {func(w *world) {
+			w.enable(rule, 1, 2, 3, 4)
+			w.enable(custom.Spec{ID: "rule-replies", Place: custom.BeforeReply}, 1, 2, 3, 4)
+			for _, s := range w.facts(3).Stages {
+				s.settings["path"] = "x"
+			}
+		}, differ, "stage.rule.path"},
 		"order": {func(w *world) { w.enable(rule, 1, 2); w.enable(other, 1, 2, 3); w.enable(rule, 3) }, differ,
 			"rule first on servers 1, 2; other first on server 3"},
 		"order across hook points": {func(w *world) { w.enable(rule, 1); w.enable(gate, 1, 2, 3, 4); w.enable(rule, 2, 3) }, "", ""},

@@ -54,6 +54,9 @@ func isGone(ctx context.Context, c *client.Client, path string) bool {
 // ErrDiffers reports a copy that does not match the current source.
 var ErrDiffers = errors.New("the copy does not match the current source")
 
+// errCopyChanged reports a node that is unchanged, but whose copy has another value.
+var errCopyChanged = errors.New("its copy has another value, which a stage or another client has written")
+
 // Deletion is the progress of DeleteCopied.
 type Deletion struct {
 	Nodes   int64 // total number of nodes
@@ -173,8 +176,14 @@ func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 		}
 		delete(unseen, n.Path)
 		c, ok := copies[n.Path]
-		if !ok || c.data != dataDigest(n.Data) || c.acl != aclDigest(n.ACL) || r.copied != nil && r.copied[n.Path] != guardOf(n) {
+		switch {
+		case !ok || c.acl != aclDigest(n.ACL) || r.copied != nil && r.copied[n.Path] != guardOf(n):
 			r.report(from.at(n.Path), ErrSinceChanged)
+		case c.data == dataDigest(n.Data):
+		case r.copied == nil: // either side may have changed
+			r.report(from.at(n.Path), ErrSinceChanged)
+		default:
+			r.report(from.at(n.Path), errCopyChanged)
 		}
 		return err
 	})

@@ -217,3 +217,20 @@ func TestMeasure(t *testing.T) {
 		t.Fatalf("%+v: %v", m, err)
 	}
 }
+
+// A stage at the destination may replace a value. The move must then keep the source, without blaming a change of it.
+func TestMoveReportsACopyWithAnotherValue(t *testing.T) {
+	t.Parallel()
+	c := login(start(t), super)
+	create(t, c, "/app", nil, client.CreateOptions{})
+	from := subtree.Place{Client: c, Path: "/app"}
+	p, err := subtree.Compare(t.Context(), from, subtree.Place{Client: c, Path: "/moved"}, nil)
+	must(t, err)
+	_, err = p.Apply(t.Context(), subtree.ApplyOptions{Move: true})
+	must(t, err)
+	set(t, c, "/moved", "replaced")
+	d, err := p.DeleteMoved(t.Context(), from, func(string, error) {}, nil)
+	if !errors.Is(err, subtree.ErrDiffers) || errors.Is(err, subtree.ErrSinceChanged) || d.Deleted != 0 {
+		t.Errorf("%+v: %v", d, err)
+	}
+}
