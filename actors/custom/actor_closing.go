@@ -11,7 +11,8 @@ import (
 
 // The end of a session releases its locks, and a stage cannot reject it. It therefore waits for the session's earlier requests, but only
 // briefly for the stage. If the stage has not released it by then, the request continues, and the item stays in the wrapper only to inform
-// the stage. While MostHeld such items are in the wrapper, further ones bypass the stage.
+// the stage. While MostHeld such items are in the wrapper, further ones bypass the stage. A session that expires does not wait for its
+// earlier requests either; see actor_abandon.go.
 
 // closeInterval is the time between two closesDue. The end of a session waits for the stage for one to two intervals.
 const closeInterval = 50 * time.Millisecond
@@ -22,7 +23,10 @@ type closesDue struct{}
 // closings tracks the items in a wrapper that close a session.
 type closings struct {
 	bySession map[uint64]*closing
-	unsent    []*closing // in arrival order; a timer is running unless this is empty
+	unsent    []*closing // in arrival order
+
+	disconnects []disconnect // see watchDisconnect
+	scheduled   bool         // the timer for closesDue is running
 }
 
 type closing struct {
@@ -44,12 +48,15 @@ func (g *gate) watchClose(ctx actor.Context, e *entry) {
 	}
 	end := &closing{request: part(e.from, e.index, e.index+1), n: g.a.core.last, ahead: *g.inside.at(e.key) - 1}
 	c.bySession[e.key] = end
-	if c.unsent = append(c.unsent, end); len(c.unsent) == 1 {
-		g.scheduleCloses(ctx)
-	}
+	c.unsent = append(c.unsent, end)
+	g.scheduleCloses(ctx)
 }
 
 func (g *gate) scheduleCloses(ctx actor.Context) {
+	if g.closing.scheduled {
+		return
+	}
+	g.closing.scheduled = true
 	self, root := ctx.Self(), g.a.env.System.Root
 	g.a.closeTimer = g.a.env.Clock.After(closeInterval, func() { root.Send(self, closesDue{}) })
 }
@@ -57,6 +64,8 @@ func (g *gate) scheduleCloses(ctx actor.Context) {
 // forwardCloses handles closesDue.
 func (g *gate) forwardCloses(ctx actor.Context, next *actor.PID) {
 	c := &g.closing
+	c.scheduled = false
+	g.abandonDisconnected(ctx, next)
 	c.unsent = slices.DeleteFunc(c.unsent, func(end *closing) bool {
 		if !end.sent && end.due && end.ahead == 0 {
 			end.sent = true
@@ -65,7 +74,7 @@ func (g *gate) forwardCloses(ctx actor.Context, next *actor.PID) {
 		end.due = true
 		return end.sent
 	})
-	if len(c.unsent) > 0 {
+	if len(c.unsent)+len(c.disconnects) > 0 {
 		g.scheduleCloses(ctx)
 	}
 }

@@ -72,7 +72,9 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 			g.guardSubtrees(r)
 		}
 		e := entry{key: uint64(r.Session), from: m, index: i}
+		supersedes := g.supersedes(r)
 		switch {
+		case supersedes:
 		case r.Op == messages.OpPing:
 			continue
 		case eligible(r.Op) && g.filter.item(r, nil) && (r.Op != messages.OpCloseSession || len(g.closing.bySession) < MostHeld):
@@ -86,6 +88,10 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 			ctx.Send(next, part(m, first, i))
 		}
 		first = i + 1
+		if supersedes {
+			g.supersede(ctx, next, e)
+			continue
+		}
 		g.enterParts(&e)
 		g.enter(e)
 		if r.Op == messages.OpCloseSession && e.msg == nil {
@@ -116,9 +122,11 @@ func (p *requestPlace) take(ctx actor.Context, msg any) bool {
 		p.requests(ctx, p.next(), m, func(op messages.OpCode) bool { return op != messages.OpRejected })
 	case closesDue:
 		p.forwardCloses(ctx, p.next())
-	case *messages.Connect:
-		p.follow(ctx, p.next(), m, m.Session)
+	case *messages.Connect: // the request processor takes the session from its connection, even if the password is wrong
+		p.abandon(ctx, p.next(), m.Session, nil, messages.ErrSessionMoved)
+		ctx.Send(p.next(), m)
 	case *messages.ConnClosed:
+		p.watchDisconnect(ctx, m)
 		p.follow(ctx, p.next(), m, m.Session)
 	default:
 		return false
@@ -166,7 +174,11 @@ func (p *prepPlace) take(ctx actor.Context, msg any) bool {
 	case closesDue:
 		p.forwardCloses(ctx, p.next())
 	case *messages.SessionOwnership:
-		p.follow(ctx, p.next(), m, m.Session)
+		p.abandon(ctx, p.next(), m.Session, m, messages.ErrSessionMoved)
+	case *messages.ConnClosed:
+		if p.watchDisconnect(ctx, m); p.index+2 < len(p.a.env.Custom.BeforePrep) { // prep itself does not need it
+			p.follow(ctx, p.next(), m, m.Session)
+		}
 	case stage.HoldPrep, stage.ReleasePrep, *messages.Applied, *messages.DiskSpace, *messages.Followers:
 		ctx.Send(p.next(), m) // about prep itself, not about a write
 	default:

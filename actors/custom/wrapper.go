@@ -44,6 +44,9 @@ type wrapper struct {
 	keptBytes    int
 	waitingBytes int // size of the entries in backlog and turns
 
+	detached    int    // number of entries that are marked as sent; see wrapper_cancel.go
+	detachments uint64 // numbers their ordering keys
+
 	window     int  // maximum number of items in the stage after a panic; 0 means no such limit
 	windowUsed bool // the current instance has received items within the window
 }
@@ -68,6 +71,7 @@ type entry struct {
 	at   int64 // when the stage received the item
 	size int32 // see Item.size
 	done bool  // the item has its result, and waits for an earlier one
+	sent bool  // the entry has been forwarded, and remains only for the stage; see wrapper_cancel.go
 
 	delayed   bool  // the stage has panicked while the entry was in the wrapper
 	delayedAt int64 // when that first happened
@@ -317,7 +321,9 @@ func (w *wrapper) oldest() (since int64) {
 // flush returns the entries that are ready to be forwarded. The caller returns the slice afterward by calling reuse.
 func (w *wrapper) flush() []entry {
 	out := w.out
-	w.out = nil
+	if w.out = nil; w.detached > 0 {
+		return w.dropSent(out)
+	}
 	return out
 }
 

@@ -3,7 +3,8 @@ package custom
 import "slices"
 
 // Items wait in the wrapper until the stage has capacity for them. No deadline runs there. The wrapper needs no limit of its own: a
-// connection stops reading while too many of its requests are unanswered, and AfterCommit leaves its backlog in the log.
+// connection stops reading while too many of its requests are unanswered, those of a closed connection are abandoned (actor_abandon.go),
+// and AfterCommit leaves its backlog in the log.
 
 // maxHeldBytes is the size of the items in a stage from which it receives no further item.
 const maxHeldBytes = 32 << 20
@@ -133,7 +134,7 @@ func (w *wrapper) requeue(held []entry) {
 	var all []entry
 	blocked := map[uint64]bool{}
 	for _, e := range held {
-		if !e.pending() && !blocked[e.key] {
+		if e.sent && !e.item.endsSession() || !e.pending() && !blocked[e.key] {
 			w.out = append(w.out, e)
 			continue
 		}

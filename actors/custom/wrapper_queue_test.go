@@ -49,7 +49,8 @@ func TestItemsWaitForAFunctionThatExceedsTheLimitOnce(t *testing.T) {
 	}
 }
 
-// Whatever mix of releases, timeouts and panics occurs, each key's entries leave once and in order, and the counts return to zero.
+// Whatever mix of releases, timeouts, panics and cancellations occurs, each key's entries leave once and in order, and the counts
+// return to zero.
 func TestWrapperWithRandomFaults(t *testing.T) {
 	for seed := range uint64(300) {
 		r, w := rand.New(rand.NewPCG(seed, 1)), upWrapper()
@@ -57,7 +58,7 @@ func TestWrapperWithRandomFaults(t *testing.T) {
 		var held []Item
 		var given, left [4]int
 		restart := func() { held = nil; w.start(0); w.started() }
-		for now := int64(1); now < 400 || given != left; now += r.Int64N(8) {
+		for now := int64(1); now < 400 || given != left || w.detached > 0; now += r.Int64N(8) {
 			if now > 100_000 {
 				t.Fatalf("seed %d: %v of %v entries have left", seed, left, given)
 			}
@@ -92,6 +93,9 @@ func TestWrapperWithRandomFaults(t *testing.T) {
 					t.Fatalf("seed %d: entry %d of key %d left, but %d is next", seed, e.index, e.key, left[e.key])
 				}
 				left[e.key]++
+			}
+			if key := r.Uint64N(200); key < uint64(len(left)) {
+				left[key] += len(w.cancel(key))
 			}
 		}
 		if w.open != 0 || w.keptBytes != 0 || w.waitingBytes != 0 || w.waiting() != 0 || w.held() != 0 {

@@ -51,6 +51,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	}
 	a := &requestActor{env: env, core: New(env.Password, first, passwords(env)), kept: k}
 	a.core.longest, a.core.keeper = env.Options.Prep.TxnLimit(), env.Options.Keeper
+	a.core.notify = runsStagesBeforePrep(env)
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
 		a.throttle = newThrottle(a.core, o, env.Metrics)
 		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, env.LogLimit
@@ -63,6 +64,12 @@ func NewStage(env *stage.Env) actor.Actor {
 		a.openLocally()
 	}
 	return a
+}
+
+// runsStagesBeforePrep reports whether this server's writes go to a custom stage of its own.
+func runsStagesBeforePrep(env *stage.Env) bool {
+	return (env.Role == stage.RoleStandalone || env.Role == stage.RoleLeader) &&
+		slices.ContainsFunc(env.Options.Stages, func(s stage.Custom) bool { return s.StagePlace() == stage.BeforePrep })
 }
 
 // passwords returns the password generator for new sessions.
@@ -167,6 +174,7 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 		a.logDetached(m.Conns)
 	case stage.Relink:
 		a.env.Relink(m)
+		a.core.notify = runsStagesBeforePrep(a.env)
 		if touches := a.core.touches(); len(touches.Sessions) > 0 && m.Role != stage.RoleLeader {
 			ctx.Send(a.env.Leader, touches)
 		}

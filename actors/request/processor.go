@@ -48,6 +48,10 @@ type Processor struct {
 
 	closing map[messages.SessionID]messages.ConnID // connections that have requested the end of their session
 	moved   map[messages.ConnID]movedSession       // see moves.go
+
+	// Custom stages at BeforePrep stop waiting for the writes of a connection that has ended or was replaced.
+	notify  bool  // this server runs such stages
+	notices []any // messages for them, which the next Flush sends after the writes
 }
 
 // prepState says whether writes go to prep.
@@ -288,6 +292,9 @@ func (p *Processor) answerHandshake(conn messages.ConnID, session messages.Sessi
 	p.toCommit(&r)
 	if !p.ensemble {
 		p.completed = append(p.completed, messages.Completion{Ticket: r.Ticket})
+		if p.notify && answer.Kind == handshake.Resume { // in an ensemble, the leader's session tracker sends this
+			p.notices = append(p.notices, &messages.SessionOwnership{Session: session})
+		}
 		return
 	}
 	barrier := handshake.Barrier(&r)
@@ -296,6 +303,9 @@ func (p *Processor) answerHandshake(conn messages.ConnID, session messages.Sessi
 
 // ConnClosed forgets a connection. Its session lives on without one.
 func (p *Processor) ConnClosed(m *messages.ConnClosed) {
+	if p.notify && p.prep == prepOpen { // otherwise the commit processor may still resubmit writes of the connection
+		p.notices = append(p.notices, m)
+	}
 	delete(p.moved, m.Conn)
 	if p.closing[m.Session] == m.Conn {
 		delete(p.closing, m.Session)
@@ -346,12 +356,15 @@ func (p *Processor) Flush() messages.Outbox {
 		p.last[1] = len(p.writes.Items)
 		p.writes = nil
 	}
+	for _, m := range p.notices {
+		out = out.To(messages.SlotPrep, m)
+	}
 	// A revalidation makes this server the session's owner. If it overtook a write of an earlier connection, the leader could accept that
 	// write although the client has been served by another member in between.
 	for _, ask := range p.unsent {
 		out = out.To(messages.SlotLeader, ask)
 	}
-	p.out, p.unsent = nil, nil
+	p.out, p.unsent, p.notices = nil, nil, nil
 	return out
 }
 
