@@ -349,10 +349,14 @@ func (c *Conn) TakeRequests() *messages.Requests {
 // waits tells whether what arrives has to wait.
 func (c *Conn) waits() bool { return c.phase == phaseWaiting || c.phase == phaseProving }
 
+// fewRequests is the number of outstanding requests with which a connection reads even while the server is overloaded. A client that waits
+// for one slow write would otherwise lose its connection, or its session, because of other clients' requests: its pings would not be read.
+const fewRequests = 4
+
 // Pause tells whether the connection should stop reading: because what arrives has to wait, because too many bytes of
-// output wait (pending), or because too many requests are outstanding in the whole server and some of them are this
-// connection's.
+// output wait (pending), or because too many requests are outstanding in the whole server and more than fewRequests of
+// them are this connection's.
 func (c *Conn) Pause(outstanding int64, pending int) bool {
 	return c.waits() && !c.awaitsInputEnd() || pending > c.opts.PendingOutput ||
-		(c.outstanding > 0 && outstanding > c.opts.OutstandingLimit)
+		(c.outstanding > fewRequests && outstanding > c.opts.OutstandingLimit)
 }

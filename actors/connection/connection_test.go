@@ -228,7 +228,9 @@ func TestConnRepeatsItsSignOfLifeToANewTracker(t *testing.T) {
 
 func TestConnPauses(t *testing.T) {
 	c := serving(t)
-	c.Bytes(requestFrame(1, messages.OpGetData), 0)
+	for xid := range int32(fewRequests + 1) {
+		c.Bytes(requestFrame(xid+1, messages.OpGetData), 0)
+	}
 	taken(c)
 	limit := c.opts.OutstandingLimit
 	for _, x := range []struct {
@@ -242,7 +244,7 @@ func TestConnPauses(t *testing.T) {
 	}
 	c.Output(&messages.Output{Replies: 1})
 	if c.Pause(limit+1, 0) {
-		t.Error("a connection that waits for nothing is held up by the others' requests")
+		t.Error("a connection with few requests is held up by the others' requests")
 	}
 }
 

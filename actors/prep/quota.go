@@ -7,7 +7,7 @@ import "github.com/troupekeeper/troupe/messages"
 // and ZooKeeper's clients rely on the order of this check among the others.
 func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode {
 	q, ok := p.pending.tree.Quota(path)
-	if !ok {
+	if !ok || messages.HasPathPrefix(path, messages.SystemPath) { // any client can set a quota, which must not block the state of stages
 		return messages.ErrOK
 	}
 	inFlight := p.pending.quotas[q.Root]

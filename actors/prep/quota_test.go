@@ -32,6 +32,23 @@ func quotaKit(t *testing.T, nodes, bytes int) *kit {
 	return d
 }
 
+func TestQuotaDoesNotApplyToSystemNodes(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{EnforceQuota: true})
+	const root = messages.SystemPath + "/stages"
+	for _, n := range [][2]string{
+		{root, ""}, {messages.QuotaPath + messages.SystemPath, ""}, {messages.QuotaPath + root, ""},
+		{messages.QuotaPath + root + "/" + messages.QuotaLimitNode, "count=-1,bytes=-1=;byteHardLimit=1;countHardLimit=1"},
+		{messages.QuotaPath + root + "/" + messages.QuotaStatNode, "count=0,bytes=0"},
+		{root + "/a", "state"},
+	} {
+		body := jute.CreateRequest{Path: n[0], Data: []byte(n[1]), ACL: actortest.OpenACL()}
+		if code := d.code(messages.OpCreate, body.Append(nil, messages.OpCreate)); code != messages.ErrOK {
+			t.Fatalf("create %s: %v", n[0], code)
+		}
+		d.apply()
+	}
+}
+
 // A client that was told of a delete may use the room that it makes, however far the leader's own tree has got.
 func TestPrepQuotaRoomOfADelete(t *testing.T) {
 	d := quotaKit(t, 2, -1)

@@ -74,8 +74,8 @@ var limitsGroup = &keyGroup{
 				"servers.").means("jute.maxbuffer").below(0, "1024").
 			without("records on disk and between servers may be up to 240 MiB, regardless of jute.maxbuffer"),
 		keyCount("globalOutstandingLimit", "1000", 1, func(c *Config) any { return &c.Limits.OutstandingRequests },
-			"Maximum number of outstanding requests in the server. Above this limit, the server stops reading from connections that have requests "+
-				"in flight.").raise(1, "1"),
+			"Maximum number of outstanding requests in the server. Above this limit, the server stops reading from connections that have more "+
+				"than four requests in flight.").raise(1, "1"),
 		keyMeasure("largeRequestMaxBytes", "104857600", unitBytes, 1,
 			func(c *Config) any { return &c.Limits.LargeRequestMaxBytes },
 			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). If a request would exceed this limit, the "+
