@@ -61,6 +61,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 			a.core.policy = messages.ErrSystemError
 		}
 		a.core.concurrency, a.core.limit, a.core.pace.on = st.Concurrency, st.Limit.Microseconds(), st.Actor == nil
+		a.core.shared = st.Place == stage.BeforeRequest || st.Place == stage.BeforePrep || st.Place == stage.BeforeReply
 		a.place = newPlace(a, index)
 		return a
 	}

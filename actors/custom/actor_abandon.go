@@ -55,6 +55,11 @@ func (g *gate) abandon(ctx actor.Context, next *actor.PID, session messages.Sess
 	out := g.a.core.cancel(key)
 	g.inside.leave(out)
 	out = g.closing.leave(out)
+	for _, e := range g.dropSplit(session) {
+		if out = append(out, e); e.msg == nil && e.item.endsSession() {
+			g.a.core.inform(e)
+		}
+	}
 	reason, n := disconnectedReason, 0
 	if code == messages.ErrSessionExpired {
 		reason = expiredReason
@@ -140,8 +145,18 @@ func (g *gate) abandonDisconnected(ctx actor.Context, next *actor.PID) {
 func (g *gate) stranded(m *messages.ConnClosed) (found bool) {
 	w := &g.a.core
 	overloaded := w.waiting() >= MostHeld || w.waitingBytes >= maxHeldBytes
+	stays := func(e entry) bool {
+		r := e.request()
+		return r != nil && (r.Conn != m.Conn || r.Origin != 0 || r.Op == messages.OpCloseSession && !overloaded)
+	}
+	if s := g.splits[uint64(m.Session)]; s != nil {
+		if slices.ContainsFunc(s.entries, stays) {
+			return false
+		}
+		found = true
+	}
 	for e, waiting := range w.line(uint64(m.Session)) {
-		if r := e.request(); r != nil && (r.Conn != m.Conn || r.Origin != 0 || r.Op == messages.OpCloseSession && !overloaded) {
+		if stays(*e) {
 			return false
 		}
 		found = found || waiting && e.pending()

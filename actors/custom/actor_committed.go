@@ -20,6 +20,7 @@ type tapPlace struct {
 	reads  int           // number of the last reading; results of earlier ones are dropped
 	runner *runner       // reads the log
 	waits  int           // how many times in a row the log has ended too early
+	gapDue bool          // a gap follows the transactions that still wait for the stage
 
 	filter     matcher
 	skipping   bool          // the transaction at shown is outside the filter, and the wrapper has no tapSkip for it yet
@@ -150,6 +151,9 @@ func (p *tapPlace) catchUp(ctx actor.Context) {
 	if p.live || p.asked || p.a.core.state != stateUp || p.a.core.waiting() >= maxBatch || p.a.core.waitingBytes >= tapReadBytes {
 		return
 	}
+	if p.gapDue = p.gapDue && p.a.core.waiting() > 0; p.gapDue {
+		return
+	}
 	upTo := p.a.env.Tree.LastZxid()
 	if p.shown >= upTo {
 		p.live = true // what final sends next follows
@@ -193,6 +197,8 @@ func (p *tapPlace) history(ctx actor.Context, m *tapHistory) {
 		self, root, read := ctx.Self(), p.a.env.System.Root, p.reads
 		p.a.env.Clock.After(tapWait, func() { root.Send(self, &tapHistory{read: read}) })
 		return
+	case p.a.core.waiting() > 0: // the call to Gap would overtake them, so the log is read again when the stage has received them
+		p.gapDue = true
 	default:
 		p.waits = 0
 		p.gap(m.upTo, m.err)

@@ -11,10 +11,17 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
+// maxCauses is the number of consecutive items that may pass unchecked because each made the stage panic. The stage then counts as broken.
+const maxCauses = 8
+
 // isolates reports whether the wrapper searches for the item that caused a panic. The search ends when it has made no progress for the
 // stage's limit, because a broken stage that starts slowly would hold up its items indefinitely.
 func (a *wrapperActor) isolates() bool {
-	return !a.resumes() && a.core.held() > 0 && a.core.delayedFor(a.env.Clock.MonoUs()) < a.core.limit
+	w := &a.core
+	if w.watch.causes >= maxCauses && w.policy == messages.ErrOK && a.stage.Class != engine.Ordered {
+		return false
+	}
+	return !a.resumes() && (w.held() > 0 || w.watch.late != 0) && w.delayedFor(a.env.Clock.MonoUs()) < w.limit
 }
 
 // resumes reports whether the stage is a Resumer, which must not miss a transaction.

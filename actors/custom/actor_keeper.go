@@ -34,16 +34,6 @@ func (g *gate) present(i Item) Item {
 	return i
 }
 
-// enterParts passes the parts of a request to the stage. The caller passes the request itself afterward.
-func (g *gate) enterParts(whole *entry) {
-	if r := whole.item.request; r == nil || !hasParts(r.Op) || g.a.stage.Subtrees || !g.a.stage.RunsOn(g.a.env.Role) {
-		return
-	}
-	for _, item := range g.filter.split(&whole.item) {
-		g.enter(entry{item: item, key: whole.key})
-	}
-}
-
 // guardScan answers a walk or a page of children that reaches the filter's nodes as ZooKeeper does, which lacks these operations. Clients
 // then read the nodes one at a time, so the stage decides on each.
 func (g *gate) guardScan(r *messages.Request) {

@@ -1,6 +1,9 @@
 package custom
 
 import (
+	"maps"
+	"strings"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -45,18 +48,52 @@ type gate struct {
 	filter  matcher
 	inside  keyCounts
 	closing closings
+	splits  map[uint64]*split // by session; see actor_parts.go
+
+	own      map[uint64]bool // the keys of the stage's own sessions that have had entries since the last check
+	lastConn messages.ConnID // the connection that isOwn has last found to be another client's
 }
 
 func (*gate) begin(actor.Context) error { return nil }
-func (*gate) fail()                     {}
-func (*gate) check()                    {}
+func (g *gate) fail()                   { g.own = nil }
 
-func (g *gate) enter(e entry) { g.inside.enter(&g.a.core, e) }
+func (g *gate) check() {
+	maps.DeleteFunc(g.own, func(key uint64, _ bool) bool { return !g.inside.has(key) })
+}
+
+// enter passes an entry to the wrapper. All entries of a key that are there together must agree on `own`, or they would be reordered.
+func (g *gate) enter(e entry) {
+	if e.msg == nil && !g.inside.has(e.key) && g.isOwn(e.item.Conn()) {
+		if g.own == nil {
+			g.own = map[uint64]bool{}
+		}
+		g.own[e.key] = true
+	}
+	e.own = len(g.own) > 0 && g.own[e.key]
+	g.inside.enter(&g.a.core, e)
+}
+
+// isOwn reports whether the stage itself has opened a connection.
+func (g *gate) isOwn(conn messages.ConnID) bool {
+	switch life := g.a.fence.life; {
+	case conn == 0 || conn == g.lastConn:
+		return false
+	case conn == g.a.own.conn:
+		return true
+	case life == nil || !life.dialed.Load():
+		return false
+	}
+	if id, ok := strings.CutPrefix(g.a.env.Conns.Remote(conn), stage.RemotePrefix); ok && id == g.a.stage.ID {
+		return true
+	}
+	g.lastConn = conn
+	return false
+}
 
 // follow forwards a message that the stage does not receive, after the earlier entries of its session.
 func (g *gate) follow(ctx actor.Context, next *actor.PID, msg any, session messages.SessionID) {
 	if g.inside.has(uint64(session)) {
-		g.enter(entry{msg: msg, key: uint64(session)})
+		g.admit(ctx, entry{msg: msg, key: uint64(session)})
 	} else {
 		ctx.Send(next, msg)
 	}
@@ -92,11 +129,7 @@ func (g *gate) requests(ctx actor.Context, next *actor.PID, m *messages.Requests
 			g.supersede(ctx, next, e)
 			continue
 		}
-		g.enterParts(&e)
-		g.enter(e)
-		if r.Op == messages.OpCloseSession && e.msg == nil {
-			g.watchClose(ctx, &e)
-		}
+		g.admit(ctx, e)
 	}
 	if first == 0 {
 		ctx.Send(next, m)
@@ -136,7 +169,9 @@ func (p *requestPlace) take(ctx actor.Context, msg any) bool {
 
 func (p *requestPlace) send(ctx actor.Context, out []entry) {
 	p.inside.leave(out)
+	splitting := p.splitting(out)
 	p.a.sendRequests(ctx, p.next(), mergeParts(p.closing.leave(out)))
+	p.resumeSplits(ctx, splitting)
 }
 
 // sendRequests sends requests that came together, and pass together, as one message. So a batch still belongs to one

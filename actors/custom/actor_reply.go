@@ -154,6 +154,7 @@ func (p *replyPlace) forward(ctx actor.Context, msg any) {
 
 // check forgets connections that have closed.
 func (p *replyPlace) check() {
+	p.gate.check()
 	for conn := range p.cut { // each entry is independent, so map order does not matter
 		if p.a.env.Conns.PID(conn) == nil {
 			delete(p.cut, conn)

@@ -58,7 +58,8 @@ type (
 	Closer interface{ Close() }
 	// Resumer is an AfterCommit stage that keeps track of its own position. It receives the transactions after the zxid that ResumeAfter
 	// returns, from the log on disk if necessary. A stage that is not a Resumer starts with the transactions committed after it started.
-	// After a failure, such a stage continues after the last transaction that it received.
+	// After a panic or a timeout, such a stage skips the transaction that caused it, and receives the other unreleased ones again. When
+	// the whole stage fails, it skips all that it held or that were waiting for it.
 	Resumer interface{ ResumeAfter() messages.Zxid }
 	// Gapper is an AfterCommit stage that is notified when transactions cannot be delivered to it, because this server received them as
 	// part of a snapshot or has purged them from its log. Gap reports that the transactions in the zxid range (after, to] are missing.
@@ -79,7 +80,8 @@ type Spec struct {
 	Limit  time.Duration       // 0 means DefaultLimit; can be overridden with the key stage.<id>.limit
 	Keys   []Key
 	// Concurrency is the number of items that the stage works on at a time, at most MostHeld. Further items wait in the server, where
-	// sessions take turns and no deadline runs. 0 means MostHeld. It can be overridden with the key stage.<id>.concurrency.
+	// sessions take turns and no deadline runs. The stage's own requests do not wait, and may exceed the number. 0 means MostHeld. It can be
+	// overridden with the key stage.<id>.concurrency.
 	Concurrency int
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.

@@ -33,6 +33,7 @@ type replySeen struct {
 	code    messages.ErrCode
 	zxid    messages.Zxid
 	latency int64
+	size    int32 // of the frame, which waits in the wrapper too
 
 	values *replyvalues.Reply // nil unless the reply contains a value that a stage may replace
 	shown  []int              // indexes of the values that the current stage receives; nil unless it has Spec.Values

@@ -45,26 +45,25 @@ func (m *matcher) selectedAccesses(r *messages.Request) []Access {
 	return slices.DeleteFunc(list, func(a Access) bool { return !m.selects(a) && !(all && m.touches(a)) })
 }
 
-// split returns the parts of an item. Each access that extends to descendants is repeated at the filter's roots below its path.
-func (m *matcher) split(whole *Item) (list []Item) {
-	r, shared := whole.sent(), &parts{}
-	for _, a := range m.selectedAccesses(r) {
-		add := func(path string) {
-			read := *r
-			read.Op, read.Body = plainRead(r.Op, a, path)
-			list = append(list, Item{request: &read, conns: whole.conns, parts: shared, part: &a})
+// split returns the parts of an item for one of its accesses. An access that extends to descendants is repeated at the filter's roots
+// below its path.
+func (m *matcher) split(whole *Item, a Access) (list []Item) {
+	r := whole.sent()
+	add := func(path string) {
+		if whole.parts == nil {
+			whole.parts = &parts{}
 		}
-		if namesSeveral(r.Op) || r.Op == messages.OpWalk && a.Scope == ScopeNode {
-			add(a.Path)
-		}
-		for _, root := range m.roots {
-			if a.Scope == ScopeSubtree && r.Op != messages.OpWalk && root != a.Path && messages.HasPathPrefix(root, a.Path) {
-				add(root)
-			}
-		}
+		read := *r
+		read.Op, read.Body = plainRead(r.Op, a, path)
+		list = append(list, Item{request: &read, conns: whole.conns, parts: whole.parts, part: &a})
 	}
-	if list != nil {
-		whole.parts = shared
+	if namesSeveral(r.Op) || r.Op == messages.OpWalk && a.Scope == ScopeNode {
+		add(a.Path)
+	}
+	for _, root := range m.roots {
+		if a.Scope == ScopeSubtree && r.Op != messages.OpWalk && root != a.Path && messages.HasPathPrefix(root, a.Path) {
+			add(root)
+		}
 	}
 	return list
 }

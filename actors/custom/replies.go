@@ -109,9 +109,9 @@ func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	if r.Received != 0 {
 		latency = max(nowUs-r.Received, 0)
 	}
-	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency, values: values}
+	seen := replySeen{code: replyCode(frame), zxid: replyZxid(frame), latency: latency, size: int32(len(frame)), values: values}
 	w.add(r, seen)
-	seen.values = nil
+	seen.values, seen.size = nil, 0
 	if r.Op.IsWrite() || seen.code != messages.ErrOK || !impliesReads(r.Op) {
 		return
 	}

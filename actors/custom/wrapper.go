@@ -23,10 +23,12 @@ type wrapper struct {
 	policy      messages.ErrCode // error code for the items of a failed stage; ErrOK lets them pass
 	concurrency int              // see Spec.Concurrency
 	limit       int64            // see Spec.Limit; microseconds
+	shared      bool             // the ordering keys are sessions or connections, and each gets only a share of the stage
 
 	state   wrapperState
 	last    uint64  // sequence number of the last entry
 	backlog []entry // entries waiting for the stage, after those in turns
+	own     []entry // the stage's own requests, which do not wait for capacity; see dequeue
 	flight  []entry // the batch that the stage is handling
 	busy    bool    // a call into the stage is in progress
 	since   int64   // start of that call, in monotonic microseconds
@@ -42,13 +44,14 @@ type wrapper struct {
 
 	open         int // items in kept that the stage has not released
 	keptBytes    int
-	waitingBytes int // size of the entries in backlog and turns
+	waitingBytes int // size of the entries in backlog, own and turns
 
 	detached    int    // number of entries that are marked as sent; see wrapper_cancel.go
 	detachments uint64 // numbers their ordering keys
 
-	window     int  // maximum number of items in the stage after a panic; 0 means no such limit
-	windowUsed bool // the current instance has received items within the window
+	window     int             // maximum number of items in the stage after a panic; 0 means no such limit
+	windowUsed bool            // the current instance has received items within the window
+	suspects   map[uint64]bool // the keys of the items that have caused a panic during the search
 }
 
 type wrapperState uint8
@@ -71,6 +74,7 @@ type entry struct {
 	at   int64 // when the stage received the item
 	size int32 // see Item.size
 	done bool  // the item has its result, and waits for an earlier one
+	own  bool  // the entry belongs to a session of the stage itself
 	sent bool  // the entry has been forwarded, and remains only for the stage; see wrapper_cancel.go
 
 	delayed   bool  // the stage has panicked while the entry was in the wrapper
@@ -102,6 +106,9 @@ func (w *wrapper) take(e entry) {
 		w.settle(e)
 	case e.msg != nil && w.waiting()+len(w.flight)+len(w.kept) == 0:
 		w.out = append(w.out, e)
+	case e.own:
+		w.own = append(w.own, e)
+		w.waitingBytes += int(e.size)
 	default:
 		if w.backlog == nil {
 			w.backlog, w.spare = w.spare, nil
@@ -265,7 +272,7 @@ func (w *wrapper) release(items []Item) error {
 // fail applies settle to all held and waiting entries, in arrival order, and switches to the given state.
 func (w *wrapper) fail(state wrapperState) {
 	w.state, w.busy, w.window = state, false, 0
-	w.watch = watch{}
+	w.watch, w.suspects = watch{}, nil
 	w.requeue(w.takeHeld())
 	all := w.backlog
 	w.backlog, w.waitingBytes = nil, 0

@@ -12,7 +12,7 @@ import (
 // line yields the entries of a key that are not ready to be forwarded, in arrival order, and whether the stage has yet to receive each.
 func (w *wrapper) line(key uint64) iter.Seq2[*entry, bool] {
 	return func(yield func(*entry, bool) bool) {
-		for i, list := range [...][]entry{w.kept[key], w.flight, w.turns.lines[key], w.backlog} {
+		for i, list := range [...][]entry{w.kept[key], w.flight, w.own, w.turns.lines[key], w.backlog} {
 			for j := range list {
 				if list[j].key == key && !yield(&list[j], i >= 2) {
 					return
@@ -24,7 +24,7 @@ func (w *wrapper) line(key uint64) iter.Seq2[*entry, bool] {
 
 // detach marks an entry as sent. Entries that are detached together keep their order among themselves. The key is not a session ID.
 func (w *wrapper) detach(e *entry) {
-	e.sent, e.key = true, ^w.detachments
+	e.sent, e.own, e.key = true, false, ^w.detachments
 	w.detached++
 }
 
@@ -69,7 +69,8 @@ func (w *wrapper) cancel(key uint64) (all []entry) {
 		t.order = slices.DeleteFunc(t.order, func(k uint64) bool { return k == key })
 		delete(t.lines, key)
 	}
-	w.backlog = slices.DeleteFunc(w.backlog, func(e entry) bool { return e.key == key })
+	hasKey := func(e entry) bool { return e.key == key }
+	w.own, w.backlog = slices.DeleteFunc(w.own, hasKey), slices.DeleteFunc(w.backlog, hasKey)
 	for _, e := range ends {
 		w.inform(e)
 	}

@@ -9,6 +9,12 @@ import "slices"
 // maxHeldBytes is the size of the items in a stage from which it receives no further item.
 const maxHeldBytes = 32 << 20
 
+// One session or connection may occupy only a share of the stage, so that it cannot block the others.
+const (
+	shareBytes = maxHeldBytes / 4
+	shareItems = MostHeld / 2
+)
+
 // size returns the number of bytes that an item keeps in memory, apart from a small constant.
 func (i *Item) size() (n int32) {
 	if i.request != nil {
@@ -17,8 +23,10 @@ func (i *Item) size() (n int32) {
 	if i.txn != nil {
 		n = max(n, int32(len(i.txn.Encoded)))
 	}
-	if i.reply != nil && i.reply.values != nil {
-		n += int32(i.reply.values.Size)
+	if i.reply != nil {
+		if n += i.reply.size; i.reply.values != nil {
+			n += int32(i.reply.values.Size)
+		}
 	}
 	return n
 }
@@ -32,7 +40,7 @@ type turns struct {
 }
 
 // waiting returns the number of entries that the stage has not received.
-func (w *wrapper) waiting() int { return len(w.backlog) + w.turns.n }
+func (w *wrapper) waiting() int { return len(w.backlog) + len(w.own) + w.turns.n }
 
 // capacity returns how many more items the stage may hold. Released items that wait for an earlier one count only towards MostHeld.
 func (w *wrapper) capacity() int {
@@ -48,14 +56,21 @@ func (w *wrapper) capacity() int {
 }
 
 // dequeue removes and returns the entries of the next batch. It keeps the arrival order unless items must wait for the stage.
+//
+// The stage's own requests need no capacity, because the items that occupy it may be waiting for their results.
 func (w *wrapper) dequeue(now int64) (flight []entry) {
+	if len(w.own) > 0 {
+		n := min(len(w.own), w.pace.batchSize(now, w.limit))
+		flight, w.own = w.own[:n:n], w.own[n:]
+		return flight
+	}
 	capacity := w.capacity()
 	items := min(capacity, w.pace.batchSize(now, w.limit))
 	if w.window > 0 {
 		items = w.fitWindow(items)
 	}
 	n := w.fitting(items)
-	contended := w.pace.slow || n < len(w.backlog) && (n < items || items == capacity)
+	contended := w.pace.slow || n < len(w.backlog) && (n < items || items == capacity) || w.mayExceedShare(n)
 	switch {
 	case w.window == 0 && (w.turns.n > 0 || contended):
 		w.sortIntoTurns()
@@ -66,6 +81,33 @@ func (w *wrapper) dequeue(now int64) (flight []entry) {
 		flight, w.backlog = w.backlog[:n:n], w.backlog[n:]
 	}
 	return flight
+}
+
+// mayExceedShare reports whether n more items could give one key more than its share.
+func (w *wrapper) mayExceedShare(n int) bool {
+	return w.shared && (w.keptBytes+w.waitingBytes > shareBytes || len(w.keyOf)+n > shareItems)
+}
+
+// usage is the part of the stage that one key occupies.
+type usage struct{ items, bytes int }
+
+// claim adds an entry to the usage of its key, unless the key already has its share. used caches the usage during one batch.
+func (w *wrapper) claim(used map[uint64]usage, e *entry) bool {
+	u, known := used[e.key]
+	if !known {
+		line := w.kept[e.key]
+		for i := range line {
+			if line[i].msg == nil {
+				u.items, u.bytes = u.items+1, u.bytes+int(line[i].size)
+			}
+		}
+	}
+	fits := u.items < shareItems && u.bytes < shareBytes
+	if fits {
+		u.items, u.bytes = u.items+1, u.bytes+int(e.size)
+	}
+	used[e.key] = u
+	return fits
 }
 
 // fitting returns how many entries from the start of the backlog fit into a batch with the given number of items.
@@ -111,9 +153,18 @@ func (w *wrapper) sortIntoTurns() {
 // takeTurns removes one item from each line in turn, with the entries after it that the stage does not receive.
 func (w *wrapper) takeTurns(items int) (flight []entry) {
 	t := &w.turns
-	for size := w.keptBytes; items > 0 && size < maxHeldBytes && len(t.order) > 0; items-- {
+	var used map[uint64]usage
+	if w.mayExceedShare(items) {
+		used = map[uint64]usage{}
+	}
+	for size, skipped := w.keptBytes, 0; items > 0 && size < maxHeldBytes && skipped < len(t.order); {
 		key := t.order[0]
 		line, n := t.lines[key], 1
+		if used != nil && !w.claim(used, &line[0]) {
+			t.order, skipped = append(t.order[1:], key), skipped+1
+			continue
+		}
+		items, skipped = items-1, 0
 		for n < len(line) && !line[n].pending() {
 			n++
 		}
@@ -128,8 +179,8 @@ func (w *wrapper) takeTurns(items int) (flight []entry) {
 	return flight
 }
 
-// requeue moves the entries of an instance that has ended, and those in turns, to the backlog in arrival order. It forwards the held
-// entries that no longer wait for a pending item.
+// requeue moves the entries of an instance that has ended, and all waiting ones, to the backlog in arrival order. It forwards the
+// held entries that no longer wait for a pending item.
 func (w *wrapper) requeue(held []entry) {
 	var all []entry
 	blocked := map[uint64]bool{}
@@ -145,7 +196,10 @@ func (w *wrapper) requeue(held []entry) {
 	for _, key := range w.turns.order {
 		all = append(all, w.turns.lines[key]...)
 	}
-	w.backlog, w.turns = append(all, w.backlog...), turns{}
+	w.backlog, w.own, w.turns = append(append(all, w.own...), w.backlog...), nil, turns{}
+	for i := range w.backlog {
+		w.backlog[i].own = false // no item of the next instance waits for it
+	}
 	slices.SortFunc(w.backlog, byArrival)
 }
 

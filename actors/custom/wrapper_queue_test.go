@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -52,9 +53,10 @@ func TestItemsWaitForAFunctionThatExceedsTheLimitOnce(t *testing.T) {
 // Whatever mix of releases, timeouts, panics and cancellations occurs, each key's entries leave once and in order, and the counts
 // return to zero.
 func TestWrapperWithRandomFaults(t *testing.T) {
+	large := make([]byte, shareBytes)
 	for seed := range uint64(300) {
 		r, w := rand.New(rand.NewPCG(seed, 1)), upWrapper()
-		w.limit, w.concurrency = 100, r.IntN(5)
+		w.limit, w.concurrency, w.shared = 100, r.IntN(5), true
 		var held []Item
 		var given, left [4]int
 		restart := func() { held = nil; w.start(0); w.started() }
@@ -63,7 +65,8 @@ func TestWrapperWithRandomFaults(t *testing.T) {
 				t.Fatalf("seed %d: %v of %v entries have left", seed, left, given)
 			}
 			if key := r.IntN(len(given)); now < 400 {
-				e := entry{item: Item{request: &messages.Request{Body: make([]byte, 3)}}, key: uint64(key), index: given[key]}
+				e := entry{item: Item{request: &messages.Request{}}, key: uint64(key), index: given[key]}
+				e.item.request.Body = large[:3+r.IntN(2)*int(seed%3)*(len(large)/3)]
 				if given[key]++; r.IntN(4) == 0 {
 					e.msg = "message"
 				}
@@ -101,5 +104,13 @@ func TestWrapperWithRandomFaults(t *testing.T) {
 		if w.open != 0 || w.keptBytes != 0 || w.waitingBytes != 0 || w.waiting() != 0 || w.held() != 0 {
 			t.Fatalf("seed %d: the wrapper is not empty: %+v", seed, w)
 		}
+	}
+}
+
+func TestAGapWaitsForEarlierTransactions(t *testing.T) {
+	p := &tapPlace{a: &wrapperActor{core: *upWrapper()}, shown: 5}
+	p.a.core.take(entry{item: Item{txn: &messages.Proposal{}}})
+	if p.history(nil, &tapHistory{err: errors.New("purged"), upTo: 9}); p.shown != 5 || !p.gapDue || p.asked {
+		t.Errorf("the position is %v while a transaction waits for the stage", p.shown)
 	}
 }

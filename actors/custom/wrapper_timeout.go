@@ -24,11 +24,13 @@ type watch struct {
 
 	late   uint64 // an item that has timed out and still occupies a worker of the current instance, or 0
 	lateAt int64  // when it timed out
+
+	causes int // items that have made the stage panic since it last released one
 }
 
 // released records that the stage has released an item.
 func (c *watch) released(e *entry) {
-	c.alive = true
+	c.alive, c.causes = true, 0
 	c.advanced = c.advanced || e.n <= c.mark
 	c.progressed = c.progressed || c.horizon == 0 || e.at <= c.horizon
 	if e.n == c.front {
