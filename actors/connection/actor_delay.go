@@ -83,7 +83,8 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 // connection must stop reading.
 func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 	l, d := &a.limits, &a.core.delays
-	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 {
+	stages := a.links.Custom != nil && a.core.awaitsStages(a.rt.Outstanding())
+	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 && !stages && !l.watched {
 		return false
 	}
 	total := a.budgets.delayed.Add(int64(d.bytes) - l.bytes)
@@ -93,7 +94,7 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
 		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
 	}
-	a.watchPeer(d.bytes > 0)
+	a.watchPeer(d.bytes > 0 || stages && d.throttled)
 	return a.core.delaysFull(total)
 }
 

@@ -56,6 +56,8 @@ type delays struct {
 	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
 	stalled   bool              // reading has stopped at some time since the last keepAlive
 	pinged    bool              // the client has pinged since the queue last changed
+	pingWaits bool              // a ping may still be in the pipeline; see keepAliveForStages
+	throttled bool              // the same as stalled, because of the outstanding requests
 	probes    int               // have overtaken since the last keepAlive
 	closing   bool              // the last request is a closeSession …
 	closeAge  int               // … which has waited for so many calls of keepAlive
@@ -66,7 +68,7 @@ type delays struct {
 func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	d := &c.delays
 	if h.Op == messages.OpPing {
-		d.pinged = true
+		d.pinged, d.pingWaits = true, true
 	}
 	if d.queue.Len() > 0 && !c.overtakes(h) || d.queue.Len() == 0 && c.limiting() && c.mustWait(h, body) {
 		c.delay(h, body, size)
@@ -239,8 +241,11 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	d := &c.delays
 	stalled := d.stalled || c.phase == phaseClosed
 	d.stalled, d.probes = false, 0
-	if d.queue.Len() == 0 || c.closeReason != "" {
+	if c.closeReason != "" {
 		return nil
+	}
+	if d.queue.Len() == 0 {
+		return c.keepAliveForStages(silentMs, nowUs)
 	}
 	if d.closing {
 		d.closeAge++
