@@ -83,8 +83,7 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 // connection must stop reading.
 func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 	l, d := &a.limits, &a.core.delays
-	stages := a.links.Custom != nil && a.core.awaitsStages(a.rt.Outstanding())
-	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 && !stages && !l.watched {
+	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 {
 		return false
 	}
 	total := a.budgets.delayed.Add(int64(d.bytes) - l.bytes)
@@ -94,7 +93,7 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
 		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
 	}
-	a.watchPeer(d.bytes > 0 || stages && d.throttled)
+	a.watchPeer(d.bytes > 0)
 	return a.core.delaysFull(total)
 }
 

@@ -357,5 +357,6 @@ const fewRequests = 4
 // output wait (pending), or because too many requests are outstanding in the whole server and more than fewRequests of
 // them are this connection's.
 func (c *Conn) Pause(outstanding int64, pending int) bool {
-	return c.waits() && !c.awaitsInputEnd() || pending > c.opts.PendingOutput || c.throttled(outstanding)
+	return c.waits() && !c.awaitsInputEnd() || pending > c.opts.PendingOutput ||
+		(c.outstanding > fewRequests && outstanding > c.opts.OutstandingLimit)
 }

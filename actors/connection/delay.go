@@ -56,8 +56,6 @@ type delays struct {
 	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
 	stalled   bool              // reading has stopped at some time since the last keepAlive
 	pinged    bool              // the client has pinged since the queue last changed
-	pingWaits bool              // a ping may still be in the pipeline; see keepAliveForStages
-	throttled bool              // the same as stalled, because of the outstanding requests
 	probes    int               // have overtaken since the last keepAlive
 	closing   bool              // the last request is a closeSession …
 	closeAge  int               // … which has waited for so many calls of keepAlive
@@ -68,7 +66,7 @@ type delays struct {
 func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	d := &c.delays
 	if h.Op == messages.OpPing {
-		d.pinged, d.pingWaits = true, true
+		d.pinged = true
 	}
 	if d.queue.Len() > 0 && !c.overtakes(h) || d.queue.Len() == 0 && c.limiting() && c.mustWait(h, body) {
 		c.delay(h, body, size)
@@ -241,11 +239,8 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	d := &c.delays
 	stalled := d.stalled || c.phase == phaseClosed
 	d.stalled, d.probes = false, 0
-	if c.closeReason != "" {
+	if d.queue.Len() == 0 || c.closeReason != "" {
 		return nil
-	}
-	if d.queue.Len() == 0 {
-		return c.keepAliveForStages(silentMs, nowUs)
 	}
 	if d.closing {
 		d.closeAge++

@@ -28,7 +28,6 @@ func (c *Conn) Output(m *messages.Output) {
 	c.report = c.report || m.Report
 	c.outstanding -= int64(m.Replies)
 	c.input.replies(m.Replies)
-	c.delays.pingWaits = c.delays.pingWaits && m.Op != messages.OpPing
 	if m.Close {
 		c.close("", true)
 	}

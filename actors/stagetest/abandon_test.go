@@ -143,20 +143,3 @@ func TestTheRequestsOfAClosedConnectionDoNotStay(t *testing.T) {
 		expectAbandoned(t, from)
 	})
 }
-
-// The client's pings get no reply from the pipeline, because the server does not read them or because a stage holds earlier replies.
-func TestAClientThatWaitsForAStageKeepsItsConnection(t *testing.T) {
-	for place, writes := range map[custom.Place]int{custom.BeforeRequest: 3000, custom.BeforePrep: 3000, custom.BeforeReply: 1} {
-		s := New(t, Options{}, slowStage("a", place, false))
-		c := holdLock(s, writes)
-		for range 8 {
-			c.peer.Send(framed(jute.AppendInt(jute.AppendInt(nil, messages.XidPing), int32(messages.OpPing))))
-			if s.Pass(10 * time.Second); len(c.peer.Receive()) == 0 {
-				t.Fatalf("%v: a ping has no reply", place)
-			}
-		}
-		if _, ok := s.lookup("/lock"); !ok {
-			t.Errorf("%v: the session has expired", place)
-		}
-	}
-}
