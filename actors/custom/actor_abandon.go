@@ -60,15 +60,16 @@ func (g *gate) abandon(ctx actor.Context, next *actor.PID, session messages.Sess
 			g.a.core.inform(e)
 		}
 	}
-	reason, n := disconnectedReason, 0
+	reason, n, dropped := disconnectedReason, 0, false
 	if code == messages.ErrSessionExpired {
 		reason = expiredReason
 	}
 	for _, e := range out {
 		switch r := e.request(); {
-		case r != nil && r.Op == messages.OpCloseSession:
+		case r != nil && r.Op == messages.OpCloseSession && !dropped:
 			e.item.verdict = messages.ErrOK
 		case g.a.stage.Place == BeforeRequest && (r != nil || e.msg == nil):
+			dropped = true
 			continue
 		case r != nil && r.Op.IsWrite():
 			e.msg, e.item = nil, Item{request: r, verdict: code, reason: reason}

@@ -107,6 +107,21 @@ func TestAnExpiryDoesNotWaitForTheSessionsWrites(t *testing.T) {
 	})
 }
 
+// Clients rely on a prefix of their requests taking effect.
+func TestACloseIsNotExecutedAfterAbandonedWrites(t *testing.T) {
+	s := New(t, Options{}, slowStage("a", custom.BeforeRequest, false))
+	holdLock(s, 1).Ask(messages.OpCloseSession, nil)
+	s.Settle()
+	reconnect := jute.ConnectRequest{Timeout: 30_000, HasReadOnly: true, Password: make([]byte, messages.PasswordLength)}
+	s.view.Load().Tree.Read(func(t *tree.Tree) { reconnect.Session = t.EphemeralOwners()[0] })
+	s.net.Dial().Send(framed(reconnect.AppendWantingReasons(nil)))
+	s.Pass(time.Second)
+	if _, ok := s.lookup("/lock"); !ok {
+		t.Error("the session was closed, although its earlier writes were abandoned")
+	}
+	expectAbandoned(t, s)
+}
+
 func TestAReconnectDoesNotWaitForTheSessionsWrites(t *testing.T) {
 	eachSlowServer(t, func(t *testing.T, _ custom.Place, from, to *Server) {
 		holdLock(from, 1).Hangup()
