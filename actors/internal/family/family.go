@@ -65,6 +65,7 @@ type Family struct {
 	root     *member
 	early    []any // messages for the root that arrived before Start
 	members  map[*actor.PID]*member
+	routers  map[string]*router // that have not terminated, by the names of their actors
 	timers   map[*timer]struct{}
 	spawned  int
 	spawning bool // Start is creating the root
@@ -79,7 +80,7 @@ func New(rt *engine.Runtime, name string, owner Owner) *Family {
 	_, loops := rt.Dispatchers.Shared().(*engine.Loop)
 	return &Family{
 		rt: rt, name: name, owner: owner, stepped: !loops, log: newLogger(rt.Log.With().Str("component", name).Logger()),
-		members: map[*actor.PID]*member{}, timers: map[*timer]struct{}{},
+		members: map[*actor.PID]*member{}, routers: map[string]*router{}, timers: map[*timer]struct{}{},
 	}
 }
 

@@ -25,6 +25,7 @@ type router struct {
 	proxy      actor.Process
 	parent     *member
 	pid, actor *actor.PID
+	announced  chan struct{} // closed when the watchers and the parent have been told that the router has terminated
 
 	// The family's mutex guards these fields.
 	stopped, terminated bool
@@ -51,8 +52,10 @@ func (m *member) spawnRouter(id string, spawn func(id string) (*actor.PID, error
 		return pid, nil
 	}
 	r := &router{proxy: proxy, parent: m, pid: actor.NewPID(pid.Address, id), actor: actor.NewPID(pid.Address, alias+routerSuffix)}
+	r.announced = make(chan struct{})
 	f.mu.Lock()
 	m.routers = append(m.routers, r)
+	f.routers[r.actor.Id] = r
 	f.mu.Unlock()
 	registry.Remove(pid)
 	registry.Add(r, id)
@@ -182,6 +185,12 @@ func (r *router) terminate() {
 		r.notify(watcher)
 	}
 	m.Mailbox.PostSystemMessage(&actor.Terminated{Who: r.pid})
+	m.family.mu.Lock()
+	if m.family.routers[r.actor.Id] == r {
+		delete(m.family.routers, r.actor.Id)
+	}
+	m.family.mu.Unlock()
+	close(r.announced)
 }
 
 func (r *router) notify(watcher *actor.PID) {
@@ -196,12 +205,29 @@ func (f *Family) awaitRouter(pid *actor.PID) {
 	if !f.stepped || !strings.HasSuffix(pid.Id, routerSuffix) || f.member(pid) != nil {
 		return
 	}
-	process, running := f.rt.System.ProcessRegistry.Get(pid)
-	if !running {
-		return
+	registry, r := f.rt.System.ProcessRegistry, f.stoppingRouter(pid)
+	if watched, running := registry.Get(pid); running {
+		if r != nil {
+			watched = r // an actor that is stopping answers a Watch immediately
+		}
+		future := f.rt.System.Root.RequestFuture(pid, &actor.Touch{}, routerTimeout)
+		watched.SendSystemMessage(pid, &actor.Watch{Watcher: future.PID()}) // an actor that stops first never replies
+		_ = future.Wait()                                                   // an error means that the actor has stopped
+		watched.SendSystemMessage(pid, &actor.Unwatch{Watcher: future.PID()})
 	}
-	future := f.rt.System.Root.RequestFuture(pid, &actor.Touch{}, routerTimeout)
-	process.SendSystemMessage(pid, &actor.Watch{Watcher: future.PID()}) // an actor that stops first never replies
-	_ = future.Wait()                                                   // an error means that the actor has stopped
-	process.SendSystemMessage(pid, &actor.Unwatch{Watcher: future.PID()})
+	if _, running := registry.Get(pid); !running && r != nil { // an actor leaves the registry before it notifies its parent
+		<-r.announced
+	}
+}
+
+// stoppingRouter returns the stopped router that will terminate when the given actor does, or nil.
+func (f *Family) stoppingRouter(pid *actor.PID) *router {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if r := f.routers[pid.Id]; r != nil && r.stopped {
+		if _, listening := f.rt.System.ProcessRegistry.Get(r.parent.pid); listening {
+			return r
+		}
+	}
+	return nil
 }
