@@ -14,7 +14,9 @@ func TestStalledPipelineIsReported(t *testing.T) {
 	m, blocked := servertest.Standalone(t), make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
 	defer unblock()
-	m.Server().Env().Runtime.Dispatchers.Shared().Schedule(func() { <-blocked })
+	entered := make(chan struct{})
+	m.Server().Env().Runtime.Dispatchers.Shared().Schedule(func() { close(entered); <-blocked })
+	<-entered // an actor whose turn comes first could still answer
 	if r := m.HTTP(http.MethodGet, "/status", ""); !strings.Contains(r.Body, "its request pipeline does not respond") {
 		t.Errorf("/status returns %d: %.1000s", r.Status, r.Body)
 	}

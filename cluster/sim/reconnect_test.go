@@ -43,7 +43,8 @@ func (e *trio) reconnect(c *client, s *server) {
 	e.must("the client has reconnected", func() bool { return c.visit != nil && c.visit.ready })
 }
 
-// A write that a stage holds for longer than the session timeout is visible after the reconnect, and the wait does not cost the session.
+// A write that a stage holds for longer than the session timeout is visible after the reconnect if it has been validated, and is otherwise
+// never executed. The reconnect keeps the session.
 func TestReconnectWaitsForAHeldWrite(t *testing.T) {
 	for name, c := range map[string]struct {
 		place       stage.Place
@@ -64,7 +65,9 @@ func TestReconnectWaitsForAHeldWrite(t *testing.T) {
 			e.create(client, 1)
 			e.pass(100 * time.Millisecond)
 			e.reconnect(client, next)
-			if !e.history.at("/n1", next.applied).exists || client.session != session {
+			visible := e.history.at("/n1", next.applied).exists
+			e.pass(10 * time.Second)
+			if want := c.place == custom.BeforeProposal; visible != want || e.history.at("/n1", never).exists != want || client.session != session {
 				t.Errorf("session %v continues as %v at %v, and the node is %+v", session, client.session, next.applied, e.history.at("/n1", never))
 			}
 			e.write(client, 1, 1)
