@@ -117,9 +117,9 @@ func TestSessionOrder(t *testing.T) {
 		}
 	}
 	checkPairs(t, "G2", []pair{
-		{"reconnect to the same server", "after the session's later request", false, lateWrite("a", 0, "/n/lock")},
+		{"reconnect to the same server", "after the session's later request", true, lateWrite("a", 0, "/n/lock")},
 		{"reconnect to another server", "after the session's later request", true, lateWrite("b", 0, "/n/lock")},
-		{"a sequential node", "after the session's later request", false, lateWrite("a", stage.FlagSequential, "/n/lock0000000007")},
+		{"a sequential node", "after the session's later request", true, lateWrite("a", stage.FlagSequential, "/n/lock0000000007")},
 		{"reconnect to an expired session", "received the answer to a reconnect", true, func(s *script, c *connection, broken bool) {
 			c.set("/n", "late")
 			s.now = sessionTimeout

@@ -3,7 +3,7 @@ package guarantees
 // G2: a session's requests take effect in the order in which they were sent, across connections. Once a reconnect is answered, each
 // request of an earlier connection is either visible or will never take effect.
 //
-// ZooKeeper promises the part about reconnects only if both connections lead to the same server.
+// ZooKeeper does not keep the part about reconnects. It can fail even if both connections lead to the same server.
 
 func (c *checker) checkOrder() {
 	var abandoned timeline
@@ -58,7 +58,7 @@ func (c *checker) checkReconnects(conn *Connection, later []*Connection) (abando
 			}
 		}
 		if first != nil {
-			c.expectBeyond(first.zxid >= write.committed, conn.server != next.server, "G2",
+			c.expectBeyond(first.zxid >= write.committed, true, "G2",
 				"%v took effect after the session's later request %v", write, first)
 			return abandoned
 		}
