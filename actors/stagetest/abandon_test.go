@@ -71,7 +71,9 @@ func eachSlowServer(t *testing.T, test func(t *testing.T, place custom.Place, fr
 // holdLock connects a client that owns /lock. It then sends writes for the slow stages, and one that they do not receive.
 func holdLock(s *Server, writes int) *Client {
 	c := s.Connect()
-	c.CreateEphemeral("/lock", "")
+	if code := c.CreateEphemeral("/lock", ""); code != messages.ErrOK {
+		s.fail("create /lock: %v", code)
+	}
 	for i := range writes + 1 {
 		r := jute.CreateRequest{Path: "/slow", ACL: messages.WorldACL(messages.PermAll)}
 		if i == writes {

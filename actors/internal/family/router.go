@@ -206,7 +206,11 @@ func (f *Family) awaitRouter(pid *actor.PID) {
 		return
 	}
 	registry, r := f.rt.System.ProcessRegistry, f.stoppingRouter(pid)
-	if watched, running := registry.Get(pid); running {
+	for range 2 { // the first Touch can overtake a system message, if both arrive just after the mailbox has checked for those
+		watched, running := registry.Get(pid)
+		if !running {
+			break
+		}
 		if r != nil {
 			watched = r // an actor that is stopping answers a Watch immediately
 		}
