@@ -91,20 +91,20 @@ func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
 func TestLastKnownAddressBelongsToAnotherEnsemble(t *testing.T) {
 	t.Parallel()
 	dns := servertest.NewDNS(t)
-	var board *cluster.StatusBoard
+	var boards [3]*cluster.StatusBoard
 	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Change: func(m *servertest.Member, o *server.Options) {
-		if m.ID == 3 {
-			o.Tune = func(c *cluster.Options) { board = c.Board }
-		}
+		o.Tune = func(c *cluster.Options) { boards[m.ID-1] = c.Board }
 	}})
 	gone := e.Members[0]
 	createAt(t, gone, "/ours")
 	gone.Stop()
 	dns.Set(gone.HostName(), "")
-	servertest.Eventually(t, "server 3 uses the last known address", func() bool {
-		unresolved := board.UnresolvedNames()
-		return len(unresolved) == 1 && len(unresolved[0].Cached) == 1
-	})
+	for _, board := range boards[1:] { // a member for which the name still resolves would take the new server for a replacement
+		servertest.Eventually(t, "the member uses the last known address", func() bool {
+			unresolved := board.UnresolvedNames()
+			return len(unresolved) == 1 && len(unresolved[0].Cached) == 1
+		})
+	}
 
 	other := servertest.New(t, servertest.Options{Voters: 2})
 	for _, m := range other.Members {
@@ -115,7 +115,7 @@ func TestLastKnownAddressBelongsToAnotherEnsemble(t *testing.T) {
 	e.Members[2].AwaitLog("does not have this ensemble's id")
 	other.Members[1].Start()
 	other.AwaitServing()
-	servertest.Eventually(t, "server 3 forgets the address", func() bool { return len(board.UnresolvedNames()[0].Cached) == 0 })
+	servertest.Eventually(t, "server 3 forgets the address", func() bool { return len(boards[2].UnresolvedNames()[0].Cached) == 0 })
 	e.AwaitServing()
 	createAt(t, e.Follower(), "/later")
 	createAt(t, other.Members[0], "/ours") // fails if the data of the ensembles has been mixed
