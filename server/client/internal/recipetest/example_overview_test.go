@@ -1,5 +1,5 @@
 //nolint:errcheck // the listings defer Close, as programs do
-package recipes_test
+package recipetest_test
 
 import (
 	"context"

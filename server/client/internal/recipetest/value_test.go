@@ -1,4 +1,4 @@
-package recipes_test
+package recipetest_test
 
 import (
 	"context"
