@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -37,6 +36,10 @@ type Client struct {
 	wake        chan struct{} // tells the writer that there is something in out; one token is enough
 	walks       chan struct{} // holds a token for each running walk
 
+	// spare is a new session whose login failed after the handshake. The next attempt resumes it, so that retries do not accumulate
+	// sessions. Only attach uses it.
+	spare *greeting
+
 	mu       sync.Mutex
 	expiry   expiry
 	beat     heartbeat
@@ -53,13 +56,16 @@ type Client struct {
 	xid      int32
 	out      []byte // frames that overtake the queued requests: credentials, watches, pings and probes
 	authing  []*authCall
-	auths    []Auth // accepted credentials, to be repeated
+	auths    []Auth // Options.Auth and the credentials accepted since, for each connection
 	watches  watchTable
 	shared   sharedWatches
 	writable bool            // a server that takes writes has served the session: others know it, too
 	plain    map[string]bool // servers without the operations for large trees
 	closing  bool            // closeSession is on its way: the end of the connection is expected
 	final    error           // why the client is of no more use
+
+	committed messages.Zxid // like last, but without read-only servers, which may show transactions that are never committed
+	moving    bool          // the client is leaving a read-only server; queued calls wait for the next connection
 
 	requests
 }
@@ -94,11 +100,6 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 		c.Abandon()
 		return nil, err
 	}
-	for _, a := range opts.Auth {
-		if err := c.AddAuth(ctx, a.Scheme, a.Auth); err != nil {
-			return nil, errors.Join(err, ignoreLoss(c.Close()))
-		}
-	}
 	return c, nil
 }
 
@@ -107,7 +108,7 @@ func newClient(opts Options) *Client {
 		opts: opts, clock: newClock(), session: opts.Session, password: opts.Password, timeout: opts.Timeout,
 		ready: make(chan struct{}), done: make(chan struct{}), stopped: make(chan struct{}), exited: make(chan struct{}),
 		closeCalled: make(chan struct{}, 1), wakeBeat: make(chan struct{}, 1),
-		wake: make(chan struct{}, 1), walks: make(chan struct{}, maxWalks),
+		wake: make(chan struct{}, 1), walks: make(chan struct{}, maxWalks), auths: slices.Clone(opts.Auth),
 	}
 	c.life, c.endLife = context.WithCancelCause(context.Background())
 	c.running, c.stop = context.WithCancelCause(context.Background())
@@ -128,14 +129,6 @@ func newClient(opts Options) *Client {
 		c.password = make([]byte, messages.PasswordLength)
 	}
 	return c
-}
-
-// ignoreLoss drops the errors that only tell that there was no connection to close.
-func ignoreLoss(err error) error {
-	if errors.Is(err, ErrConnectionLoss) {
-		return nil
-	}
-	return err
 }
 
 // Session is the session's id and password, with which another Client can take it up.
@@ -249,7 +242,7 @@ func (c *Client) CloseSession(ctx context.Context) error {
 		return nil
 	}
 	c.endLife(ErrClosed) // holders of locks must know before the server releases them
-	connected := c.state.Connected()
+	connected := c.state.Connected() || c.moving
 	c.closing = true
 	c.mu.Unlock()
 	err := ErrConnectionLoss

@@ -21,13 +21,15 @@ func (c *Client) run(cleanup context.Context) {
 	background.Go(c.watchdog)
 	var lost *target
 	for brief := 0; ; {
-		conn, t := c.search(lost)
-		if conn == nil {
+		l := c.search(lost)
+		if l == nil {
 			break
 		}
 		start := time.Now()
-		c.lose(c.serve(c.running, conn, t.server))
-		lost = &t
+		for l != nil {
+			lost = &l.target
+			l = c.use(l)
+		}
 		if brief++; time.Since(start) > briefly {
 			brief = 0
 		}
@@ -70,40 +72,6 @@ func finalState(err error) (State, bool) {
 	return 0, false
 }
 
-// attach opens a connection, and opens or resumes the session on it.
-func (c *Client) attach(ctx context.Context, t target, limit time.Duration) (net.Conn, error) {
-	c.mu.Lock()
-	start := c.checkLocked()
-	req := jute.ConnectRequest{
-		LastZxidSeen: c.last, Timeout: int32(c.opts.Timeout.Milliseconds()), Session: c.session, Password: c.password,
-		ReadOnly: c.opts.ReadOnly, HasReadOnly: true,
-	}
-	if !c.writable {
-		// A session that was opened at a read-only server ends with that server's state, so the client requests a new one. Nothing is
-		// lost, because such a session cannot own anything.
-		req.Session, req.Password = 0, make([]byte, messages.PasswordLength)
-	}
-	askForReasons := !c.opts.NoReasons && (req.Session == 0 || c.reasons)
-	c.mu.Unlock()
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	state := StateSyncConnected
-	conn, err := c.opts.login(ctx, t, limit, &req, askForReasons, func(g greeting) {
-		if g.ReadOnly {
-			state = StateConnectedReadOnly
-		}
-		c.greeted(g, start+g.dialTime)
-	})
-	if err != nil {
-		return nil, err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.state = state // serve publishes it
-	return conn, nil
-}
-
 // greeted records the session that a server has granted in reply to a connect request that was sent at the given time.
 func (c *Client) greeted(g greeting, sent time.Duration) {
 	c.mu.Lock()
@@ -130,81 +98,21 @@ func (c *Client) greeted(g greeting, sent time.Duration) {
 	c.updateDeadline()
 }
 
-// greeting is a server's reply to a connect request.
-type greeting struct {
-	jute.ConnectResponse
-	reasons  bool          // the server gives the reasons of rejections
-	proves   bool          // see jute.AppendProvesSessions
-	dialTime time.Duration // how long it took until the connect request could be sent
+// use serves a link until its connection ends. If the link is read-only and a server with a quorum was found, use returns the link to it.
+func (c *Client) use(l *link) *link {
+	c.greeted(l.greeting, l.sent)
+	next, err := c.serve(c.running, l)
+	c.lose(err)
+	if next != nil && c.running.Err() != nil {
+		c.discard(next)
+		return nil
+	}
+	return next
 }
 
-// login dials a server, exchanges the connect records, and authenticates with SASL. It calls greeted as soon as the server has granted the
-// session. limit applies to each step.
-func (o *Options) login(
-	ctx context.Context, t target, limit time.Duration, req *jute.ConnectRequest, askForReasons bool, greeted func(greeting),
-) (net.Conn, error) {
-	start := time.Now()
-	dialing, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	conn, err := o.open(dialing, t.server, t.address)
-	if err != nil {
-		return nil, err
-	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-	defer stop()
-	_ = conn.SetDeadline(time.Now().Add(limit)) // a broken connection also fails the handshake
-	dialTime := time.Since(start)
-	g, err := o.handshake(conn, req, askForReasons)
-	if o.TLS == nil && hungUp(err) && RejectionOf(err) == nil {
-		err = &earlyEnd{t.server, err}
-	}
-	if err == nil {
-		g.dialTime = dialTime
-		greeted(g)
-	}
-	if err == nil && o.SASL != nil {
-		err = Prove(ctx, conn, t.server, o.SASL, limit)
-	}
-	if err != nil {
-		_ = conn.Close()
-		return nil, explainAlert(t.server, err) // a server may reject a certificate after the TLS handshake
-	}
-	_ = conn.SetDeadline(time.Time{})
-	return conn, nil
-}
-
-// handshake exchanges the connect records.
-func (o *Options) handshake(conn net.Conn, req *jute.ConnectRequest, askForReasons bool) (greeting, error) {
-	frame, start := jute.BeginFrame(nil)
-	if askForReasons {
-		frame = req.AppendWantingReasons(frame)
-	} else {
-		frame = req.Append(frame)
-	}
-	if _, err := conn.Write(jute.EndFrame(frame, start)); err != nil {
-		return greeting{}, err
-	}
-	buf, err := readFrame(conn, o.MaxReply)
-	if err != nil {
-		return greeting{}, fmt.Errorf("handshake: %w", err)
-	}
-	if d := jute.NewDecoder(buf); jute.DecodeReplyHeader(&d).Xid == jute.XidRejection {
-		if r := jute.DecodeRejection(d.Rest()); r != nil {
-			return greeting{}, fmt.Errorf("handshake: %w (%w)", ErrClosedByServer, r)
-		}
-	}
-	resp, err := jute.DecodeConnectResponse(buf)
-	if err != nil {
-		return greeting{}, fmt.Errorf("handshake: %w: %w", ErrProtocol, err)
-	}
-	if resp.Timeout <= 0 {
-		return greeting{}, fmt.Errorf("session %v: %w", req.Session, ErrSessionExpired)
-	}
-	return greeting{ConnectResponse: resp, reasons: jute.GivesReasons(buf), proves: jute.ProvesSessions(buf)}, nil
-}
-
-// serve uses a connection until it breaks.
-func (c *Client) serve(ctx context.Context, conn net.Conn, addr string) error {
+// serve exchanges requests and replies until the connection ends, and returns the cause. next is the result of seekQuorum.
+func (c *Client) serve(ctx context.Context, l *link) (next *link, err error) {
+	conn, addr := l.conn, l.server
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	defer stop()
@@ -212,10 +120,15 @@ func (c *Client) serve(ctx context.Context, conn net.Conn, addr string) error {
 	if c.checkLocked(); c.final != nil {
 		defer c.mu.Unlock()
 		c.state = StateDisconnected
-		return c.final
+		return nil, c.final
 	}
-	c.conn, c.server = conn, addr
-	c.out = c.restore()
+	c.conn, c.server, c.moving = conn, addr, false
+	c.out = c.restore(c.auths[l.presented:])
+	if l.greeting.ReadOnly {
+		c.state = StateConnectedReadOnly
+	} else {
+		c.state, c.last = StateSyncConnected, c.committed
+	}
 	timeout, state, session := c.timeout, c.state, c.session
 	idle, silence := c.pingInterval()
 	c.broadcast()
@@ -228,7 +141,8 @@ func (c *Client) serve(ctx context.Context, conn net.Conn, addr string) error {
 		c.markReady()
 	}
 
-	quit := make(chan struct{})
+	serving, stopHelpers := context.WithCancel(ctx)
+	quit := serving.Done()
 	var helpers sync.WaitGroup
 	var unproven error
 	helpers.Go(func() { c.write(conn, timeout*2/3, quit) })
@@ -237,21 +151,24 @@ func (c *Client) serve(ctx context.Context, conn net.Conn, addr string) error {
 			_ = conn.Close()
 		}
 	})
-	err := c.read(&deadlineReader{conn, silence})
+	if l.greeting.ReadOnly {
+		helpers.Go(func() { next = c.seekQuorum(serving, l) })
+	}
+	err = c.read(&deadlineReader{conn, silence})
 	_ = conn.Close()
-	close(quit)
+	stopHelpers()
 	helpers.Wait()
 	if unproven != nil && errors.Is(err, net.ErrClosed) {
-		return unproven
+		return next, unproven
 	}
-	return err
+	return next, err
 }
 
 // restore returns the frames that a new connection starts with: credentials, then watches. The caller must hold c.mu.
-func (c *Client) restore() []byte {
+func (c *Client) restore(auths []Auth) []byte {
 	var frames []byte
-	again := make([]*authCall, 0, len(c.auths)+len(c.authing))
-	for _, a := range c.auths {
+	again := make([]*authCall, 0, len(auths)+len(c.authing))
+	for _, a := range auths {
 		frames = appendAuth(frames, a)
 		again = append(again, &authCall{Call: Call{Op: messages.OpAuth, Done: make(chan struct{})}, auth: a, replay: true})
 	}
@@ -268,7 +185,8 @@ func (c *Client) lose(cause error) {
 	c.conn = nil
 	c.checkLocked()
 	c.suspendWatches()
-	closing := c.closing
+	moving := c.moving
+	closing := c.closing && !moving // after a move, the next connection carries the closeSession
 	c.mu.Unlock()
 	switch {
 	case closing, errors.Is(cause, ErrClosed):
@@ -278,7 +196,9 @@ func (c *Client) lose(cause error) {
 	}
 	c.failAll(fmt.Errorf("%w: %s: %w", ErrConnectionLoss, c.Server(), cause))
 	if c.Err() == nil {
-		c.opts.Logger.Warn("connection lost; reconnecting", "server", c.Server(), "error", cause)
+		if !moving {
+			c.opts.Logger.Warn("connection lost; reconnecting", "server", c.Server(), "error", cause)
+		}
 		c.setState(StateDisconnected)
 	}
 }

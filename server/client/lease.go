@@ -116,7 +116,7 @@ func (c *Client) Lease(ctx context.Context) (release func(), err error) {
 // try another server. The caller must hold c.mu.
 func (c *Client) probeIfDue(now time.Duration) (time.Duration, error) {
 	e, p := &c.expiry, &c.beat.prober
-	if e.wanted == 0 {
+	if e.wanted == 0 || c.state != StateSyncConnected { // a read-only server has no leader, and seekQuorum is searching for one
 		p.waiting = 0
 		return never, nil
 	}
@@ -124,7 +124,7 @@ func (c *Client) probeIfDue(now time.Duration) (time.Duration, error) {
 	switch {
 	case p.syncXid == 0 && now < p.next:
 		next = p.next
-	case p.syncXid == 0 && c.state == StateSyncConnected: // a read-only server has no leader
+	case p.syncXid == 0:
 		c.sendProbe(now)
 		fallthrough
 	default:

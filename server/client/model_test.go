@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
 	"slices"
@@ -61,6 +62,8 @@ type model struct {
 	zxid     messages.Zxid
 	lag      map[string]messages.Zxid // how far a server is behind its leader
 	badAuth  bool
+	tls      *tls.Config         // nil means plaintext
+	broken   map[string]breakage // by host
 	sessions messages.SessionID
 	closed   map[messages.SessionID]bool
 	conns    map[net.Conn]string
@@ -79,7 +82,7 @@ func withModelAndJitter(t *testing.T, j jitter, test func(t *testing.T, m *model
 	synctest.Test(t, func(t *testing.T) {
 		m := &model{
 			t: t, jitter: j, product: troupe, zxid: 100, faults: map[string]fault{}, lag: map[string]messages.Zxid{},
-			closed: map[messages.SessionID]bool{}, conns: map[net.Conn]string{},
+			closed: map[messages.SessionID]bool{}, conns: map[net.Conn]string{}, broken: map[string]breakage{},
 		}
 		t.Cleanup(func() { advance(time.Minute) }) // lets delayed replies finish
 		test(t, m)
@@ -139,6 +142,9 @@ func (m *model) dial(ctx context.Context, address string) (net.Conn, error) {
 	f := m.faults[host]
 	m.dials = append(m.dials, arrival{at: time.Now(), server: host})
 	m.mu.Unlock()
+	if err := m.failStep(ctx, host, "TCP"); err != nil {
+		return nil, err
+	}
 	switch f {
 	case down:
 		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
@@ -153,11 +159,17 @@ func (m *model) dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 func (m *model) serve(conn *fakeConn, host string) {
-	defer conn.Close()
+	defer conn.Conn.Close()
+	if m.breakStep(conn, host, "TLS") {
+		return
+	}
+	if m.tls != nil {
+		conn = &fakeConn{Conn: tls.Server(conn.Conn, m.tls)}
+	}
 	var session messages.SessionID
 	for first := true; ; first = false {
 		frame, err := conn.tryFrame()
-		if err != nil {
+		if err != nil || m.breakStep(conn, host, stepOf(frame, first)) {
 			return
 		}
 		var reply []byte
@@ -192,7 +204,7 @@ func (m *model) serve(conn *fakeConn, host string) {
 
 func (m *model) handshake(frame []byte, host string) (messages.SessionID, []byte) {
 	req, err := jute.DecodeConnectRequest(frame)
-	if err != nil || m.faults[host] == noLeader || req.LastZxidSeen > m.zxid-m.lag[host] {
+	if err != nil || m.faults[host] == noLeader || m.faults[host] == readOnly && !req.ReadOnly || req.LastZxidSeen > m.zxid-m.lag[host] {
 		return 0, nil
 	}
 	if m.closed[req.Session] {
@@ -223,6 +235,8 @@ func (m *model) request(frame []byte, host string, session messages.SessionID) [
 		if m.badAuth {
 			code = messages.ErrAuthFailed
 		}
+	case messages.OpSASL:
+		body = jute.AppendBuffer(nil, []byte("fine"))
 	case messages.OpCloseSession:
 		m.closed[session] = true
 	case messages.OpMulti:

@@ -209,7 +209,7 @@ func (c *Client) nextBatch(buf []byte) []byte {
 	now := c.checkLocked()
 	buf = append(buf[:0], c.out...)
 	c.out = nil
-	for len(buf) < writeBatch && c.final == nil {
+	for len(buf) < writeBatch && c.final == nil && !c.moving {
 		call := c.queue.head
 		if call == nil || len(buf) > 0 && call.size > writeBatch {
 			break
@@ -271,8 +271,9 @@ func (c *Client) failAll(err error) {
 		call.budget.add(-1, 0)
 		written = append(written, call)
 	}
-	// Calls that only waited for an oversized request stay queued for the next connection.
-	for call := c.queue.head; call != nil && alone == nil; call = c.queue.head {
+	// Calls that only waited for an oversized request, or for a move, stay queued for the next connection.
+	keep := alone != nil || c.moving && c.final == nil
+	for call := c.queue.head; call != nil && !keep; call = c.queue.head {
 		c.dequeue(call)
 		unwritten = append(unwritten, call)
 	}

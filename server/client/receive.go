@@ -20,6 +20,8 @@ func (c *Client) receive(frame []byte) error {
 	case messages.XidPing:
 		c.pingReply(h)
 		return nil
+	case xidLeave:
+		return errMoved
 	case jute.XidRejection:
 		c.rejectPending(jute.DecodeRejection(d.Rest()))
 		return ErrClosedByServer
@@ -97,6 +99,9 @@ func (c *Client) reply(h jute.ReplyHeader, body []byte, discarded error) error {
 	}
 	if int64(h.Zxid) > 0 {
 		c.last = max(c.last, h.Zxid)
+		if c.state != StateConnectedReadOnly {
+			c.committed = c.last
+		}
 	}
 	kind := call.watch
 	switch {

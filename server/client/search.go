@@ -18,19 +18,27 @@ const (
 	// roundsBeforeProbe is the number of failed rounds after which the client investigates why servers close its connections. Until then
 	// they may be starting or electing a leader.
 	roundsBeforeProbe = 3
+	// minFirstRound and minFirstAttempt apply until a server has granted a timeout. Servers raise a short Options.Timeout, by default to 4 s,
+	// so it does not indicate how quickly they respond.
+	minFirstRound   = 4 * time.Second
+	minFirstAttempt = time.Second
 )
 
 // search tries the servers in rounds until one accepts the session. lost is the target of the previous connection, or nil for the first
-// connection. search returns a nil connection if the session has ended.
-func (c *Client) search(lost *target) (net.Conn, target) {
+// connection. search returns nil if the session has ended.
+func (c *Client) search(lost *target) *link {
 	ctx, cancel := context.WithCancel(c.running)
 	defer cancel()
+	mode := loginReconnect
+	if lost == nil {
+		mode = loginFirst
+	}
 	r := newResolver(&c.opts, lost)
 	for rounds := 1; ctx.Err() == nil; rounds++ {
 		var round roundResult
 		for l := range r.round(ctx, lost == nil && !c.opts.Wait) {
-			if conn, t := c.tryServer(ctx, l, &round); conn != nil {
-				return conn, t
+			if found := c.tryServer(ctx, l, mode, &round); found != nil {
+				return found
 			}
 		}
 		switch {
@@ -42,22 +50,22 @@ func (c *Client) search(lost *target) (net.Conn, target) {
 		}
 		pause(ctx, c.backoff(rounds))
 	}
-	return nil, target{}
+	return nil
 }
 
 // tryServer tries each address of one server, and records the failures in round.
-func (c *Client) tryServer(ctx context.Context, l lookup, round *roundResult) (net.Conn, target) {
+func (c *Client) tryServer(ctx context.Context, l lookup, mode loginMode, round *roundResult) *link {
 	err := l.err
 	for _, t := range l.targets {
-		conn, failure := c.attach(ctx, t, c.attemptTimeout(max(len(c.opts.Servers), len(l.targets))))
+		found, failure := c.attach(ctx, t, c.attemptTimeout(max(len(c.opts.Servers), len(l.targets))), mode)
 		if failure == nil {
-			return conn, t
+			return found
 		}
-		if errors.Is(failure, ErrSessionExpired) || errors.Is(failure, ErrAuthFailed) {
+		if errors.Is(failure, ErrSessionExpired) || errors.Is(failure, ErrAuthFailed) || errors.As(failure, new(*Error)) {
 			c.finish(failure)
 		}
 		if ctx.Err() != nil {
-			return nil, target{}
+			return nil
 		}
 		if hungUp(failure) && RejectionOf(failure) == nil {
 			round.hungUp = append(round.hungUp, t)
@@ -70,19 +78,25 @@ func (c *Client) tryServer(ctx context.Context, l lookup, round *roundResult) (n
 	}
 	c.opts.Logger.Debug("failed to connect to a server", "server", c.opts.Servers[l.index], "error", err)
 	round.add(l.index, err)
-	return nil, target{}
+	return nil
 }
 
 // roundResult describes how the servers failed in one round.
 type roundResult struct {
 	cause    error        // the last error, or the last error of an unusable server
 	unusable map[int]bool // by index into Options.Servers
+	mayPass  bool         // an unusable server may become usable without a change of settings
+	early    []int        // the servers whose error is an earlyEnd
 	hungUp   []target     // these closed the connection instead of replying to the handshake
 }
 
 func (r *roundResult) add(server int, err error) {
+	if errors.As(err, new(*earlyEnd)) {
+		r.early = append(r.early, server)
+	}
 	switch {
 	case errors.As(err, new(*unusable)):
+		r.mayPass = r.mayPass || mayPass(err)
 		if r.unusable == nil {
 			r.unusable = map[int]bool{}
 		}
@@ -92,10 +106,10 @@ func (r *roundResult) add(server int, err error) {
 	}
 }
 
-// failure returns the error for the whole round, and reports whether all servers are unusable.
+// failure returns the error for the whole round, and reports whether all servers are permanently unusable.
 func (r *roundResult) failure(o *Options) (hopeless bool, err error) {
 	if len(r.unusable) == len(o.Servers) {
-		return true, r.cause
+		return !r.mayPass, r.cause
 	}
 	err = r.cause
 	if op := (*net.OpError)(nil); len(r.unusable) == 0 && errors.As(err, &op) {
@@ -106,11 +120,20 @@ func (r *roundResult) failure(o *Options) (hopeless bool, err error) {
 
 // firstRoundFailed decides whether Connect fails.
 func (c *Client) firstRoundFailed(ctx context.Context, rounds int, round roundResult) {
+	if c.opts.Wait && rounds == roundsBeforeProbe && len(round.early)+len(round.unusable) == len(c.opts.Servers) {
+		for _, i := range round.early {
+			mismatch := c.opts.otherProtocol(ctx, c.opts.Servers[i])
+			if mismatch == nil {
+				break
+			}
+			round.add(i, mismatch)
+		}
+	}
 	hopeless, err := round.failure(&c.opts)
 	var early *earlyEnd
-	if (!c.opts.Wait || rounds == roundsBeforeProbe) && errors.As(round.cause, &early) {
+	if !c.opts.Wait && errors.As(round.cause, &early) {
 		if mismatch := c.opts.otherProtocol(ctx, early.server); mismatch != nil {
-			hopeless, err = true, mismatch
+			err = mismatch
 		}
 	}
 	if hopeless || !c.opts.Wait {
@@ -144,7 +167,12 @@ func attemptTimeout(session time.Duration, candidates int) time.Duration {
 
 // attemptTimeout also leaves time for another candidate before the session's deadline.
 func (c *Client) attemptTimeout(candidates int) time.Duration {
-	timeout := c.Timeout()
+	c.mu.Lock()
+	timeout, granted := c.timeout, c.expiry.timeout != 0
+	c.mu.Unlock()
+	if !granted {
+		return max(attemptTimeout(max(timeout, minFirstRound), candidates), minFirstAttempt)
+	}
 	return min(attemptTimeout(timeout, candidates), max(c.remaining()/2, timeout/10))
 }
 

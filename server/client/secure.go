@@ -25,6 +25,13 @@ func (e *unusable) Unwrap() error { return e.err }
 // Is matches ErrNoServer and ErrUnfit without adding their text to the message.
 func (e *unusable) Is(target error) bool { return target == ErrNoServer || target == ErrUnfit }
 
+// mayPass reports whether a server is unusable only because of an outage: its TLS stack reported an internal error, or a service that the
+// login needs, such as a KDC, was unreachable.
+func mayPass(err error) bool {
+	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*net.DNSError)) || errors.Is(err, context.DeadlineExceeded) ||
+		strings.HasSuffix(err.Error(), "tls: internal error") // crypto/tls has no error type for alerts
+}
+
 // open dials one address of the server addr, and performs the TLS handshake if TLS is configured.
 func (o *Options) open(ctx context.Context, addr, resolved string) (net.Conn, error) {
 	conn, err := o.Dial(ctx, resolved)
@@ -129,18 +136,18 @@ func (o *Options) otherProtocol(ctx context.Context, addr string) error {
 			_, _ = conn.Read(make([]byte, 1))
 		}
 	})
-	switch acceptsPlaintext := plain.seen && !plain.isTLS(); {
-	case o.TLS != nil && acceptsPlaintext:
-		return &unusable{addr, ErrNoTLS}
-	case o.TLS != nil || acceptsPlaintext:
+	if acceptsPlaintext := plain.seen && !plain.isTLS(); acceptsPlaintext == (o.TLS == nil) {
 		return nil
 	}
 	secure := o.probe(ctx, addr, func(conn net.Conn) {
 		// The result of the handshake does not matter, because nothing is sent over this connection.
 		_ = tls.Client(conn, &tls.Config{ServerName: hostOf(addr), MinVersion: tls.VersionTLS12}).HandshakeContext(ctx)
 	})
-	if secure.isTLS() {
+	switch {
+	case o.TLS == nil && secure.isTLS():
 		return &unusable{addr, ErrTLSNeeded}
+	case o.TLS != nil && !secure.isTLS(): // a port may accept both
+		return &unusable{addr, ErrNoTLS}
 	}
 	return nil
 }
