@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -16,6 +17,45 @@ var ErrRestored = errors.New("the ensemble was restored to an earlier state")
 
 // cleanupWait is how long Close waits for the closing of a session that the client has given up.
 const cleanupWait = 500 * time.Millisecond
+
+// retention counts the calls of Retain that have not been released. Client.mu guards it.
+type retention struct {
+	count    int
+	released chan struct{} // closed when count returns to zero
+}
+
+// Retain is a low-level call for recipes. If the client gives the session up, it does not close that session on the servers until release
+// or Close is called. The next session can then replace an ephemeral node before the node disappears. Retain does not keep the session
+// alive: the servers still expire it after its timeout. Further calls of release do nothing.
+func (c *Client) Retain() (release func()) {
+	r := &c.retained
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if r.count++; r.count == 1 {
+		r.released = make(chan struct{})
+	}
+	return sync.OnceFunc(func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if r.count--; r.count == 0 {
+			close(r.released)
+		}
+	})
+}
+
+// awaitRelease waits until the session is not retained, Close is called or ctx ends.
+func (c *Client) awaitRelease(ctx context.Context) {
+	c.mu.Lock()
+	r := c.retained
+	c.mu.Unlock()
+	if r.count > 0 {
+		select {
+		case <-r.released:
+		case <-c.closeCalled:
+		case <-ctx.Done():
+		}
+	}
+}
 
 // closeGivenUp closes a session that the client has given up, as soon as a server is reachable. The session could otherwise keep its
 // ephemeral nodes for long: after an outage, the new leader gives it a full timeout again.
@@ -30,6 +70,7 @@ func (c *Client) closeGivenUp(ctx context.Context) {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
+		c.awaitRelease(ctx)
 	case <-c.closeCalled:
 	case <-ctx.Done():
 	}

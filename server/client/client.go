@@ -43,6 +43,7 @@ type Client struct {
 	mu       sync.Mutex
 	expiry   expiry
 	beat     heartbeat
+	retained retention
 	probes   int32         // counts probes, for their xids
 	changed  chan struct{} // closed by broadcast; nil if no goroutine waits
 	state    State

@@ -18,7 +18,7 @@ type Barrier struct {
 
 // NewBarrier returns the barrier at path. It sends no request.
 func NewBarrier(conn *client.Conn, path string, opts ...Option) *Barrier {
-	return &Barrier{conn: conn, path: path, settings: newSettings(opts)}
+	return &Barrier{conn: conn, path: path, settings: newSettings(conn, "Barrier", path, opts)}
 }
 
 // Set puts the barrier in place, unless it is already. It stays in place until Remove is called, even if the caller exits.

@@ -16,9 +16,10 @@ import (
 //
 // A Cache converges to the server's state, but is not a log or a snapshot: it may skip intermediate values, and may show only a part of a
 // multi for a moment. It omits the nodes that the client may not read, and their descendants. Servers do not report changes of ACLs, so the
-// cache may not notice one until the next reconnect.
+// cache also checks its root and 64 other nodes, in turn, once per session timeout and at least every 30 seconds.
 type Cache struct {
-	mirror mirror
+	mirror   mirror
+	unpolled []string // the paths that the next polls check; only poll uses it
 
 	// The mirror's mutex guards these fields. Only the mirror's reader changes nodes and children.
 	nodes     map[string]*Node
@@ -63,9 +64,10 @@ type CacheEvent struct {
 
 // NewCache loads the subtree at path, and watches it until Close is called or conn is closed. It returns when the cache is complete. The
 // context limits only this first load. The root need not exist, but it is an error if the client may not read it.
-func NewCache(ctx context.Context, conn *client.Conn, path string, _ ...Option) (*Cache, error) {
+func NewCache(ctx context.Context, conn *client.Conn, path string, opts ...Option) (*Cache, error) {
+	newSettings(conn, "Cache", path, opts)
 	c := &Cache{nodes: map[string]*Node{}, children: map[string]map[string]struct{}{}, consumers: map[*cacheConsumer]struct{}{}}
-	if err := c.mirror.start(ctx, conn, path, client.WatchOptions{Recursive: true}, c.read); err != nil {
+	if err := c.mirror.start(ctx, conn, path, client.WatchOptions{Recursive: true}, c); err != nil {
 		return nil, fmt.Errorf("cache %s: %w", path, err)
 	}
 	return c, nil
@@ -92,11 +94,12 @@ func (c *Cache) Children(path string) []Node {
 	return nodes
 }
 
-// Stale reports whether the cache may be outdated, because the client is disconnected or for the reason that Err returns.
+// Stale reports whether the cache may be outdated, because the client is disconnected or on a read-only server, or for the reason
+// that Err returns.
 func (c *Cache) Stale() bool {
 	c.mirror.mu.RLock()
 	defer c.mirror.mu.RUnlock()
-	return c.mirror.stale
+	return c.mirror.isStale()
 }
 
 // Err returns the error of the last read, which the cache is retrying, or the reason why the cache has stopped. A disconnect is not an
@@ -198,11 +201,12 @@ func (c *Cache) takeEvents(u *cacheConsumer) ([]CacheEvent, <-chan struct{}) {
 	if !u.loaded {
 		events = append(events, CacheEvent{Type: CacheLoaded})
 	}
-	if c.mirror.stale && !u.stale {
+	stale := c.mirror.isStale()
+	if stale && !u.stale {
 		events = append(events, CacheEvent{Type: CacheStale})
-	} else if !c.mirror.stale && u.stale {
+	} else if !stale && u.stale {
 		events = append(events, CacheEvent{Type: CacheResynced})
 	}
-	u.reported, u.loaded, u.stale = map[string]*Node{}, true, c.mirror.stale
+	u.reported, u.loaded, u.stale = map[string]*Node{}, true, stale
 	return events, c.mirror.changed
 }

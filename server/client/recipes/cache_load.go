@@ -23,7 +23,7 @@ type fetchedNode struct {
 	children []string // paths; nil if they were not listed
 }
 
-// read implements mirrorReader. It reads one level of the tree at a time. The watch is already in place, so a node that changes during the
+// read implements mirrorSource. It reads one level of the tree at a time. The watch is already in place, so a node that changes during the
 // read is read again later.
 func (c *Cache) read(ctx context.Context, session *client.Client, changed []string) (func(), error) {
 	all, level := changed == nil, changed

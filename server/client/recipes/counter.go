@@ -18,7 +18,7 @@ const maxConflictDelay = 50 * time.Millisecond
 
 // WithSharedCount makes a Counter store 4 bytes, like Curator's SharedCount and Kazoo's Counter with support_curator.
 func WithSharedCount() Option {
-	return func(s *settings) { s.sharedCount = true }
+	return newOption(optSharedCount, func(s *settings) { s.sharedCount = true })
 }
 
 // A Counter is an integer that many clients update atomically. A missing or empty node counts as 0. A Counter is safe for concurrent use.
@@ -33,7 +33,7 @@ type Counter struct {
 
 // NewCounter returns the counter at path. It sends no request.
 func NewCounter(conn *client.Conn, path string, opts ...Option) *Counter {
-	return &Counter{conn: conn, path: path, settings: newSettings(opts), writing: make(gate, 1)}
+	return &Counter{conn: conn, path: path, settings: newSettings(conn, "Counter", path, opts), writing: make(gate, 1)}
 }
 
 // Get returns the value, including all updates that completed before the call.

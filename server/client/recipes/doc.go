@@ -16,9 +16,9 @@
 //
 // # Holding is a context
 //
-// Locks, semaphores and elections return a [Hold]. Its context ends, by the client's own clock, before any server can expire the session
-// and grant the lock to another client. A short disconnect or a change of the ensemble's leader does not end it. A hold belongs to one
-// session and is never renewed: after it has ended, the program acquires a new one.
+// Locks, semaphores and elections return a [Hold], and a queue's [Item] behaves like one. Its context ends, by the client's own clock,
+// before any server can expire the session and grant the lock to another client. A short disconnect or a change of the ensemble's leader
+// does not end it. A hold belongs to one session and is never renewed: after it has ended, the program acquires a new one.
 //
 // A process can be paused between checking the context and acting on it. Writes that must never come from a former holder therefore need
 // fencing: add [Hold.Guard] to a Multi, or send [Hold.Token] to an external resource.
@@ -29,6 +29,6 @@
 // each other's locks, so all participants on a path must use the same layout. An acquisition that finds a participant that would not
 // wait for it fails with [ErrLayout].
 //
-// The manual shows each recipe with its failure modes: run "troupe help go-locks" and "troupe help go-recipes". Package
+// The manual shows each recipe with its failure modes: run "troupe help" with go-locks, go-recipes or go-queue. Package
 // server/client/clienttest starts an ensemble and injects faults in tests.
 package recipes

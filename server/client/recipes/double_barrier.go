@@ -32,7 +32,7 @@ type DoubleBarrier struct {
 // NewDoubleBarrier returns one member of the double barrier at path, which opens when size members have entered. The size is a threshold
 // and not a limit: a further member that arrives during a round joins it immediately. NewDoubleBarrier sends no request.
 func NewDoubleBarrier(conn *client.Conn, path string, size int, opts ...Option) *DoubleBarrier {
-	return &DoubleBarrier{conn: conn, path: path, size: size, settings: newSettings(opts)}
+	return &DoubleBarrier{conn: conn, path: path, size: size, settings: newSettings(conn, "DoubleBarrier", path, opts)}
 }
 
 // Enter waits until enough members have entered. If ctx or the session ends first, it withdraws the member and returns an error, and can

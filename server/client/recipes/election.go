@@ -20,7 +20,7 @@ type Election struct {
 
 // NewElection returns the election at path. It sends no request; the path and its parents are created when they are needed.
 func NewElection(conn *client.Conn, path string, opts ...Option) *Election {
-	s := newSettings(opts)
+	s := newSettings(conn, "Election", path, opts)
 	if s.kazoo {
 		return &Election{waitlist{conn, path, s}, kazooLock}
 	}
@@ -49,8 +49,9 @@ func (e *Election) Leader(ctx context.Context) (Holder, error) {
 	return leader, describe("find the leader of", e.list.path, err)
 }
 
-// Observe yields the current leader and then each new one. The zero Holder means that there is no leader. A slow or disconnected observer
-// skips to the latest leader. Observe continues across sessions; its last element is the error that ended it, such as that of ctx.
+// Observe yields the current leader, and again when the leader or its data (see Hold.SetData) changes. The zero Holder means that there is
+// no leader. A slow or disconnected observer skips to the latest leader, and one on a read-only server yields nothing. Observe continues
+// across sessions; its last element is the error that ended it, such as that of ctx.
 func (e *Election) Observe(ctx context.Context) iter.Seq2[Holder, error] {
 	return func(yield func(Holder, error) bool) {
 		if err := e.observe(ctx, func(leader Holder) bool { return yield(leader, nil) }); err != nil {
@@ -65,30 +66,24 @@ func (e *Election) observe(ctx context.Context, report func(Holder) bool) error 
 		return err
 	}
 	var last *Holder
-	for change, err := range e.list.conn.Watch(ctx, e.list.path, client.WatchOptions{Children: true}) {
-		if err != nil {
-			return err
-		}
-		if change.Type == client.Disconnected {
-			continue
-		}
-		session, err := e.list.conn.Session(ctx)
-		if err != nil {
-			return err
-		}
-		leader, err := e.list.readHolder(ctx, session)
-		if err != nil && !errors.Is(err, ErrNoHolder) {
-			if session.Context().Err() != nil {
-				continue // the watch reports Resync on the next session
+	return onAnySession(ctx, e.list.conn, func(s *client.Client) error {
+		synced := false
+		return follow(ctx, s, []string{e.list.path}, client.WatchOptions{Recursive: true}, pollInterval(s), func() (bool, error) {
+			if !synced { // the server of a new session may lag behind the previous one
+				if err := catchUp(ctx, s, e.list.path); err != nil {
+					return false, err
+				}
 			}
-			return err
-		}
-		if last != nil && last.Path == leader.Path {
-			continue
-		}
-		if last = &leader; !report(leader) {
-			break
-		}
-	}
-	return nil
+			leader, err := e.list.readHolder(ctx, s)
+			if err != nil && !errors.Is(err, ErrNoHolder) {
+				return false, err
+			}
+			synced = s.State() != client.StateConnectedReadOnly
+			if !synced || last != nil && last.Path == leader.Path && last.ID == leader.ID {
+				return false, nil
+			}
+			last = &leader
+			return !report(leader), nil
+		})
+	})
 }

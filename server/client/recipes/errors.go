@@ -7,7 +7,7 @@ import "errors"
 var (
 	// ErrReleased means that the program released the hold.
 	ErrReleased = errors.New("the hold was released")
-	// ErrNodeDeleted means that another client or an operator deleted the node of a holder or of a waiter.
+	// ErrNodeDeleted means that another client or an operator deleted the node of a holder, of a waiter or of a queue's Item.
 	ErrNodeDeleted = errors.New("the participant's node was deleted")
 )
 
@@ -15,7 +15,7 @@ var (
 var (
 	// ErrLost means that the hold ended while Run's function was running. The error also wraps the cause.
 	ErrLost = errors.New("the hold was lost")
-	// ErrLocked means that TryLock or TryRLock would have had to wait.
+	// ErrLocked means that TryLock, TryRLock or TryAcquire would have had to wait.
 	ErrLocked = errors.New("the lock is held by another participant")
 	// ErrNoHolder means that the lock is free, or that the election has no leader.
 	ErrNoHolder = errors.New("there is no holder")

@@ -23,10 +23,9 @@ var shallowPartyName = regexp.MustCompile(`^[0-9a-f]{32}-(.*)$`)
 // A Group is a set of live processes. By default each member is the ephemeral node PATH/id, like Curator's GroupMember. With
 // WithKazooLayout, members join like Kazoo's Party, and the members of both a Party and a ShallowParty are listed.
 type Group struct {
-	conn  *client.Conn
-	path  string
-	opts  []Option
-	kazoo bool
+	conn *client.Conn
+	path string
+	settings
 }
 
 // A Member is a member of a Group.
@@ -37,7 +36,7 @@ type Member struct {
 
 // NewGroup returns the group at path. It sends no request.
 func NewGroup(conn *client.Conn, path string, opts ...Option) *Group {
-	return &Group{conn: conn, path: path, opts: slices.Clone(opts), kazoo: newSettings(opts).kazoo}
+	return &Group{conn: conn, path: path, settings: newSettings(conn, "Group", path, opts)}
 }
 
 // Join adds a member until the Registration is closed; see Register. A member replaces an earlier member with the same id.
@@ -55,7 +54,7 @@ func (g *Group) Join(ctx context.Context, id string, data []byte) (*Registration
 	if g.kazoo {
 		id, data = newHex()+partyMarker, []byte(id)
 	}
-	return Register(ctx, g.conn, below(g.path, id), data, g.opts...)
+	return register(ctx, g.conn, below(g.path, id), data, g.settings)
 }
 
 func (g *Group) member(name string, data []byte) (Member, bool) {
@@ -68,8 +67,11 @@ func (g *Group) member(name string, data []byte) (Member, bool) {
 	return Member{ID: string(data)}, strings.Contains(name, partyMarker)
 }
 
-// Members returns the current members, sorted by id.
+// Members returns the current members, sorted by id. On a read-only server, it fails with client.ErrNotReadOnly.
 func (g *Group) Members(ctx context.Context) ([]Member, error) {
+	if s, err := g.conn.Session(ctx); err == nil && s.State() == client.StateConnectedReadOnly {
+		return nil, describe("read group", g.path, client.ErrNotReadOnly)
+	}
 	for members, err := range g.Observe(ctx) {
 		return members, err
 	}
@@ -77,7 +79,7 @@ func (g *Group) Members(ctx context.Context) ([]Member, error) {
 }
 
 // Observe returns an iterator that yields the members, sorted by id, immediately and after each change. A slow loop receives only the
-// latest list. It yields nothing while the client is disconnected, and ends with an error when ctx ends or the Conn is closed.
+// latest list. It yields nothing while the list is stale (see Cache.Stale), and ends with an error when ctx ends or the Conn is closed.
 func (g *Group) Observe(ctx context.Context) iter.Seq2[[]Member, error] {
 	return func(yield func([]Member, error) bool) {
 		yieldError := func(err error) { yield(nil, describe("read group", g.path, err)) }
@@ -92,10 +94,10 @@ func (g *Group) Observe(ctx context.Context) iter.Seq2[[]Member, error] {
 		}
 		defer cache.Close()
 		var last []Member
-		for first := true; err == nil; first = false {
-			nodes, _, changed := cache.rootChildren()
-			if members := g.members(nodes); first || !slices.EqualFunc(members, last, sameMember) {
-				if last = members; !yield(slices.Clone(members), nil) {
+		for first := true; err == nil; {
+			nodes, stale, changed := cache.rootChildren()
+			if members := g.members(nodes); !stale && (first || !slices.EqualFunc(members, last, sameMember)) {
+				if first, last = false, members; !yield(slices.Clone(members), nil) {
 					return
 				}
 			}

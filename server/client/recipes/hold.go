@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,7 @@ type Hold struct {
 	session *client.Client
 	node    string
 	token   int64
-	list    *waitlist // the lock or election that the node belongs to; nil for a lease of a semaphore
+	list    *waitlist // the lock or election that the node belongs to; nil for a semaphore and a queue
 	outer   *Hold     // the hold whose context was passed to the acquisition, or nil
 
 	// The node is deleted only after life has ended. As a child of the session's context, life ends synchronously with the session.
@@ -65,6 +66,23 @@ func (h *Hold) Deadline() time.Time {
 
 // Path returns the path of the hold's own node.
 func (h *Hold) Path() string { return h.node }
+
+// SetData replaces the data of the hold's node, which starts as the value of WithID and which other clients see as Holder.ID. A leader
+// uses it to publish a new address or state without a new election. It fails with the cause of Context if the hold has ended.
+func (h *Hold) SetData(ctx context.Context, data []byte) error {
+	err := h.session.Retry(ctx, func() error {
+		if cause := context.Cause(h.public); cause != nil {
+			return cause
+		}
+		_, err := h.session.Set(ctx, h.node, data, client.AnyVersion)
+		return err
+	})
+	if errors.Is(err, client.ErrNoNode) {
+		h.end(ErrNodeDeleted)
+		err = context.Cause(h.public)
+	}
+	return describe("update the data of", h.node, err)
+}
 
 // Release ends the hold's context, deletes its node and waits for the deletion. If ctx ends first, Release returns an error and the
 // deletion continues in the background. Releasing a hold that has already ended is not an error, and never affects a later hold.
@@ -118,53 +136,64 @@ func HoldFrom(ctx context.Context) *Hold {
 	return h
 }
 
-// createHold creates an ephemeral node and its missing parents. The last element of path must be unique. The caller must either grant or
-// abandon the hold.
-func createHold(ctx context.Context, session *client.Client, path string, mode client.Mode, s settings) (*Hold, error) {
-	options := client.CreateOptions{Mode: mode, ACL: s.acl, Parents: true, ParentMode: s.parents().Mode}
-	node, stat, err := session.CreateProtected(ctx, path, []byte(s.id), options)
+// createHold creates an ephemeral node and its missing parents. Each call of newPath must return a unique name. The deletion of the node
+// ends the hold. The caller must either grant or abandon the hold.
+func createHold(ctx context.Context, session *client.Client, newPath func() string, mode client.Mode, s settings) (*Hold, error) {
+	var node string
+	var stat client.Stat
+	err := withParents(ctx, session, newPath(), s, func() (err error) {
+		// Each attempt needs its own name, because a failed one may still be deleting its node in the background.
+		node, stat, err = session.CreateProtected(ctx, newPath(), []byte(s.id), client.CreateOptions{Mode: mode, ACL: s.acl})
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	return newHold(ctx, session, node, int64(stat.Czxid)), nil
+	h := newHold(ctx, session, node, nil)
+	h.token = int64(stat.Czxid)
+	go func() {
+		err := cmp.Or(waitDeleted(h.removed, session, node), ErrNodeDeleted)
+		h.checkSession()
+		h.end(err)
+	}()
+	return h, nil
 }
 
-// newHold ties a hold to its node in both directions: the deletion of the node ends the hold, and the end of the hold deletes the node.
-func newHold(ctx context.Context, session *client.Client, node string, token int64) *Hold {
-	h := &Hold{session: session, node: node, token: token, outer: HoldFrom(ctx)}
+// newHold returns a hold whose end deletes its node. If deleteNodes is not nil, it does the deletion, and must be safe to repeat.
+func newHold(ctx context.Context, session *client.Client, node string, deleteNodes func(context.Context) error) *Hold {
+	h := &Hold{session: session, node: node, outer: HoldFrom(ctx)}
 	h.life, h.end = context.WithCancelCause(session.Context())
 	h.public = &holdContext{Context: h.life, cancel: h.end, hold: h, caller: context.WithoutCancel(ctx)}
 	removed, markRemoved := context.WithCancel(context.Background())
 	h.removed = removed
-	go func() {
-		err := session.WaitDeleted(removed, node)
-		if err == nil {
-			err = ErrNodeDeleted
-		}
-		h.checkSession()
-		h.end(err)
-	}()
+	if deleteNodes == nil {
+		deleteNodes = h.deleteNode
+	}
 	context.AfterFunc(h.life, func() {
-		defer markRemoved()
 		// This function can start while contexts that derive from life are still being ended. A second call of end waits for them.
 		h.end(nil)
-		h.remove()
+		ctx := session.Context() // if the session ends, the servers delete the node
+		err := deleteNodes(ctx)
+		if err != nil && ctx.Err() == nil {
+			h.removeErr = fmt.Errorf("release: %w; the node blocks other participants until a retry succeeds or the session ends", err)
+			session.Logger().Error("failed to delete a lock node, which blocks other participants; retrying", "path", node, "error", err)
+		}
+		markRemoved()
+		for err != nil && sleepFor(ctx, retryInterval) == nil {
+			err = deleteNodes(ctx)
+		}
 	})
 	return h
 }
 
-// remove deletes the node, or leaves it to the servers if the session has ended.
-func (h *Hold) remove() {
-	ctx := h.session.Context()
-	err := h.session.Delete(ctx, h.node, client.AnyVersion)
-	if h.missing = errors.Is(err, client.ErrNoNode); h.missing || err == nil {
-		return
+func (h *Hold) deleteNode(ctx context.Context) error {
+	if h.removed.Err() == nil { // only the first attempt shows whether another client has deleted the node
+		err := h.session.Delete(ctx, h.node, client.AnyVersion)
+		if h.missing = errors.Is(err, client.ErrNoNode); h.missing || err == nil {
+			return nil
+		}
 	}
-	if err := h.session.DeleteGuaranteed(ctx, h.node); err != nil && ctx.Err() == nil {
-		h.removeErr = fmt.Errorf("release: %w; the node blocks other participants until it is deleted or the session ends", err)
-		h.session.Logger().Error("failed to delete a lock node; it blocks other participants until the session ends",
-			"path", h.node, "error", err)
-	}
+	return h.session.DeleteGuaranteed(ctx, h.node)
 }
 
 // grant turns a participant that has reached its turn into a holder. The list that showed its turn may have come from a server that is

@@ -17,19 +17,23 @@ const (
 	maxDirtyPaths = 1 << 16
 	// The backoff after a read that failed for a reason other than a lost connection or session.
 	minMirrorBackoff = 100 * time.Millisecond
-	maxMirrorBackoff = 30 * time.Second
+	maxMirrorBackoff = 10 * time.Second
 )
 
-// A mirrorReader reads the changed paths, or everything if changed is nil. The mirror calls the returned function with its mutex held, to
-// publish the result.
-type mirrorReader func(ctx context.Context, session *client.Client, changed []string) (publish func(), err error)
+// A mirrorSource is the Value or Cache whose copy a mirror maintains.
+type mirrorSource interface {
+	// read reads the changed paths, or everything if changed is nil. The mirror calls publish with its mutex held.
+	read(ctx context.Context, session *client.Client, changed []string) (publish func(), err error)
+	// poll returns paths that differ from the copy, which the watch may have missed; see watch.go. It runs concurrently with read.
+	poll(ctx context.Context, session *client.Client) (changed []string)
+}
 
-// A mirror keeps a local copy of a node or a subtree up to date, for Value and Cache. One goroutine records which paths have changed, and
-// another reads them. A disconnect is therefore noticed even while a read is waiting for the connection.
+// A mirror keeps a local copy of a node or a subtree up to date, for Value and Cache. Two goroutines record which paths have changed, from
+// the watch and from polls, and a third reads them. A disconnect is therefore noticed even while a read is waiting for the connection.
 type mirror struct {
 	conn   *client.Conn
 	path   string
-	read   mirrorReader
+	source mirrorSource
 	ctx    context.Context // ends when the mirror stops
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
@@ -41,18 +45,22 @@ type mirror struct {
 	resync    bool // everything must be read again
 	gap       bool // the connection was lost after the last read started
 	connected bool
-	stale     bool
-	err       error         // why the last read failed or the mirror has stopped
-	changed   chan struct{} // closed and replaced when the copy, stale or err changes
+	readOnly  bool           // a read-only server has answered a read since the last sync
+	session   *client.Client // of the last read that was published
+	zxid      messages.Zxid  // the copy is no newer than this
+	stale     bool           // use isStale
+	err       error          // why the last read failed or the mirror has stopped
+	changed   chan struct{}  // closed and replaced when the copy, stale or err changes
 }
 
 // start starts the goroutines and waits for the first complete read. It stops them again if it returns an error.
-func (m *mirror) start(ctx context.Context, conn *client.Conn, path string, o client.WatchOptions, read mirrorReader) error {
-	m.conn, m.path, m.read, m.stale = conn, path, read, true
+func (m *mirror) start(ctx context.Context, conn *client.Conn, path string, o client.WatchOptions, source mirrorSource) error {
+	m.conn, m.path, m.source, m.stale = conn, path, source, true
 	m.work, m.loaded, m.changed = make(chan struct{}, 1), make(chan struct{}), make(chan struct{})
 	m.ctx, m.cancel = context.WithCancelCause(conn.Context())
 	m.wg.Go(func() { m.watch(o) })
 	m.wg.Go(m.readChanges)
+	m.wg.Go(m.poll)
 	var err error
 	select {
 	case <-m.loaded:
@@ -85,17 +93,43 @@ func (m *mirror) watch(o client.WatchOptions) {
 			m.setStatus(true, m.err)
 		case change.Type == client.Resync, len(m.dirty) >= maxDirtyPaths:
 			m.connected, m.resync, m.dirty = true, true, nil
-		case m.dirty == nil:
-			m.dirty = map[string]struct{}{change.Path: {}}
 		default:
-			m.dirty[change.Path] = struct{}{}
+			m.markDirty(change.Path)
 		}
 		m.mu.Unlock()
-		select {
-		case m.work <- struct{}{}:
-		default:
-		}
+		wakeUp(m.work)
 	}
+}
+
+// poll records the changes that the server does not report.
+func (m *mirror) poll() {
+	for {
+		session, err := m.conn.Session(m.ctx)
+		if err != nil || sleepFor(m.ctx, pollInterval(session)) != nil {
+			return
+		}
+		m.mu.RLock()
+		session, stale := m.session, m.isStale()
+		m.mu.RUnlock()
+		if stale {
+			continue // everything is read again before the copy counts as current
+		}
+		changed := m.source.poll(m.ctx, session)
+		m.mu.Lock()
+		for _, path := range changed {
+			m.markDirty(path)
+		}
+		m.mu.Unlock()
+		wakeUp(m.work)
+	}
+}
+
+// markDirty records a changed path. The caller must hold m.mu.
+func (m *mirror) markDirty(path string) {
+	if m.dirty == nil {
+		m.dirty = map[string]struct{}{}
+	}
+	m.dirty[path] = struct{}{}
 }
 
 // readChanges reads the recorded changes until the mirror stops.
@@ -151,13 +185,15 @@ func (m *mirror) takeChanges() (changed []string, ok bool) {
 
 // refresh reads the changed paths, or everything if changed is nil, and publishes the result.
 func (m *mirror) refresh(session *client.Client, changed []string) error {
+	readOnly := m.readOnly
 	if changed == nil {
 		// The server may lag behind the previous one, and the copy must not go back in time. A read-only server cannot catch up.
-		if err := session.Sync(m.ctx, m.path); err != nil && !errors.Is(err, messages.ErrNotReadOnly) {
+		err := session.Sync(m.ctx, m.path)
+		if readOnly = errors.Is(err, client.ErrNotReadOnly); err != nil && !readOnly {
 			return err
 		}
 	}
-	publish, err := m.read(m.ctx, session, changed)
+	publish, err := m.source.read(m.ctx, session, changed)
 	if err != nil {
 		return err
 	}
@@ -166,13 +202,21 @@ func (m *mirror) refresh(session *client.Client, changed []string) error {
 	if err := m.ctx.Err(); err != nil {
 		return err
 	}
-	publish()
-	m.setStatus(m.gap, nil)
+	m.readOnly = readOnly || session.State() == client.StateConnectedReadOnly
+	if zxid := session.LastZxid(); !m.readOnly || zxid >= m.zxid {
+		publish()
+		m.session, m.zxid = session, zxid
+	}
+	m.setStatus(m.gap || m.readOnly, nil)
 	if !m.gap && !m.isLoaded() {
 		close(m.loaded)
 	}
 	return nil
 }
+
+// isStale reports whether the copy may be outdated. It checks the session's clock, because after a pause of the process the caller can run
+// before the watch reports the disconnect. The caller must hold m.mu.
+func (m *mirror) isStale() bool { return m.stale || m.session.Err() != nil }
 
 func (m *mirror) isLoaded() bool {
 	select {
@@ -226,3 +270,13 @@ func (m *mirror) ended(ctx context.Context) error {
 // sameRevision reports whether two stats describe the same write to the same node. Versions cannot show this: they start at 0 again when a
 // node is recreated, and they overflow.
 func sameRevision(a, b client.Stat) bool { return a.Czxid == b.Czxid && a.Mzxid == b.Mzxid }
+
+// pollNode returns the Stat of the node at path, and reports whether the node has been changed, deleted or made unreadable since a read
+// returned known. The zero Stat stands for a missing node. After other errors it reports no difference, and the next poll tries again.
+func pollNode(ctx context.Context, s *client.Client, path string, known client.Stat) (_ client.Stat, differs bool) {
+	stat, err := s.Exists(ctx, path)
+	if err == nil && stat.Aversion != known.Aversion { // before ZooKeeper 3.9, Exists may not check the ACL
+		_, stat, err = s.Get(ctx, path)
+	}
+	return stat, errors.Is(err, client.ErrNoAuth) || ignoreNoNode(err) == nil && !sameRevision(stat, known)
+}

@@ -18,7 +18,7 @@ type Mutex struct {
 
 // NewMutex returns the mutex at path. It sends no request; the path and its parents are created when they are needed.
 func NewMutex(conn *client.Conn, path string, opts ...Option) *Mutex {
-	return newMutex(conn, path, newSettings(opts))
+	return newMutex(conn, path, newSettings(conn, "Mutex", path, opts))
 }
 
 func newMutex(conn *client.Conn, path string, s settings) *Mutex {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -12,8 +11,8 @@ import (
 // A Queue delivers each item to one consumer at a time, oldest first, until a consumer acknowledges it. An item is delivered again if its
 // consumer's session ends, so processing must be safe to repeat. A Queue is safe for concurrent use; share one in a process.
 //
-// Warning: a coordination service is a poor message broker. Every server keeps every item in memory, each item costs three replicated
-// writes, and a large backlog slows down all other clients, including their locks. Use a Queue for a few small jobs only.
+// Warning: a coordination service is a poor message broker. Every server keeps every item in memory, each item costs four to six
+// replicated writes, and a large backlog slows down all other clients, including their locks. Use a Queue for a few small jobs only.
 //
 // The default layout is that of Curator's DistributedQueue with a lock path. WithKazooLayout selects that of Kazoo's LockingQueue.
 type Queue struct {
@@ -22,12 +21,14 @@ type Queue struct {
 	settings settings
 	layout   queueLayout
 	backlog  backlog
+	idle     gate // admits one goroutine to the line of idle consumers
 }
 
 // NewQueue returns the queue at path. It sends no request.
 func NewQueue(conn *client.Conn, path string, opts ...Option) *Queue {
-	q := &Queue{conn: conn, path: path, settings: newSettings(opts)}
+	q := &Queue{conn: conn, path: path, settings: newSettings(conn, "Queue", path, opts), idle: make(gate, 1)}
 	q.layout = newQueueLayout(path, q.settings)
+	q.settings.roots = append(q.settings.roots, q.layout.locks)
 	q.backlog.layout, q.backlog.listing = q.layout, make(gate, 1)
 	return q
 }
@@ -40,6 +41,11 @@ func (q *Queue) validate() error {
 		return err
 	}
 	return validatePath(q.layout.locks)
+}
+
+// ensure creates the parent of the items or of the locks.
+func (q *Queue) ensure(ctx context.Context, s *client.Client, path string) error {
+	return ensureDirectory(ctx, s, path, []byte{}, client.Persistent, q.settings)
 }
 
 // Put appends an item. It never appends twice. If the error wraps ErrUnknownOutcome, the item may have been appended; after any other
@@ -65,7 +71,7 @@ func (q *Queue) put(ctx context.Context, data []byte) error {
 		case client.OutcomeOf(err) == client.OutcomeUnknown:
 			return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 		case errors.Is(err, client.ErrNoNode):
-			err = ensureNode(ctx, s, q.layout.items, []byte{}, client.Persistent, q.settings)
+			err = q.ensure(ctx, s, q.layout.items)
 		case errors.Is(err, client.ErrConnectionLoss):
 			err = s.WaitConnected(ctx)
 		}
@@ -91,59 +97,38 @@ func (q *Queue) Len(ctx context.Context) (int, error) {
 	return int(stat.NumChildren), describe("measure queue", q.path, err)
 }
 
-// Take waits for an item that no other consumer is processing, and reserves it until Ack or Release is called or the session ends. It
-// continues to wait through disconnects and new sessions. An item whose data is corrupt is logged, skipped and left in the queue.
-func (q *Queue) Take(ctx context.Context) (*Item, error) {
-	var item *Item
-	err := q.validate()
-	if err == nil {
+// Take waits for an item that no other consumer is processing, and reserves it until the item's Context ends. It continues to wait through
+// disconnects and new sessions, and ctx limits only the wait. An item that is corrupt or cannot be read is logged, left in the queue and
+// skipped until it is repaired.
+func (q *Queue) Take(ctx context.Context) (item *Item, err error) {
+	for err = q.validate(); item == nil && err == nil; {
 		err = onAnySession(ctx, q.conn, func(s *client.Client) (err error) {
 			if item, err = q.takeAvailable(ctx, s); item == nil && err == nil {
 				item, err = q.takeNext(ctx, s)
 			}
 			return err
 		})
+		// A consumer that created its node again immediately would make the recursive deletion of the queue fail.
+		if isTemporary(err) || errors.Is(err, ErrNodeDeleted) {
+			err = sleepFor(ctx, retryInterval)
+		}
 	}
 	return item, describe("take from queue", q.path, err)
-}
-
-// takeNext waits for a new item, or for the release of a taken one. Only idle consumers have watches.
-func (q *Queue) takeNext(ctx context.Context, s *client.Client) (*Item, error) {
-	var watchers sync.WaitGroup
-	defer watchers.Wait()
-	watching, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	wake := make(chan struct{}, 1)
-	for _, path := range []string{q.layout.items, q.layout.locks} {
-		watchers.Go(func() { forwardChanges(s.Watch(watching, path, client.WatchOptions{Children: true}), wake, stop) })
-	}
-	for {
-		select {
-		case <-watching.Done():
-			return nil, context.Cause(watching)
-		case <-wake:
-		}
-		if item, err := q.takeAvailable(ctx, s); item != nil || err != nil {
-			return item, err
-		}
-	}
 }
 
 // takeAvailable returns nil if a new listing shows no available item.
 func (q *Queue) takeAvailable(ctx context.Context, s *client.Client) (*Item, error) {
 	for {
-		name, err := q.backlog.next(ctx, s)
+		name, listed, err := q.backlog.next(ctx, s)
 		if name == "" {
 			return nil, err
 		}
-		item := &Item{queue: q, session: s, name: name, token: newHex(), finishing: make(gate, 1)}
-		switch reserved, err := item.reserve(ctx); {
-		case err != nil:
-			item.abandon(ctx)
-			return nil, err
-		case reserved:
-			item.ctx, item.cancel = context.WithCancelCause(s.Context())
+		switch item, err := q.reserve(ctx, s, name, listed); {
+		case err == nil:
 			return item, nil
+		case !errors.Is(err, errUnavailable):
+			q.backlog.putBack(name)
+			return nil, err
 		}
 		q.backlog.missed()
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -26,38 +27,40 @@ const (
 
 // backlog caches the names of a queue's available items, so that one listing serves many calls of Take.
 type backlog struct {
-	layout queueLayout
+	layout  queueLayout
+	skipped skippedItems
 
-	listing  gate  // admits one listing at a time
-	tooLarge int32 // the number of items at which a listing last exceeded the reply limit, or 0; guarded by listing
+	listing  gate          // admits one listing at a time
+	tooLarge int32         // the number of items at which a listing last exceeded the reply limit, or 0; guarded by listing
+	listed   messages.Zxid // no item of the last listing was created after this transaction; guarded by listing
 
 	mu      sync.Mutex
 	names   []string // in the order of delivery
 	expires time.Time
 	misses  int // how many more names may prove unavailable before the next listing
-	corrupt map[string]bool
 }
 
-// next returns the name of an item that was recently available, or "" if a new listing shows none.
-func (b *backlog) next(ctx context.Context, s *client.Client) (string, error) {
+// next returns the name of an item that was available as of the zxid listed, or "" if a new listing shows none.
+func (b *backlog) next(ctx context.Context, s *client.Client) (name string, listed messages.Zxid, err error) {
 	if err := b.listing.enter(ctx); err != nil {
-		return "", err
+		return "", 0, err
 	}
 	defer b.listing.leave()
 	if name := b.pop(); name != "" {
-		return name, nil
+		return name, b.listed, nil
 	}
 	start := time.Now()
 	names, err := b.list(ctx, s)
 	if err != nil || len(names) == 0 {
-		return "", err
+		return "", 0, err
 	}
+	b.listed = s.LastZxid()
 	slices.SortFunc(names, compareItems)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.names, b.misses = names[1:], minMisses+len(names)/missFraction
 	b.expires = time.Now().Add(max(minListingAge, listingAgeFactor*time.Since(start)))
-	return names[0], nil
+	return names[0], b.listed, nil
 }
 
 func (b *backlog) pop() string {
@@ -82,38 +85,39 @@ func (b *backlog) missed() {
 func (b *backlog) putBack(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if i, found := slices.BinarySearchFunc(b.names, name, compareItems); !found && len(b.names) > 0 {
+	if i, found := slices.BinarySearchFunc(b.names, name, compareItems); !found && len(b.names) > 0 && !b.skipped.contains(name) {
 		b.names = slices.Insert(b.names, i, name)
 	}
 }
 
-// ignore excludes an item from all further listings.
-func (b *backlog) ignore(name string) {
+// forget discards the cached names.
+func (b *backlog) forget() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.corrupt == nil {
-		b.corrupt = map[string]bool{}
-	}
-	b.corrupt[name] = true
+	b.names = nil
 }
 
 // list returns available items in no order: all of them, or some of the oldest if the list exceeds the client's reply limit.
 func (b *backlog) list(ctx context.Context, s *client.Client) ([]string, error) {
+	stat, err := s.Exists(ctx, b.layout.items)
+	if ignoreNoNode(err) != nil {
+		return nil, err
+	}
+	if b.skipped.recheck(ctx, s, b.layout, stat.Czxid); stat.NumChildren == 0 {
+		return nil, nil
+	}
 	locks, _, err := s.Children(ctx, b.layout.locks)
-	if err != nil && !errors.Is(err, client.ErrNoNode) {
+	if err = ignoreNoNode(err); err != nil {
 		return nil, err
 	}
 	slices.Sort(locks)
 	available := func(names []string) []string {
-		b.mu.Lock()
-		defer b.mu.Unlock()
 		return slices.DeleteFunc(names, func(name string) bool {
 			_, taken := slices.BinarySearch(locks, name)
-			return taken || b.corrupt[name] || !strings.HasPrefix(name, b.layout.family)
+			return taken || b.skipped.contains(name) || !strings.HasPrefix(name, b.layout.family)
 		})
 	}
-	stat, err := s.Exists(ctx, b.layout.items)
-	if err == nil && (b.tooLarge == 0 || stat.NumChildren <= b.tooLarge/2) {
+	if b.tooLarge == 0 || stat.NumChildren <= b.tooLarge/2 {
 		var names []string
 		if names, _, err = s.Children(ctx, b.layout.items); err == nil {
 			return available(names), nil

@@ -4,191 +4,264 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-var errItemFinished = errors.New("the item has already been acknowledged or released")
+// Curator and Kazoo reserve an item with a lock: an ephemeral node that has the item's name. Both names are reused, the lock's by the next
+// consumer and the item's after a purge, and a write cannot be conditional on which node has a name. A delivery therefore has two more
+// ephemeral nodes, whose names are unique:
+//
+//   - The claim is created next to the lock, in the same transaction. It is the hold's node, which guards check. If an operator deletes
+//     only the lock, the next consumer deletes the claim before it receives the item.
+//   - The pin is a child of the item that exists only during Ack; see queue_ack.go.
 
-// An Item is a queue entry that is reserved for the caller, which must call Ack or Release.
+// itemWatchDelay is how long an item is held before its nodes are watched. It saves a quick job the requests for three watches.
+const itemWatchDelay = 10 * time.Millisecond
+
+// errUnavailable means that Take must try another item.
+var errUnavailable = errors.New("the item is gone, taken or unusable")
+
+// An Item is a queue entry that is reserved for the caller, with the guarantees of a Hold. The caller must call Release unless Ack has
+// succeeded; deferring Release does that. All methods may be called from any goroutine.
 type Item struct {
 	// Data is the content that the producer put into the queue.
 	Data []byte
 
-	queue   *Queue
-	session *client.Client
-	name    string
-	token   string   // the data of the lock, which distinguishes it from other consumers' locks of the same name
-	version int32    // of the item's node
-	rest    [][]byte // further messages in the same node
+	queue *Queue
+	hold  *Hold
+	name  string
+	id    string      // identifies the delivery: it is the data of the lock, and part of the names of the claim and the pin
+	stat  client.Stat // of the item's node when it was read
+	rest  [][]byte    // further messages in the same node
 
-	ctx       context.Context
-	cancel    context.CancelCauseFunc
-	finishing gate
-	ackSent   bool // an acknowledgment has an unknown outcome
+	busy    gate // admits one operation on the nodes at a time, and guards the fields below
+	locked  bool // the lock and the claim may exist
+	pinned  bool // the pin may exist
+	ackSent bool // an acknowledgment has an unknown outcome
 }
 
-// Path returns the path of the item's node. It is the same each time that the item is delivered.
+// Path returns the path of the item's node. It is the same each time that the item is delivered. After the queue's node has been deleted
+// and created again, other items get the same paths.
 func (it *Item) Path() string { return it.queue.layout.item(it.name) }
 
-// Context returns a context that ends with the consumer's session, or after Ack or Release.
-func (it *Item) Context() context.Context { return it.ctx }
+// Context returns a context that ends before a server can expire the session and deliver the item to another consumer. It also ends after
+// Ack, on Release, and as soon as the client learns that the item or its lock was deleted. See Hold.Context.
+func (it *Item) Context() context.Context { return it.hold.Context() }
 
-// Ack removes the item from the queue. It fails if the session has ended, because the item is then delivered again. If ctx ends first,
-// call Ack again or call Release.
-func (it *Item) Ack(ctx context.Context) error {
-	err := it.finishing.enter(ctx)
-	if err == nil {
-		defer it.finishing.leave()
-		if err = context.Cause(it.ctx); err == nil {
-			err = it.session.Retry(ctx, func() error { return it.ack(ctx) })
-		}
-	}
-	if err == nil {
-		it.cancel(errItemFinished)
-		if len(it.rest) > 0 {
-			it.queue.backlog.putBack(it.name)
-		}
-	}
-	return describe("acknowledge", it.Path(), err)
-}
+// Token returns the fencing token, which increases from each delivery of this item to the next. See Hold.Token.
+func (it *Item) Token() int64 { return it.hold.Token() }
 
-// Release returns the item to its position in the queue. If ctx ends first, the release continues in the background. After Ack, Release
-// does nothing, so it can be deferred.
-func (it *Item) Release(ctx context.Context) error {
-	result := make(chan error, 1)
-	go func() {
-		it.finishing <- struct{}{}
-		defer it.finishing.leave()
-		if it.ctx.Err() != nil {
-			result <- nil
-			return
-		}
-		it.cancel(errItemFinished)
-		result <- it.giveBack()
-	}()
-	select {
-	case err := <-result:
-		return describe("release", it.Path(), err)
-	case <-ctx.Done():
-		return describe("release", it.Path(), context.Cause(ctx))
-	}
-}
+// Guard returns an operation that makes a Multi fail with client.ErrNoNode unless this delivery is still in progress. See Hold.Guard.
+func (it *Item) Guard() client.Op { return it.hold.Guard() }
+
+// Release returns the item to its position in the queue. If ctx ends first, the release continues in the background. After a successful
+// Ack, Release does nothing, so it can be deferred.
+func (it *Item) Release(ctx context.Context) error { return it.hold.Release(ctx) }
 
 func (it *Item) lock() string { return it.queue.layout.lock(it.name) }
 
-func (it *Item) isOwnLock(data []byte, _ client.Stat) bool { return string(data) == it.token }
+func (it *Item) claimPrefix() string { return it.name + "-claim-" }
 
-func (it *Item) holdsLock(ctx context.Context) (bool, error) {
-	data, stat, err := getLatest(ctx, it.session, it.lock())
-	if errors.Is(err, client.ErrNoNode) {
-		return false, nil
+func (it *Item) isOwnLock(data []byte, _ client.Stat) bool { return string(data) == it.id }
+
+// reserve locks and reads the item with the given name, which a listing showed as of the zxid listed. It leaves no node if it fails.
+func (q *Queue) reserve(ctx context.Context, s *client.Client, name string, listed messages.Zxid) (*Item, error) {
+	it := &Item{queue: q, name: name, id: newHex(), busy: make(gate, 1)}
+	it.busy <- struct{}{}
+	it.hold = newHold(ctx, s, q.layout.lock(it.claimPrefix()+it.id), it.giveBack)
+	err := it.createLock(ctx)
+	if err == nil {
+		err = it.confirm(ctx)
 	}
-	return it.isOwnLock(data, stat), err
+	if err == nil {
+		err = it.read(ctx, listed)
+	}
+	it.busy.leave()
+	if err == nil {
+		go it.watch()
+		return it, nil
+	}
+	it.hold.discard()
+	if errors.Is(err, client.ErrNoNode) || errors.Is(err, ErrNodeDeleted) {
+		err = errUnavailable
+	}
+	return nil, err
 }
 
-// reserve locks and reads the item. It reports false if the item is gone, taken or unusable.
-func (it *Item) reserve(ctx context.Context) (bool, error) {
-	if locked, err := it.createLock(ctx); !locked || err != nil {
-		return false, err
-	}
-	data, stat, err := it.session.Get(ctx, it.Path())
-	if errors.Is(err, client.ErrNoNode) {
-		return false, deleteIf(ctx, it.session, it.lock(), it.isOwnLock)
-	}
-	if err != nil {
-		return false, err
-	}
-	it.version = stat.Version
-	bodies, err := it.queue.layout.decode(data)
-	switch {
-	case err != nil:
-		it.session.Logger().Warn("skipping a corrupt queue item; delete its node", "path", it.Path(), "error", err)
-		it.queue.backlog.ignore(it.name)
-		return false, deleteIf(ctx, it.session, it.lock(), it.isOwnLock)
-	case len(bodies) == 0:
-		return false, it.session.Retry(ctx, func() error { return it.ack(ctx) })
-	}
-	it.Data, it.rest = bodies[0], bodies[1:]
-	return true, nil
-}
-
-func (it *Item) createLock(ctx context.Context) (locked bool, err error) {
-	s, q := it.session, it.queue
-	create := client.CreateOp(it.lock(), []byte(it.token), client.CreateOptions{Mode: client.Ephemeral, ACL: q.settings.acl})
-	attempts := 0
-	err = s.Retry(ctx, func() error {
-		for attempts++; ; {
-			_, err := s.Multi(ctx, client.CheckOp(it.Path(), client.AnyVersion), create)
+func (it *Item) createLock(ctx context.Context) error {
+	s, q := it.hold.session, it.queue
+	ephemeral := client.CreateOptions{Mode: client.Ephemeral, ACL: q.settings.acl}
+	return s.Retry(ctx, func() error {
+		for {
+			_, err := s.Multi(ctx,
+				client.CreateOp(it.hold.node, []byte(q.settings.id), ephemeral),
+				client.CheckOp(it.Path(), client.AnyVersion),
+				client.CreateOp(it.lock(), []byte(it.id), ephemeral))
+			it.locked = it.locked || err == nil || client.OutcomeOf(err) == client.OutcomeUnknown
 			switch {
-			case errors.Is(err, client.ErrNoNode) && failedAt(err, it.lock()):
-				if err := ensureNode(ctx, s, q.layout.locks, []byte{}, client.Persistent, q.settings); err != nil {
+			case errors.Is(err, client.ErrNoNode) && failedAt(err, it.hold.node):
+				if _, err := s.Exists(ctx, it.Path()); errors.Is(err, client.ErrNoNode) {
+					return err // a deleted queue is not created again for an outdated name
+				}
+				if err := q.ensure(ctx, s, q.layout.locks); err != nil {
 					return err
 				}
-			case errors.Is(err, client.ErrNoNode), errors.Is(err, client.ErrNodeExists):
-				if attempts == 1 {
-					return nil
-				}
-				locked, err = it.holdsLock(ctx) // an attempt whose reply was lost may have created the lock
-				return err
+			case errors.Is(err, client.ErrNodeExists) && failedAt(err, it.hold.node):
+				return nil // an attempt whose reply was lost has succeeded
+			case errors.Is(err, client.ErrNodeExists), errors.Is(err, client.ErrNoNode):
+				return errUnavailable
+			case failedAt(err, it.Path()) && isRefusal(ctx, s, err):
+				return it.skip(client.Stat{}, err)
 			default:
-				locked = err == nil
 				return err
 			}
 		}
 	})
-	return locked, err
+}
+
+// confirm deletes the claims of earlier deliveries, and grants the hold.
+func (it *Item) confirm(ctx context.Context) error {
+	h := it.hold
+	err := it.deleteLeftovers(ctx, it.queue.layout.locks, it.claimPrefix(), func(node string) bool { return node == h.node })
+	if err == nil {
+		err = h.grant(ctx)
+	}
+	if err == nil {
+		h.token, err = it.checkLock(ctx)
+	}
+	return err
+}
+
+// deleteLeftovers deletes the children of parent whose names have the prefix, except those to keep. It deletes nothing if this delivery
+// has itself been superseded, which the caller's next step notices.
+func (it *Item) deleteLeftovers(ctx context.Context, parent, prefix string, keep func(node string) bool) error {
+	s := it.hold.session
+	names, err := s.ChildNames(ctx, parent)
+	for _, name := range names {
+		if err == nil && strings.HasPrefix(name, prefix) && !keep(parent+"/"+name) {
+			err = s.Retry(ctx, func() error {
+				_, err := s.Multi(ctx, it.Guard(), client.DeleteOp(parent+"/"+name, client.AnyVersion))
+				return ignoreNoNode(err)
+			})
+		}
+	}
+	return ignoreNoNode(err)
+}
+
+// checkLock returns the czxid of the lock, or ErrNodeDeleted if the lock does not belong to this delivery.
+func (it *Item) checkLock(ctx context.Context) (int64, error) {
+	data, stat, err := it.hold.session.Get(ctx, it.lock())
+	if errors.Is(err, client.ErrNoNode) || err == nil && !it.isOwnLock(data, stat) {
+		err = fmt.Errorf("the item's lock: %w", ErrNodeDeleted)
+	}
+	return int64(stat.Czxid), err
+}
+
+// checkItem interprets a read of the item's path. It returns ErrNodeDeleted unless the read found the node that was delivered.
+func (it *Item) checkItem(stat client.Stat, err error) error {
+	if errors.Is(err, client.ErrNoNode) || err == nil && stat.Czxid != it.stat.Czxid {
+		return fmt.Errorf("the item is not in the queue: %w", ErrNodeDeleted)
+	}
+	return err
+}
+
+func (it *Item) read(ctx context.Context, listed messages.Zxid) error {
+	data, stat, err := it.hold.session.Get(ctx, it.Path())
+	switch {
+	case isRefusal(ctx, it.hold.session, ignoreNoNode(err)):
+		return it.skip(client.Stat{}, err)
+	case err != nil:
+		return err
+	case stat.Czxid > listed: // the name has been reused, so older items may be missing from the listing
+		it.queue.backlog.forget()
+		return errUnavailable
+	}
+	it.stat = stat
+	bodies, err := it.queue.layout.decode(data)
+	switch {
+	case err != nil:
+		return it.skip(stat, err)
+	case len(bodies) > 0:
+		it.Data, it.rest = bodies[0], bodies[1:]
+		return nil
+	}
+	if err = it.ack(ctx); err == nil { // an empty batch
+		return errUnavailable
+	} else if isRefusal(ctx, it.hold.session, err) {
+		return it.skip(stat, err)
+	}
+	return err
+}
+
+// skip excludes the item from further listings until it changes; see skippedItems.
+func (it *Item) skip(stat client.Stat, cause error) error {
+	it.hold.session.Logger().Warn("skipping a queue item that is corrupt or cannot be read; repair or delete its node",
+		"path", it.Path(), "error", cause)
+	it.queue.backlog.skipped.add(it.name, stat)
+	return errUnavailable
+}
+
+// watch ends the hold when another client deletes the item, its lock or its claim.
+func (it *Item) watch() {
+	h, s, ctx := it.hold, it.hold.session, it.hold.life
+	if sleepFor(ctx, itemWatchDelay) != nil {
+		return
+	}
+	err := follow(ctx, s, []string{it.Path(), it.lock(), h.node}, client.WatchOptions{}, pollInterval(s), func() (bool, error) {
+		if err := it.busy.enter(ctx); err != nil { // the deletions of Ack are not a loss
+			return false, err
+		}
+		defer it.busy.leave()
+		_, lockErr := it.checkLock(ctx)
+		for _, err := range []error{it.checkItem(s.Exists(ctx, it.Path())), lockErr, h.verify(ctx)} {
+			if errors.Is(err, ErrNodeDeleted) { // a node that has only become unreadable still reserves the item
+				return false, err
+			}
+		}
+		return false, nil
+	})
+	h.checkSession()
+	h.end(err)
+}
+
+// giveBack deletes the nodes of the delivery.
+func (it *Item) giveBack(ctx context.Context) error {
+	it.busy <- struct{}{}
+	defer it.busy.leave()
+	if !it.locked {
+		return nil
+	}
+	s, claim := it.hold.session, it.hold.node
+	err := s.Retry(ctx, func() error {
+		data, stat, err := getLatest(ctx, s, it.lock())
+		if err != nil || !it.isOwnLock(data, stat) {
+			return ignoreNoNode(err)
+		}
+		_, err = s.Multi(ctx, client.DeleteOp(claim, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion))
+		if errors.Is(err, client.ErrNoNode) {
+			return deleteIf(ctx, s, it.lock(), it.isOwnLock)
+		}
+		if err == nil {
+			claim = ""
+		}
+		return err
+	})
+	if err == nil && claim != "" {
+		err = s.DeleteGuaranteed(ctx, claim)
+	}
+	it.queue.backlog.putBack(it.name)
+	if it.pinned {
+		err = errors.Join(err, s.DeleteGuaranteed(ctx, it.pin()))
+	}
+	return err
 }
 
 // failedAt reports whether err is the failure of an operation on path.
 func failedAt(err error, path string) bool {
 	var failure *client.Error
 	return errors.As(err, &failure) && failure.Path == path
-}
-
-// ack removes the first message and the lock in one transaction.
-func (it *Item) ack(ctx context.Context) error {
-	if it.ackSent {
-		if held, err := it.holdsLock(ctx); !held || err != nil {
-			return err
-		}
-	}
-	consume := client.DeleteOp(it.Path(), it.version)
-	if len(it.rest) > 0 {
-		consume = client.SetOp(it.Path(), it.queue.layout.encode(it.rest...), it.version)
-	}
-	_, err := it.session.Multi(ctx, consume, client.DeleteOp(it.lock(), client.AnyVersion))
-	switch {
-	case err == nil:
-	case client.OutcomeOf(err) == client.OutcomeUnknown:
-		it.ackSent = true
-	case errors.Is(err, client.ErrNoNode) && failedAt(err, it.Path()):
-		return deleteIf(ctx, it.session, it.lock(), it.isOwnLock)
-	case errors.Is(err, client.ErrNoNode), errors.Is(err, client.ErrBadVersion):
-		return fmt.Errorf("another client changed the item or deleted its lock, so the item stays in the queue: %w", err)
-	}
-	return err
-}
-
-// giveBack deletes the lock. If the session ends first, the server deletes it.
-func (it *Item) giveBack() error {
-	err := deleteIf(it.session.Context(), it.session, it.lock(), it.isOwnLock)
-	it.queue.backlog.putBack(it.name)
-	if it.session.Context().Err() != nil {
-		return nil //nolint:nilerr // the node ends with the session
-	}
-	return err
-}
-
-// abandon removes the lock that a failed reserve may have created. If ctx ends first, that continues in the background.
-func (it *Item) abandon(ctx context.Context) {
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		_ = it.giveBack() // Take reports the error that led here
-	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
 }

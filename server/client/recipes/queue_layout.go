@@ -4,28 +4,30 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"strings"
 )
 
 // WithLockPath sets the node under which the consumers of a Queue mark the items that they are processing. It must equal the lockPath of
 // Curator's QueueBuilder. The default is the queue's path followed by "-locks", or by "/taken" for Kazoo's LockingQueue.
 func WithLockPath(path string) Option {
-	return func(s *settings) { s.lockPath = path }
+	return newOption(optLockPath, func(s *settings) { s.lockPath = path })
 }
 
 // WithSimpleQueue makes a Queue use the layout of Curator's SimpleDistributedQueue or, with WithKazooLayout, of Kazoo's Queue. The
 // consumers of those classes ignore locks, so they can receive an item that a Go consumer is processing.
 func WithSimpleQueue() Option {
-	return func(s *settings) { s.simpleQueue = true }
+	return newOption(optSimpleQueue, func(s *settings) { s.simpleQueue = true })
 }
 
 // queueLayout describes the nodes of a queue.
 type queueLayout struct {
-	items  string // parent of the items
-	locks  string // parent of the ephemeral nodes that mark items as taken; a lock has the name of its item
-	family string // prefix of all item names
-	prefix string // prefix of the items with the default priority; the sequence number follows it
-	framed bool   // the data has Curator's framing
+	items   string // parent of the items
+	locks   string // parent of the ephemeral nodes that mark items as taken; a lock has the name of its item
+	family  string // prefix of all item names
+	prefix  string // prefix of the items with the default priority; the sequence number follows it
+	waiters string // prefix of the names of idle consumers; it depends on the queue, because queues can share a lock path
+	framed  bool   // the data has Curator's framing
 }
 
 func newQueueLayout(path string, s settings) queueLayout {
@@ -43,6 +45,7 @@ func newQueueLayout(path string, s settings) queueLayout {
 	if s.lockPath != "" {
 		l.locks = s.lockPath
 	}
+	l.waiters = fmt.Sprintf("idle-%08x-", crc32.ChecksumIEEE([]byte(l.item(l.family))))
 	return l
 }
 

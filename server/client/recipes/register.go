@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -31,6 +32,10 @@ const (
 type Registration struct {
 	conn *client.Conn
 	node registeredNode // only run uses it, except for the path
+
+	// retained holds the release function of each session that may own the node. A session that the client has given up stays open until
+	// the next one has replaced the node, so that consumers never see it missing. Only run uses it.
+	retained map[*client.Client]func()
 
 	ctx  context.Context // ends with the registration
 	stop context.CancelCauseFunc
@@ -56,6 +61,10 @@ type dataUpdate struct {
 // atomically. If that predecessor is still running, it waits until the path is free again. A persistent node is never replaced: Register
 // returns an error that wraps client.ErrNodeExists.
 func Register(ctx context.Context, conn *client.Conn, path string, data []byte, opts ...Option) (*Registration, error) {
+	return register(ctx, conn, path, data, newSettings(conn, "Registration", path, opts))
+}
+
+func register(ctx context.Context, conn *client.Conn, path string, data []byte, set settings) (*Registration, error) {
 	if err := validatePath(path); err != nil {
 		return nil, describe("register", path, err)
 	}
@@ -63,7 +72,7 @@ func Register(ctx context.Context, conn *client.Conn, path string, data []byte, 
 		return nil, describe("register", path, context.Cause(ctx))
 	}
 	r := &Registration{
-		conn: conn, node: registeredNode{path: path, settings: newSettings(opts)},
+		conn: conn, node: registeredNode{path: path, settings: set}, retained: map[*client.Client]func(){},
 		wake: make(chan struct{}, 1), setting: make(gate, 1), done: make(chan struct{}),
 	}
 	r.ctx, r.stop = context.WithCancelCause(conn.Context())
@@ -140,7 +149,15 @@ func (r *Registration) run() {
 	defer close(r.done)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
-	watcher.Go(func() { forwardChanges(r.conn.Watch(r.ctx, r.node.path, client.WatchOptions{}), r.wake, r.stop) })
+	defer r.releaseSessions(nil)
+	watcher.Go(func() {
+		r.stop(forwardChanges(r.conn.Watch(r.ctx, r.node.path, client.WatchOptions{}), func() { wakeUp(r.wake) }))
+	})
+	watcher.Go(func() {
+		for onAnySession(r.ctx, r.conn, func(s *client.Client) error { return pollUntilMissing(r.ctx, s, r.node.path) }) == nil {
+			wakeUp(r.wake)
+		}
+	})
 	var delay time.Duration
 	var delayed time.Time
 	for r.ctx.Err() == nil {
@@ -166,7 +183,14 @@ func (r *Registration) refresh() (delay bool) {
 	n, update := &r.node, r.next.Load()
 	before, wasStarted, wasReplaced := n.created, n.started, n.replaced
 	err := onAnySession(r.ctx, r.conn, func(s *client.Client) error {
-		return s.Retry(r.ctx, func() error { return n.reconcile(r.ctx, s, update) })
+		if r.retained[s] == nil {
+			r.retained[s] = s.Retain()
+		}
+		err := s.Retry(r.ctx, func() error { return n.reconcile(r.ctx, s, update) })
+		if err == nil || errors.Is(err, ErrReplaced) {
+			r.releaseSessions(s)
+		}
+		return err
 	})
 	log := r.conn.Logger().With("path", n.path)
 	switch {
@@ -206,13 +230,21 @@ func (r *Registration) finish(update *dataUpdate, err error) {
 	update.result <- err
 }
 
-// isTemporary reports whether err describes the state of the server, and not the request.
-func isTemporary(err error) bool {
-	return errors.Is(err, client.ErrNotReadOnly) || errors.Is(err, client.ErrThrottledOp) || errors.Is(err, client.ErrSessionMoved)
+// releaseSessions releases all retained sessions except keep, which may be nil.
+func (r *Registration) releaseSessions(keep *client.Client) {
+	for s, release := range r.retained {
+		if s != keep {
+			release()
+			delete(r.retained, s)
+		}
+	}
 }
 
-// isPermanent reports whether err will recur until an operator intervenes.
+// isPermanent reports whether err means that the node cannot be created until an operator intervenes.
 func isPermanent(err error) bool {
+	if failure, ok := errors.AsType[*client.Error](err); ok && failure.Op == messages.OpGetData {
+		return false // the node exists, and its ACL ends with it
+	}
 	return errors.Is(err, client.ErrNoAuth) || errors.Is(err, client.ErrInvalidACL) || errors.Is(err, client.ErrAuthFailed) ||
 		errors.Is(err, client.ErrNoChildrenForEphemerals)
 }

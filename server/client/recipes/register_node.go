@@ -73,7 +73,7 @@ func (n *registeredNode) reconcile(ctx context.Context, s *client.Client, update
 			return nil
 		}
 		if errors.Is(err, client.ErrNoNode) {
-			if err := s.CreateParents(ctx, n.path, n.settings.parents()); err != nil {
+			if err := ensureParents(ctx, s, n.path, n.settings); err != nil {
 				return err
 			}
 		} else if err != nil && !errors.Is(err, client.ErrNodeExists) && !errors.Is(err, client.ErrBadVersion) {

@@ -24,7 +24,7 @@ type RWMutex struct {
 
 // NewRWMutex returns the read-write lock at path. It sends no request; the path and its parents are created when they are needed.
 func NewRWMutex(conn *client.Conn, path string, opts ...Option) *RWMutex {
-	s := newSettings(opts)
+	s := newSettings(conn, "RWMutex", path, opts)
 	if s.kazoo {
 		return &RWMutex{waitlist{conn, path, s}, kazooRead, kazooLock}
 	}
@@ -74,8 +74,10 @@ func (rw *RWMutex) addReader(ctx context.Context, write *Hold) (*Hold, error) {
 	if cause := context.Cause(write.public); cause != nil {
 		return nil, cause
 	}
-	node := messages.JoinPath(rw.list.path, fmt.Sprintf("%s%0*d", rw.read.newName(), sequenceDigits, own.sequence))
-	read, err := createHold(ctx, write.session, node, client.Ephemeral, rw.list.settings)
+	newPath := func() string {
+		return messages.JoinPath(rw.list.path, fmt.Sprintf("%s%0*d", rw.read.newName(), sequenceDigits, own.sequence))
+	}
+	read, err := createHold(ctx, write.session, newPath, client.Ephemeral, rw.list.settings)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -36,9 +37,11 @@ type Semaphore struct {
 // NewSemaphore returns the semaphore with n leases at path. It sends no request; the path and its parents are created when they are
 // needed.
 func NewSemaphore(conn *client.Conn, path string, n int, opts ...Option) *Semaphore {
-	s := &Semaphore{path: path, limit: n, settings: newSettings(opts)}
+	s := &Semaphore{path: path, limit: n, settings: newSettings(conn, "Semaphore", path, opts)}
 	if s.kazoo {
-		s.leases, s.turn = path, newMutex(conn, path+"-"+string(kazooLock), s.settings)
+		sibling := path + "-" + string(kazooLock)
+		s.roots = append(s.roots, sibling)
+		s.leases, s.turn = path, newMutex(conn, sibling, s.settings)
 	} else {
 		s.leases, s.turn = messages.JoinPath(path, semaphoreLeases), newMutex(conn, messages.JoinPath(path, semaphoreLocks), s.settings)
 	}
@@ -55,21 +58,31 @@ func (s *Semaphore) Acquire(ctx context.Context) (*Hold, error) {
 	return holds[0], nil
 }
 
+// TryAcquire is like Acquire, but returns ErrLocked if all leases are taken. While a lease is free, it waits for participants that are in
+// the middle of an acquisition; if one of them has crashed, that lasts until its session expires.
+func (s *Semaphore) TryAcquire(ctx context.Context) (*Hold, error) {
+	holds, err := s.acquire(ctx, 1, s.awaitTurnWhileFree)
+	if err != nil {
+		return nil, acquisitionError(ctx, "acquire semaphore", s.path, err)
+	}
+	return holds[0], nil
+}
+
 // AcquireN waits for n leases and returns a hold for each, or an error and none. Use it instead of repeated calls to Acquire, with which
 // two participants can each get some of the leases and wait for the other's forever.
 func (s *Semaphore) AcquireN(ctx context.Context, n int) ([]*Hold, error) {
-	holds, err := s.acquire(ctx, n)
+	holds, err := s.acquire(ctx, n, s.awaitTurn)
 	if err != nil {
 		return nil, acquisitionError(ctx, "acquire semaphore", s.path, err)
 	}
 	return holds, nil
 }
 
-func (s *Semaphore) acquire(ctx context.Context, n int) ([]*Hold, error) {
+func (s *Semaphore) acquire(ctx context.Context, n int, awaitTurn func(context.Context) (*Hold, error)) ([]*Hold, error) {
 	if err := s.prepare(ctx, n); err != nil {
 		return nil, err
 	}
-	turn, err := s.turn.list.awaitTurn(ctx, s.turn.marker, true)
+	turn, err := awaitTurn(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -84,6 +97,47 @@ func (s *Semaphore) acquire(ctx context.Context, n int) ([]*Hold, error) {
 	}
 	turn.discard()
 	return holds, nil
+}
+
+func (s *Semaphore) awaitTurn(ctx context.Context) (*Hold, error) {
+	return s.turn.list.awaitTurn(ctx, s.turn.marker, true)
+}
+
+// awaitTurnWhileFree is like awaitTurn, but returns ErrLocked as soon as no lease is free. Failing whenever another participant has the
+// turn would make concurrent calls fail although there are leases for all of them.
+func (s *Semaphore) awaitTurnWhileFree(ctx context.Context) (*Hold, error) {
+	session, err := s.turn.list.session(ctx)
+	if err == nil {
+		err = catchUp(ctx, session, s.path)
+	}
+	if err == nil {
+		err = s.checkFree(ctx, session)
+	}
+	if err != nil {
+		return nil, err
+	}
+	waiting, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() {
+		stop(s.followLeases(waiting, session, func() (bool, error) { return false, s.checkFree(waiting, session) }))
+	}()
+	turn, err := s.awaitTurn(waiting)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), context.Cause(waiting), err)
+	}
+	if err := s.checkFree(ctx, turn.session); err != nil {
+		return nil, turn.abandon(err)
+	}
+	return turn, nil
+}
+
+// checkFree returns ErrLocked if all leases are taken.
+func (s *Semaphore) checkFree(ctx context.Context, session *client.Client) error {
+	count, err := s.countLeases(ctx, session, nil)
+	if count >= s.limit {
+		return ErrLocked
+	}
+	return err
 }
 
 // prepare validates the request before the caller starts to wait.
@@ -114,7 +168,9 @@ func (s *Semaphore) storeLimit(ctx context.Context, session *client.Client) erro
 		data, stat, err := session.Get(ctx, s.path)
 		switch {
 		case errors.Is(err, client.ErrNoNode):
-			_, err = session.CreateWith(ctx, s.path, limit, client.CreateOptions{ACL: s.acl, Parents: true})
+			if err = ensureDirectory(ctx, session, s.path, limit, client.Persistent, s.settings); err == nil {
+				continue // another participant may have created it
+			}
 		case err == nil && len(data) == 0:
 			if _, err = session.Set(ctx, s.path, limit, stat.Version); errors.Is(err, client.ErrNoAuth) {
 				return nil // taking a lease does not require permission to write the path
@@ -125,7 +181,7 @@ func (s *Semaphore) storeLimit(ctx context.Context, session *client.Client) erro
 					ErrLimitMismatch, stored, s.limit)
 			}
 		}
-		if !errors.Is(err, client.ErrNodeExists) && !errors.Is(err, client.ErrBadVersion) { // otherwise another participant was faster
+		if !errors.Is(err, client.ErrBadVersion) { // otherwise another participant was faster
 			return err
 		}
 	}
@@ -136,14 +192,14 @@ func (s *Semaphore) takeLeases(ctx context.Context, turn *Hold, n int) (holds []
 	waiting, stop := turn.during(ctx)
 	defer stop()
 	for range n {
-		name, mode := "_c_"+newUUID()+"-lease-", client.EphemeralSequential
+		newName, mode := func() string { return "_c_" + newUUID() + "-lease-" }, client.EphemeralSequential
 		if s.kazoo { // Kazoo waits before it creates a lease, and Curator afterwards
-			name, mode = newHex(), client.Ephemeral
+			newName, mode = newHex, client.Ephemeral
 			if err := s.awaitCount(waiting, turn.session, s.limit-1, holds); err != nil {
 				return holds, err
 			}
 		}
-		h, err := createHold(ctx, turn.session, messages.JoinPath(s.leases, name), mode, s.settings)
+		h, err := createHold(ctx, turn.session, func() string { return messages.JoinPath(s.leases, newName()) }, mode, s.settings)
 		if err != nil {
 			return holds, err
 		}
@@ -162,21 +218,18 @@ func (s *Semaphore) takeLeases(ctx context.Context, turn *Hold, n int) (holds []
 
 // awaitCount returns when at most limit leases exist, including those in own.
 func (s *Semaphore) awaitCount(ctx context.Context, session *client.Client, limit int, own []*Hold) error {
-	if count, err := s.countLeases(ctx, session, own); err != nil || count <= limit {
+	reached := func() (bool, error) {
+		count, err := s.countLeases(ctx, session, own)
+		return count <= limit, err
+	}
+	if done, err := reached(); done || err != nil {
 		return err
 	}
-	for change, err := range session.Watch(ctx, s.leases, client.WatchOptions{Children: true}) {
-		if err != nil {
-			return err
-		}
-		if change.Type == client.Disconnected {
-			continue
-		}
-		if count, err := s.countLeases(ctx, session, own); err != nil || count <= limit {
-			return err
-		}
-	}
-	return errors.New("the watch on the leases ended unexpectedly")
+	return s.followLeases(ctx, session, reached)
+}
+
+func (s *Semaphore) followLeases(ctx context.Context, session *client.Client, step func() (bool, error)) error {
+	return follow(ctx, session, []string{s.leases}, client.WatchOptions{Children: true}, pollInterval(session), step)
 }
 
 // countLeases returns an error if a node in own is missing, or if the path is also used with the other layout.

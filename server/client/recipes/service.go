@@ -54,7 +54,8 @@ type InstanceList struct {
 
 // NewService loads the instances at base/name, and follows them until Close is called or conn is closed. The context limits only the
 // first load. The service need not exist yet. Kazoo has no service discovery, so WithKazooLayout has no effect.
-func NewService(ctx context.Context, conn *client.Conn, base, name string, _ ...Option) (*Service, error) {
+func NewService(ctx context.Context, conn *client.Conn, base, name string, opts ...Option) (*Service, error) {
+	newSettings(conn, "Service", base, opts)
 	if err := validateName("service name", name); err != nil {
 		return nil, describe("discover a service under", base, err)
 	}
@@ -66,7 +67,8 @@ func NewService(ctx context.Context, conn *client.Conn, base, name string, _ ...
 //
 // The list has the providers of all versions, groups and protocols; Instance.URL distinguishes them. Dubbo's routing rules and
 // configuration overrides are not applied.
-func NewDubboProviders(ctx context.Context, conn *client.Conn, root, iface string, _ ...Option) (*Service, error) {
+func NewDubboProviders(ctx context.Context, conn *client.Conn, root, iface string, opts ...Option) (*Service, error) {
+	newSettings(conn, "Service", root, opts)
 	if err := validateName("interface name", iface); err != nil {
 		return nil, describe("discover a service under", root, err)
 	}

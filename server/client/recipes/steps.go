@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"strings"
 	"time"
 
@@ -13,6 +12,9 @@ import (
 )
 
 // This file holds the steps that several recipes share.
+
+// retryInterval is the delay before a recipe repeats a request that a server has refused.
+const retryInterval = time.Second
 
 // ErrUnknownOutcome means that a write was sent, but its reply was lost and the recipe cannot determine whether the server applied it.
 var ErrUnknownOutcome = errors.New("the write may or may not have been applied")
@@ -49,9 +51,10 @@ func onAnySession(ctx context.Context, conn *client.Conn, step func(*client.Clie
 		if err != nil {
 			return err
 		}
-		if err = step(s); err == nil || ctx.Err() != nil || s.Err() == nil {
+		if err = step(s); err == nil || ctx.Err() != nil || s.Err() == nil && !errors.Is(err, client.ErrSessionExpired) {
 			return err
 		}
+		_ = sleepFor(s.Context(), retryInterval/10) // a server can report the expiry in a reply before it closes the connection
 	}
 }
 
@@ -66,19 +69,6 @@ func getLatest(ctx context.Context, s *client.Client, path string) ([]byte, clie
 		return nil, client.Stat{}, err
 	}
 	return s.Get(ctx, path)
-}
-
-// ensureNode creates a node and its parents, unless the node exists.
-func ensureNode(ctx context.Context, s *client.Client, path string, data []byte, mode client.Mode, set settings) error {
-	options := client.CreateOptions{Mode: mode, ACL: set.acl, Parents: true, ParentMode: set.parents().Mode}
-	err := s.Retry(ctx, func() error {
-		_, err := s.CreateWith(ctx, path, data, options)
-		return err
-	})
-	if errors.Is(err, client.ErrNodeExists) {
-		return nil
-	}
-	return err
 }
 
 // deleteIf deletes the node at path if it exists and matches. It is for names that other clients reuse: after a lost reply it reads the
@@ -105,37 +95,21 @@ func createdAt(czxid messages.Zxid) func([]byte, client.Stat) bool {
 	return func(_ []byte, stat client.Stat) bool { return stat.Czxid == czxid }
 }
 
-// waitRemoved returns when the node that existed at path as of zxid has been deleted, even if a new node has taken its name.
-func waitRemoved(ctx context.Context, s *client.Client, path string, zxid messages.Zxid) error {
-	for change, err := range s.Watch(ctx, path, client.WatchOptions{}) {
-		if err != nil {
-			return err
-		}
-		if change.Type == client.Disconnected {
-			continue
-		}
-		stat, err := s.Exists(ctx, path)
-		if errors.Is(err, client.ErrNoNode) || err == nil && stat.Czxid > zxid {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+func ignoreNoNode(err error) error {
+	if errors.Is(err, client.ErrNoNode) {
+		return nil
 	}
-	return context.Cause(ctx)
+	return err
 }
 
-// forwardChanges signals wake after each change, and calls fail with the error that ends the watch. The channel needs a buffer of one.
-func forwardChanges(changes iter.Seq2[client.Change, error], wake chan<- struct{}, fail context.CancelCauseFunc) {
-	for change, err := range changes {
-		if err != nil {
-			fail(err)
-			return
-		}
-		if change.Type != client.Disconnected {
-			wakeUp(wake)
-		}
-	}
+// isTemporary reports whether err describes the state of the server, and not the request.
+func isTemporary(err error) bool {
+	return errors.Is(err, client.ErrNotReadOnly) || errors.Is(err, client.ErrThrottledOp) || errors.Is(err, client.ErrSessionMoved)
+}
+
+// isRefusal reports whether err, the result of a call that retries after a connection loss, concerns the request itself.
+func isRefusal(ctx context.Context, s *client.Client, err error) bool {
+	return err != nil && ctx.Err() == nil && s.Err() == nil && !isTemporary(err) && !errors.Is(err, client.ErrSessionExpired)
 }
 
 func wakeUp(wake chan<- struct{}) {

@@ -14,11 +14,13 @@ import (
 // WithDecoder sets the function with which a Value decodes its node. The function receives a pointer to a new zero value. It can also fill
 // in defaults, and reject a value by returning an error. The default is json.Unmarshal.
 func WithDecoder(decode func(data []byte, v any) error) Option {
-	return func(s *settings) { s.decode = decode }
+	return newOption(optDecoder, func(s *settings) { s.decode = decode })
 }
 
 // A Value is the decoded data of one node, kept up to date across disconnects and sessions. Use it for configuration. Its methods are safe
 // for concurrent use. All callers share the maps, slices and pointers in a value, and must not modify them.
+//
+// Servers do not report changes of ACLs, so a Value also checks its node once per session timeout, and at least every 30 seconds.
 type Value[T any] struct {
 	mirror mirror
 	decode func(data []byte, v any) error
@@ -35,17 +37,17 @@ type ValueState[T any] struct {
 	Exists bool        // whether the node exists
 	Stat   client.Stat // of the node's latest data, even if that could not be decoded
 	Err    error       // why Value is not the node's latest data: it could not be read or decoded, or the Value is closed
-	Stale  bool        // the node may have changed unnoticed, usually because the client is disconnected
+	Stale  bool        // the node may have changed: the client is disconnected, on a read-only server, or fails to read it
 }
 
 // NewValue reads the node at path and watches it until Close is called or conn is closed. The context limits only the first read. A missing
 // node is not an error. A node that cannot be read or decoded is an error, because there is no earlier value to fall back on.
 func NewValue[T any](ctx context.Context, conn *client.Conn, path string, opts ...Option) (*Value[T], error) {
-	v := &Value[T]{decode: newSettings(opts).decode}
+	v := &Value[T]{decode: newSettings(conn, "Value", path, opts).decode}
 	if v.decode == nil {
 		v.decode = json.Unmarshal
 	}
-	if err := v.mirror.start(ctx, conn, path, client.WatchOptions{}, v.read); err != nil {
+	if err := v.mirror.start(ctx, conn, path, client.WatchOptions{}, v); err != nil {
 		return nil, fmt.Errorf("watch value %s: %w", path, err)
 	}
 	return v, nil
@@ -89,14 +91,22 @@ func (v *Value[T]) snapshot() (state ValueState[T], revision int, changed <-chan
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	state = v.state
-	state.Stale = m.stale
+	state.Stale = m.isStale()
 	if m.err != nil {
 		state.Err = m.err
 	}
 	return state, v.revision, m.changed
 }
 
-// read implements mirrorReader.
+// poll implements mirrorSource.
+func (v *Value[T]) poll(ctx context.Context, session *client.Client) []string {
+	if _, differs := pollNode(ctx, session, v.mirror.path, v.State().Stat); differs {
+		return []string{v.mirror.path}
+	}
+	return nil
+}
+
+// read implements mirrorSource.
 func (v *Value[T]) read(ctx context.Context, session *client.Client, _ []string) (func(), error) {
 	data, stat, err := session.Get(ctx, v.mirror.path)
 	if err != nil && !errors.Is(err, client.ErrNoNode) {

@@ -16,7 +16,7 @@ import (
 // A Holder describes the participant that holds a lock or leads an election. It may be out of date as soon as it is returned; only a Hold
 // proves ownership.
 type Holder struct {
-	ID    string    // the data of its node: the value of WithID, or the identifier that Curator or Kazoo stores
+	ID    string    // the data of its node: the value of WithID or Hold.SetData, or the identifier that Curator or Kazoo stores
 	Path  string    // the path of its node
 	Token int64     // its fencing token, which distinguishes participants with the same ID
 	Since time.Time // when it started to wait, by the server's clock
@@ -81,7 +81,8 @@ const lastShortSequence = "2147483647"
 
 // enqueue creates a node at the end of the list.
 func (w *waitlist) enqueue(ctx context.Context, session *client.Client, m marker) (*Hold, error) {
-	h, err := createHold(ctx, session, messages.JoinPath(w.path, m.newName()), client.EphemeralSequential, w.settings)
+	newPath := func() string { return messages.JoinPath(w.path, m.newName()) }
+	h, err := createHold(ctx, session, newPath, client.EphemeralSequential, w.settings)
 	if err == nil {
 		h.list = w
 	}
@@ -108,7 +109,7 @@ func (w *waitlist) awaitPredecessors(ctx context.Context, h *Hold, wait bool) er
 		if !wait {
 			return ErrLocked
 		}
-		if err := h.session.WaitDeleted(ctx, messages.JoinPath(w.path, name)); err != nil {
+		if err := waitDeleted(ctx, h.session, messages.JoinPath(w.path, name)); err != nil {
 			return fmt.Errorf("wait for another participant: %w", cmp.Or(ctx.Err(), err))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
@@ -91,4 +92,22 @@ func TestReconnectsChangeNeitherLeaderNorNodes(t *testing.T) {
 	f.release(leader)
 	second.Heal()
 	w.granted()
+}
+
+func TestLeaderUpdatesItsData(t *testing.T) {
+	f := newFixture(t)
+	c := f.dial()
+	h := f.hold(recipes.NewElection(c.Conn, lockPath, recipes.WithID("starting")).Campaign)
+	leader := firstMatch(f, recipes.NewElection(f.dial().Conn, lockPath).Observe(f.ctx), func(leader recipes.Holder) bool {
+		if leader.ID == "starting" {
+			c.DropNextReply(messages.OpSetData)
+			f.ok(h.SetData(f.ctx, []byte("ready")))
+		}
+		return leader.ID == "ready"
+	})
+	if leader.Token != h.Token() || h.Context().Err() != nil {
+		t.Fatalf("the leadership has changed: %+v", leader)
+	}
+	f.release(h)
+	f.fails(h.SetData(f.ctx, nil), recipes.ErrReleased)
 }

@@ -40,9 +40,11 @@ func compactUnlessBusy(ctx context.Context, conn *client.Conn, compact func(cont
 	mutex := recipes.NewMutex(conn, "/locks/compaction")
 	hold, err := mutex.TryLock(ctx)
 	if errors.Is(err, recipes.ErrLocked) {
-		holder, _ := mutex.Holder(ctx)
-		return fmt.Errorf("%s is already compacting", holder.ID)
-	} else if err != nil {
+		if holder, err := mutex.Holder(ctx); err == nil {
+			return fmt.Errorf("%s is already compacting", holder.ID)
+		}
+	}
+	if err != nil {
 		return err
 	}
 	defer hold.Release(ctx)

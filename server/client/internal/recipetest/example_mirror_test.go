@@ -19,12 +19,13 @@ func followLimits(ctx context.Context, conn *client.Conn, resizePool func(int)) 
 		return err
 	}
 	defer limits.Close()
-	for state, err := range limits.Updates(ctx) { // or call limits.Get() whenever you need the value
+	for state, err := range limits.Updates(ctx) { // or call limits.State() whenever you need the value
 		if err != nil {
 			return err
 		}
-		if state.Err != nil {
-			slog.Warn("keeping the previous limits", "error", state.Err)
+		if !state.Exists || state.Err != nil || state.Value.MaxConnections < 1 {
+			slog.Warn("no valid limits; keeping the previous ones", "exists", state.Exists, "error", state.Err)
+			continue
 		}
 		resizePool(state.Value.MaxConnections)
 	}
@@ -46,6 +47,29 @@ func TestExampleOfValue(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
+}
+
+// cancelOnWait is a context that ends when its Done method is called for the second time. NewValue calls it once, and Updates calls it
+// after the first state has been handled.
+type cancelOnWait struct {
+	context.Context
+	cancel func()
+	calls  int
+}
+
+func (c *cancelOnWait) Done() <-chan struct{} {
+	if c.calls++; c.calls == 2 {
+		c.cancel()
+	}
+	return c.Context.Done()
+}
+
+func TestExampleOfValueAppliesNothingWithoutItsNode(t *testing.T) {
+	f := newFixture(t)
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	err := followLimits(&cancelOnWait{Context: ctx, cancel: cancel}, f.dial().Conn, func(size int) { t.Errorf("the pool has size %d", size) })
+	f.fails(err, context.Canceled)
 }
 
 func followRoutes(ctx context.Context, conn *client.Conn, setRoute func(string, []byte), deleteRoute func(string)) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
-// The functions in this file are the listings of cmd/troupe/manual/go-recipes.md.
+// The functions in this file are the listings of cmd/troupe/manual/go-recipes.md and cmd/troupe/manual/go-queue.md.
 
 func announceWorker(ctx context.Context, conn *client.Conn) error {
 	registration, err := recipes.Register(ctx, conn, "/workers/worker-7", []byte("starting"))
@@ -82,6 +82,7 @@ func callBilling(ctx context.Context, conn *client.Conn, call func(address strin
 	}
 	if err := call(instance.HostPort()); err != nil {
 		billing.ReportFailure(instance, 30*time.Second)
+		return err
 	}
 	return nil
 }
@@ -89,12 +90,13 @@ func callBilling(ctx context.Context, conn *client.Conn, call func(address strin
 func TestExampleOfDiscovery(t *testing.T) {
 	f := newFixture(t)
 	var called string
-	f.ok(provideBilling(f.ctx, f.dial().Conn, func(ctx context.Context) error {
+	refused := errors.New("connection refused")
+	f.fails(provideBilling(f.ctx, f.dial().Conn, func(ctx context.Context) error {
 		return callBilling(ctx, f.dial().Conn, func(address string) error {
 			called = address
-			return errors.New("connection refused")
+			return refused
 		})
-	}))
+	}), refused)
 	if called != "10.0.0.7:8080" {
 		t.Fatalf("called %q", called)
 	}
@@ -175,8 +177,9 @@ func queueReport(ctx context.Context, conn *client.Conn, process func(context.Co
 	if err != nil {
 		return err
 	}
+	defer item.Release(ctx) // returns the item to the queue unless Ack has succeeded
 	if err := process(item.Context(), item.Data); err != nil {
-		return errors.Join(err, item.Release(ctx))
+		return err
 	}
 	return item.Ack(ctx)
 }
@@ -191,4 +194,15 @@ func TestExampleOfQueue(t *testing.T) {
 	if left := f.children("/queues/reports"); processed != "monthly" || len(left) != 0 {
 		t.Fatalf("processed %q, and left %v", processed, left)
 	}
+}
+
+func TestExampleOfQueueReturnsTheItemIfAckFails(t *testing.T) {
+	f := newFixture(t)
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	f.fails(queueReport(ctx, f.dial().Conn, func(context.Context, []byte) error {
+		cancel()
+		return nil
+	}), context.Canceled)
+	f.consume(recipes.NewQueue(f.dial().Conn, "/queues/reports"), "monthly")
 }

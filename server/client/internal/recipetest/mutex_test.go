@@ -281,7 +281,7 @@ func TestLockAppliesACLAndChroot(t *testing.T) {
 	c := f.ensemble.Dial(t, client.Options{Timeout: time.Minute, Chroot: "/app"})
 	h := f.hold(recipes.NewMutex(c.Conn, lockPath, recipes.WithACL(acl...), recipes.WithID("ann")).Lock)
 	f.wantData("/app"+h.Path(), "ann")
-	for _, node := range []string{h.Path(), lockPath, path.Dir(lockPath)} {
+	for _, node := range []string{h.Path(), lockPath} {
 		_, err := c.Conn.Set(f.ctx, node, nil, client.AnyVersion)
 		f.fails(err, client.ErrNoAuth)
 	}

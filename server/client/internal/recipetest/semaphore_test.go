@@ -137,3 +137,32 @@ func TestSemaphoreRejectsImpossibleRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestTryAcquireFailsOnlyWithoutAFreeLease(t *testing.T) {
+	inBothLayouts(t, func(f *fixture, opts ...recipes.Option) {
+		const leases, participants = 3, 8
+		s := recipes.NewSemaphore(f.dial().Conn, "/s", leases, opts...)
+		holds := make(chan *recipes.Hold, participants)
+		var results []<-chan error
+		for range participants {
+			results = append(results, f.start(func(ctx context.Context) error {
+				h, err := s.TryAcquire(ctx)
+				if err == nil {
+					holds <- h
+				}
+				return err
+			}))
+		}
+		for _, result := range results {
+			if err := <-result; err != nil {
+				f.fails(err, recipes.ErrLocked)
+			}
+		}
+		if len(holds) != leases {
+			f.Fatalf("%d calls succeeded, want %d", len(holds), leases)
+		}
+		f.refused(s.TryAcquire, recipes.ErrLocked)
+		f.release(<-holds)
+		f.ok(f.hold(s.TryAcquire).Context().Err())
+	})
+}

@@ -1,0 +1,206 @@
+package recipetest_test
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/recipes"
+)
+
+// purge deletes a node with its descendants.
+func (f *fixture) purge(node string) {
+	f.Helper()
+	for _, name := range f.children(node) {
+		f.purge(node + "/" + name)
+	}
+	f.ok(f.admin.DeleteGuaranteed(f.ctx, node))
+}
+
+// startConsumer takes and acknowledges one item in the background.
+func (f *fixture) startConsumer(q *recipes.Queue) <-chan error {
+	return f.start(func(ctx context.Context) error {
+		item, err := q.Take(ctx)
+		if err != nil {
+			return err
+		}
+		return item.Ack(ctx)
+	})
+}
+
+func TestAckNeverDeletesANewItemWithTheSameName(t *testing.T) {
+	t.Parallel()
+	for write := range int32(3) { // the purge precedes Ack, its first write or its last write
+		t.Run(fmt.Sprint(write), func(t *testing.T) {
+			inBothLayouts(t, func(f *fixture, opts ...recipes.Option) {
+				c, arm := f.dialIntercepted()
+				q, other := recipes.NewQueue(c.Conn, "/q", opts...), recipes.NewQueue(f.dial().Conn, "/q", opts...)
+				f.put(q, "old")
+				old := f.take(q, "old")
+				replace := func() {
+					f.purge("/q")
+					f.put(other, "new")
+				}
+				if arm(write, replace); write == 0 {
+					replace()
+				}
+				f.fails(old.Ack(f.ctx), recipes.ErrNodeDeleted)
+				f.consume(other, "new")
+			})
+		})
+	}
+}
+
+func TestAckResolvesTheLossOfEachReply(t *testing.T) {
+	f := newFixture(t)
+	c, arm := f.dialIntercepted()
+	q := recipes.NewQueue(c.Conn, "/q")
+	for write := range int32(2) {
+		f.create("/q/queue-", "\x00\x01\x00\x01\x01\x00\x00\x00\x01a\x01\x00\x00\x00\x01b\x02", client.PersistentSequential)
+		for _, want := range []string{"a", "b"} {
+			item := f.take(q, want)
+			arm(write+1, func() { c.DropNextReply(messages.OpMulti) })
+			f.ok(item.Ack(f.ctx))
+			f.fails(item.Ack(f.ctx), recipes.ErrReleased)
+		}
+		f.wantLen(q, 0)
+	}
+}
+
+func TestItemWithoutPermissionsForAPinIsAcknowledged(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	for _, perms := range []client.Perm{client.PermRead, client.PermRead | client.PermCreate} {
+		f.put(q, "a")
+		item := f.take(q, "a")
+		f.create(item.Path()+"/ack-earlier", "", client.Ephemeral)
+		f.ok(item.Ack(f.ctx))
+		f.put(q, "b")
+		item = f.take(q, "b")
+		f.allow(item.Path(), perms)
+		f.ok(item.Ack(f.ctx))
+	}
+	f.wantLen(q, 0)
+}
+
+func TestItemEndsWhenOneOfItsNodesIsDeleted(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	f.put(q, "a")
+	for i := range 3 {
+		item := f.take(q, "a")
+		hold := recipes.HoldFrom(item.Context())
+		f.purge([]string{hold.Path(), "/q-locks/" + path.Base(item.Path()), item.Path()}[i])
+		f.ends(hold, recipes.ErrNodeDeleted)
+		f.fails(item.Ack(f.ctx), recipes.ErrNodeDeleted)
+		f.untilChildren("/q-locks", 0)
+	}
+}
+
+func TestNextDeliveryFencesAConsumerThatHasNotNoticed(t *testing.T) {
+	f := newFixture(t)
+	c := f.dial()
+	q := recipes.NewQueue(c.Conn, "/q")
+	f.put(q, "a")
+	first := f.take(q, "a")
+	c.Partition()
+	f.purge("/q-locks/" + path.Base(first.Path()))
+	second := f.take(recipes.NewQueue(f.dial().Conn, "/q"), "a")
+	if second.Token() <= first.Token() {
+		t.Fatalf("token %d follows token %d", second.Token(), first.Token())
+	}
+	_, err := f.admin.Multi(f.ctx, first.Guard())
+	f.fails(err, client.ErrNoNode)
+	c.Heal()
+	f.fails(first.Ack(f.ctx), recipes.ErrNodeDeleted)
+	f.ok(first.Release(f.ctx))
+	_, err = f.admin.Multi(f.ctx, second.Guard())
+	f.ok(err)
+	f.ok(second.Ack(f.ctx))
+}
+
+func TestChangedItemIsDeliveredAgain(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q", recipes.WithKazooLayout())
+	f.put(q, "a")
+	item := f.take(q, "a")
+	f.set(item.Path(), "b")
+	f.fails(item.Ack(f.ctx), client.ErrBadVersion)
+	f.consume(q, "b")
+}
+
+func TestPurgeResetsSkippedAndCachedNames(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	f.create("/q/queue-", "corrupt", client.PersistentSequential)
+	f.put(q, "a", "b")
+	f.consume(q, "a")
+	f.purge("/q")
+	f.put(q, "c", "d", "e")
+	f.consume(q, "c", "d", "e")
+}
+
+func TestUnusableItemsAreSkippedUntilTheyAreRepaired(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.ensemble.Dial(t, client.Options{Timeout: time.Minute, MaxReply: 4 << 10}).Conn, "/q")
+	f.put(q, "good", strings.Repeat("x", 8<<10), "good", "last")
+	const hidden, large, corrupt = "/q/queue-0000000000", "/q/queue-0000000001", "/q/queue-0000000002"
+	good, _ := f.get(hidden)
+	f.allow(hidden, unreadable)
+	f.set(corrupt, "corrupt")
+	f.consume(q, "last")
+	f.allow(hidden, client.PermAll)
+	f.set(large, good)
+	f.set(corrupt, good)
+	f.consume(q, "good", "good", "good")
+}
+
+func TestItemDoesNotWakeAllIdleConsumers(t *testing.T) {
+	f := newFixture(t)
+	const consumers = 50
+	var requests atomic.Int64
+	hooks := client.Hooks{Request: func(messages.OpCode, time.Duration, client.Outcome, error) { requests.Add(1) }}
+	producer := recipes.NewQueue(f.dial().Conn, "/q")
+	for range consumers {
+		f.startConsumer(recipes.NewQueue(f.ensemble.Dial(t, client.Options{Timeout: time.Minute, Hooks: hooks}).Conn, "/q"))
+	}
+	f.untilChildren("/q-locks", consumers)
+	// The cheapest item excludes the start of the consumers, and most of their polls.
+	cheapest := int64(1 << 30)
+	for i := range int32(10) {
+		requests.Store(0)
+		f.put(producer, "a")
+		f.untilChildren("/q", 0)
+		f.untilChildren("/q-locks", consumers-1-i)
+		cheapest = min(cheapest, requests.Load())
+	}
+	if t.Logf("%d requests for an item", cheapest); cheapest > 2*consumers {
+		t.Fatalf("an item costs more than two requests for each of the %d consumers", consumers)
+	}
+}
+
+func TestIdleConsumersSurviveAHungPredecessorAndAPurge(t *testing.T) {
+	f := newFixture(t)
+	hung := f.ensemble.Dial(t, client.Options{Timeout: 10 * time.Minute})
+	f.startConsumer(recipes.NewQueue(hung.Conn, "/q"))
+	f.untilChildren("/q-locks", 1)
+	hung.Partition()
+	defer hung.Heal()
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	for _, purge := range []bool{false, true} {
+		consumed := f.startConsumer(q)
+		if f.untilChildren("/q-locks", 2); purge {
+			for _, name := range f.children("/q-locks") {
+				f.purge("/q-locks/" + name)
+			}
+		}
+		f.put(q, "a")
+		f.ok(<-consumed)
+	}
+}
