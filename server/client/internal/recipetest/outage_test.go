@@ -61,6 +61,7 @@ func TestValuesAreStaleOnAReadOnlyServer(t *testing.T) {
 	before, err := recipes.NewValue[int](f.ctx, c.Conn, "/config")
 	f.ok(err)
 	f.ensemble.Isolate(member)
+	f.session(c).Abandon() // a read-only server resumes no session, so the client would wait for its timeout
 	f.eventually("the member is read-only", func() bool { return f.session(c).State() == client.StateConnectedReadOnly })
 	during, err := recipes.NewValue[int](f.ctx, c.Conn, "/config")
 	f.ok(err)
