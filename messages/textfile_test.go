@@ -2,6 +2,7 @@ package messages
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -34,6 +35,9 @@ func TestDecodeText(t *testing.T) {
 		"UTF-16, little, unmarked": {wide(binary.LittleEndian, text), text, false},
 		"UTF-16, big, unmarked":    {wide(binary.BigEndian, text), text, false},
 		"UTF-16, cut off":          {"\xff\xfea\x00b", "a\ufffd", true},
+		"UTF-16, lone surrogates":  {"\xfe\xff\xd8\x00\x00a\xdc\x00\x00b\xd8\x00", "\ufffda\ufffdb\ufffd", true},
+		"UTF-16, many buffers":     {wide(binary.BigEndian, "\ufeff"+strings.Repeat("👩", 3000)), strings.Repeat("👩", 3000), true},
+		"part of a mark":           {"\xef\xbb", "\xef\xbb", true},
 	} {
 		if got := string(DecodeText([]byte(c.file))); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -41,6 +45,15 @@ func TestDecodeText(t *testing.T) {
 		got, err := io.ReadAll(NewTextReader(iotest.OneByteReader(strings.NewReader(c.file))))
 		if c.streams && (err != nil || string(got) != c.want) {
 			t.Errorf("%s, byte by byte: %q, want %q (%v)", name, got, c.want, err)
+		}
+	}
+}
+
+func TestTextReaderReturnsTheTextBeforeAnError(t *testing.T) {
+	for file, want := range map[string]string{"a": "a", "\xef": "\xef", "\xff\xfea\x00": "a"} {
+		got, err := io.ReadAll(NewTextReader(iotest.TimeoutReader(strings.NewReader(file))))
+		if string(got) != want || !errors.Is(err, iotest.ErrTimeout) {
+			t.Errorf("%q: got %q and %v, want %q and the source's error", file, got, err, want)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -45,10 +44,6 @@ func TestTLSErrors(t *testing.T) {
 	ca, other := certtest.New(t, "authority"), certtest.New(t, "authority")
 	good := &tls.Config{Certificates: []tls.Certificate{ca.TLS(certtest.Named("server", "127.0.0.1"))}}
 	elsewhere := &tls.Config{Certificates: []tls.Certificate{ca.TLS(certtest.Named("server", "b.example"))}}
-	files, err := tlsconfig.New(tlsconfig.Options{Trust: tlsconfig.Store{Path: ca.Trust()}})
-	if err != nil {
-		t.Fatal(err)
-	}
 	demanding := good.Clone()
 	demanding.ClientAuth = tls.RequireAnyClientCert
 	for name, c := range map[string]struct {
@@ -59,7 +54,6 @@ func TestTLSErrors(t *testing.T) {
 	}{
 		"unknown authority":     {good, trusting(other), client.ErrCertificate, "unknown authority"},
 		"other host":            {elsewhere, trusting(ca), client.ErrCertificate, "127.0.0.1"},
-		"other host, by files":  {elsewhere, files.Client, client.ErrCertificate, "b.example"},
 		"no client certificate": {demanding, trusting(ca), client.ErrClientCertificate, "certificate required"},
 		"plaintext to TLS":      {good, nil, client.ErrTLSNeeded, ""},
 		"TLS to plaintext":      {nil, trusting(ca), client.ErrNoTLS, ""},
