@@ -28,15 +28,20 @@ type Instance struct {
 	Port    int    // 0 if there is none
 	SSLPort int    // 0 if there is none
 
-	// Payload is any JSON value, or nil. For Java consumers, an object needs a field "@class" with the name of their payload class.
+	// Payload is any JSON value, or nil. For Java consumers, an object needs a field "@class" with the name of their payload class. That of
+	// Spring Cloud is org.springframework.cloud.zookeeper.discovery.ZookeeperInstance, with the fields "id", "name" and "metadata".
 	Payload json.RawMessage
-	// URISpec is Curator's URI template in its JSON form, or nil.
+	// URISpec is Curator's URI template in its JSON form, or nil. With Spring's payload, nil means SCHEME://ADDRESS:PORT.
 	URISpec json.RawMessage
 
 	RegisteredAt time.Time // RegisterInstance replaces the zero time with the current time
 	Type         string    // Curator's service type, such as "STATIC"; "" means "DYNAMIC"
 
-	// Disabled is set if the instance's registrant has marked it as not enabled. A Service lists such an instance, but never picks it.
+	// Disabled is set if the instance's registrant has taken it out of service. A Service lists such an instance, but never picks it. Besides
+	// Curator's field "enabled", a Service considers Spring's metadata instance_status and Dubbo's parameters enabled and disabled.
+	//
+	// Spring and Dubbo ignore Curator's field, so they skip a disabled instance only if it has their payload; MarshalJSON then marks the
+	// payload too. MarshalJSON never removes such a mark.
 	Disabled bool
 	// URL is the provider's URL, with its protocol and parameters. Only NewDubboProviders sets it.
 	URL *url.URL
@@ -74,8 +79,12 @@ func (i Instance) MarshalJSON() ([]byte, error) {
 	if !i.RegisteredAt.IsZero() {
 		j.RegisteredAt = i.RegisteredAt.UnixMilli()
 	}
+	payload := parsePayload(i.Payload)
 	if i.Disabled {
-		j.Enabled = new(false)
+		j.Enabled, j.Payload = new(false), payload.disable()
+	}
+	if payload.class == springPayload && i.URISpec == nil {
+		j.URISpec = springURISpec(i)
 	}
 	return json.Marshal(j)
 }
@@ -108,6 +117,10 @@ func (i *Instance) UnmarshalJSON(data []byte) error {
 func (i Instance) validate() error {
 	if err := cmp.Or(validateName("service name", i.Name), validateName("instance id", i.ID)); err != nil {
 		return err
+	}
+	// One such instance would make the lookup of the whole service fail in these consumers.
+	if class := parsePayload(i.Payload).class; i.Port == 0 && (class == dubboPayload || class == springPayload && i.SSLPort == 0) {
+		return fmt.Errorf("an instance with a payload of class %s needs a port: %w", class, client.ErrBadArguments)
 	}
 	return i.validatePorts()
 }
@@ -155,39 +168,6 @@ func parseInstance(name string, data []byte) (Instance, error) {
 		return Instance{}, errors.New("invalid service instance: it has neither a name nor an address")
 	}
 	instance.ID = name
+	instance.Disabled = instance.Disabled || parsePayload(instance.Payload).disabled()
 	return instance, instance.validatePorts()
-}
-
-// parseDubboProvider reads the name of a provider's node, which is a URL in the encoding of Java's URLEncoder.
-func parseDubboProvider(iface, name string) (Instance, error) {
-	text, err := url.QueryUnescape(name)
-	if err != nil {
-		return Instance{}, fmt.Errorf("invalid provider URL: %w", err)
-	}
-	// Dubbo does not escape the values of parameters, so they are escaped here.
-	text, query, _ := strings.Cut(text, "?")
-	params := url.Values{}
-	for param := range strings.SplitSeq(query, "&") {
-		if key, value, _ := strings.Cut(param, "="); key != "" {
-			params.Add(key, value)
-		}
-	}
-	u, err := url.Parse(text)
-	if err != nil {
-		return Instance{}, fmt.Errorf("invalid provider URL: %w", err)
-	}
-	u.RawQuery = params.Encode()
-	port, err := strconv.ParseUint(u.Port(), 10, 16)
-	if err != nil || u.Hostname() == "" {
-		return Instance{}, fmt.Errorf("invalid provider URL %q: expected PROTOCOL://HOST:PORT/INTERFACE", text)
-	}
-	instance := Instance{Name: iface, ID: name, Address: u.Hostname(), Port: int(port), Type: dynamicInstance, URL: u}
-	instance.Disabled = params.Get("enabled") == "false" || params.Get("disabled") == "true"
-	if params.Get("dynamic") == "false" {
-		instance.Type = "STATIC"
-	}
-	if ms, err := strconv.ParseInt(params.Get("timestamp"), 10, 64); err == nil {
-		instance.RegisteredAt = time.UnixMilli(ms)
-	}
-	return instance, nil
 }

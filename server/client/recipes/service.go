@@ -63,17 +63,19 @@ func NewService(ctx context.Context, conn *client.Conn, base, name string, opts 
 }
 
 // NewDubboProviders is NewService for the providers that Dubbo registers by interface, at root/iface/providers. The root is the
-// registry's group, by default "/dubbo". Use NewService for the instances that Dubbo 3 registers by application.
+// registry's group, with or without a leading slash; "" means "/dubbo". Pass iface as Java prints it, such as "a.GreeterGrpc$IGreeter";
+// it is encoded as Dubbo encodes it. Use NewService for the instances that Dubbo 3 registers by application.
 //
 // The list has the providers of all versions, groups and protocols; Instance.URL distinguishes them. Dubbo's routing rules and
 // configuration overrides are not applied.
 func NewDubboProviders(ctx context.Context, conn *client.Conn, root, iface string, opts ...Option) (*Service, error) {
 	newSettings(conn, "Service", root, opts)
-	if err := validateName("interface name", iface); err != nil {
+	dir, err := dubboProvidersPath(root, iface)
+	if err != nil {
 		return nil, describe("discover a service under", root, err)
 	}
 	parse := func(name string, _ []byte) (Instance, error) { return parseDubboProvider(iface, name) }
-	return newService(ctx, conn, below(root, iface, "providers"), parse)
+	return newService(ctx, conn, dir, parse)
 }
 
 func newService(ctx context.Context, conn *client.Conn, dir string, parse func(string, []byte) (Instance, error)) (*Service, error) {

@@ -29,7 +29,8 @@ var java, python *process
 func TestMain(m *testing.M) {
 	if classPath := os.Getenv("INTEROP_CLASSPATH"); classPath != "" {
 		var javaErr, pythonErr error
-		java, javaErr = startProcess("java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, "peer.Main")
+		java, javaErr = startProcess("java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath,
+			"-Duser.home="+os.Getenv("INTEROP_TMP"), "peer.Main") // Dubbo writes caches to the home directory
 		python, pythonErr = startProcess(os.Getenv("INTEROP_PYTHON"), "peer.py")
 		if err := errors.Join(javaErr, pythonErr); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -32,6 +32,7 @@ const (
 //	put RECIPE PATH ITEM..., take locking|simple PATH, ack
 //	join PATH DATA, members PATH    returns "ID=DATA" for each member
 //	register BASE NAME PORT ZONE, instances BASE NAME
+//	spring ..., dubbo ...           see peer/Spring.java and peer/Dubbo.java
 type participant struct {
 	scene   *scene
 	library string

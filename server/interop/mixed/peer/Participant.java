@@ -86,6 +86,8 @@ final class Participant {
             case "try" -> locks.trySemaphore(c[1], Integer.parseInt(c[2]));
             case "leader" -> locks.leader(c[1], c[2]);
             case "add" -> c[1].equals("shared") ? addShared(c[2], Integer.parseInt(c[3])) : addLong(c[2], Long.parseLong(c[3]));
+            case "spring" -> Spring.run(this, c);
+            case "dubbo" -> Dubbo.run(this, c);
             case "take" -> queues.take(c[1], c[2]);
             case "members" -> member.getCurrentMembers().entrySet().stream()
                 .map(e -> e.getKey() + "=" + new String(e.getValue(), UTF_8)).sorted().collect(joining(" "));
