@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -62,7 +63,10 @@ func NewRuntime(w World) *Runtime {
 	if library == nil {
 		library = slog.New(slog.DiscardHandler)
 	}
-	rt.System = actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return library }))
+	// After a dead letter, the library keeps a goroutine for this interval, even if the system stops. Its default of one second would fail
+	// the leak checks of tests that embed a server.
+	throttle := actor.WithDeadLetterThrottleInterval(time.Millisecond)
+	rt.System = actor.NewActorSystem(throttle, actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return library }))
 	rt.System.EventStream.Subscribe(rt.deadLetter)
 	return rt
 }
