@@ -2,7 +2,6 @@ package clienttest
 
 import (
 	"context"
-	"errors"
 	"net"
 	"testing"
 
@@ -55,11 +54,14 @@ func (e *Ensemble) Dial(t testing.TB, options client.Options) *Client {
 		}
 		_ = c.Conn.Close() // a session that cannot be closed expires
 	})
+	e.dialed.mu.Lock()
+	defer e.dialed.mu.Unlock()
+	e.dialed.list = append(e.dialed.list, c)
 	return c
 }
 
-// Options returns the options of Conn, including its servers and chroot. Use them for code that connects by itself: partitions and
-// DropNextReply also affect every connection that is opened with these options.
+// Options returns the options of Conn, including its servers and chroot. Use them for code that connects by itself: partitions,
+// DropNextReply and Expire also affect every connection that is opened with these options.
 func (c *Client) Options() client.Options { return c.options }
 
 // Partition silently blocks the traffic between the client and all servers until Heal is called. Neither side gets an error, and new
@@ -93,52 +95,4 @@ func (c *Client) DropNextReply(ops ...messages.OpCode) <-chan struct{} {
 		return nil
 	}
 	return c.network.dropNextReply(ops)
-}
-
-// Expire makes the servers end the current session of Conn, and returns when they have deleted its ephemeral nodes. Unless the client is
-// partitioned, Expire also waits until the client has noticed, so the next call on Conn uses a new session.
-//
-// The session ends before its timeout, so another client can acquire a lock before its holder notices the loss. That is also what a
-// holder experiences after a long pause. Use Partition to test a holder that stops in time.
-func (c *Client) Expire() {
-	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
-	defer cancel()
-	session, err := c.Conn.Session(ctx)
-	if err != nil {
-		c.t.Fatalf("clienttest: expire the session: the client has none: %v", err)
-	}
-	// The client must not reconnect in the meantime, because it would take its session back.
-	resume := c.network.suspend()
-	err = poll(func(ctx context.Context) error { return c.closeOnServer(ctx, session) })
-	resume()
-	if err != nil {
-		c.t.Fatalf("clienttest: expire the session: %v", err)
-	}
-	if c.network.partitioned() {
-		return
-	}
-	session.DropConnection()
-	select {
-	case <-session.Done():
-	case <-ctx.Done():
-		c.t.Fatalf("clienttest: expire the session: the client did not notice the expiry within %v", waitTimeout)
-	}
-}
-
-// closeOnServer takes over a session on a separate connection and closes it. It returns nil only if the session had already ended,
-// so the caller's next attempt confirms the result.
-func (c *Client) closeOnServer(ctx context.Context, session *client.Client) error {
-	id, password := session.Session()
-	twin, err := client.Connect(ctx, client.Options{
-		Servers: c.ensemble.usableServers(), Session: id, Password: password, TLS: c.options.TLS, SASL: c.options.SASL,
-		Auth: session.Credentials(),
-	})
-	if errors.Is(err, client.ErrSessionExpired) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return errors.Join(errors.New("the session is still open"), twin.CloseSession(ctx))
 }

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -40,6 +41,13 @@ type Ensemble struct {
 	chroot   string           // "" unless the servers are external
 	embedded *server.Embedded // nil if the servers are external
 	peers    *peerNetwork     // nil if the servers are external
+	dialed   *dialedClients
+}
+
+// dialedClients lists the results of Ensemble.Dial, which parallel subtests may call.
+type dialedClients struct {
+	mu   sync.Mutex
+	list []*Client
 }
 
 // An Option changes the ensemble that [Start] starts.
@@ -92,21 +100,21 @@ func Start(t testing.TB, members int, options ...Option) *Ensemble {
 		peers.close() // otherwise the leader would wait for a successor that is stopping too
 		embedded.Stop()
 	})
-	return &Ensemble{t: t, servers: embedded.Addresses(), embedded: embedded, peers: peers}
+	return &Ensemble{t: t, servers: embedded.Addresses(), embedded: embedded, peers: peers, dialed: new(dialedClients)}
 }
 
 // External returns an Ensemble for Troupe or ZooKeeper servers that are already running. Each argument is a host:port address, or a
 // single argument is a connection string. The servers must accept plaintext clients without authentication.
 //
 // External creates a new node as the chroot of the test's clients, and deletes it with its descendants when the test ends. All faults of
-// a [Client] work. Leader and the faults of members skip the test.
+// a [Client] work. Leader, ExpireSessions and the faults of members skip the test.
 func External(t testing.TB, servers ...string) *Ensemble {
 	t.Helper()
 	addresses, parent, err := client.ParseServers(strings.Join(servers, ","))
 	if err != nil {
 		t.Fatalf("clienttest: use external servers: %v", err)
 	}
-	e := &Ensemble{t: t, servers: addresses, chroot: parent + "/clienttest-" + rand.Text()}
+	e := &Ensemble{t: t, servers: addresses, chroot: parent + "/clienttest-" + rand.Text(), dialed: new(dialedClients)}
 	err = e.withSession(func(ctx context.Context, session *client.Client) error {
 		_, err := session.Create(ctx, e.chroot, nil, client.Persistent)
 		return err
@@ -144,7 +152,7 @@ func (e *Ensemble) withSession(f func(context.Context, *client.Client) error) er
 func (e *Ensemble) Servers() []string { return slices.Clone(e.servers) }
 
 // ConnectString returns the connection string for clients that do not come from [Ensemble.Dial]. It includes the test's chroot if the
-// servers are external.
+// servers are external. [Ensemble.ExpireSessions] ends the sessions of such clients.
 func (e *Ensemble) ConnectString() string { return strings.Join(e.servers, ",") + e.chroot }
 
 // poll calls attempt until it returns nil. After waitTimeout it returns the last error.

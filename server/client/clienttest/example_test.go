@@ -85,3 +85,21 @@ func TestSessionSurvivesTheLeader(t *testing.T) {
 		t.Errorf("after the election: %v", err)
 	}
 }
+
+func TestOwnConnectionLosesItsSession(t *testing.T) {
+	t.Parallel()
+	ensemble := clienttest.Start(t, 1)
+	conn, err := client.Dial(t.Context(), ensemble.ConnectString(), client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	session, err := conn.Session(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ensemble.ExpireSessions()
+	if <-session.Done(); !errors.Is(session.Err(), client.ErrSessionExpired) {
+		t.Errorf("the session ended with %v, want an expiry", session.Err())
+	}
+}

@@ -15,6 +15,8 @@ type clientNetwork struct {
 	*network
 	dialServer func(ctx context.Context, address string) (net.Conn, error)
 
+	sessions []relayedSession // one for each successful handshake since the last Expire
+
 	inboundBlocked, outboundBlocked bool
 	suspensions                     int    // both directions are blocked while this is not zero, even after heal
 	drops                           []drop // not yet assigned to a request, oldest first
@@ -94,9 +96,10 @@ type clientConn struct {
 	requests, replies frameScanner
 
 	// The network's mutex guards these fields.
-	dropped  chan struct{} // not nil once a request has been selected to lose its reply
-	dropXid  int32
-	finished bool // no more replies are delivered
+	handshake []byte        // the start of the server's first frame
+	dropped   chan struct{} // not nil once a request has been selected to lose its reply
+	dropXid   int32
+	finished  bool // no more replies are delivered
 }
 
 // RemoteAddr returns the address of the server instead of the relay's.
@@ -132,6 +135,7 @@ func (c *clientConn) filterRequests(chunk []byte, held bool) (deliver []byte, la
 func (c *clientConn) filterReplies(chunk []byte, _ bool) (deliver []byte, last bool) {
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
+	c.recordSession(chunk)
 	deliver = chunk
 	c.replies.scan(chunk, func(start int, xid int32, _ messages.OpCode) {
 		if c.dropped != nil && xid == c.dropXid && !last {
