@@ -53,6 +53,9 @@ linters:
       - text: SA1019 # these files exist to use deprecated names that external programs depend on
         path: (^cmd/internal/outsidetest/|/released(_test)?\.go$)
         linters: [staticcheck]
+      # The shell, the console, replay and the server's tests must send these exact requests, which applications no longer need.
+      - text: 'SA1019: .*\b(GetW|ExistsW|ChildrenW|AddWatch|RemoveWatches|ChildNames) is deprecated'
+        linters: [staticcheck]
 
 issues: # report all findings, without a limit
   max-issues-per-linter: 0

@@ -21,6 +21,14 @@ type (
 	OpResult = jute.MultiResult
 	// ErrCode is an error that a server returned.
 	ErrCode = messages.ErrCode
+	// OpCode is the type of a request, as Hooks.Request and Error report it.
+	OpCode = messages.OpCode
+	// Zxid is the id of a transaction. Later transactions have larger ids.
+	Zxid = messages.Zxid
+	// SessionID is the id of a session.
+	SessionID = messages.SessionID
+	// Rejection names the custom stage that rejected a request, and its reason; see RejectionOf.
+	Rejection = messages.Rejection
 )
 
 // AnyVersion matches every version of a node in Set, SetACL, Delete and the operations of Multi.

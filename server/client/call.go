@@ -10,19 +10,19 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Record is the body of a request. The request records of messages/jute are such; CreateRecord and MultiRecord make
-// one of those that come in several forms.
+// Record is the body of a request for the low-level call [Client.Send]. The request records of messages/jute implement it, except those
+// that need CreateRecord or MultiRecord.
 type Record interface{ Append(dst []byte) []byte }
 
-// Call is a request on its way. After Done is closed the other fields stand.
+// Call is a request made with the low-level call [Client.Send]. Its other fields are valid after Done is closed.
 type Call struct {
-	Op     messages.OpCode
+	Op     OpCode
 	Done   chan struct{}
 	Header jute.ReplyHeader
 	Body   []byte // the reply's record; owned by the caller
 	Err    error  // a messages.ErrCode from the server or an error of the client's
 
-	Rejection *messages.Rejection // the custom stage that caused Err, and its reason; nil if no stage did
+	Rejection *Rejection // the custom stage that caused Err, and its reason; nil if no stage did
 
 	watch   watchKind            // what to remember when the call succeeds
 	removes messages.WatcherType // what to forget then
@@ -58,7 +58,7 @@ func (c *Call) Wait(ctx context.Context) error {
 	return fmt.Errorf("no reply yet: %w", ctx.Err())
 }
 
-// Decoder reads the reply's record.
+// Decoder returns a decoder for Body.
 func (c *Call) Decoder() jute.Decoder { return jute.NewDecoder(c.Body) }
 
 // finish completes a call with the server's reply. The call must not be used afterwards, because its caller may reuse it.
@@ -128,7 +128,9 @@ func (c *Client) recycle(call *Call) {
 //
 // Send blocks only if the server falls far behind: while 64 MiB of its requests are unwritten, or 262,144 (or Options.MaxPending, if set)
 // have no reply. It never blocks while OnEvent is running.
-func (c *Client) Send(op messages.OpCode, rec Record) *Call {
+//
+// Send is a low-level call. Concurrent calls of a [Conn] are pipelined too.
+func (c *Client) Send(op OpCode, rec Record) *Call {
 	call, b := &Call{Op: op, Done: make(chan struct{})}, &c.sends
 	if op == messages.OpCloseSession { // closing must not wait for a stalled server
 		b = nil
@@ -247,8 +249,8 @@ func (c *Client) clientPath(path string) string {
 	return path[len(c.opts.Chroot):]
 }
 
-// CreateRecord is the body of create, create2, createContainer or createTTL.
-func CreateRecord(op messages.OpCode, r jute.CreateRequest) Record { return createRecord{op, r} }
+// CreateRecord is a low-level function that returns the body of a create, create2, createContainer or createTTL request.
+func CreateRecord(op OpCode, r jute.CreateRequest) Record { return createRecord{op, r} }
 
 type createRecord struct {
 	op  messages.OpCode
@@ -257,10 +259,10 @@ type createRecord struct {
 
 func (r createRecord) Append(dst []byte) []byte { return r.req.Append(dst, r.op) }
 
-// MultiRecord is the body of multi or multiRead.
-func MultiRecord(ops []jute.MultiOp) Record { return multiRecord(ops) }
+// MultiRecord is a low-level function that returns the body of a multi or multiRead request.
+func MultiRecord(ops []Op) Record { return multiRecord(ops) }
 
-type multiRecord []jute.MultiOp
+type multiRecord []Op
 
 func (r multiRecord) Append(dst []byte) []byte { return jute.AppendMulti(dst, r) }
 

@@ -86,8 +86,14 @@ func watchError(path string, cause error) error {
 	return &Error{Op: messages.OpAddWatch, Path: path, Err: cause}
 }
 
-// Watch is like Client.Watch, but continues on a new session when a session ends, and reports that as Disconnected and Resync. The
-// iterator ends with an error when ctx ends, the Conn is closed, or the server refuses the watch.
+// Watch returns an iterator over the changes of a node, which need not exist. Each loop has a watch of its own. The first change is Resync:
+// read the node then, and no later change is missed. The loop may be slow and may call the client; see [Client.Watch] for the limits.
+//
+// A lost connection and the end of a session are reported as Disconnected, followed by Resync. The iterator ends with an error when ctx
+// ends, the Conn is closed, or the server refuses the watch.
+//
+// With Options.ReadOnly, Resync may come from a read-only server, whose data may be stale and does not change; [Conn.State] reports that.
+// The move to a server with a quorum is reported as Disconnected and Resync.
 func (c *Conn) Watch(ctx context.Context, path string, o WatchOptions) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		connected := false

@@ -12,8 +12,10 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Client is one session. It reconnects by itself until the session ends, and is of no further use afterwards. Conn is the client that
-// opens a new session then. All methods are safe for concurrent use.
+// Client is one session of a [Conn]; see [Conn.Session]. It is the low-level API, for steps that must share a session and for tools.
+// Applications use the methods of Conn instead.
+//
+// A Client reconnects by itself until its session ends, and all its calls fail afterwards. All methods are safe for concurrent use.
 type Client struct {
 	opts     Options
 	clock    *clock
@@ -79,9 +81,8 @@ type authCall struct {
 	refused messages.ErrCode // by the server
 }
 
-// Connect opens a session and returns when it stands. Without Options.Wait it gives up after all servers have been
-// tried once; the error, which wraps ErrNoServer, tells why the last one failed. The end of ctx ends the attempt, not
-// a session that stands.
+// Connect is the low-level form of [Dial]: it opens a single session, which is not replaced when it ends. It retries and fails as Dial
+// does. ctx limits only the call, not the life of the session.
 func Connect(ctx context.Context, opts Options) (*Client, error) {
 	opts, err := opts.complete()
 	if err != nil {
@@ -132,21 +133,22 @@ func newClient(opts Options) *Client {
 	return c
 }
 
-// Session is the session's id and password, with which another Client can take it up.
-func (c *Client) Session() (messages.SessionID, []byte) {
+// Session returns the session's id and password, with which another Client can resume it. If the session was opened on a read-only server,
+// both change with each connection until the client has reached a server with a quorum.
+func (c *Client) Session() (SessionID, []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.session, c.password
 }
 
-// Timeout is the session's timeout as the server granted it.
+// Timeout returns the session timeout that the server granted.
 func (c *Client) Timeout() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.timeout
 }
 
-// State is where the client stands now.
+// State returns the current state of the session and its connection.
 func (c *Client) State() State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,15 +197,16 @@ func (c *Client) broadcast() {
 	}
 }
 
-// Server is the address of the server that the client is, or was last, connected to.
+// Server returns the address of the server of the current or the last connection.
 func (c *Client) Server() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.server
 }
 
-// LastZxid is the newest zxid that the client has seen in a reply.
-func (c *Client) LastZxid() messages.Zxid {
+// LastZxid returns the newest zxid that the client has seen in a reply. Zxids from read-only servers count only until the client reaches a
+// server with a quorum.
+func (c *Client) LastZxid() Zxid {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last
@@ -226,15 +229,15 @@ func (c *Client) Done() <-chan struct{} {
 // closeWait is how long Close waits for the server's answer.
 const closeWait = 3 * time.Second
 
-// Close ends the session: its ephemeral nodes are deleted. It waits up to three seconds for the server's word; the
-// error tells that the session goes on until its timeout. Closing again does nothing.
+// Close ends the session, which deletes its ephemeral nodes. It waits up to three seconds for the server's reply. An error means that the
+// session stays open until it times out. Further calls do nothing.
 func (c *Client) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), closeWait)
 	defer cancel()
 	return c.CloseSession(ctx)
 }
 
-// CloseSession is Close with a time limit of the caller's.
+// CloseSession is like Close, but waits for the server's reply until ctx ends.
 func (c *Client) CloseSession(ctx context.Context) error {
 	c.mu.Lock()
 	if c.checkLocked(); c.final != nil || c.closing {
@@ -270,14 +273,14 @@ func (c *Client) awaitCleanup(ctx context.Context) {
 	c.Abandon()
 }
 
-// Abandon drops the connection and leaves the session to its timeout, as a crash would do.
+// Abandon is a low-level call that closes the connection and lets the session time out, as a crash would.
 func (c *Client) Abandon() {
 	c.finish(ErrClosed)
 	c.stopCleanup()
 	<-c.exited
 }
 
-// DropConnection breaks the connection, as a network fault would do. The client connects anew by itself.
+// DropConnection is a low-level call for tests. It breaks the connection, as a network fault would, and the client reconnects.
 func (c *Client) DropConnection() {
 	c.mu.Lock()
 	conn := c.conn
@@ -298,8 +301,8 @@ func (c *Client) setState(s State) {
 	}
 }
 
-// AddAuth presents a credential; it is repeated on each later connection. The error ErrAuthFailed means that the
-// server refuses it, which costs the connection but not the session.
+// AddAuth presents a credential in addition to Options.Auth, and repeats it on each later connection. If the server rejects it, the error
+// is ErrAuthFailed; the client then reconnects and keeps its session.
 func (c *Client) AddAuth(ctx context.Context, scheme string, auth []byte) error {
 	call := &authCall{Call: Call{Op: messages.OpAuth, Done: make(chan struct{})}, auth: Auth{scheme, auth}}
 	call.credential = call
@@ -307,7 +310,7 @@ func (c *Client) AddAuth(ctx context.Context, scheme string, auth []byte) error 
 	return c.await(ctx, &call.Call, "", nil)
 }
 
-// Credentials are those that the server has accepted, for another session of the same user.
+// Credentials returns the credentials that a server has accepted, for use in another session.
 func (c *Client) Credentials() []Auth {
 	c.mu.Lock()
 	defer c.mu.Unlock()

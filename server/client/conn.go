@@ -28,9 +28,12 @@ type Conn struct {
 	closeErr error         // from closing the last session; only the first Close returns it
 }
 
-// Dial connects to an ensemble and opens the first session. servers is a connection string such as "zk1,zk2:2182/chroot"; if it is
-// empty, Options.Servers applies. Like Connect, Dial fails after it has tried every server once, unless Options.Wait is set. ctx limits
-// only the call, not the life of the Conn.
+// Dial connects to an ensemble and opens the first session. servers is a connection string such as "zk1,zk2:2182/chroot"; if it is empty,
+// Options.Servers applies. ctx limits only the call, not the life of the Conn.
+//
+// If any step of connecting fails or hangs, Dial continues with the next server. It fails with [ErrNoServer] after it has tried every
+// server once, unless Options.Wait is set. Rejected credentials ([ErrAuthFailed]) and settings that fit no server ([ErrUnfit]) are not
+// retried.
 //
 // The sessions of a Conn have Options.RetryReads set. Options.Session and Options.Password apply only to the first session.
 func Dial(ctx context.Context, servers string, opts Options) (*Conn, error) {
@@ -151,6 +154,21 @@ func (c *Conn) noSession(err error) error {
 		return fmt.Errorf("wait for a new session: %w (last attempt: %s)", err, c.failure.Error())
 	}
 	return fmt.Errorf("wait for a new session: %w", err)
+}
+
+// State returns the state of the current session, or StateDisconnected between two sessions. After the end of the Conn it returns
+// StateClosed or StateAuthFailed.
+func (c *Conn) State() State {
+	if state, ended := finalState(context.Cause(c.life)); ended {
+		return state
+	}
+	c.mu.Lock()
+	s := c.current
+	c.mu.Unlock()
+	if state := s.State(); s.Err() == nil {
+		return state
+	}
+	return StateDisconnected
 }
 
 // Context returns a context that ends when the Conn does. Its cause is ErrClosed, or an error that wraps ErrAuthFailed.

@@ -89,9 +89,15 @@ func TestConnCallsWaitForASessionUntilTheirContextOrTheConnEnds(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		wantOutcome(t, conn.Delete(ctx, "/n", -1), context.DeadlineExceeded, client.OutcomeNotSent)
+		if state := conn.State(); state != client.StateDisconnected {
+			t.Errorf("the state between sessions is %v", state)
+		}
 		waiting := inBackground(func() error { return conn.Delete(t.Context(), "/n", -1) })
 		synctest.Wait()
 		mustSucceed(t, conn.Close())
+		if state := conn.State(); state != client.StateClosed {
+			t.Errorf("the state after Close is %v", state)
+		}
 		wantOutcome(t, <-waiting, client.ErrClosed, client.OutcomeNotSent)
 		mustSucceed(t, conn.Close())
 	})

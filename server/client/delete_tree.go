@@ -153,7 +153,7 @@ func (d *treeDeletion) send(ctx context.Context) {
 func (d *treeDeletion) finish(ctx context.Context) {
 	b := d.sent[0]
 	d.sent, d.ahead = d.sent[1:], d.ahead-len(b.paths)
-	var results []jute.MultiResult
+	var results []OpResult
 	err := d.c.await(ctx, b.call, b.paths[0], func(r *jute.Decoder) { results = jute.DecodeMultiResults(r) })
 	for i, r := range results {
 		if r.Op == messages.OpError && r.Err != messages.ErrOK && i < len(b.paths) {

@@ -8,36 +8,38 @@
 //	defer conn.Close()
 //	data, stat, err := conn.Get(ctx, "/config")
 //
-// # Connections and sessions
+// # Start here
 //
-// A [Conn] lives as long as the program, and has one session at a time. A [Client] is one session. When its connection breaks, it resolves
-// the servers' names again, resumes the session on another server, and restores its credentials and watches. A session ends once, and its
-// ephemeral nodes end with it. The Conn then opens a new session, but no call is ever retried across that boundary.
+// Call [Dial] once, share the [Conn] between goroutines, and use its methods:
 //
-// A client that cannot reach a server is not notified that its session has expired. It therefore ends the session by its own clock, shortly
-// before the timeout, with an error that wraps [ErrSessionExpired]. [Client.Context] and [Client.Done] report the end. A server that is cut
-// off from its leader still replies for a while, so code that needs mutual exclusion must also hold a [Client.Lease], as the recipes do.
-// [Options.KeepSession] turns the client's own clock off.
+//   - Read: [Conn.Get], [Conn.Exists], [Conn.Children], [Conn.MultiRead], [Conn.Sync]
+//   - Write: [Conn.Create], [Conn.CreateWith] (parents, ACL, TTL), [Conn.Set], [Conn.CompareAndSet], [Conn.Delete], [Conn.Multi]
+//   - Watch: [Conn.Watch]
+//   - Permissions: [Conn.ACL], [Conn.SetACL]
+//   - Large trees: [Conn.ChildrenPage], [Conn.Walk], [Conn.DeleteTree]
 //
-// With Options.TLS the connections are encrypted, and with Options.SASL the client authenticates before it sends anything else. A server
-// that is incompatible with these settings is skipped. If all are, the error names the setting to change.
+// [Options] has the settings for TLS, credentials and logging. Test for errors such as [ErrNoNode] with errors.Is.
 //
-// # Requests
+// # Failures
 //
-// Requests are sent and answered in the order in which they are made. Any number of goroutines may share a session, and their requests are
-// pipelined. [Client.Send] queues a request without waiting for its reply.
+// When its connection breaks, a Conn resumes its session on another server and restores its credentials and watches. It retries reads. A
+// write fails with [ErrConnectionLoss], and [OutcomeOf] reports whether it may have been applied.
 //
-// When a connection breaks, the requests without a reply fail with [ErrConnectionLoss]. [OutcomeOf] reports whether a write was done,
-// was not sent, or may have been applied. Requests that are made without a connection wait for the next one, until every server has been
-// tried. A Conn retries reads by itself. [Client.Retry], [Client.CreateProtected] and [Client.DeleteGuaranteed] retry writes safely.
+// If no server replies for almost the session timeout, the session ends with [ErrSessionExpired], and its ephemeral nodes are lost. The
+// Conn then opens a new session, on which watches continue. No other call is retried across that boundary.
 //
-// ChildrenPage, Walk, Usage and DeleteTree handle trees of any size. Troupe runs them in short steps. Other servers close the connection
-// at the first such request, so requests in flight fail with ErrConnectionLoss. The client remembers that, and then uses standard requests.
+// # Low-level API
 //
-// # Watches
+// Most applications need nothing below this heading.
 //
-// [Conn.Watch] and [Client.Watch] return an iterator for each caller, which reports every change or asks the caller to read again.
+// A [Client] is one session. [Conn.Session] returns the current one, for building recipes with [Client.Context], [Client.Lease],
+// [Client.CreateProtected] and [Client.DeleteGuaranteed]. [Connect] opens a session without a Conn. [Client.Send], [Call], [Record],
+// [Secure] and [Prove] expose the wire protocol.
 //
-// The methods whose names end in W, and AddWatch, report to Options.OnEvent instead. Events arrive there in the order in which the server
-// sent them, and OnEvent has returned before any call returns that the server answered after the event.
+// The watches that report an [Event] to Options.OnEvent (GetW, ExistsW, ChildrenW and AddWatch) are deprecated in favor of [Conn.Watch].
+//
+// # Operator calls
+//
+// [Client.Config], [Client.Reconfig], [Client.Put], [Client.Usage], [DialOperator], [FourLetterWord] and [Feed] are for administration
+// tools.
 package client

@@ -7,16 +7,16 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Errors that arise in the client. What a server answers is a messages.ErrCode; errors.Is finds it.
+// Errors that arise in the client. A server returns an ErrCode. Test for both with errors.Is.
 var (
 	ErrConnectionLoss = errors.New("connection lost")                  // a write may have been applied; see OutcomeOf
 	ErrClosed         = errors.New("the client is closed")             // by Close or Abandon
 	ErrNoServer       = errors.New("no server is available")           // all were tried
 	ErrProtocol       = errors.New("protocol error")                   // the peer sent what a server never sends
-	ErrSessionExpired = error(messages.ErrSessionExpired)              // the server has given the session up
+	ErrSessionExpired = error(messages.ErrSessionExpired)              // a server or the client has ended the session
 	ErrAuthFailed     = error(messages.ErrAuthFailed)                  // a credential was refused
-	ErrClosedByServer = errors.New("the server closed the connection") // in a handshake: it has no leader, or no room
-	ErrHTTP           = errors.New("this port serves HTTP")            // it is the server's for its commands, or somebody else's
+	ErrClosedByServer = errors.New("the server closed the connection") // in a handshake: it has no leader, or is at a limit
+	ErrHTTP           = errors.New("this port serves HTTP")            // an admin port, or another service
 )
 
 // ErrTooLarge means that a request exceeds Options.MaxRequest or the server's jute.maxbuffer, or that a reply exceeds Options.MaxReply.
@@ -24,8 +24,8 @@ var (
 // so the error also matches ErrConnectionLoss.
 var ErrTooLarge = errors.New("too large")
 
-// ErrUnfit tells of a server that answers, but not to this client as it is set up. The errors below, ErrHTTP and what keeps this side from
-// logging in are its reasons; it is one of ErrNoServer.
+// ErrUnfit means that a server responds but is incompatible with the client's settings. The error also matches ErrNoServer and its cause:
+// one of the errors below, ErrHTTP, or a local failure of the SASL mechanism.
 var ErrUnfit = errors.New("the server is incompatible with the client's settings")
 
 // Reasons of ErrUnfit.
@@ -37,14 +37,13 @@ var (
 	ErrNoSASL            = errors.New("the server does not support SASL")             // and Options.SASL isn't nil
 )
 
-// Error tells which operation on which node failed. Unwrap gives the reason: a messages.ErrCode, one of the errors
-// above, or that of a context.
+// Error describes a failed operation on a node. It wraps the cause: an ErrCode, another error of this package, or a context's error.
 type Error struct {
-	Op   messages.OpCode
+	Op   OpCode
 	Path string // as the caller wrote it, or "" when the operation has none
 	Err  error
 
-	Rejection *messages.Rejection // nil unless a custom stage or the server's memory limit caused the failure; see RejectionOf
+	Rejection *Rejection // nil unless a custom stage or the server's memory limit caused the failure; see RejectionOf
 
 	outcome Outcome // 0 leaves it to Err
 }
@@ -73,16 +72,17 @@ func (e *Error) As(target any) bool {
 
 // RejectionOf returns the custom stage that caused err, with the stage's reason. It returns nil if no stage rejected the request, and if
 // the server or its leader is a release that sends no reasons. Call.Wait returns a bare error code, so use Call.Rejection after Send.
-func RejectionOf(err error) *messages.Rejection {
+func RejectionOf(err error) *Rejection {
 	var r *messages.Rejection
 	errors.As(err, &r)
 	return r
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// SASLError tells who wasn't let in by which server, or who doesn't trust that server. Unwrap gives the reason, ErrAuthFailed as a rule.
+// SASLError describes a SASL login that the server rejected, or in which the server failed to authenticate itself. The cause is usually
+// ErrAuthFailed.
 type SASLError struct {
 	Server    string // host:port
 	User      string // "" where the mechanism has not come to it
@@ -95,5 +95,5 @@ func (e *SASLError) Error() string {
 	return fmt.Sprintf("SASL %s login as %q to %s: %v", e.Mechanism, e.User, e.Server, e.Err)
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e *SASLError) Unwrap() error { return e.Err }

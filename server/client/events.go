@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// State is where the client stands with its session.
+// State is the state of a session and its connection.
 type State int32
 
 // The states, with the numbers that ZooKeeper's clients give them.
@@ -21,7 +21,7 @@ const (
 	StateExpired           State = -112
 )
 
-// String is the state's name in ZooKeeper's clients.
+// String returns the state's name in ZooKeeper's clients.
 func (s State) String() string {
 	switch s {
 	case StateDisconnected:
@@ -40,7 +40,7 @@ func (s State) String() string {
 	return "state" + strconv.Itoa(int(s))
 }
 
-// Connected tells whether requests go out.
+// Connected reports whether the client has a connection, which may be read-only.
 func (s State) Connected() bool { return s == StateSyncConnected || s == StateConnectedReadOnly }
 
 // The types of events that arise in the client and not at the server.
@@ -51,7 +51,7 @@ const (
 	EventPersistentWatchRemoved messages.EventType = 7
 )
 
-// EventName is the name of a type in ZooKeeper's clients.
+// EventName is a low-level function that returns the name of an event type in ZooKeeper's clients.
 func EventName(t messages.EventType) string {
 	switch t {
 	case EventSession:
@@ -66,15 +66,17 @@ func EventName(t messages.EventType) string {
 	return t.String()
 }
 
-// Event is something that happened: to a watched node, or (Type EventSession) to the session.
+// Event is a low-level notification for Options.OnEvent, about a watched node or, with the type EventSession, about the session.
+// Applications use [Conn.Watch], which reports a [Change].
 type Event struct {
 	Type  messages.EventType
 	State State
-	Path  string        // within the chroot
-	Zxid  messages.Zxid // of the change, where the server tells it; 0 otherwise
+	Path  string // within the chroot
+	Zxid  Zxid   // of the change, where the server tells it; 0 otherwise
 }
 
-// EventQueue keeps events, however many, until somebody takes them. Its zero value is ready; Push fits Options.OnEvent.
+// EventQueue is an unbounded queue for the low-level callback Options.OnEvent; set that to Push. The zero value is ready to use.
+// Applications use [Conn.Watch].
 type EventQueue struct {
 	mu    sync.Mutex
 	items []Event
@@ -92,7 +94,7 @@ func (q *EventQueue) Push(e Event) {
 	q.mu.Unlock()
 }
 
-// Next takes the oldest event and waits for one if there is none. The only error is that of ctx.
+// Next removes and returns the oldest event, and waits if there is none. It fails only if ctx ends.
 func (q *EventQueue) Next(ctx context.Context) (Event, error) {
 	for {
 		q.mu.Lock()
@@ -115,7 +117,7 @@ func (q *EventQueue) Next(ctx context.Context) (Event, error) {
 	}
 }
 
-// NextWatch is Next, but drops the events that only tell a change of state.
+// NextWatch is like Next, but discards events of the type EventSession.
 func (q *EventQueue) NextWatch(ctx context.Context) (Event, error) {
 	for {
 		e, err := q.Next(ctx)
@@ -125,7 +127,7 @@ func (q *EventQueue) NextWatch(ctx context.Context) (Event, error) {
 	}
 }
 
-// Take gives all events that are there, without waiting.
+// Take removes and returns all queued events without waiting.
 func (q *EventQueue) Take() []Event {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -7,52 +7,78 @@ import (
 	"log"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
-// Reads a node and waits until it changes.
+// This example connects, creates a node with its parents, and reads it.
 func Example() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	var events client.EventQueue
-	c, err := client.Connect(ctx, client.Options{Servers: []string{"127.0.0.1:2181"}, OnEvent: events.Push})
+	conn, err := client.Dial(ctx, "zk1,zk2,zk3", client.Options{Wait: true})
 	if err != nil {
-		log.Fatal(err)
+		log.Print(err)
+		return
 	}
-	defer c.Close()
+	defer conn.Close()
 
-	if _, err := c.Create(ctx, "/setting", []byte("on"), client.Persistent); err != nil && !errors.Is(err, messages.ErrNodeExists) {
-		log.Fatal(err)
+	_, err = conn.CreateWith(ctx, "/app/color", []byte("blue"), client.CreateOptions{Parents: true})
+	if err != nil && !errors.Is(err, client.ErrNodeExists) {
+		log.Print(err)
+		return
 	}
-	data, stat, err := c.GetW(ctx, "/setting")
+	data, stat, err := conn.Get(ctx, "/app/color")
 	if err != nil {
-		log.Fatal(err)
+		log.Print(err)
+		return
 	}
 	fmt.Printf("version %d: %s\n", stat.Version, data)
-	event, err := events.NextWatch(ctx)
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(event.Type, event.Path)
 }
 
-// Puts a thousand requests on their way before it looks at the first answer.
-func ExampleClient_Send() {
+// This example prints a node's data now and after each change.
+func ExampleConn_Watch() {
 	ctx := context.Background()
-	c, err := client.Connect(ctx, client.Options{Servers: []string{"127.0.0.1:2181"}})
+	conn, err := client.Dial(ctx, "zk1,zk2,zk3", client.Options{})
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer c.Close()
+	defer conn.Close()
 
-	calls := make([]*client.Call, 1000)
-	for i := range calls {
-		calls[i] = c.Send(messages.OpCreate, client.CreateRecord(messages.OpCreate, client.NewCreate("/n-", nil, client.PersistentSequential)))
-	}
-	for _, call := range calls {
-		if err := call.Wait(ctx); err != nil {
-			log.Fatal(err)
+	for change, err := range conn.Watch(ctx, "/app/color", client.WatchOptions{}) {
+		if err != nil {
+			log.Print(err)
+			return
 		}
+		if change.Type == client.Disconnected {
+			continue // Resync follows
+		}
+		switch data, _, err := conn.Get(ctx, "/app/color"); {
+		case err == nil:
+			fmt.Printf("the color is %s\n", data)
+		case errors.Is(err, client.ErrNoNode):
+			fmt.Println("no color is set")
+		case !errors.Is(err, client.ErrSessionExpired): // Resync follows on the next session
+			log.Print(err)
+			return
+		}
+	}
+}
+
+// This example replaces one node with another atomically.
+func ExampleConn_Multi() {
+	ctx := context.Background()
+	conn, err := client.Dial(ctx, "zk1,zk2,zk3", client.Options{})
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer conn.Close()
+
+	_, err = conn.Multi(ctx, client.DeleteOp("/pending/42", client.AnyVersion), client.CreateOp("/done/42", nil, client.CreateOptions{}))
+	switch {
+	case err == nil:
+		fmt.Println("both operations were applied")
+	case client.OutcomeOf(err) == client.OutcomeUnknown:
+		fmt.Println("either both operations were applied or neither:", err)
+	default:
+		fmt.Println("nothing was changed:", err)
 	}
 }

@@ -16,29 +16,29 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// FeedOptions say which change feed to follow. Only Servers is needed.
+// FeedOptions configures the operator call [Feed]. Only Servers is required.
 type FeedOptions struct {
-	Servers []string      // admin ports of the ensemble's servers: "host:port" each, or "https://host:port"
-	Path    string        // changes of it and of all below it; "": of everything
-	After   messages.Zxid // of the last event that has been dealt with
-	Resume  bool          // After counts; otherwise the feed begins with what is committed from now on
-	Client  *http.Client  // nil: one without a limit on time
+	Servers []string     // admin ports of the ensemble's servers: "host:port" each, or "https://host:port"
+	Path    string       // changes of it and of all below it; "": of everything
+	After   Zxid         // of the last event that has been dealt with
+	Resume  bool         // After counts; otherwise the feed begins with what is committed from now on
+	Client  *http.Client // nil: one without a limit on time
 	// Position hears how far the feed has come, also where nothing below the path has changed; may be nil.
-	Position func(messages.Zxid)
+	Position func(Zxid)
 	// Timeline is the timeline of After, or nil if it is unknown. With it, Feed also detects that an ensemble which was started from a
 	// backup has reused that zxid.
-	Timeline *messages.Zxid
+	Timeline *Zxid
 }
 
-// FeedEvent is one committed transaction with what it has changed below the path.
+// FeedEvent is one committed transaction that [Feed] reports, with its changes below the path.
 type FeedEvent struct {
-	Zxid    messages.Zxid `json:"-"`
-	Time    int64         `json:"time"`    // the proposer's clock, milliseconds since 1970
-	Session string        `json:"session"` // whose transaction it is
-	Changes []FeedChange  `json:"changes"`
+	Zxid    Zxid         `json:"-"`
+	Time    int64        `json:"time"`    // the proposer's clock, milliseconds since 1970
+	Session string       `json:"session"` // whose transaction it is
+	Changes []FeedChange `json:"changes"`
 	// Timeline identifies the branch of the history; every restore and recovery starts one. It is 0 for the initial timeline, and from a
 	// server of an earlier release.
-	Timeline messages.Zxid `json:"-"`
+	Timeline Zxid `json:"-"`
 }
 
 // FeedChange is one node's change. Type is created, changed, deleted or acl.
@@ -50,7 +50,7 @@ type FeedChange struct {
 	Version   int32  `json:"version"`
 }
 
-// ErrFeedGone tells that no server has the changes behind the zxid any more: the nodes have to be read anew.
+// ErrFeedGone means that no server still has the changes after the zxid, so the caller of Feed must read the nodes again.
 var ErrFeedGone = errors.New("the changes after that zxid are no longer available")
 
 // errFeedRewound is final even if other servers are unreachable, as lost members are after a recovery.
@@ -59,8 +59,8 @@ var errFeedRewound = fmt.Errorf("%w", ErrFeedGone)
 // feedPause is how long Feed waits when all servers have been tried in vain.
 const feedPause = 100 * time.Millisecond
 
-// Feed follows the changes below a path and calls f with each event, once and in order, until f or the context gives an error,
-// which it returns. When a connection or a server is lost it goes on at another one.
+// Feed is an operator call that follows the change feed of the admin servers. It calls f with each event, once and in order, until f fails
+// or ctx ends, and returns that error. If a connection is lost, it resumes on another server. Applications use [Conn.Watch].
 func Feed(ctx context.Context, o FeedOptions, f func(*FeedEvent) error) error {
 	if len(o.Servers) == 0 {
 		return errors.New("no servers specified")

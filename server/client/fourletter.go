@@ -11,8 +11,8 @@ import (
 // fourLetterLimit bounds the answer to a word: the longest ones list connections or watches.
 const fourLetterLimit = 64 << 20
 
-// FourLetterWord asks a server one of its words ("ruok", "stat", "mntr" …) and returns the answer. Without a deadline
-// in ctx it waits ten seconds.
+// FourLetterWord is an operator call that sends a four-letter word, such as "ruok" or "mntr", over plain TCP and returns the response. It
+// waits at most ten seconds.
 func FourLetterWord(ctx context.Context, addr, word string) (string, error) {
 	if len(word) != 4 {
 		return "", fmt.Errorf("invalid four-letter word %q: it must have four letters", word)

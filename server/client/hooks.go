@@ -4,8 +4,6 @@ import (
 	"errors"
 	"log/slog"
 	"time"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // Hooks are callbacks for metrics. Each may be nil, and then costs nothing. They may be called concurrently and on the
@@ -17,7 +15,7 @@ type Hooks struct {
 	SessionEnd func(cause error)
 	// Request is called when a request has finished, with the time since it was made. err is nil if the request succeeded. The client's
 	// own pings and probes are not reported.
-	Request func(op messages.OpCode, latency time.Duration, outcome Outcome, err error)
+	Request func(op OpCode, latency time.Duration, outcome Outcome, err error)
 }
 
 // Logger returns Options.Logger, or a logger that discards everything. It never returns nil.

@@ -151,7 +151,7 @@ func (c *Client) sendProbe(now time.Duration) {
 	p.sent, p.wrote, p.writeXid = now, false, 0
 	if p.kind != kindPrompt && (p.quorum == 0 || now-p.quorum >= c.expiry.timeout/4) {
 		p.writeXid = c.nextProbeXid()
-		check := MultiRecord([]jute.MultiOp{CheckOp(messages.RootPath, -1)})
+		check := MultiRecord([]Op{CheckOp(messages.RootPath, -1)})
 		c.out = appendRequest(c.out, jute.RequestHeader{Xid: p.writeXid, Op: messages.OpMulti}, check)
 	}
 	p.syncXid = c.nextProbeXid()

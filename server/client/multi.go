@@ -7,39 +7,38 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// CreateOp is a create for Multi. It ignores CreateOptions.Parents.
-func CreateOp(path string, data []byte, o CreateOptions) jute.MultiOp {
-	return jute.MultiOp{Op: o.Mode.op(false), Record: createRequest(path, data, o)}
+// CreateOp returns an operation for Multi that creates a node. It ignores CreateOptions.Parents.
+func CreateOp(path string, data []byte, o CreateOptions) Op {
+	return Op{Op: o.Mode.op(false), Record: createRequest(path, data, o)}
 }
 
-// SetOp is a setData for Multi.
-func SetOp(path string, data []byte, version int32) jute.MultiOp {
-	return jute.MultiOp{Op: messages.OpSetData, Record: jute.SetDataRequest{Path: path, Data: data, Version: version}}
+// SetOp returns an operation for Multi that replaces a node's data.
+func SetOp(path string, data []byte, version int32) Op {
+	return Op{Op: messages.OpSetData, Record: jute.SetDataRequest{Path: path, Data: data, Version: version}}
 }
 
-// DeleteOp is a delete for Multi.
-func DeleteOp(path string, version int32) jute.MultiOp {
-	return jute.MultiOp{Op: messages.OpDelete, Record: jute.PathVersion{Path: path, Version: version}}
+// DeleteOp returns an operation for Multi that deletes a node.
+func DeleteOp(path string, version int32) Op {
+	return Op{Op: messages.OpDelete, Record: jute.PathVersion{Path: path, Version: version}}
 }
 
-// CheckOp makes a Multi fail unless the node has that version.
-func CheckOp(path string, version int32) jute.MultiOp {
-	return jute.MultiOp{Op: messages.OpCheck, Record: jute.PathVersion{Path: path, Version: version}}
+// CheckOp returns an operation that makes a Multi fail unless the node has the given version.
+func CheckOp(path string, version int32) Op {
+	return Op{Op: messages.OpCheck, Record: jute.PathVersion{Path: path, Version: version}}
 }
 
-// GetOp is a getData for MultiRead.
-func GetOp(path string) jute.MultiOp {
-	return jute.MultiOp{Op: messages.OpGetData, Record: jute.PathWatch{Path: []byte(path)}}
+// GetOp returns an operation for MultiRead that reads a node's data and Stat.
+func GetOp(path string) Op {
+	return Op{Op: messages.OpGetData, Record: jute.PathWatch{Path: []byte(path)}}
 }
 
-// ChildrenOp is a getChildren for MultiRead.
-func ChildrenOp(path string) jute.MultiOp {
-	return jute.MultiOp{Op: messages.OpGetChildren, Record: jute.PathWatch{Path: []byte(path)}}
+// ChildrenOp returns an operation for MultiRead that lists a node's children.
+func ChildrenOp(path string) Op {
+	return Op{Op: messages.OpGetChildren, Record: jute.PathWatch{Path: []byte(path)}}
 }
 
-// Multi carries out all the operations or none. When one fails the error names it and its path; the results tell
-// which operations came before it.
-func (c *Client) Multi(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiResult, error) {
+// Multi applies all the operations or none. If one fails, the error names it and its path, and the results show its position.
+func (c *Client) Multi(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	results, reason, err := c.multi(ctx, messages.OpMulti, ops)
 	if err != nil {
 		return nil, err
@@ -52,22 +51,22 @@ func (c *Client) Multi(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiRe
 	return results, nil
 }
 
-// MultiRead carries out reads at one point in time. Each has its own result; one that failed has the Op OpError.
-func (c *Client) MultiRead(ctx context.Context, ops ...jute.MultiOp) ([]jute.MultiResult, error) {
+// MultiRead runs GetOp and ChildrenOp operations at one point in time. Each can fail separately: its result then has a nonzero Err.
+func (c *Client) MultiRead(ctx context.Context, ops ...Op) ([]OpResult, error) {
 	results, _, err := c.multi(ctx, messages.OpMultiRead, ops)
 	return results, err
 }
 
 // multi returns the results, and the reason for a failed operation if the server gave one.
-func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.MultiOp) ([]jute.MultiResult, *messages.Rejection, error) {
+func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []Op) ([]OpResult, *messages.Rejection, error) {
 	sent := ops
 	if c.opts.Chroot != "" {
-		sent = make([]jute.MultiOp, len(ops))
+		sent = make([]Op, len(ops))
 		for i, o := range ops {
 			sent[i] = c.moved(o)
 		}
 	}
-	var results []jute.MultiResult
+	var results []OpResult
 	var reason *messages.Rejection
 	err := c.do(ctx, &Call{Op: op}, "", MultiRecord(sent), func(d *jute.Decoder) {
 		results = jute.DecodeMultiResults(d)
@@ -82,7 +81,7 @@ func (c *Client) multi(ctx context.Context, op messages.OpCode, ops []jute.Multi
 }
 
 // moved puts the operation's path below the chroot.
-func (c *Client) moved(o jute.MultiOp) jute.MultiOp {
+func (c *Client) moved(o Op) Op {
 	switch r := o.Record.(type) {
 	case jute.CreateRequest:
 		r.Path = c.createPath(r.Path, Mode(r.Flags))
@@ -100,7 +99,7 @@ func (c *Client) moved(o jute.MultiOp) jute.MultiOp {
 	return o
 }
 
-func opPath(o jute.MultiOp) string {
+func opPath(o Op) string {
 	switch r := o.Record.(type) {
 	case jute.CreateRequest:
 		return r.Path

@@ -18,6 +18,8 @@ var errNoOperatorCalls = errors.New("the server closed the connection: it is Zoo
 // DialOperator opens an operator connection to the client port at addr. The connection carries HTTP/1.1 requests to the server's admin
 // routes, with the identities that TLS and SASL have proved. It needs no session, so it works without a quorum. DialOperator uses the
 // options TLS, SASL, Dial and Timeout.
+//
+// DialOperator is an operator call. Applications use [Dial].
 func DialOperator(ctx context.Context, addr string, o Options) (net.Conn, error) {
 	o.Servers = []string{addr}
 	o, err := o.complete()

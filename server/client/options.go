@@ -22,14 +22,14 @@ const (
 	DefaultMaxReply = 64 << 20
 )
 
-// Options says which ensemble to talk to and how. Only Servers is needed.
+// Options configures a client. The zero value is valid for Dial.
 type Options struct {
-	Servers   []string      // "host:port" each; the port may be left out and is 2181 then
+	Servers   []string      // "host:port" each; the default port is 2181. Dial sets it from its connection string
 	KeepOrder bool          // try the servers in the given order instead of a random one
-	Chroot    string        // a path that stands in front of all others, or ""
-	Timeout   time.Duration // of the session, before the server puts it within its limits; 0 means 10 s
-	Wait      bool          // Connect keeps trying until its context ends, or no server fits the settings (ErrUnfit)
-	ReadOnly  bool          // content with a server that has lost its ensemble and answers only reads
+	Chroot    string        // a prefix for all paths, or ""
+	Timeout   time.Duration // the requested session timeout, which the server may adjust; 0 means 10 s
+	Wait      bool          // Dial keeps trying until its context ends, or no server fits the settings (ErrUnfit)
+	ReadOnly  bool          // accept a read-only server, whose data may be stale, until a server with a quorum is found
 	Auth      []Auth        // credentials to present on each connection
 	MaxReply  int           // the largest frame taken from a server, in bytes; 0 means 64 MiB
 
@@ -54,19 +54,19 @@ type Options struct {
 	// do not name the custom stage that rejected a request; see RejectionOf. A memory limit is reported as ErrBadArguments.
 	NoReasons bool
 
-	// Session and Password take up a session that another Client opened (see Client.Session); 0 opens a new one. Use the same Timeout as
+	// Session and Password resume a session that another Client opened (see Client.Session); 0 opens a new one. Use the same Timeout as
 	// that Client did: a new leader applies the original timeout, so a longer one would let a lease outlast the session.
-	Session  messages.SessionID
+	Session  SessionID
 	Password []byte
 
-	// OnEvent receives watch events and changes of the connection's state, one at a time and in order. Replies that arrive after an event
-	// wait until OnEvent has returned, so it must not wait for a call of this Client or its Conn. EventQueue.Push fits here. Client.Watch
-	// is easier to use.
+	// OnEvent is a low-level callback; applications use Conn.Watch and Hooks.State. It receives the events of GetW, ExistsW, ChildrenW and
+	// AddWatch, and changes of the connection's state, one at a time and in order. Replies that arrive after an event wait until OnEvent
+	// has returned, so it must not wait for a call of this Client or its Conn. EventQueue.Push is suitable.
 	OnEvent func(Event)
 
-	// BeforeWrite is called before a request that changes something is sent; with an error it isn't, and the call fails with that. It must
-	// not call the Client. The end of the session isn't asked about. May be nil.
-	BeforeWrite func(op messages.OpCode) error
+	// BeforeWrite, if not nil, is called before each write except the closing of the session. If it returns an error, the write is not sent
+	// and fails with that error. It must not call the client.
+	BeforeWrite func(op OpCode) error
 
 	given  string // the servers in the order of the caller, for messages
 	jitter jitter // set only by tests
@@ -76,10 +76,10 @@ type Options struct {
 	// LookupHost returns the addresses of a host. It is called before every attempt to connect, and each address is tried. If it is nil,
 	// the system's resolver is used, unless Dial is set: Dial then receives the host names.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
-	// TLS gives the settings for a connection to a host, over what Dial has opened; nil means plaintext. It is called for each
+	// TLS returns the settings for a connection that Dial has opened to a host; nil means plaintext. It is called for each
 	// connection. Without a ServerName the certificate has to be the host's.
 	TLS func(host string) *tls.Config
-	// SASL proves on each connection who the client is, before anything else is sent; nil leaves that out. A server that refuses it
+	// SASL authenticates the client on each connection, before anything else is sent; nil leaves that out. A server that refuses it
 	// ends the client with ErrAuthFailed.
 	SASL sasl.Mechanism
 }
@@ -90,8 +90,8 @@ type Auth struct {
 	Auth   []byte
 }
 
-// ParseServers splits a connection string "host:port,host:port/chroot" into servers and chroot, which is "" when there
-// is none.
+// ParseServers is a low-level function that splits a connection string "host:port,host:port/chroot", as Dial does. chroot is "" if the
+// string has none.
 func ParseServers(s string) (servers []string, chroot string, err error) {
 	if i := strings.IndexByte(s, '/'); i >= 0 {
 		s, chroot = s[:i], s[i:]

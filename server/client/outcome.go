@@ -92,11 +92,12 @@ func outcomeOfCode(code messages.ErrCode) Outcome {
 
 // outcomeError adds an outcome to an error without changing its text.
 type outcomeError struct {
-	error
+	err     error // not embedded: go doc would then stop listing constructors under their types
 	outcome Outcome
 }
 
-func (e *outcomeError) Unwrap() error { return e.error }
+func (e *outcomeError) Error() string { return e.err.Error() }
+func (e *outcomeError) Unwrap() error { return e.err }
 
 // unknownIf returns err with OutcomeUnknown if an earlier attempt may have been applied.
 func unknownIf(uncertain bool, err error) error {

@@ -34,7 +34,7 @@ const sortPollInterval = 20 * time.Millisecond
 
 // Page is a range of a node's children, ordered by name.
 type Page struct {
-	Parent   messages.Stat // its NumChildren counts all children, regardless of the prefix
+	Parent   Stat // its NumChildren counts all children, regardless of the prefix
 	Children []Child
 	More     bool    // more children follow the last one
 	Sorted   float64 // fraction of the children sorted so far; below 1 only with PageOptions.Now
@@ -46,7 +46,7 @@ type Page struct {
 type Child struct {
 	Name   string
 	Denied bool // the user may not read the node; the remaining fields are empty
-	Stat   messages.Stat
+	Stat   Stat
 	Owner  messages.Owner // identifies container and TTL nodes; with older servers, only ephemeral nodes
 }
 
@@ -104,7 +104,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 // plainPage implements ChildrenPage with standard ZooKeeper requests.
 func (c *Client) plainPage(ctx context.Context, path string, o PageOptions) (*Page, error) {
 	var names []string
-	var stat messages.Stat
+	var stat Stat
 	err := c.retry(func() (err error) {
 		names, stat, err = c.Children(ctx, path)
 		return err

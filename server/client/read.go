@@ -7,21 +7,21 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// The methods with a W set a watch: OnEvent hears of the first change. ExistsW also watches a node that is missing.
-
-// Get reads a node's data, nil if it has none, and its Stat.
-func (c *Client) Get(ctx context.Context, path string) ([]byte, messages.Stat, error) {
+// Get returns a node's data and Stat. The data is nil if the node has none.
+func (c *Client) Get(ctx context.Context, path string) ([]byte, Stat, error) {
 	return c.get(ctx, path, noWatch)
 }
 
-// GetW is Get and watches the data.
-func (c *Client) GetW(ctx context.Context, path string) ([]byte, messages.Stat, error) {
+// GetW is like Get, and reports the node's next change to Options.OnEvent.
+//
+// Deprecated: Use [Conn.Watch], and call Get in its loop.
+func (c *Client) GetW(ctx context.Context, path string) ([]byte, Stat, error) {
 	return c.get(ctx, path, dataWatch)
 }
 
-func (c *Client) get(ctx context.Context, path string, watch watchKind) ([]byte, messages.Stat, error) {
+func (c *Client) get(ctx context.Context, path string, watch watchKind) ([]byte, Stat, error) {
 	var data []byte
-	var stat messages.Stat
+	var stat Stat
 	err := c.lookUp(ctx, messages.OpGetData, path, watch, func(d *jute.Decoder) {
 		data, _ = d.View() // each reply has its own buffer, so the data needs no copy
 		stat = jute.DecodeStat(d)
@@ -29,39 +29,45 @@ func (c *Client) get(ctx context.Context, path string, watch watchKind) ([]byte,
 	return data, stat, err
 }
 
-// Exists reads a node's Stat. A missing node gives the error messages.ErrNoNode.
-func (c *Client) Exists(ctx context.Context, path string) (messages.Stat, error) {
+// Exists returns a node's Stat, or ErrNoNode.
+func (c *Client) Exists(ctx context.Context, path string) (Stat, error) {
 	return c.exists(ctx, path, noWatch)
 }
 
-// ExistsW is Exists and watches the data or the creation.
-func (c *Client) ExistsW(ctx context.Context, path string) (messages.Stat, error) {
+// ExistsW is like Exists, and reports the node's creation or next change to Options.OnEvent.
+//
+// Deprecated: Use [Conn.Watch], and call Exists in its loop.
+func (c *Client) ExistsW(ctx context.Context, path string) (Stat, error) {
 	return c.exists(ctx, path, existWatch)
 }
 
-func (c *Client) exists(ctx context.Context, path string, watch watchKind) (messages.Stat, error) {
-	var s messages.Stat
+func (c *Client) exists(ctx context.Context, path string, watch watchKind) (Stat, error) {
+	var s Stat
 	err := c.lookUp(ctx, messages.OpExists, path, watch, func(d *jute.Decoder) { s = jute.DecodeStat(d) })
 	return s, err
 }
 
-// Children reads the names of a node's children, in no order, and its Stat.
-func (c *Client) Children(ctx context.Context, path string) ([]string, messages.Stat, error) {
+// Children returns the unsorted names of a node's children, and the node's Stat.
+func (c *Client) Children(ctx context.Context, path string) ([]string, Stat, error) {
 	return c.children(ctx, messages.OpGetChildren2, path, noWatch)
 }
 
-// ChildrenW is Children and watches the list.
-func (c *Client) ChildrenW(ctx context.Context, path string) ([]string, messages.Stat, error) {
+// ChildrenW is like Children, and reports the next change of the list to Options.OnEvent.
+//
+// Deprecated: Use [Conn.Watch], and call Children in its loop.
+func (c *Client) ChildrenW(ctx context.Context, path string) ([]string, Stat, error) {
 	return c.children(ctx, messages.OpGetChildren2, path, childWatch)
 }
 
-// ChildNames reads the names alone, with the older request.
+// ChildNames returns the unsorted names of a node's children.
+//
+// Deprecated: Use [Conn.Children].
 func (c *Client) ChildNames(ctx context.Context, path string) ([]string, error) {
 	names, _, err := c.children(ctx, messages.OpGetChildren, path, noWatch)
 	return names, err
 }
 
-func (c *Client) children(ctx context.Context, op messages.OpCode, path string, watch watchKind) ([]string, messages.Stat, error) {
+func (c *Client) children(ctx context.Context, op messages.OpCode, path string, watch watchKind) ([]string, Stat, error) {
 	var r jute.ChildrenReply
 	err := c.lookUp(ctx, op, path, watch, func(d *jute.Decoder) { r = jute.DecodeChildrenReply(d, op) })
 	return r.Children, r.Stat, err
@@ -79,15 +85,15 @@ func (c *Client) lookUp(ctx context.Context, op messages.OpCode, path string, wa
 	return err
 }
 
-// ACL reads who may do what with a node, and its Stat.
-func (c *Client) ACL(ctx context.Context, path string) ([]messages.ACL, messages.Stat, error) {
+// ACL returns a node's access control list and Stat.
+func (c *Client) ACL(ctx context.Context, path string) ([]ACL, Stat, error) {
 	var r jute.ACLReply
 	err := c.do(ctx, &Call{Op: messages.OpGetACL}, path, jute.Path(c.serverPath(path)),
 		func(d *jute.Decoder) { r = jute.DecodeACLReply(d) })
 	return r.ACL, r.Stat, err
 }
 
-// DescendantCount reads how many nodes lie below a node.
+// DescendantCount returns the number of a node's descendants.
 func (c *Client) DescendantCount(ctx context.Context, path string) (int, error) {
 	var n int32
 	err := c.do(ctx, &Call{Op: messages.OpGetAllChildrenNumber}, path, jute.Path(c.serverPath(path)),
@@ -95,7 +101,7 @@ func (c *Client) DescendantCount(ctx context.Context, path string) (int, error) 
 	return int(n), err
 }
 
-// Ephemerals reads the paths of this session's ephemeral nodes that start with prefix, in no order.
+// Ephemerals returns the unsorted paths of this session's ephemeral nodes that start with prefix.
 func (c *Client) Ephemerals(ctx context.Context, prefix string) ([]string, error) {
 	var list []string
 	err := c.do(ctx, &Call{Op: messages.OpGetEphemerals}, prefix, jute.Path(c.serverPath(prefix)),
@@ -106,20 +112,21 @@ func (c *Client) Ephemerals(ctx context.Context, prefix string) ([]string, error
 	return list, err
 }
 
-// Sync returns when the server has caught up with all that was committed before the call.
+// Sync returns when the client's server has applied all writes that were committed before the call.
 func (c *Client) Sync(ctx context.Context, path string) error {
 	return c.do(ctx, &Call{Op: messages.OpSync}, path, jute.Path(c.serverPath(path)), nil)
 }
 
-// WhoAmI reads who the connection has proved to be.
-func (c *Client) WhoAmI(ctx context.Context) ([]messages.Identity, error) {
-	var list []messages.Identity
+// WhoAmI returns the identities with which the connection is authenticated.
+func (c *Client) WhoAmI(ctx context.Context) ([]Identity, error) {
+	var list []Identity
 	err := c.do(ctx, &Call{Op: messages.OpWhoAmI}, "", nil, func(d *jute.Decoder) { list = jute.DecodeWhoAmIReply(d) })
 	return list, err
 }
 
-// Config reads the ensemble's configuration, whatever the chroot. watch asks for an event when it changes.
-func (c *Client) Config(ctx context.Context, watch bool) ([]byte, messages.Stat, error) {
+// Config is an operator call that returns the ensemble's configuration, regardless of the chroot. With watch, Options.OnEvent receives its
+// next change.
+func (c *Client) Config(ctx context.Context, watch bool) ([]byte, Stat, error) {
 	call := &Call{Op: messages.OpGetData, path: messages.ConfigPath}
 	var r jute.DataReply
 	var err error

@@ -21,9 +21,9 @@ type tokenRecord []byte
 
 func (r tokenRecord) Append(dst []byte) []byte { return jute.AppendBuffer(dst, r) }
 
-// Prove authenticates with SASL on a connection on which a session has just been established. limit is the timeout for each reply. It
-// is meant for programs that implement the rest of the protocol themselves; a Client uses Options.SASL instead. The caller must send
-// nothing else in the meantime, because the server may reject it.
+// Prove is a low-level function for programs that implement the protocol themselves; applications set Options.SASL. It authenticates with
+// SASL on a connection on which a session has just been established. limit is the timeout for each reply. The caller must send nothing else
+// in the meantime, because the server may reject it.
 func Prove(ctx context.Context, conn net.Conn, addr string, m sasl.Mechanism, limit time.Duration) error {
 	x := saslClient{mechanism: m, server: addr, conn: conn}
 	if err := x.start(ctx); err != nil {

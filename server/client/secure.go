@@ -29,7 +29,8 @@ func (e *unusable) Is(target error) bool { return target == ErrNoServer || targe
 // login needs, such as a KDC, was unreachable.
 func mayPass(err error) bool {
 	return errors.As(err, new(*net.OpError)) || errors.As(err, new(*net.DNSError)) || errors.Is(err, context.DeadlineExceeded) ||
-		strings.HasSuffix(err.Error(), "tls: internal error") // crypto/tls has no error type for alerts
+		strings.HasSuffix(err.Error(), "tls: internal error") || // crypto/tls has no error type for alerts
+		strings.Contains(err.Error(), "failed to communicate with KDC") // the Kerberos library does not wrap errors
 }
 
 // open dials one address of the server addr, and performs the TLS handshake if TLS is configured.
@@ -41,9 +42,9 @@ func (o *Options) open(ctx context.Context, addr, resolved string) (net.Conn, er
 	return Secure(ctx, conn, addr, o.TLS(hostOf(addr)))
 }
 
-// Secure performs the TLS handshake on a connection to a server, and closes the connection on failure. It is meant for programs that
-// implement the rest of the protocol themselves; a Client uses Options.TLS instead. If settings has no ServerName, the certificate must
-// match the host in addr.
+// Secure is a low-level function for programs that implement the protocol themselves; applications set Options.TLS. It performs the TLS
+// handshake on a connection to a server, and closes the connection on failure. If settings has no ServerName, the certificate must match
+// the host in addr.
 func Secure(ctx context.Context, conn net.Conn, addr string, settings *tls.Config) (net.Conn, error) {
 	if settings == nil {
 		settings = &tls.Config{MinVersion: tls.VersionTLS12}

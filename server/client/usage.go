@@ -32,6 +32,8 @@ type UsageReport = messages.UsageReport
 // Usage measures a subtree on the server, which works in small steps and serves other clients in between. Nodes that the user may not
 // read are not counted. If ctx is done early, Usage returns a partial report together with the error, unless the server does not
 // respond.
+//
+// Usage is an operator call.
 func (c *Client) Usage(ctx context.Context, path string, o UsageOptions) (*UsageReport, error) {
 	limit := min(cmp.Or(o.Most, DefaultUsage), MostUsage)
 	var report *UsageReport

@@ -29,12 +29,12 @@ type Find = messages.Find
 // Walked is a node that Walk has visited.
 type Walked struct {
 	Path  string
-	Stat  messages.Stat
+	Stat  Stat
 	Owner messages.Owner // container or TTL marker, or an ephemeral node's session; 0 if the server does not report it
 	// Creates is the number of children ever created, which is also the next sequence number. It is -1 if the server does not report it.
 	Creates int32
-	Data    []byte         // set with WalkOptions.Data
-	ACL     []messages.ACL // set with WalkOptions.ACL
+	Data    []byte // set with WalkOptions.Data
+	ACL     []ACL  // set with WalkOptions.ACL
 	// ExcessCreates is the number of children created in addition to Creates, which stops at 2³¹-1. It needs keeper.compatible.
 	ExcessCreates int64
 }

@@ -11,6 +11,8 @@ import (
 
 // AddWatch sets a watch that reports to Options.OnEvent and stays until it is removed: WatchPersistent for the node and its list of
 // children, WatchPersistentRecursive for the node and its descendants. Changes during a disconnect are not reported; Watch handles that.
+//
+// Deprecated: Use [Conn.Watch] with WatchOptions.Children or WatchOptions.Recursive.
 func (c *Client) AddWatch(ctx context.Context, path string, mode messages.WatchMode) error {
 	call := &Call{Op: messages.OpAddWatch, path: c.serverPath(path)}
 	var modes watchModes
@@ -51,8 +53,8 @@ func (c *Client) readAndWatch(ctx context.Context, call *Call, path string, deco
 	return c.do(ctx, call, path, &pathWatch{call.path, !covered}, decode)
 }
 
-// CheckWatches returns messages.ErrNoWatcher unless the connection has a watch of that type on the node. The watches of Watch and
-// WaitDeleted count, too.
+// CheckWatches is a low-level call that returns ErrNoWatcher unless the connection has a watch of that type on the node. The watches of
+// Watch and WaitDeleted count, too.
 func (c *Client) CheckWatches(ctx context.Context, path string, what messages.WatcherType) error {
 	call := &Call{Op: messages.OpCheckWatches, path: c.serverPath(path)}
 	w, err := c.beginWatchCall(ctx, call, path)
@@ -71,6 +73,8 @@ func (c *Client) CheckWatches(ctx context.Context, path string, what messages.Wa
 // RemoveWatches removes the watches of that type that GetW, ExistsW, ChildrenW and AddWatch have set on a node. It does not affect Watch
 // and WaitDeleted. OnEvent receives an event for each kind of watch that is removed; if there is none, the error is messages.ErrNoWatcher.
 // With local, a client that cannot reach the server still forgets the watches, so that they are not set on the next connection.
+//
+// Deprecated: Use [Conn.Watch], which removes its watch when the loop ends.
 func (c *Client) RemoveWatches(ctx context.Context, path string, what messages.WatcherType, local bool) error {
 	call := &Call{Op: messages.OpRemoveWatches, path: c.serverPath(path), removes: what}
 	err := c.removeWatches(ctx, call, path)

@@ -3,6 +3,7 @@ package e2e_test
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"expvar"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // The functions in this file are listings of cmd/troupe/manual/go-client.md.
@@ -56,15 +58,31 @@ func workAsOwner(ctx context.Context, conn *client.Conn, work func(context.Conte
 		return err
 	}
 	defer release()
-	if _, err := session.Create(ctx, "/owner", nil, client.Ephemeral); err != nil {
+	path, _, err := session.CreateProtected(ctx, "/worker-"+rand.Text(), nil, client.CreateOptions{Mode: client.Ephemeral})
+	if err != nil {
 		return err
 	}
-	return work(session.Context()) // ends before a server can expire the session and delete /owner
+	alive, cancel := context.WithCancel(session.Context()) // ends before a server can expire the session and delete the node
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	return errors.Join(work(alive), session.DeleteGuaranteed(ctx, path))
 }
 
 func TestExampleOfLease(t *testing.T) {
 	t.Parallel()
 	c := clienttest.Start(t, 1).Dial(t, client.Options{Timeout: time.Minute})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	c.DropNextReply(messages.OpCreate2)
+	mustFailWith(t, workAsOwner(ctx, c.Conn, func(ctx context.Context) error {
+		cancel()
+		<-ctx.Done()
+		return ctx.Err()
+	}), context.Canceled)
+	servertest.Eventually(t, "the node is deleted", func() bool {
+		paths, err := currentSession(t, c.Conn).Ephemerals(t.Context(), "/")
+		return err == nil && len(paths) == 0
+	})
 	mustFailWith(t, workAsOwner(t.Context(), c.Conn, func(ctx context.Context) error {
 		c.Expire()
 		<-ctx.Done()
@@ -78,7 +96,7 @@ func dialWithMetrics(ctx context.Context, servers string, logger *slog.Logger, m
 		Hooks: client.Hooks{
 			State:      func(s client.State) { metrics.Add("state "+s.String(), 1) },
 			SessionEnd: func(error) { metrics.Add("sessions ended", 1) },
-			Request: func(op messages.OpCode, latency time.Duration, outcome client.Outcome, _ error) {
+			Request: func(op client.OpCode, latency time.Duration, outcome client.Outcome, _ error) {
 				metrics.Add(fmt.Sprint(op, " ", outcome), 1)
 				metrics.AddFloat(fmt.Sprint(op, " seconds"), latency.Seconds())
 			},

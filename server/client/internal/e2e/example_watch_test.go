@@ -13,7 +13,7 @@ import (
 func followWorkers(ctx context.Context, conn *client.Conn, rebalance func([]string)) error {
 	for change, err := range conn.Watch(ctx, "/workers", client.WatchOptions{Children: true}) {
 		if err != nil {
-			return err // ctx has ended, or conn is closed
+			return err // ctx or conn has ended, or the server refused the watch
 		}
 		if change.Type == client.Disconnected {
 			continue // the last list may become outdated; Resync follows
