@@ -18,15 +18,21 @@ const (
 	curatorLatch marker = "latch-"
 	kazooLock    marker = "__lock__" // also a writer and an election's candidate
 	kazooRead    marker = "__rlock__"
+
+	// The shared holders of a Mutex. The markers end like an exclusive holder's, so every implementation of the mutex waits for them.
+	// They start like a reader's, so servers list them as shared. The dash is for Kazoo clients that match "-lock-".
+	curatorShared = curatorRead + "-" + curatorLock
+	kazooShared   = kazooRead + kazooLock
 )
 
 // sequenceDigits is the minimum length of the number that a server appends to a name, including a minus sign.
 const sequenceDigits = 10
 
-var markers = []marker{curatorLock, curatorRead, curatorWrite, curatorLatch, kazooLock, kazooRead}
+// markers lists each marker before those that are its suffixes.
+var markers = []marker{curatorShared, kazooShared, curatorLock, curatorRead, curatorWrite, curatorLatch, kazooLock, kazooRead}
 
-// markerInfo describes the users of each marker. Their implementations order only the nodes with the markers in sees correctly, and take
-// the lock regardless of all others.
+// markerInfo describes the users of each base marker. Their implementations order only the nodes with the markers in sees correctly, and
+// take the lock regardless of all others.
 var markerInfo = map[marker]struct {
 	user string
 	sees []marker
@@ -40,11 +46,22 @@ var markerInfo = map[marker]struct {
 	"":           {"an unknown recipe", nil},
 }
 
-func (m marker) shared() bool { return m == curatorRead || m == kazooRead }
+func (m marker) shared() bool { return m == curatorRead || m == kazooRead || m != m.base() }
+
+// base returns the marker that other libraries recognize in m.
+func (m marker) base() marker {
+	switch m {
+	case curatorShared:
+		return curatorLock
+	case kazooShared:
+		return kazooLock
+	}
+	return m
+}
 
 // newName returns a unique name to which the sequence number is appended.
 func (m marker) newName() string {
-	if m == kazooLock || m == kazooRead {
+	if m.base() == kazooLock || m == kazooRead {
 		return newHex() + string(m)
 	}
 	return "_c_" + newUUID() + "-" + string(m)
@@ -80,7 +97,7 @@ func (c contender) sees(m marker) bool {
 	if id, ok := strings.CutPrefix(c.name, "_c_"); ok && c.marker == curatorLock && strings.IndexByte(id, '-') == 32 {
 		return true
 	}
-	return slices.Contains(markerInfo[c.marker].sees, m)
+	return slices.Contains(markerInfo[c.marker.base()].sees, m.base())
 }
 
 // checkSequence rejects the numbers that a server assigns when its counter is exhausted. It then repeats the highest number, or assigns
@@ -107,7 +124,7 @@ func predecessor(own contender, children []string) (string, error) {
 		}
 		if !c.sees(own.marker) {
 			return "", fmt.Errorf("%w: child %s belongs to %s, which does not wait for %s; use one recipe and layout for each path",
-				ErrLayout, name, markerInfo[c.marker].user, markerInfo[own.marker].user)
+				ErrLayout, name, markerInfo[c.marker.base()].user, markerInfo[own.marker.base()].user)
 		}
 		if err := c.checkSequence(name == own.name); err != nil {
 			return "", err

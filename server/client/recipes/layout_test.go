@@ -14,6 +14,8 @@ func TestPredecessor(t *testing.T) {
 		mutex   = curator + "lock-0000000005"
 		reader  = curator + "__READ__0000000005"
 		writer  = curator + "__WRIT__0000000005"
+		shared  = curator + "__READ__-lock-0000000005"
+		pyShare = kazoo + "__rlock____lock__0000000005"
 		latch   = curator + "latch-0000000005"
 		pyLock  = kazoo + "__lock__0000000005"
 		pyRead  = kazoo + "__rlock__0000000005"
@@ -42,6 +44,13 @@ func TestPredecessor(t *testing.T) {
 		"Kazoo's readers":               {pyRead, []string{kazoo + "__rlock__0000000001", kazoo + "__lock__0000000006"}, -1, nil},
 		"a reader skips readers":        {reader, []string{other + "__WRIT__0000000002", other + "__READ__0000000003"}, 0, nil},
 		"a writer waits for a reader":   {writer, []string{other + "__WRIT__0000000002", other + "__READ__0000000003"}, 1, nil},
+		"shared skips shared":           {shared, []string{other + "lock-0000000002", other + "__READ__-lock-0000000003"}, 0, nil},
+		"shared meets go-zookeeper":     {shared, []string{gozk + "0000000004"}, 0, nil},
+		"shared meets a writer":         {shared, []string{other + "__WRIT__0000000001"}, -1, ErrLayout},
+		"a reader meets shared":         {reader, []string{other + "__READ__-lock-0000000001"}, -1, ErrLayout},
+		"shared in two layouts":         {shared, []string{pyShare}, -1, ErrLayout},
+		"shared skips Kazoo's reader":   {pyShare, []string{kazoo + "__lock__0000000001", kazoo + "__rlock__0000000002"}, 0, nil},
+		"a negative shared number":      {shared, []string{other + "__READ__-lock--2147483648"}, -1, ErrSequenceOverflow},
 		"the lowest negative number":    {mutex, []string{other + "lock--2147483648"}, -1, ErrSequenceOverflow},
 		"a padded negative number":      {pyLock, []string{kazoo + "__lock__-000000001"}, -1, ErrSequenceOverflow},
 		"an own negative number":        {curator + "lock--2147483648", nil, -1, ErrSequenceOverflow},
