@@ -7,10 +7,15 @@
 // Troupe talks to the servers, receives signals and controls the terminal. The watchdog is a second process of the same binary. It starts
 // the command, so the command never runs unguarded, and it knows the lease's deadline, which troupe keeps extending over a socket.
 //
-//   - If the deadline comes close, the watchdog sends SIGTERM to the command's group, and SIGKILL by the deadline. It needs no help from
+//   - If the deadline comes close, the watchdog sends SIGTERM to the job's processes, and SIGKILL by the deadline. It needs no help from
 //     troupe for that, so it makes no difference whether troupe is cut off from the servers or stopped.
-//   - If troupe dies, the socket closes, and the watchdog stops the group in the same way.
-//   - If the watchdog dies, troupe kills the group.
+//   - If troupe dies, the socket closes, and the watchdog stops them in the same way.
+//   - If the watchdog dies, troupe kills them.
+//
+// The job's processes are the command and all its descendants, in any process group or session. On Linux the watchdog is a child
+// subreaper, so every descendant stays below it, and the job has ended exactly when it has no child. /proc is needed only to address
+// signals. Troupe is a subreaper too, and inherits the processes if the watchdog dies. macOS has no subreapers, so the watchdog polls the
+// process table and remembers the descendants that it has seen.
 //
 // On Windows the command runs in a job object, which the system terminates when troupe dies. There is no watchdog.
 package job

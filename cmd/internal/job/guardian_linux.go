@@ -17,10 +17,16 @@ func executable() (string, error) {
 	return os.Executable()
 }
 
-// becomeGuardian makes this process adopt the command's orphans, which would otherwise remain in the group as zombies in a container
-// without an init process. It also makes the kernel kill the command if this process dies.
+// adoptOrphans makes this process the parent of its orphaned descendants. It returns this process's ID, or 0 if a sandbox forbids that.
+func adoptOrphans() (reaper int) {
+	if unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) != nil {
+		return 0
+	}
+	return os.Getpid()
+}
+
+// becomeGuardian makes the kernel kill the command if this process dies.
 func becomeGuardian(command *syscall.SysProcAttr) {
-	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)      // if a sandbox forbids it, init adopts the orphans
 	_ = os.WriteFile("/proc/self/comm", []byte(watchdogName), 0) // only for the process list, which would show "exe"
 	command.Pdeathsig = syscall.SIGKILL
 }

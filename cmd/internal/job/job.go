@@ -9,11 +9,12 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 )
 
-// pollInterval is how often a process group is checked for remaining processes, and the minimum interval for reading a lease's deadline.
+// pollInterval is how often a job is checked for remaining processes, and the minimum interval for reading a lease's deadline.
 const pollInterval = 20 * time.Millisecond
 
 // Job is a command and the rules for stopping it. The command inherits the environment and the open files of this process.
@@ -24,13 +25,17 @@ type Job struct {
 
 	// Grace is the time between SIGTERM and SIGKILL when the command must be stopped.
 	Grace time.Duration
-	// Lease limits how long the command and all other processes of its group may run, and makes Run wait for all of them. If it is nil,
+	// Lease limits how long the command and all its descendants may run, and makes Run wait for all of them. If it is nil,
 	// there is no limit, and Run waits only for the command itself.
 	Lease Lease
+	// LeaveDaemons makes Run wait only for the command's process group if the command exits by itself. Windows does not support it.
+	LeaveDaemons bool
+	// KeepTerminal gives the terminal to the command only when it tries to use it. Until then, Ctrl-C arrives on Signals.
+	KeepTerminal bool
 	// Signals is the channel from Interrupts. Run forwards its signals to the command.
 	Signals <-chan os.Signal
-	// OnLeftovers is called if the command has exited and Run must wait for other processes of its group. It may be nil.
-	OnLeftovers func()
+	// OnLeftovers is called if the command has exited and Run must wait for other processes, with their IDs if known. It may be nil.
+	OnLeftovers func(Processes)
 }
 
 // Lease is a permission to run that must be extended continually. A recipes.Hold is a Lease.
@@ -47,6 +52,30 @@ type Result struct {
 	Revoked     bool // the command was stopped, or not started, because the lease had ended or was about to end
 	Interrupted bool // this process received a signal that requests it to exit, or CtrlC is set
 	CtrlC       bool // the command ended as after SIGINT while it had the terminal, so this process's group missed that signal
+}
+
+// Processes is a list of process IDs. It is empty if the system does not reveal them.
+type Processes []int
+
+// String names the processes in a message.
+func (p Processes) String() string {
+	const subject, maxListed = "processes of the command", 10
+	if len(p) == 0 {
+		return subject
+	}
+	list := strings.Trim(fmt.Sprint([]int(p[:min(len(p), maxListed)])), "[]")
+	if len(p) > maxListed {
+		list += fmt.Sprintf(" and %d more", len(p)-maxListed)
+	}
+	return fmt.Sprintf("%s (pid %s)", subject, list)
+}
+
+// SurvivorError reports processes that SIGKILL has not stopped.
+type SurvivorError struct{ Running Processes }
+
+// Error implements error.
+func (e *SurvivorError) Error() string {
+	return fmt.Sprintf("%v are still running after SIGKILL; they may belong to another user or be blocked in the kernel", e.Running)
 }
 
 // StartError reports a command that cannot be executed.
@@ -108,8 +137,8 @@ func SignalCode(s os.Signal) int {
 	return 128 + int(number)
 }
 
-// requestsExit reports whether the sender of a signal wants the command to exit. SIGHUP is not included, because many services reload
+// RequestsExit reports whether the sender of a signal wants the command to exit. SIGHUP is not included, because many services reload
 // their configuration on it.
-func requestsExit(s os.Signal) bool {
+func RequestsExit(s os.Signal) bool {
 	return s == os.Interrupt || s == syscall.SIGTERM || s == syscall.SIGQUIT
 }

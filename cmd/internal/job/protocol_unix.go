@@ -30,11 +30,12 @@ func now() instant {
 
 // launch is the first message to the watchdog.
 type launch struct {
-	Path       string
-	Args, Env  []string
-	Grace      time.Duration
-	Deadline   instant // when the group must be killed; never if there is no lease
-	Foreground bool    // the command's group becomes the foreground group of the terminal on standard input
+	Path         string
+	Args, Env    []string
+	Grace        time.Duration
+	Deadline     instant // when the job must be killed; never if there is no lease
+	LeaveDaemons bool
+	Foreground   bool // the command's group becomes the foreground group of the terminal on standard input
 }
 
 // order is any later message to the watchdog. It is a signal, a new deadline, or the end of the lease with its last deadline.
@@ -48,7 +49,10 @@ type order struct {
 type report struct {
 	Started   int            // the command's process ID, which is also the ID of its group
 	Stopped   syscall.Signal // this signal has suspended the command
-	Leftovers bool           // the command has exited, but its group is not empty
+	Adopts    bool           // with Started: the watchdog adopts the job's orphans
+	GroupGone bool           // the command's group is empty, so its ID must no longer be used
+	Leftovers bool           // the command has exited, but other processes of the job have not
+	Running   []int          // with Leftovers: their IDs
 	Failed    syscall.Errno  // the command could not be started; this is the last message
 	Done      bool           // the job has ended with Result; this is the last message
 	Result    Result
@@ -68,15 +72,4 @@ func receive[T any](from *gob.Decoder) <-chan T {
 		}
 	}()
 	return messages
-}
-
-// groupExists reports whether a process group has any process, even one that this process may not signal.
-func groupExists(group int) bool { return syscall.Kill(-group, 0) != syscall.ESRCH }
-
-// signalGroup sends signals to a process group. It ignores errors, because an empty group needs no signal, and there is no remedy for a
-// process that runs as another user.
-func signalGroup(group int, signals ...syscall.Signal) {
-	for _, s := range signals {
-		_ = syscall.Kill(-group, s)
-	}
 }

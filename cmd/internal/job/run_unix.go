@@ -21,19 +21,24 @@ import (
 const (
 	// watchdogName is the watchdog's name in the process list.
 	watchdogName = "job-watchdog"
-	// watchdogTimeout is how long the watchdog may take to read a message, and a killed group to disappear without the watchdog.
+	// watchdogTimeout is how long the watchdog may take to read a message, and killed processes to disappear.
 	watchdogTimeout = 5 * time.Second
-	// watchdogDelay is how long after its time for SIGKILL the watchdog may take to report, before troupe kills the group itself.
+	// watchdogDelay is how long after its time for SIGKILL the watchdog may take to report, before troupe kills the job itself.
 	watchdogDelay = 100 * time.Millisecond
 )
 
-// Run runs the job and returns when it has ended. If the command cannot be executed, the error is a *StartError.
+// Run runs the job and returns when it has ended. If the command cannot be executed, the error is a *StartError. If processes
+// outlast the lease, it is a *SurvivorError, and the result is valid too.
 func (j Job) Run() (Result, error) {
 	s := &supervisor{Job: j, terminal: openTerminal()}
 	defer s.terminal.close()
 	others := make(chan os.Signal, 8)
 	signal.Notify(others, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGALRM, syscall.SIGWINCH, syscall.SIGTSTP, syscall.SIGCONT)
 	defer signal.Stop(others)
+	// A shell that executes troupe can leave children to it, whose orphans could not be distinguished from the job's.
+	if hasChildren := reap(discardStatus); !hasChildren {
+		s.heir = adoptOrphans()
+	}
 	if err := s.startWatchdog(); err != nil {
 		return Result{}, fmt.Errorf("cannot start the watchdog process: %w", err)
 	}
@@ -45,7 +50,8 @@ func (j Job) Run() (Result, error) {
 	// is already running, so the command does not inherit the setting.
 	signal.Ignore(syscall.SIGTTOU)
 	s.send(launch{
-		Path: j.Path, Args: j.Args, Env: environment(j.Env), Grace: j.Grace, Deadline: s.deadline(), Foreground: s.terminal.lendAtStart(),
+		Path: j.Path, Args: j.Args, Env: environment(j.Env), Grace: j.Grace, Deadline: s.deadline(),
+		LeaveDaemons: j.LeaveDaemons, Foreground: !j.KeepTerminal && s.terminal.lendAtStart(),
 	})
 	return s.supervise(others)
 }
@@ -68,7 +74,8 @@ type supervisor struct {
 	socket   *os.File
 	out      *gob.Encoder
 
-	group       int       // 0 until the command has started
+	tree        tree      // empty until the command has started
+	heir        int       // the tree's reaper if the watchdog dies: this process, or 0
 	sent        time.Time // the lease's deadline that the watchdog knows
 	interrupted bool      // see Result.Interrupted
 	suspending  bool      // SIGTSTP has been forwarded, and this process stops when the command does
@@ -125,7 +132,7 @@ func (s *supervisor) deadline() instant {
 // supervise extends the deadline and forwards signals until the job has ended.
 func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 	reports := receive[report](gob.NewDecoder(s.socket))
-	var ticks, overdue <-chan time.Time
+	var ticks, overdue, giveUp <-chan time.Time
 	var ended <-chan struct{}
 	if s.Lease != nil {
 		ticks, ended = time.Tick(max(pollInterval, s.Grace/10)), s.Lease.Context().Done()
@@ -138,9 +145,14 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 			}
 		case <-ended:
 			s.send(order{Revoke: true, Deadline: s.deadline()})
-			ticks, ended, overdue = nil, nil, time.After(max(min(s.Grace, time.Until(s.sent)), 0)+watchdogDelay)
+			untilKill := max(min(s.Grace, time.Until(s.sent)), 0)
+			ticks, ended, overdue, giveUp = nil, nil, time.After(untilKill+watchdogDelay), time.After(untilKill+watchdogTimeout)
 		case <-overdue:
-			_ = s.watchdog.Process.Kill() // fails only if it has exited
+			s.tree.kill()
+			_ = s.watchdog.Process.Signal(syscall.SIGCONT) // in case it is suspended
+		case <-giveUp:
+			s.tree.scan() // while the watchdog still holds the orphans
+			return s.takeOver(watchdogDelay)
 		case received := <-s.Signals:
 			s.forward(received)
 		case received := <-others:
@@ -148,7 +160,7 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 		case r, ok := <-reports:
 			switch {
 			case !ok:
-				return s.killGroup()
+				return s.takeOver(watchdogTimeout)
 			case r.Failed != 0:
 				return Result{}, &StartError{Name: s.Path, Err: r.Failed}
 			case r.Done:
@@ -163,7 +175,7 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 
 func (s *supervisor) forward(received os.Signal) {
 	switch {
-	case requestsExit(received):
+	case RequestsExit(received):
 		s.interrupted = true
 	case received == syscall.SIGTSTP:
 		s.suspending = true
@@ -179,14 +191,19 @@ func (s *supervisor) forward(received os.Signal) {
 func (s *supervisor) note(r report) {
 	switch {
 	case r.Started != 0:
-		s.group, s.terminal.group = r.Started, r.Started
+		s.tree.group, s.terminal.group = r.Started, r.Started
+		if r.Adopts {
+			s.tree.reaper = s.watchdog.Process.Pid
+		}
+	case r.GroupGone:
+		s.tree.group = 0
 	case r.Stopped != 0:
 		s.followStop(r.Stopped)
 	case r.Leftovers:
 		s.terminal.wanted = false
 		s.terminal.takeBack()
 		if s.OnLeftovers != nil {
-			s.OnLeftovers()
+			s.OnLeftovers(r.Running)
 		}
 	}
 }
@@ -215,17 +232,40 @@ func (s *supervisor) followStop(cause syscall.Signal) {
 	}
 }
 
-// killGroup ends a job whose watchdog has died.
-func (s *supervisor) killGroup() (Result, error) {
-	if s.group != 0 {
-		signalGroup(s.group, syscall.SIGKILL)
-		// The wait is limited, because the group may keep zombies that no process collects.
-		for limit := time.Now().Add(watchdogTimeout); groupExists(s.group) && time.Now().Before(limit); {
-			time.Sleep(pollInterval)
+// takeOver ends a job whose watchdog has died or cannot finish. It waits for the killed processes for the given time, and beyond that
+// for as long as the lease protects them.
+func (s *supervisor) takeOver(timeout time.Duration) (Result, error) {
+	_ = s.watchdog.Process.Kill() // fails only if it has exited
+	_ = s.watchdog.Wait()         // its children now have their new parent
+	s.tree.reaper = s.heir
+	s.tree.scan() // before SIGKILL makes orphans
+	leased := func() bool { return s.Lease != nil && s.Lease.Context().Err() == nil }
+	var survivors error
+	for limit := time.Now().Add(timeout); !s.tree.empty(reap(discardStatus)); time.Sleep(pollInterval) {
+		if !groupExists(s.tree.group) {
+			s.tree.group = 0
+		}
+		s.tree.kill()
+		if time.Now().Before(limit) {
+			continue
+		}
+		running := s.tree.running()
+		if s.heir == 0 && len(running) == 0 && len(s.tree.known) > 0 {
+			break // the group has only zombies that no process collects
+		}
+		if !leased() {
+			survivors = &SurvivorError{running}
+			break
 		}
 	}
-	if s.Lease != nil && s.Lease.Context().Err() != nil {
-		return Result{Revoked: true}, nil //nolint:nilerr // the result reports the lost lease
+	switch {
+	case s.Lease != nil && !leased():
+		return Result{Revoked: true, Interrupted: s.interrupted}, survivors
+	case survivors != nil:
+		return Result{}, fmt.Errorf("the watchdog process exited unexpectedly, and %w", survivors)
+	case s.heir == 0:
+		return Result{}, errors.New("the watchdog process exited unexpectedly, so the command's process group was killed; " +
+			"descendants in other groups may still be running")
 	}
 	return Result{}, errors.New("the watchdog process exited unexpectedly, so the command was killed")
 }

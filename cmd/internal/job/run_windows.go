@@ -54,7 +54,7 @@ func (j Job) supervise(cmd *exec.Cmd, object windows.Handle) (result Result) {
 		select {
 		case result.Code = <-exited:
 			if exited = nil; j.Lease != nil && j.OnLeftovers != nil && !result.Revoked && hasProcesses(object) {
-				j.OnLeftovers()
+				j.OnLeftovers(nil)
 			}
 		case <-j.Signals:
 			result.Interrupted = true

@@ -42,13 +42,15 @@ func Watchdog(args []string) bool {
 // watchdog is the state of the watchdog process.
 type watchdog struct {
 	launch
-	out    *gob.Encoder
-	group  int
-	result Result
+	out     *gob.Encoder
+	command int // its process ID
+	tree    tree
+	result  Result
 
-	exited     bool // the command itself has exited
-	aborted    bool // the command was killed by a signal or requested to exit, so the rest of its group must exit too
-	terminated bool // the group has received SIGTERM
+	exited  bool // the command itself has exited
+	aborted bool // the command was killed by a signal or requested to exit, so the rest of the job must exit too
+
+	groupTerminated, allTerminated bool // the command's group, or the entire job, has received SIGTERM
 }
 
 // report sends a message to troupe. If that fails, troupe has died, which guard notices when the orders end.
@@ -63,6 +65,7 @@ func (w *watchdog) start() bool {
 	runtime.LockOSThread() // Linux sends the parent-death signal when the thread exits that has started the command
 	attr := &syscall.SysProcAttr{Setpgid: true, Foreground: w.Foreground}
 	becomeGuardian(attr)
+	w.tree.reaper = adoptOrphans()
 	pid, err := syscall.ForkExec(w.Path, w.Args, &syscall.ProcAttr{Env: w.Env, Files: []uintptr{0, 1, 2}, Sys: attr})
 	if err != nil {
 		errno := syscall.EINVAL
@@ -70,24 +73,31 @@ func (w *watchdog) start() bool {
 		w.report(report{Failed: errno})
 		return false
 	}
-	w.group = pid
-	w.report(report{Started: pid})
+	w.command, w.tree.group = pid, pid
+	w.report(report{Started: pid, Adopts: w.tree.reaper != 0})
 	return true
 }
 
 // guard returns when the job has ended.
 func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
 	for announced := false; ; {
-		w.reap()
-		if w.exited && (w.Deadline == never || !groupExists(w.group)) {
+		hasChildren := reap(w.collect)
+		if w.exited && w.tree.group != 0 && !groupExists(w.tree.group) {
+			w.tree.group = 0
+			w.report(report{GroupGone: true})
+		}
+		if w.exited && w.aborted && !w.allTerminated {
+			w.tree.signal(!w.groupTerminated, syscall.SIGTERM, syscall.SIGCONT)
+			w.allTerminated = true
+		}
+		// Without a reaper, the call of empty also tracks the descendants of a running command.
+		if empty := w.tree.empty(hasChildren); w.exited && (empty || w.mayLeave()) {
 			w.report(report{Done: true, Result: w.result})
 			return
 		}
-		if w.exited && w.aborted && !w.terminated {
-			w.forward(syscall.SIGTERM)
-		} else if w.exited && !w.aborted && !w.result.Revoked && !announced {
+		if w.exited && !w.aborted && !announced {
 			announced = true
-			w.report(report{Leftovers: true})
+			w.report(report{Leftovers: true, Running: w.tree.running()})
 		}
 		select {
 		case o, ok := <-orders:
@@ -101,6 +111,11 @@ func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
 	}
 }
 
+// mayLeave reports whether the job ends although processes remain after the command.
+func (w *watchdog) mayLeave() bool {
+	return w.Deadline == never || w.LeaveDaemons && !w.aborted && w.tree.group == 0
+}
+
 // enforce sends the signals that the deadline requires, and returns the time until the next check.
 func (w *watchdog) enforce() time.Duration {
 	next := w.Deadline - w.Grace
@@ -112,10 +127,13 @@ func (w *watchdog) enforce() time.Duration {
 	}
 	left := next - now()
 	if left <= 0 && w.result.Revoked {
-		signalGroup(w.group, syscall.SIGKILL)
+		w.tree.kill()
 		return pollInterval
 	}
-	if w.exited { // the remaining processes need not be children, so their exit may cause no signal
+	if w.tree.reaper == 0 {
+		return min(left, trackInterval)
+	}
+	if w.exited && w.tree.group != 0 { // the group's processes need not be children, so their exit may cause no signal
 		return min(left, pollInterval)
 	}
 	return left
@@ -133,7 +151,7 @@ func (w *watchdog) obey(o order) {
 	}
 }
 
-// revoke starts to stop the group. That is final: a command that has received SIGTERM cannot continue its work.
+// revoke starts to stop the job. That is final: a command that has received SIGTERM cannot continue its work.
 func (w *watchdog) revoke() {
 	if !w.result.Revoked {
 		w.result.Revoked, w.Deadline = true, min(w.Deadline, now()+w.Grace)
@@ -141,30 +159,35 @@ func (w *watchdog) revoke() {
 	}
 }
 
+// forward sends a signal to the command's group, as a shell would: a running command decides itself how to shut down its other groups.
+// Once the command has exited or the lease has ended, all processes receive the signal.
 func (w *watchdog) forward(s syscall.Signal) {
-	signalGroup(w.group, s)
-	if requestsExit(s) {
-		w.aborted, w.terminated = true, w.terminated || s == syscall.SIGTERM
-		signalGroup(w.group, syscall.SIGCONT) // a suspended process cannot handle the signal
+	signals, toAll := []syscall.Signal{s}, w.exited || w.result.Revoked
+	if RequestsExit(s) {
+		w.aborted, signals = true, append(signals, syscall.SIGCONT) // a suspended process cannot handle the signal
 	}
+	if s == syscall.SIGTERM {
+		w.groupTerminated, w.allTerminated = true, toAll
+	}
+	if toAll {
+		w.tree.signal(true, signals...)
+		return
+	}
+	if w.tree.reaper == 0 {
+		w.tree.scan() // before the signal makes orphans
+	}
+	signalGroup(w.tree.group, signals...)
 }
 
-// reap collects the status of all children that have exited or been suspended.
-func (w *watchdog) reap() {
-	for {
-		var status syscall.WaitStatus
-		pid, err := syscall.Wait4(-1, &status, syscall.WNOHANG|syscall.WUNTRACED, nil)
-		switch {
-		case err == syscall.EINTR:
-		case pid <= 0:
-			return
-		case pid != w.group: // an adopted orphan
-		case status.Exited():
-			w.exited, w.result.Code = true, status.ExitStatus()
-		case status.Signaled():
-			w.exited, w.aborted, w.result.Code = true, true, SignalCode(status.Signal())
-		case status.Stopped():
-			w.report(report{Stopped: status.StopSignal()})
-		}
+// collect handles the status of a child.
+func (w *watchdog) collect(pid int, status syscall.WaitStatus) {
+	switch {
+	case pid != w.command || w.exited: // an adopted orphan, which may have the command's former ID
+	case status.Exited():
+		w.exited, w.result.Code = true, status.ExitStatus()
+	case status.Signaled():
+		w.exited, w.aborted, w.result.Code = true, true, SignalCode(status.Signal())
+	case status.Stopped():
+		w.report(report{Stopped: status.StopSignal()})
 	}
 }

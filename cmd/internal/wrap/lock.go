@@ -7,27 +7,33 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/job"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
-const lockLong = `Waits for the lock at PATH, runs the command, and releases the lock when the command and all other processes of its
-process group have exited. $TROUPE_FENCING_TOKEN is set to a number that is greater for each new holder of the lock.
+const lockLong = `Waits for the lock at PATH, runs the command, and releases the lock when the command and all its descendants have
+exited. $TROUPE_FENCING_TOKEN is set to a 64-bit integer that is greater for each new holder of the lock.
 
-If the servers are unreachable for too long, the process group receives SIGTERM and then SIGKILL,
+If the servers are unreachable for too long, all these processes receive SIGTERM and then SIGKILL,
 before another client can get the lock. The same happens if troupe itself is killed or stays stopped. Signals are
 forwarded to the command.
+
+If you know flock: -n, -x, -E and --shared mean the same here. To limit the wait for the lock, use --wait 30s.
+--timeout is the session timeout, where a bare number means milliseconds, and -s and -w are connection flags.
 
 Exit codes:
   the command's own, or 128+N if signal N killed it
   2         invalid arguments
   75        another client holds the lock (with --try or --wait; see --conflict-exit-code)
-  76        the lock was lost, and the command was stopped
+  76        the lock was lost; the command was stopped, unless the message reports remaining processes
   125       troupe failed, for example because no server is available
   126, 127  the command is not executable, or does not exist
 
@@ -35,6 +41,7 @@ See also: troupe help lock-and-register`
 
 const lockExample = `  troupe lock /locks/migrate -- ./migrate --all
   troupe lock @prod --wait 5m /locks/deploy -- ./deploy
+  troupe lock --shared /locks/migrate -- ./backup
   troupe lock --try -E 0 --min-hold 2m /cron/report -- ./report    # on one of many machines`
 
 const (
@@ -43,7 +50,7 @@ const (
 	graceShare = 10
 	// maxGraceShare limits --grace. With a longer grace period, the command would be stopped between two proofs of a healthy session.
 	maxGraceShare = 6
-	// minConnectTimeout is the time that the servers get to respond if less of --wait remains.
+	// minConnectTimeout is the time that the servers get to respond even if --timeout, or the rest of --wait, is shorter.
 	minConnectTimeout = 3 * time.Second
 )
 
@@ -51,6 +58,8 @@ const (
 type lockFlags struct {
 	wait, minHold, grace time.Duration
 	try, kazoo           bool
+	shared, exclusive    bool
+	leaveDaemons         bool
 	conflictCode         int
 	id                   string
 }
@@ -66,7 +75,14 @@ func NewLock(addTarget func(*cobra.Command) *Target) *cobra.Command {
 	}
 	f, set := &lockFlags{}, cmd.Flags()
 	set.DurationVar(&f.wait, "wait", 0, "give up if the lock is not free within this time, such as 30s (default: no limit)")
-	set.BoolVar(&f.try, "try", false, "give up immediately if another client holds the lock")
+	set.BoolVarP(&f.try, "try", "n", false, "give up immediately if another client holds the lock (also --nonblock)")
+	for _, alias := range []string{"nonblock", "nonblocking", "nb"} {
+		set.BoolVar(&f.try, alias, false, "same as --try")
+		set.Lookup(alias).Hidden = true
+	}
+	set.BoolVar(&f.shared, "shared", false, "hold the lock together with other shared holders, but never with an exclusive one")
+	set.BoolVarP(&f.exclusive, "exclusive", "x", false, "be the only holder of the lock, which is the default")
+	set.BoolVar(&f.leaveDaemons, "leave-daemons", false, "if the command exits by itself, do not wait for processes outside its process group")
 	set.IntVarP(&f.conflictCode, "conflict-exit-code", "E", exitBusy, "exit with this `code` when --try or --wait gives up")
 	set.DurationVar(&f.minHold, "min-hold", 0, "keep the lock for at least this long, even if the command exits or fails earlier")
 	set.DurationVar(&f.grace, "grace", 0, "time between SIGTERM and SIGKILL when the lock is about to be lost; at most a sixth of "+
@@ -74,13 +90,27 @@ func NewLock(addTarget func(*cobra.Command) *Target) *cobra.Command {
 	set.StringVar(&f.id, "id", "", "`name` of this holder, stored in its node (default: the command, host and process ID)")
 	set.BoolVar(&f.kazoo, "kazoo", false, "share the lock with Python's Kazoo instead of Java's Curator")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
-		if err := f.check(cmd.Flags().Changed); err != nil {
+		if err := cmp.Or(f.check(cmd.Flags().Changed), checkFlockFlags(cmd)); err != nil {
 			return operate.UsageError{Err: fmt.Errorf("lock: %w", err)}
 		}
 		return nil
 	}
 	cmd.RunE = runE(addTarget(cmd), "PATH", func(v *invocation) error { return (&locker{invocation: v, lockFlags: f}).run() })
+	set.Lookup("timeout").Usage += "; to limit the wait for the lock, use --wait"
 	return cmd
+}
+
+// checkFlockFlags explains the command lines that are invalid because -s and -w have other meanings than in flock(1).
+func checkFlockFlags(cmd *cobra.Command) error {
+	switch operands, set := cmd.ArgsLenAtDash(), cmd.Flags(); {
+	case operands == 0 && strings.HasPrefix(set.Lookup("server").Value.String(), "/"),
+		strings.HasPrefix(set.Lookup("server").Value.String(), "-"):
+		return errors.New("-s means --server and needs an address; for a shared lock, use --shared")
+	case operands == 2 && set.Changed("waitforconnection"):
+		return errors.New("wrong number of arguments before --: -w means --waitforconnection and takes no value; " +
+			"to limit the wait for the lock, use --wait 30s")
+	}
+	return nil
 }
 
 // check validates the flags, and turns --wait 0 into --try.
@@ -88,6 +118,10 @@ func (f *lockFlags) check(given func(flag string) bool) error {
 	switch {
 	case f.try && given("wait"):
 		return errors.New("--try and --wait are mutually exclusive: choose one")
+	case f.shared && f.exclusive:
+		return errors.New("--shared and --exclusive are mutually exclusive: choose one")
+	case f.leaveDaemons && runtime.GOOS == "windows":
+		return errors.New("--leave-daemons is not supported on Windows")
 	case f.wait < 0 || f.minHold < 0:
 		return errors.New("--wait and --min-hold must not be negative")
 	case f.grace <= 0 && given("grace"):
@@ -108,6 +142,9 @@ type locker struct {
 }
 
 func (l *locker) run() error {
+	if l.options.Timeout < time.Second {
+		l.notice("warning: --timeout requests a session timeout of %v; to limit the wait for the lock, use --wait", l.options.Timeout)
+	}
 	err := l.interruptibly(l.acquire)
 	defer l.disconnect(l.conn)
 	if l.hold != nil {
@@ -122,15 +159,22 @@ func (l *locker) run() error {
 	}
 	earliestRelease := time.Now().Add(l.minHold)
 	l.job.Lease, l.job.Env = sessionLease{l.hold}, []string{fmt.Sprintf("TROUPE_FENCING_TOKEN=%d", l.hold.Token())}
-	l.job.OnLeftovers = func() {
-		l.notice("the command has exited; keeping the lock until its background processes have exited too")
+	l.job.LeaveDaemons = l.leaveDaemons
+	l.job.OnLeftovers = func(running job.Processes) {
+		l.notice("the command has exited; keeping the lock until the background %v have exited too", running)
 	}
 	result, err := l.runJob()
-	if err != nil {
-		err = l.exit(err)
-	} else if err = exitCode(result.Code); result.Revoked {
-		l.print("lock lost, so the command was stopped: %v", cmp.Or(context.Cause(l.hold.Context()), errUnconfirmed))
+	switch cause := cmp.Or(context.Cause(l.hold.Context()), errUnconfirmed); {
+	case result.Revoked && err != nil:
+		l.print("lock lost: %v; %v", cause, err)
 		err = exitCode(exitLost)
+	case result.Revoked:
+		l.print("lock lost, so the command was stopped: %v", cause)
+		err = exitCode(exitLost)
+	case err != nil:
+		err = l.exit(err)
+	default:
+		err = exitCode(result.Code)
 	}
 	if !result.Interrupted {
 		l.keepUntil(earliestRelease, result.Revoked)
@@ -149,17 +193,21 @@ var errUnconfirmed = errors.New("no server has confirmed the session in time; a 
 
 // acquire connects and takes the lock. It returns recipes.ErrLocked if it gives up because of another holder.
 func (l *locker) acquire(ctx context.Context) (err error) {
-	giveUp, limit := time.Now().Add(l.wait), l.options.Timeout
+	giveUp, limit := time.Now().Add(l.wait), l.serverTimeout()
 	if l.wait > 0 {
 		limit = max(l.wait, minConnectTimeout)
 	}
 	if l.conn, err = l.dial(ctx, limit); err != nil {
 		return err
 	}
-	if err := l.chooseGrace(ctx); err != nil {
+	if err := l.chooseGrace(); err != nil {
 		return err
 	}
 	mutex := recipes.NewMutex(l.conn, l.path(), l.recipeOptions()...)
+	lock, tryLock := mutex.Lock, mutex.TryLock
+	if l.shared {
+		lock, tryLock = mutex.RLock, mutex.TryRLock
+	}
 	if l.try || l.wait > 0 {
 		// Only a server's reply proves a conflict. A timeout alone could hide an outage behind --conflict-exit-code 0.
 		if l.wait > 0 {
@@ -167,7 +215,7 @@ func (l *locker) acquire(ctx context.Context) (err error) {
 		}
 		attempt, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		if l.hold, err = mutex.TryLock(attempt); errors.Is(err, context.DeadlineExceeded) {
+		if l.hold, err = tryLock(attempt); errors.Is(err, context.DeadlineExceeded) {
 			return fmt.Errorf("no server at %s responded in time", l.target.Servers)
 		}
 		if l.try || !errors.Is(err, recipes.ErrLocked) && !leftQueue(err) {
@@ -178,7 +226,7 @@ func (l *locker) acquire(ctx context.Context) (err error) {
 	}
 	defer l.noticeLater("waiting for the lock")()
 	for {
-		l.hold, err = mutex.Lock(ctx)
+		l.hold, err = lock(ctx)
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 			return l.whyTimedOut()
 		}
@@ -208,12 +256,8 @@ func (l *locker) whyTimedOut() error {
 }
 
 // chooseGrace sets the grace period from the session timeout that the server has granted.
-func (l *locker) chooseGrace(ctx context.Context) error {
-	session, err := l.conn.Session(ctx)
-	if err != nil {
-		return err
-	}
-	timeout := session.Timeout()
+func (l *locker) chooseGrace() error {
+	timeout := l.granted
 	if l.grace > timeout/maxGraceShare {
 		return operate.UsageError{Err: fmt.Errorf("lock: --grace %v needs a session timeout of at least %v, but the server granted %v; "+
 			"raise --timeout, and if necessary the servers' maxSessionTimeout", l.grace, l.grace*maxGraceShare, timeout)}

@@ -5,6 +5,7 @@ package wrap_test
 import (
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,6 +46,11 @@ func TestInvalidCommandLinesFailWithoutWaitingForTheLock(t *testing.T) {
 		{"register /r -- true", 2, "PATH DATA -- COMMAND"},
 		{"lock l -- true", 2, "invalid path"},
 		{"lock --try --wait 1s /l -- true", 2, "mutually exclusive"},
+		{"lock --shared -x /l -- true", 2, "mutually exclusive"},
+		{"lock -s /l -- true", 2, "use --shared"},
+		{"lock -s -n /l -- true", 2, "use --shared"},
+		{"lock -w 30 /l -- true", 2, "use --wait"},
+		{"register --drain -1s /r data -- true", 2, "negative"},
 		{"lock -E 256 /l -- true", 2, "0 to 255"},
 		{"lock --grace 1h /l -- true", 2, "needs a session timeout of at least 6h"},
 		{"lock --context missing /l -- true", 2, "missing"},
@@ -89,7 +95,7 @@ func TestGivingUpLeavesNoNode(t *testing.T) {
 	f := setUp(t, 1)
 	f.script("lock --waitforconnection --wait 1ms /l", "exit 3").exits(3, "") // a free lock is taken however short the wait
 	f.lock()
-	for flags, code := range map[string]int{"--try": 75, "--wait 0": 75, "--wait 500ms": 75, "--try -E 0": 0} {
+	for flags, code := range map[string]int{"-xn": 75, "--shared --nonblock": 75, "--wait 0": 75, "--wait 500ms": 75, "--try -E 0": 0} {
 		f.script("lock --waitforconnection /l "+flags, "exit 3").exits(code, "")
 		f.expectParticipants(1)
 	}
@@ -98,6 +104,29 @@ func TestGivingUpLeavesNoNode(t *testing.T) {
 	p.Signal(syscall.SIGINT)
 	p.exits(130, "")
 	f.expectParticipants(1)
+}
+
+func TestSharedHoldersExcludeOnlyExclusiveOnes(t *testing.T) {
+	f := setUp(t, 1)
+	reader := f.script("lock --shared /l", "echo started; cat")
+	reader.expect("started")
+	f.script("lock --shared -n /l", "exit 3").exits(3, "")
+	f.script("lock -n /l", "exit 3").exits(75, "")
+	writer := f.script("lock /l", "exit 4")
+	servertest.Eventually(t, "the writer waits", func() bool { return len(f.participants()) == 2 })
+	f.check(reader.Stdin.Close())
+	writer.exits(4, "")
+}
+
+func TestTinyTimeoutDoesNotLimitTheFirstConnection(t *testing.T) {
+	f := setUp(t, 1)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	f.check(err)
+	defer silent.Close()
+	flags := " --timeout 30 --server " + silent.Addr().String()
+	for _, p := range []process{f.script("lock -n /l"+flags, "true"), f.script("register /r data"+flags, "true")} {
+		p.exits(125, "no response within 3s")
+	}
 }
 
 func TestOutageIsNotReportedAsConflict(t *testing.T) {

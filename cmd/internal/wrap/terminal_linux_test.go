@@ -61,3 +61,11 @@ func TestCtrlZSuspendsTheJobAndFgResumesIt(t *testing.T) {
 	c.exchange("fg\none\n", "[one]")
 	c.exchange("\x04echo code $?\n", "code 0")
 }
+
+func TestCtrlCStartsTheDrain(t *testing.T) {
+	c := setUp(t, 1).onTerminal("sh", "-c", `trap : INT
+		"$TROUPE" register -v --drain 1h /r data -- sh -c 'echo "[ready]"; exec sleep 1000'; echo "code $?"`)
+	c.exchange("", "[ready]")
+	c.exchange("\x03", "deleting the node")
+	c.exchange("\x03", "code 130")
+}

@@ -51,7 +51,8 @@ type invocation struct {
 	operands []string // the arguments before --
 	job      job.Job
 	options  client.Options
-	ctrlC    bool // see job.Result.CtrlC
+	granted  time.Duration // the session timeout that the server has granted; 0 before the first connection
+	ctrlC    bool          // see job.Result.CtrlC
 }
 
 // path returns the path of the lock or the node.
@@ -130,6 +131,12 @@ func (v *invocation) resolve() error {
 	return to.Context.BeforeWrite(messages.OpCreate)
 }
 
+// serverTimeout returns how long to wait for the servers. The requested session timeout alone is not a usable limit: servers raise a
+// value such as the 30 ms of --timeout 30 to their minimum.
+func (v *invocation) serverTimeout() time.Duration {
+	return max(v.options.Timeout, v.granted, minConnectTimeout)
+}
+
 // dial connects to the servers. It retries until the limit, so that a leader election does not fail a job.
 func (v *invocation) dial(ctx context.Context, limit time.Duration) (*client.Conn, error) {
 	if !v.target.Wait {
@@ -142,11 +149,19 @@ func (v *invocation) dial(ctx context.Context, limit time.Duration) (*client.Con
 	cause := fmt.Errorf("%w at %s: no response within %v", client.ErrNoServer, v.target.Servers, limit)
 	for delay := minDialDelay; ; delay = min(2*delay, maxDialDelay) {
 		conn, err := client.Dial(ctx, v.target.Servers, v.options)
+		if err == nil {
+			var session *client.Client
+			if session, err = conn.Session(ctx); err == nil {
+				v.granted = session.Timeout()
+				return conn, nil
+			}
+			v.disconnect(conn)
+		}
 		switch {
-		case err != nil && ctx.Err() != nil:
+		case ctx.Err() != nil:
 			return nil, cause
 		case errors.Is(err, client.ErrUnfit), !errors.Is(err, client.ErrNoServer) && !errors.Is(err, client.ErrConnectionLoss):
-			return conn, err
+			return nil, err
 		}
 		cause = err
 		select {
@@ -180,7 +195,7 @@ func (v *invocation) interruptibly(prepare func(context.Context) error) error {
 func (v *invocation) cleanUp(remove func(context.Context) error) {
 	defer v.noticeLater("waiting for a server to delete the node")()
 	_ = v.interruptibly(func(ctx context.Context) error { // disconnect reports a node that remains
-		ctx, cancel := context.WithTimeout(ctx, v.options.Timeout)
+		ctx, cancel := context.WithTimeout(ctx, v.serverTimeout())
 		defer cancel()
 		return remove(ctx)
 	})
