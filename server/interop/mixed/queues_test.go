@@ -56,7 +56,11 @@ func TestTakenItemIsSkippedUntilItsConsumerIsGone(t *testing.T) {
 		second.expect("b", "take", "locking", s.path)
 		first.close()
 		items, locks := second.lockingQueue()
-		s.awaitChildren(locks, 1)
+		nodes := 1
+		if second.library == goDefault || second.library == goKazoo {
+			nodes = 2 // a Go consumer has a claim node next to its lock
+		}
+		s.awaitChildren(locks, nodes)
 		second.do("ack")
 		second.consume("locking", "a")
 		s.awaitChildren(items, 0)
