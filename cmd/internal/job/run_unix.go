@@ -25,6 +25,8 @@ const (
 	watchdogTimeout = 5 * time.Second
 	// watchdogDelay is how long after its time for SIGKILL the watchdog may take to report, before troupe kills the job itself.
 	watchdogDelay = 100 * time.Millisecond
+	// daemonGraces is the number of grace periods before OnDaemons is called.
+	daemonGraces = 10
 )
 
 // Run runs the job and returns when it has ended. If the command cannot be executed, the error is a *StartError. If processes
@@ -79,6 +81,8 @@ type supervisor struct {
 	sent        time.Time // the lease's deadline that the watchdog knows
 	interrupted bool      // see Result.Interrupted
 	suspending  bool      // SIGTSTP has been forwarded, and this process stops when the command does
+	leftovers   bool      // the command has exited by itself, and the job continues
+	killed      bool      // this process has killed the job in place of the watchdog, whose result may not show the end of the lease
 }
 
 // startWatchdog starts the watchdog in its own process group, which the signals of the terminal and of job control do not reach.
@@ -132,7 +136,7 @@ func (s *supervisor) deadline() instant {
 // supervise extends the deadline and forwards signals until the job has ended.
 func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 	reports := receive[report](gob.NewDecoder(s.socket))
-	var ticks, overdue, giveUp <-chan time.Time
+	var ticks, overdue, giveUp, daemons <-chan time.Time
 	var ended <-chan struct{}
 	if s.Lease != nil {
 		ticks, ended = time.Tick(max(pollInterval, s.Grace/10)), s.Lease.Context().Done()
@@ -148,11 +152,16 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 			untilKill := max(min(s.Grace, time.Until(s.sent)), 0)
 			ticks, ended, overdue, giveUp = nil, nil, time.After(untilKill+watchdogDelay), time.After(untilKill+watchdogTimeout)
 		case <-overdue:
+			s.killed = true
 			s.tree.kill()
 			_ = s.watchdog.Process.Signal(syscall.SIGCONT) // in case it is suspended
 		case <-giveUp:
 			s.tree.scan() // while the watchdog still holds the orphans
 			return s.takeOver(watchdogDelay)
+		case <-daemons:
+			if ended != nil && !s.interrupted {
+				s.OnDaemons(s.tree.running())
+			}
 		case received := <-s.Signals:
 			s.forward(received)
 		case received := <-others:
@@ -164,11 +173,15 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 			case r.Failed != 0:
 				return Result{}, &StartError{Name: s.Path, Err: r.Failed}
 			case r.Done:
+				r.Result.Revoked = r.Result.Revoked || s.killed
 				r.Result.CtrlC = r.Result.Code == SignalCode(os.Interrupt) && !s.interrupted && s.terminal.lent()
 				r.Result.Interrupted = s.interrupted || r.Result.CtrlC
 				return r.Result, nil
 			}
 			s.note(r)
+			if s.leftovers && s.tree.group == 0 && !s.LeaveDaemons && s.OnDaemons != nil {
+				daemons = time.After(daemonGraces * s.Grace)
+			}
 		}
 	}
 }
@@ -185,6 +198,9 @@ func (s *supervisor) forward(received os.Signal) {
 	if number, ok := received.(syscall.Signal); ok {
 		s.send(order{Signal: number})
 	}
+	if s.suspending && s.leftovers { // there is no command whose stop the watchdog could report
+		s.followStop(syscall.SIGTSTP)
+	}
 }
 
 // note handles a report about a job that continues.
@@ -200,7 +216,7 @@ func (s *supervisor) note(r report) {
 	case r.Stopped != 0:
 		s.followStop(r.Stopped)
 	case r.Leftovers:
-		s.terminal.wanted = false
+		s.leftovers, s.suspending, s.terminal.wanted = true, false, false
 		s.terminal.takeBack()
 		if s.OnLeftovers != nil {
 			s.OnLeftovers(r.Running)

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// trackInterval is how often the process table is read on a system where orphans cannot be adopted.
+// trackInterval is how often the process table is read while the watchdog must find new descendants or orphans.
 const trackInterval = 200 * time.Millisecond
 
 // identity distinguishes a process from a later one with the same ID.
@@ -60,9 +60,12 @@ func (t *tree) selectFrom(table []entry) (found []entry) {
 func (t *tree) inGroup(e entry) bool { return t.group != 0 && e.group == t.group }
 
 // running returns the IDs of the processes that have not exited, in ascending order.
-func (t *tree) running() (pids []int) {
+func (t *tree) running() []int { return t.runningIf(func(entry) bool { return true }) }
+
+// runningIf is like running, for the processes that match.
+func (t *tree) runningIf(match func(entry) bool) (pids []int) {
 	for _, e := range t.scan() {
-		if !e.zombie {
+		if !e.zombie && match(e) {
 			pids = append(pids, e.pid)
 		}
 	}
@@ -79,17 +82,29 @@ func (t *tree) empty(hasChildren bool) bool {
 	return len(t.running()) == 0 && !groupExists(t.group)
 }
 
-// signal sends signals to the processes outside the command's group, and with includeGroup to that group too.
-func (t *tree) signal(includeGroup bool, signals ...syscall.Signal) {
+// signal sends signals to all processes.
+func (t *tree) signal(signals ...syscall.Signal) {
 	found := t.scan() // before the signals make orphans
-	if includeGroup {
-		signalGroup(t.group, signals...)
-	}
+	signalGroup(t.group, signals...)
 	for _, e := range found {
 		if !t.inGroup(e) {
 			e.signal(signals...)
 		}
 	}
+}
+
+// orphanedGroups returns the groups in the result of a scan that have a running process whose parent has exited.
+func orphanedGroups(found []entry) map[int]bool {
+	running, groups := map[int]bool{}, map[int]bool{}
+	for _, e := range found {
+		running[e.pid] = !e.zombie
+	}
+	for _, e := range found {
+		if !e.zombie && !running[e.parent] {
+			groups[e.group] = true
+		}
+	}
+	return groups
 }
 
 // kill sends SIGKILL to all processes. It can miss one that is forked meanwhile, so the caller repeats it until the tree is empty.

@@ -5,6 +5,7 @@ package job
 import (
 	"encoding/gob"
 	"errors"
+	"maps"
 	"os"
 	"os/signal"
 	"runtime"
@@ -25,7 +26,7 @@ func Watchdog(args []string) bool {
 	}
 	syscall.CloseOnExec(fd)
 	socket := os.NewFile(uintptr(fd), "watchdog socket")
-	in, w := gob.NewDecoder(socket), &watchdog{out: gob.NewEncoder(socket)}
+	in, w := gob.NewDecoder(socket), &watchdog{out: gob.NewEncoder(socket), terminated: map[int]bool{}}
 	if in.Decode(&w.launch) != nil {
 		return true // troupe has died before there was a command to guard
 	}
@@ -50,7 +51,8 @@ type watchdog struct {
 	exited  bool // the command itself has exited
 	aborted bool // the command was killed by a signal or requested to exit, so the rest of the job must exit too
 
-	groupTerminated, allTerminated bool // the command's group, or the entire job, has received SIGTERM
+	terminated    map[int]bool // the process groups that have received SIGTERM
+	allTerminated bool         // the entire job has received SIGTERM
 }
 
 // report sends a message to troupe. If that fails, troupe has died, which guard notices when the orders end.
@@ -87,8 +89,7 @@ func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
 			w.report(report{GroupGone: true})
 		}
 		if w.exited && w.aborted && !w.allTerminated {
-			w.tree.signal(!w.groupTerminated, syscall.SIGTERM, syscall.SIGCONT)
-			w.allTerminated = true
+			w.terminateRest()
 		}
 		// Without a reaper, the call of empty also tracks the descendants of a running command.
 		if empty := w.tree.empty(hasChildren); w.exited && (empty || w.mayLeave()) {
@@ -97,7 +98,8 @@ func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
 		}
 		if w.exited && !w.aborted && !announced {
 			announced = true
-			w.report(report{Leftovers: true, Running: w.tree.running()})
+			awaited := func(e entry) bool { return !w.LeaveDaemons || w.tree.inGroup(e) }
+			w.report(report{Leftovers: true, Running: w.tree.runningIf(awaited)})
 		}
 		select {
 		case o, ok := <-orders:
@@ -109,6 +111,28 @@ func (w *watchdog) guard(orders <-chan order, children <-chan os.Signal) {
 		case <-time.After(w.enforce()):
 		}
 	}
+}
+
+// terminateRest sends SIGTERM, once for each group, to the processes that an aborted command has left. A group is spared while its
+// parent runs, which may be shutting it down in order. A job without a lease ends now and cannot wait for that. It spares daemons instead,
+// because there is no lock that they could outlast.
+func (w *watchdog) terminateRest() {
+	found := w.tree.scan() // before the signals make orphans
+	if !w.terminated[w.command] {
+		w.terminated[w.command] = true
+		signalGroup(w.tree.group, syscall.SIGTERM, syscall.SIGCONT)
+	}
+	orphaned := orphanedGroups(found)
+	for _, e := range found {
+		due := orphaned[e.group]
+		if w.Deadline == never {
+			due = !inOtherSession(e.pid)
+		}
+		if due && !w.terminated[e.group] {
+			e.signal(syscall.SIGTERM, syscall.SIGCONT)
+		}
+	}
+	maps.Copy(w.terminated, orphaned)
 }
 
 // mayLeave reports whether the job ends although processes remain after the command.
@@ -130,7 +154,7 @@ func (w *watchdog) enforce() time.Duration {
 		w.tree.kill()
 		return pollInterval
 	}
-	if w.tree.reaper == 0 {
+	if w.tree.reaper == 0 || w.exited && w.aborted && !w.allTerminated { // no signal announces a new orphan
 		return min(left, trackInterval)
 	}
 	if w.exited && w.tree.group != 0 { // the group's processes need not be children, so their exit may cause no signal
@@ -160,17 +184,18 @@ func (w *watchdog) revoke() {
 }
 
 // forward sends a signal to the command's group, as a shell would: a running command decides itself how to shut down its other groups.
-// Once the command has exited or the lease has ended, all processes receive the signal.
+// Once the command has exited or the lease has ended, all processes receive the signal, except for daemons that are to be left.
 func (w *watchdog) forward(s syscall.Signal) {
-	signals, toAll := []syscall.Signal{s}, w.exited || w.result.Revoked
+	signals := []syscall.Signal{s}
 	if RequestsExit(s) {
 		w.aborted, signals = true, append(signals, syscall.SIGCONT) // a suspended process cannot handle the signal
 	}
+	toAll := w.result.Revoked || w.exited && (w.aborted || !w.LeaveDaemons)
 	if s == syscall.SIGTERM {
-		w.groupTerminated, w.allTerminated = true, toAll
+		w.terminated[w.command], w.allTerminated = true, toAll
 	}
 	if toAll {
-		w.tree.signal(true, signals...)
+		w.tree.signal(signals...)
 		return
 	}
 	if w.tree.reaper == 0 {
@@ -185,6 +210,8 @@ func (w *watchdog) collect(pid int, status syscall.WaitStatus) {
 	case pid != w.command || w.exited: // an adopted orphan, which may have the command's former ID
 	case status.Exited():
 		w.exited, w.result.Code = true, status.ExitStatus()
+		// Ctrl-C goes directly to a command in the foreground. If the command handles it, the exit code is the only evidence.
+		w.aborted = w.aborted || w.Foreground && w.result.Code == SignalCode(os.Interrupt)
 	case status.Signaled():
 		w.exited, w.aborted, w.result.Code = true, true, SignalCode(status.Signal())
 	case status.Stopped():

@@ -2,7 +2,9 @@ package wrap_test
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -144,4 +146,65 @@ func TestProcessOfAnotherUserIsReportedAsRunning(t *testing.T) {
 	if r := p.Wait(); r.Code != 76 || strings.Contains(r.Stderr, "stopped") || !strings.Contains(r.Stderr, fmt.Sprintf("(pid %d)", pid)) {
 		t.Errorf("want exit code 76 and a message about process %d, got %v", pid, r)
 	}
+}
+
+func TestCommandKilledWhileTheWatchdogIsSuspendedCountsAsLost(t *testing.T) {
+	f := setUp(t, 1)
+	p := f.script("lock --grace 50ms /l", "echo $PPID; exec sleep 600")
+	f.check(syscall.Kill(p.number(), syscall.SIGSTOP))
+	p.Signal(syscall.SIGWINCH, syscall.SIGCONT) // the watchdog finds these orders first, and then the command's exit
+	f.deleteHolder()
+	p.exits(76, "lock lost")
+}
+
+func TestDaemonThatKeepsTheLockIsReportedWithoutATerminal(t *testing.T) {
+	f := setUp(t, 1)
+	f.need("setsid true")
+	p := f.script("lock --grace 10ms /l", "exec 3<&0; setsid cat <&3 & echo $!")
+	p.Stderr.Await(f, fmt.Sprintf("(pid %d)", p.number()))
+	f.check(p.Stdin.Close())
+	p.exits(0, "--leave-daemons")
+}
+
+func TestDaemonThatIsLeftIsNeitherListedNorSignaled(t *testing.T) {
+	f := setUp(t, 1)
+	f.need("setsid true")
+	p := f.script("lock -v --leave-daemons /l", startDaemon+"sleep 600 & echo $!")
+	p.Stderr.Await(f, fmt.Sprintf("(pid %d)", p.number()))
+	p.Signal(syscall.SIGUSR1)
+	f.lock()
+	f.expectDaemon()
+}
+
+func TestRunningDescendantShutsDownItsOwnGroups(t *testing.T) {
+	f := setUp(t, 1)
+	p := f.script("lock /l", `"$TROUPE" register -v --drain 1h /r data -- sh -c 'echo started; cat; echo finished'; true`)
+	p.expect("started")
+	p.Signal(syscall.SIGTERM)
+	p.Stderr.Await(f, "deleting the node")
+	f.script("lock --waitforconnection -n /l", "true").exits(75, "")
+	f.check(p.Stdin.Close())
+	p.expect("finished")
+	p.exits(143, "deleting the node")
+}
+
+func TestStoppedRegisterStopsStepsButNotDaemons(t *testing.T) {
+	f := setUp(t, 1)
+	f.need("timeout 60 setsid true")
+	p := f.script("register /l/one data", startDaemon+
+		`timeout 600 sh -c 'trap "echo stopped; exit" TERM; echo started; while :; do sleep 0.02; done'; true`)
+	p.expect("started")
+	p.Signal(syscall.SIGTERM)
+	p.expect("stopped")
+	servertest.Eventually(t, "the node is deleted", func() bool { return len(f.participants()) == 0 })
+	f.expectDaemon()
+}
+
+// startDaemon is the start of a script. Its daemon runs until expectDaemon is called or the test's directory is deleted.
+const startDaemon = `: >on; (setsid sh -c 'echo; while test -e on; do sleep 0.02; done; : >off' 2>&- &) | read ready; `
+
+func (f *fixture) expectDaemon() {
+	f.Helper()
+	f.check(os.Remove(filepath.Join(f.dir, "on")))
+	servertest.Eventually(f.T, "the daemon responds", func() bool { return os.Remove(filepath.Join(f.dir, "off")) == nil })
 }

@@ -163,6 +163,9 @@ func (l *locker) run() error {
 	l.job.OnLeftovers = func(running job.Processes) {
 		l.notice("the command has exited; keeping the lock until the background %v have exited too", running)
 	}
+	l.job.OnDaemons = func(running job.Processes) { // not a notice, because a daemon can block all later runs of an unattended job
+		l.print("the command has exited, but background %v still keep the lock; if they are daemons, pass --leave-daemons", running)
+	}
 	result, err := l.runJob()
 	switch cause := cmp.Or(context.Cause(l.hold.Context()), errUnconfirmed); {
 	case result.Revoked && err != nil:

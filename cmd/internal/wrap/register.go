@@ -38,6 +38,10 @@ const registerExample = `  troupe register /services/web/$(hostname) "$(hostname
 // orphanGrace is the time between SIGTERM and SIGKILL for a registered command whose troupe process has died.
 const orphanGrace = 10 * time.Second
 
+// duplicateWindow is the time in which a repeated signal counts as the same request. timeout(1), for example, signals both its child and
+// its process group.
+const duplicateWindow = 250 * time.Millisecond
+
 // NewRegister creates the register command. The addTarget function adds the connection flags to it.
 func NewRegister(addTarget func(*cobra.Command) *Target) *cobra.Command {
 	cmd := &cobra.Command{
@@ -124,18 +128,23 @@ func delayExit(ctx context.Context, from <-chan os.Signal, to chan<- os.Signal, 
 	var preparing sync.WaitGroup
 	defer preparing.Wait()
 	var held chan os.Signal
-	for first := true; ; {
+	var first os.Signal
+	var firstAt time.Time
+	for {
 		var s os.Signal
 		select {
 		case s = <-from:
+			if s == first && time.Since(firstAt) < duplicateWindow {
+				continue
+			}
 		case s = <-held:
 		case <-ctx.Done():
 			return
 		}
 		if job.RequestsExit(s) {
-			if first {
+			if first == nil {
 				ready := make(chan os.Signal, 1)
-				first, held = false, ready
+				first, firstAt, held = s, time.Now(), ready
 				preparing.Go(func() {
 					prepare(ctx)
 					ready <- s

@@ -62,7 +62,7 @@ func TestDrainEndsWithASecondSignalOrWithTheCommand(t *testing.T) {
 	} {
 		p := f.script("register --drain 1h /l/one data", "echo started; exec cat")
 		p.expect("started")
-		p.Signal(syscall.SIGTERM)
+		p.Signal(syscall.SIGINT)
 		servertest.Eventually(t, "the node is deleted", func() bool { return len(f.participants()) == 0 })
 		p.Type("still serving\n")
 		p.expect("still serving")

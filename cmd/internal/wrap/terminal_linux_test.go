@@ -63,9 +63,23 @@ func TestCtrlZSuspendsTheJobAndFgResumesIt(t *testing.T) {
 }
 
 func TestCtrlCStartsTheDrain(t *testing.T) {
-	c := setUp(t, 1).onTerminal("sh", "-c", `trap : INT
+	c := setUp(t, 1).onTerminal("sh", "-c", `trap : INT QUIT; ulimit -c 0
 		"$TROUPE" register -v --drain 1h /r data -- sh -c 'echo "[ready]"; exec sleep 1000'; echo "code $?"`)
 	c.exchange("", "[ready]")
 	c.exchange("\x03", "deleting the node")
+	c.exchange("\x1c", "code 131") // another Ctrl-C this soon would count as a duplicate
+}
+
+func TestCtrlCThatTheCommandHandlesStopsBackgroundProcesses(t *testing.T) {
+	c := setUp(t, 1).onTerminal("sh", "-c", `trap : INT
+		"$TROUPE" lock /l -- sh -c 'trap "exit 130" INT; (echo "[ready]"; exec sleep 1000) & wait'; echo "code $?"`)
+	c.exchange("", "[ready]")
 	c.exchange("\x03", "code 130")
+}
+
+func TestCtrlZSuspendsTheWaitForBackgroundProcesses(t *testing.T) {
+	c := setUp(t, 1).onTerminal("bash", "--norc", "--noediting", "+o", "history", "-i")
+	c.exchange(`"$TROUPE" lock -v /l -- sh -c 'until test -e end; do sleep 0.02; done & exit 4'`+"\n", "keeping the lock")
+	c.exchange("\x1a", "Stopped")
+	c.exchange(": >end; fg; echo code $?\n", "code 4")
 }
