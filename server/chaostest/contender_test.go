@@ -25,7 +25,7 @@ const contenderVariable = "CHAOSTEST_CONTENDER"
 type contenderConfig struct {
 	ID      int
 	Seed    uint64
-	Servers string
+	Servers []string
 	Timeout time.Duration
 }
 
@@ -40,22 +40,13 @@ func runContender(configJSON string) error {
 		defer cancel()
 		_, _ = io.Copy(io.Discard, os.Stdin)
 	}()
-	var conns [2]*client.Conn
-	for i := range conns {
-		conn, err := client.Dial(ctx, config.Servers, client.Options{Timeout: config.Timeout, Wait: true})
-		if err != nil {
-			return err
-		}
-		defer func() { _ = conn.Close() }()
-		conns[i] = conn
-	}
 	var printing sync.Mutex
 	return locktest.Contend(ctx, locktest.Contender{
-		ID: config.ID, Seed: config.Seed, Conn: conns[0], Writer: conns[1], Now: machineClock,
-		Report: func(h locktest.Hold) {
+		ID: config.ID, Seed: config.Seed, Options: client.Options{Servers: config.Servers, Timeout: config.Timeout}, Now: machineClock,
+		Report: func(report locktest.Report) {
 			printing.Lock()
 			defer printing.Unlock()
-			if err := json.NewEncoder(os.Stdout).Encode(h); err != nil {
+			if err := json.NewEncoder(os.Stdout).Encode(report); err != nil {
 				cancel()
 			}
 		},
@@ -71,7 +62,7 @@ func machineClock() time.Duration {
 	return time.Duration(now.Nano())
 }
 
-// contender is a process that competes for locks.
+// contender is a process that uses the recipes.
 type contender struct {
 	host   *servertest.Member // is never started
 	cmd    *exec.Cmd
@@ -80,8 +71,8 @@ type contender struct {
 	err    error // valid after exited is closed
 }
 
-// startContender starts a contender on a host and passes its reports to the recorder. It calls onExit when the process has exited.
-func startContender(h *servertest.Member, config contenderConfig, recorder *locktest.Recorder, onExit func(error)) (*contender, error) {
+// startContender starts a contender on a host and passes its reports to the run. It calls onExit when the process has exited.
+func startContender(h *servertest.Member, config contenderConfig, run *locktest.Run, onExit func(error)) (*contender, error) {
 	binary, binaryErr := os.Executable()
 	configJSON, configErr := json.Marshal(config)
 	cmd := exec.Command(binary)
@@ -99,11 +90,11 @@ func startContender(h *servertest.Member, config contenderConfig, recorder *lock
 	go func() {
 		defer close(c.exited)
 		for reports := json.NewDecoder(stdout); ; {
-			var hold locktest.Hold
-			if reports.Decode(&hold) != nil {
+			var report locktest.Report
+			if reports.Decode(&report) != nil {
 				break
 			}
-			recorder.Report(hold)
+			run.Report(report)
 		}
 		if err := cmd.Wait(); err != nil {
 			c.err = fmt.Errorf("contender %d: %w", config.ID, err)

@@ -17,8 +17,8 @@
 // TestPanicChaos runs the clients of TestChaos while each kind of actor panics on a random member. The clients of the other members must
 // stay connected (F3). It runs only at full size, and its servers are the test binary, which can inject the panics.
 //
-// TestLockSafety checks the Go client's locks instead of the servers, with contenders in processes of their own. It runs only with the
-// flag -lock-rounds; see server/internal/locktest.
+// TestLockSafety checks the Go client's locks, queue, discovery and watched values instead of the servers, with contenders in processes of
+// their own. It runs only with the flag -lock-rounds, on either target; see server/internal/locktest.
 //
 // A failure reports the violations, the seed and the faults so far. The checks use only what clients can see, and assume that a request
 // without a reply may have taken effect or may do so later. No server outlives the test process.

@@ -34,7 +34,10 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 		keys["initLimit"], keys["syncLimit"] = "25", "5"
 	}
 	maps.Copy(keys, o.Keys)
-	o.Program, o.Keys, o.Faults = target(t), keys, o.Faults && !*loopbackFlag
+	if o.Program == nil {
+		o.Program = target(t)
+	}
+	o.Keys, o.Faults = keys, o.Faults && !*loopbackFlag
 	e := &ensemble{Ensemble: servertest.New(t, o), t: t}
 	if err := e.SeparateHosts(); err != nil && o.Faults {
 		t.Logf("network faults are omitted: %v", err)

@@ -27,13 +27,13 @@ func TestMain(m *testing.M) {
 func strict() bool { return *targetFlag == "troupe" }
 
 // target returns the server that the flags select, or skips the test.
-func target(t *testing.T) *servertest.Program {
+func target(t *testing.T, jvmOptions ...string) *servertest.Program {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("-short: ensembles of real servers are left out")
 	}
 	if *targetFlag == "zookeeper" {
-		return servertest.ZooKeeper(t)
+		return servertest.ZooKeeper(t, jvmOptions...)
 	}
 	if !strict() {
 		t.Fatalf("invalid -target %q: use troupe or zookeeper", *targetFlag)

@@ -14,17 +14,34 @@ import (
 //   - Tokens grow.
 //   - No guarded write is applied after the lock has passed to another contender.
 //   - The reported outcome of each write is true, and no write is refused while its hold is alive.
+//
+// Each queue item counts as a lock. checkQueue, checkValues and checkLists describe the other properties.
 func (h History) Check() error {
-	var errs []error
+	errs := []error{h.checkQueue(), h.checkValues(), h.checkLists()}
 	for _, lock := range locks {
-		holds := h.holdsOf(lock)
-		errs = append(errs, checkExclusion(holds), checkTokens(holds), h.checkFencing(holds), h.checkOutcomes(holds))
+		errs = append(errs, h.checkHolds(h.holdsOf(lock)))
 	}
 	return errors.Join(errs...)
 }
 
+func (h History) checkHolds(holds []*Hold) error {
+	return errors.Join(checkExclusion(holds), checkTokens(holds), h.checkFencing(holds), h.checkOutcomes(holds))
+}
+
 // CheckCoverage returns an error if the history is too uneventful for Check to prove anything.
 func (h History) CheckCoverage() error {
+	return errors.Join(h.lockCoverage(), h.queueCoverage(), h.viewCoverage())
+}
+
+// require returns an error unless an element of the list matches. missing describes that situation.
+func require[T any](list []T, missing string, match func(T) bool) error {
+	if !slices.ContainsFunc(list, match) {
+		return fmt.Errorf("ineffective faults: %s", missing)
+	}
+	return nil
+}
+
+func (h History) lockCoverage() error {
 	var errs []error
 	for _, lock := range locks {
 		workers := map[int]bool{}
@@ -37,9 +54,9 @@ func (h History) CheckCoverage() error {
 			errs = append(errs, fmt.Errorf("no progress: %d contenders have written under the %s, but at least 2 must", len(workers), lock))
 		}
 	}
-	if !slices.ContainsFunc(h.Holds, func(hold *Hold) bool { return hold.Lost && hold.has(Refused) }) {
-		errs = append(errs, errors.New("ineffective faults: no contender has lost a hold and then had a write refused"))
-	}
+	errs = append(errs, require(h.Holds, "no contender has lost a lock and then had a write refused", func(hold *Hold) bool {
+		return hold.Lock != queue && hold.Lost && hold.has(Refused)
+	}))
 	return errors.Join(errs...)
 }
 

@@ -20,6 +20,14 @@ func (h *Hold) writing(sent time.Duration, outcome Outcome) *Hold {
 	return h
 }
 
+// expect fails the test unless err contains want, or is nil if want is "".
+func expect(t *testing.T, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("the check returned %v, want %q", err, want)
+	}
+}
+
 func TestCheckFindsViolations(t *testing.T) {
 	for _, test := range []struct {
 		name    string
@@ -71,10 +79,7 @@ func TestCheckFindsViolations(t *testing.T) {
 			for position, name := range test.applied {
 				history.Applied[name] = int64(position)
 			}
-			err := history.Check()
-			if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-				t.Errorf("Check returned %v, want %q", err, test.want)
-			}
+			expect(t, history.Check(), test.want)
 		})
 	}
 }
@@ -84,14 +89,14 @@ func TestCheckCoverageRejectsUneventfulHistories(t *testing.T) {
 	for _, lock := range locks {
 		busy = append(busy, held(lock, 1, 10, 20).writing(15, Accepted), held(lock, 2, 30, 40).writing(35, Accepted))
 	}
-	if err := (History{Holds: busy}).CheckCoverage(); err == nil || !strings.Contains(err.Error(), "ineffective faults") {
+	if err := (History{Holds: busy}).lockCoverage(); err == nil || !strings.Contains(err.Error(), "ineffective faults") {
 		t.Errorf("without a lost hold: %v", err)
 	}
 	busy = append(busy, held(mutex, 3, 50, 60).lost().writing(70, Refused))
-	if err := (History{Holds: busy}).CheckCoverage(); err != nil {
+	if err := (History{Holds: busy}).lockCoverage(); err != nil {
 		t.Errorf("with progress and a lost hold: %v", err)
 	}
-	if err := (History{Holds: busy[1:]}).CheckCoverage(); err == nil || !strings.Contains(err.Error(), "no progress") {
+	if err := (History{Holds: busy[1:]}).lockCoverage(); err == nil || !strings.Contains(err.Error(), "no progress") {
 		t.Errorf("with one contender for the mutex: %v", err)
 	}
 }

@@ -26,20 +26,25 @@ const (
 	sessionTimeout = 800 * time.Millisecond
 )
 
-func TestLocksStayExclusiveAndFencedUnderFaults(t *testing.T) {
+func TestRecipesAreSafeUnderFaults(t *testing.T) {
 	t.Parallel()
 	ensemble := clienttest.Start(t, members)
 	ensemble.Leader() // skips the test on external servers
-	recorder, err := locktest.NewRecorder(t.Context(), newSession(t, ensemble))
+	start := time.Now()
+	now := func() time.Duration { return time.Since(start) + 1 }
+	run, err := locktest.NewRun(t.Context(), locktest.Config{
+		Seed: *seedFlag, Contenders: contenders, Now: now, Logf: t.Logf,
+		Options: client.Options{Servers: ensemble.Servers(), Timeout: sessionTimeout},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer run.Close()
 
 	ctx, stop := context.WithCancelCause(t.Context())
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer stop(nil)
-	start := time.Now()
 	clients := make([]*clienttest.Client, contenders)
 	for i := range clients {
 		options := client.Options{Timeout: sessionTimeout}
@@ -47,21 +52,18 @@ func TestLocksStayExclusiveAndFencedUnderFaults(t *testing.T) {
 			options.Servers = ensemble.Servers()[i : i+1]
 		}
 		clients[i] = ensemble.Dial(t, options)
-		contender := locktest.Contender{
-			ID: i, Seed: *seedFlag, Conn: clients[i].Conn, Writer: secondConn(t, clients[i]), Report: recorder.Report,
-			Now: func() time.Duration { return time.Since(start) + 1 },
-		}
+		contender := locktest.Contender{ID: i, Seed: *seedFlag, Options: clients[i].Options(), Now: now, Report: run.Report}
 		running.Go(func() { stop(locktest.Contend(ctx, contender)) })
 	}
 
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))
 	for round := 0; round < *roundsFlag && err == nil; round++ {
-		err = recorder.Inject(ctx, rng, contenders, faults(ensemble, clients, rng))
+		err = run.Inject(ctx, faults(ensemble, clients, rng))
 	}
 	stop(nil)
 	running.Wait()
 
-	history, readErr := recorder.History(t.Context(), newSession(t, ensemble))
+	history, readErr := run.History(t.Context())
 	t.Logf("seed %d: %s", *seedFlag, history.Summary())
 	if err := errors.Join(err, readErr, history.Check(), history.CheckCoverage()); err != nil {
 		t.Fatal(err)
@@ -92,26 +94,4 @@ func faults(ensemble *clienttest.Ensemble, clients []*clienttest.Client, rng *ra
 			End:   member(func(int) { ensemble.Restart(stopped) }),
 		},
 	}
-}
-
-func newSession(t *testing.T, ensemble *clienttest.Ensemble) *client.Client {
-	t.Helper()
-	session, err := ensemble.Dial(t, client.Options{Timeout: time.Minute}).Conn.Session(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return session
-}
-
-// secondConn returns another connection that suffers the faults of c.
-func secondConn(t *testing.T, c *clienttest.Client) *client.Conn {
-	t.Helper()
-	options := c.Options()
-	options.Wait = true
-	conn, err := client.Dial(t.Context(), "", options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = conn.Close() })
-	return conn
 }
