@@ -12,7 +12,7 @@ import (
 // A client on a read-only server keeps trying all addresses with a handshake that does not allow read-only mode, which only a server with
 // a quorum accepts. That includes its current address, which may be a load balancer. Unlike the four-letter word isro, a handshake works
 // with every server configuration, and proves that the server accepts this client. The client leaves the read-only server only when the
-// new login is complete, so a server that it cannot use never interrupts its reads.
+// new login is complete, so a failed attempt does not interrupt its reads. As on any connection, rejected credentials end the session.
 
 const (
 	// xidLeave marks the last request to a read-only server. Its reply follows those of all calls.

@@ -69,13 +69,28 @@ func (g *Group) member(name string, data []byte) (Member, bool) {
 
 // Members returns the current members, sorted by id. On a read-only server, it fails with client.ErrNotReadOnly.
 func (g *Group) Members(ctx context.Context) ([]Member, error) {
-	if s, err := g.conn.Session(ctx); err == nil && s.State() == client.StateConnectedReadOnly {
-		return nil, describe("read group", g.path, client.ErrNotReadOnly)
+	cache, err := g.load(ctx)
+	if err == nil {
+		defer cache.Close()
 	}
-	for members, err := range g.Observe(ctx) {
-		return members, err
+	for err == nil {
+		switch nodes, stale, changed := cache.rootChildren(); {
+		case !stale:
+			return g.members(nodes), nil
+		case g.conn.State() == client.StateConnectedReadOnly:
+			err = client.ErrNotReadOnly
+		default:
+			err = cache.mirror.wait(ctx, changed)
+		}
 	}
-	return nil, context.Cause(ctx)
+	return nil, describe("read group", g.path, err)
+}
+
+func (g *Group) load(ctx context.Context) (*Cache, error) {
+	if err := validatePath(g.path); err != nil {
+		return nil, err
+	}
+	return NewCache(ctx, g.conn, g.path)
 }
 
 // Observe returns an iterator that yields the members, sorted by id, immediately and after each change. A slow loop receives only the
@@ -83,11 +98,7 @@ func (g *Group) Members(ctx context.Context) ([]Member, error) {
 func (g *Group) Observe(ctx context.Context) iter.Seq2[[]Member, error] {
 	return func(yield func([]Member, error) bool) {
 		yieldError := func(err error) { yield(nil, describe("read group", g.path, err)) }
-		if err := validatePath(g.path); err != nil {
-			yieldError(err)
-			return
-		}
-		cache, err := NewCache(ctx, g.conn, g.path)
+		cache, err := g.load(ctx)
 		if err != nil {
 			yieldError(err)
 			return

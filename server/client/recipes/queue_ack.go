@@ -19,6 +19,9 @@ const pinPrefix = "ack-"
 // Ack removes the item from the queue. It fails with the cause of Context if that has ended, and with ErrNodeDeleted if the item or its
 // lock was deleted. If the error wraps ErrUnknownOutcome, the item may have been removed; after any other error, this call has not removed
 // it. After an error, call Ack again or call Release.
+//
+// After a lost reply, Ack succeeds if the item and its lock are gone. If an operator has deleted the lock in the meantime, a purge or
+// another consumer may have removed the item instead.
 func (it *Item) Ack(ctx context.Context) error {
 	err := it.busy.enter(ctx)
 	if err == nil {
@@ -51,6 +54,8 @@ func (it *Item) ack(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	case isLostItem(err):
 		it.hold.end(err)
+	case it.pinned:
+		_ = it.hold.session.Delete(ctx, it.pin(), client.AnyVersion) // after an error, the next Ack or Release deletes it
 	}
 	return err
 }
@@ -94,7 +99,7 @@ func (it *Item) consume(ctx context.Context) error {
 	if err := it.checkItem(stat, err); err != nil {
 		return err
 	}
-	if _, err := it.checkLock(ctx); err != nil {
+	if _, err := it.checkLock(ctx); err != nil && !errors.Is(err, client.ErrNoAuth) { // the claim shows the owner of an unreadable lock
 		return err
 	}
 	ops := []client.Op{client.DeleteOp(it.hold.node, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion)}

@@ -172,6 +172,12 @@ func (it *Item) checkItem(stat client.Stat, err error) error {
 func (it *Item) read(ctx context.Context, listed messages.Zxid) error {
 	data, stat, err := it.hold.session.Get(ctx, it.Path())
 	switch {
+	case errors.Is(err, client.ErrTooLarge):
+		stat, _ = it.hold.session.Exists(ctx, it.Path()) // with the Stat, later checks need not download the data
+		if stat.Mzxid > listed {                         // the data may be newer than the reply that was too large
+			stat = client.Stat{}
+		}
+		return it.skip(stat, err)
 	case isRefusal(ctx, it.hold.session, ignoreNoNode(err)):
 		return it.skip(client.Stat{}, err)
 	case err != nil:
@@ -211,7 +217,7 @@ func (it *Item) watch() {
 	if sleepFor(ctx, itemWatchDelay) != nil {
 		return
 	}
-	err := follow(ctx, s, []string{it.Path(), it.lock(), h.node}, client.WatchOptions{}, pollInterval(s), func() (bool, error) {
+	check := func() (bool, error) {
 		if err := it.busy.enter(ctx); err != nil { // the deletions of Ack are not a loss
 			return false, err
 		}
@@ -223,7 +229,11 @@ func (it *Item) watch() {
 			}
 		}
 		return false, nil
-	})
+	}
+	err := follow(ctx, s, []string{it.Path(), it.lock(), h.node}, client.WatchOptions{}, pollInterval(s), check)
+	if !errors.Is(err, ErrNodeDeleted) { // the server may have refused a watch, for example because of a limit
+		err = follow(ctx, s, nil, client.WatchOptions{}, retryInterval, check)
+	}
 	h.checkSession()
 	h.end(err)
 }
@@ -236,9 +246,14 @@ func (it *Item) giveBack(ctx context.Context) error {
 		return nil
 	}
 	s, claim := it.hold.session, it.hold.node
+	if it.pinned { // the next consumer could not acknowledge an item with a pin, so the lock stays until the pin is gone
+		if err := s.DeleteGuaranteed(ctx, it.pin()); err != nil {
+			return err
+		}
+	}
 	err := s.Retry(ctx, func() error {
 		data, stat, err := getLatest(ctx, s, it.lock())
-		if err != nil || !it.isOwnLock(data, stat) {
+		if !it.isOwnLock(data, stat) && !errors.Is(err, client.ErrNoAuth) { // if the lock is unreadable, the claim shows its owner
 			return ignoreNoNode(err)
 		}
 		_, err = s.Multi(ctx, client.DeleteOp(claim, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion))
@@ -246,7 +261,7 @@ func (it *Item) giveBack(ctx context.Context) error {
 			return deleteIf(ctx, s, it.lock(), it.isOwnLock)
 		}
 		if err == nil {
-			claim = ""
+			claim, it.ackSent = "", false
 		}
 		return err
 	})
@@ -254,9 +269,6 @@ func (it *Item) giveBack(ctx context.Context) error {
 		err = s.DeleteGuaranteed(ctx, claim)
 	}
 	it.queue.backlog.putBack(it.name)
-	if it.pinned {
-		err = errors.Join(err, s.DeleteGuaranteed(ctx, it.pin()))
-	}
 	return err
 }
 

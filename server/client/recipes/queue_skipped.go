@@ -20,7 +20,7 @@ const (
 // skippedItems holds the items that cannot be delivered, until an operator repairs, replaces or deletes them.
 type skippedItems struct {
 	mu      sync.Mutex
-	stats   map[string]client.Stat // by name: the Stat of corrupt data, or the zero Stat if the item could not be read
+	stats   map[string]client.Stat // by name: the Stat of corrupt or oversized data, or the zero Stat if the item could not be read
 	parent  messages.Zxid          // czxid of the items' parent at the last check
 	checked time.Time
 }

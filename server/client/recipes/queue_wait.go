@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
 
@@ -16,13 +17,13 @@ import (
 // item does not depend on their number. The line only saves work: any consumer may take an item at any time.
 //
 // The first consumer may have crashed, and its node remains until its session expires. A consumer with n others ahead of it therefore
-// polls every n seconds, and all of them together poll only a few times per second. Each one watches the node that is two positions ahead,
+// polls every n seconds, and all of them together poll only a few times per second. Each one watches the two nodes ahead of it,
 // so that it learns when it has become the second.
 const idlePollStep = time.Second
 
 // A waitPlan describes how a consumer waits at its position in the line.
 type waitPlan struct {
-	ahead    string // the name of the node to watch; "" to watch the queue
+	ahead    [2]string // the paths of the nodes to watch, which may be the same; empty to watch the queue
 	interval time.Duration
 }
 
@@ -43,8 +44,8 @@ func (q *Queue) takeNext(ctx context.Context, s *client.Client) (item *Item, err
 	plan, err := q.planWait(ctx, s, own)
 	for item == nil && err == nil {
 		current, paths := plan, []string{q.layout.items, q.layout.locks}
-		if plan.ahead != "" {
-			paths = []string{q.layout.lock(plan.ahead)}
+		if plan.ahead[0] != "" {
+			paths = current.ahead[:]
 		}
 		err = follow(ctx, s, paths, client.WatchOptions{Children: true}, plan.interval, func() (_ bool, err error) {
 			if item, err = q.takeAvailable(ctx, s); item == nil && err == nil {
@@ -64,12 +65,27 @@ func (q *Queue) joinLine(ctx context.Context, s *client.Client) (*Hold, error) {
 			return newHold(ctx, s, node, nil), nil
 		}
 		if errors.Is(err, client.ErrNoNode) {
-			err = q.ensure(ctx, s, q.layout.locks)
+			err = q.ensureLine(ctx, s)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
+}
+
+// ensureLine creates the lock path. If that would create the queue's own node with the consumer's ACL, which could exclude the producers,
+// it first waits for a producer to create that node.
+func (q *Queue) ensureLine(ctx context.Context, s *client.Client) error {
+	if q.settings.acl != nil && messages.HasPathPrefix(q.layout.locks, q.path) {
+		err := follow(ctx, s, []string{q.path}, client.WatchOptions{}, pollInterval(s), func() (bool, error) {
+			_, err := s.Exists(ctx, q.path)
+			return !errors.Is(err, client.ErrNoNode), nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return q.ensure(ctx, s, q.layout.locks)
 }
 
 // planWait finds the position of the node with the name own. A consumer without a node behaves like the first in line.
@@ -94,6 +110,7 @@ func (q *Queue) planWait(ctx context.Context, s *client.Client, own string) (wai
 	case 0:
 		return first, nil
 	default:
-		return waitPlan{ahead: line[max(position-2, 0)], interval: time.Duration(position) * idlePollStep}, nil
+		ahead := [2]string{q.layout.lock(line[position-1]), q.layout.lock(line[max(position-2, 0)])}
+		return waitPlan{ahead: ahead, interval: time.Duration(position) * idlePollStep}, nil
 	}
 }

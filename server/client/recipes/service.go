@@ -161,7 +161,9 @@ func (s *Service) pick(choose func(n uint) uint) (Instance, error) {
 func (s *Service) list() (list InstanceList, revision int, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.refresh()
+	if s.refresh(); s.stale != s.cache.Stale() { // the session's deadline can pass before the cache is notified
+		s.reload()
+	}
 	list.Stale = s.stale
 	for _, e := range s.sorted {
 		if e.instance != nil {
@@ -222,5 +224,5 @@ func (c *Cache) rootChildren() (nodes []*Node, stale bool, changed <-chan struct
 	for child := range c.children[c.mirror.path] {
 		nodes = append(nodes, c.nodes[child])
 	}
-	return nodes, c.mirror.stale, c.mirror.changed
+	return nodes, c.mirror.isStale(), c.mirror.changed
 }

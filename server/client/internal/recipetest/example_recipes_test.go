@@ -173,7 +173,7 @@ func queueReport(ctx context.Context, conn *client.Conn, process func(context.Co
 	if err := queue.Put(ctx, []byte("monthly")); err != nil { // the producer
 		return err
 	}
-	item, err := queue.Take(ctx) // the consumer, in a loop
+	item, err := queue.Take(ctx) // the consumer: one function call for each item, so that the deferred call runs
 	if err != nil {
 		return err
 	}

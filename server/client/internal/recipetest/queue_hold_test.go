@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/client/clienttest"
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
@@ -203,4 +205,81 @@ func TestIdleConsumersSurviveAHungPredecessorAndAPurge(t *testing.T) {
 		f.put(q, "a")
 		f.ok(<-consumed)
 	}
+}
+
+func TestItemIsPolledIfItsWatchesAreRefused(t *testing.T) {
+	t.Parallel()
+	f := fixtureOn(t, clienttest.Start(t, 1, clienttest.WithConfig("maxWatchesPerConnection", "1")))
+	c, watches := f.dialCounting(messages.OpAddWatch)
+	q := recipes.NewQueue(c.Conn, "/q")
+	f.put(q, "a")
+	item := f.take(q, "a")
+	f.eventually("a watch has been refused", func() bool { return watches.Load() > 1 })
+	f.purge(item.Path())
+	f.ends(recipes.HoldFrom(item.Context()), recipes.ErrNodeDeleted)
+}
+
+func TestUnreadableLockDoesNotStrandItsItem(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	f.put(q, "a")
+	for _, finish := range []func(*recipes.Item, context.Context) error{(*recipes.Item).Release, (*recipes.Item).Ack} {
+		item := f.take(q, "a")
+		f.allow("/q-locks/"+path.Base(item.Path()), unreadable)
+		f.ok(finish(item, f.ctx))
+	}
+	f.wantLen(q, 0)
+}
+
+func TestRefusedAckLeavesNoPin(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	f.put(q, "a")
+	item := f.take(q, "a")
+	f.allow("/q", client.PermAll&^client.PermDelete)
+	f.fails(item.Ack(f.ctx), client.ErrNoAuth)
+	if pins := f.children(item.Path()); len(pins) > 0 {
+		t.Fatalf("the item has the children %v", pins)
+	}
+	f.allow("/q", client.PermAll)
+	f.ok(item.Ack(f.ctx))
+}
+
+func TestIdleConsumerDoesNotImposeItsACLOnProducers(t *testing.T) {
+	f := newFixture(t)
+	c, watches := f.dialCounting(messages.OpAddWatch)
+	f.ok(f.session(c).AddAuth(f.ctx, "digest", []byte("consumer:secret")))
+	private := recipes.WithACL(client.ACL{Perms: client.PermAll, ID: client.Identity{Scheme: "auth"}})
+	consumed := f.startConsumer(recipes.NewQueue(c.Conn, "/q", recipes.WithKazooLayout(), private))
+	f.eventually("the consumer waits", func() bool { return watches.Load() > 0 })
+	f.put(recipes.NewQueue(f.dial().Conn, "/q", recipes.WithKazooLayout()), "a")
+	f.ok(<-consumed)
+	f.ok(f.session(c).Delete(f.ctx, "/q/taken", client.AnyVersion)) // the cleanup of external servers could not read it
+}
+
+func TestConsumerBehindACrashedOneNoticesThatTheLineAdvances(t *testing.T) {
+	f := newFixture(t)
+	c, listings := f.dialCounting(messages.OpGetChildren)
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	first := recipes.NewQueue(f.dial().Conn, "/q") // shows how the nodes are named
+	go func() { _, _ = first.Take(ctx) }()
+	f.untilChildren("/q-locks", 1)
+	create := client.CreateOp("/q-locks/"+f.children("/q-locks")[0]+"-", nil, client.CreateOptions{Mode: client.EphemeralSequential})
+	const ahead = 300 // the poll interval at this position exceeds the test's timeout
+	line, err := f.admin.Multi(f.ctx, slices.Repeat([]client.Op{create}, ahead)...)
+	f.ok(err)
+	cancel()
+	f.untilChildren("/q-locks", ahead)
+	q := recipes.NewQueue(c.Conn, "/q")
+	consumed := f.startConsumer(q)
+	f.eventually("the consumer waits", func() bool { return listings.Load() >= 2 })
+	var leave []client.Op
+	for _, node := range slices.Delete(line, ahead-2, ahead-1) {
+		leave = append(leave, client.DeleteOp(node.Path, client.AnyVersion))
+	}
+	_, err = f.admin.Multi(f.ctx, leave...)
+	f.ok(err)
+	f.put(q, "a")
+	f.ok(<-consumed)
 }
