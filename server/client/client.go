@@ -41,6 +41,8 @@ type Client struct {
 	// spare is a new session whose login failed after the handshake. The next attempt resumes it, so that retries do not accumulate
 	// sessions. Only attach uses it.
 	spare *greeting
+	// lastFailure is the error of the last round before the first connection. Connect reads it after the goroutines have exited.
+	lastFailure error
 
 	mu       sync.Mutex
 	expiry   expiry
@@ -96,6 +98,9 @@ func Connect(ctx context.Context, opts Options) (*Client, error) {
 	case <-c.ready:
 	case <-ctx.Done():
 		c.Abandon()
+		if c.lastFailure != nil {
+			return nil, fmt.Errorf("connect to %s: %w (last attempt: %s)", opts.given, ctx.Err(), c.lastFailure.Error())
+		}
 		return nil, fmt.Errorf("connect to %s: %w", opts.given, ctx.Err())
 	}
 	if err := c.Err(); err != nil {

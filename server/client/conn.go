@@ -91,6 +91,7 @@ func (c *Conn) run(s *Client) {
 // replace opens the successor of a session. It returns nil if the Conn has ended.
 func (c *Conn) replace(ended *Client) *Client {
 	opts := c.opts
+	opts.successor = true
 	opts.Auth = ended.Credentials() // includes those added with AddAuth
 	err := ended.Err()
 	delay := opts.jitter.spread(ended.Timeout())

@@ -183,6 +183,9 @@ func (o *Options) handshake(conn net.Conn, req *jute.ConnectRequest, askForReaso
 	if err != nil {
 		return greeting{}, fmt.Errorf("handshake: %w: %w", ErrProtocol, err)
 	}
+	if resp.Timeout <= 0 && req.Session == 0 {
+		return greeting{}, errors.New("handshake: the server refused to open a session")
+	}
 	if resp.Timeout <= 0 {
 		return greeting{}, fmt.Errorf("session %v: %w", req.Session, ErrSessionExpired)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -171,5 +172,38 @@ func TestShortTimeoutLeavesTimeToConnect(t *testing.T) {
 		if s := currentSession(t, m.dialConn(o)); s.Server() != "a:2181" {
 			t.Errorf("connected to %s", s.Server())
 		}
+	})
+}
+
+func TestDialWithWaitNamesTheLastFailure(t *testing.T) {
+	withModelAndJitter(t, seededJitter(1), func(t *testing.T, m *model) {
+		o := m.options("a")
+		o.Wait = true
+		o.Dial = func(context.Context, string) (net.Conn, error) { // an echo of the connect request has no timeout, like a refusal
+			near, far := net.Pipe()
+			go func() { _, _ = io.Copy(far, far) }()
+			return near, nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := client.Dial(ctx, "", o)
+		if mustFailWith(t, err, context.DeadlineExceeded); !strings.Contains(err.Error(), "refused to open a session") {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestNextSessionDoesNotWaitAWholeTimeoutForASilentServer(t *testing.T) {
+	withModelAndJitter(t, seededJitter(1), func(t *testing.T, m *model) {
+		o := m.options("a")
+		o.Timeout = granted
+		conn := m.dialConn(o)
+		m.change(func() { m.broken["a"] = breakage{"handshake", true} })
+		time.AfterFunc(granted/8, func() { m.change(func() { clear(m.broken) }) })
+		currentSession(t, conn).Abandon()
+		ctx, cancel := context.WithTimeout(t.Context(), granted/2) // the model's clock is simulated
+		defer cancel()
+		_, err := conn.Session(ctx)
+		mustSucceed(t, err)
 	})
 }

@@ -68,8 +68,9 @@ type Options struct {
 	// and fails with that error. It must not call the client.
 	BeforeWrite func(op OpCode) error
 
-	given  string // the servers in the order of the caller, for messages
-	jitter jitter // set only by tests
+	successor bool   // the session replaces one that has ended
+	given     string // the servers in the order of the caller, for messages
+	jitter    jitter // set only by tests
 
 	// Dial opens a connection; nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)

@@ -22,6 +22,8 @@ const (
 	// so it does not indicate how quickly they respond.
 	minFirstRound   = 4 * time.Second
 	minFirstAttempt = time.Second
+	// hurriedAttempts is the number of short attempts that fit into a session timeout.
+	hurriedAttempts = 4
 )
 
 // search tries the servers in rounds until one accepts the session. lost is the target of the previous connection, or nil for the first
@@ -34,8 +36,11 @@ func (c *Client) search(lost *target) *link {
 		mode = loginFirst
 	}
 	r := newResolver(&c.opts, lost)
+	var round roundResult
 	for rounds := 1; ctx.Err() == nil; rounds++ {
-		var round roundResult
+		// After an outage, a successor must replace the old session's nodes within one timeout, and a server that is starting may accept a
+		// connection without ever replying. If a short attempt times out, the next round has the full time, in case the servers are only slow.
+		round = roundResult{hurried: c.opts.successor && lost == nil && (!round.hurried || !round.timedOut)}
 		for l := range r.round(ctx, lost == nil && !c.opts.Wait) {
 			if found := c.tryServer(ctx, l, mode, &round); found != nil {
 				return found
@@ -56,8 +61,13 @@ func (c *Client) search(lost *target) *link {
 // tryServer tries each address of one server, and records the failures in round.
 func (c *Client) tryServer(ctx context.Context, l lookup, mode loginMode, round *roundResult) *link {
 	err := l.err
+	candidates := max(len(c.opts.Servers), len(l.targets))
+	if round.hurried {
+		candidates = max(candidates, hurriedAttempts)
+	}
 	for _, t := range l.targets {
-		found, failure := c.attach(ctx, t, c.attemptTimeout(max(len(c.opts.Servers), len(l.targets))), mode)
+		start, limit := time.Now(), c.attemptTimeout(candidates)
+		found, failure := c.attach(ctx, t, limit, mode)
 		if failure == nil {
 			return found
 		}
@@ -67,6 +77,7 @@ func (c *Client) tryServer(ctx context.Context, l lookup, mode loginMode, round 
 		if ctx.Err() != nil {
 			return nil
 		}
+		round.timedOut = round.timedOut || time.Since(start) >= limit
 		if hungUp(failure) && RejectionOf(failure) == nil {
 			round.hungUp = append(round.hungUp, t)
 		}
@@ -83,6 +94,8 @@ func (c *Client) tryServer(ctx context.Context, l lookup, mode loginMode, round 
 
 // roundResult describes how the servers failed in one round.
 type roundResult struct {
+	hurried  bool         // the attempts were short
+	timedOut bool         // an attempt used all its time
 	cause    error        // the last error, or the last error of an unusable server
 	unusable map[int]bool // by index into Options.Servers
 	mayPass  bool         // an unusable server may become usable without a change of settings
@@ -140,6 +153,7 @@ func (c *Client) firstRoundFailed(ctx context.Context, rounds int, round roundRe
 		c.finish(err)
 		return
 	}
+	c.lastFailure = err
 	c.logRound(rounds, err)
 }
 

@@ -21,15 +21,19 @@ func (c *Client) Expire() {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
+	partitioned := c.network.partitioned()
+	if partitioned {
+		cancel() // if Conn is between two sessions, it cannot open the next one
+	}
 	session, err := c.Conn.Session(ctx)
-	if err != nil {
+	if err != nil && !partitioned {
 		c.t.Fatalf("clienttest: expire the session: the client has none: %v", err)
 	}
 	relayed, err := c.closeSessions(session)
 	if err != nil {
 		c.t.Fatalf("clienttest: expire the session: %v", err)
 	}
-	if c.network.partitioned() {
+	if partitioned || c.network.partitioned() {
 		return
 	}
 	for _, s := range relayed {
@@ -43,17 +47,20 @@ func (c *Client) Expire() {
 	}
 }
 
-// closeSessions closes the current session of Conn and the recorded sessions, and returns the latter.
+// closeSessions closes the current session of Conn, unless it is nil, and the recorded sessions, and returns the latter.
 func (c *Client) closeSessions(current *client.Client) (relayed []relayedSession, err error) {
 	// The clients must not reconnect in the meantime, because they would take their sessions back.
 	defer c.network.suspend()()
 	c.network.update(func() { relayed, c.network.sessions = c.network.sessions, nil })
-	id, password := current.Session()
-	passwords := map[messages.SessionID][]byte{id: password}
+	passwords, auth := map[messages.SessionID][]byte{}, c.options.Auth
+	if current != nil {
+		id, password := current.Session()
+		passwords[id], auth = password, current.Credentials()
+	}
 	for _, s := range relayed {
 		passwords[s.id] = s.password
 	}
-	twin := client.Options{Servers: c.ensemble.usableServers(), TLS: c.options.TLS, SASL: c.options.SASL, Auth: current.Credentials()}
+	twin := client.Options{Servers: c.ensemble.usableServers(), TLS: c.options.TLS, SASL: c.options.SASL, Auth: auth}
 	for twin.Session, twin.Password = range passwords {
 		if err := poll(func(ctx context.Context) error { return closeOnServer(ctx, twin) }); err != nil {
 			return nil, err

@@ -2,7 +2,6 @@ package recipes
 
 import (
 	"context"
-	"errors"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -30,37 +29,41 @@ func (b *Barrier) Set(ctx context.Context) error {
 
 // Remove removes the barrier, which releases all waiters. It returns nil if the barrier is not in place.
 func (b *Barrier) Remove(ctx context.Context) error {
-	return b.ifSet(ctx, "remove barrier", func(s *client.Client, czxid messages.Zxid) error {
+	var czxid messages.Zxid
+	return b.ifSet(ctx, "remove barrier", &czxid, func(s *client.Client) error {
 		return deleteIf(ctx, s, b.path, createdAt(czxid))
 	})
 }
 
 // Wait returns nil when the barrier is not in place, or has been removed since the call, even if it has been set again. It continues to
-// wait through disconnects and new sessions.
+// wait through disconnects and new sessions, and while its server is read-only.
 func (b *Barrier) Wait(ctx context.Context) error {
-	return b.ifSet(ctx, "wait for barrier", func(s *client.Client, czxid messages.Zxid) error {
-		if err := catchUp(ctx, s, b.path); err != nil { // the server of a new session may not have the node yet
-			return err
-		}
-		return waitRemoved(ctx, s, b.path, czxid)
-	})
-}
-
-// ifSet runs step if the barrier is in place. Each repetition of step receives the same czxid.
-func (b *Barrier) ifSet(ctx context.Context, operation string, step func(*client.Client, messages.Zxid) error) error {
 	var czxid messages.Zxid
-	return b.do(ctx, operation, func(s *client.Client) error {
-		if czxid == 0 {
-			_, stat, err := getLatest(ctx, s, b.path)
-			if errors.Is(err, client.ErrNoNode) {
-				return nil
-			}
-			if err != nil {
+	for {
+		err := b.ifSet(ctx, "wait for barrier", &czxid, func(s *client.Client) error {
+			if err := catchUp(ctx, s, b.path); err != nil { // the server of a new session may not have the node yet
 				return err
 			}
-			czxid = stat.Czxid
+			return waitRemoved(ctx, s, b.path, czxid)
+		})
+		if !isTemporary(err) {
+			return err
 		}
-		return step(s, czxid)
+		_ = sleepFor(ctx, retryInterval) // the next attempt reports the end of ctx
+	}
+}
+
+// ifSet runs step if the barrier is in place. It stores the czxid of the barrier's node, unless an earlier attempt has done so.
+func (b *Barrier) ifSet(ctx context.Context, operation string, czxid *messages.Zxid, step func(*client.Client) error) error {
+	return b.do(ctx, operation, func(s *client.Client) error {
+		if *czxid == 0 {
+			_, stat, err := getLatest(ctx, s, b.path)
+			if err != nil {
+				return ignoreNoNode(err)
+			}
+			*czxid = stat.Czxid
+		}
+		return step(s)
 	})
 }
 

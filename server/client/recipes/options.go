@@ -61,7 +61,7 @@ func WithID(id string) Option {
 
 // WithACL sets the ACL with which a recipe creates its own nodes: the node at its path and the nodes below. Missing ancestors are shared
 // with other programs, so they get the default ACL, which gives every client all permissions; create them in advance to protect them.
-// Participants must be able to read each other's nodes.
+// Participants must be able to read each other's nodes. A nil list means the default.
 func WithACL(acl ...client.ACL) Option {
 	return newOption(optACL, func(s *settings) { s.acl = slices.Clone(acl) })
 }

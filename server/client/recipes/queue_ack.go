@@ -96,6 +96,9 @@ func (it *Item) consume(ctx context.Context) error {
 		return err
 	}
 	stat, err := s.Exists(ctx, it.Path())
+	if errors.Is(err, client.ErrNoAuth) {
+		_, stat, err = s.ACL(ctx, it.Path()) // needs only PermAdmin
+	}
 	if err := it.checkItem(stat, err); err != nil {
 		return err
 	}
@@ -122,6 +125,9 @@ func (it *Item) consume(ctx context.Context) error {
 		it.ackSent = true
 	case errors.Is(err, client.ErrNoNode):
 		return fmt.Errorf("%w: %w", ErrNodeDeleted, err)
+	case errors.Is(err, client.ErrNotEmpty): // otherwise the item would be delivered again and again, ahead of all others
+		stat.NumChildren = max(stat.NumChildren, 1) // the child may be newer than the Stat
+		_ = it.skip(stat, err)
 	case errors.Is(err, client.ErrBadVersion):
 		return fmt.Errorf("another client changed the item, so it stays in the queue: %w", err)
 	}

@@ -205,7 +205,7 @@ func (it *Item) read(ctx context.Context, listed messages.Zxid) error {
 
 // skip excludes the item from further listings until it changes; see skippedItems.
 func (it *Item) skip(stat client.Stat, cause error) error {
-	it.hold.session.Logger().Warn("skipping a queue item that is corrupt or cannot be read; repair or delete its node",
+	it.hold.session.Logger().Warn("skipping a queue item that is corrupt or cannot be read or deleted; repair or delete its node",
 		"path", it.Path(), "error", cause)
 	it.queue.backlog.skipped.add(it.name, stat)
 	return errUnavailable

@@ -20,7 +20,7 @@ const (
 // skippedItems holds the items that cannot be delivered, until an operator repairs, replaces or deletes them.
 type skippedItems struct {
 	mu      sync.Mutex
-	stats   map[string]client.Stat // by name: the Stat of corrupt or oversized data, or the zero Stat if the item could not be read
+	stats   map[string]client.Stat // by name: the Stat of the unusable node, or the zero Stat if it could not be read
 	parent  messages.Zxid          // czxid of the items' parent at the last check
 	checked time.Time
 }
@@ -61,7 +61,8 @@ func (k *skippedItems) recheck(ctx context.Context, s *client.Client, layout que
 			_, _, err := s.Get(ctx, layout.item(name))
 			changed = err == nil || errors.Is(err, client.ErrNoNode)
 		} else {
-			_, changed = pollNode(ctx, s, layout.item(name), stat)
+			current, differs := pollNode(ctx, s, layout.item(name), stat)
+			changed = differs || current.NumChildren == 0 && stat.NumChildren > 0
 		}
 		if changed {
 			k.mu.Lock()

@@ -187,7 +187,7 @@ func (r *Registration) refresh() (delay bool) {
 			r.retained[s] = s.Retain()
 		}
 		err := s.Retry(r.ctx, func() error { return n.reconcile(r.ctx, s, update) })
-		if err == nil || errors.Is(err, ErrReplaced) {
+		if err == nil || isRefusal(r.ctx, s, err) { // if an ACL or a quota forbids the replacement, the old node must go first
 			r.releaseSessions(s)
 		}
 		return err
@@ -242,8 +242,8 @@ func (r *Registration) releaseSessions(keep *client.Client) {
 
 // isPermanent reports whether err means that the node cannot be created until an operator intervenes.
 func isPermanent(err error) bool {
-	if failure, ok := errors.AsType[*client.Error](err); ok && failure.Op == messages.OpGetData {
-		return false // the node exists, and its ACL ends with it
+	if failure, ok := errors.AsType[*client.Error](err); ok && (failure.Op == messages.OpGetData || failure.Op == messages.OpDelete) {
+		return false // the obstacle is an ephemeral node, which ends with its session
 	}
 	return errors.Is(err, client.ErrNoAuth) || errors.Is(err, client.ErrInvalidACL) || errors.Is(err, client.ErrAuthFailed) ||
 		errors.Is(err, client.ErrNoChildrenForEphemerals)

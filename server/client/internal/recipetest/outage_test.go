@@ -36,7 +36,10 @@ func TestRegistrationsAreReplacedBeforeTheirOldSessionsAreClosed(t *testing.T) {
 			f.ok(err)
 			sessions[path] = f.session(c)
 		}
+		// When this session has ended too, the others have passed the margin before which they are never closed.
+		longer := f.session(f.ensemble.Dial(t, client.Options{Timeout: timeout * 3 / 2}))
 		f.ensemble.Stop(0)
+		<-longer.Done()
 		for _, s := range sessions {
 			<-s.Done()
 		}
@@ -72,7 +75,11 @@ func TestValuesAreStaleOnAReadOnlyServer(t *testing.T) {
 	}
 	_, err = recipes.NewGroup(c.Conn, "/group").Members(f.ctx)
 	f.fails(err, client.ErrNotReadOnly)
+	waiting := f.start(recipes.NewBarrier(c.Conn, "/barrier").Wait)
+	_, err = recipes.NewValue[int](f.ctx, c.Conn, "/config") // gives Wait the time to fail
+	f.ok(err)
 	f.ensemble.Rejoin(member)
+	f.ok(<-waiting)
 	for _, v := range []*recipes.Value[int]{before, during} {
 		firstMatch(f, v.Updates(f.ctx), func(s recipes.ValueState[int]) bool { return !s.Stale })
 	}
@@ -96,4 +103,22 @@ func TestConcurrentRegistrationsOfOneSessionAgreeOnTheOwner(t *testing.T) {
 			t.Fatalf("Set returned %v and %v, want exactly one ErrReplaced", first, second)
 		}
 	}
+}
+
+func TestRegistrationThatMayNotReplaceItsNodeWaitsForTheOldSession(t *testing.T) {
+	f := newFixture(t)
+	f.create("/workers", "", client.Persistent)
+	f.allow("/workers", client.PermAll&^client.PermDelete)
+	defer f.allow("/workers", client.PermAll)
+	c, multis := f.dialCounting(messages.OpMulti)
+	_, err := recipes.Register(f.ctx, c.Conn, "/workers/a", nil)
+	f.ok(err)
+	old, before := f.sessionID(c), multis.Load()
+	f.session(c).Abandon()
+	f.eventually("the replacement has been refused repeatedly", func() bool { return multis.Load() > before+2 })
+	c.Partition()
+	f.session(c).Abandon()
+	c.Expire() // also works between two sessions
+	c.Heal()
+	f.until("/workers/a", func(_ string, stat client.Stat) bool { return stat.Czxid != 0 && stat.EphemeralOwner != old })
 }

@@ -78,7 +78,7 @@ func TestAckResolvesTheLossOfEachReply(t *testing.T) {
 func TestItemWithoutPermissionsForAPinIsAcknowledged(t *testing.T) {
 	f := newFixture(t)
 	q := recipes.NewQueue(f.dial().Conn, "/q")
-	for _, perms := range []client.Perm{client.PermRead, client.PermRead | client.PermCreate} {
+	for _, perms := range []client.Perm{client.PermRead, client.PermRead | client.PermCreate, client.PermAdmin} {
 		f.put(q, "a")
 		item := f.take(q, "a")
 		f.create(item.Path()+"/ack-earlier", "", client.Ephemeral)
@@ -282,4 +282,17 @@ func TestConsumerBehindACrashedOneNoticesThatTheLineAdvances(t *testing.T) {
 	f.ok(err)
 	f.put(q, "a")
 	f.ok(<-consumed)
+}
+
+func TestItemThatCannotBeDeletedDoesNotBlockOthers(t *testing.T) {
+	f := newFixture(t)
+	q := recipes.NewQueue(f.dial().Conn, "/q")
+	f.put(q, "a", "b")
+	item := f.take(q, "a")
+	f.create(item.Path()+"/note", "", client.Persistent)
+	f.fails(item.Ack(f.ctx), client.ErrNotEmpty)
+	f.ok(item.Release(f.ctx))
+	f.consume(q, "b")
+	f.purge(item.Path() + "/note")
+	f.consume(q, "a")
 }
