@@ -199,9 +199,9 @@ func TestNextSessionDoesNotWaitAWholeTimeoutForASilentServer(t *testing.T) {
 		o.Timeout = granted
 		conn := m.dialConn(o)
 		m.change(func() { m.broken["a"] = breakage{"handshake", true} })
-		time.AfterFunc(granted/8, func() { m.change(func() { clear(m.broken) }) })
+		time.AfterFunc(granted, func() { m.change(func() { clear(m.broken) }) })
 		currentSession(t, conn).Abandon()
-		ctx, cancel := context.WithTimeout(t.Context(), granted/2) // the model's clock is simulated
+		ctx, cancel := context.WithTimeout(t.Context(), granted*7/5) // the model's clock is simulated
 		defer cancel()
 		_, err := conn.Session(ctx)
 		mustSucceed(t, err)

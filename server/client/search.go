@@ -24,6 +24,8 @@ const (
 	minFirstAttempt = time.Second
 	// hurriedAttempts is the number of short attempts that fit into a session timeout.
 	hurriedAttempts = 4
+	// maxHurriedTimeouts is the number of consecutive rounds in which a short attempt may time out.
+	maxHurriedTimeouts = 12
 )
 
 // search tries the servers in rounds until one accepts the session. lost is the target of the previous connection, or nil for the first
@@ -37,10 +39,13 @@ func (c *Client) search(lost *target) *link {
 	}
 	r := newResolver(&c.opts, lost)
 	var round roundResult
-	for rounds := 1; ctx.Err() == nil; rounds++ {
+	for rounds, timeouts := 1, 0; ctx.Err() == nil; rounds++ {
 		// After an outage, a successor must replace the old session's nodes within one timeout, and a server that is starting may accept a
-		// connection without ever replying. If a short attempt times out, the next round has the full time, in case the servers are only slow.
-		round = roundResult{hurried: c.opts.successor && lost == nil && (!round.hurried || !round.timedOut)}
+		// connection without ever replying. If short attempts keep timing out, a round has the full time, in case the servers are only slow.
+		if timeouts++; !round.hurried || !round.timedOut {
+			timeouts = 0
+		}
+		round = roundResult{hurried: c.opts.successor && lost == nil && timeouts < maxHurriedTimeouts}
 		for l := range r.round(ctx, lost == nil && !c.opts.Wait) {
 			if found := c.tryServer(ctx, l, mode, &round); found != nil {
 				return found

@@ -46,8 +46,8 @@ func (c *Cache) read(ctx context.Context, session *client.Client, changed []stri
 			}
 		}
 		level = slices.DeleteFunc(next, func(path string) bool {
-			_, done := found[path]
-			return done
+			r := found[path] // a listed node that was missing earlier in this read has been created since
+			return r.node != nil || r.denied
 		})
 	}
 	if len(denied) > 0 {

@@ -193,6 +193,7 @@ func (m *mirror) refresh(session *client.Client, changed []string) error {
 			return err
 		}
 	}
+	behind := session.LastZxid() < m.zxid // decided now, because the session can move to a server with a quorum during the read
 	publish, err := m.source.read(m.ctx, session, changed)
 	if err != nil {
 		return err
@@ -203,9 +204,9 @@ func (m *mirror) refresh(session *client.Client, changed []string) error {
 		return err
 	}
 	m.readOnly = readOnly || session.State() == client.StateConnectedReadOnly
-	if zxid := session.LastZxid(); !m.readOnly || zxid >= m.zxid {
+	if !m.readOnly || !behind {
 		publish()
-		m.session, m.zxid = session, zxid
+		m.session, m.zxid = session, session.LastZxid()
 	}
 	m.setStatus(m.gap || m.readOnly, nil)
 	if !m.gap && !m.isLoaded() {

@@ -54,8 +54,8 @@ func (it *Item) ack(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	case isLostItem(err):
 		it.hold.end(err)
-	case it.pinned:
-		_ = it.hold.session.Delete(ctx, it.pin(), client.AnyVersion) // after an error, the next Ack or Release deletes it
+	default:
+		_ = it.deletePin(ctx) // after an error, the next Ack or Release deletes it
 	}
 	return err
 }
@@ -102,7 +102,7 @@ func (it *Item) consume(ctx context.Context) error {
 	if err := it.checkItem(stat, err); err != nil {
 		return err
 	}
-	if _, err := it.checkLock(ctx); err != nil && !errors.Is(err, client.ErrNoAuth) { // the claim shows the owner of an unreadable lock
+	if _, err := it.checkLock(ctx); err != nil {
 		return err
 	}
 	ops := []client.Op{client.DeleteOp(it.hold.node, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion)}
@@ -156,4 +156,20 @@ func (it *Item) createPin(ctx context.Context) (bool, error) {
 		}
 	}
 	return false, catchUp(ctx, s, it.Path())
+}
+
+// deletePin deletes the pin if it may exist.
+func (it *Item) deletePin(ctx context.Context) error {
+	if !it.pinned {
+		return nil
+	}
+	s := it.hold.session
+	err := ignoreNoNode(s.Retry(ctx, func() error { return s.Delete(ctx, it.pin(), client.AnyVersion) }))
+	if errors.Is(err, client.ErrNoAuth) { // servers check the permission before they check whether the node exists
+		if _, _, found := getLatest(ctx, s, it.pin()); errors.Is(found, client.ErrNoNode) {
+			err = nil
+		}
+	}
+	it.pinned = err != nil
+	return err
 }

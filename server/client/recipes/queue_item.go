@@ -155,7 +155,14 @@ func (it *Item) deleteLeftovers(ctx context.Context, parent, prefix string, keep
 // checkLock returns the czxid of the lock, or ErrNodeDeleted if the lock does not belong to this delivery.
 func (it *Item) checkLock(ctx context.Context) (int64, error) {
 	data, stat, err := it.hold.session.Get(ctx, it.lock())
-	if errors.Is(err, client.ErrNoNode) || err == nil && !it.isOwnLock(data, stat) {
+	own := it.isOwnLock(data, stat)
+	if errors.Is(err, client.ErrNoAuth) && it.hold.token != 0 {
+		_, stat, err = it.hold.session.ACL(ctx, it.lock()) // needs only PermAdmin
+		if own = int64(stat.Czxid) == it.hold.token; errors.Is(err, client.ErrNoAuth) {
+			return it.hold.token, nil // the callers also check the claim, which another Go consumer would have deleted
+		}
+	}
+	if errors.Is(err, client.ErrNoNode) || err == nil && !own {
 		err = fmt.Errorf("the item's lock: %w", ErrNodeDeleted)
 	}
 	return int64(stat.Czxid), err
@@ -246,15 +253,18 @@ func (it *Item) giveBack(ctx context.Context) error {
 		return nil
 	}
 	s, claim := it.hold.session, it.hold.node
-	if it.pinned { // the next consumer could not acknowledge an item with a pin, so the lock stays until the pin is gone
-		if err := s.DeleteGuaranteed(ctx, it.pin()); err != nil {
-			return err
-		}
+	if err := it.deletePin(ctx); err != nil {
+		return err // the next consumer could not acknowledge an item with a pin, so the lock stays until the pin is gone
 	}
 	err := s.Retry(ctx, func() error {
-		data, stat, err := getLatest(ctx, s, it.lock())
-		if !it.isOwnLock(data, stat) && !errors.Is(err, client.ErrNoAuth) { // if the lock is unreadable, the claim shows its owner
-			return ignoreNoNode(err)
+		if err := s.Sync(ctx, it.lock()); err != nil {
+			return err
+		}
+		_, err := it.checkLock(ctx)
+		if errors.Is(err, ErrNodeDeleted) {
+			return nil
+		} else if err != nil {
+			return err
 		}
 		_, err = s.Multi(ctx, client.DeleteOp(claim, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion))
 		if errors.Is(err, client.ErrNoNode) {

@@ -65,6 +65,9 @@ func (h History) checkAcks(deliveries []*Hold) error {
 		if slices.Contains(h.remaining, acked.Item) || deleted && deletion.From > acked.Ack.Returned {
 			return fmt.Errorf("an acknowledged item stayed in the queue: %v", acked)
 		}
+		if slices.ContainsFunc(h.unlocks, Interval{acked.Requested, acked.Ack.Returned}.overlaps) {
+			continue // after a lost reply, Ack also succeeds if the next consumer has removed the item
+		}
 		for _, other := range deliveries {
 			if other.Token > acked.Token {
 				return fmt.Errorf("an acknowledged item was delivered again:\n\t%v\n\t%v", acked, other)

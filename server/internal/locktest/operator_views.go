@@ -131,6 +131,10 @@ func (r *Run) takeCensus(ctx context.Context) error {
 			return err
 		}
 	}
+	listed := r.awaitViews("lists the registered providers", func(v View) bool { return slices.Equal(v.Providers, r.providers()) })
+	if err := listed(ctx); err != nil {
+		return err
+	}
 	r.censuses = append(r.censuses, census{owners: owners})
 	previous, marker := fmt.Sprint(markerPrefix, len(r.censuses)-1), fmt.Sprint(markerPrefix, len(r.censuses))
 	data, err := instance(marker).MarshalJSON()

@@ -296,3 +296,19 @@ func TestItemThatCannotBeDeletedDoesNotBlockOthers(t *testing.T) {
 	f.purge(item.Path() + "/note")
 	f.consume(q, "a")
 }
+
+func TestPinThatWasNeverCreatedDoesNotPreventRelease(t *testing.T) {
+	f := newFixture(t)
+	c, arm := f.dialIntercepted()
+	q := recipes.NewQueue(c.Conn, "/q")
+	f.put(q, "a")
+	item := f.take(q, "a")
+	f.allow(item.Path(), client.PermRead)
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	c.DropNextReply(messages.OpMulti)
+	arm(2, cancel)
+	f.fails(item.Ack(ctx), context.Canceled)
+	f.ok(item.Release(f.ctx))
+	f.consume(q, "a")
+}
