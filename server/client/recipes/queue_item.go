@@ -163,7 +163,7 @@ func (it *Item) checkLock(ctx context.Context) (int64, error) {
 		}
 	}
 	if errors.Is(err, client.ErrNoNode) || err == nil && !own {
-		err = fmt.Errorf("the item's lock: %w", ErrNodeDeleted)
+		return 0, fmt.Errorf("the item's lock: %w", ErrNodeDeleted)
 	}
 	return int64(stat.Czxid), err
 }
