@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -142,7 +140,7 @@ func (f *flags) bindTime(c *cobra.Command) {
 // runAll runs scenarios one after the other and reports on them together.
 func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	c.SilenceUsage = true
-	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptible(c)
 	defer stop()
 	f.countInstead(c)
 	if err := f.connect(c); err != nil {

@@ -3,7 +3,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -110,9 +109,8 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return errors.Join(err, closeFile())
 	}
-	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptible(c)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends a process that waits for a stalled file
 	stderr := c.ErrOrStderr()
 	_, _ = fmt.Fprintf(stderr, "recording to %s: connect clients to %s, which forwards to %s; Ctrl-C stops\n",
 		name, listener.Addr(), strings.Join(servers, ","))

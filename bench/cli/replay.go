@@ -3,19 +3,15 @@
 package cli
 
 import (
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -102,9 +98,8 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptible(c)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the cleanup
 	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin()}.Open(ctx, userfile.JSON)
 	if err != nil {
 		return fmt.Errorf("open the recording: %w", err)

@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -71,9 +68,8 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 	case c.Flags().Changed("keys") || c.Flags().Changed("size"):
 		return wrongUse(errors.New("--keys and --size do not apply to a workload: edit its tree, or use --scale"))
 	}
-	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptible(c)
 	defer stop()
-	defer context.AfterFunc(ctx, stop)() // a second signal ends the process without waiting for the cleanup
 	w, err := workload.Read(ctx, args[0], c.InOrStdin())
 	if err == nil && f.scale != 1 {
 		w, err = w.Scaled(f.scale)

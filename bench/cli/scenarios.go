@@ -8,9 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"strconv"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -188,7 +186,7 @@ that a write was lost, repeated or reordered.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
-		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+		ctx, stop := interruptible(c)
 		defer stop()
 		if err := f.connect(c); err != nil {
 			return err
@@ -279,7 +277,7 @@ func cleanCommand() *cobra.Command {
 	c := &cobra.Command{Use: "clean", Short: "Delete the keys that other scenarios created", Args: cobra.NoArgs}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
-		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+		ctx, stop := interruptible(c)
 		defer stop()
 		if err := f.connect(c); err != nil {
 			return err
@@ -314,7 +312,7 @@ func startCommand() *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, argv []string) error {
 		c.SilenceUsage = true
-		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+		ctx, stop := interruptible(c)
 		defer stop()
 		if err := f.connect(c); err != nil {
 			return err

@@ -6,10 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -50,7 +47,7 @@ the leader are polled. Each server times its own part with its own clock.`,
 
 func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	c.SilenceUsage = true
-	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := interruptible(c)
 	defer stop()
 	f.countInstead(c)
 	if err := f.connect(c); err != nil {

@@ -80,6 +80,7 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 	}
 	res := r.result(interrupted)
 	r.addOpenLoop(res)
+	_ = res.Judge() // the result keeps the failures
 	return res, nil
 }
 

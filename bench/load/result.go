@@ -33,6 +33,17 @@ type Result struct {
 	Unsent       int64   `json:"unsent,omitempty"`
 	Distribution string  `json:"distribution,omitempty"`
 
+	// Definition describes the parts of the load that the other fields do not, such as "70% reads" or the digest of a workload. Runs
+	// with different definitions are not comparable. It is empty if there are no such parts, and in the files of earlier releases.
+	Definition string `json:"definition,omitempty"`
+	// Workload is the name of the workload of which this result is a phase. ValueBytes is then 0, because the sizes vary.
+	Workload string `json:"workload,omitempty"`
+	// ErrorsAllowed reports that refused and lost requests were counted without failing the run.
+	ErrorsAllowed bool `json:"errors_allowed,omitempty"`
+	// Thresholds are those of a workload that apply to this phase.
+	Thresholds []Threshold `json:"thresholds,omitempty"`
+	Outcome
+
 	// Interrupted says that the run ended before its time.
 	Interrupted bool `json:"interrupted,omitempty"`
 	// Seconds is the measured time, Answers the checked answers within it.
@@ -97,9 +108,9 @@ func (r *Result) Err() error {
 	switch {
 	case r.Wrong > 0:
 		return fmt.Errorf("%s: %d %ws", r.Scenario, r.Wrong, wire.ErrWrongAnswer)
-	case r.Lost > 0:
+	case r.Lost > 0 && !r.ErrorsAllowed:
 		return fmt.Errorf("%s: %d requests or sessions lost", r.Scenario, r.Lost)
-	case r.Refused > 0:
+	case r.Refused > 0 && !r.ErrorsAllowed:
 		return fmt.Errorf("%s: %d requests refused", r.Scenario, r.Refused)
 	case r.Answers == 0 && r.Opening.Count == 0:
 		return errors.New(r.Scenario + ": nothing was measured")
@@ -179,7 +190,7 @@ func (r *run) result(interrupted bool) *Result {
 		Scenario: r.scenario.Name, Title: r.scenario.Title, Servers: cfg.Servers,
 		Began: r.began.UTC().Format(time.RFC3339), Sessions: cfg.Sessions, Window: cfg.Window,
 		Threads: len(r.loops), Keys: cfg.Keys.Count, ValueBytes: cfg.Keys.ValueBytes, Interrupted: interrupted,
-		Rate: cfg.Rate, Distribution: cfg.Distribution.Name,
+		Rate: cfg.Rate, Distribution: cfg.Distribution.Name, Outcome: Outcome{Commit: buildCommit()},
 	}
 	opening := figure.NewHistogram()
 	messages := make(map[string]int64)
