@@ -4,9 +4,7 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strconv"
 	"time"
@@ -15,9 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/baseline"
-	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/usage"
@@ -169,57 +165,6 @@ set again when all watches have been renewed.` + limitHelp,
 	c.Flags().IntVar(&watchers, "watchers", watchers, "number of watching sessions")
 	f.bindTime(c)
 	return c
-}
-
-// failoverCommand has a report of its own, as it counts outages, not answers.
-func failoverCommand() *cobra.Command {
-	f := &flags{}
-	clients, threshold := 0, 50*time.Millisecond
-	c := &cobra.Command{
-		Use: "failover", Short: "Write continuously and report outages while you kill servers", Args: cobra.NoArgs,
-		Long: `Each client writes every 5 ms while you kill and restart servers. For each outage, the report shows
-how long no client could write and how long it took until all could write again. Clients resume their
-sessions on the next server in the list. The report counts these disconnects and the failed requests,
-separately for surviving and killed servers. The run fails if a session is lost, or if a reply shows
-that a write was lost, repeated or reordered.`,
-		Example: "  troupe bench failover -s 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 -d 2m --html failover.html",
-	}
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		c.SilenceUsage = true
-		ctx, stop := interruptible(c)
-		defer stop()
-		if err := f.connect(c); err != nil {
-			return err
-		}
-		if clients == 0 {
-			clients = max(3, len(f.cfg.Servers))
-		}
-		if err := f.check(nil); err != nil {
-			return err
-		}
-		version := f.identifyServers(ctx)
-		clear := f.progress(c.ErrOrStderr())
-		report, err := failover.Run(ctx, f.cfg, clients, threshold)
-		clear()
-		if report == nil {
-			return err
-		}
-		report.ServerVersion = version
-		defer f.printCleanupHint(c)
-		return errors.Join(f.writeFailOver(c, report), err)
-	}
-	f.bind(c)
-	f.cfg.Duration = time.Minute
-	c.Flags().DurationVarP(&f.cfg.Duration, "duration", "d", f.cfg.Duration, "how long to run")
-	c.Flags().IntVarP(&clients, "clients", "c", 0, "number of writing clients; 0 means one per server, and at least 3")
-	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "writes that a client sends together; above 1, their order is checked too")
-	c.Flags().DurationVar(&threshold, "longer-than", threshold, "minimum gap between a client's writes that counts as an outage")
-	return c
-}
-
-// writeFailOver prints the report in each form that was asked for.
-func (f *flags) writeFailOver(c *cobra.Command, report *failover.Report) error {
-	return f.output(c, func(w io.Writer, _ int) error { return report.WriteText(w) }, report, page.OfFailOver(report))
 }
 
 func fillCommand() *cobra.Command {
