@@ -19,6 +19,8 @@ type Page struct {
 	Sections []Section
 	// Picture is what the PNG shows, if not the charts of all sections.
 	Picture []chart.Drawing
+
+	banner banner
 }
 
 // Section is a part of a page; each of its parts may be missing.
@@ -38,6 +40,7 @@ type Table struct {
 
 var tmpl = template.Must(template.New("page").Funcs(template.FuncMap{
 	"styles": func() template.CSS { return template.CSS(chart.Styles()) },
+	"banner": func(p *Page) banner { return p.banner },
 	"svg":    func(d chart.Drawing) template.HTML { return template.HTML(chart.SVG(d)) },
 }).Parse(`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
@@ -53,9 +56,15 @@ h1{font-size:1.6rem;margin:0 0 .5rem}h2{font-size:1.2rem;margin:2rem 0 .5rem}p{m
 caption{text-align:left;color:var(--ink1);padding:.25rem 0}
 th,td{padding:.25rem .75rem;border-bottom:1px solid var(--ink2);text-align:right;white-space:nowrap}
 th{font-weight:600}th:first-child,td:first-child{text-align:left}
+.verdict{border:2px solid;border-left-width:10px;border-radius:6px;padding:.5rem 1rem;margin:.75rem 0}
+.verdict strong{font-size:1.3rem}.verdict li{color:var(--ink0);overflow-wrap:anywhere}.verdict ul{margin:.25rem 0}
 </style></head><body>
 <h1>{{.Title}}</h1>
-{{range .Lead}}<p>{{.}}</p>
+{{with banner .}}{{if .Verdict}}<div class="verdict" style="color:var(--ink{{.Ink}})"><strong>Verdict: {{.Verdict}}</strong>
+{{with .Failures}}<ul>{{range .}}<li>{{.}}</li>
+{{end}}</ul>{{end}}</div>
+{{end}}{{with .Commit}}<p>Generator commit: {{.}}</p>
+{{end}}{{end}}{{range .Lead}}<p>{{.}}</p>
 {{end}}{{range .Sections}}{{if .Title}}<h2>{{.Title}}</h2>
 {{end}}{{range .Text}}<p>{{.}}</p>
 {{end}}{{range .Tables}}<div class="wide"><table>{{if .Caption}}<caption>{{.Caption}}</caption>{{end}}
@@ -87,7 +96,8 @@ func (p *Page) WritePNG(w io.Writer) error {
 	if len(all) == 0 {
 		return errors.New("nothing to draw: there are no measurements")
 	}
-	return chart.WritePNG(w, min(2, len(all)), all...)
+	columns := min(2, len(all))
+	return chart.WritePNG(w, columns, p.banner.above(all, columns)...)
 }
 
 // Save writes the page to an HTML file, a PNG file or both; an empty name

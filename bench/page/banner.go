@@ -1,0 +1,82 @@
+package page
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/bench/chart"
+)
+
+// The green, amber and red of the charts' palette.
+const (
+	inkPassed  = chart.InkSeries + 3
+	inkWarning = chart.InkSeries + 5
+	inkFailed  = chart.InkSeries + 6
+)
+
+// Sizes in the picture, in points.
+const (
+	bannerIndent    = 16
+	bannerLine      = 18
+	bannerCharWidth = 6.5
+)
+
+// maxBannerFailures limits the failures in the picture. The HTML lists all of them.
+const maxBannerFailures = 5
+
+// banner is the outcome of a run. The template reads its exported fields, and the picture draws it above the charts.
+type banner struct {
+	Verdict, Commit string
+	Failures        []string
+	Ink             chart.Ink
+	width           float64
+}
+
+// details returns the lines below the verdict.
+func (b banner) details() []string {
+	var lines []string
+	for i, text := range b.Failures {
+		if i == maxBannerFailures {
+			lines = append(lines, fmt.Sprintf("and %d more", len(b.Failures)-i))
+			break
+		}
+		if runes, limit := []rune(text), int(b.width/bannerCharWidth); len(runes) > limit {
+			text = string(runes[:limit]) + "…"
+		}
+		lines = append(lines, text)
+	}
+	if b.Commit != "" {
+		lines = append(lines, "Generator commit: "+b.Commit)
+	}
+	return lines
+}
+
+// Size depends on the number of failures.
+func (b banner) Size() (width, height float64) {
+	return b.width, float64(1+len(b.details())) * bannerLine
+}
+
+// Draw writes the verdict and its details.
+func (b banner) Draw(c chart.Canvas) {
+	at := chart.Point{X: bannerIndent, Y: bannerLine}
+	if b.Verdict != "" {
+		c.Text(at, "Verdict: "+b.Verdict, chart.Style{Size: 17, Bold: true, Ink: b.Ink})
+	}
+	for _, line := range b.details() {
+		at.Y += bannerLine
+		c.Text(at, line, chart.Style{Size: 12, Ink: chart.InkText})
+	}
+}
+
+// above returns the drawings, preceded by a row that holds only the banner unless it is empty.
+func (b banner) above(drawings []chart.Drawing, columns int) []chart.Drawing {
+	if b.Verdict == "" && b.Commit == "" {
+		return drawings
+	}
+	row := make([]chart.Drawing, columns)
+	for i := range row {
+		width, _ := drawings[i].Size()
+		row[i], b.width = banner{}, b.width+width
+	}
+	row[0] = b
+	return append(row, drawings...)
+}
