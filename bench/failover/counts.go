@@ -4,6 +4,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -85,7 +86,7 @@ func (o *Outage) Rebalance(ctx context.Context, limit time.Duration) error {
 }
 
 // disconnected counts the writer's connection and its pending requests as lost.
-func (o *Outage) disconnected(w *writer) {
+func (o *Outage) disconnected(w *writer, why error) {
 	lost := Losses{Disconnects: 1, FailedRequests: int64(len(w.pending))}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -94,6 +95,10 @@ func (o *Outage) disconnected(w *writer) {
 		return
 	}
 	server := w.at
+	if network, ok := errors.AsType[*net.OpError](why); ok {
+		why = network.Err // without the local port, which differs for each connection
+	}
+	o.causes[fmt.Sprintf("%s: %v", o.cfg.Servers[server], why)]++
 	if o.unattributed[server].Disconnects == 0 {
 		o.wait.Go(func() { o.attribute(server) })
 	}

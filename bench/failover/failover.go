@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
@@ -21,7 +23,7 @@ const reportInterval = 250 * time.Millisecond
 
 // Run lets clients write for cfg.Duration and reports every outage that blocked a client for longer than threshold. The caller is
 // responsible for killing servers. If ctx is canceled, Run stops early and reports the results so far. It returns both the report and
-// an error if a session was lost or a reply was wrong.
+// an error if a session was lost, a reply was wrong or no write succeeded.
 func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Duration) (*Report, error) {
 	if threshold < 2*outageBeat {
 		return nil, fmt.Errorf("invalid outage threshold %v: must be at least %v, twice the interval between writes", threshold, 2*outageBeat)
@@ -43,9 +45,17 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 	interrupted := o.watch(ctx, cfg)
 	o.mu.Lock()
 	report := o.tracker.finish(time.Now())
+	o.tracker = nil
 	o.mu.Unlock()
 	err = o.Stop()
 	report.Servers, report.Window, report.Interrupted, report.Impact = cfg.Servers, cfg.Window, interrupted, &o.impact
+	for _, text := range slices.Sorted(maps.Keys(o.causes)) {
+		report.Messages = append(report.Messages, load.Message{Text: text, Count: o.causes[text]})
+	}
+	if report.Writes == 0 && !interrupted {
+		err = errors.Join(err, fmt.Errorf("nothing was measured: no write was acknowledged within %v", cfg.Duration))
+	}
+	report.Outcome = load.NewOutcome(err, interrupted)
 	return report, err
 }
 

@@ -52,6 +52,7 @@ type Outage struct {
 	// unattributed holds each server's losses until they are added to impact. It is nil if outages are marked.
 	unattributed []Losses
 	impact       Impact
+	causes       map[string]int64 // the number of disconnects by their cause
 }
 
 // Times says how long after a mark a write begun after it was
@@ -78,7 +79,7 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 	}
 	// A value must have room for its number.
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)
-	o := &Outage{cfg: cfg, stop: make(chan struct{})}
+	o := &Outage{cfg: cfg, stop: make(chan struct{}), causes: map[string]int64{}}
 	for i := range clients {
 		w := &writer{outage: o, key: uint32(i), at: i % len(cfg.Servers)}
 		w.client.Access = cfg.Access

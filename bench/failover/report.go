@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/load"
 )
 
 // Report is what happened while servers were killed, or were not.
@@ -30,6 +31,9 @@ type Report struct {
 	// Window is the number of writes that a client sends together. Files of earlier releases have no Window and no Impact.
 	Window int     `json:"window,omitempty"`
 	Impact *Impact `json:"impact,omitempty"`
+	// Messages counts the disconnects by server and cause.
+	Messages []load.Message `json:"messages,omitempty"`
+	load.Outcome
 }
 
 // Break is one outage.
@@ -71,6 +75,9 @@ func (f *Report) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "surviving servers: %d disconnects, %d failed requests\n", i.Surviving.Disconnects, i.Surviving.FailedRequests)
 		fmt.Fprintf(&b, "killed servers: %d disconnects, %d failed requests\n", i.Killed.Disconnects, i.Killed.FailedRequests)
 		fmt.Fprintf(&b, "wrong replies: %d\n", i.WrongReplies)
+	}
+	for _, m := range f.Messages {
+		fmt.Fprintf(&b, "%d times: %s\n", m.Count, m.Text)
 	}
 	if f.ServerVersion != "" {
 		fmt.Fprintf(&b, "server: %s\n", f.ServerVersion)

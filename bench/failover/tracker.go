@@ -71,6 +71,9 @@ func (t *tracker) finish(now time.Time) *Report {
 	for client := range t.last {
 		t.gap(client, now, true)
 	}
+	for len(t.course) < int(now.Sub(t.began)/courseStep) { // an outage at the end belongs in the chart
+		t.course = append(t.course, 0)
+	}
 	f := &Report{
 		Began: t.began.UTC().Format(time.RFC3339), Clients: len(t.last), Seconds: now.Sub(t.began).Seconds(),
 		ThresholdMS: ms(t.threshold), Writes: t.writes, StepSeconds: courseStep.Seconds(), Course: t.course,

@@ -92,7 +92,7 @@ func (w *writer) connect() error {
 func (w *writer) tryNextServer(why error) {
 	if w.client.IsOpen() {
 		w.client.HangUp()
-		w.outage.disconnected(w)
+		w.outage.disconnected(w, why)
 		w.pending = nil
 	}
 	servers := len(w.outage.cfg.Servers)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -94,7 +95,7 @@ func RunClean(ctx context.Context, cfg Config, scenario Scenario) (*Result, erro
 		return nil, fmt.Errorf("%s: %w", scenario.Name, ctx.Err())
 	}
 	if err := r.Err(); err != nil {
-		return nil, fmt.Errorf("%w: %v", err, r.Messages)
+		return nil, err
 	}
 	return r, nil
 }
@@ -117,13 +118,13 @@ func (r *run) prepare() error {
 	for i := range threads {
 		load := r.scenario.Load(Part{
 			Loop: i, Loops: threads, Window: r.cfg.Window, Keys: r.cfg.Keys.Count,
-			Random: keyspace.NewRandom(uint64(i) + 1), Keyspace: r.cfg.Keys, zipf: skewed,
+			Random: keyspace.NewRandom(rand.Uint64()), Keyspace: r.cfg.Keys, zipf: skewed,
 		})
 		l, err := newLoop(&r.cfg, i, load, &r.phase, r.began)
 		if err != nil {
 			return err
 		}
-		l.hangUp = r.scenario.HangUp
+		l.hangUp, l.round = r.scenario.HangUp, r.scenario.Round
 		l.share = share(r.cfg.Requests, i, threads)
 		if r.cfg.Rate > 0 {
 			if l.pace, err = paceLoad(&r.cfg, r.scenario.Name, load, threads); err != nil {
@@ -180,6 +181,14 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 	if !interrupted {
 		r.phase.Store(int32(phaseMeasure))
 		interrupted = r.await(ctx, done, r.cfg.Duration) == waitCancelled
+	}
+	if !interrupted {
+		r.phase.Store(int32(phaseFinish))
+		interrupted = r.await(ctx, done, 0) == waitCancelled
+	}
+	if interrupted {
+		r.phase.Store(int32(phaseDrain))
+		r.await(context.WithoutCancel(ctx), done, 0)
 	}
 	r.marks.to = usage.Take(r.cfg.ServerPIDs)
 	return interrupted, nil

@@ -118,11 +118,23 @@ func (l *loop) answer(s *Session, body []byte) error {
 	if p.op == wire.OpWatch && h.Code == wire.CodeOK {
 		s.arm(p.key)
 	}
-	if h.Code != wire.CodeOK && !l.load.Expected(p.op, h.Code) {
+	if h.Code != wire.CodeOK && !l.expected(p, h.Code) {
 		l.rec.refuse(p.op, h.Code)
 	} else {
 		l.rec.done(p.op, l.now-p.sent)
 	}
-	l.load.Answered(s, p.op, p.key, h.Code)
+	if !l.halted() {
+		l.load.Answered(s, p.op, p.key, h.Code)
+	}
 	return nil
+}
+
+// expected reports whether an error code is part of the load's plan. A recipe may expect a code only at some of its steps.
+func (l *loop) expected(p outstanding, code int32) bool {
+	if recipe, ok := l.load.(interface {
+		ExpectedAt(tag uint32, code int32) bool
+	}); ok && p.op == wire.OpRecipe {
+		return recipe.ExpectedAt(p.key, code)
+	}
+	return l.load.Expected(p.op, code)
 }

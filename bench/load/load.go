@@ -43,7 +43,7 @@ type Part struct {
 	Window int
 	// Keys is the number of keys of the run.
 	Keys int
-	// Random is a generator of its own for this loop.
+	// Random is seeded differently for each loop and each run.
 	Random *keyspace.Random
 	// Keyspace is the run's.
 	Keyspace keyspace.Keyspace
@@ -65,6 +65,12 @@ type Scenario struct {
 	Name string
 	// Title says in one line what it measures.
 	Title string
+	// Definition describes the parameters of the scenario, if it has any. See [Result.Definition].
+	Definition string
+	// Round, if set, is the operation that the load passes to [Session.Record] when its sessions have completed a joint step, such as
+	// wire.OpHandOver. Because the sessions depend on each other, the first error ends the run. The round that is in progress at the end
+	// of the measured time is completed and counted.
+	Round wire.Op
 	// Load makes the load of one loop.
 	Load func(Part) Load
 	// Check, if not nil, refuses a Config that the scenario cannot run with.

@@ -25,7 +25,8 @@ const (
 	phaseWait                 // sessions are open and idle until the start time
 	phaseWarm                 // the load runs, nothing counts yet
 	phaseMeasure              // answers count
-	phaseDrain                // no new requests; outstanding ones are awaited
+	phaseFinish               // the duration has passed; work that was begun or due is completed
+	phaseDrain                // no new requests; outstanding ones are awaited and counted
 )
 
 const (
@@ -78,6 +79,10 @@ type loop struct {
 	started  bool
 	openErr  error
 
+	sentByLoad int64         // requests until the loop began to close the sessions
+	round      wire.Op       // see Scenario.Round; noRound if there is none
+	lastRound  time.Duration // when a round was last completed
+
 	accepted   map[string]int // open sessions per server; set before opened is closed
 	controlled bool           // a Control opens the sessions, so there is no opening phase
 	reopenErr  error          // the first refusal of a connection after the opening phase
@@ -92,7 +97,7 @@ type loop struct {
 	idle     chan struct{} // closed when the load is done
 	idleSent bool
 	cpu      func() time.Duration // of this loop's thread, set while it runs
-	unsent   int64                // requests due and not sent when measured time ended
+	unsent   int64                // requests that were due in the measured time and never sent
 	waited   time.Duration        // measured time without work; exact only in an open loop and under a Control
 	cpuSpent [2]time.Duration     // at the beginning and end of measured time
 }
@@ -142,6 +147,7 @@ func (l *loop) run() {
 		}
 		drained = l.follow(phase(l.phase.Load()))
 	}
+	l.sentByLoad = l.sent
 	l.closeAll()
 }
 
@@ -152,7 +158,7 @@ func (l *loop) step() bool {
 	before := l.now
 	events, err := l.poll.Wait(timeout)
 	l.clock()
-	if l.rec.active {
+	if l.rec.active && l.rec.stopped == 0 {
 		l.countWait(min(l.now-before, timeout))
 	}
 	if err != nil {
@@ -185,7 +191,7 @@ func (l *loop) step() bool {
 
 // follow acts on the phase and reports whether the loop is through.
 func (l *loop) follow(p phase) bool {
-	if p == phaseMeasure && !l.rec.active && l.rec.to == 0 {
+	if (p == phaseMeasure || p == phaseFinish) && !l.rec.active && !l.idleSent {
 		l.rec.begin(l.now)
 		l.cpuSpent[0] = l.cpu()
 		l.markBacklog(0)
@@ -197,27 +203,17 @@ func (l *loop) follow(p phase) bool {
 		l.started = true
 		l.startAll()
 	}
-	if p == phaseDrain && !l.draining {
-		l.endMeasure()
-		l.draining = true
+	if p >= phaseFinish {
+		l.finish()
 	}
+	l.draining = l.draining || p == phaseDrain
 	alone := l.live == 0 && l.opening == 0 && len(l.toOpen) == 0
-	if l.started && !l.idleSent && (alone || (l.load.Done() || l.sent >= l.quota) && l.outstanding() == 0) {
+	if l.started && !l.idleSent && (alone || (l.load.Done() || l.sent >= l.quota || l.draining || l.halted()) && l.outstanding() == 0) {
 		l.endMeasure()
 		l.idleSent = true
 		close(l.idle)
 	}
 	return l.draining && l.outstanding() == 0
-}
-
-// endMeasure closes the measured time, once.
-func (l *loop) endMeasure() {
-	if l.rec.active {
-		l.unsent = min(l.pace.backlog(l.now), max(0, l.quota-l.sent))
-		l.markBacklog(1)
-		l.cpuSpent[1] = l.cpu()
-	}
-	l.rec.end(l.now)
 }
 
 // clock reads the time. Once for a batch is enough, and costs less.
@@ -228,7 +224,7 @@ func (l *loop) clock() {
 
 // tick does what is due now and then, away from the hot path.
 func (l *loop) tick() {
-	if l.started && !l.draining {
+	if l.started && !l.draining && !l.halted() && (l.round == noRound || l.sent < l.quota) {
 		l.ticking = true
 		l.load.Tick(l.now, l.sessions)
 		l.ticking = false

@@ -13,7 +13,7 @@ import (
 // Exists requests the Stat of a key, without setting a watch.
 func (s *Session) Exists(key uint32) {
 	if b, start, ok := s.begin(wire.OpExists, key); ok {
-		s.out = wire.EndFrame(append(s.appendKey(b, key), 0), start)
+		s.end(append(s.appendKey(b, key), 0), start)
 	}
 }
 
@@ -25,7 +25,7 @@ func (s *Session) Children(dir uint32) {
 	}
 	k := &s.loop.keys
 	b = be.AppendUint32(b, uint32(k.DirBytes()))
-	s.out = wire.EndFrame(append(k.AppendDir(b, dir), 0), start)
+	s.end(append(k.AppendDir(b, dir), 0), start)
 }
 
 // Multi sets several keys to new values in one transaction.
@@ -39,7 +39,7 @@ func (s *Session) Multi(keys ...uint32) {
 		b = s.appendNewValue(s.appendKey(b, key), key)
 		b = be.AppendUint32(b, ^uint32(0))
 	}
-	s.out = wire.EndFrame(wire.AppendMultiHeader(b, -1, true), start)
+	s.end(wire.AppendMultiHeader(b, -1, true), start)
 }
 
 // CreateAs creates a key's node with the given kind. Sequential nodes are created in a separate directory of the keyspace. When the
@@ -59,14 +59,14 @@ func (s *Session) CreateAs(key uint32, kind wire.CreateKind) {
 		b = s.appendKey(b, key)
 	}
 	b = append(s.appendNewValue(b, key), wire.OpenACL...)
-	s.out = wire.EndFrame(be.AppendUint32(b, uint32(kind)), start)
+	s.end(be.AppendUint32(b, uint32(kind)), start)
 }
 
 // DeleteNumbered deletes a sequential node.
 func (s *Session) DeleteNumbered(key uint32, number int32) {
 	if b, start, ok := s.begin(wire.OpDelete, key); ok {
 		b = wire.AppendString(b, fmt.Sprintf("%s%0*d", s.loop.keys.NumberedPrefix(key), wire.NumberDigits, number))
-		s.out = wire.EndFrame(be.AppendUint32(b, ^uint32(0)), start)
+		s.end(be.AppendUint32(b, ^uint32(0)), start)
 	}
 }
 

@@ -17,6 +17,7 @@ const (
 	// operations of missedTime. A shorter backlog occurs by chance on a server that keeps up.
 	missedShare = 0.05
 	missedTime  = 100 * time.Millisecond
+	missedCount = 2 // at a very low rate, a single operation in flight exceeds every share
 	// saturatedShare is the share of the measured time above which a busy generator is the limit.
 	saturatedShare = 0.85
 )
@@ -54,12 +55,16 @@ type paceTotals struct {
 	windowLimit    string  // the limit to report if full windows delayed the load
 }
 
+// toleratedBacklog returns the number of operations by which a schedule may fall behind without missing its rate.
+func toleratedBacklog(rate, seconds float64) float64 {
+	return max(missedShare*rate*seconds, rate*missedTime.Seconds(), missedCount)
+}
+
 // limit returns the value for [OpenLoop.LimitedBy].
 func (t paceTotals) limit() string {
 	scheduled := t.rate * t.seconds
-	const few = 2 // at a very low rate, a single operation in flight exceeds every share
-	tolerated := max(missedShare*scheduled, t.rate*missedTime.Seconds(), few)
-	if float64(t.unsent) > max(scheduled/2, few) { // even a run that is shorter than missedTime must send most operations
+	tolerated := toleratedBacklog(t.rate, t.seconds)
+	if float64(t.unsent) > max(scheduled/2, missedCount) { // even a run that is shorter than missedTime must send most operations
 		tolerated = min(tolerated, scheduled/2)
 	}
 	lostSeconds := float64(t.growth) / t.rate
@@ -82,17 +87,19 @@ func (r *run) addOpenLoop(res *Result) {
 		return
 	}
 	o := &OpenLoop{AutoWindow: r.cfg.AutoWindow}
-	t := paceTotals{rate: r.cfg.Rate, seconds: res.Seconds, unsent: res.Unsent, windowLimit: r.windowLimit}
+	t := paceTotals{rate: r.cfg.Rate, windowLimit: r.windowLimit}
 	delays := figure.NewHistogram()
 	for _, l := range r.loops {
 		p := l.pace
 		o.Unanswered += p.unanswered[1]
+		t.seconds = max(t.seconds, (l.rec.stopped - l.rec.from).Seconds())
+		t.unsent += p.behind
 		t.growth += p.unanswered[1] - p.unanswered[0]
 		t.blocked = max(t.blocked, p.blocked.Seconds())
 		t.busy = max(t.busy, l.busy())
 		delays.Merge(p.delays)
 	}
-	if !r.warmed {
+	if !r.warmed && res.Main().MinUS < t.seconds*1e6 { // otherwise no reply arrived in time
 		t.growth = growthFromEmpty(t.growth, res)
 	}
 	o.LimitedBy, o.GeneratorBusy, o.SendDelay = t.limit(), t.busy, figure.Summarise("send", delays)
@@ -107,10 +114,10 @@ func growthFromEmpty(backlog int64, res *Result) int64 {
 
 // busy returns the share of the measured time in which the loop did not wait for sockets.
 func (l *loop) busy() float64 {
-	if l.rec.to <= l.rec.from {
+	if l.rec.stopped <= l.rec.from {
 		return 0
 	}
-	return max(0, 1-l.waited.Seconds()/(l.rec.to-l.rec.from).Seconds())
+	return max(0, 1-l.waited.Seconds()/(l.rec.stopped-l.rec.from).Seconds())
 }
 
 // Schedule describes an open loop that the caller of [Drive] has paced, starting without a backlog and awaiting all replies.
@@ -170,7 +177,7 @@ func (r *Result) RateErr() error {
 // rateNotes returns the lines of [Result.Notes] that explain a missed rate.
 func (r *Result) rateNotes() string {
 	if r.RateErr() == nil {
-		if r.OpenLoop == nil && float64(r.Unsent) > r.Rate*missedTime.Seconds() { // read from the file of an earlier release
+		if float64(r.Unsent) > r.Rate*missedTime.Seconds() {
 			return fmt.Sprintf("%s: %s requests were due but unsent at the end\n", r.Scenario, figure.Count(float64(r.Unsent)))
 		}
 		return ""

@@ -13,6 +13,7 @@ type outstanding struct {
 	sent time.Duration
 	xid  int32
 	key  uint32
+	size int32 // of the frame, in bytes
 	op   wire.Op
 	own  bool // sent by the loop itself rather than by the load
 }

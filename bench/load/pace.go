@@ -72,6 +72,8 @@ type pace struct {
 	// These fields cover the measured time.
 	blocked    time.Duration           // time without work in which the schedule was stuck
 	unanswered [2]int64                // operations that were due and had no reply, at the beginning and at the end
+	behind     int64                   // the unsent part of unanswered[1]
+	sentAtStop int64                   // requests sent until the end
 	delays     *hdrhistogram.Histogram // see OpenLoop.SendDelay
 }
 

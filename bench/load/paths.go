@@ -24,7 +24,7 @@ type PathWatcher interface {
 // [Session.Answer] holds its record, which only the load can check.
 func (s *Session) Call(code int32, tag uint32, record []byte) {
 	if b, start, ok := s.beginRecipe(code, tag); ok {
-		s.out = wire.EndFrame(append(b, record...), start)
+		s.end(append(b, record...), start)
 	}
 }
 
@@ -45,14 +45,14 @@ func (s *Session) beginRecipe(code int32, tag uint32) (b []byte, start int, ok b
 func (s *Session) CreatePath(tag uint32, path string, kind wire.CreateKind) {
 	if b, start, ok := s.beginRecipe(wire.OpCreate.Code(), tag); ok {
 		b = append(s.appendNewValue(wire.AppendString(b, path), 0), wire.OpenACL...)
-		s.out = wire.EndFrame(be.AppendUint32(b, uint32(kind)), start)
+		s.end(be.AppendUint32(b, uint32(kind)), start)
 	}
 }
 
 // DeletePath deletes a node, whatever its version.
 func (s *Session) DeletePath(tag uint32, path string) {
 	if b, start, ok := s.beginRecipe(wire.OpDelete.Code(), tag); ok {
-		s.out = wire.EndFrame(be.AppendUint32(wire.AppendString(b, path), ^uint32(0)), start)
+		s.end(be.AppendUint32(wire.AppendString(b, path), ^uint32(0)), start)
 	}
 }
 
@@ -63,7 +63,7 @@ func (s *Session) ReadPath(op wire.Op, tag uint32, path string, watch bool) {
 		if watch {
 			flag = 1
 		}
-		s.out = wire.EndFrame(append(wire.AppendString(b, path), flag), start)
+		s.end(append(wire.AppendString(b, path), flag), start)
 	}
 }
 

@@ -15,7 +15,8 @@ import (
 const progressInterval = 250 * time.Millisecond
 
 var phaseNames = map[phase]string{
-	phaseOpen: "connecting", phaseWait: "waiting to start", phaseWarm: "warming up", phaseMeasure: "measuring", phaseDrain: "draining",
+	phaseOpen: "connecting", phaseWait: "waiting to start", phaseWarm: "warming up", phaseMeasure: "measuring",
+	phaseFinish: "draining", phaseDrain: "draining",
 }
 
 // Progress is where a run stands.

@@ -19,6 +19,7 @@ type recorder struct {
 	// active says that answers count for the figures. Errors always count.
 	active   bool
 	from, to time.Duration                         // of the measured time, by the loop's clock
+	stopped  time.Duration                         // when the measured time was due to end; replies count until to
 	latency  [wire.OpCount]*hdrhistogram.Histogram // of the interval that runs
 	total    [wire.OpCount]*hdrhistogram.Histogram // of those before it
 	opening  *hdrhistogram.Histogram               // handshakes before the measured time
@@ -94,14 +95,15 @@ type Interval struct {
 }
 
 // mergeSeries adds up the intervals of several loops, whose borders are those
-// of the first one to within a tick.
+// of the longest series to within a tick.
 func mergeSeries(all [][]Interval) []Interval {
 	if len(all) == 0 {
 		return nil
 	}
+	slices.SortStableFunc(all, func(a, b []Interval) int { return len(b) - len(a) })
 	merged := slices.Clone(all[0])
 	for _, series := range all[1:] {
-		for i, s := range series[:min(len(series), len(merged))] {
+		for i, s := range series {
 			m := &merged[i]
 			m.Answers += s.Answers
 			m.Failed += s.Failed
@@ -149,9 +151,10 @@ func (r *recorder) fail(why error) {
 	r.note("wrong: " + why.Error())
 }
 
-// note keeps an error text, as long as there are not too many different ones.
+// note counts an error text. The last of the messagesMax entries counts all further texts.
 func (r *recorder) note(text string) {
-	if _, known := r.messages[text]; known || len(r.messages) < messagesMax {
-		r.messages[text]++
+	if _, known := r.messages[text]; !known && len(r.messages) >= messagesMax-1 {
+		text = "further errors with other messages"
 	}
+	r.messages[text]++
 }

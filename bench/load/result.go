@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -28,7 +29,7 @@ type Result struct {
 	Keys       int      `json:"keys"`
 	ValueBytes int      `json:"value_bytes"`
 	// Rate is what was asked of an open loop; 0 for a closed one. Unsent are
-	// the requests that were due and not sent when measured time ended.
+	// the requests that were due in the measured time and never sent.
 	Rate         float64 `json:"rate,omitempty"`
 	Unsent       int64   `json:"unsent,omitempty"`
 	Distribution string  `json:"distribution,omitempty"`
@@ -46,7 +47,7 @@ type Result struct {
 
 	// Interrupted says that the run ended before its time.
 	Interrupted bool `json:"interrupted,omitempty"`
-	// Seconds is the measured time, Answers the checked answers within it.
+	// Seconds is the measured time, which lasts until its last request has a reply. Answers counts the verified replies in that time.
 	Seconds   float64          `json:"seconds"`
 	Answers   int64            `json:"answers"`
 	PerSecond float64          `json:"per_second"`
@@ -83,7 +84,8 @@ type Result struct {
 	Origins    []Origin `json:"origins,omitempty"`
 	MergeNotes []string `json:"merge_notes,omitempty"`
 
-	from time.Time // when the measured time began
+	from    time.Time // when the measured time began
+	passive bool      // the load has no rate and sent no request
 }
 
 // Message is an error text and how often it came.
@@ -105,17 +107,31 @@ type ServerUsage struct {
 // Err returns an error when the server did anything but answer every request
 // correctly, as far as the run was meant to succeed.
 func (r *Result) Err() error {
-	switch {
-	case r.Wrong > 0:
-		return fmt.Errorf("%s: %d %ws", r.Scenario, r.Wrong, wire.ErrWrongAnswer)
-	case r.Lost > 0 && !r.ErrorsAllowed:
-		return fmt.Errorf("%s: %d requests or sessions lost", r.Scenario, r.Lost)
-	case r.Refused > 0 && !r.ErrorsAllowed:
-		return fmt.Errorf("%s: %d requests refused", r.Scenario, r.Refused)
-	case r.Answers == 0 && r.Opening.Count == 0:
-		return errors.New(r.Scenario + ": nothing was measured")
+	var all []error
+	if r.Wrong > 0 {
+		all = append(all, fmt.Errorf("%s: %d %ws%s", r.Scenario, r.Wrong, wire.ErrWrongAnswer, r.cause("wrong")))
 	}
-	return nil
+	if r.Lost > 0 && !r.ErrorsAllowed {
+		all = append(all, fmt.Errorf("%s: %d requests or sessions lost%s", r.Scenario, r.Lost, r.cause("lost")))
+	}
+	if r.Refused > 0 && !r.ErrorsAllowed {
+		all = append(all, fmt.Errorf("%s: %d requests refused%s", r.Scenario, r.Refused, r.cause("refused")))
+	}
+	mayBeSilent := r.passive || r.Interrupted || r.Scenario == "idle" || r.Workload != ""
+	if len(all) == 0 && r.Answers == 0 && (!mayBeSilent || r.Lost+r.Refused > 0) {
+		return errors.New(r.Scenario + ": nothing was measured: no reply arrived in the measured time")
+	}
+	return errors.Join(all...)
+}
+
+// cause returns the most frequent cause of the given kind of error, after a colon, or "" if no message names one.
+func (r *Result) cause(kind string) string {
+	for _, m := range r.Messages {
+		if prefix, cause, ok := strings.Cut(m.Text, ": "); ok && strings.HasSuffix(prefix, kind) {
+			return ": " + cause
+		}
+	}
+	return ""
 }
 
 // Of returns the latencies of one kind of request, empty if there was none.
@@ -191,6 +207,7 @@ func (r *run) result(interrupted bool) *Result {
 		Began: r.began.UTC().Format(time.RFC3339), Sessions: cfg.Sessions, Window: cfg.Window,
 		Threads: len(r.loops), Keys: cfg.Keys.Count, ValueBytes: cfg.Keys.ValueBytes, Interrupted: interrupted,
 		Rate: cfg.Rate, Distribution: cfg.Distribution.Name, Outcome: Outcome{Commit: buildCommit()},
+		Definition: r.definition(), passive: cfg.Rate == 0,
 	}
 	opening := figure.NewHistogram()
 	messages := make(map[string]int64)
@@ -200,9 +217,6 @@ func (r *run) result(interrupted bool) *Result {
 		for _, l := range r.loops {
 			if h := l.rec.total[op]; h != nil {
 				merged.Merge(h)
-				if op.Answered() {
-					res.PerSecond += perSecond(h.TotalCount(), l.rec.to-l.rec.from)
-				}
 			}
 		}
 		if merged.TotalCount() > 0 {
@@ -219,12 +233,16 @@ func (r *run) result(interrupted bool) *Result {
 		res.Refused += l.rec.refused
 		res.Lost += l.rec.lost
 		res.Wrong += l.rec.wrong
+		res.passive = res.passive && l.sentByLoad == 0
 		res.Unsent += l.unsent
 		res.Seconds = max(res.Seconds, (l.rec.to - l.rec.from).Seconds())
 		loopCPU += l.cpuSpent[1] - l.cpuSpent[0]
 		for text, n := range l.rec.messages {
 			messages[text] += n
 		}
+	}
+	if res.Seconds > 0 {
+		res.PerSecond = float64(res.Answers) / res.Seconds
 	}
 	res.Series = mergeSeries(series)
 	res.Opening = figure.Summarise(wire.OpConnect.String(), opening)
@@ -235,15 +253,16 @@ func (r *run) result(interrupted bool) *Result {
 	res.Origins = []Origin{r.origin()}
 	r.addUsage(res, loopCPU)
 	r.addConditions(res)
+	r.warnOfPauses(res)
 	return res
 }
 
-// perSecond divides, and returns 0 where there was no time.
-func perSecond(count int64, d time.Duration) float64 {
-	if d <= 0 {
-		return 0
+// definition returns the value for [Result.Definition].
+func (r *run) definition() string {
+	if d := r.cfg.Distribution; d.Name == "zipf" {
+		return strings.TrimPrefix(fmt.Sprintf("%s, zipf exponent %v", r.scenario.Definition, d.Exponent), ", ")
 	}
-	return float64(count) / d.Seconds()
+	return r.scenario.Definition
 }
 
 // addUsage fills in what generator, server and others used.

@@ -86,7 +86,7 @@ func (s *Session) Get(key uint32) {
 		return
 	}
 	b = s.appendKey(b, key)
-	s.out = wire.EndFrame(append(b, 0), start)
+	s.end(append(b, 0), start)
 }
 
 // Set gives a key a new value, whatever its version.
@@ -96,7 +96,7 @@ func (s *Session) Set(key uint32) {
 		return
 	}
 	b = s.appendNewValue(s.appendKey(b, key), key)
-	s.out = wire.EndFrame(be.AppendUint32(b, ^uint32(0)), start)
+	s.end(be.AppendUint32(b, ^uint32(0)), start)
 }
 
 // Create creates the persistent node of a key, open to everyone.
@@ -107,7 +107,7 @@ func (s *Session) Create(key uint32) {
 	}
 	b = s.appendNewValue(s.appendKey(b, key), key)
 	b = append(b, wire.OpenACL...)
-	s.out = wire.EndFrame(be.AppendUint32(b, 0), start)
+	s.end(be.AppendUint32(b, 0), start)
 }
 
 // Delete deletes the node of a key, whatever its version.
@@ -116,13 +116,13 @@ func (s *Session) Delete(key uint32) {
 	if !ok {
 		return
 	}
-	s.out = wire.EndFrame(be.AppendUint32(s.appendKey(b, key), ^uint32(0)), start)
+	s.end(be.AppendUint32(s.appendKey(b, key), ^uint32(0)), start)
 }
 
 // Ping tells the server that the session is alive.
 func (s *Session) Ping() {
 	if b, start, ok := s.begin(wire.OpPing, 0); ok {
-		s.out = wire.EndFrame(b, start)
+		s.end(b, start)
 	}
 }
 
@@ -131,7 +131,7 @@ func (s *Session) keepAlive() {
 	if b, start, ok := s.begin(wire.OpPing, 0); ok {
 		s.loop.sent--
 		s.waiting.newest().own = true
-		s.out = wire.EndFrame(b, start)
+		s.end(b, start)
 	}
 }
 
@@ -145,13 +145,13 @@ func (s *Session) Echo(key uint32) {
 	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // second half of the zxid, error code
 	s.loop.seq++
 	b = keyspace.AppendValue(b, key, s.loop.seq, s.loop.keys.ValueBytes)
-	s.out = wire.EndFrame(b, start)
+	s.end(b, start)
 }
 
 // Close closes the session. Its server hangs up after the answer.
 func (s *Session) Close() {
 	if b, start, ok := s.begin(wire.OpClose, 0); ok {
-		s.out = wire.EndFrame(b, start)
+		s.end(b, start)
 		s.state = stateClosing
 	}
 }
@@ -182,6 +182,21 @@ func (s *Session) begin(op wire.Op, key uint32) (b []byte, start int, ok bool) {
 	s.waiting.push(outstanding{sent: s.loop.stamp, xid: xid, key: key, op: op})
 	b, start = wire.BeginFrame(s.out, xid, op)
 	return b, start, true
+}
+
+// end completes the frame that begin has started.
+func (s *Session) end(b []byte, start int) {
+	s.waiting.newest().size = int32(len(b) - start)
+	s.out = wire.EndFrame(b, start)
+}
+
+// largestOutstanding returns the size in bytes of the largest request that has no reply yet.
+func (s *Session) largestOutstanding() (size int) {
+	q := &s.waiting
+	for i := range q.size {
+		size = max(size, int(q.ring[(q.head+i)&(len(q.ring)-1)].size))
+	}
+	return size
 }
 
 // over says that no request of that kind may be sent any more.

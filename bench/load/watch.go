@@ -26,7 +26,7 @@ func (s *Session) Watch(key uint32) {
 		return
 	}
 	b = s.appendKey(b, key)
-	s.out = wire.EndFrame(append(b, 1), start)
+	s.end(append(b, 1), start)
 }
 
 // Now is the time since the run began, as of the last read call.
@@ -34,7 +34,12 @@ func (s *Session) Now() time.Duration { return s.loop.now }
 
 // Record counts something that the load itself has timed, as if it were the
 // answer to a request of that kind.
-func (s *Session) Record(op wire.Op, took time.Duration) { s.loop.rec.done(op, took) }
+func (s *Session) Record(op wire.Op, took time.Duration) {
+	if op == s.loop.round {
+		s.loop.lastRound = s.loop.now
+	}
+	s.loop.rec.done(op, took)
+}
 
 // GiveUp ends a session from which an event is missing, and counts it as lost.
 // It may be called from the load's Tick only.
@@ -59,7 +64,7 @@ func (s *Session) arm(key uint32) {
 // that tells of something else than was done, is wrong.
 func (l *loop) event(s *Session, record []byte) error {
 	kind, state, path, err := wire.ParseEvent(record)
-	if err != nil {
+	if err != nil || l.halted() {
 		return err
 	}
 	if recipe, ok := l.load.(PathWatcher); ok {

@@ -18,9 +18,11 @@ import (
 // of all others are gone. Timed is each round, from the first to enter to the
 // last to leave.
 func Barrier() load.Scenario {
-	return recipe("barrier", "double barriers that all sessions enter and leave", func(p load.Part, parent string) load.Load {
+	s := recipe("barrier", "double barriers that all sessions enter and leave", func(p load.Part, parent string) load.Load {
 		return &barrier{parent: parent, clients: make(map[*load.Session]*barrierClient), rounds: make(map[int]*barrierRound)}
 	})
+	s.Round = wire.OpBarrier
+	return s
 }
 
 // Steps of a session, as tags of its requests.
@@ -77,9 +79,9 @@ func (b *barrier) begin(s *load.Session, c *barrierClient) {
 	s.ReadPath(wire.OpExists, barrierWatch, c.waitFor, true)
 }
 
-// Expected accepts what two sessions at the same step run into.
-func (*barrier) Expected(_ wire.Op, code int32) bool {
-	return code == wire.CodeNoNode || code == wire.CodeNodeExists
+// ExpectedAt accepts what two sessions at the same step run into.
+func (*barrier) ExpectedAt(step uint32, code int32) bool {
+	return code == wire.CodeNoNode && (step == barrierWatch || step == barrierOther) || code == wire.CodeNodeExists && step == barrierReady
 }
 
 // Answered goes on to the next step.

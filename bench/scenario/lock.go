@@ -17,9 +17,11 @@ import (
 // holds the lock gives it up at once. Timed is each hand-over, from sending the
 // delete that gives the lock up until the next holder knows.
 func Lock() load.Scenario {
-	return recipe("lock", "hand-over of a lock between all sessions", func(p load.Part, parent string) load.Load {
+	s := recipe("lock", "hand-over of a lock between all sessions", func(p load.Part, parent string) load.Load {
 		return &lock{parent: parent, waiters: make(map[*load.Session]*lockWaiter), line: make(map[string]struct{})}
 	})
+	s.Round = wire.OpHandOver
+	return s
 }
 
 // Steps of a session, as tags of its requests.
@@ -53,8 +55,10 @@ func (k *lock) Start(s *load.Session) {
 	s.CreatePath(lockCreate, k.parent+"/lock-", wire.EphemeralSequential)
 }
 
-// Expected accepts that the node before is gone already.
-func (*lock) Expected(_ wire.Op, code int32) bool { return code == wire.CodeNoNode }
+// ExpectedAt accepts that the node before is gone already. Answered reports the loss of the holder's own node as a wrong reply.
+func (*lock) ExpectedAt(step uint32, code int32) bool {
+	return code == wire.CodeNoNode && (step == lockWatch || step == lockRelease)
+}
 
 // Answered goes on to the next step.
 func (k *lock) Answered(s *load.Session, op wire.Op, step uint32, code int32) {

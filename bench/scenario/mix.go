@@ -20,7 +20,7 @@ func Multi(sets int) (load.Scenario, error) {
 		return load.Scenario{}, fmt.Errorf("invalid number of sets per transaction %d: must be 1 to %d", sets, MultiMax)
 	}
 	title := fmt.Sprintf("transactions that set %d random keys", sets)
-	return load.Scenario{Name: "multi", Title: title, Prepare: Prepare, Load: func(p load.Part) load.Load {
+	return load.Scenario{Name: "multi", Title: title, Definition: title, Prepare: Prepare, Load: func(p load.Part) load.Load {
 		keys := make([]uint32, sets)
 		return load.NewWindow(p.Window, func(s *load.Session) {
 			for i := range keys {

@@ -17,10 +17,12 @@ import (
 // and the others take them: list, then read and delete each in turn. Timed is
 // the life of an item, from when putting it was acknowledged until taking it was.
 func Queue() load.Scenario {
-	return recipe("queue", "items put into a queue and taken in order", func(p load.Part, parent string) load.Load {
+	s := recipe("queue", "items put into a queue and taken in order", func(p load.Part, parent string) load.Load {
 		return &queueLoad{part: p, parent: parent, put: make(map[uint32]time.Duration), early: make(map[uint32]time.Duration),
 			lists: make(map[*load.Session][]string)}
 	})
+	s.Round = wire.OpTake
+	return s
 }
 
 const (
@@ -69,8 +71,10 @@ func (q *queueLoad) more(s *load.Session) {
 	q.flying += s.Outstanding() - before
 }
 
-// Expected accepts that another consumer was faster.
-func (*queueLoad) Expected(_ wire.Op, code int32) bool { return code == wire.CodeNoNode }
+// ExpectedAt accepts that another consumer was faster.
+func (*queueLoad) ExpectedAt(tag uint32, code int32) bool {
+	return code == wire.CodeNoNode && tag != queuePut && tag != queueList
+}
 
 // Answered keeps account of the items and goes on.
 func (q *queueLoad) Answered(s *load.Session, op wire.Op, tag uint32, code int32) {

@@ -31,7 +31,7 @@ func Mixed(readPercent int) (load.Scenario, error) {
 		return load.Scenario{}, fmt.Errorf("invalid percentage of reads %d: must be 0 to 100", readPercent)
 	}
 	title := fmt.Sprintf("%d %% get, %d %% set of random keys", readPercent, 100-readPercent)
-	return load.Scenario{Name: "mixed", Title: title, Prepare: Prepare, Load: func(p load.Part) load.Load {
+	return load.Scenario{Name: "mixed", Title: title, Definition: title, Prepare: Prepare, Load: func(p load.Part) load.Load {
 		return load.NewWindow(p.Window, func(s *load.Session) {
 			key := p.Key()
 			if int(p.Random.Below(100)) < readPercent {
@@ -72,7 +72,7 @@ func (i *idle) Tick(now time.Duration, sessions []*load.Session) {
 		return
 	}
 	due := int(int64(len(sessions)) * int64(now-i.began) / int64(interval))
-	for ; i.sent < due; i.sent++ {
+	for ; i.sent <= due; i.sent++ { // the first ping is due at once, so that even a short run needs a reply
 		sessions[i.sent%len(sessions)].Ping()
 	}
 }

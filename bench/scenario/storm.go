@@ -17,7 +17,7 @@ import (
 // set follows.
 func Storm() load.Scenario {
 	return load.Scenario{
-		Name: "storm", Title: "one set that all other sessions watch", Exclusive: true,
+		Name: "storm", Title: "one set that all other sessions watch", Exclusive: true, Round: wire.OpLastEvent,
 		Prepare: func(ctx context.Context, cfg load.Config) error {
 			cfg.Keys.Count = 1 // the others stay untouched
 			return Prepare(ctx, cfg)

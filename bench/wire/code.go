@@ -16,7 +16,8 @@ var codeNames = map[int32]string{
 	-6: "Unimplemented", -7: "OperationTimeout", -8: "BadArguments", -101: "NoNode", -102: "NoAuth",
 	-103: "BadVersion", -110: "NodeExists", -111: "NotEmpty", -112: "SessionExpired", -115: "AuthFailed",
 	-118: "SessionMoved", -119: "NotReadOnly", -124: "SessionClosedRequireSaslAuth", -125: "QuotaExceeded",
-	-127: "ThrottledOp",
+	-127: "ThrottledOp", -3: "DataInconsistency", -12: "UnknownSession", -100: "APIError", -108: "NoChildrenForEphemerals",
+	-114: "InvalidACL", -120: "EphemeralOnLocalSession", -121: "NoWatcher", -122: "RequestTimeout",
 }
 
 // CodeName returns the name and number of an error code, such as "NoNode (-101)".

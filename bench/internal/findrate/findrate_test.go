@@ -54,7 +54,7 @@ func TestJudge(t *testing.T) {
 		{"fast", func(*load.Result) {}, "", ""},
 		{"recent requests in flight", func(r *load.Result) { r.OpenLoop.Unanswered = 5 }, "", ""},
 		{"slow second request type", slow, "latency too high", load.LimitServer},
-		{"stall at the end", func(r *load.Result) { r.OpenLoop.Unanswered = 40 }, "unsent or unanswered", load.LimitServer},
+		{"stall at the end", func(r *load.Result) { r.Unsent = 40 }, "unsent at the end", load.LimitServer},
 		{"few samples", func(r *load.Result) { *r = *measured(50, time.Millisecond) }, "too few samples", load.LimitServer},
 		{"no samples", func(r *load.Result) { r.Latency = nil }, "too few samples", load.LimitServer},
 		{"errors", func(r *load.Result) { r.Refused = 1 }, "1 refused", load.LimitServer},

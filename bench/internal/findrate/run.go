@@ -40,6 +40,7 @@ type Report struct {
 	// Interrupted reports that a signal or an error ended the search, so a higher rate may meet the goal.
 	Interrupted bool   `json:"interrupted,omitempty"`
 	Steps       []Step `json:"steps"`
+	load.Outcome
 
 	goal Goal
 }
@@ -65,11 +66,13 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 	switch {
 	case err != nil || r.Rate > 0:
-		return r, err
 	case r.Interrupted:
-		return r, fmt.Errorf("interrupted before any rate met the goal %s", r.Goal)
+		err = fmt.Errorf("interrupted before any rate met the goal %s", r.Goal)
+	default:
+		err = fmt.Errorf("no rate met the goal %s", r.Goal)
 	}
-	return r, fmt.Errorf("no rate met the goal %s", r.Goal)
+	r.Outcome = load.NewOutcome(err, r.Interrupted)
+	return r, err
 }
 
 // step measures one rate and appends the step. It sets Interrupted if the search cannot continue.
@@ -78,7 +81,7 @@ func (r *Report) step(ctx context.Context, o Options, rate float64) error {
 	result, err := o.Measure(ctx, rate)
 	switch {
 	case err == nil && result.Wrong > 0:
-		err = fmt.Errorf("%w: %v", result.Err(), result.Messages)
+		err = result.Err()
 	case ctx.Err() != nil:
 		return nil //nolint:nilerr // an incomplete step is not judged
 	case err == nil && result.OpenLoop == nil:

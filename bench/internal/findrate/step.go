@@ -39,11 +39,14 @@ func (g Goal) judge(rate float64, r *load.Result) (Step, error) {
 	}
 	at := func(h *hdrhistogram.Histogram) float64 { return float64(h.ValueAtQuantile(g.Percent)) / 1e3 }
 	s := Step{Rate: rate, LatencyUS: at(all), LimitedBy: load.LimitServer, Result: r}
-	// An operation without a reply is not in the histogram, but it has missed the goal if it was due long enough before the end.
-	overdue := float64(r.OpenLoop.Unanswered) - rate*g.Latency.Seconds() - float64(r.Threads)
+	// An unsent operation is not in the histogram, but it has missed the goal if it was due long enough before the end.
+	overdue := float64(r.Unsent) - rate*g.Latency.Seconds() - float64(r.Threads)
 	switch {
 	case r.Refused+r.Lost > 0:
 		s.Reason = fmt.Sprintf("%d refused, %d lost", r.Refused, r.Lost)
+		if len(r.Messages) > 0 {
+			s.Reason += " (" + r.Messages[0].Text + ")"
+		}
 		return s, nil
 	case r.OpenLoop.LimitedBy != "":
 		s.Reason, s.LimitedBy = fmt.Sprintf("rate not reached, limited by the %s", r.OpenLoop.LimitedBy), r.OpenLoop.LimitedBy
@@ -51,7 +54,7 @@ func (g Goal) judge(rate float64, r *load.Result) (Step, error) {
 	case s.LatencyUS > g.microseconds():
 		s.Reason = "latency too high"
 	case overdue > 0 && g.exceededWith(all, overdue):
-		s.Reason = figure.Count(float64(r.OpenLoop.Unanswered)) + " operations unsent or unanswered at the end"
+		s.Reason = figure.Count(float64(r.Unsent)) + " operations unsent at the end"
 	case all.TotalCount() < g.samples():
 		s.Reason = fmt.Sprintf("too few samples: %d of %d", all.TotalCount(), g.samples())
 		return s, nil
