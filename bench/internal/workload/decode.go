@@ -198,7 +198,7 @@ func (d *decoder) name(n *yaml.Node, what string) string {
 }
 
 func (d *decoder) integerOf(n *yaml.Node, key string, low, high int) int {
-	v, err := strconv.Atoi(strings.ReplaceAll(n.Value, "_", ""))
+	v, err := ParseInt(n.Value)
 	if err != nil || v < low || v > high {
 		d.invalid(n, key, fmt.Sprintf("an integer from %d to %d", low, high))
 		return low
@@ -222,8 +222,8 @@ func (d *decoder) scaled(count int) int {
 }
 
 func (d *decoder) numberOf(n *yaml.Node, key string, low, high float64) float64 {
-	v, err := strconv.ParseFloat(strings.ReplaceAll(n.Value, "_", ""), 64)
-	if err != nil || !(v >= low && v <= high) {
+	v, err := ParseNumber(n.Value)
+	if err != nil || v < low || v > high {
 		d.invalid(n, key, fmt.Sprintf("a number from %v to %.0f", low, high))
 		return low
 	}
@@ -234,7 +234,7 @@ func (f fields) duration(key string, low, high time.Duration) time.Duration {
 	if !f.has(key) {
 		return 0
 	}
-	v, err := time.ParseDuration(strings.ReplaceAll(f.values[key].Value, " ", ""))
+	v, err := ParseDuration(f.values[key].Value)
 	if err != nil || v < low || v > high {
 		f.invalid(f.values[key], key, fmt.Sprintf("a duration with a unit, such as 250ms or 10s, from %v to %.0fh", low, high.Hours()))
 		return low

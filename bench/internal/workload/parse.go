@@ -16,6 +16,7 @@ import (
 const (
 	maxWeight   = 10_000
 	maxDuration = 1000 * time.Hour
+	minRate     = 0.001
 	maxDepth    = 16
 	// openLoopWindow is the default window of an activity with a rate. It is large so that the window does not limit the rate.
 	openLoopWindow = 1024
@@ -36,7 +37,7 @@ func parse(source string, data []byte, scale float64) (*Workload, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := p.fields(root, "the workload", "name", "description", "tree", "clients", "phases", "thresholds")
+	f := p.fields(root, "the workload", "name", "description", "on-error", "tree", "clients", "phases", "thresholds")
 	f.require("clients", "phases")
 	if p.err != nil {
 		return nil, p.err
@@ -51,8 +52,9 @@ func parse(source string, data []byte, scale float64) (*Workload, error) {
 		w.Description = strings.Join(strings.Fields(n.Value), " ")
 	}
 	if scale != 1 {
-		w.Description = strings.TrimSpace(fmt.Sprintf("%s (scaled by %v)", w.Description, scale))
+		w.noteOverride(fmt.Sprintf("scaled by %v", scale))
 	}
+	w.continueOnError = f.choice("on-error", "stop", "continue") == 1
 	if f.has("tree") {
 		p.entries(f.values["tree"], "tree", p.tree)
 	}
@@ -187,12 +189,12 @@ func (p *parser) pacing(f fields, a *activitySpec, ph *phaseSpec) {
 				p.fail(n, "invalid rate: a ramp requires a phase with a duration, and a rate above 0 at one end")
 			}
 		} else {
-			a.rateFrom = p.numberOf(n, "rate", 0.001, load.RateMax)
+			a.rateFrom = p.numberOf(n, "rate", minRate, load.RateMax)
 			a.rateTo = a.rateFrom
 		}
 		a.rateFrom, a.rateTo = a.rateFrom*p.scale, a.rateTo*p.scale
 	}
-	a.window = f.integer("window", a.window, 1, load.WindowMax)
+	a.window, a.fixedWindow = f.integer("window", a.window, 1, load.WindowMax), f.has("window")
 	a.rampUp = p.scaledTime(f.duration("ramp-up", time.Millisecond, maxDuration))
 	if ph.duration > 0 && a.rampUp > ph.duration {
 		p.fail(f.values["ramp-up"], "invalid ramp-up: must not be longer than the duration of phase %s", ph.name)

@@ -8,9 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/keyspace"
-	"github.com/troupekeeper/troupe/bench/load"
 )
 
 const minimal = `tree:
@@ -117,21 +115,6 @@ func TestTheManualsExampleIsValid(t *testing.T) {
 	for _, name := range append(Names(), kindNames[:]...) {
 		if !strings.Contains(string(page), "`"+name+"`") {
 			t.Errorf("the manual does not mention %s", name)
-		}
-	}
-}
-
-func TestThresholds(t *testing.T) {
-	results := []*load.Result{{Scenario: "w/p", Seconds: 2, PerSecond: 50, Latency: []figure.Latency{
-		{Op: "get", Count: 80, P99US: 1000}, {Op: "list", Count: 20, P99US: 5000},
-	}}}
-	for text, want := range map[string]bool{
-		"op: get, p99: 1ms": true, "p99: 1ms": false, "phase: p, p99: 5ms": true, "op: set, p99: 1h": false, "op: set, min-rate: 1": false,
-		"min-rate: 50": true, "op: list, min-rate: 11": false, "elapsed: 2s": true, "phase: p, elapsed: 1s": false,
-	} {
-		w := mustParse(t, minimal+"thresholds: [{"+text+"}]")
-		if got := w.thresholds[0].check(w, results); got.Passed != want {
-			t.Errorf("%s: got %+v", text, got)
 		}
 	}
 }

@@ -106,8 +106,11 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 		err = load.Drive(cfg, r, func(c *load.Control) error { return r.runPhases(ctx, c) })
 	}
 	if err == nil {
-		for _, t := range w.thresholds {
-			r.report.Checks = append(r.report.Checks, t.check(w, r.report.Results))
+		w.applyThresholds(r.report.Results)
+		for _, result := range r.report.Results {
+			for _, t := range result.Thresholds {
+				r.report.Checks = append(r.report.Checks, Check{t.Met, t.Text})
+			}
 		}
 	}
 	switch remains, cleanErr := r.cleanUp(); {

@@ -3,16 +3,10 @@
 package workload
 
 import (
-	"regexp"
-
-	"github.com/dustin/go-humanize"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
 )
-
-// sizePattern excludes commas, which separate thousands in some countries and decimals in others, and fractions of a byte.
-var sizePattern = regexp.MustCompile(`^(\d+ ?[Bb]?|\d+(\.\d+)? ?[kKmM]i?[Bb]?)$`)
 
 // sizes is a distribution of value sizes: a weighted choice among uniform ranges.
 type sizes struct {
@@ -73,10 +67,10 @@ func (d *decoder) sizeRange(n *yaml.Node) sizeRange {
 }
 
 func (d *decoder) bytes(n *yaml.Node, key string) int {
-	v, err := humanize.ParseBytes(n.Value)
-	if err != nil || v > keyspace.ValueBytesMax || !sizePattern.MatchString(n.Value) {
+	v, err := ParseBytes(n.Value)
+	if err != nil || v > keyspace.ValueBytesMax {
 		d.invalid(n, key, "a number of bytes from 0 to 16MiB, such as 100, 200kB or 1MiB")
 		return 0
 	}
-	return int(v)
+	return v
 }

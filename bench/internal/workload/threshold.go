@@ -4,7 +4,11 @@ package workload
 
 import (
 	"fmt"
+	"math"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -15,19 +19,23 @@ import (
 
 // threshold is one limit on a result.
 type threshold struct {
-	line   int
-	phase  string // "" means all measured phases
-	op     string // "" means all operations
-	metric string
-	limit  float64 // in microseconds, or per second for min-rate
+	line    int
+	phase   string // "" means all measured phases
+	op      string // "" means all operations
+	metric  string
+	limit   float64 // in microseconds, per second for min-rate, or a fraction for error-rate
+	percent float64 // of a percentile; otherwise 0
 }
 
 const (
 	metricRate    = "min-rate"
 	metricElapsed = "elapsed"
+	metricErrors  = "error-rate"
+	// rounding is the relative error of floating-point arithmetic that comparisons with a limit ignore.
+	rounding = 1e-9
 )
 
-var metrics = []string{"mean", "p50", "p90", "p99", "p99.9", "max", metricRate, metricElapsed}
+var percentilePattern = regexp.MustCompile(`^p\d+(\.\d+)?$`)
 
 // Check is the outcome of one threshold.
 type Check struct {
@@ -37,7 +45,17 @@ type Check struct {
 }
 
 func (p *parser) threshold(n *yaml.Node) {
-	f := p.fields(n, "a threshold", append([]string{"phase", "op"}, metrics...)...)
+	keys := []string{"phase", "op", "mean", "median", "p95", "p99.9", "max", metricRate, metricErrors, metricElapsed}
+	var metrics []string
+	p.entries(n, "a threshold", func(key, _ *yaml.Node) {
+		if percentilePattern.MatchString(key.Value) && !slices.Contains(keys, key.Value) {
+			keys = append(keys, key.Value)
+		}
+		if key.Value != "phase" && key.Value != "op" {
+			metrics = append(metrics, key.Value)
+		}
+	})
+	f := p.fields(n, "a threshold", keys...)
 	var measured []string
 	for _, ph := range p.w.phases {
 		if ph.measured {
@@ -53,74 +71,276 @@ func (p *parser) threshold(n *yaml.Node) {
 	if f.has("op") {
 		t.op = kindNames[f.choice("op", kindNames[:]...)]
 	}
-	if f.has("op") && f.has(metricElapsed) {
-		p.fail(f.values[metricElapsed], "invalid threshold: elapsed applies to phases, so it cannot be combined with op")
+	if len(metrics) == 0 {
+		p.fail(n, "invalid threshold: specify a limit, such as `p99: 20ms`, `min-rate: 1000` or `error-rate: 1%%`")
 	}
-	if !slices.ContainsFunc(metrics, f.has) {
-		p.fail(n, "invalid threshold: specify a limit, such as `p99: 20ms`, `min-rate: 1000` or `elapsed: 5s`")
-	}
-	for _, metric := range metrics {
-		if !f.has(metric) {
-			continue
+	for _, t.metric = range metrics {
+		if p.err == nil {
+			p.w.thresholds = append(p.w.thresholds, f.limit(t))
 		}
-		t.metric, t.line = metric, f.values[metric].Line
-		if metric == metricRate {
-			t.limit = p.numberOf(f.values[metric], metric, 0.001, 1e12)
-		} else {
-			t.limit = float64(f.duration(metric, time.Nanosecond, maxDuration)) / float64(time.Microsecond)
-		}
-		p.w.thresholds = append(p.w.thresholds, t)
 	}
 }
 
-// check evaluates the threshold. It fails if the results contain nothing that the threshold applies to.
-func (t threshold) check(w *Workload, results []*load.Result) Check {
-	subject := t.metric
-	if t.op != "" {
-		subject += " of " + t.op
-	}
-	if t.phase != "" {
-		subject += " in phase " + t.phase
-	}
-	text := fmt.Sprintf("%s:%d: %s", w.source, t.line, subject)
-	var values []float64
-	for _, r := range results {
-		if t.phase == "" || r.Scenario == resultName(w, t.phase) {
-			values = append(values, t.values(r)...)
+// limit completes a threshold with the value of its metric.
+func (f fields) limit(t threshold) threshold {
+	n := f.values[t.metric]
+	t.line = n.Line
+	switch {
+	case t.op != "" && (t.metric == metricElapsed || t.metric == metricErrors):
+		f.fail(n, "invalid threshold: %s applies to phases, so it cannot be combined with op", t.metric)
+	case t.metric == "median":
+		t.percent = 50
+	case t.metric == "max":
+		t.percent = 100
+	case percentilePattern.MatchString(t.metric):
+		if t.percent, _ = ParseNumber(t.metric[1:]); t.percent <= 0 || t.percent > 100 {
+			f.fail(n, "invalid percentile %s: must be above p0 and at most p100, such as p95 or p99.9", t.metric)
 		}
 	}
-	if len(values) == 0 {
-		return Check{Text: text + " was never measured"}
-	}
-	worst := slices.Max(values)
 	switch t.metric {
 	case metricRate:
-		worst = slices.Min(values)
-		return Check{worst >= t.limit, fmt.Sprintf("%s: measured %s/s, minimum %s/s", text, figure.Value(worst), figure.Value(t.limit))}
-	case metricElapsed:
-		worst = 0
-		for _, v := range values {
-			worst += v
+		t.limit = f.numberOf(n, t.metric, minRate, 1e12)
+	case metricErrors:
+		text, percent := strings.CutSuffix(n.Value, "%")
+		v, err := ParseNumber(strings.TrimSpace(text))
+		if t.limit = v; percent {
+			t.limit /= 100
 		}
+		if err != nil || t.limit < 0 || t.limit > 1 || t.limit == 1 && !percent { // a bare 1 probably means 1%
+			f.invalid(n, t.metric, "a percentage such as 1%, or a fraction below 1 such as 0.01")
+		}
+	default:
+		t.limit = float64(f.duration(t.metric, time.Nanosecond, maxDuration)) / float64(time.Microsecond)
 	}
-	return Check{worst <= t.limit, fmt.Sprintf("%s: measured %s, maximum %s", text, figure.US(worst), figure.US(t.limit))}
+	return t
 }
 
-// values returns the measurements of one phase that the threshold applies to.
-func (t threshold) values(r *load.Result) (values []float64) {
-	switch {
-	case t.metric == metricElapsed:
-		return []float64{r.Seconds * 1e6}
-	case t.metric == metricRate && t.op == "":
-		return []float64{r.PerSecond}
-	}
-	for _, l := range r.Latency {
-		if t.op == "" || l.Op == t.op {
-			values = append(values, map[string]float64{
-				"mean": l.MeanUS, "p50": l.P50US, "p90": l.P90US, "p99": l.P99US, "p99.9": l.P999US, "max": l.MaxUS,
-				metricRate: float64(l.Count) / r.Seconds,
-			}[t.metric])
+func (t threshold) covers(ph *phaseSpec) bool {
+	return ph.measured && (t.phase == "" || t.phase == ph.name)
+}
+
+// kinds returns the threshold's operation, or else all kinds that count as replies.
+func (t threshold) kinds() (kinds []kind) {
+	for k := range kindCount {
+		if t.op == k.String() || t.op == "" && k != opEvent && k != opReconnect && k != opExpire {
+			kinds = append(kinds, k)
 		}
 	}
-	return values
+	return kinds
+}
+
+// subject names the threshold and its place in the file.
+func (t threshold) subject(w *Workload) string {
+	text := fmt.Sprintf("%s:%d: %s", w.source, t.line, t.metric)
+	if t.op != "" {
+		text += " of " + t.op
+	}
+	if t.phase != "" {
+		text += " in phase " + t.phase
+	}
+	return text
+}
+
+func (w *Workload) validateThresholds() error {
+	consequences := w.consequences()
+	for _, t := range w.thresholds {
+		if obstacle := t.obstacle(w, consequences); obstacle != "" {
+			return fmt.Errorf("%s: the threshold cannot apply, because %s%s", t.subject(w), obstacle, w.overrides)
+		}
+	}
+	return nil
+}
+
+// obstacle returns the reason why no server can meet the threshold, or "".
+func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) string {
+	kinds, seconds := t.kinds(), 0.0
+	occurs := t.op == "" || w.continueOnError && slices.Contains([]kind{opConnect, opReconnect, opSetWatches}, kinds[0])
+	for _, ph := range w.phases {
+		if !t.covers(ph) {
+			continue
+		}
+		seconds += ph.minSeconds()
+		indirect := slices.ContainsFunc(kinds, func(k kind) bool { return consequences[ph]&(1<<k) != 0 })
+		count := ph.maxOperations(kinds)
+		occurs = occurs || indirect || count > 0
+		scheduled, allotted := ph.schedule(kinds)
+		if t.metric == metricRate && !indirect && scheduled > 0 && !t.allows(count/ph.minSeconds()) {
+			rate, limit := t.format(scheduled / allotted)
+			return fmt.Sprintf("the rate in phase %s is %s, which is below the minimum of %s", ph.name, rate, limit)
+		}
+	}
+	switch {
+	case !occurs && t.phase == "":
+		return t.op + " never occurs as a separate operation in a measured phase"
+	case !occurs:
+		return t.op + " never occurs as a separate operation in that phase"
+	case t.metric == metricElapsed && seconds*1e6 >= t.limit:
+		return "the durations and rates make the measurement last longer than " + figure.US(seconds*1e6)
+	}
+	return ""
+}
+
+// applyThresholds adds the outcome of each threshold to the results that it applies to. The last result also gets the limit on the
+// total time, and the thresholds that fail because they lack a measurement.
+func (w *Workload) applyThresholds(results []*load.Result) {
+	if len(results) == 0 {
+		return
+	}
+	for _, t := range w.thresholds {
+		t.apply(w, results)
+	}
+}
+
+func (t threshold) apply(w *Workload, results []*load.Result) {
+	add := func(r *load.Result, t threshold, outcome load.Threshold, complete bool) {
+		if outcome.Met && !complete {
+			outcome = load.Threshold{Text: " was not checked, because the run ended early"}
+		}
+		r.Thresholds = append(r.Thresholds, load.Threshold{Met: outcome.Met, Text: t.subject(w) + outcome.Text})
+	}
+	last, seconds := results[len(results)-1], 0.0
+	var applied, missing bool
+	for _, ph := range w.phases {
+		if !t.covers(ph) {
+			continue
+		}
+		i := slices.IndexFunc(results, func(r *load.Result) bool { return r.Scenario == resultName(w, ph.name) })
+		if i < 0 {
+			missing = true
+			continue
+		}
+		last, seconds = results[i], seconds+results[i].Seconds
+		if outcome, ok := t.evaluate(ph, last); ok {
+			named := t
+			if len(results) > 1 {
+				named.phase = ph.name
+			}
+			add(last, named, outcome, completed(last))
+			applied = true
+		}
+	}
+	switch {
+	case t.metric == metricElapsed:
+		add(last, t, t.compare(seconds*1e6), !missing && completed(last))
+	case !applied:
+		add(last, t, neverMeasured, true)
+	case missing && completed(last):
+		add(last, t, load.Threshold{Met: true}, false)
+	}
+}
+
+var neverMeasured = load.Threshold{Text: " was never measured"}
+
+// completed reports whether a phase ran to its end.
+func completed(r *load.Result) bool {
+	return !r.Interrupted && r.Wrong == 0 && (r.ErrorsAllowed || r.Refused+r.Lost == 0)
+}
+
+// evaluate returns the outcome for one phase, with a text that continues the subject. ok is false if the phase has nothing to evaluate.
+func (t threshold) evaluate(ph *phaseSpec, r *load.Result) (outcome load.Threshold, ok bool) {
+	rows := slices.DeleteFunc(slices.Clone(r.Latency), func(l figure.Latency) bool { return l.Count == 0 || t.op != "" && l.Op != t.op })
+	switch failed := r.Refused + r.Lost; {
+	case t.metric == metricElapsed:
+		return outcome, false
+	case t.metric == metricErrors:
+		return t.compare(float64(failed) / float64(max(1, failed+r.Answers))), failed+r.Answers > 0
+	case t.metric == metricRate && t.op == "":
+		return t.evaluateRate(ph, r, float64(r.Answers)), true
+	case len(rows) == 0: // success in another phase must not hide that every attempt failed in this one
+		return neverMeasured, failed > 0 && slices.ContainsFunc(ph.activities, func(a *activitySpec) bool { return a.share(t.kinds()...) > 0 })
+	case t.metric == metricRate:
+		return t.evaluateRate(ph, r, float64(rows[0].Count)), true
+	}
+	return t.evaluateLatency(rows), true
+}
+
+// evaluateLatency compares the slowest kind of operation with the limit.
+func (t threshold) evaluateLatency(rows []figure.Latency) (outcome load.Threshold) {
+	worst := -1.0
+	for _, l := range rows {
+		us, note := l.MeanUS, ""
+		switch {
+		case !l.Supports(t.percent):
+			us, note = l.MaxUS, fmt.Sprintf(" (the slowest of only %d)", l.Count)
+		case t.percent > 0:
+			h := figure.NewHistogram()
+			if err := l.AddTo(h); err != nil {
+				return load.Threshold{Text: ": " + err.Error()}
+			}
+			us = max(l.MinUS, float64(h.ValueAtQuantile(t.percent))/1e3)
+		}
+		if us > worst {
+			worst, outcome = us, t.compare(us)
+			outcome.Text += note
+		}
+	}
+	if outcome.Met && worst >= float64(figure.LatencyMax.Microseconds()) {
+		return load.Threshold{Text: fmt.Sprintf(" is above %v, the longest latency that can be measured", figure.LatencyMax)}
+	}
+	return outcome
+}
+
+// evaluateRate compares count replies with the limit. The time of a phase includes the wait for the last reply, so the plain quotient
+// is below the rate of an open loop even if the server keeps up.
+func (t threshold) evaluateRate(ph *phaseSpec, r *load.Result, count float64) load.Threshold {
+	seconds := r.Seconds
+	expected, allotted := ph.schedule(t.kinds())
+	if ph.rate() == 0 || !keptUp(r, allotted) {
+		return t.compare(count / seconds)
+	}
+	if !slices.ContainsFunc(ph.activities, func(a *activitySpec) bool { return a.rate() == 0 && a.share(t.kinds()...) > 0 }) {
+		seconds = min(seconds, allotted)
+	}
+	outcome := t.compare(count / seconds)
+	// An operation's share of a mix or of incomplete rounds deviates by chance, which is not the server's fault.
+	if !outcome.Met && r.Unsent+r.Refused+r.Lost == 0 && count >= expected-3*math.Sqrt(expected) && t.allows(expected/allotted) {
+		outcome.Met = true
+		outcome.Text += fmt.Sprintf(" (every operation of a schedule that averages %s/s was answered)", figure.Value(expected/allotted))
+	}
+	return outcome
+}
+
+// keptUp reports whether a phase followed a schedule of the given seconds. It is stricter than RateErr, which tolerates a server that
+// is a few percent too slow. Such a server ends late by twice the median wait, whereas a few slow replies leave the median unchanged.
+func keptUp(r *load.Result, seconds float64) bool {
+	const chanceUS = 100_000
+	return r.RateErr() == nil && !slices.ContainsFunc(r.Latency, func(l figure.Latency) bool {
+		return min((r.Seconds-seconds)*1e6-l.MinUS, 2*(l.P50US-l.MinUS)) > chanceUS
+	})
+}
+
+func (t threshold) allows(v float64) bool {
+	if t.metric == metricRate {
+		return v >= t.limit*(1-rounding)
+	}
+	return v <= t.limit*(1+rounding)
+}
+
+func (t threshold) compare(v float64) load.Threshold {
+	bound := "maximum"
+	if t.metric == metricRate {
+		bound = "minimum"
+	}
+	value, limit := t.format(v)
+	return load.Threshold{Met: t.allows(v), Text: fmt.Sprintf(": measured %s, %s %s", value, bound, limit)}
+}
+
+// format returns v and the limit with their unit. If v misses the limit, they have enough digits to differ.
+func (t threshold) format(v float64) (value, limit string) {
+	factor, unit := 1e-3, " ms"
+	short := func(x float64) string { return figure.Value(x*factor) + unit }
+	switch t.metric {
+	case metricRate:
+		factor, unit = 1, "/s"
+	case metricErrors:
+		factor, unit = 100, "%"
+	default:
+		short = figure.US
+	}
+	gap := math.Abs(v - t.limit)
+	if t.allows(v) || gap > t.limit/50 && short(v) != short(t.limit) {
+		return short(v), short(t.limit)
+	}
+	decimals := max(0, int(math.Ceil(-math.Log10(gap*factor/2))))
+	return strconv.FormatFloat(v*factor, 'f', decimals, 64) + unit, strconv.FormatFloat(t.limit*factor, 'f', decimals, 64) + unit
 }

@@ -44,6 +44,9 @@ type Workload struct {
 	groups     []*groupSpec
 	phases     []*phaseSpec
 	thresholds []threshold
+
+	continueOnError bool   // refused and lost requests are counted, and clients reconnect
+	overrides       string // describes the flags that have changed the workload, for errors
 }
 
 // treeSpec describes one subtree.
@@ -81,6 +84,7 @@ type activitySpec struct {
 	weight           int // sum of the weights of a mix; 0 for steps
 	repeat           int // rounds per client; 0 means until the phase's duration is over
 	window           int
+	fixedWindow      bool    // the file specifies the window
 	rateFrom, rateTo float64 // operations per second of the whole group; both 0 for a closed loop
 	rampUp           time.Duration
 	lockstep         bool
@@ -185,6 +189,18 @@ func (w *Workload) Scaled(factor float64) (*Workload, error) {
 		return nil, fmt.Errorf("invalid scale %v: must be 0.000001 to 1000", factor)
 	}
 	return parse(w.source, w.data, factor)
+}
+
+// noteOverride records that the workload differs from its file, whose description may state the original numbers.
+func (w *Workload) noteOverride(text string) {
+	w.overrides += " (" + text + ")"
+	w.Description = strings.TrimSpace(w.Description + " (" + text + ")")
+}
+
+// Validate returns an error if a threshold cannot apply. Reading a workload does not check this, because the answer depends on
+// [Workload.Scaled] and [Workload.With].
+func (w *Workload) Validate() error {
+	return w.validateThresholds()
 }
 
 // Summary returns the size of the workload in one line.
