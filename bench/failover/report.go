@@ -71,13 +71,13 @@ func (f *Report) WriteText(w io.Writer) error {
 		}
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
 	}
+	for _, m := range f.Messages {
+		fmt.Fprintf(&b, "%d times: %s\n", m.Count, m.Text)
+	}
 	if i := f.Impact; i != nil {
 		fmt.Fprintf(&b, "surviving servers: %d disconnects, %d failed requests\n", i.Surviving.Disconnects, i.Surviving.FailedRequests)
 		fmt.Fprintf(&b, "killed servers: %d disconnects, %d failed requests\n", i.Killed.Disconnects, i.Killed.FailedRequests)
 		fmt.Fprintf(&b, "wrong replies: %d\n", i.WrongReplies)
-	}
-	for _, m := range f.Messages {
-		fmt.Fprintf(&b, "%d times: %s\n", m.Count, m.Text)
 	}
 	if f.ServerVersion != "" {
 		fmt.Fprintf(&b, "server: %s\n", f.ServerVersion)

@@ -21,6 +21,7 @@ func OfFailOver(f *failover.Report) *Page {
 				"ms.",
 			f.Clients, strings.Join(f.Servers, ", "), f.Seconds, f.Began, f.ThresholdMS)},
 	}
+	p.SetOutcome(f.Outcome)
 	if f.ServerVersion != "" {
 		p.Lead = append(p.Lead, "Server: "+f.ServerVersion)
 	}
@@ -69,9 +70,13 @@ func impactSection(f *failover.Report) Section {
 	row := func(name string, l failover.Losses) []string {
 		return []string{name, figure.Count(float64(l.Disconnects)), figure.Count(float64(l.FailedRequests))}
 	}
+	text := []string{fmt.Sprintf("Writes in flight per client: %d. Wrong replies: %d.", f.Window, f.Impact.WrongReplies)}
+	for _, m := range f.Messages {
+		text = append(text, fmt.Sprintf("%d times: %s", m.Count, m.Text))
+	}
 	return Section{
 		Title: "Disconnects and failed requests",
-		Text:  []string{fmt.Sprintf("Writes in flight per client: %d. Wrong replies: %d.", f.Window, f.Impact.WrongReplies)},
+		Text:  text,
 		Tables: []Table{{
 			Head: []string{"clients of", "disconnects", "failed requests"},
 			Rows: [][]string{row("surviving servers", f.Impact.Surviving), row("killed servers", f.Impact.Killed)},

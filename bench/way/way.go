@@ -104,11 +104,17 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	r := &Report{Result: result, Slowest: s.slowest}
 	median := s.median(result.Of(wire.OpSet).P50US)
 	if median == nil {
-		return nil, errors.Join(result.Err(), s.unknown())
+		if result.Err() == nil {
+			return nil, s.unknown()
+		}
+		return r, nil // the result has the failures
 	}
 	r.Median = *median
 	for i, port := range ports {
 		after, err := getActorStats(context.WithoutCancel(ctx), port)
+		if err != nil && result.Err() != nil {
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -66,6 +66,7 @@ func (r *Report) Summary() []string {
 // Page returns the report with a chart of latency over rate.
 func (r *Report) Page() *page.Page {
 	p := &page.Page{Title: "troupe bench: highest rate with " + r.Goal, Lead: r.Summary()}
+	p.SetOutcome(r.Outcome)
 	table := page.Table{Head: r.goal.Heading()}
 	for _, s := range r.Steps {
 		table.Rows = append(table.Rows, s.Row())
