@@ -16,7 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"golang.org/x/sys/unix"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/internal/record"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
@@ -29,6 +31,10 @@ const (
 	recordStatusInterval = 200 * time.Millisecond
 	// progressLogInterval separates the progress lines of record and replay when standard error is not a terminal.
 	progressLogInterval = 10 * time.Second
+	// recordWarningInterval separates the warnings about a problem that continues.
+	recordWarningInterval = 30 * time.Second
+	// pipeExitTimeout is the time for the reader of a pipe to exit from the signal that also stopped the recorder.
+	pipeExitTimeout = 500 * time.Millisecond
 )
 
 type recordFlags struct {
@@ -45,8 +51,8 @@ func recordCommand() *cobra.Command {
 for "troupe bench replay". Point the clients at the --listen address. Ctrl-C ends the
 recording and closes their connections. The file keeps paths, sizes, times and results,
 but no node data, credentials or ACL identities. TLS connections are forwarded without
-being recorded. See "troupe help replay".`,
-		Example: "  troupe bench record traffic.jsonl --servers zk1,zk2,zk3 --listen 127.0.0.1:2182",
+being recorded. A FILE that ends in .gz is compressed. See "troupe help replay".`,
+		Example: "  troupe bench record traffic.jsonl.gz --servers zk1,zk2,zk3 --listen 127.0.0.1:2182",
 		RunE:    func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
 	}
 	set := c.Flags()
@@ -105,7 +111,11 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	pipes := make(chan os.Signal, 1)
 	signal.Notify(pipes, syscall.SIGPIPE)
 	defer signal.Stop(pipes)
-	proxy, err := record.New(servers, out)
+	newProxy := record.New
+	if strings.HasSuffix(strings.ToLower(name), ".gz") {
+		newProxy = record.NewCompressed
+	}
+	proxy, err := newProxy(servers, out)
 	if err != nil {
 		return errors.Join(err, closeFile())
 	}
@@ -120,11 +130,42 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 		proxy.Serve(ctx, listener)
 	}()
 	s := followRecording(proxy, done, stderr, progressOf(c, f.quiet))
-	if err := errors.Join(s.WriteErr, closeFile()); err != nil {
-		return fmt.Errorf("the recording %s is incomplete: %w; the part that was written can be replayed", name, err)
+	pipe, piped := asPipe(out)
+	if piped && s.WriteErr == nil && readerExits(pipe) {
+		s.WriteErr = syscall.EPIPE
 	}
-	_, _ = fmt.Fprintf(stderr, "recorded %s in %s\n", recordStatus(s), name)
+	switch err := errors.Join(s.WriteErr, closeFile()); {
+	case errors.Is(err, syscall.EPIPE):
+		return fmt.Errorf("the recording is incomplete: %w; the program that read it has exited, and may have lost all entries; "+
+			"record to a file, which is compressed if its name ends in .gz%s", err, unservedClients(s))
+	case err != nil:
+		return fmt.Errorf("the recording %s is incomplete: %w; the part that was written can be replayed%s", name, err, unservedClients(s))
+	case piped:
+		_, _ = fmt.Fprintf(stderr, "sent %s to the pipe; they are recorded only if its reader saves them%s\n", recordStatus(s), unservedClients(s))
+	default:
+		_, _ = fmt.Fprintf(stderr, "recorded %s in %s%s\n", recordStatus(s), name, unservedClients(s))
+	}
 	return nil
+}
+
+func asPipe(w io.Writer) (*os.File, bool) {
+	file, ok := w.(*os.File)
+	if !ok {
+		return nil, false
+	}
+	info, err := file.Stat()
+	return file, err == nil && info.Mode()&fs.ModeNamedPipe != 0
+}
+
+// readerExits reports whether the reader closes a pipe without waiting for its end. Ctrl-C reaches all programs of a pipeline, so the
+// last write can succeed although the reader is about to discard its buffers.
+func readerExits(pipe *os.File) bool {
+	for {
+		fds := []unix.PollFd{{Fd: int32(pipe.Fd()), Events: unix.POLLHUP}}
+		if _, err := unix.Poll(fds, int(pipeExitTimeout.Milliseconds())); !errors.Is(err, unix.EINTR) {
+			return fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
+		}
+	}
 }
 
 func progressOf(c *cobra.Command, quiet bool) *screen.Progress {
@@ -192,7 +233,21 @@ func recordStatus(s record.Status) string {
 	return text
 }
 
-// followRecording shows progress and warnings until done is closed, and returns the final status. Each warning is printed once.
+// unservedClients returns the end of a status line, which is empty if a server has served every client.
+func unservedClients(s record.Status) (text string) {
+	add := func(f record.Failures, what string) {
+		if f.Count > 0 {
+			text += fmt.Sprintf("; %d connections %s", f.Count, what)
+		}
+	}
+	add(s.Refused, "refused by the server (check maxClientCnxns)")
+	add(s.Unreachable, "closed because no server was reachable")
+	add(s.Unanswered, "not answered in time")
+	return text
+}
+
+// followRecording shows progress and warnings until done is closed, and returns the final status. A warning is repeated only if more
+// clients are affected, and at most once per recordWarningInterval.
 func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress) record.Status {
 	defer progress.Done()
 	ticker := time.NewTicker(recordStatusInterval)
@@ -203,6 +258,13 @@ func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer
 			warned[format] = true
 			progress.Done()
 			_, _ = fmt.Fprintf(stderr, "warning: "+format+"\n", args...)
+		}
+	}
+	counts, times := map[string]int64{}, map[string]time.Time{}
+	repeat := func(f record.Failures, format string) {
+		if f.Count > counts[format] && time.Since(times[format]) >= recordWarningInterval {
+			counts[format], times[format], warned[format] = f.Count, time.Now(), false
+			warn(true, format, f.Count, f.Last)
 		}
 	}
 	for stopped := false; ; {
@@ -216,10 +278,15 @@ func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer
 		warn(s.WriteErr == nil && s.Dropped > 0, "the file is too slow, so entries are being dropped; traffic is still forwarded")
 		warn(s.TLS > 0, "a client uses TLS; its traffic is forwarded, but cannot be recorded")
 		warn(s.Undecoded > 0, "a connection has a frame that cannot be decoded; the rest of its traffic is forwarded, but not recorded")
-		warn(s.Unreachable > 0, "a client was disconnected because no server is reachable: %v; check --servers", s.DialErr)
+		repeat(s.Refused, "the server refused a client (%d so far): %v; it may not be serving, or has reached maxClientCnxns "+
+			"(60 by default), which all clients of the proxy share; to lift the limit, "+connlimit.Remedy)
+		repeat(s.Unreachable, "a client was disconnected because no server is reachable (%d so far): %v; check --servers")
+		repeat(s.Diverted, "a server is unreachable, so a client was forwarded to another one (%d so far): %v")
+		repeat(s.Unanswered, "the server does not answer a new client (%d so far): %v")
+		repeat(s.Unaccepted, "the proxy cannot accept a client (%d attempts so far): %v")
 		if stopped {
 			return s
 		}
-		progress.Show("recorded %s; %d connections open", recordStatus(s), s.Connections)
+		progress.Show("recorded %s; %d connections open%s", recordStatus(s), s.Connections, unservedClients(s))
 	}
 }

@@ -38,8 +38,8 @@ func replayCommand() *cobra.Command {
 		Use: "replay FILE", Short: "Play recorded traffic against a server and report results that differ", Args: cobra.ExactArgs(1),
 		Long: `Play a recording from "troupe bench record" against a server, measure it, and compare
 each result with the recorded one. The replay works below a new znode, which it deletes
-afterwards, so it does not touch existing data. The exit code is 1 if a result differs
-or the replay does not finish. See "troupe help replay".` + limitHelp,
+afterwards, so it does not touch existing data. The exit code is 1 if a result differs,
+most requests are skipped, or the replay does not finish. See "troupe help replay".` + limitHelp,
 		Example: `  troupe bench replay traffic.jsonl --servers troupe1,troupe2,troupe3
   troupe bench replay traffic.jsonl --speed max --copies 10 --json replay.json`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
@@ -100,7 +100,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	}
 	ctx, stop := interruptible(c)
 	defer stop()
-	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin()}.Open(ctx, userfile.JSON)
+	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin(), Truncated: func() { cfg.Truncated = true }}.Open(ctx, userfile.JSON)
 	if err != nil {
 		return fmt.Errorf("open the recording: %w", err)
 	}
@@ -110,13 +110,12 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 		return err
 	}
 	report.Title, report.ServerVersion = "replay of "+filepath.Base(name), f.identifyServers(c.Context())
+	err = nil // it is one of the report's failures
+	for _, failure := range report.Failures {
+		err = errors.Join(err, errors.New(failure))
+	}
 	if report.Interrupted {
 		err = errors.Join(err, errors.New("the replay was interrupted, so only a part of the recording was checked"))
-	}
-	if report.Wrong > 0 {
-		err = errors.Join(err, fmt.Errorf("%d results differ from the recording; later differences may follow from the first", report.Wrong))
-	} else if report.Answers == 0 && err == nil {
-		err = errors.New("no request of the recording could be replayed")
 	}
 	err = errors.Join(err, f.writeReport(c, report))
 	if f.keep {

@@ -24,6 +24,8 @@ type Source struct {
 	Name     string            // "-" means standard input; Open also accepts an s3:// URL
 	Stdin    io.Reader         // nil if standard input is not available
 	Progress func(bytes int64) // called while a pipe or gzip file is copied; may be nil
+	// Truncated, if it is not nil, is called for gzip data that ends early. The part before the cut is then accepted.
+	Truncated func()
 }
 
 // stream is an open Source that can be read once.
@@ -117,7 +119,7 @@ func (s Source) Stream(ctx context.Context, read func(io.Reader)) error {
 		read(in)
 		return nil
 	}
-	spooled, err := in.spool(true, Text, s.Progress)
+	spooled, err := in.spool(true, Text, s)
 	if err != nil {
 		return err
 	}
@@ -154,7 +156,7 @@ func (s Source) Open(ctx context.Context, want Kind) (*Input, error) {
 	}
 	if compressed || !in.regular {
 		defer in.close()
-		return in.spool(compressed, want, s.Progress)
+		return in.spool(compressed, want, s)
 	}
 	if err := in.checkHead(in.Reader, want, false); err != nil {
 		in.close()
@@ -172,14 +174,14 @@ func (s *stream) checkHead(contents *bufio.Reader, want Kind, strict bool) error
 }
 
 // spool copies the stream to a temporary file. It checks the format first, so that a wrong input does not fill the disk.
-func (s *stream) spool(compressed bool, want Kind, progress func(int64)) (*Input, error) {
+func (s *stream) spool(compressed bool, want Kind, source Source) (*Input, error) {
 	contents := s.Reader
 	if compressed {
 		unzipped, err := gzip.NewReader(s.Reader)
 		if err != nil {
 			return nil, s.failed(err)
 		}
-		contents = bufio.NewReader(unzipped)
+		contents = bufio.NewReader(&gzipPrefix{in: unzipped, truncated: source.Truncated})
 	}
 	if err := s.checkHead(contents, want, true); err != nil {
 		return nil, err
@@ -190,13 +192,30 @@ func (s *stream) spool(compressed bool, want Kind, progress func(int64)) (*Input
 	}
 	in := &Input{Name: s.name, Spooled: true, file: temp}
 	if err = os.Remove(temp.Name()); err == nil {
-		err = s.copyTo(in, contents, progress)
+		err = s.copyTo(in, contents, source.Progress)
 	}
 	if err != nil {
 		in.Close()
 		return nil, err
 	}
 	return in, nil
+}
+
+// gzipPrefix turns the unexpected end of gzip data into a normal one, unless truncated is nil or nothing precedes the cut.
+type gzipPrefix struct {
+	in        io.Reader
+	truncated func()
+	started   bool
+}
+
+func (g *gzipPrefix) Read(p []byte) (int, error) {
+	n, err := g.in.Read(p)
+	g.started = g.started || n > 0
+	if errors.Is(err, io.ErrUnexpectedEOF) && g.truncated != nil && g.started {
+		g.truncated()
+		g.in, err = io.MultiReader(), io.EOF
+	}
+	return n, err
 }
 
 func (s *stream) copyTo(in *Input, contents io.Reader, progress func(int64)) error {

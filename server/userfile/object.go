@@ -23,7 +23,7 @@ func (s Source) openObject(ctx context.Context, want Kind) (*Input, error) {
 		return nil, err
 	}
 	if compressed {
-		return in.spool(true, want, s.Progress)
+		return in.spool(true, want, s)
 	}
 	if err := in.checkHead(in.Reader, want, false); err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ package record
 
 import (
 	"bufio"
+	"compress/gzip"
 	"encoding/json"
 	"io"
 	"sync"
@@ -15,23 +16,43 @@ import (
 // maxQueueBytes limits the memory of the entries that wait for the file.
 const maxQueueBytes = 64 << 20
 
+// Each flush of a compressed recording costs space, so entries accumulate for compressInterval after a batch that is not large.
+const (
+	compressInterval = 100 * time.Millisecond
+	largeBatch       = 1000
+)
+
+// Failures counts the connections that had one kind of problem.
+type Failures struct {
+	Count int64
+	Last  error
+}
+
+func (f *Failures) add(err error) { f.Count, f.Last = f.Count+1, err }
+
 // Status counts the proxy's work so far.
 type Status struct {
 	Connections int   // open now
 	Sessions    int64 // sessions opened or resumed
-	Requests    int64
+	Requests    int64 // written to the file
 	Bytes       int64 // written to the file
 	Dropped     int64 // entries that were not recorded because the file was too slow or had failed
 	TLS         int64 // connections that were forwarded without being recorded, because they are encrypted
 	Undecoded   int64 // connections whose recording stopped at a frame that could not be decoded
-	Unreachable int64 // connections that were closed because no server was reachable
-	DialErr     error // the cause for the last of those connections
 	WriteErr    error // the error that ended the recording; forwarding continues
+
+	Refused     Failures // closed by the server before it had sent anything
+	Unreachable Failures // closed because no server was reachable
+	Diverted    Failures // forwarded to another server because the assigned one was unreachable
+	Unanswered  Failures // without a response to their first bytes within answerTimeout
+	Unaccepted  Failures // failed attempts to accept a connection
 }
 
 // journal is the queue between the connections and the file.
 type journal struct {
 	out     io.Writer
+	lines   *bufio.Writer
+	zip     *gzip.Writer // between lines and out; nil without compression
 	started time.Time
 	limit   int
 	wake    chan struct{}
@@ -66,10 +87,7 @@ func (j *journal) add(e *recording.Entry) {
 		j.gap = 0
 	}
 	j.queue, j.weight = append(j.queue, e), j.weight+weight
-	switch e.Type {
-	case recording.Request:
-		j.status.Requests++
-	case recording.Connect:
+	if e.Type == recording.Connect {
 		j.status.Sessions++
 	}
 	select {
@@ -85,11 +103,21 @@ func (j *journal) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// flush makes all lines so far readable from the file.
+func (j *journal) flush(last bool) error {
+	if err := j.lines.Flush(); err != nil || j.zip == nil {
+		return err
+	}
+	if last {
+		return j.zip.Close()
+	}
+	return j.zip.Flush()
+}
+
 // drain writes queued entries until it has written the end entry or a write fails. It flushes after every batch, so that a killed
 // process loses only the entries in the queue.
 func (j *journal) drain() {
-	out := bufio.NewWriterSize(j, 256<<10)
-	encoder := json.NewEncoder(out)
+	encoder := json.NewEncoder(j.lines)
 	encoder.SetEscapeHTML(false)
 	for ended := false; !ended; {
 		<-j.wake
@@ -98,15 +126,23 @@ func (j *journal) drain() {
 		j.queue, j.weight = nil, 0
 		j.mu.Unlock()
 		var err error
+		var requests int64
 		for i := 0; i < len(batch) && err == nil; i++ {
 			err, ended = encoder.Encode(batch[i]), batch[i].Type == recording.End
+			if batch[i].Type == recording.Request {
+				requests++
+			}
 		}
 		if err == nil {
-			err = out.Flush()
+			err = j.flush(ended)
 		}
 		if err != nil {
 			j.update(func(s *Status) { s.WriteErr = err })
 			return
+		}
+		j.update(func(s *Status) { s.Requests += requests })
+		if j.zip != nil && !ended && len(batch) < largeBatch {
+			time.Sleep(compressInterval)
 		}
 	}
 }

@@ -3,12 +3,15 @@
 package record
 
 import (
+	"bufio"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/internal/recording"
@@ -16,6 +19,7 @@ import (
 
 const (
 	dialTimeout   = 2 * time.Second
+	answerTimeout = 3 * time.Second
 	acceptBackoff = 50 * time.Millisecond
 )
 
@@ -26,9 +30,21 @@ type Proxy struct {
 }
 
 // New creates a proxy for the given servers, and writes the header of the recording to out.
-func New(servers []string, out io.Writer) (*Proxy, error) {
+func New(servers []string, out io.Writer) (*Proxy, error) { return newProxy(servers, out, false) }
+
+// NewCompressed is like New, but writes gzip data.
+func NewCompressed(servers []string, out io.Writer) (*Proxy, error) {
+	return newProxy(servers, out, true)
+}
+
+func newProxy(servers []string, out io.Writer, compress bool) (*Proxy, error) {
 	j := &journal{out: out, started: time.Now(), limit: maxQueueBytes, wake: make(chan struct{}, 1)}
-	if err := recording.WriteHeader(j, j.started); err != nil {
+	j.lines = bufio.NewWriterSize(j, 256<<10)
+	if compress {
+		j.zip = gzip.NewWriter(j)
+		j.lines.Reset(j.zip)
+	}
+	if err := errors.Join(recording.WriteHeader(j.lines, j.started), j.flush(false)); err != nil {
 		return nil, fmt.Errorf("write the recording: %w", err)
 	}
 	return &Proxy{servers: servers, journal: j}, nil
@@ -51,6 +67,7 @@ func (p *Proxy) Serve(ctx context.Context, listener net.Listener) {
 			break
 		}
 		if err != nil { // for example, no file descriptor is free; the open connections must not suffer
+			p.journal.update(func(s *Status) { s.Unaccepted.add(err) })
 			time.Sleep(acceptBackoff)
 			continue
 		}
@@ -65,7 +82,11 @@ func (p *Proxy) Serve(ctx context.Context, listener net.Listener) {
 func (p *Proxy) dial(ctx context.Context, turn int) (conn net.Conn, err error) {
 	dialer := net.Dialer{Timeout: dialTimeout}
 	for i := range p.servers {
+		previous := err
 		if conn, err = dialer.DialContext(ctx, "tcp", p.servers[(turn+i)%len(p.servers)]); err == nil {
+			if previous != nil {
+				p.journal.update(func(s *Status) { s.Diverted.add(previous) })
+			}
 			break
 		}
 	}
@@ -76,7 +97,7 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, turn int) {
 	server, err := p.dial(ctx, turn)
 	if err != nil {
 		if ctx.Err() == nil {
-			p.journal.update(func(s *Status) { s.Unreachable, s.DialErr = s.Unreachable+1, err })
+			p.journal.update(func(s *Status) { s.Unreachable.add(err) })
 		}
 		_ = client.Close()
 		return
@@ -85,15 +106,31 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, turn int) {
 	defer context.AfterFunc(ctx, closeBoth)()
 	p.journal.update(func(s *Status) { s.Connections++ })
 	c := &conversation{journal: p.journal}
+	began := time.Now()
+	var requested, answered, clientLeft atomic.Bool
+	silence := time.AfterFunc(answerTimeout, func() {
+		if requested.Load() && !answered.Load() {
+			p.journal.update(func(s *Status) {
+				s.Unanswered.add(fmt.Errorf("%s sent nothing for %v", server.RemoteAddr(), answerTimeout))
+			})
+		}
+	})
+	defer silence.Stop()
 	var requests sync.WaitGroup
 	requests.Go(func() {
-		relay(server, client, c.fromClient)
+		clientLeft.Store(relay(server, client, func(b []byte) { requested.Store(true); c.fromClient(b) }))
 		// A client may close its sending side and still wait for the reply, as nc does with a four-letter word.
 		if tcp, ok := server.(*net.TCPConn); !ok || tcp.CloseWrite() != nil {
 			_ = server.SetReadDeadline(time.Now().Add(dialTimeout))
 		}
 	})
-	relay(client, server, c.fromServer)
+	relay(client, server, func(b []byte) { answered.Store(true); c.fromServer(b) })
+	// A server at its limit may close the connection before the client has sent anything. Closing an idle one later is no refusal.
+	if !answered.Load() && !clientLeft.Load() && ctx.Err() == nil && (requested.Load() || time.Since(began) < dialTimeout) {
+		p.journal.update(func(s *Status) {
+			s.Refused.add(fmt.Errorf("%s closed the connection without a reply", server.RemoteAddr()))
+		})
+	}
 	closeBoth()
 	requests.Wait()
 	c.finish()
@@ -101,18 +138,18 @@ func (p *Proxy) forward(ctx context.Context, client net.Conn, turn int) {
 }
 
 // relay copies until either side fails. It calls observe first, so that a request is known before its reply can arrive.
-func relay(to io.Writer, from io.Reader, observe func([]byte)) {
+func relay(to io.Writer, from io.Reader, observe func([]byte)) (sourceEnded bool) {
 	buf := make([]byte, 16<<10)
 	for {
 		n, err := from.Read(buf)
 		if n > 0 {
 			observe(buf[:n])
 			if _, err := to.Write(buf[:n]); err != nil {
-				return
+				return false
 			}
 		}
 		if err != nil {
-			return
+			return true
 		}
 	}
 }

@@ -3,6 +3,7 @@ package recording
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,8 +43,11 @@ func Read(r io.Reader, visit func(*Entry) error) error {
 		return 0, nil, nil
 	})
 	var h header
-	if !lines.Scan() || json.Unmarshal(lines.Bytes(), &h) != nil || h.Format != formatName {
-		return errors.Join(lines.Err(), errors.New("the file is not a recording; create one with `troupe bench record`"))
+	if !lines.Scan() {
+		return cmp.Or(lines.Err(), errors.New("the file is not a recording, or is truncated within its first line"))
+	}
+	if json.Unmarshal(lines.Bytes(), &h) != nil || h.Format != formatName {
+		return errors.New("the file is not a recording; create one with `troupe bench record`")
 	}
 	if h.Version != formatVersion {
 		return fmt.Errorf("it has format version %d, but this release reads only version %d; use the release that recorded it",

@@ -83,7 +83,7 @@ func (p *planner) planParts(d *draft, multi *recording.Op) []action {
 func (p *planner) use(d *draft, recorded string, how access) place {
 	at := p.locate(recorded)
 	for n := at.node; n != nil; n = n.parent {
-		if n.created != nil && n.created.index != 0 { // the index is 0 within the multi that creates the node
+		if n.assigned != nil && n.created.index != 0 { // the index is 0 within the multi that creates the node
 			d.after = append(d.after, n.created)
 		}
 	}
@@ -125,11 +125,11 @@ func (p *planner) create(d *draft, a *action) {
 	if !succeeds {
 		return
 	}
-	n := &node{parent: p.find(dir), name: path.Base(created), path: created, size: int32(op.Size)}
+	n := &node{parent: p.find(dir), name: path.Base(created), path: created, size: int32(op.Size), created: d.mark}
 	n.key = n.parent.key + "/" + literal(n.name)
 	if sequential {
 		n.key += "\x00" + strconv.FormatInt(p.steps, 10)
-		n.assigned, n.created, a.creates = make([]string, p.copies), d.mark, n
+		n.assigned, a.creates = make([]string, p.copies), n
 		d.locks = append(d.locks, lock{created, writes})
 	}
 	if op.Mode == modeEphemeral || op.Mode == modeEphemeralSequential {
@@ -163,7 +163,11 @@ func (p *planner) change(d *draft, a *action) {
 	a.place = p.use(d, op.Path, how)
 	n := a.place.node
 	if a.place.rest != "" || op.Code == messages.ErrRuntimeInconsistency {
+		a.version = impossibleVersion
 		return
+	}
+	if how == writes && n.created != nil && n.created.index != 0 {
+		a.origin, d.after = n.created, append(d.after, n.created)
 	}
 	if op.Version != -1 {
 		if a.version = n.version; a.code == messages.OpSetACL {

@@ -24,6 +24,8 @@ type survey struct {
 	resumed     map[string]bool  // sessions that were resumed while the model did not have them; they never expire by time
 	first, last int64            // the times of the first and last entry of a session
 	requests    int64
+	truncated   bool
+	digest      []byte // of the uncompressed recording
 }
 
 // A session is a recorded session, or the replay's own.
@@ -158,10 +160,7 @@ func (p *planner) request(e *recording.Entry) {
 		reason = "no reply was recorded"
 	}
 	if reason != "" {
-		if len(p.summary.Skipped) >= maxKinds && p.summary.Skipped[reason] == 0 {
-			reason = "other reasons"
-		}
-		p.summary.Skipped[reason]++
+		countReason(p.summary.Skipped, reason, 1)
 		return
 	}
 	s := p.session(e)

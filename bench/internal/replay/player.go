@@ -4,7 +4,6 @@ package replay
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -12,6 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
+
+// largeRequestBytes is the size from which a server's size limit is a plausible cause of a lost request.
+const largeRequestBytes = 1024
 
 // A player executes the steps in one copy.
 type player struct {
@@ -117,6 +119,8 @@ type connection struct {
 	mu                 sync.Mutex
 	events             map[arrival]int // received, and not yet matched with an expected event
 	connected, closing bool
+	broken             error // the first cause of the connection's failure
+	lost               int64 // requests without a reply
 }
 
 type arrival struct {
@@ -124,40 +128,38 @@ type arrival struct {
 	path string
 }
 
+// A call is a request that was sent. The zero value follows a session's last request.
 type call struct {
-	step *step
-	call *client.Call
-	sent time.Time
+	step  *step
+	call  *client.Call
+	sent  time.Time
+	bytes int
 }
 
 func (c *connection) send() {
-	ctx, stop := context.WithCancel(c.ctx)
-	defer stop()
-	c.steps.each(ctx, func(s *step) bool {
+	var receiver sync.WaitGroup
+	var last *step // closes the session; nil if the replay ends early
+	c.steps.each(c.ctx, func(s *step) bool {
 		needed, ok := c.ready(s)
 		if !ok {
 			return false
 		}
 		if c.client == nil {
 			if err := c.open(s); err != nil {
-				c.abort(err)
+				if c.ctx.Err() == nil {
+					c.fail(err, 0)
+				}
 				return false
 			}
-			c.workers.Go(func() { c.calls.each(ctx, c.receive) })
+			// Outstanding requests are awaited even if the replay ends early, because they may be its slowest.
+			receiver.Go(func() { c.calls.each(context.WithoutCancel(c.ctx), c.receive) })
 		}
 		switch s.code {
 		case messages.OpCreateSession:
 			c.complete(s.mark, 0)
 			return true
 		case messages.OpCloseSession:
-			began := time.Now()
-			if err := c.close(); err != nil {
-				c.abort(fmt.Errorf("close a session: %w", err))
-				return false
-			}
-			c.tally.answered(s, time.Since(began))
-			c.ledger.closed(c)
-			c.complete(s.mark, c.client.LastZxid())
+			last = s
 			return false
 		}
 		if len(c.cfg.Servers) > 1 && !s.code.IsWrite() && needed > c.client.LastZxid() {
@@ -166,12 +168,30 @@ func (c *connection) send() {
 		}
 		record := encoded(c.encode(nil, &s.action))
 		c.ledger.expect(c, &s.action, 1)
-		c.calls.push(call{step: s, sent: time.Now(), call: c.client.Send(s.wireCode(), record)})
+		c.calls.push(call{step: s, bytes: len(record), sent: time.Now(), call: c.client.Send(s.wireCode(), record)})
 		return true
 	})
+	c.calls.push(call{})
+	receiver.Wait()
 	if c.client != nil {
-		_ = c.close() // after an interruption; a session that stays open expires
+		c.close(last)
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.broken != nil {
+		c.tally.lose(max(1, c.lost), c.broken)
+	}
+}
+
+// fail stops the replay because of a failed connection. The first lost request replaces an earlier cause, because it is more specific.
+func (c *connection) fail(cause error, lost int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.broken == nil || c.lost == 0 && lost > 0 {
+		c.broken = cause
+	}
+	c.lost += lost
+	c.abort()
 }
 
 // ready waits until a step may be sent. It returns the latest zxid that the step must see.
@@ -213,6 +233,7 @@ func (c *connection) open(s *step) (err error) {
 		c.client, err = c.connect(c.ctx, []string{c.server}, time.Duration(s.timeout)*time.Millisecond, c.notify)
 		return err
 	})
+	c.tally.waited("a new session", time.Since(began))
 	if err != nil {
 		return err
 	}
@@ -222,16 +243,28 @@ func (c *connection) open(s *step) (err error) {
 	return nil
 }
 
-func (c *connection) close() error {
+// close closes the session, and completes s unless it is nil.
+func (c *connection) close(s *step) {
+	defer c.connections.add(c.server, -1)
 	c.mu.Lock()
-	if !c.closing {
-		defer c.connections.add(c.server, -1)
-	}
 	c.closing = true
+	broken := c.broken != nil
 	c.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), c.cfg.ReplyTimeout)
 	defer cancel()
-	return c.client.CloseSession(ctx)
+	began := time.Now()
+	err := c.client.CloseSession(ctx)
+	latency := time.Since(began)
+	c.tally.waited(messages.OpCloseSession.String(), latency)
+	switch {
+	case broken:
+	case err != nil:
+		c.fail(fmt.Errorf("close a session: %w", err), 1)
+	case s != nil:
+		c.tally.answered(s, latency, true)
+		c.ledger.closed(c)
+		c.complete(s.mark, c.client.LastZxid())
+	}
 }
 
 func (c *connection) notify(e client.Event) {
@@ -242,27 +275,44 @@ func (c *connection) notify(e client.Event) {
 		c.events[arrival{e.Type, e.Path}]++
 	case e.State.Connected():
 		c.connected = true
-	case c.connected && !c.closing:
-		c.abort(errors.New("the server closed a connection; it may have stopped, or a request may exceed its jute.maxbuffer"))
+	case c.connected && !c.closing && c.broken == nil:
+		c.broken = fmt.Errorf("the connection to %s was lost: the server closed it or stopped responding", c.server)
+		c.abort()
 	}
+}
+
+// awaitReply returns an error if a request gets no reply.
+func (c *connection) awaitReply(r call) error {
+	op := r.step.op
+	select {
+	case <-r.call.Done:
+	case <-time.After(c.cfg.ReplyTimeout):
+		return fmt.Errorf("no reply to %s %s within %v (--reply-timeout)", op.Name, op.Path, c.cfg.ReplyTimeout)
+	}
+	if r.call.Err == nil || r.call.Header.Err != messages.ErrOK {
+		return nil
+	}
+	err := fmt.Errorf("no reply to %s %s from %s: %w", op.Name, op.Path, c.server, r.call.Err)
+	if size := max(r.bytes, dataBytes(&r.step.action)); size >= largeRequestBytes {
+		err = fmt.Errorf("%w; its %s may be too large for the server's jute.maxbuffer", err, messages.FormatSize(int64(size)))
+	}
+	return err
 }
 
 func (c *connection) receive(r call) bool {
 	s := r.step
-	select {
-	case <-r.call.Done:
-	case <-c.ctx.Done():
-		return false
-	case <-time.After(c.cfg.ReplyTimeout):
-		c.abort(fmt.Errorf("no reply to %s %s within %v (--reply-timeout)", s.op.Name, s.op.Path, c.cfg.ReplyTimeout))
+	if s == nil {
 		return false
 	}
+	lost := c.awaitReply(r)
 	latency := time.Since(r.sent)
-	if r.call.Err != nil && r.call.Header.Err == messages.ErrOK {
-		c.abort(fmt.Errorf("no reply to %s %s: %w", s.op.Name, s.op.Path, r.call.Err))
-		return false
+	c.tally.waited(s.op.Name, latency)
+	if lost != nil {
+		c.fail(lost, 1)
+		c.client.Abandon() // ends the other outstanding requests
+		return true
 	}
-	got := s.blank()
+	got, correct := s.blank(), false
 	err := got.DecodeReply(r.call.Header.Err, r.call.Body)
 	if err == nil {
 		c.ledger.answered(c, &s.action, &got)
@@ -272,15 +322,19 @@ func (c *connection) receive(r call) bool {
 		c.differs(s, s.op.Name, s.op.Path, "a valid reply", err.Error())
 	} else if expected, actual := c.compare(&s.action, &got); expected != "" {
 		c.differs(s, s.op.Name, s.op.Path, expected, actual)
+		c.tally.refuse(s.refusal(&got))
 	} else if got.Code == messages.ErrOK && s.hasWrongData(r.call.Body) {
 		c.differs(s, s.op.Name, s.op.Path, "the data that was last written", "other data")
+	} else {
+		correct = true
 	}
 	for _, e := range s.events {
 		if !c.take(arrival{e.kind, c.path(e.place)}) {
 			c.differs(s, "watch", e.place.node.path, "the event "+client.EventName(e.kind), "no event")
 		}
 	}
-	c.tally.answered(s, latency)
+	c.tally.answered(s, latency, correct)
+	s.copies[c.index].succeeded = err == nil && got.Code == messages.ErrOK
 	c.complete(s.mark, r.call.Header.Zxid)
 	return true
 }

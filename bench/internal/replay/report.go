@@ -3,6 +3,8 @@
 package replay
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,6 +31,8 @@ const (
 type Report struct {
 	*load.Result
 	Replay Summary `json:"replay"`
+
+	checked int64 // replies to recorded requests, including those that differ
 }
 
 // Summary describes how the recording was played. Counts of the recording's contents are per copy.
@@ -46,6 +50,8 @@ type Summary struct {
 	Truncated    bool             `json:"truncated,omitempty"`
 	Events       int64            `json:"checked_events"`
 	LagSeconds   float64          `json:"max_lag_seconds"`
+	WaitSeconds  float64          `json:"max_wait_seconds"`      // includes handshakes, and added, differing and lost requests
+	Refusals     map[string]int64 `json:"refusals,omitempty"`    // the differences that are error codes
 	Differences  []Difference     `json:"differences,omitempty"` // the first ones
 }
 
@@ -84,11 +90,50 @@ func (r *Report) Text() string {
 	for _, reason := range slices.Sorted(maps.Keys(s.Skipped)) {
 		line(true, "skipped %d: %s", s.Skipped[reason], reason)
 	}
-	line(s.Dropped > 0, "the recording lacks %d entries, because the recorder could not write fast enough", s.Dropped)
-	line(s.Truncated && !r.Interrupted && r.Lost == 0, "the recording has no end mark: the recorder was killed, failed or is still running")
-	line(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
-	line(true, "checked %d replies and %d watch events; differences: %d", r.Answers, s.Events, r.Wrong)
+	line(true, "checked %d replies and %d watch events; differences: %d", r.checked, s.Events, r.Wrong)
 	return b.String()
+}
+
+// failures returns the reasons why the replay has failed, other than ending early.
+func (r *Report) failures() (err error) {
+	fail := func(applies bool, format string, args ...any) {
+		if applies {
+			err = errors.Join(err, errors.New(messages.Printable(fmt.Sprintf(format, args...))))
+		}
+	}
+	fail(r.Wrong > 0, "%d results differ from the recording; later differences may follow from the first", r.Wrong)
+	refused, codes := itemize(r.Replay.Refusals)
+	fail(refused > 0, "the server refused %d requests: %s", refused, codes)
+	skipped, reasons := itemize(r.Replay.Skipped)
+	fail(2*skipped > r.Replay.Requests, "most requests were skipped (%d of %d): %s", skipped, r.Replay.Requests, reasons)
+	fail(r.checked == 0 && !r.Interrupted, "no request of the recording could be replayed")
+	return err
+}
+
+// itemize returns the sum of the counts, and a list of them that starts with the largest.
+func itemize(counts map[string]int64) (sum int64, list string) {
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+	for i, name := range names {
+		sum += counts[name]
+		names[i] = fmt.Sprintf("%d times %s", counts[name], name)
+	}
+	return sum, strings.Join(names, "; ")
+}
+
+// addWarnings adds the limitations that the table of latencies does not show.
+func (t *tally) addWarnings(r *Report) {
+	warn := func(applies bool, format string, args ...any) {
+		if applies {
+			r.Warnings = append(r.Warnings, messages.Printable(fmt.Sprintf(format, args...)))
+		}
+	}
+	s := &r.Replay
+	skipped, _ := itemize(s.Skipped)
+	warn(skipped > 0, "%d of %d recorded requests cannot be replayed and were skipped", skipped, s.Requests)
+	warn(s.Dropped > 0, "the recording lacks %d entries, because the recorder could not write fast enough", s.Dropped)
+	warn(s.Truncated, "the recording is truncated and has no end mark: the file was cut, or the recorder was killed, failed or is still running")
+	warn(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
+	warn(s.WaitSeconds >= 1, "the longest wait for the server was %.1f s, for %s", s.WaitSeconds, t.waitedFor)
 }
 
 // A tally collects the measurements of all copies.
@@ -103,27 +148,80 @@ type tally struct {
 	failed      int64 // since the last interval
 	series      []load.Interval
 	answers     int64
+	checked     int64
+	lost        int64
+	losses      map[string]int64
+	refusals    map[string]int64
+	wait        time.Duration // the longest
+	waitedFor   string
 	events      int64
 	wrong       int64
 	lag         time.Duration
 	differences []Difference
 }
 
-func (t *tally) answered(s *step, latency time.Duration) {
+// answered counts a reply. Only a correct one is measured, because a server refuses a request faster than it executes one.
+func (t *tally) answered(s *step, latency time.Duration, correct bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.events += int64(len(s.events)); !s.measured {
 		return
 	}
+	if t.checked++; !correct {
+		return
+	}
+	t.advance(time.Since(t.began))
 	if t.latency[s.code] == nil {
 		t.latency[s.code] = figure.NewHistogram()
 	}
 	value := int64(min(latency, figure.LatencyMax))
 	_, _ = t.latency[s.code].RecordValue(value), t.current.RecordValue(value) // the value is in range
 	t.answers++
-	if now := time.Since(t.began); now-t.rolled >= t.interval {
-		t.roll(now)
+}
+
+// advance ends the intervals before now, so that a stall appears as intervals without replies.
+func (t *tally) advance(now time.Duration) {
+	for !t.began.IsZero() && now-t.rolled > t.interval {
+		t.roll(t.rolled + t.interval)
 	}
+}
+
+func (t *tally) begin() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.began = time.Now()
+}
+
+func (t *tally) waited(what string, d time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d > t.wait {
+		t.wait, t.waitedFor = d, what
+	}
+}
+
+func (t *tally) refuse(code messages.ErrCode) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if code != messages.ErrOK {
+		countReason(t.refusals, codeText(code), 1)
+	}
+}
+
+func (t *tally) lose(n int64, cause error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.advance(time.Since(t.began))
+	t.lost, t.failed = t.lost+n, t.failed+n
+	countReason(t.losses, messages.Printable(cause.Error()), n)
+}
+
+// countReason adds n to the count of a reason. The reasons after the first maxKinds share one count.
+func countReason(counts map[string]int64, reason string, n int64) {
+	if len(counts) >= maxKinds && counts[reason] == 0 {
+		reason = "other reasons"
+	}
+	counts[reason] += n
 }
 
 func (t *tally) roll(now time.Duration) {
@@ -150,6 +248,7 @@ func (t *tally) late(by time.Duration) {
 func (t *tally) differs(d Difference) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.advance(time.Since(t.began))
 	t.wrong++
 	t.failed++
 	if len(t.differences) < maxKinds {
@@ -160,18 +259,18 @@ func (t *tally) differs(d Difference) {
 func (t *tally) counts() (answers, wrong int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.answers, t.wrong
+	return t.checked, t.wrong
 }
 
 // report returns the measurements. All sessions must have stopped.
 func (t *tally) report(summary Summary, elapsed time.Duration) *Report {
-	if elapsed > t.rolled {
+	if t.advance(elapsed); elapsed > t.rolled {
 		t.roll(elapsed)
 	}
 	r := &load.Result{
 		Scenario: "replay", Began: t.began.UTC().Format(time.RFC3339), Sessions: int(t.opening.TotalCount()), Threads: 1,
 		Seconds: elapsed.Seconds(), Answers: t.answers, PerSecond: float64(t.answers) / max(elapsed.Seconds(), 1e-9),
-		Series: t.series, Opening: figure.Summarise("connect", t.opening), Wrong: t.wrong, ForeignCores: -1,
+		Series: t.series, Opening: figure.Summarise("connect", t.opening), Wrong: t.wrong, Lost: t.lost, ForeignCores: -1,
 	}
 	for _, op := range slices.Sorted(maps.Keys(t.latency)) {
 		r.Latency = append(r.Latency, figure.Summarise(op.String(), t.latency[op]))
@@ -181,5 +280,6 @@ func (t *tally) report(summary Summary, elapsed time.Duration) *Report {
 		r.Messages = append(r.Messages, load.Message{Text: d.String(), Count: 1})
 	}
 	summary.Events, summary.LagSeconds, summary.Differences = t.events, t.lag.Seconds(), t.differences
-	return &Report{Result: r, Replay: summary}
+	summary.WaitSeconds, summary.Refusals = t.wait.Seconds(), t.refusals
+	return &Report{Result: r, Replay: summary, checked: t.checked}
 }

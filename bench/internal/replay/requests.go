@@ -19,6 +19,9 @@ import (
 // maxTTLMS is the longest TTL that the protocol can express.
 const maxTTLMS = 1<<40 - 1
 
+// impossibleVersion makes a write fail. It is sent for a path at which the replay has no node, because another client may have one there.
+const impossibleVersion = math.MaxInt32
+
 var openACL = []messages.ACL{{Perms: 31, ID: messages.Identity{Scheme: "world", ID: "anyone"}}}
 
 // encoded is a request record that is already encoded.
@@ -69,13 +72,17 @@ func (c *player) encode(b []byte, a *action) []byte {
 		return r.Append(b, a.wireCode())
 	}
 	b = jute.AppendString(b, at)
+	version := a.version
+	if a.origin != nil && !a.origin.copies[c.index].succeeded {
+		version = impossibleVersion
+	}
 	switch a.code {
 	case messages.OpDelete, messages.OpCheck:
-		return jute.AppendInt(b, a.version)
+		return jute.AppendInt(b, version)
 	case messages.OpSetData:
-		return jute.AppendInt(jute.AppendBuffer(b, filler(a.seed, op.Size)), a.version)
+		return jute.AppendInt(jute.AppendBuffer(b, filler(a.seed, op.Size)), version)
 	case messages.OpSetACL:
-		return jute.AppendInt(jute.AppendACL(b, openACL), a.version)
+		return jute.AppendInt(jute.AppendACL(b, openACL), version)
 	case messages.OpExists, messages.OpGetData, messages.OpGetChildren, messages.OpGetChildren2:
 		return jute.AppendBool(b, op.Watch)
 	case messages.OpAddWatch, messages.OpCheckWatches, messages.OpRemoveWatches:
@@ -116,6 +123,19 @@ func (a *action) blank() recording.Op {
 		op.Ops = append(op.Ops, a.parts[i].blank())
 	}
 	return op
+}
+
+// refusal returns the error code of a reply, or of one of its operations, that the recording does not have.
+func (a *action) refusal(got *recording.Op) messages.ErrCode {
+	if got.Code != a.op.Code {
+		return got.Code
+	}
+	for i := range a.parts {
+		if code := a.parts[i].refusal(&got.Ops[i]); code != messages.ErrOK {
+			return code
+		}
+	}
+	return messages.ErrOK
 }
 
 func codeText(code messages.ErrCode) string {

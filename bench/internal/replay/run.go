@@ -5,10 +5,13 @@ package replay
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -42,6 +45,7 @@ type Config struct {
 	Speed        float64 // 0 means as fast as possible
 	Copies       int
 	Keep         bool // do not delete Root afterwards
+	Truncated    bool // the file is known to be cut, even if it has the end entry
 	ReplyTimeout time.Duration
 	ServerPIDs   []int
 	Progress     *screen.Progress
@@ -57,7 +61,7 @@ type run struct {
 
 	cfg     Config
 	ctx     context.Context
-	abort   context.CancelCauseFunc
+	abort   context.CancelFunc
 	workers sync.WaitGroup
 	survey  survey
 	planner *planner
@@ -69,7 +73,8 @@ type run struct {
 }
 
 // Run replays the recording that open returns; it calls open twice. The report is nil if the replay did not start. A report and an
-// error together mean that the replay was cut short or that its nodes could not be deleted. Differences are not an error.
+// error together mean that the replay was cut short or that its nodes could not be deleted. The report's Outcome has those
+// failures and all others, such as differences.
 func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error) {
 	r := &run{cfg: cfg, ledger: newLedger(), survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
 	defer cfg.Progress.Done()
@@ -84,13 +89,17 @@ func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error
 	if created && !cfg.Keep {
 		err = errors.Join(err, r.deleteRoot(context.WithoutCancel(ctx)))
 	}
+	if report != nil {
+		report.Outcome = load.NewOutcome(errors.Join(err, report.failures()), report.Interrupted)
+	}
 	return report, err
 }
 
 // scan is the first pass. It also finds a damaged line before anything is sent.
 func (r *run) scan(in io.Reader) error {
 	s, p := &r.survey, newPlanner(&r.survey, 0, nil)
-	err := readSorted(in, func(e *recording.Entry) error {
+	digest := sha256.New()
+	err := readSorted(io.TeeReader(in, digest), func(e *recording.Entry) error {
 		if e.Type == recording.Request || e.Type == recording.Connect {
 			if s.first == 0 || e.At < s.first {
 				s.first = e.At
@@ -104,6 +113,10 @@ func (r *run) scan(in io.Reader) error {
 		p.visit(e)
 		return nil
 	})
+	s.truncated, s.digest = p.summary.Truncated || r.cfg.Truncated, digest.Sum(nil)
+	if err == nil && s.requests == 0 && s.truncated {
+		return errors.New("it is truncated, and has no requests before the cut")
+	}
 	if err == nil && s.requests == 0 {
 		return errors.New("it has no requests; clients must connect to the proxy's address, without TLS")
 	}
@@ -162,12 +175,12 @@ func (r *run) deleteRoot(ctx context.Context) error {
 
 // play is the second pass.
 func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
-	r.ctx, r.abort = context.WithCancelCause(outer)
+	r.ctx, r.abort = context.WithCancel(outer)
 	r.planner = newPlanner(&r.survey, r.cfg.Copies, r.submit)
 	recorded := time.Duration(r.survey.last-r.survey.first) * time.Microsecond
 	r.tally = tally{
 		latency: map[messages.OpCode]*hdrhistogram.Histogram{}, opening: figure.NewHistogram(), current: figure.NewHistogram(),
-		interval: minSeriesInterval,
+		interval: minSeriesInterval, losses: map[string]int64{}, refusals: map[string]int64{},
 	}
 	if r.cfg.Speed > 0 {
 		r.tally.interval = max(minSeriesInterval, r.scale(recorded)/seriesPoints)
@@ -180,35 +193,47 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.retire(0, 0)
 	meter := bystander.Start()
 	before := usage.Take(r.cfg.ServerPIDs)
-	r.tally.began = time.Now()
+	r.tally.begin()
 	readErr := readSorted(in, func(e *recording.Entry) error {
 		r.planner.visit(e)
 		return r.ctx.Err()
 	})
 	r.planner.finish()
 	r.retire(0, 0)
-	elapsed, after, err := time.Since(r.tally.began), usage.Take(r.cfg.ServerPIDs), context.Cause(r.ctx)
-	r.abort(nil)
-	others := meter.Stop()
+	if r.ctx.Err() != nil {
+		readErr = nil
+	}
+	interrupted := outer.Err() != nil
+	r.abort()
 	r.workers.Wait()
+	elapsed, after := time.Since(r.tally.began), usage.Take(r.cfg.ServerPIDs)
+	others := meter.Stop()
 
 	s := r.planner.summary
+	s.Truncated = r.survey.truncated
 	s.Root, s.Speed, s.Copies, s.Requests, s.Seconds = r.cfg.Root, r.cfg.Speed, r.cfg.Copies, r.survey.requests, recorded.Seconds()
 	report := r.tally.report(s, elapsed)
 	host, _ := os.Hostname() // without a name, a merge assumes that the runs share a machine
-	report.Servers = r.cfg.Servers
+	report.Servers, report.Interrupted, report.Definition = r.cfg.Servers, interrupted, r.definition()
 	report.Origins = []load.Origin{{ID: rand.Text(), Host: host, From: r.tally.began.UTC(), ServerPIDs: r.cfg.ServerPIDs}}
 	addUsage(report.Result, before, after, len(r.cfg.ServerPIDs) > 0)
 	addConditions(report.Result, before, after, others)
-	switch {
-	case outer.Err() != nil:
-		report.Interrupted = true
-		return report, nil //nolint:nilerr // the report records the interruption
-	case err != nil:
-		report.Lost = 1
-		return report, fmt.Errorf("the replay stopped early: %w", err)
+	r.tally.addWarnings(report)
+	failures := []error{readErr}
+	for _, cause := range slices.Sorted(maps.Keys(r.tally.losses)) {
+		report.Messages = append(report.Messages, load.Message{Text: "lost: " + cause, Count: r.tally.losses[cause]})
+		failures = append(failures, errors.New("the replay stopped early: "+cause))
 	}
-	return report, readErr
+	return report, errors.Join(failures...)
+}
+
+// definition identifies the load, regardless of the file's name and compression.
+func (r *run) definition() string {
+	speed := "max"
+	if r.cfg.Speed > 0 {
+		speed = fmt.Sprint(r.cfg.Speed)
+	}
+	return fmt.Sprintf("recording %.6x, speed %s, copies %d", r.survey.digest, speed, r.cfg.Copies)
 }
 
 func addUsage(r *load.Result, before, after usage.Snapshot, hasServer bool) {

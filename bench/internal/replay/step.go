@@ -19,8 +19,9 @@ type mark struct {
 const noSession = -1
 
 type outcome struct {
-	done chan struct{}
-	zxid messages.Zxid // valid after done is closed
+	done      chan struct{}
+	zxid      messages.Zxid // valid after done is closed
+	succeeded bool          // likewise
 }
 
 // A step is one request of a session. It is immutable once it has been emitted, and is shared by all copies.
@@ -49,6 +50,7 @@ type action struct {
 	parts   []action
 	watches [5][]place // in the order of a setWatches2 request
 
+	origin   *mark // the earlier step that creates the node which this action changes; nil for the root and within one multi
 	creates  *node // the sequential node whose name the reply provides
 	stat     *recording.Stat
 	children []*node

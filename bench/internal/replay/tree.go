@@ -22,7 +22,7 @@ type node struct {
 	parent   *node
 	name     string   // as recorded
 	assigned []string // for a sequential node, the name that the server chose in each copy
-	created  *mark    // for a sequential node, the step that provides those names
+	created  *mark    // the step that creates the node; nil for the root
 
 	path     string
 	key      string // identifies the node's path on the server; a reused sequential name gets another key
