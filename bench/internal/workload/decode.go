@@ -4,6 +4,7 @@ package workload
 
 import (
 	"bytes"
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 var (
@@ -34,6 +37,46 @@ var syntaxCauses = []struct {
 	{regexp.MustCompile(`UTF-8`), regexp.MustCompile(`\x{FFFD}`), "the line is not valid UTF-8; save the file as UTF-8"},
 	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`), "the line is indented with a tab; use spaces"},
 	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)(^ *|:)\x{A0}`), "the line contains a no-break space; use ordinary spaces"},
+}
+
+// foreignFormats matches the starts of files that plainText cannot convert.
+var foreignFormats = []struct {
+	prefixes    []string
+	explanation string
+}{
+	{[]string{"\xff\xfe\x00\x00", "\x00\x00\xfe\xff"}, "the file is UTF-32; save it as UTF-8"},
+	{[]string{gzipMagic}, "the file is compressed twice; decompress it first"},
+	{[]string{"\x28\xb5\x2f\xfd", "\xfd7zXZ", "BZh", "PK\x03\x04"}, "the file is compressed, but not with gzip; decompress it first"},
+}
+
+const gzipMagic = "\x1f\x8b"
+
+// plainText decompresses gzip data and converts UTF-16 to UTF-8.
+func plainText(data []byte) ([]byte, error) {
+	if bytes.HasPrefix(data, []byte(gzipMagic)) {
+		r, err := gzip.NewReader(bytes.NewReader(data))
+		if err == nil {
+			data, err = io.ReadAll(io.LimitReader(r, maxFileBytes+1))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the gzip data is truncated or damaged: %w", err)
+		}
+		if len(data) > maxFileBytes {
+			return nil, fmt.Errorf("the decompressed gzip data is larger than the maximum of %s", formatBytes(maxFileBytes))
+		}
+	}
+	for _, format := range foreignFormats {
+		if slices.ContainsFunc(format.prefixes, func(prefix string) bool { return bytes.HasPrefix(data, []byte(prefix)) }) {
+			return nil, errors.New(format.explanation)
+		}
+	}
+	if messages.IsUTF16(data) {
+		data = messages.DecodeText(data)
+	}
+	if bytes.IndexByte(data, 0) >= 0 {
+		return nil, errors.New("the file contains NUL bytes, so it is binary, an archive or UTF-32; save the workload as UTF-8 text")
+	}
+	return data, nil
 }
 
 // decoder reads typed values from YAML nodes. It keeps the first error, and returns harmless values after it, so that callers need
@@ -112,6 +155,64 @@ func resolve(n *yaml.Node) *yaml.Node {
 		return n.Alias
 	}
 	return n
+}
+
+// expand resolves the merge keys in n, and returns the number of values that n has if each alias is replaced by a copy. It visits each
+// node once: counts has the results for anchors, and 0 while an anchor is being visited.
+func (d *decoder) expand(n *yaml.Node, counts map[*yaml.Node]int) int {
+	count, known := counts[resolve(n)]
+	if known && count == 0 {
+		d.fail(n, "alias *%s is cyclic: it refers to a value that contains it", n.Value)
+	}
+	if known || d.err != nil {
+		return count
+	}
+	if n = resolve(n); n.Anchor != "" {
+		counts[n] = 0
+		defer func() { counts[n] = count }()
+	}
+	const bytesPerValue = 64 // a long scalar takes as long to parse as several short ones
+	count = 1 + len(n.Value)/bytesPerValue
+	for _, item := range n.Content {
+		if count += d.expand(item, counts); count > maxValues {
+			d.fail(item, "aliases expand the workload to more than %d values, which is the maximum; use count or repeat instead", maxValues)
+			break
+		}
+	}
+	if n.Kind == yaml.MappingNode && d.err == nil {
+		d.merge(n)
+	}
+	return count
+}
+
+// merge replaces each merge key (<<) with the entries of the mappings that it names. The mapping's own keys take precedence, followed
+// by those of earlier mappings.
+func (d *decoder) merge(n *yaml.Node) {
+	var content, sources []*yaml.Node
+	origins := map[string]int{} // 0 for the mapping itself
+	for pair := range slices.Chunk(n.Content, 2) {
+		switch key, value := resolve(pair[0]), resolve(pair[1]); {
+		case key.ShortTag() != "!!merge":
+			content, origins[key.Value] = append(content, pair...), 0
+		case value.Kind == yaml.SequenceNode:
+			sources = append(sources, value.Content...)
+		default:
+			sources = append(sources, pair[1])
+		}
+	}
+	for i, source := range sources {
+		if resolve(source).Kind != yaml.MappingNode {
+			d.fail(source, "invalid merge key: << requires a mapping or a list of mappings, as in `<<: *defaults`")
+			return
+		}
+		for pair := range slices.Chunk(resolve(source).Content, 2) {
+			key := resolve(pair[0]).Value
+			if origin, ok := origins[key]; !ok || origin == i+1 { // entries reports duplicates within one mapping
+				content, origins[key] = append(content, pair...), i+1
+			}
+		}
+	}
+	n.Content = content
 }
 
 // entries calls visit for each key of a mapping, in the order of the file.
@@ -246,7 +347,8 @@ func (f fields) boolean(key string, absent bool) (v bool) {
 	if !f.has(key) {
 		return absent
 	}
-	if n := f.values[key]; n.ShortTag() == "!!null" || n.Decode(&v) != nil {
+	n := f.values[key]
+	if unquoted := (yaml.Node{Kind: yaml.ScalarNode, Value: n.Value}); unquoted.ShortTag() == "!!null" || unquoted.Decode(&v) != nil {
 		f.invalid(n, key, "true or false")
 	}
 	return v

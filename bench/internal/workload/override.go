@@ -139,11 +139,11 @@ type Search struct {
 	phase int
 }
 
-// Search returns an error if the workload has no measured phase with a rate.
+// Search returns an error if the workload has no measured phase with a rate, or is too large for this process.
 func (w *Workload) Search() (*Search, error) {
 	for i, ph := range slices.Backward(w.phases) {
 		if ph.measured && ph.rate() > 0 {
-			return &Search{Rate: ph.rate(), Duration: ph.duration, w: w, phase: i}, nil
+			return &Search{Rate: ph.rate(), Duration: ph.duration, w: w, phase: i}, w.fits(memoryLimit())
 		}
 	}
 	return nil, fmt.Errorf("workload %s has no measured phase with a rate to vary; add `rate:` to an activity", w.Name)

@@ -25,17 +25,26 @@ const (
 // parser builds a Workload from YAML and validates it.
 type parser struct {
 	*decoder
-	w *Workload
+	w     *Workload
+	nodes int // in the subtrees so far
+	trees map[string]*treeSpec
 	// watchKinds records how each group watches each subtree. Servers differ in how they combine several kinds on one node.
 	watchKinds map[[2]int]string
 }
 
 func parse(source string, data []byte, scale float64) (*Workload, error) {
+	data, err := plainText(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", source, err)
+	}
 	w := &Workload{Name: defaultName(source), source: source, data: data}
-	p := &parser{decoder: &decoder{source: source, scale: scale}, w: w, watchKinds: map[[2]int]string{}}
+	p := &parser{decoder: &decoder{source: source, scale: scale}, w: w, trees: map[string]*treeSpec{}, watchKinds: map[[2]int]string{}}
 	root, err := p.document(data)
 	if err != nil {
 		return nil, err
+	}
+	if p.expand(root, map[*yaml.Node]int{}); p.err != nil {
+		return nil, p.err
 	}
 	f := p.fields(root, "the workload", "name", "description", "on-error", "tree", "clients", "phases", "thresholds")
 	f.require("clients", "phases")
@@ -91,8 +100,8 @@ func (p *parser) tree(key, n *yaml.Node) {
 	t.nameLength = f.integer("name-length", minNameLength, minNameLength, maxNameLength)
 	t.size = f.sizes(fixedSize(100))
 	t.aclEntries = f.integer("acl", 1, 1, maxACLEntries)
-	p.w.trees = append(p.w.trees, t)
-	if p.w.nodes() > maxNodes {
+	p.w.trees, p.trees[t.name] = append(p.w.trees, t), t
+	if p.nodes += t.nodes(); p.nodes > maxNodes {
 		p.fail(key, "subtree %s brings the tree to more than %d nodes, which is the maximum", t.name, maxNodes)
 	}
 }
@@ -167,6 +176,9 @@ func (p *parser) activity(n *yaml.Node, ph *phaseSpec) {
 	for _, item := range f.list("mix") {
 		o := p.op(item, a.group, inMix)
 		a.ops, a.weight = append(a.ops, o), a.weight+o.weight
+	}
+	for _, o := range a.ops {
+		a.perRound[o.kind] += float64(o.count * o.weight)
 	}
 	if f.has("mix") && a.weight == 0 {
 		p.fail(f.values["mix"], "invalid mix: at least one weight must be greater than 0")

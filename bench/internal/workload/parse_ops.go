@@ -57,7 +57,7 @@ func (p *parser) op(n *yaml.Node, g *groupSpec, at position) *opSpec {
 	}
 	f := p.fields(n, "operation "+o.kind.String()+" in "+at.name, keys...)
 	o.count, o.weight = f.integer("count", 1, 1, maxMultiOps), f.integer("weight", 1, 0, maxWeight)
-	if slices.Contains(keys, "tree") {
+	if slices.Contains(keys, "tree") && p.err == nil {
 		o.tree = p.treeOf(f)
 	}
 	if p.err != nil {
@@ -108,6 +108,9 @@ func (p *parser) opKind(n *yaml.Node, at position) kind {
 
 // treeOf reads the key "tree", which is optional if there is only one subtree.
 func (p *parser) treeOf(f fields) *treeSpec {
+	if n := f.values["tree"]; n != nil && p.trees[n.Value] != nil {
+		return p.trees[n.Value]
+	}
 	var names []string
 	for _, t := range p.w.trees {
 		names = append(names, t.name)

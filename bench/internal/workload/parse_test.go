@@ -64,7 +64,7 @@ func TestErrorsNameTheFileAndLine(t *testing.T) {
 		{op, "{op: set, watch: true}\n", `w.yaml:10: unknown key "watch"`},
 		{op, "{op: get, on-event: again}\n", "w.yaml:10: on-event requires"},
 		{op, "{op: get, watch: true, on-event: set}\n", `w.yaml:10: invalid op "set"`},
-		{op, "&loop {op: multi, ops: [*loop]}\n", `w.yaml:10: invalid op "multi"`},
+		{op, "&loop {op: multi, ops: [*loop]}\n", "w.yaml:10: alias *loop is cyclic"},
 		{op, "{op: get, watch: true}\n          - add-watch\n", "w.yaml:11: client group g sets both"},
 		{op, op + "thresholds: [{phase: q, max: 1s}]", `w.yaml:11: invalid phase "q"`},
 		{op, op + "thresholds: [{op: get}]", "w.yaml:11: invalid threshold: specify a limit"},

@@ -22,18 +22,16 @@ func (ph *phaseSpec) rate() (sum float64) {
 
 // roundSize returns the sum of the counts of steps, or of the weights of a mix.
 func (a *activitySpec) roundSize() (sum float64) {
-	for _, o := range a.ops {
-		sum += float64(o.count * o.weight)
+	for _, n := range a.perRound {
+		sum += n
 	}
 	return sum
 }
 
 // share returns the fraction of the activity's operations that have one of the kinds.
 func (a *activitySpec) share(kinds ...kind) (sum float64) {
-	for _, o := range a.ops {
-		if slices.Contains(kinds, o.kind) {
-			sum += float64(o.count * o.weight)
-		}
+	for _, k := range kinds {
+		sum += a.perRound[k]
 	}
 	return sum / a.roundSize()
 }
@@ -92,8 +90,8 @@ func (ph *phaseSpec) schedule(kinds []kind) (count, seconds float64) {
 
 // maxOperations returns an upper bound for the number of operations of the given kinds that the phase's activities start.
 func (ph *phaseSpec) maxOperations(kinds []kind) (count float64) {
-	if slices.Contains(kinds, opCreate) { // a delete becomes a create if the client has no node
-		kinds = append(slices.Clone(kinds), opDelete)
+	if slices.Equal(kinds, []kind{opCreate}) { // a delete becomes a create if the client has no node
+		kinds = []kind{opCreate, opDelete}
 	}
 	for _, a := range ph.activities {
 		switch n, share := math.Ceil(ph.operations(a)), a.share(kinds...); {

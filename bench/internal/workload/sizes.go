@@ -10,13 +10,25 @@ import (
 
 // sizes is a distribution of value sizes: a weighted choice among uniform ranges.
 type sizes struct {
-	ranges []sizeRange
-	weight int
+	ranges  []sizeRange
+	weight  int
+	largest int
+	sum     float64 // of the ranges' means, each multiplied by its weight
 }
 
 type sizeRange struct{ low, high, weight int }
 
-func fixedSize(bytes int) sizes { return sizes{ranges: []sizeRange{{bytes, bytes, 1}}, weight: 1} }
+func fixedSize(bytes int) (s sizes) {
+	s.add(sizeRange{bytes, bytes, 1})
+	return s
+}
+
+func (s *sizes) add(r sizeRange) {
+	s.ranges, s.weight, s.largest = append(s.ranges, r), s.weight+r.weight, max(s.largest, r.high)
+	s.sum += float64(r.low+r.high) / 2 * float64(r.weight)
+}
+
+func (s sizes) mean() float64 { return s.sum / float64(s.weight) }
 
 func (s sizes) draw(random *keyspace.Random) int {
 	left := int(random.Below(s.weight))
@@ -42,8 +54,7 @@ func (f fields) sizes(absent sizes) sizes {
 			r.low = f.bytes(n, "size")
 			r.high = r.low
 		}
-		s.ranges = append(s.ranges, r)
-		s.weight += r.weight
+		s.add(r)
 	}
 	return s
 }

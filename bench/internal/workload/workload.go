@@ -23,9 +23,10 @@ import (
 //go:embed bundled/*.yaml
 var bundled embed.FS
 
-// Limits of a workload. They bound the generator's memory.
+// Limits of a workload. [Workload.Validate] limits their products.
 const (
 	maxFileBytes  = 1 << 20
+	maxValues     = 2_000_000 // YAML nodes after expanding aliases; a file without aliases has fewer
 	maxNodes      = 5_000_000
 	maxNameLength = 4096
 	maxACLEntries = 10_000
@@ -81,8 +82,9 @@ type phaseSpec struct {
 type activitySpec struct {
 	group            *groupSpec
 	ops              []*opSpec
-	weight           int // sum of the weights of a mix; 0 for steps
-	repeat           int // rounds per client; 0 means until the phase's duration is over
+	weight           int                // sum of the weights of a mix; 0 for steps
+	perRound         [kindCount]float64 // sums of the counts or weights
+	repeat           int                // rounds per client; 0 means until the phase's duration is over
 	window           int
 	fixedWindow      bool    // the file specifies the window
 	rateFrom, rateTo float64 // operations per second of the whole group; both 0 for a closed loop
@@ -197,10 +199,10 @@ func (w *Workload) noteOverride(text string) {
 	w.Description = strings.TrimSpace(w.Description + " (" + text + ")")
 }
 
-// Validate returns an error if a threshold cannot apply. Reading a workload does not check this, because the answer depends on
-// [Workload.Scaled] and [Workload.With].
+// Validate returns an error if the workload is too large for this process or for the protocol, or if a threshold cannot apply.
+// Reading a workload does not check this, because it depends on [Workload.Scaled] and [Workload.With].
 func (w *Workload) Validate() error {
-	return w.validateThresholds()
+	return errors.Join(w.fits(memoryLimit()), w.validateThresholds())
 }
 
 // Summary returns the size of the workload in one line.
