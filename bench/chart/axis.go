@@ -53,9 +53,9 @@ func Short(v float64) string {
 // Duration writes microseconds in the unit that suits them.
 func Duration(us float64) string {
 	switch {
-	case us >= 1e6:
+	case us >= 999_500:
 		return digits(us/1e6) + " s"
-	case us >= 1e3:
+	case us >= 999.5:
 		return digits(us/1e3) + " ms"
 	}
 	return digits(us) + " µs"
@@ -113,7 +113,7 @@ func newRuler(axis Axis, values []float64, from, to float64, wanted int) *ruler 
 		low, high = min(low, v), max(high, v)
 	}
 	if len(values) == 0 {
-		low, high = 0, 1
+		low, high = 1, 1
 	}
 	r := &ruler{axis: axis, from: from, to: to}
 	switch axis.Scale {

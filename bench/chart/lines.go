@@ -9,15 +9,17 @@ type Lines struct {
 	Note   string
 	X, Y   Axis
 	Series []Series
+	// Spans mark parts of the horizontal axis, which covers all of them.
+	Spans []Span
 }
 
-// Series is the data of one line. X rises.
+// Series is the data of one line. X rises. A value that is NaN leaves a gap.
 type Series struct {
 	Name string
 	X, Y []float64
 	// Dashed is for what is not measured itself, such as a limit.
 	Dashed bool
-	// Ink is which of the colours for data it has; 0 is the first.
+	// Ink is which of the colours for data it has; 0 is the first. It also selects the marker.
 	Ink int
 }
 
@@ -32,6 +34,7 @@ const (
 	legendGap   = 18
 	legendMark  = 16
 	dotsAtMost  = 60
+	sparseDots  = 15
 	hintRadius  = 6
 	ticksWanted = 5
 	// axisRow holds the label of the vertical axis, clear of its highest tick.
@@ -40,7 +43,8 @@ const (
 
 // Size depends on how many lines the legend takes.
 func (l *Lines) Size() (width, height float64) {
-	return linesWidth, l.head() + axisRow + plotHeight + 2*rowHeight + edge/2
+	_, vertical := l.rulers()
+	return linesWidth, vertical.from + 2*rowHeight + edge/2
 }
 
 // head is the height of the titles and the legend.
@@ -69,10 +73,26 @@ func (l *Lines) Draw(c Canvas) {
 	if len(l.Series) > 1 {
 		drawLegend(c, l.names(), linesWidth, y, func(i int, at Point) {
 			s := l.Series[i]
-			c.Line([]Point{{at.X, at.Y - 4}, {at.X + legendMark, at.Y - 4}}, 2.5, seriesInk(s.Ink), s.Dashed)
+			c.Line([]Point{{at.X, at.Y - 4}, {at.X + legendMark, at.Y - 4}}, 2, seriesInk(s.Ink), s.Dashed)
+			if !s.Dashed {
+				drawMarker(c, Point{at.X + legendMark/2, at.Y - 4}, s)
+			}
 		})
 	}
+	horizontal, vertical := l.rulers()
+	l.drawSpans(c, horizontal, vertical)
+	l.drawAxes(c, horizontal, vertical)
+	for _, s := range l.Series {
+		drawSeries(c, s, l, horizontal, vertical)
+	}
+}
+
+// rulers places the axes, with space for the labels of the ticks and spans.
+func (l *Lines) rulers() (horizontal, vertical *ruler) {
 	var xs, ys []float64
+	for _, s := range l.Spans {
+		xs = append(xs, s.From, s.To)
+	}
 	for _, s := range l.Series {
 		for i := range s.X {
 			if finite(s.X[i]) && finite(s.Y[i]) {
@@ -80,26 +100,24 @@ func (l *Lines) Draw(c Canvas) {
 			}
 		}
 	}
-	top := l.head() + axisRow
-	bottom := top + plotHeight
-	vertical := newRuler(l.Y, ys, bottom, top, ticksWanted)
+	vertical = newRuler(l.Y, ys, 0, 0, ticksWanted)
 	left := float64(edge)
 	for _, tick := range vertical.ticks {
 		left = max(left, edge+textWidth(l.Y.format(tick), labelSize, false)+6)
 	}
-	horizontal := newRuler(l.X, xs, left, linesWidth-edge-textWidth("99.99%", labelSize, false)/2, 2*ticksWanted)
+	horizontal = newRuler(l.X, xs, left, linesWidth-edge-textWidth("99.99%", labelSize, false)/2, 2*ticksWanted)
 	horizontal.tighten(xs)
-	l.drawAxes(c, horizontal, vertical)
-	for _, s := range l.Series {
-		drawSeries(c, s, l, horizontal, vertical)
-	}
+	_, rows := l.spanLabels(horizontal)
+	vertical.to = l.head() + axisRow + float64(rows)*spanRowHeight
+	vertical.from = vertical.to + plotHeight
+	return horizontal, vertical
 }
 
 func finite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 // drawAxes draws grid, ticks and labels.
 func (l *Lines) drawAxes(c Canvas, horizontal, vertical *ruler) {
-	c.Text(Point{edge, vertical.to - 12}, l.Y.Label, Style{Size: labelSize, Ink: InkMuted})
+	c.Text(Point{edge, l.head() + axisRow - 12}, l.Y.Label, Style{Size: labelSize, Ink: InkMuted})
 	for _, tick := range vertical.ticks {
 		y := vertical.place(tick)
 		c.Line([]Point{{horizontal.from, y}, {horizontal.to, y}}, 1, InkGrid, false)
@@ -122,24 +140,27 @@ func (l *Lines) drawAxes(c Canvas, horizontal, vertical *ruler) {
 		Style{Size: labelSize, Anchor: Middle, Ink: InkMuted})
 }
 
-// drawSeries draws a line, with dots where they do not run together.
+// drawSeries draws a line, with as many markers as fit. The first point after a gap always has one, because it may have no neighbor.
 func drawSeries(c Canvas, s Series, l *Lines, horizontal, vertical *ruler) {
+	stride := 1
+	if len(s.X) > dotsAtMost {
+		stride = len(s.X) / sparseDots
+	}
 	var points []Point
 	for i := range s.X {
 		if !finite(s.X[i]) || !finite(s.Y[i]) {
+			c.Line(points, 2, seriesInk(s.Ink), s.Dashed)
+			points = nil
 			continue
 		}
 		p := Point{horizontal.place(s.X[i]), vertical.place(s.Y[i])}
+		if len(points)%stride == 0 && !s.Dashed {
+			drawMarker(c, p, s)
+		}
 		points = append(points, p)
-		c.Hint(p, hintRadius, s.Name+": "+l.Y.format(s.Y[i])+" at "+l.X.format(s.X[i]))
+		c.Hint(p, hintRadius, l.nameAt(s, s.X[i])+": "+l.Y.format(s.Y[i])+" at "+l.X.format(s.X[i]))
 	}
 	c.Line(points, 2, seriesInk(s.Ink), s.Dashed)
-	if len(points) > dotsAtMost || s.Dashed {
-		return
-	}
-	for _, p := range points {
-		c.Dot(p, 2.5, seriesInk(s.Ink))
-	}
 }
 
 // drawTitles writes the title and the note, and returns the first baseline

@@ -162,6 +162,14 @@ func circle(at Point, radius float64) []Point {
 	return all
 }
 
+func (c *raster) polygon(corners []Point, ink Ink) {
+	pixels := make([]Point, len(corners))
+	for i, p := range corners {
+		pixels[i] = c.pixel(p)
+	}
+	c.fill(ink, pixels)
+}
+
 // Dot draws a small filled circle.
 func (c *raster) Dot(at Point, radius float64, ink Ink) {
 	c.fill(ink, circle(c.pixel(at), radius*pngScale))

@@ -53,6 +53,16 @@ func (c *svg) Line(points []Point, width float64, ink Ink, dashed bool) {
 		dash = ` stroke-dasharray="5 4"`
 	}
 	fmt.Fprintf(&c.b, `<polyline class="s%d" stroke-width="%.2f" stroke-linejoin="round"%s points="`, ink, width, dash)
+	c.endWithPoints(points)
+}
+
+func (c *svg) polygon(corners []Point, ink Ink) {
+	fmt.Fprintf(&c.b, `<polygon class="f%d" points="`, ink)
+	c.endWithPoints(corners)
+}
+
+// endWithPoints completes an element whose points attribute has been opened.
+func (c *svg) endWithPoints(points []Point) {
 	for i, p := range points {
 		if i > 0 {
 			c.b.WriteByte(' ')

@@ -47,6 +47,22 @@ func OfGrowth(g *grow.Growth) *Page {
 // metric is a figure of a curve.
 type metric struct{ name, unit string }
 
+// format formats a value of the metric. A latency carries its own unit.
+func (m metric) format(v float64) string {
+	if m.unit == "us" {
+		return chart.Duration(v)
+	}
+	return chart.Short(v)
+}
+
+// label returns the unit for an axis or a column.
+func (m metric) label() string {
+	if m.unit == "us" {
+		return "time"
+	}
+	return m.unit
+}
+
 // metricsOf lists the figures of a curve in the order in which they were taken.
 func metricsOf(g *grow.Growth, curve string) []metric {
 	var all []metric
@@ -65,7 +81,7 @@ func metricsOf(g *grow.Growth, curve string) []metric {
 // megabytes differ by powers of ten, all others are drawn from 0.
 func growthChart(g *grow.Growth, curve grow.Curve, m metric) chart.Drawing {
 	c := &chart.Lines{Title: m.name, Note: "by " + curve.Title,
-		X: chart.Axis{Label: curve.Title, Scale: chart.Log}, Y: chart.Axis{Label: m.unit}}
+		X: chart.Axis{Label: curve.Title, Scale: chart.Log}, Y: chart.Axis{Label: m.label(), Format: m.format}}
 	switch curve.Name {
 	case "value":
 		c.Y.Scale = chart.Log
@@ -93,7 +109,7 @@ func growthTable(g *grow.Growth, curve string) Table {
 	column := make(map[metric]int)
 	for _, m := range metrics {
 		column[m] = len(t.Head)
-		t.Head = append(t.Head, m.name+", "+m.unit)
+		t.Head = append(t.Head, m.name+", "+m.label())
 	}
 	rows := make(map[string]int)
 	for _, p := range g.Points {
@@ -107,7 +123,8 @@ func growthTable(g *grow.Growth, curve string) Table {
 			rows[key] = at
 			t.Rows = append(t.Rows, append([]string{chart.Short(float64(p.Size)), p.Subject}, make([]string, len(metrics))...))
 		}
-		t.Rows[at][column[metric{p.Metric, p.Unit}]] = chart.Short(p.Value)
+		m := metric{p.Metric, p.Unit}
+		t.Rows[at][column[m]] = m.format(p.Value)
 	}
 	return t
 }

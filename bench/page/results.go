@@ -3,6 +3,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -14,46 +15,105 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-// OfResults shows runs that were made one after the other.
+const (
+	// maxSharedSeries is the number of request types up to which several results share their latency charts.
+	maxSharedSeries = 4
+	// maxPictureCharts limits the size of the picture, which is drawn in memory.
+	maxPictureCharts = 24
+)
+
+// OfResults shows runs that were made one after the other, with their combined outcome.
 func OfResults(results []*load.Result) *Page {
 	p := &Page{Title: "troupe bench"}
 	var names []string
 	for _, r := range results {
-		names = append(names, r.Scenario)
+		if name := cmp.Or(r.Workload, r.Scenario); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
 		p.Lead = append(p.Lead, leadOf(r))
 	}
 	if len(names) > 0 {
 		p.Title += ": " + strings.Join(names, ", ")
 	}
+	p.SetOutcome(outcomeOf(results))
+	if lines := thresholdsOf(results); len(lines) > 0 {
+		p.Sections = append(p.Sections, Section{Title: "Thresholds", Text: lines})
+	}
 	p.Sections = append(p.Sections, Section{Title: "Results", Tables: []Table{tableOf(results)}})
 	if notes := notesOf(results); len(notes) > 0 {
 		p.Sections = append(p.Sections, Section{Title: "Notes", Text: notes})
 	}
-	charts := courseOf(results)
-	charts = append(charts, distributionOf(results))
-	if bars := kindsOf(results); len(bars.Rows) > 0 {
-		charts = append(charts, bars)
+	charts := timelineOf(results)
+	var bars []chart.Drawing
+	for _, group := range groupsOf(results) {
+		charts = append(charts, distributionOf(group))
+		if len(group.kinds) > 1 {
+			bars = append(bars, kindsOf(group))
+		}
 	}
-	if rate, ok := charts[0].(*chart.Lines); ok && slices.ContainsFunc(results, func(r *load.Result) bool { return r.Disturbed }) {
-		rate.Note += "; the run was disturbed" // a PNG has only the charts
+	if charts = append(charts, bars...); len(charts) > maxPictureCharts {
+		p.Picture = charts[:maxPictureCharts]
 	}
 	p.Sections = append(p.Sections, Section{Title: "Charts", Drawings: charts})
 	return p
 }
 
+// outcomeOf combines the outcomes of the results. It judges copies, because results of earlier releases have no verdict.
+func outcomeOf(results []*load.Result) load.Outcome {
+	var o load.Outcome
+	interrupted := false
+	for _, r := range results {
+		judged := *r
+		interrupted = interrupted || r.Interrupted
+		o.Commit = cmp.Or(o.Commit, r.Commit)
+		o.Conclude(judged.Judge(), interrupted)
+	}
+	return o
+}
+
+func thresholdsOf(results []*load.Result) []string {
+	var lines []string
+	for _, r := range results {
+		for _, t := range r.Thresholds {
+			line := "threshold not met: " + t.Text
+			if t.Met {
+				line = "threshold met: " + t.Text
+			}
+			if !slices.Contains(lines, line) {
+				lines = append(lines, line)
+			}
+		}
+	}
+	return lines
+}
+
+// parametersOf lists the parameters that apply to the load. The activities of a workload differ in their windows, sizes and pacing, and a
+// replay has none of these.
+func parametersOf(r *load.Result) []string {
+	parts := []string{r.Title, r.Definition, fmt.Sprintf("connections %d", r.Sessions)}
+	switch {
+	case r.Workload != "" || strings.Contains(r.Scenario, "/"): // Earlier releases record a workload only in the name.
+		if r.Rate > 0 {
+			parts = append(parts, fmt.Sprintf("scheduled at %s/s on average", chart.Short(r.Rate)))
+		}
+	case r.Window > 0:
+		parts = append(parts, fmt.Sprintf("window %d", r.Window))
+		if r.Keys > 0 {
+			parts = append(parts, fmt.Sprintf("%s keys of %d bytes", chart.Short(float64(r.Keys)), r.ValueBytes))
+		}
+		how := "closed loop"
+		if r.Rate > 0 {
+			how = fmt.Sprintf("open loop at %s/s", chart.Short(r.Rate))
+		}
+		parts = append(parts, how)
+	}
+	return slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+}
+
 // leadOf says in one line what was run.
 func leadOf(r *load.Result) string {
-	how := "closed loop"
-	if r.Rate > 0 {
-		how = fmt.Sprintf("open loop at %s/s", chart.Short(r.Rate))
-	}
-	title := r.Title
-	if title == "" {
-		title = r.Scenario
-	}
-	text := fmt.Sprintf("%s: %s, connections %d, window %d, %s keys of %d bytes, %s; %.1f s from %s on %s",
-		r.Scenario, title, r.Sessions, r.Window, chart.Short(float64(r.Keys)), r.ValueBytes, how, r.Seconds, r.Began,
-		strings.Join(r.Servers, ", "))
+	text := fmt.Sprintf("%s: %s; %s from %s on %s",
+		r.Scenario, strings.Join(parametersOf(r), ", "), chart.Duration(r.Seconds*1e6), r.Began, strings.Join(r.Servers, ", "))
 	if r.ServerVersion != "" {
 		text += " (" + r.ServerVersion + ")"
 	}
@@ -90,35 +150,6 @@ func tableOf(results []*load.Result) Table {
 	return t
 }
 
-// courseOf draws throughput and latency over time.
-func courseOf(results []*load.Result) []chart.Drawing {
-	seconds := chart.Axis{Label: "elapsed time (s)"}
-	rate := &chart.Lines{Title: "Throughput over time", Note: "verified replies on all connections",
-		X: seconds, Y: chart.Axis{Label: "replies per second"}}
-	latency := &chart.Lines{Title: "Latency over time", Note: "median and 99th percentile of the slowest request type",
-		X: seconds, Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
-	for i, r := range results {
-		ofRate := chart.Series{Name: r.Scenario, Ink: i}
-		median := chart.Series{Name: r.Scenario + ", median", Ink: 2 * i}
-		tail := chart.Series{Name: r.Scenario + ", 99th percentile", Ink: 2*i + 1}
-		for _, step := range wholeSteps(r.Series) {
-			ofRate.X, ofRate.Y = append(ofRate.X, step.AtSeconds), append(ofRate.Y, float64(step.Answers)/step.Seconds)
-			if step.P50US > 0 {
-				median.X, median.Y = append(median.X, step.AtSeconds), append(median.Y, step.P50US)
-			}
-			if step.P99US > 0 && (figure.Latency{Count: step.Answers}).Supports(99) {
-				tail.X, tail.Y = append(tail.X, step.AtSeconds), append(tail.Y, step.P99US)
-			}
-		}
-		rate.Series = append(rate.Series, ofRate)
-		latency.Series = append(latency.Series, median)
-		if len(tail.X) > 0 {
-			latency.Series = append(latency.Series, tail)
-		}
-	}
-	return []chart.Drawing{rate, latency}
-}
-
 // wholeSteps leaves out a last interval that is only the rest of one, in which
 // a rate would mean little.
 func wholeSteps(all []load.Interval) []load.Interval {
@@ -128,70 +159,94 @@ func wholeSteps(all []load.Interval) []load.Interval {
 	return all
 }
 
-// distributionOf draws the latencies at rising percentiles.
-func distributionOf(results []*load.Result) chart.Drawing {
-	d := &chart.Lines{Title: "Latency distribution", Note: "latency at each percentile of the replies",
-		X: chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
-		Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
+// kind is one request type of one result.
+type kind struct {
+	figure.Latency
+	name      string
+	ink       int
+	perSecond float64
+}
+
+// kindGroup holds the request types that share a chart, each in its own color. The suffix follows the chart's title.
+type kindGroup struct {
+	suffix string
+	kinds  []kind
+}
+
+// groupsOf divides the request types among charts: one for all results if they have few, and otherwise at least one per result. In that
+// case a request type has the same color in all charts, if there are enough colors.
+func groupsOf(results []*load.Result) []kindGroup {
+	var ops []string
 	for _, r := range results {
 		for _, l := range r.Latency {
-			s := chart.Series{Name: nameOf(results, r, l), Ink: len(d.Series)}
-			for _, q := range l.Curve {
-				s.X, s.Y = append(s.X, q.Percent), append(s.Y, max(q.US, 1))
+			if !slices.Contains(ops, l.Op) {
+				ops = append(ops, l.Op)
 			}
-			d.Series = append(d.Series, s)
 		}
+	}
+	var shared kindGroup
+	var separate []kindGroup
+	for _, r := range results {
+		for latencies := range slices.Chunk(r.Latency, chart.SeriesInks) {
+			group := kindGroup{suffix: ": " + r.Scenario}
+			for i, l := range latencies {
+				k := kind{Latency: l, name: l.Op, ink: i, perSecond: float64(l.Count) / max(r.Seconds, 1e-9)}
+				if len(ops) <= chart.SeriesInks {
+					k.ink = slices.Index(ops, l.Op)
+				}
+				group.kinds = append(group.kinds, k)
+				if k.ink = len(shared.kinds); len(results) > 1 && r.Scenario != l.Op {
+					k.name = strings.TrimPrefix(r.Scenario, r.Workload+"/") + ": " + l.Op
+				}
+				shared.kinds = append(shared.kinds, k)
+			}
+			separate = append(separate, group)
+		}
+	}
+	if n := len(shared.kinds); n > 0 && n <= maxSharedSeries {
+		return []kindGroup{shared}
+	}
+	return separate
+}
+
+// distributionOf draws the latencies at rising percentiles. The note gives the maximum, which the curves do not reach.
+func distributionOf(g kindGroup) chart.Drawing {
+	slowest := slices.MaxFunc(g.kinds, func(a, b kind) int { return cmp.Compare(a.MaxUS, b.MaxUS) })
+	d := &chart.Lines{Title: "Latency distribution" + g.suffix,
+		Note: fmt.Sprintf("latency at each percentile; maximum %s (%s)", chart.Duration(slowest.MaxUS), slowest.name),
+		X:    chart.Axis{Label: "percentile", Scale: chart.Nines, Format: chart.Percent},
+		Y:    chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}}
+	for _, k := range g.kinds {
+		s := chart.Series{Name: k.name, Ink: k.ink}
+		for _, q := range k.Curve {
+			s.X, s.Y = append(s.X, q.Percent), append(s.Y, max(q.US, 1))
+		}
+		d.Series = append(d.Series, s)
 	}
 	return d
 }
 
-// nameOf names a kind of request, with its scenario if there are several.
-func nameOf(results []*load.Result, r *load.Result, l figure.Latency) string {
-	if len(results) > 1 && r.Scenario != l.Op {
-		return r.Scenario + ": " + l.Op
+// kindsOf compares the request types. Each bar is labeled, so that the chart does not depend on color.
+func kindsOf(g kindGroup) *chart.Bars {
+	b := &chart.Bars{Title: "Request types compared" + g.suffix, Note: "each row has its own scale; percentiles need enough samples"}
+	for _, k := range g.kinds {
+		b.Names, b.Inks = append(b.Names, k.name), append(b.Inks, k.ink)
 	}
-	return l.Op
-}
-
-// kindsOf compares the kinds of request; with one there is nothing to compare.
-func kindsOf(results []*load.Result) *chart.Bars {
-	b := &chart.Bars{Title: "Request types compared", Note: "each row has its own scale"}
-	rows := []struct {
-		label, unit string
-		of          func(*load.Result, figure.Latency) float64
-		format      func(float64) string
-	}{
-		{"throughput", "per second, higher is better", func(r *load.Result, l figure.Latency) float64 {
-			return float64(l.Count) / max(r.Seconds, 1e-9)
-		}, chart.Short},
-		{"median latency", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return l.P50US }, chart.Duration},
-		{"99th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return summary.Percentile(l, 99) },
-			chart.Duration},
-		{"99.9th percentile", "lower is better", func(_ *load.Result, l figure.Latency) float64 { return summary.Percentile(l, 99.9) },
-			chart.Duration},
-	}
-	for _, r := range results {
-		for _, l := range r.Latency {
-			b.Names, b.Inks = append(b.Names, nameOf(results, r, l)), append(b.Inks, len(b.Inks))
+	addRow := func(label, unit string, format func(float64) string, of func(kind) float64) {
+		row := chart.BarRow{Label: label, Unit: unit}
+		for _, k := range g.kinds {
+			row.Values, row.Texts = append(row.Values, of(k)), append(row.Texts, fmt.Sprintf("%s (%.32s)", format(of(k)), k.name))
+		}
+		if slices.ContainsFunc(row.Values, func(v float64) bool { return !math.IsNaN(v) }) {
+			b.Rows = append(b.Rows, row)
 		}
 	}
-	if len(b.Names) < 2 {
-		return b
+	addLatency := func(label string, percent float64) {
+		addRow(label, "lower is better", chart.Duration, func(k kind) float64 { return summary.Percentile(k.Latency, percent) })
 	}
-	for _, row := range rows {
-		bar := chart.BarRow{Label: row.label, Unit: row.unit}
-		for _, r := range results {
-			for _, l := range r.Latency {
-				v, text := row.of(r, l), "too few samples"
-				if !math.IsNaN(v) {
-					text = row.format(v)
-				}
-				bar.Values, bar.Texts = append(bar.Values, v), append(bar.Texts, text)
-			}
-		}
-		if slices.ContainsFunc(bar.Values, func(v float64) bool { return !math.IsNaN(v) }) {
-			b.Rows = append(b.Rows, bar)
-		}
-	}
+	addRow("throughput", "per second, higher is better", chart.Short, func(k kind) float64 { return k.perSecond })
+	addLatency("median latency", 50)
+	addLatency("99th percentile", 99)
+	addLatency("99.9th percentile", 99.9)
 	return b
 }
