@@ -19,7 +19,7 @@ func mergeCommand() *cobra.Command {
 		Long: `Combine the saved results of generators that ran the same load at the same time.
 Throughput and errors are added, and percentiles are recalculated from the latency histograms.
 Start the generators together with --start-at. The exit code is 1 if the files cannot be merged,
-or if one of the runs had errors or missed its rate.`,
+or if one of the runs failed, for example with errors, a missed rate or a missed threshold.`,
 		Example: `  troupe bench write -s zk1:2181 --start-at 14:30:00 --json a.json    # on one machine
   troupe bench write -s zk1:2181 --start-at 14:30:00 --json b.json    # on another
   troupe bench merge a.json b.json --html total.html`,
@@ -57,7 +57,9 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	}
 	failed := f.write(c, results)
 	for _, r := range results {
-		failed = errors.Join(failed, r.Err(), r.RateErr())
+		if err := r.Judge(); err != nil {
+			failed = errors.Join(failed, errors.New(messages.PrintableLines(err.Error())))
+		}
 	}
 	return failed
 }

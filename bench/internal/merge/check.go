@@ -56,9 +56,11 @@ func check(files []File) error {
 				seen[o.ID] = i
 			}
 		}
-		if difference := loadDifference(files[0].Results, f.Results); difference != "" {
-			return fmt.Errorf("%s and %s are not the same load (%s); run every generator with the same scenario and flags",
-				files[0].Name, f.Name, difference)
+		for _, earlier := range files[:i] {
+			if difference := loadDifference(earlier.Results, f.Results); difference != "" {
+				return fmt.Errorf("the loads differ: %s and %s are not the same load (%s); run every generator with the same scenario or "+
+					"workload, and the same flags", earlier.Name, f.Name, difference)
+			}
 		}
 	}
 	for _, a := range files {
@@ -91,12 +93,18 @@ func loadDifference(as, bs []*load.Result) string {
 				return fmt.Sprintf("%s: %#v and %#v", p.name, p.a, p.b)
 			}
 		}
+		if a.Definition != b.Definition && recordsDefinition(a) && recordsDefinition(b) {
+			return fmt.Sprintf("definition: %q and %q", a.Definition, b.Definition)
+		}
 	}
 	if len(as) != len(bs) {
 		return fmt.Sprintf("number of results: %d and %d", len(as), len(bs))
 	}
 	return ""
 }
+
+// recordsDefinition reports whether the definition is known, even if it is empty. Earlier releases record neither it nor a commit.
+func recordsDefinition(r *load.Result) bool { return r.Definition != "" || r.Commit != "" }
 
 // period is a span of measured time.
 type period struct{ from, to time.Time }

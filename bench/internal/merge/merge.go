@@ -49,9 +49,27 @@ func Files(files []File) ([]*load.Result, error) {
 		if m.OpenLoop != nil {
 			m.OpenLoop.SendDelay = delays.summaries()[0]
 		}
+		for _, f := range files {
+			addOutcome(m, *f.Results[i], f.Name)
+		}
+		_ = m.Judge() // The failures are also in the result.
 		merged = append(merged, m)
 	}
 	return merged, nil
+}
+
+// addOutcome adds the thresholds and failures of one generator to m, with the name of its file. The totals alone would hide some
+// failures, such as a generator that received no reply.
+func addOutcome(m *load.Result, r load.Result, file string) {
+	suffix := " (in " + file + ")"
+	_ = r.Judge() // Earlier releases record no failures.
+	for _, text := range r.Failures {
+		m.Failures = append(m.Failures, text+suffix)
+	}
+	for _, t := range r.Thresholds {
+		t.Text += suffix
+		m.Thresholds = append(m.Thresholds, t)
+	}
 }
 
 // histograms adds up latencies by request type, in the order of first appearance.
@@ -84,7 +102,7 @@ func combine(parts []*load.Result) *load.Result {
 	first, total := parts[0], periodOf(parts...)
 	m := &load.Result{
 		Scenario: first.Scenario, Title: first.Title, Began: total.from.UTC().Format(time.RFC3339),
-		Keys: first.Keys, ValueBytes: first.ValueBytes, Distribution: first.Distribution, ForeignCores: -1,
+		Keys: first.Keys, ValueBytes: first.ValueBytes, Distribution: first.Distribution, ForeignCores: -1, ErrorsAllowed: true,
 	}
 	for _, r := range parts {
 		add(m, r)
@@ -110,6 +128,9 @@ func combine(parts []*load.Result) *load.Result {
 	if slices.ContainsFunc(parts, func(r *load.Result) bool { return m.Rate == 0 && r.Window != m.Window }) {
 		note("the generators used different windows; the largest is shown")
 	}
+	if slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Definition != m.Definition }) {
+		note("warning: a file comes from an earlier release, which does not record the whole load; check that the loads were the same")
+	}
 	m.Series = mergeSeries(parts, total)
 	addUsage(m, parts)
 	return m
@@ -131,8 +152,9 @@ func add(m, r *load.Result) {
 	m.Interrupted = m.Interrupted || r.Interrupted
 	m.Origins = append(m.Origins, r.Origins...)
 	m.Servers = appendMissing(m.Servers, r.Servers...)
-	versions := appendMissing(nil, strings.Split(m.ServerVersion+", "+r.ServerVersion, ", ")...)
-	m.ServerVersion = strings.Join(slices.DeleteFunc(versions, func(v string) bool { return v == "" }), ", ")
+	m.ServerVersion, m.Commit = joinDistinct(m.ServerVersion, r.ServerVersion), joinDistinct(m.Commit, r.Commit)
+	m.Definition, m.Workload = cmp.Or(m.Definition, r.Definition), cmp.Or(m.Workload, r.Workload)
+	m.ErrorsAllowed = m.ErrorsAllowed && r.ErrorsAllowed
 	for _, message := range r.Messages {
 		if i := slices.IndexFunc(m.Messages, func(known load.Message) bool { return known.Text == message.Text }); i >= 0 {
 			m.Messages[i].Count += message.Count
@@ -148,6 +170,12 @@ func add(m, r *load.Result) {
 		sum.GeneratorBusy = max(sum.GeneratorBusy, o.GeneratorBusy)
 		m.OpenLoop = sum
 	}
+}
+
+// joinDistinct returns the union of two comma-separated lists.
+func joinDistinct(a, b string) string {
+	items := appendMissing(nil, strings.Split(a+", "+b, ", ")...)
+	return strings.Join(slices.DeleteFunc(items, func(item string) bool { return item == "" }), ", ")
 }
 
 func appendMissing(list []string, more ...string) []string {
