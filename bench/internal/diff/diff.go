@@ -8,15 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/messages"
-)
-
-// The verdicts on a change. A metric in which neither direction is better gets "higher" or "lower" instead of "better" or "worse".
-const (
-	verdictBetter   = "better"
-	verdictWorse    = "worse"
-	verdictWithin   = "within the spread"
-	verdictNoSpread = "spread unknown"
 )
 
 // Diff is the difference between the runs A and B. It is the output of --json.
@@ -27,12 +20,17 @@ type Diff struct {
 	Changes  []Change  `json:"changes"`
 	OnlyInA  []Missing `json:"only_in_a"`
 	OnlyInB  []Missing `json:"only_in_b"`
+	Summary  Summary   `json:"summary"`
 }
 
 // Side describes one of the runs.
 type Side struct {
 	File  string   `json:"file"`
 	About []string `json:"about"`
+	// Outcome combines all results in the file. For earlier releases, it is derived from their errors.
+	load.Outcome
+
+	errors map[string]errorCount
 }
 
 // Change is a metric that both runs have.
@@ -47,12 +45,16 @@ type Change struct {
 	// Percent is the change from A to B. It is nil if A is zero.
 	Percent *float64 `json:"change_percent,omitempty"`
 	Verdict string   `json:"verdict"`
+
+	secondary bool
 }
 
 // Missing lists the metrics of one group that the other run lacks.
 type Missing struct {
 	Group   string   `json:"group"`
 	Metrics []string `json:"metrics"`
+
+	required bool // at least one of the metrics is not optional
 }
 
 // Of compares run b with run a. If each run measured a single server under test, the two are compared even if their names differ.
@@ -76,12 +78,23 @@ func Of(a, b *Run) *Diff {
 			d.OnlyInB = addMissing(d.OnlyInB, m)
 		}
 	}
-	d.Warnings = printable(slices.Concat(loadWarnings(a, b), machineWarnings(a, b), ownWarnings("A", a), ownWarnings("B", b)))
+	for _, c := range d.Changes {
+		d.Summary.count(c)
+	}
+	loads := loadWarnings(a, b)
+	d.Summary.LoadsDiffer = len(loads) > 0
+	if a.defined && b.undefined || a.undefined && b.defined {
+		loads = append(loads, "one file comes from an earlier release, which does not record the whole load: check that the loads were the same")
+	}
+	d.Warnings = printable(slices.Concat(loads, machineWarnings(a, b), ownWarnings("A", a), ownWarnings("B", b)))
 	return d
 }
 
 func sideOf(r *Run) Side {
-	return Side{File: messages.Printable(r.name), About: printable(slices.Concat(r.about, r.machines))}
+	s := Side{File: messages.Printable(r.name), About: printable(slices.Concat(r.about, r.machines)), errors: r.errors}
+	s.Failures, s.Commit = printable(r.failures), messages.Printable(strings.Join(r.commits, ", "))
+	s.Conclude(nil, r.interrupted)
+	return s
 }
 
 func printable(lines []string) []string {
@@ -95,29 +108,12 @@ func printable(lines []string) []string {
 func changeOf(title string, a, b *metric) Change {
 	c := Change{
 		Group: messages.Printable(title), Metric: messages.Printable(a.name), Unit: messages.Printable(a.unit), Better: a.better,
-		A: a.summary(), B: b.summary(),
+		A: a.summary(), B: b.summary(), secondary: a.secondary,
 	}
 	if percent := 100 * (c.B.Value - c.A.Value) / math.Abs(c.A.Value); !notFinite(percent) {
 		c.Percent = &percent
 	}
-	lowA, highA := c.A.bounds()
-	lowB, highB := c.B.bounds()
-	direction := lower
-	if c.B.Value > c.A.Value {
-		direction = higher
-	}
-	switch {
-	case c.A.Spread == nil && c.B.Spread == nil:
-		c.Verdict = verdictNoSpread
-	case lowA <= highB && lowB <= highA:
-		c.Verdict = verdictWithin
-	case c.Better == "":
-		c.Verdict = direction
-	case c.Better == direction:
-		c.Verdict = verdictBetter
-	default:
-		c.Verdict = verdictWorse
-	}
+	c.Verdict = c.judge(a.erratic || b.erratic)
 	return c
 }
 
@@ -128,6 +124,7 @@ func addMissing(list []Missing, m *metric) []Missing {
 		i, list = len(list), append(list, Missing{Group: group})
 	}
 	list[i].Metrics = append(list[i].Metrics, messages.Printable(m.name))
+	list[i].required = list[i].required || !m.optional
 	return list
 }
 

@@ -24,7 +24,7 @@ func Read(name string, in io.Reader) (*Run, error) {
 }
 
 func decode(name string, in io.Reader) (*Run, error) {
-	r := &Run{name: name, index: make(map[key]*metric)}
+	r := &Run{name: name, index: make(map[key]*metric), errors: make(map[string]errorCount)}
 	var results []*load.Result
 	decoder := json.NewDecoder(in)
 	for documents := 0; ; documents++ {
@@ -59,7 +59,7 @@ func decode(name string, in io.Reader) (*Run, error) {
 
 // check rejects a run that has neither metrics nor a warning that explains their absence.
 func (r *Run) check() error {
-	if len(r.metrics) == 0 && len(r.warnings) == 0 {
+	if len(r.metrics) == 0 && len(r.warnings) == 0 && len(r.failures) == 0 && !r.interrupted {
 		return errUnknownFormat
 	}
 	return nil
@@ -73,6 +73,9 @@ func (r *Run) addDocument(document json.RawMessage) ([]*load.Result, error) {
 	}
 	fields, err := parse[map[string]json.RawMessage](document)
 	if err != nil {
+		return nil, err
+	}
+	if err := parseAndAdd(document, func(o *load.Outcome) { r.addOutcome(*o) }); err != nil {
 		return nil, err
 	}
 	has := func(name string) bool { return fields[name] != nil }

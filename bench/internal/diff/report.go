@@ -3,6 +3,7 @@
 package diff
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
 )
@@ -25,8 +27,8 @@ const minReliableCount = 4
 
 var heading = []string{"metric", "unit", "A", "B", "change", "verdict", "spread between"}
 
-// WriteText writes a table per group, then the legend, the metrics that one run lacks, and the warnings. It omits the source of the spread
-// if a table is wider than width; 0 means unlimited.
+// WriteText writes a table per group, then the legend, the metrics that one run lacks, the warnings and the summary. It omits the source
+// of the spread if a table is wider than width; 0 means unlimited.
 func (d *Diff) WriteText(w io.Writer, width int) error {
 	var b strings.Builder
 	b.WriteString(strings.Join(d.lead(), "\n") + "\n")
@@ -37,7 +39,7 @@ func (d *Diff) WriteText(w io.Writer, width int) error {
 			return err
 		}
 	}
-	for _, lines := range [][]string{d.legend(), d.missing(), d.warnings()} {
+	for _, lines := range [][]string{d.legend(), d.missing(), d.warnings(), d.summary()} {
 		if len(lines) > 0 {
 			b.WriteString("\n" + strings.Join(lines, "\n") + "\n")
 		}
@@ -49,6 +51,10 @@ func (d *Diff) WriteText(w io.Writer, width int) error {
 // Page returns the report with a table and a chart per group.
 func (d *Diff) Page() *page.Page {
 	p := &page.Page{Title: d.A.File + " and " + d.B.File + " compared", Lead: slices.Concat(d.lead(), d.legend())}
+	if check := d.Summary.Check; check != nil {
+		p.SetOutcome(check.Outcome)
+	}
+	p.Sections = append(p.Sections, page.Section{Title: "Summary", Text: d.summary()})
 	if len(d.Warnings) > 0 {
 		p.Sections = append(p.Sections, page.Section{Title: "Warnings", Text: d.Warnings})
 	}
@@ -65,11 +71,83 @@ func (d *Diff) Page() *page.Page {
 	return p
 }
 
-func (d *Diff) lead() []string {
-	return []string{"A: " + d.A.File + ": " + strings.Join(d.A.About, "; "), "B: " + d.B.File + ": " + strings.Join(d.B.About, "; ")}
+func (d *Diff) lead() []string { return []string{"A: " + d.A.text(), "B: " + d.B.text()} }
+
+func (s Side) text() string {
+	text := s.File + ": " + strings.Join(s.About, "; ")
+	if s.Commit != "" {
+		text += "; generator commit " + s.Commit
+	}
+	if s.Verdict != load.VerdictPassed {
+		text += "; " + s.Verdict
+	}
+	return text
 }
 
-// groups returns the changes by group, in the order of their first appearance.
+// summary returns the failures of the runs, the regressions, and a last line with the totals.
+func (d *Diff) summary() []string {
+	var lines []string
+	s := d.Summary
+	total := fmt.Sprintf("summary: %d worse, %d better, %d similar, %d with too little evidence", s.Worse, s.Better, s.Within, s.Undecided)
+	addSide := func(name string, side Side, only []Missing) {
+		for _, text := range side.Failures {
+			lines = append(lines, name+" failed: "+text)
+		}
+		if side.Verdict != load.VerdictPassed {
+			total += "; " + name + " " + side.Verdict
+		}
+		if len(only) > 0 {
+			total += "; " + name + " has metrics that were not compared"
+		}
+	}
+	addSide("A", d.A, d.OnlyInA)
+	addSide("B", d.B, d.OnlyInB)
+	if s.LoadsDiffer {
+		total += "; the loads differ"
+	}
+	if s.Check != nil {
+		for _, text := range s.Check.Failures {
+			lines = append(lines, "regression check: "+text)
+		}
+		total += fmt.Sprintf("; regression check %s (tolerance %g%%)", s.Check.Verdict, s.Check.TolerancePercent)
+	} else if s.Worse > 0 {
+		worse := slices.DeleteFunc(slices.Clone(d.Changes), func(c Change) bool { return c.Verdict != verdictWorse })
+		largest := slices.MaxFunc(worse, func(a, b Change) int { return cmp.Compare(a.factor(), b.factor()) })
+		lines = append(lines, "largest regression: "+largest.describe())
+	}
+	return append(lines, total)
+}
+
+func (c Change) describe() string {
+	c = c.rescaled()
+	return fmt.Sprintf("%s: %s from %s to %s %s (%s, %s)",
+		c.Group, c.Metric, figure.Value(c.A.Value), figure.Value(c.B.Value), c.Unit, c.percent(), c.Verdict)
+}
+
+// rescaled converts a time to the unit that suits the larger value, as long as the smaller one remains readable.
+func (c Change) rescaled() Change {
+	larger := map[string]string{"us": "ms", "ms": "s", "us/op": "ms/op"}
+	for larger[c.Unit] != "" {
+		if low, high := min(c.A.Value, c.B.Value), max(c.A.Value, c.B.Value); high < 1000 || low < 100 && high < 10_000 || low < 10 {
+			break
+		}
+		c.Unit, c.A, c.B = larger[c.Unit], c.A.times(1e-3), c.B.times(1e-3)
+	}
+	if c.Unit == "s" && max(c.A.Value, c.B.Value) < 0.1 {
+		c.Unit, c.A, c.B = "ms", c.A.times(1e3), c.B.times(1e3)
+	}
+	return c
+}
+
+func (v Value) times(factor float64) Value {
+	v.Value *= factor
+	if s := v.Spread; s != nil {
+		v.Spread = &Spread{Low: s.Low * factor, High: s.High * factor, Between: s.Between, Count: s.Count}
+	}
+	return v
+}
+
+// groups returns the changes by group, in the order of their first appearance and in the units for display.
 func (d *Diff) groups() [][]Change {
 	var groups [][]Change
 	index := make(map[string]int)
@@ -78,7 +156,7 @@ func (d *Diff) groups() [][]Change {
 		if !ok {
 			i, index[c.Group], groups = len(groups), len(groups), append(groups, nil)
 		}
-		groups[i] = append(groups[i], c)
+		groups[i] = append(groups[i], c.rescaled())
 	}
 	return groups
 }
@@ -133,8 +211,8 @@ func (d *Diff) legend() []string {
 	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict != verdictWithin && (few(c.A) || few(c.B)) }) {
 		lines = append(lines, fmt.Sprintf("With fewer than %d values, spreads often fail to overlap by chance.", minReliableCount))
 	}
-	if slices.ContainsFunc(d.Changes, func(c Change) bool { return c.Verdict == verdictNoSpread }) {
-		lines = append(lines, "Where the spread is unknown, a change may be noise. Repeat the runs and join the files: "+
+	if d.Summary.Undecided > 0 {
+		lines = append(lines, "An unknown spread or too little evidence does not rule out a change. Repeat the runs and join the files: "+
 			"cat a1.json a2.json > a.json")
 	}
 	return lines
@@ -164,6 +242,9 @@ func (d *Diff) barsOf(changes []Change) *chart.Bars {
 	b := &chart.Bars{
 		Title: changes[0].Group, Note: "lines show the spread; each row has its own scale",
 		Names: []string{"A: " + d.A.File, "B: " + d.B.File}, Inks: []int{0, 1},
+	}
+	if len(d.A.Failures)+len(d.B.Failures) > 0 {
+		b.Note += "; a run failed"
 	}
 	if len(d.Warnings) > 0 {
 		b.Note += "; see the warnings in the report"

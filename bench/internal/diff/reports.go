@@ -133,7 +133,11 @@ func (r *Run) addFailover(f *failover.Report) {
 	r.set(group, "window", max(1, f.Window))
 	r.set(group, "outage threshold in ms", f.ThresholdMS)
 	if f.Interrupted {
+		r.interrupted = true
 		r.warn("%s was interrupted after %.1f s", group, f.Seconds)
+	}
+	if f.Verdict == "" && (f.Writes == 0 || f.Impact != nil && f.Impact.WrongReplies > 0) {
+		r.fail("%s received wrong replies or none", group)
 	}
 	if f.Writes == 0 {
 		r.warn("%s received no answer in the measured time", group)
@@ -158,7 +162,9 @@ func (r *Run) addFailover(f *failover.Report) {
 		if b.Lasting {
 			r.warn("%s: some clients had not recovered when the run ended", group)
 		}
-		all = append(all, single("outage of all clients", "ms", lower, b.NobodyMS, nil), single("time to recover", "ms", lower, b.AllMS, nil))
+		outage, recovery := single("outage of all clients", "ms", lower, b.NobodyMS, nil), single("time to recover", "ms", lower, b.AllMS, nil)
+		outage.optional, recovery.optional = true, true
+		all = append(all, outage, recovery)
 	}
 	r.addAll(group, all)
 }
@@ -180,9 +186,13 @@ func (r *Run) addSearch(s *findrate.Report) {
 		}
 	}
 	if s.Interrupted {
+		r.interrupted = true
 		r.warn("the %s was interrupted, so a higher rate may meet the goal", group)
 	}
 	if s.Rate <= 0 {
+		if len(r.failures) == 0 && !s.Interrupted {
+			r.fail("no rate met the goal %s", s.Goal)
+		}
 		r.warn("no rate met the goal %s", s.Goal)
 		return
 	}

@@ -14,7 +14,13 @@ import (
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
-const mebibyte = 1 << 20
+const (
+	mebibyte = 1 << 20
+	// minSamples is the number of samples, or of samples above a percentile, below which a metric is erratic.
+	minSamples = 5
+	// rareCount is the number of replies below which the median of a minor request type is secondary.
+	rareCount = 100
+)
 
 // addResults adds the results of scenarios and workloads. Results with the same name and the same load are repetitions. If a name occurs
 // with different loads, each load forms a group of its own.
@@ -31,6 +37,9 @@ func (r *Run) addResults(results []*load.Result) {
 		r.addLoad(group, result)
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
+		r.addOutcome(result.Outcome)
+		_ = result.Judge() // Earlier releases record no verdict. The failures are also in the outcome.
+		r.addOutcome(result.Outcome)
 		if !result.Disturbed && result.ForeignCores > bystander.MaxCores { // Earlier releases do not record warnings.
 			r.warn("%s was disturbed: other programs used %.2f CPU cores; repeat the run", group, result.ForeignCores)
 		}
@@ -62,6 +71,7 @@ func (r *Run) addOrigin(result *load.Result) {
 }
 
 func (r *Run) addLoad(scope string, result *load.Result) {
+	r.defined, r.undefined = r.defined || result.Definition != "", r.undefined || !recordsDefinition(result)
 	for _, s := range loadOf(scope, result) {
 		r.settings = appendNew(r.settings, s)
 	}
@@ -73,8 +83,7 @@ func loadOf(scope string, r *load.Result) []setting {
 	if r.Rate > 0 {
 		rate = strconv.FormatFloat(r.Rate, 'f', -1, 64) + "/s"
 	}
-	return []setting{
-		{scope, "operations", strconv.Quote(r.Title)},
+	settings := []setting{
 		{scope, "sessions", strconv.Itoa(r.Sessions)},
 		{scope, "window", strconv.Itoa(r.Window)},
 		{scope, "threads", strconv.Itoa(r.Threads)},
@@ -83,9 +92,21 @@ func loadOf(scope string, r *load.Result) []setting {
 		{scope, "rate", rate},
 		{scope, "key distribution", cmp.Or(r.Distribution, "uniform")},
 	}
+	if r.Scenario != "replay" || r.Definition == "" { // The title of a replay is a file name, and the definition identifies its contents.
+		settings = slices.Insert(settings, 0, setting{scope, "operations", strconv.Quote(r.Title)})
+	}
+	if recordsDefinition(r) {
+		settings = append(settings, setting{scope, "definition", strconv.Quote(r.Definition)})
+	}
+	return settings
 }
 
+// recordsDefinition reports whether the definition is known, even if it is empty. Earlier releases record neither it nor a commit.
+func recordsDefinition(r *load.Result) bool { return r.Definition != "" || r.Commit != "" }
+
 func (r *Run) warnOfErrors(group string, result *load.Result) {
+	sum := r.errors[group]
+	r.errors[group] = errorCount{sum.failed + result.Refused + result.Lost + result.Wrong, sum.answered + result.Answers}
 	if result.Refused != 0 || result.Lost != 0 || result.Wrong != 0 {
 		r.warn("%s had errors: %d refused, %d lost, %d wrong", group, result.Refused, result.Lost, result.Wrong)
 	}
@@ -124,6 +145,9 @@ func ratesOf(r *load.Result) []metric {
 	}
 	if r.Seconds > 0 {
 		all = append(all, single("measured time", "s", "", r.Seconds, nil))
+	}
+	for i := range all {
+		all[i].erratic = max(r.Answers, r.Main().Count) < minSamples
 	}
 	return all
 }
@@ -176,6 +200,9 @@ func (p percentile) intervals(r *load.Result, overall float64) []float64 {
 	if p.ofInterval == nil || slices.ContainsFunc(r.Latency, func(l figure.Latency) bool { return p.of(l) > overall }) {
 		return nil
 	}
+	if len(r.Latency) > 1 && strings.Contains(r.Scenario, "/") { // The series of a workload's phase mixes all request types.
+		return nil
+	}
 	var values []float64
 	for _, step := range fullIntervals(r) {
 		if v := p.ofInterval(step); v > 0 {
@@ -190,7 +217,12 @@ func latenciesOf(r *load.Result) []metric {
 	for _, l := range r.Latency {
 		for _, p := range percentiles {
 			if v := p.of(l); l.Count >= p.minCount && v > 0 {
-				all = append(all, single(l.Op+" "+p.name, "us", lower, v, p.intervals(r, v)))
+				m, tail := single(l.Op+" "+p.name, "us", lower, v, p.intervals(r, v)), p.name != p50.name
+				// One short pause delays all outstanding requests, so it determines the extreme tail even of many replies.
+				m.erratic = l.Count < minSamples*p.minCount || p.name == "p99.9" || p.name == "max"
+				m.secondary = tail || l.Count < min(rareCount, r.Answers/2)
+				m.optional = tail || m.erratic && m.secondary
+				all = append(all, m)
 			}
 		}
 	}
@@ -215,6 +247,9 @@ func costsOf(r *load.Result) []metric {
 	}
 	if r.Server.RSSAfter > 0 {
 		all = append(all, single("server memory", "MiB", lower, float64(r.Server.RSSAfter)/mebibyte, nil))
+	}
+	for i := range all { // CPU time is counted in ticks, and memory depends on the last garbage collection.
+		all[i].secondary, all[i].erratic = all[i].unit != "us", all[i].values[0] <= 0
 	}
 	return all
 }

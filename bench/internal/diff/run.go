@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/usage"
 )
 
@@ -35,6 +36,19 @@ type Run struct {
 	metrics  []*metric
 	index    map[key]*metric
 	settings []setting
+	// defined reports that a result has a definition, and undefined that one comes from a release without definitions.
+	defined, undefined bool
+
+	failures, commits []string
+	interrupted       bool
+	errors            map[string]errorCount // by group
+}
+
+// errorCount counts the requests of all repetitions of a load.
+type errorCount struct{ failed, answered int64 }
+
+func (e errorCount) percent() float64 {
+	return 100 * float64(e.failed) / float64(max(1, e.failed+e.answered))
 }
 
 // key identifies a metric in both runs. The subject is empty unless the file can hold results of several servers.
@@ -57,6 +71,12 @@ type metric struct {
 	source string
 	// intervals is the time series of the quantity, if there is one. It gives the spread of a single value.
 	intervals []float64
+	// An erratic metric depends on so few events that it often changes severalfold between runs of the same system.
+	erratic bool
+	// A secondary metric fails the regression check only with the verdict "worse". The others also fail it for lack of evidence.
+	secondary bool
+	// An optional metric can be absent from a successful run of the same load.
+	optional bool
 }
 
 // setting is a parameter that must be equal in both runs for a fair comparison.
@@ -79,6 +99,23 @@ func notFinite(v float64) bool { return math.IsNaN(v) || math.Abs(v) > 1e100 }
 
 func (r *Run) warn(format string, args ...any) {
 	r.warnings = appendNew(r.warnings, fmt.Sprintf(format, args...))
+}
+
+func (r *Run) fail(format string, args ...any) {
+	r.failures = appendNew(r.failures, fmt.Sprintf(format, args...))
+}
+
+func (r *Run) addOutcome(o load.Outcome) {
+	for _, text := range o.Failures {
+		r.fail("%s", text)
+	}
+	if o.Verdict == load.VerdictFailed && len(o.Failures) == 0 {
+		r.fail("the file does not record the cause")
+	}
+	if o.Commit != "" {
+		r.commits = appendNew(r.commits, o.Commit)
+	}
+	r.interrupted = r.interrupted || o.Verdict == load.VerdictInterrupted
 }
 
 func (r *Run) describe(format string, args ...any) {
@@ -132,6 +169,9 @@ func (m *metric) summary() Value {
 	}
 	return v
 }
+
+// repeated reports whether the spread comes from separate runs.
+func (v Value) repeated() bool { return v.Spread != nil && v.Spread.Between != betweenIntervals }
 
 // bounds returns the spread, or the value twice if there is no spread.
 func (v Value) bounds() (low, high float64) {
