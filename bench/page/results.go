@@ -107,7 +107,7 @@ func parametersOf(r *load.Result) []string {
 		}
 		parts = append(parts, how)
 	}
-	return slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	return slices.DeleteFunc(slices.Compact(parts), func(part string) bool { return part == "" })
 }
 
 // leadOf says in one line what was run.
