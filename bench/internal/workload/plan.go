@@ -5,6 +5,8 @@ package workload
 import (
 	"math"
 	"slices"
+
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 // This file derives from a workload what its phases will do, without running them.
@@ -119,6 +121,13 @@ func (a *activitySpec) eachOp(visit func(o *opSpec, share float64)) {
 	}
 }
 
+func (ph *phaseSpec) createsEphemerals() (found bool) {
+	for _, a := range ph.activities {
+		a.eachOp(func(o *opSpec, _ float64) { found = found || o.mode&wire.Ephemeral != 0 })
+	}
+	return found
+}
+
 // kindSet has one bit per kind.
 type kindSet uint32
 
@@ -126,19 +135,26 @@ type kindSet uint32
 // watches, events and reactions.
 func (w *Workload) consequences() map[*phaseSpec]kindSet {
 	all := map[*phaseSpec]kindSet{}
-	onChange := map[*treeSpec]kindSet{} // by the watches so far
-	var onAnyChange, onReconnect kindSet
+	onData, onChildren := map[*treeSpec]kindSet{}, map[*treeSpec]kindSet{} // by the watches so far
+	var onEnd, onReconnect kindSet
 	for _, ph := range w.phases {
 		for _, a := range ph.activities {
 			a.eachOp(func(o *opSpec, _ float64) {
-				if o.watch {
-					onChange[o.tree] |= 1 << opEvent
-					onReconnect = 1 << opSetWatches
+				if !o.watch {
+					return
 				}
+				effects := kindSet(1 << opEvent)
 				for _, reaction := range o.reactions {
-					onChange[o.tree] |= 1 << reaction.kind
+					effects |= 1 << reaction.kind
 				}
-				onAnyChange |= onChange[o.tree]
+				if o.kind != opList {
+					onData[o.tree] |= effects
+				}
+				if o.kind == opList || o.recursive || o.kind == opAddWatch && len(o.tree.fanout) == 0 {
+					onChildren[o.tree] |= effects
+					onEnd |= effects
+				}
+				onReconnect = 1 << opSetWatches
 			})
 		}
 		for _, a := range ph.activities {
@@ -147,10 +163,12 @@ func (w *Workload) consequences() map[*phaseSpec]kindSet {
 			}
 			a.eachOp(func(o *opSpec, _ float64) {
 				switch o.kind {
-				case opSet, opCreate, opDelete:
-					all[ph] |= onChange[o.tree]
+				case opSet:
+					all[ph] |= onData[o.tree]
+				case opCreate, opDelete:
+					all[ph] |= onChildren[o.tree]
 				case opClose, opExpire:
-					all[ph] |= 1<<opConnect | onAnyChange
+					all[ph] |= 1<<opConnect | onEnd
 				case opReconnect:
 					all[ph] |= 1<<opConnect | onReconnect
 				}

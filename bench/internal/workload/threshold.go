@@ -174,6 +174,8 @@ func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) st
 		return t.op + " never occurs as a separate operation in a measured phase"
 	case !occurs:
 		return t.op + " never occurs as a separate operation in that phase"
+	case t.op == opExpire.String() && !slices.ContainsFunc(w.phases, (*phaseSpec).createsEphemerals):
+		return "expire is measured only for sessions with ephemeral nodes"
 	case t.metric == metricElapsed && seconds*1e6 >= t.limit:
 		return "the durations and rates make the measurement last longer than " + figure.US(seconds*1e6)
 	}
