@@ -112,27 +112,21 @@ func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Wo
 		return err
 	}
 	var summary strings.Builder
-	switch {
-	case err == nil:
+	if err == nil {
 		fmt.Fprintf(&summary, "%s: the measured phases took %.3f s\n", w.Name, report.Elapsed.Seconds())
-	case errors.Is(err, context.Canceled) && w.HasThresholds():
-		err = fmt.Errorf("%s: interrupted, so the thresholds were not checked", w.Name)
-	case errors.Is(err, context.Canceled):
-		err = nil
-	}
-	for _, check := range report.Checks {
-		if check.Passed {
-			fmt.Fprintf(&summary, "threshold met: %s\n", check.Text)
-		}
 	}
 	for _, r := range report.Results {
-		err = errors.Join(err, r.RateErr())
+		for _, t := range r.Thresholds {
+			if line := "threshold met: " + t.Text + "\n"; t.Met && !strings.Contains(summary.String(), line) {
+				summary.WriteString(line)
+			}
+		}
 	}
 	out := c.OutOrStdout()
 	if f.stdoutTaken() {
 		out = c.ErrOrStderr()
 	}
-	err = errors.Join(err, f.write(c, report.Results))
+	err = f.write(c, report.Results)
 	if _, printErr := io.WriteString(out, summary.String()); err == nil {
 		err = printErr
 	}

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	mathrand "math/rand/v2"
 	"path"
 	"strings"
 	"time"
@@ -19,29 +20,6 @@ import (
 )
 
 const progressInterval = 250 * time.Millisecond
-
-// Report is the outcome of a run.
-type Report struct {
-	// Results has one entry per measured phase, named WORKLOAD/PHASE.
-	Results []*load.Result
-	// Elapsed is the total time of the measured phases.
-	Elapsed time.Duration
-	// Checks has one entry per threshold. It is empty if the run did not complete.
-	Checks []Check
-	// Warnings describe nodes that remain on the server.
-	Warnings []string
-}
-
-// Err returns an error if a threshold was not met.
-func (r *Report) Err() error {
-	var failed []error
-	for _, c := range r.Checks {
-		if !c.Passed {
-			failed = append(failed, errors.New("threshold not met: "+c.Text))
-		}
-	}
-	return errors.Join(failed...)
-}
 
 // runner is the state of one run. It is the load of the event loop.
 type runner struct {
@@ -82,7 +60,7 @@ type runner struct {
 // the servers, access, timeouts, server processes, StartAt and Progress.
 //
 // The error reports that the run was interrupted or failed, which includes any wrong, refused or missing reply; the report then holds
-// the results so far. Thresholds do not affect the error: see [Report.Err].
+// the results so far. Thresholds and rates do not affect the error; [Report.Err] covers all failures.
 func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 	defaults := load.DefaultConfig()
 	cfg.Sessions, cfg.Window, cfg.Threads = len(cfg.Servers)+w.clients(), 1, 1
@@ -107,30 +85,24 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 	}
 	if err == nil {
 		w.applyThresholds(r.report.Results)
-		for _, result := range r.report.Results {
-			for _, t := range result.Thresholds {
-				r.report.Checks = append(r.report.Checks, Check{t.Met, t.Text})
-			}
-		}
+	} else {
+		err = fmt.Errorf("%s: %w", w.Name, err)
 	}
-	switch remains, cleanErr := r.cleanUp(); {
+	remains, cleanErr := r.cleanUp()
+	switch {
 	case cleanErr != nil:
 		r.report.Warnings = append(r.report.Warnings, fmt.Sprintf("%s remains on the server; remove it with `deleteall` in `troupe cli`", r.root))
-		if err == nil {
-			err = fmt.Errorf("remove the workload's nodes: %w", cleanErr)
-		}
+		cleanErr = fmt.Errorf("%s: remove the workload's nodes: %w", w.Name, cleanErr)
 	case remains:
 		r.report.Warnings = append(r.report.Warnings, r.root+" remains on the server, because another client has created nodes in it")
 	}
-	if err != nil {
-		return r.report, fmt.Errorf("%s: %w", w.Name, err)
-	}
-	return r.report, nil
+	r.conclude(err, cleanErr)
+	return r.report, errors.Join(err, cleanErr)
 }
 
 func newRunner(cfg load.Config, w *Workload) *runner {
 	r := &runner{
-		w: w, cfg: cfg, report: &Report{}, random: keyspace.NewRandom(1), byPath: map[string]*node{},
+		w: w, cfg: cfg, report: &Report{}, random: keyspace.NewRandom(mathrand.Uint64()), byPath: map[string]*node{},
 		root: path.Join(cfg.Keys.Root, w.Name+"-"+strings.ToLower(rand.Text()[:8])),
 	}
 	for _, spec := range w.trees {
