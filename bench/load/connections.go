@@ -22,7 +22,7 @@ func (l *loop) openMore() {
 		l.toOpen = l.toOpen[1:]
 		if err := l.open(s); err != nil {
 			l.opening--
-			l.rec.lose(1, err)
+			l.lose(s, 1, err)
 			l.giveUp(err)
 			return
 		}
@@ -118,7 +118,9 @@ func (l *loop) welcome(s *Session, c wire.ConnectResponse) {
 	s.timeout = time.Duration(c.TimeoutMS) * time.Millisecond
 	if l.started {
 		s.took = l.now - s.dialed
-		l.rec.done(wire.OpConnect, l.now-s.dialed)
+		if l.dropped == nil {
+			l.rec.done(wire.OpConnect, s.took)
+		}
 		l.load.Start(s)
 	} else {
 		l.rec.opened(l.now - s.dialed)
@@ -130,14 +132,32 @@ func (l *loop) drop(s *Session, err error) {
 	if s.state.opening() {
 		err = l.markRefusal(s, err)
 		l.opening--
-		l.rec.lose(1, err)
+		l.lose(s, 1, err)
 		l.giveUp(err)
 	} else {
 		l.live--
 		// A session that breaks while it waits for nothing is lost as well.
-		l.rec.lose(max(1, s.waiting.size), err)
+		l.lose(s, max(1, s.waiting.size), s.explainSize(err))
 	}
 	l.release(s)
+}
+
+// lose counts the requests of a failed connection, unless a [Control]'s caller does so.
+func (l *loop) lose(s *Session, requests int, err error) {
+	if l.dropped != nil {
+		l.dropped(s, err)
+	} else {
+		l.rec.lose(requests, err)
+	}
+}
+
+// explainSize adds the likely cause to err if the server has closed the connection after a large request.
+func (s *Session) explainSize(err error) error {
+	const large = 1_000_000
+	if size := s.largestOutstanding(); size >= large && connlimit.Closed(err) {
+		return fmt.Errorf("%w; a request of %d bytes may be too large for the server's jute.maxbuffer (just under 1 MiB by default)", err, size)
+	}
+	return err
 }
 
 // hungUp handles the end of a session that the load closed.

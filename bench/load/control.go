@@ -20,11 +20,13 @@ import (
 
 // Control gives a caller direct control of one event loop, for loads that have several measurements on the same sessions or that move
 // sessions between connections. Its methods may be called only from the function that was passed to [Drive], and not from the load's
-// callbacks, except for Now, Open and Refuse.
+// callbacks, except for Now, Open, Refuse and Lose.
 type Control struct {
 	run   *run
 	loop  *loop
 	addrs []*net.TCPAddr
+
+	tolerant bool // only wrong replies make Poll fail
 }
 
 // Consumer is a load that checks large replies to [Session.Call] while they arrive, so that the loop does not have to buffer them.
@@ -93,7 +95,7 @@ func (c *Control) Open(s *Session, timeout time.Duration) {
 
 // Disconnect closes the connection of an open session without closing the session, which then expires.
 func (c *Control) Disconnect(s *Session) {
-	if s.state == stateOpen {
+	if s.state == stateOpen || s.state == stateClosing {
 		c.loop.live--
 		c.loop.release(s)
 	}
@@ -108,10 +110,38 @@ func (c *Control) Reconnect(s *Session) {
 	}
 }
 
+// Supervise leaves the counting to the caller, which reports replies and handshakes with [Session.Record], and errors with Refuse and
+// Lose. The loop counts only wrong replies. It calls dropped, which must not send on the session, before it closes a failed connection.
+// If tolerant is true, refused and lost requests do not make Poll fail.
+func (c *Control) Supervise(dropped func(*Session, error), tolerant bool) {
+	c.loop.dropped, c.tolerant = dropped, tolerant
+}
+
+// Redial connects s, which must not be connected, to the server with the given index. It resumes the session or opens a new one.
+func (c *Control) Redial(s *Session, server int, resume bool) {
+	s.server, s.addr, s.resume = c.run.cfg.Servers[server], c.addrs[server], resume
+	c.loop.toOpen = append(c.loop.toOpen, s)
+}
+
+// Lose counts requests that will receive no reply.
+func (c *Control) Lose(requests int, cause error) {
+	c.loop.rec.lost += int64(requests)
+	c.note("lost: " + cause.Error())
+}
+
+// note counts an error text, but leaves room for that of a wrong reply.
+func (c *Control) note(text string) {
+	const reserved = 4
+	if known := c.loop.rec.messages; known[text] == 0 && len(known) >= messagesMax-reserved {
+		text = "further errors with other messages"
+	}
+	c.loop.rec.note(text)
+}
+
 // Refuse counts the reply that is being delivered as refused. what names the request.
 func (c *Control) Refuse(what string, code int32) {
 	c.loop.rec.refused++
-	c.loop.rec.note(what + " refused: " + wire.CodeName(code))
+	c.note(what + " refused: " + wire.CodeName(code))
 }
 
 // Congested reports whether the socket of s has not accepted all earlier requests yet.
@@ -132,10 +162,10 @@ func (c *Control) Poll(wait time.Duration) error {
 	l.openMore()
 	l.clock()
 	l.step()
-	if l.rec.failed() == 0 {
+	if l.rec.failed() == 0 || c.tolerant && l.rec.wrong == 0 {
 		return nil
 	}
-	if refused, ok := errors.AsType[*refusedError](l.reopenErr); ok {
+	if refused, ok := errors.AsType[*refusedError](l.reopenErr); ok && !c.tolerant {
 		// A refusal can arrive before the replies to connections that the server accepted earlier.
 		l.maxWait = waitMS * time.Millisecond
 		for working := true; working && l.opening > 0; {
@@ -146,11 +176,10 @@ func (c *Control) Poll(wait time.Duration) error {
 	}
 	texts := slices.Sorted(maps.Keys(l.rec.messages))
 	slices.Reverse(texts) // "wrong" sorts after "lost", but is its cause
-	text := strings.Join(texts[:min(len(texts), 2)], "; ")
 	if l.rec.wrong > 0 {
-		return fmt.Errorf("%w: %s", wire.ErrWrongAnswer, strings.TrimPrefix(text, "wrong: "))
+		return fmt.Errorf("%w: %s", wire.ErrWrongAnswer, strings.TrimPrefix(texts[0], "wrong: "))
 	}
-	return errors.New(text)
+	return errors.New(strings.Join(texts[:min(len(texts), 2)], "; "))
 }
 
 // Begin starts a measurement. Its expected duration, which may be 0, determines the resolution of the time series.

@@ -120,7 +120,7 @@ func (l *loop) answer(s *Session, body []byte) error {
 	}
 	if h.Code != wire.CodeOK && !l.expected(p, h.Code) {
 		l.rec.refuse(p.op, h.Code)
-	} else {
+	} else if l.dropped == nil {
 		l.rec.done(p.op, l.now-p.sent)
 	}
 	if !l.halted() {

@@ -87,6 +87,8 @@ type loop struct {
 	controlled bool           // a Control opens the sessions, so there is no opening phase
 	reopenErr  error          // the first refusal of a connection after the opening phase
 
+	dropped func(*Session, error) // see Control.Supervise; usually nil
+
 	input   []byte
 	scratch []byte
 

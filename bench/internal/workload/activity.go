@@ -3,6 +3,7 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"time"
@@ -91,14 +92,14 @@ func (r *runner) runActivities(ctx context.Context, ph *phaseSpec, all []*activi
 			finished = finished && a.finished()
 			blocked = blocked || a.lockstep && a.inFlight == 0
 		}
-		if finished && r.busy == 0 && r.settled() {
+		if finished && r.busy == 0 && r.settled() && !r.halted {
 			return nil
 		}
 		if finished && r.busy == 0 || blocked && r.reacting == 0 && !r.settled() {
-			wait = min(wait, r.probeEndings())
 			if err := r.checkStall(); err != nil {
 				return err
 			}
+			wait = min(wait, r.probeEndings())
 		}
 		if err := r.poll(ctx, wait); err != nil {
 			return err
@@ -112,7 +113,7 @@ func (r *runner) advance(a *activity) (wait time.Duration) {
 	if a.duration > 0 && now >= a.began+a.duration && !a.expired {
 		if a.paced() && a.working > 0 {
 			r.sendDue(a, a.began+a.duration-1)
-			a.unsent = max(0, int64(a.dueBy(a.duration.Seconds()))-a.issued)
+			a.unsent = a.overdue(now)
 		}
 		a.expired = true
 	}
@@ -161,7 +162,6 @@ func (r *runner) sendDue(a *activity, now time.Duration) time.Duration {
 		if due > a.freed {
 			_ = r.delays.RecordValue(int64(min(r.control.Now()-due, figure.LatencyMax))) // the value is in range
 		}
-		r.control.SendAt(due)
 		r.start(c, due)
 		r.control.Flush(c.session)
 	}
@@ -184,7 +184,7 @@ func (r *runner) nextReady(a *activity) *client {
 // fill starts operations of a closed loop until the client's window is full. It opens a session if the client has work but no session.
 func (r *runner) fill(c *client, inCallback bool) {
 	a := c.activity
-	if a == nil || !c.joined || a.expired || c.done() {
+	if a == nil || !c.joined || a.expired || c.done() || r.halted {
 		return
 	}
 	if c.state == clientClosed {
@@ -195,14 +195,14 @@ func (r *runner) fill(c *client, inCallback bool) {
 			r.deferred = append(r.deferred, c)
 			return
 		}
-		r.start(c, r.control.Now())
+		r.start(c, max(a.began, cmp.Or(c.blockedSince, r.control.Now())))
 	}
 }
 
 // ready reports whether the client can start its next operation, which it stores in c.next.
 func (r *runner) ready(c *client) bool {
 	a := c.activity
-	if c.state != clientOpen || c.done() || c.inFlight >= a.window {
+	if c.state != clientOpen || c.done() || c.inFlight >= a.window || r.halted {
 		return false
 	}
 	if c.next == nil {
@@ -216,7 +216,7 @@ func (r *runner) ready(c *client) bool {
 			}
 		}
 	}
-	return !c.next.kind.endsConnection() || c.outstanding() == 0
+	return !c.next.kind.endsConnection() || c.outstanding()+len(c.held) == 0
 }
 
 // start starts the operation that ready has selected. Its latency is measured from the given time.

@@ -5,6 +5,7 @@ package workload
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/load"
@@ -30,6 +31,15 @@ type client struct {
 	used    bool          // the client has had a session
 	state   clientState
 	since   time.Duration // when the client started to connect or close
+	server  int           // index of the server that the client uses
+	zxid    int64         // of the last reply other than to setWatches; the client has received the events up to it
+
+	outage
+	heard        time.Duration // when the last reply arrived
+	timeouts     int           // since then
+	retryAt      time.Duration // sweep leaves the client alone until this time
+	blockedSince time.Duration // while the window is refilled after an outage, its start; otherwise 0
+	held         []request     // see hold
 
 	activity                *activity // nil if the client's group has none in this phase
 	joined                  bool
@@ -58,16 +68,34 @@ func (c *client) done() bool { return c.activity.repeat > 0 && c.round >= c.acti
 
 func (c *client) outstanding() int { return len(c.requests) - c.head }
 
-func (c *client) pop() request {
+// unanswered returns the number of the workload's requests that have no reply yet.
+func (c *client) unanswered() (n int) {
+	if c.state == clientClosing {
+		return min(1, c.session.Outstanding())
+	}
+	for _, q := range c.requests[c.head:] {
+		if !q.internal {
+			n++
+		}
+	}
+	return n
+}
+
+// pop ends the client's oldest request and returns it.
+func (r *runner) pop(c *client) request {
 	q := c.requests[c.head]
 	if c.head++; c.head*2 >= len(c.requests) {
 		c.requests, c.head = append(c.requests[:0], c.requests[c.head:]...), 0
+	}
+	r.countBusy(&q, -1)
+	if !q.reaction && !q.internal && q.op.kind != opSetWatches {
+		c.complete()
 	}
 	return q
 }
 
 func (r *runner) open(c *client) {
-	c.state, c.used = clientOpening, true
+	c.state, c.used, c.since = clientOpening, true, r.control.Now()
 	r.busy++
 	r.control.Open(c.session, c.timeout)
 }
@@ -77,8 +105,7 @@ func (r *runner) endConnection(c *client, k kind, at time.Duration) {
 	c.since = at
 	switch k {
 	case opReconnect:
-		c.state = clientResuming
-		r.busy++
+		r.suspend(c)
 		r.control.Reconnect(c.session)
 	case opClose:
 		c.state = clientClosing
@@ -104,29 +131,61 @@ func (r *runner) Start(s *load.Session) {
 	}
 	c := r.clients[s.Index()]
 	r.busy--
-	r.replies++
-	r.measure(opConnect, r.control.Now()-s.Reply().Latency)
+	c.expired = false
+	switch {
+	case c.unplanned || c.probe: // the handshake is not part of the workload
+	case c.attempts > 0:
+		r.measure(opConnect, c.since)
+	default:
+		r.measure(opConnect, r.control.Now()-s.Reply().Latency)
+	}
 	if c.state == clientResuming {
 		c.state = clientRestoring
 		r.restoreWatches(c)
 		r.finishReconnect(c)
 	} else {
 		c.state = clientOpen
+		r.recovered(c)
 	}
 	r.fill(c, true)
 }
 
 // finishReconnect completes a reconnect once all watches are restored.
 func (r *runner) finishReconnect(c *client) {
-	if c.state != clientRestoring || c.outstanding() > 0 {
+	if c.state != clientRestoring || c.outstanding() > 0 || c.unrestored != nil {
 		return
 	}
 	c.state = clientOpen
 	for feed, s := range c.subscriptions {
 		s.restart(feed)
 	}
-	r.measure(opReconnect, c.since)
-	c.complete()
+	if !c.probe {
+		r.measure(opReconnect, c.since)
+	}
+	if !r.halted {
+		r.sendHeld(c)
+	}
+	if c.unplanned {
+		// The next operations of a closed loop have waited for the connection.
+		c.blockedSince = c.since
+		r.fill(c, true)
+		c.blockedSince = 0
+	} else {
+		r.succeeded = true
+		c.complete()
+	}
+	r.recovered(c)
+}
+
+// closeAnswered handles the reply to a close operation. After a refusal, the session is left to expire.
+func (r *runner) closeAnswered(c *client, code int32) {
+	if code == wire.CodeOK {
+		r.measure(opClose, c.since)
+		c.retryAt = r.control.Now() + r.cfg.ReplyTimeout
+		return
+	}
+	r.countRefusal(opClose.String(), code, false)
+	r.postponeEndings()
 }
 
 // Closed is called when the server has closed the connection of a closed session.
@@ -141,13 +200,15 @@ func (r *runner) Closed(s *load.Session) (reopen bool) {
 
 // endings tracks the ephemeral nodes of ended sessions until every server has deleted them.
 type endings struct {
-	parents  []*node
-	expired  []time.Duration // when the sessions that have yet to expire were disconnected
-	deadline time.Duration   // by when those sessions should have expired
-	waiting  int             // outstanding probe requests
-	probed   bool            // a round of probes has started, and no session has ended since
-	remain   bool            // that round has found ephemeral nodes
-	next     time.Duration   // start of the next round
+	parents   []*node
+	expired   []time.Duration // when the sessions that have yet to expire were disconnected
+	deadline  time.Duration   // by when those sessions should have expired
+	timeout   time.Duration   // the longest timeout of the ended sessions
+	uncertain bool            // a failure has occurred, so some sessions may have expired before they were ended
+	waiting   int             // outstanding probe requests
+	probed    bool            // a round of probes has started, and no session has ended since
+	remain    bool            // that round has found ephemeral nodes
+	next      time.Duration   // start of the next round
 }
 
 const probeInterval = 2 * time.Millisecond
@@ -167,10 +228,12 @@ func (r *runner) endSession(c *client) (ephemerals bool) {
 				continue
 			}
 			dir := ch.parent.dir
-			if dir.ending == 0 {
+			if len(dir.ending) == 0 {
 				r.ending.parents = append(r.ending.parents, ch.parent)
 			}
-			dir.ending++
+			dir.ending = append(dir.ending, c.since)
+			r.ending.timeout = max(r.ending.timeout, c.session.Timeout())
+			r.countEphemeral(ch, -1)
 			dir.deletes++
 			r.changeSent(ch.parent, &dir.changes, c.since)
 			ephemerals, r.ending.probed = true, false
@@ -188,9 +251,15 @@ func (r *runner) probeEndings() time.Duration {
 		return time.Second
 	case e.probed && !e.remain:
 		for _, parent := range e.parents {
-			for ; parent.dir.ending > 0; parent.dir.ending-- {
-				r.changeAcked(parent, &parent.dir.changes)
+			dir := parent.dir
+			for _, at := range slices.Backward(dir.ending) {
+				if e.uncertain {
+					r.changeFailed(parent, &dir.changes, at)
+				} else {
+					r.changeAcked(parent, &dir.changes)
+				}
 			}
+			dir.ending = nil
 		}
 		for _, at := range e.expired {
 			r.measure(opExpire, at)
@@ -201,13 +270,11 @@ func (r *runner) probeEndings() time.Duration {
 		return e.next - now
 	}
 	e.probed, e.remain, e.next = true, false, now+probeInterval
-	exists := &opSpec{kind: opExists}
 	for _, c := range r.probes() {
 		for _, parent := range e.parents {
 			e.waiting++
-			r.send(c, request{op: exists, node: parent, position: int(parent.dir.changes.sent)})
+			r.sendInternal(c, request{op: endingOp, node: parent, position: int(parent.dir.changes.certain())})
 		}
-		r.control.Flush(c.session)
 	}
 	return time.Second
 }
@@ -217,11 +284,18 @@ func (r *runner) probeAnswered(q request, record []byte) error {
 	if q.op.kind != opExists {
 		return nil
 	}
-	r.ending.waiting--
 	if len(record) != wire.StatBytes {
 		return fmt.Errorf("stat has %d bytes, want %d", len(record), wire.StatBytes)
 	}
-	if int(statInt(record, statCversion))-q.node.dir.initial < q.position {
+	if q.op == auditOp {
+		return checkAudit(q.node, record)
+	}
+	r.ending.waiting--
+	changes := statInt(record, statCversion) - int32(q.node.dir.initial)
+	if r.ending.uncertain {
+		r.observe(&q.node.dir.changes, min(changes, q.node.dir.changes.possible()))
+	}
+	if int(changes) < q.position {
 		r.ending.remain = true
 	}
 	return nil
@@ -231,6 +305,9 @@ var errMissing = errors.New("timed out")
 
 // checkStall returns an error if the run has waited too long for an event or for the deletion of ephemeral nodes.
 func (r *runner) checkStall() error {
+	if r.continues() && r.suspectServers() {
+		return nil
+	}
 	waited := r.control.Now() - r.lastProgress
 	if r.control.Now() <= max(r.lastProgress, r.ending.deadline)+r.cfg.ReplyTimeout {
 		return nil
@@ -239,7 +316,12 @@ func (r *runner) checkStall() error {
 	if len(r.ending.parents) > 0 {
 		return fmt.Errorf("%w after %v: ephemeral nodes of ended sessions still exist below %s", errMissing, waited, r.ending.parents[0].path)
 	}
-	count, example := r.missingEvents()
+	count, example := 0, ""
+	for _, c := range r.clients {
+		if n, path := c.missingEvents(); n > 0 {
+			count, example = count+n, path
+		}
+	}
 	return fmt.Errorf("%w after %v waiting for watch events: %d missing, for example for %s; if the server is slow, raise --reply-timeout",
 		errMissing, waited, count, example)
 }

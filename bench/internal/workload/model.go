@@ -5,6 +5,7 @@ package workload
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,12 +45,13 @@ type tree struct {
 
 // node is the run's knowledge of a node that setup creates.
 type node struct {
-	tree *tree
-	path string
-	id   uint32 // stored in the node's values
-	data counter
-	dir  *directory // nil unless the node is a parent
-	feed *counter   // all changes, as a persistent watch reports them; nil if there are no such watches
+	tree    *tree
+	path    string
+	id      uint32 // stored in the node's values
+	suspect bool   // a reply has claimed that the node does not exist
+	data    counter
+	dir     *directory // nil unless the node is a parent
+	feed    *counter   // all changes, as a persistent watch reports them; nil if there are no such watches
 
 	// The acknowledged set with the highest version.
 	writer  *client
@@ -60,10 +62,10 @@ type node struct {
 // directory is the run's knowledge of a parent's children.
 type directory struct {
 	changes          counter
-	initial          int    // children that setup created
-	sum              uint64 // of the scrambled numbers of those children
-	creates, deletes int32  // sent by clients
-	ending           int32  // ephemeral children of ended sessions that may still exist
+	initial          int             // children that setup created
+	sum              uint64          // of the scrambled numbers of those children
+	creates, deletes int32           // sent by clients
+	ending           []time.Duration // for each ephemeral child of an ended session that may still exist, when the session ended
 }
 
 // counter counts the changes of a node's data or children. The count corresponds to the version or cversion in the node's Stat.
@@ -72,22 +74,53 @@ type counter struct {
 	floor       int32 // changes that every server had applied when the phase started
 	latest      int32 // highest count that a reply or event has proven
 	fresh       int32 // one-shot watches that were set at the count latest
-	times       []time.Duration
+	proven      int32 // latest at the start of the audit
+	failed      int32 // sent changes whose outcome is unknown
+	unplanned   int32 // changes that the expiry of sessions can add at any time
+
+	forgotten int32           // changes before those in times
+	times     []time.Duration // when the latest changes were sent, without those that have failed
 }
 
-// send counts a change, and keeps the send times of the last history changes.
+// unknownTime is the send time of a change that was not expected to happen.
+const unknownTime time.Duration = -1
+
+// certain returns the number of changes that have been applied, or will be unless they fail.
+func (c *counter) certain() int32 { return c.sent - c.failed }
+
+// possible returns the highest count that a server may report.
+func (c *counter) possible() int32 { return c.sent + c.unplanned }
+
+// send counts a change, and keeps the send times of at least the last history changes.
 func (c *counter) send(at time.Duration, history int) {
-	if len(c.times) < history {
-		c.times = append(c.times, at)
-	} else if history > 0 {
-		c.times[int(c.sent)%history] = at
+	for c.forgotten+int32(len(c.times)) < c.latest {
+		c.times = append(c.times, unknownTime)
 	}
+	if extra := len(c.times) - history; extra >= history {
+		c.times, c.forgotten = slices.Delete(c.times, 0, extra), c.forgotten+int32(extra)
+	}
+	c.times = append(c.times, at)
 	c.sent++
 }
 
-// sentAt returns when the change after the first seen changes was sent, or the oldest time that is still known.
+// fail counts the failure of the change that was sent at the given time.
+func (c *counter) fail(at time.Duration) {
+	c.failed++
+	for i, sent := range slices.Backward(c.times) {
+		if sent == at {
+			c.times = slices.Delete(c.times, i, i+1)
+			return
+		}
+	}
+	c.forgotten = max(0, c.forgotten-1)
+}
+
+// sentAt returns when the change after the first seen changes was sent, or the oldest time that is still known, or unknownTime.
 func (c *counter) sentAt(seen int32) time.Duration {
-	return c.times[max(int(seen), int(c.sent)-len(c.times))%len(c.times)]
+	if i := int(max(0, seen-c.forgotten)); i < len(c.times) {
+		return c.times[i]
+	}
+	return unknownTime
 }
 
 // newTree generates the nodes of a subtree and adds them to byPath.

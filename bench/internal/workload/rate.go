@@ -30,11 +30,16 @@ func (a *activity) markBacklog(now time.Duration) {
 	if !a.paced() || a.marked {
 		return
 	}
+	a.marked, a.backlog = true, a.overdue(now)+int64(a.inFlight)
+}
+
+// overdue returns the number of operations of an open loop that are due but unsent.
+func (a *activity) overdue(now time.Duration) int64 {
 	elapsed := now - a.began
 	if a.duration > 0 {
 		elapsed = min(elapsed, a.duration)
 	}
-	a.marked, a.backlog = true, max(0, int64(a.dueBy(elapsed.Seconds()))-a.issued)+int64(a.inFlight)
+	return max(0, int64(a.dueBy(elapsed.Seconds()))-a.issued)
 }
 
 // describeSchedule adds to the result whether the phase reached its rate.

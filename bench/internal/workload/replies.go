@@ -32,36 +32,45 @@ func (r *runner) Answered(s *load.Session, op wire.Op, _ uint32, code int32) {
 		return
 	}
 	c := r.clients[s.Index()]
+	c.heard, c.timeouts = r.control.Now(), 0
 	if op == wire.OpClose {
-		r.measure(opClose, c.since)
+		r.closeAnswered(c, code)
 		return
 	}
-	q := c.pop()
-	r.busy--
+	q := r.pop(c)
 	k := q.op.kind
 	if k == opDelete {
 		k = q.write.kind
 	}
+	if k != opSetWatches {
+		c.zxid = s.Reply().Zxid
+	}
+	if k == opMulti && code == wire.CodeOK {
+		code = multiCode(s.Answer())
+	}
 	if code != wire.CodeOK {
-		r.control.Refuse(q.describe(k), code)
-		return
-	}
-	if err := r.check(c, &q, s.Answer()); err != nil {
+		if code == wire.CodeNoNode && q.node != nil {
+			q.node.suspect = true
+		}
+		r.countRefusal(q.describe(k), code, q.internal)
+		r.abandon(c, q, errors.New(wire.CodeName(code)))
+	} else if err := r.check(c, &q, s.Answer()); err != nil {
+		r.halted = true
 		s.Fail(fmt.Errorf("%s: %w", q.describe(k), err))
-		return
-	}
-	if c.probe {
-		return
-	}
-	r.replies++
-	r.measure(k, q.at)
-	if q.reaction {
-		r.reacting--
-	} else if k != opSetWatches {
-		c.complete()
+	} else if !q.internal {
+		r.measure(k, q.at)
 	}
 	r.finishReconnect(c)
 	r.fill(c, true)
+}
+
+// floor returns the number of changes that the client's latest reply must reflect. After a failure, the client may use a server that
+// no probe could reach before the phase.
+func (r *runner) floor(c *client, changes *counter) int32 {
+	if r.disturbed && c.zxid < r.floorZxid {
+		return 0
+	}
+	return changes.floor
 }
 
 func (q *request) describe(k kind) string {
@@ -140,7 +149,7 @@ func (r *runner) checkVersion(c *client, q *request, stat []byte) error {
 		return errMalformed
 	}
 	n, version := q.node, statInt(stat, statVersion)
-	low := n.data.floor
+	low := r.floor(c, &n.data)
 	if n.writer == c {
 		low = max(low, n.version)
 	}
@@ -207,22 +216,30 @@ func (r *runner) checkList(c *client, q *request, record []byte) error {
 	}
 	// The cversion counts creates plus deletes, and the number of children is creates minus deletes.
 	changes, added := statInt(stat, statCversion)-int32(dir.initial), int32(l.count-dir.initial)
-	if changes < dir.changes.floor || changes < added || changes+added > 2*dir.creates || changes-added > 2*dir.deletes {
+	if changes < r.floor(c, &dir.changes) || changes < added || changes+added > 2*dir.creates ||
+		changes-added > 2*(dir.deletes+dir.changes.unplanned) {
 		return fmt.Errorf("%s has %d added children after %d changes, which does not match the %d creates and %d deletes that were sent",
 			n.path, added, changes, dir.creates, dir.deletes)
 	}
 	return r.observeRead(c, q, &dir.changes, changes)
 }
 
-// checkMulti verifies the results of a multi and returns the bytes after them.
-func (r *runner) checkMulti(c *client, parts []write, record []byte) (rest []byte, err error) {
-	const headerBytes = 4 + 1 + 4
-	// Every result of a failed multi has type -1 and an error code, which is 0 for the operations before the failed one.
-	for failed := record; len(failed) >= headerBytes+4 && statInt(failed, 0) == -1; failed = failed[headerBytes+4:] {
-		if code := statInt(failed, headerBytes); code != wire.CodeOK {
-			return nil, fmt.Errorf("the transaction failed: %s", wire.CodeName(code))
+// headerBytes is the size of the header of each result of a multi.
+const headerBytes = 4 + 1 + 4
+
+// multiCode returns the error code of a multi. Every result of a failed multi has type -1 and an error code, which is 0 for the
+// operations before the failed one.
+func multiCode(record []byte) int32 {
+	for ; len(record) >= headerBytes+4 && statInt(record, 0) == -1; record = record[headerBytes+4:] {
+		if code := statInt(record, headerBytes); code != wire.CodeOK {
+			return code
 		}
 	}
+	return wire.CodeOK
+}
+
+// checkMulti verifies the results of a multi and returns the bytes after them.
+func (r *runner) checkMulti(c *client, parts []write, record []byte) (rest []byte, err error) {
 	for _, w := range parts {
 		if len(record) < headerBytes || statInt(record, 0) != int32(opCodes[w.kind]) || record[4] != 0 {
 			return nil, errMalformed
@@ -246,12 +263,13 @@ func (r *runner) checkWrite(c *client, w write, record []byte) (rest []byte, err
 			return nil, errMalformed
 		}
 		version := statInt(record, statVersion)
-		if version <= n.data.floor || version > n.data.sent || version == n.version {
+		if version <= w.after || version > n.data.sent || version == n.version {
 			return nil, fmt.Errorf("%s has the unexpected version %d after %d sets", n.path, version, n.data.sent)
 		}
 		if version > n.version {
 			n.writer, n.version, n.seq = c, version, w.seq
 		}
+		r.observe(&n.data, version)
 		r.changeAcked(n, &n.data)
 		return record[wire.StatBytes:], wire.CheckStat(record[:wire.StatBytes], int(w.seq>>32))
 	case opCreate:

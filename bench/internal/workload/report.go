@@ -48,7 +48,8 @@ func (r *runner) conclude(ended, cleanup error) {
 	case interrupted && len(report.Results) > 0:
 		ended = nil
 	}
-	if len(report.Results) == 0 {
+	measured := report.Results
+	if len(measured) == 0 {
 		if ended == nil && cleanup == nil {
 			return
 		}
@@ -58,9 +59,18 @@ func (r *runner) conclude(ended, cleanup error) {
 		}}
 	}
 	last := report.Results[len(report.Results)-1]
+	r.moveNotes(last)
 	last.Interrupted = last.Interrupted || interrupted
 	for _, result := range report.Results {
 		result.Workload, result.Definition, result.ErrorsAllowed = w.Name, w.definition(), w.continueOnError
+	}
+	if !interrupted {
+		w.applyThresholds(measured)
+	}
+	if ended != nil { // the phase may be incomplete
+		last.Thresholds = slices.DeleteFunc(last.Thresholds, func(t load.Threshold) bool { return t.Met })
+	}
+	for _, result := range report.Results {
 		_ = result.Judge() // the result keeps its failures
 	}
 	if ended != nil && slices.ContainsFunc(last.Failures, func(text string) bool { return sameCause(text, ended) }) {

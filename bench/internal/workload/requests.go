@@ -18,6 +18,13 @@ var opCodes = [kindCount]messages.OpCode{
 	opSetACL: messages.OpSetACL, opSync: messages.OpSync, opAddWatch: messages.OpAddWatch,
 }
 
+// Operations of internal requests.
+var (
+	syncOp   = &opSpec{kind: opSync}
+	endingOp = &opSpec{kind: opExists} // see probeEndings
+	auditOp  = &opSpec{kind: opExists}
+)
+
 // request is an outstanding request, with everything that is needed to check its reply.
 type request struct {
 	op       *opSpec
@@ -25,6 +32,8 @@ type request struct {
 	at       time.Duration // latency is measured from this time
 	position int           // of the operation among the client's repetitions of it; for a probe, the expected number of changes
 	reaction bool
+	internal bool // see sendInternal
+	retries  uint8
 	write    write
 	parts    []write // of a multi
 }
@@ -35,6 +44,7 @@ type write struct {
 	node  *node // for a create or delete, the parent
 	child child
 	seq   uint64 // of the value
+	after int32  // a version that the node had reached when the set was sent
 }
 
 // pick returns the node for an operation, or nil if the operation needs none.
@@ -106,12 +116,16 @@ func (r *runner) send(c *client, q request) {
 }
 
 func (r *runner) call(c *client, code messages.OpCode, q request, record []byte) {
-	r.busy++
-	if q.reaction {
-		r.reacting++
-	}
+	r.countBusy(&q, 1)
 	c.requests = append(c.requests, q)
 	c.session.Call(int32(code), 0, record)
+}
+
+func (r *runner) countBusy(q *request, delta int) {
+	r.busy += delta
+	if q.reaction {
+		r.reacting += delta
+	}
 }
 
 // appendWrite appends the record of a set, create or delete. A delete removes the oldest node that the client has created in the
@@ -122,6 +136,7 @@ func (r *runner) appendWrite(b []byte, c *client, o *opSpec, n *node, at time.Du
 	r.serial++
 	if o.kind == opSet {
 		b, w.seq = appendValue(wire.AppendString(b, n.path), n.id, r.serial, o.size.draw(r.random))
+		w.after = n.data.latest
 		r.changeSent(n, &n.data, at)
 		return be.AppendUint32(b, anyVersion), w
 	}
@@ -129,6 +144,7 @@ func (r *runner) appendWrite(b []byte, c *client, o *opSpec, n *node, at time.Du
 		w.child, c.owned[t] = owned[0], owned[1:]
 		w.node = w.child.parent
 		w.node.dir.deletes++
+		r.countEphemeral(w.child, -1)
 		r.changeSent(w.node, &w.node.dir.changes, at)
 		return be.AppendUint32(w.child.appendPath(b, 0), anyVersion), w
 	}
@@ -142,6 +158,7 @@ func (r *runner) appendWrite(b []byte, c *client, o *opSpec, n *node, at time.Du
 	}
 	b, _ = appendValue(b, n.id, r.serial, o.size.draw(r.random))
 	n.dir.creates++
+	r.countEphemeral(w.child, 1)
 	r.changeSent(n, &n.dir.changes, at)
 	return be.AppendUint32(append(b, t.acl...), uint32(o.mode)), w
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 const progressInterval = 250 * time.Millisecond
@@ -54,12 +56,25 @@ type runner struct {
 	replies       int64
 	stage         load.Progress
 	began, showed time.Time // of the stage, and of its last progress report
+
+	measuring    bool             // a measured phase is running
+	succeeded    bool             // an operation of the phase has succeeded
+	halted       bool             // the run is ending early, and sends no more requests
+	disturbed    bool             // a request or connection has failed
+	fatal        error            // ends the run at the next poll
+	notes        map[string]int64 // see note
+	floorZxid    int64            // a server with this zxid has applied the writes of all earlier phases
+	avoidUntil   []time.Duration  // by server; see nextServer
+	phaseEnd     time.Duration    // when the duration of the running phase is over
+	lastRecovery time.Duration    // when an outage of a client last ended
+	nextSweep    time.Duration
+	suspected    time.Duration // the value of lastProgress for which suspectServers has sent requests
 }
 
 // Run creates the workload's tree below cfg.Keys.Root, runs its phases and removes the tree, even if ctx is canceled. Of cfg it uses
 // the servers, access, timeouts, server processes, StartAt and Progress.
 //
-// The error reports that the run was interrupted or failed, which includes any wrong, refused or missing reply; the report then holds
+// The error reports that the run was interrupted or failed, for example because of a wrong reply; the report then holds
 // the results so far. Thresholds and rates do not affect the error; [Report.Err] covers all failures.
 func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 	defaults := load.DefaultConfig()
@@ -83,15 +98,13 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 	if err == nil {
 		err = load.Drive(cfg, r, func(c *load.Control) error { return r.runPhases(ctx, c) })
 	}
-	if err == nil {
-		w.applyThresholds(r.report.Results)
-	} else {
+	if err != nil {
 		err = fmt.Errorf("%s: %w", w.Name, err)
 	}
-	remains, cleanErr := r.cleanUp()
+	remains, cleanErr := r.cleanUp(context.WithoutCancel(ctx))
 	switch {
 	case cleanErr != nil:
-		r.report.Warnings = append(r.report.Warnings, fmt.Sprintf("%s remains on the server; remove it with `deleteall` in `troupe cli`", r.root))
+		r.report.Warnings = append(r.report.Warnings, fmt.Sprintf("%s was not removed: %v", r.root, cleanErr))
 		cleanErr = fmt.Errorf("%s: remove the workload's nodes: %w", w.Name, cleanErr)
 	case remains:
 		r.report.Warnings = append(r.report.Warnings, r.root+" remains on the server, because another client has created nodes in it")
@@ -103,6 +116,7 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 func newRunner(cfg load.Config, w *Workload) *runner {
 	r := &runner{
 		w: w, cfg: cfg, report: &Report{}, random: keyspace.NewRandom(mathrand.Uint64()), byPath: map[string]*node{},
+		notes: map[string]int64{}, avoidUntil: make([]time.Duration, len(cfg.Servers)),
 		root: path.Join(cfg.Keys.Root, w.Name+"-"+strings.ToLower(rand.Text()[:8])),
 	}
 	for _, spec := range w.trees {
@@ -129,8 +143,9 @@ func (r *runner) probes() []*client { return r.clients[:len(r.cfg.Servers)] }
 func (r *runner) runPhases(ctx context.Context, control *load.Control) error {
 	defer func() { r.stopped = true }()
 	r.control = control
+	control.Supervise(r.dropped, r.w.continueOnError)
 	for i, c := range r.clients {
-		c.session = control.Session(i)
+		c.session, c.server = control.Session(i), i%len(r.cfg.Servers)
 	}
 	for _, ph := range r.w.phases {
 		if err := r.prepare(ctx, ph); err != nil {
@@ -143,6 +158,11 @@ func (r *runner) runPhases(ctx context.Context, control *load.Control) error {
 		}
 		if err := r.runPhase(ctx, ph); err != nil {
 			return fmt.Errorf("phase %s: %w", ph.name, err)
+		}
+	}
+	if r.disturbed {
+		if err := r.audit(ctx); err != nil {
+			return fmt.Errorf("after the last phase: %w", err)
 		}
 	}
 	return nil
@@ -167,13 +187,12 @@ func (r *runner) prepare(ctx context.Context, ph *phaseSpec) error {
 			return err
 		}
 	}
-	for _, c := range r.probes() {
-		r.send(c, request{op: &opSpec{kind: opSync}, at: r.control.Now()})
-		r.control.Flush(c.session)
+	err := r.syncServers(ctx)
+	for _, c := range r.clients {
+		r.floorZxid = max(r.floorZxid, c.zxid)
 	}
-	err := r.drain(ctx)
 	for _, n := range r.byPath {
-		n.data.floor = n.data.acked
+		n.data.floor = max(n.data.acked, n.version)
 		if n.dir != nil {
 			n.dir.changes.floor = n.dir.changes.acked
 		}
@@ -181,9 +200,17 @@ func (r *runner) prepare(ctx context.Context, ph *phaseSpec) error {
 	return err
 }
 
+// syncServers waits until the server of each probe has applied all earlier writes.
+func (r *runner) syncServers(ctx context.Context) error {
+	for _, c := range r.probes() {
+		r.sendInternal(c, request{op: syncOp})
+	}
+	return r.drain(ctx)
+}
+
 // drain waits until no request is outstanding.
 func (r *runner) drain(ctx context.Context) error {
-	for r.busy > 0 {
+	for r.busy > 0 || r.halted {
 		if err := r.poll(ctx, time.Second); err != nil {
 			return err
 		}
@@ -199,18 +226,23 @@ func (r *runner) poll(ctx context.Context, wait time.Duration) error {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("interrupted: %w", err)
 	}
-	return nil
+	return r.sweep()
 }
 
 func resultName(w *Workload, phase string) string { return w.Name + "/" + phase }
 
 func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	r.startStage(ph.name, ph.duration)
-	r.latency = [kindCount]*hdrhistogram.Histogram{}
+	r.latency, r.succeeded = [kindCount]*hdrhistogram.Histogram{}, false
 	r.delays = figure.NewHistogram()
 	r.control.Begin(ph.duration)
+	r.measuring, r.phaseEnd = ph.measured, r.control.Now()+ph.duration
 	activities := r.startActivities(ph)
 	err := r.runActivities(ctx, ph, activities)
+	if err != nil && ph.measured {
+		r.windDown(activities, ctx.Err() != nil)
+	}
+	r.measuring, r.phaseEnd = false, 0
 	result := r.control.End(resultName(r.w, ph.name), r.w.Description, ctx.Err() != nil)
 	for _, c := range r.clients {
 		c.activity = nil
@@ -222,7 +254,14 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 		result.Lost++
 		result.Messages = append(result.Messages, load.Message{Text: "lost: " + err.Error(), Count: 1})
 	}
+	r.moveNotes(result)
 	r.describe(result, activities)
+	if err == nil && r.fruitless(result, activities) {
+		err = errors.New("no reply arrived in the measured time")
+		if result.Answers > 0 {
+			err = errors.New("no operation succeeded")
+		}
+	}
 	r.describeSchedule(result, activities)
 	if len(r.report.Results) > 0 { // the start time applies to the first measured phase
 		result.Origins[0].StartAt, result.Origins[0].LateSeconds = time.Time{}, 0
@@ -232,7 +271,13 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	return err
 }
 
-// describe replaces the parts of a result that the loop cannot know, because it sees all requests as one kind and includes the probes.
+// fruitless reports whether a phase with activities has completed no operation. A handshake is not an operation.
+func (r *runner) fruitless(result *load.Result, activities []*activity) bool {
+	issued := slices.ContainsFunc(activities, func(a *activity) bool { return a.issued > 0 })
+	return len(activities) > 0 && !r.succeeded && (!issued || result.Lost+result.Refused > 0)
+}
+
+// describe replaces the parts of a result that the loop cannot know, because it sees all requests as one kind.
 func (r *runner) describe(result *load.Result, activities []*activity) {
 	result.Latency, result.Answers, result.Sessions = nil, 0, 0
 	for k, h := range r.latency {
@@ -240,7 +285,7 @@ func (r *runner) describe(result *load.Result, activities []*activity) {
 			continue
 		}
 		result.Latency = append(result.Latency, figure.Summarise(kind(k).String(), h))
-		if k := kind(k); k != opEvent && k != opReconnect && k != opExpire {
+		if kind(k).isReply() {
 			result.Answers += h.TotalCount()
 		}
 	}
@@ -257,13 +302,22 @@ func (r *runner) describe(result *load.Result, activities []*activity) {
 	}
 }
 
+// isReply reports whether a latency of this kind stands for one reply.
+func (k kind) isReply() bool { return k != opEvent && k != opReconnect && k != opExpire }
+
 // measure records a latency.
 func (r *runner) measure(k kind, since time.Duration) {
 	if r.latency[k] == nil {
 		r.latency[k] = figure.NewHistogram()
 	}
 	r.lastProgress = r.control.Now()
-	_ = r.latency[k].RecordValue(int64(max(0, min(r.lastProgress-since, figure.LatencyMax)))) // the value is in range
+	took := max(0, min(r.lastProgress-since, figure.LatencyMax))
+	_ = r.latency[k].RecordValue(int64(took)) // the value is in range
+	if k.isReply() {
+		r.replies++
+		r.succeeded = r.succeeded || k != opConnect && k != opSetWatches
+		r.clients[0].session.Record(wire.OpRecipe, took) // for the time series, which all sessions share
+	}
 }
 
 func (r *runner) startStage(name string, limit time.Duration) {

@@ -164,7 +164,7 @@ func (r *runner) createRoot(b *batcher) error {
 }
 
 // cleanUp removes the nodes that the run created. It reports whether the run's root remains because it contains other nodes.
-func (r *runner) cleanUp() (remains bool, err error) {
+func (r *runner) cleanUp(context.Context) (remains bool, err error) {
 	if len(r.created) == 0 {
 		return false, nil
 	}

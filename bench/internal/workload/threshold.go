@@ -37,13 +37,6 @@ const (
 
 var percentilePattern = regexp.MustCompile(`^p\d+(\.\d+)?$`)
 
-// Check is the outcome of one threshold.
-type Check struct {
-	Passed bool
-	// Text names the threshold, its place in the file and the measured value.
-	Text string
-}
-
 func (p *parser) threshold(n *yaml.Node) {
 	keys := []string{"phase", "op", "mean", "median", "p95", "p99.9", "max", metricRate, metricErrors, metricElapsed}
 	var metrics []string

@@ -29,9 +29,8 @@ type subscription struct {
 	op     *opSpec
 	path   string
 	active bool
-	first  int32 // changes that had been sent when it became active
-	got    int32 // events since then
-	total  int32 // events since it was requested
+	seen   int32 // changes that had been sent when it became active, plus events since then
+	total  int32 // events on this connection
 }
 
 func (s *subscription) activate(feed *counter) {
@@ -41,13 +40,23 @@ func (s *subscription) activate(feed *counter) {
 }
 
 // restart forgets earlier changes. Servers do not report changes that happen while a client is disconnected.
-func (s *subscription) restart(feed *counter) { s.active, s.first, s.got = true, feed.sent, 0 }
+func (s *subscription) restart(feed *counter) { s.active, s.seen = true, feed.certain() }
+
+// next counts an event, and returns the number of changes before the one that caused it.
+func (s *subscription) next(feed *counter) int32 {
+	seen := s.seen
+	s.seen = min(seen+1, feed.certain())
+	if feed.possible() == feed.certain() { // the change may have been in flight when the watch became active
+		return s.seen - 1
+	}
+	return seen
+}
 
 func (s *subscription) missing(feed *counter) int {
 	if !s.active {
 		return 0
 	}
-	return int(max(0, feed.acked-s.first-s.got))
+	return int(max(0, feed.acked-s.seen))
 }
 
 // feed returns the changes that the request's add-watch operation subscribes to.
@@ -94,6 +103,33 @@ func (r *runner) changeAcked(n *node, changes *counter) {
 	n.tree.feed.acked++
 	if n.feed != nil {
 		n.feed.acked++
+	}
+}
+
+// changeFailed counts a change that was sent at the given time, and may or may not be applied.
+func (r *runner) changeFailed(n *node, changes *counter, at time.Duration) {
+	changes.fail(at)
+	for _, feed := range []*counter{&n.tree.feed, n.feed} {
+		if feed == nil || !n.tree.watched {
+			continue
+		}
+		feed.fail(at)
+		for _, c := range r.subscribers {
+			if s := c.subscriptions[feed]; s != nil {
+				s.seen = min(s.seen, feed.certain())
+			}
+		}
+	}
+}
+
+// countEphemeral counts a node that disappears if its session expires. Other clients can see that before the node's owner does.
+func (r *runner) countEphemeral(ch child, delta int32) {
+	if n := ch.parent; ch.ephemeral && r.w.continueOnError {
+		n.dir.changes.unplanned += delta
+		n.tree.feed.unplanned += delta
+		if n.feed != nil {
+			n.feed.unplanned += delta
+		}
 	}
 }
 
@@ -159,7 +195,14 @@ func (r *runner) PathEvent(s *load.Session, eventType int32, eventPath string) e
 			count = 1
 		}
 		for i := range count {
-			r.send(c, request{op: reaction, node: r.reactionNode(reaction, n, i), at: r.control.Now(), reaction: true})
+			q := request{op: reaction, node: r.reactionNode(reaction, n, i), at: r.control.Now(), reaction: true}
+			switch {
+			case r.halted:
+			case c.state == clientRestoring && r.continues(): // a read must not overtake a setWatches request that has to be repeated
+				r.hold(c, q)
+			default:
+				r.send(c, q)
+			}
 		}
 	}
 	return nil
@@ -192,22 +235,30 @@ func (r *runner) matchEvent(c *client, n *node, eventType int32) *opSpec {
 	default:
 		return nil
 	}
-	if w, ok := c.watches[changes]; ok && w.seen < changes.sent {
+	if w, ok := c.watches[changes]; ok && w.seen < changes.possible() {
 		r.observe(changes, w.seen+1)
 		r.disarm(changes, w)
 		delete(c.watches, changes)
-		r.measure(opEvent, changes.sentAt(w.seen))
+		r.measureEvent(changes.sentAt(w.seen))
 		return w.op
 	}
 	for _, feed := range feeds {
-		if s := c.subscriptions[feed]; s != nil && s.total < feed.sent {
-			r.measure(opEvent, feed.sentAt(min(s.first+s.got, feed.sent-1)))
-			s.got++
+		if s := c.subscriptions[feed]; s != nil && s.total < feed.possible() {
+			r.measureEvent(feed.sentAt(s.next(feed)))
 			s.total++
 			return s.op
 		}
 	}
 	return nil
+}
+
+func (r *runner) measureEvent(sent time.Duration) {
+	if sent != unknownTime {
+		r.measure(opEvent, sent)
+		return
+	}
+	r.lastProgress = r.control.Now()
+	r.note("an event has no latency, because a failed write or an expired session may have caused it", 1)
 }
 
 // settled reports whether all consequences of the acknowledged operations are complete.
@@ -226,17 +277,15 @@ func (r *runner) settled() bool {
 }
 
 // missingEvents returns the number of owed events, and the path of one of their watches.
-func (r *runner) missingEvents() (count int, example string) {
-	for _, c := range r.clients {
-		for changes, w := range c.watches {
-			if w.seen < changes.latest {
-				count, example = count+1, w.node.path
-			}
+func (c *client) missingEvents() (count int, example string) {
+	for changes, w := range c.watches {
+		if w.seen < changes.latest {
+			count, example = count+1, w.node.path
 		}
-		for feed, s := range c.subscriptions {
-			if n := s.missing(feed); n > 0 {
-				count, example = count+n, s.path
-			}
+	}
+	for feed, s := range c.subscriptions {
+		if n := s.missing(feed); n > 0 {
+			count, example = count+n, s.path
 		}
 	}
 	return count, example
@@ -258,7 +307,7 @@ const (
 // restoreWatches sends the client's watches to the server after a reconnect.
 func (r *runner) restoreWatches(c *client) {
 	var counts [listCount]uint32
-	bytes, zxid, o := 0, c.session.Reply().Zxid, &opSpec{kind: opSetWatches}
+	bytes, zxid, o := 0, c.zxid, &opSpec{kind: opSetWatches}
 	flush := func() {
 		code, lists := messages.OpSetWatches2, listCount
 		if counts[listPersistent]+counts[listRecursive] == 0 {
