@@ -191,7 +191,7 @@ func (r *runner) closeAnswered(c *client, code int32) {
 // Closed is called when the server has closed the connection of a closed session.
 func (r *runner) Closed(s *load.Session) (reopen bool) {
 	c := r.clients[s.Index()]
-	c.state = clientClosed
+	c.state, c.retryAt = clientClosed, 0
 	r.busy--
 	c.complete()
 	r.deferred = append(r.deferred, c)

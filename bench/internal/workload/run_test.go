@@ -155,11 +155,7 @@ func TestBundledWorkloads(t *testing.T) {
 	requireClean(t, cfg)
 }
 
-// Concurrent writers, watchers, reconnects and session ends must never look like a server's mistake.
-func TestAllOperationsConcurrently(t *testing.T) {
-	t.Parallel()
-	cfg := serverConfig(t)
-	report, err := Run(t.Context(), cfg, mustParse(t, `
+const allOperations = `
 tree:
   a: {children: [2, 3], size: {min: 0, max: 40}, acl: 3, name-length: 20}
   b:
@@ -194,7 +190,13 @@ phases:
         repeat: 5
         rate: 1000
         steps: [{op: add-watch, tree: b, on-event: {op: get, tree: b}}, reconnect]
-`))
+`
+
+// Concurrent writers, watchers, reconnects and session ends must never look like a server's mistake.
+func TestAllOperationsConcurrently(t *testing.T) {
+	t.Parallel()
+	cfg := serverConfig(t)
+	report, err := Run(t.Context(), cfg, mustParse(t, allOperations))
 	if got := counts(report); err != nil || len(got) != int(kindCount)-1 { // all but expire
 		t.Errorf("got %v, %v", got, err)
 	}

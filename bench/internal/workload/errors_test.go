@@ -1,0 +1,308 @@
+//go:build unix
+
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
+	protocol "github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// fault is what a faultProxy does with one request.
+type fault int
+
+const (
+	pass        fault = iota
+	loseRequest       // closes the connection instead of forwarding the request
+	loseReply         // closes the connection after the server has executed the request
+	refuse            // replies with an error code
+	expire            // closes the session and the connection
+	hang              // sends nothing more on the connection
+	pretend           // replies with success, without forwarding the request
+)
+
+const (
+	opHandshake = messages.OpCode(-1000)
+	// faultTimeout is the session timeout by which a faultProxy tells the sessions of the phases from those of setup and cleanup.
+	faultTimeout = 39 * time.Second
+)
+
+// faultProxy forwards one request per connection at a time. choose is never called concurrently.
+type faultProxy struct {
+	target  string
+	running sync.WaitGroup
+	mu      sync.Mutex
+	choose  func(messages.OpCode) fault
+}
+
+func withFaults(t *testing.T, cfg load.Config, choose func(messages.OpCode) fault) load.Config {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &faultProxy{target: cfg.Servers[0], choose: choose}
+	t.Cleanup(func() { _ = listener.Close(); p.running.Wait() })
+	p.running.Go(func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			p.running.Go(func() { p.serve(conn) })
+		}
+	})
+	cfg.Servers, cfg.SessionTimeout = []string{listener.Addr().String()}, faultTimeout
+	return cfg
+}
+
+func writeFrame(conn net.Conn, body []byte) {
+	_, _ = conn.Write(append(be.AppendUint32(nil, uint32(len(body))), body...))
+}
+
+func (p *faultProxy) serve(near net.Conn) {
+	defer func() { _ = near.Close() }()
+	far, err := net.Dial("tcp", p.target)
+	if err != nil {
+		return
+	}
+	defer func() { _ = far.Close() }()
+	faults, answered := make(chan fault, 1), make(chan bool, 1)
+	p.running.Go(func() { forwardReplies(near, far, faults, answered) })
+	for first, affected := true, false; ; first = false {
+		body, err := wire.ReadFrame(near, nil)
+		if err != nil {
+			return
+		}
+		op, f := messages.OpCode(statInt(body, 4)), pass
+		if first {
+			op, affected = opHandshake, int64(statInt(body, 12)) == faultTimeout.Milliseconds()
+		}
+		if affected && op != messages.OpAuth && op != messages.OpPing {
+			p.mu.Lock()
+			f = p.choose(op)
+			p.mu.Unlock()
+		}
+		switch f {
+		case loseRequest:
+			return
+		case hang:
+			_, _ = io.Copy(io.Discard, near)
+			return
+		case expire:
+			body = be.AppendUint32(body[:4], uint32(wire.OpClose.Code()))
+		case refuse, pretend: // the reply to a harmless request provides the header
+			body = append(wire.AppendString(be.AppendUint32(body[:4], uint32(messages.OpExists)), "/"), 0)
+		default:
+		}
+		faults <- f
+		writeFrame(far, body)
+		if !<-answered {
+			return
+		}
+	}
+}
+
+func forwardReplies(near, far net.Conn, faults <-chan fault, answered chan<- bool) {
+	defer close(answered)
+	defer func() { _ = near.Close() }()
+	for body, err := wire.ReadFrame(far, nil); err == nil; body, err = wire.ReadFrame(far, nil) {
+		if statInt(body, 0) == wire.XidWatch {
+			writeFrame(near, body)
+			continue
+		}
+		switch <-faults {
+		case loseReply, expire:
+			return
+		case refuse:
+			body = be.AppendUint32(body[:wire.ReplyHeaderBytes-4], 1<<32-127)
+		case pretend:
+			body = body[:wire.ReplyHeaderBytes]
+		default:
+		}
+		writeFrame(near, body)
+		answered <- true
+	}
+}
+
+// inTurn applies the faults to the first requests of one kind.
+func inTurn(kind messages.OpCode, faults ...fault) func(messages.OpCode) fault {
+	return func(op messages.OpCode) (f fault) {
+		if op == kind && len(faults) > 0 {
+			f, faults = faults[0], faults[1:]
+		}
+		return f
+	}
+}
+
+const (
+	carryOn   = "on-error: continue\n"
+	oneClient = "tree: {a: }\nclients: {c: {count: 1}}\n"
+	tenSets   = oneClient + "phases: [{name: p, run: [{clients: c, repeat: 10, steps: [set]}]}]\n"
+)
+
+func TestErrorsAreCountedOnce(t *testing.T) {
+	t.Parallel()
+	direct := serverConfig(t)
+	down := servertest.NewProxy(t, direct.Servers[0])
+	down.Refuse(true)
+	for _, auth := range [][]protocol.Auth{nil, {{Scheme: "digest", Auth: []byte("a:b")}}} {
+		cfg := withFaults(t, direct, inTurn(messages.OpSetData, pass, loseRequest, loseReply, refuse, pass, expire, refuse))
+		cfg.Servers, cfg.Access.Auth = append(cfg.Servers, down.Address()), auth
+		report, err := Run(t.Context(), cfg, mustParse(t, carryOn+tenSets))
+		if err := errors.Join(err, report.Err()); err != nil {
+			t.Fatal(err)
+		}
+		r := report.Results[0]
+		var series load.Interval
+		for _, i := range r.Series {
+			series.Answers, series.Failed = series.Answers+i.Answers, series.Failed+i.Failed
+		}
+		got := []int64{r.Answers, r.Lost, r.Refused, series.Answers, series.Failed, counts(report)["reconnect"]}
+		if want := []int64{5, 3, 2, 5, 5, 3}; !slices.Equal(got, want) || r.Verdict != load.VerdictPassed {
+			t.Errorf("got %v and %s, want %v", got, r.Verdict, want)
+		}
+		for _, want := range []string{"a session expired", "connection attempt failed", "ThrottledOp"} {
+			if !strings.Contains(r.Notes(), want) {
+				t.Errorf("%q is missing from:\n%s", want, r.Notes())
+			}
+		}
+	}
+}
+
+func TestFaultsNeverLookLikeMistakes(t *testing.T) {
+	t.Parallel()
+	direct, requests := serverConfig(t), 0
+	cfg := withFaults(t, direct, func(op messages.OpCode) fault {
+		switch requests++; {
+		case requests%41 > 0:
+			return pass
+		case op == opHandshake || op == messages.OpCode(wire.OpClose.Code()):
+			return loseReply // a session that is not closed would have to expire
+		}
+		return []fault{loseRequest, loseReply, refuse, expire}[requests%4]
+	})
+	report, err := Run(t.Context(), cfg, mustParse(t, carryOn+allOperations))
+	if r := report.Results[0]; err != nil || r.Lost == 0 || r.Refused == 0 {
+		t.Errorf("got %v:\n%s", err, r.Notes())
+	}
+	requireClean(t, direct)
+}
+
+func TestWatchesOutliveFaults(t *testing.T) {
+	t.Parallel()
+	gets := inTurn(messages.OpGetData, pass, pass, loseRequest, refuse, pass, loseReply, pass, expire)
+	restores := inTurn(messages.OpSetWatches, refuse, loseReply)
+	cfg := withFaults(t, serverConfig(t), func(op messages.OpCode) fault { return max(gets(op), restores(op)) })
+	report, err := Run(t.Context(), cfg, mustParse(t, carryOn+`
+tree: {a: {children: 2}}
+clients: {watcher: {count: 1}, writer: {count: 1}}
+phases:
+  - {name: watch, measure: false, run: [{clients: watcher, repeat: 2, steps: [{op: get, pick: sequential, watch: true, on-event: again}]}]}
+  - {name: p, run: [{clients: writer, repeat: 6, lockstep: true, steps: [{op: set, pick: sequential}]}]}
+`))
+	if got, r := counts(report), report.Results[0]; err != nil || got["event"] != 6 || got["get"] != 6 || r.Lost != 4 || r.Refused != 2 {
+		t.Errorf("got %v, %v:\n%s", got, err, r.Notes())
+	}
+}
+
+func TestEveryFailureIsInTheResults(t *testing.T) {
+	t.Parallel()
+	direct := serverConfig(t)
+	const (
+		measured   = "{name: p, run: [{clients: c, steps: [get]}]}"
+		unmeasured = "{name: u, measure: false, run: [{clients: c, steps: [set]}]}"
+	)
+	for want, c := range map[string]struct {
+		text   string
+		choose func(messages.OpCode) fault
+	}{
+		"phase u: set in":    {oneClient + "phases: [" + unmeasured + ", " + measured + "]", inTurn(messages.OpSetData, refuse)},
+		"phase u: lost":      {oneClient + "phases: [" + measured + ", " + unmeasured + "]", inTurn(messages.OpSetData, loseReply)},
+		"before phase p":     {tenSets, inTurn(messages.OpSync, refuse)},
+		"on-error: continue": {tenSets, inTurn(messages.OpSetData, loseRequest)},
+		"1 requests refused": {tenSets, inTurn(messages.OpSetData, refuse)},
+		"jute.maxbuffer":     {strings.Replace(tenSets, "[set]", "[{op: set, size: 2MB}]", 1), inTurn(messages.OpSetData)},
+		"threshold not met":  {carryOn + tenSets + "thresholds: [{error-rate: 5%}]", inTurn(messages.OpSetData, refuse)},
+		"no reply arrived":   {carryOn + tenSets, inTurn(messages.OpSetData, slices.Repeat([]fault{loseRequest}, 10)...)},
+		"reply is malformed": {carryOn + tenSets, inTurn(messages.OpSetData, loseReply, pretend)},
+		"acknowledged write": {
+			carryOn + strings.Replace(tenSets, "[set]", "[create, delete]", 1), inTurn(messages.OpDelete, pretend, loseRequest),
+		},
+	} {
+		report, _ := Run(t.Context(), withFaults(t, direct, c.choose), mustParse(t, c.text))
+		if r := report.Results[0]; r.Verdict != load.VerdictFailed || len(r.Failures) != 1 || !strings.Contains(r.Failures[0], want) {
+			t.Errorf("want one failure with %q, got %s: %q", want, r.Verdict, r.Failures)
+		}
+	}
+}
+
+func TestTimeoutsEndEveryWait(t *testing.T) {
+	t.Parallel()
+	direct := serverConfig(t)
+	for name, c := range map[string]struct {
+		set, handshake fault // for the third set, and the handshakes after it
+		interrupt      bool
+		answers        int64
+		want           string
+	}{
+		"hung":        {hang, pass, false, 9, "<nil>"},
+		"gone":        {loseRequest, loseRequest, false, 2, "gave up reconnecting"},
+		"interrupted": {hang, pass, true, 2, "interrupted, so the thresholds were not checked"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			servertest.RetrySlower(t, 300*time.Millisecond, func(timeout time.Duration) error {
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				sets, failed := inTurn(messages.OpSetData, pass, pass, c.set), false
+				cfg := withFaults(t, direct, func(op messages.OpCode) fault {
+					if failed && op == opHandshake {
+						return c.handshake
+					}
+					f := sets(op)
+					if failed = failed || f != pass; failed && c.interrupt {
+						cancel()
+					}
+					return f
+				})
+				cfg.ReplyTimeout = timeout
+				report, _ := Run(ctx, cfg, mustParse(t, carryOn+tenSets+"thresholds: [{max: 1h}]"))
+				if r, got := report.Results[0], fmt.Sprint(report.Err()); r.Answers != c.answers || r.Lost != 1 || !strings.Contains(got, c.want) {
+					return fmt.Errorf("got %s:\n%s", got, r.Notes())
+				}
+				return nil
+			})
+		})
+	}
+}
+
+func TestFailedWritesDoNotShiftSendTimes(t *testing.T) {
+	var c counter
+	c.send(1, nodeHistory)
+	c.send(2, nodeHistory)
+	c.fail(1) // never applied
+	c.send(3, nodeHistory)
+	c.fail(3)
+	c.latest = 2 // applied after all
+	c.send(4, nodeHistory)
+	if got := []time.Duration{c.sentAt(0), c.sentAt(1), c.sentAt(2)}; !slices.Equal(got, []time.Duration{2, unknownTime, 4}) {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestRunsChooseDifferently(t *testing.T) {
+	w := mustParse(t, tenSets)
+	if a, b := newRunner(load.DefaultConfig(), w), newRunner(load.DefaultConfig(), w); a.random.Fraction() == b.random.Fraction() {
+		t.Error("two runs have the same seed")
+	}
+}
