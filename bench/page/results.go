@@ -87,12 +87,15 @@ func thresholdsOf(results []*load.Result) []string {
 	return lines
 }
 
+// isPhase reports whether r belongs to a workload. Earlier releases record that only in the name.
+func isPhase(r *load.Result) bool { return r.Workload != "" || strings.Contains(r.Scenario, "/") }
+
 // parametersOf lists the parameters that apply to the load. The activities of a workload differ in their windows, sizes and pacing, and a
 // replay has none of these.
 func parametersOf(r *load.Result) []string {
 	parts := []string{r.Title, r.Definition, fmt.Sprintf("connections %d", r.Sessions)}
 	switch {
-	case r.Workload != "" || strings.Contains(r.Scenario, "/"): // Earlier releases record a workload only in the name.
+	case isPhase(r):
 		if r.Rate > 0 {
 			parts = append(parts, fmt.Sprintf("scheduled at %s/s on average", chart.Short(r.Rate)))
 		}

@@ -49,12 +49,16 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 	if len(silences) > 0 {
 		latencyNote += "; shaded: no replies"
 	}
+	latencyLabel := "latency"
+	if slices.ContainsFunc(results, func(r *load.Result) bool { return len(r.Latency) > 1 && !isPhase(r) && r.Scenario != "replay" }) {
+		latencyLabel += " of the slowest request type"
+	}
 	x := chart.Axis{Label: "elapsed measured time (s)"}
 	charts := []chart.Drawing{
 		&chart.Lines{Title: "Throughput over time", Note: rateNote, Series: []chart.Series{rate}, Spans: phases,
 			X: x, Y: chart.Axis{Label: "replies per second"}},
 		&chart.Lines{Title: "Latency over time", Note: latencyNote, Series: []chart.Series{median, tail}, Spans: slices.Concat(phases, silences),
-			X: x, Y: chart.Axis{Label: "latency", Scale: chart.Log, Format: chart.Duration}},
+			X: x, Y: chart.Axis{Label: latencyLabel, Scale: chart.Log, Format: chart.Duration}},
 	}
 	if errorCount == 0 {
 		return charts

@@ -16,8 +16,9 @@ import (
 
 const (
 	mebibyte = 1 << 20
-	// minSamples is the number of samples, or of samples above a percentile, below which a metric is erratic.
-	minSamples = 5
+	// A metric is erratic with fewer than minSamples samples, and a high percentile with fewer than minTailSamples above it.
+	minSamples     = 5
+	minTailSamples = 20
 	// rareCount is the number of replies below which the median of a minor request type is secondary.
 	rareCount = 100
 )
@@ -219,7 +220,7 @@ func latenciesOf(r *load.Result) []metric {
 			if v := p.of(l); l.Count >= p.minCount && v > 0 {
 				m, tail := single(l.Op+" "+p.name, "us", lower, v, p.intervals(r, v)), p.name != p50.name
 				// One short pause delays all outstanding requests, so it determines the extreme tail even of many replies.
-				m.erratic = l.Count < minSamples*p.minCount || p.name == "p99.9" || p.name == "max"
+				m.erratic = l.Count < minSamples || tail && l.Count < minTailSamples*p.minCount || p.name == "p99.9" || p.name == "max"
 				m.secondary = tail || l.Count < min(rareCount, r.Answers/2)
 				m.optional = tail || m.erratic && m.secondary
 				all = append(all, m)

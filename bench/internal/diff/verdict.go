@@ -95,8 +95,9 @@ func (c Change) loss() float64 {
 type Summary struct {
 	Worse  int `json:"worse"`
 	Better int `json:"better"`
-	Within int `json:"within_the_spread"`
-	// Undecided counts the metrics with too little evidence, including those with an unknown spread.
+	// Similar counts the changes within the spread, and those of at most 10% with an unknown spread.
+	Similar int `json:"similar"`
+	// Undecided counts the remaining metrics, which have too little evidence.
 	Undecided int `json:"undecided"`
 	// LoadsDiffer reports that the runs did not send the same load.
 	LoadsDiffer bool `json:"loads_differ"`
@@ -117,8 +118,8 @@ func (s *Summary) count(c Change) {
 		s.Worse++
 	case c.Verdict == verdictBetter:
 		s.Better++
-	case c.Verdict == verdictWithin:
-		s.Within++
+	case c.Verdict == verdictWithin || c.factor() <= overlapFactor:
+		s.Similar++
 	default:
 		s.Undecided++
 	}
@@ -139,7 +140,7 @@ func (d *Diff) CheckRegression(tolerance float64) error {
 	if s.LoadsDiffer {
 		fail("the loads differ, so the runs are not comparable")
 	}
-	if s.Worse+s.Better+s.Within+s.Undecided == 0 {
+	if s.Worse+s.Better+s.Similar+s.Undecided == 0 {
 		fail("the runs have no metric in common")
 	}
 	for _, group := range slices.Sorted(maps.Keys(d.B.errors)) {
