@@ -39,6 +39,9 @@ func (r *Run) addResults(results []*load.Result) {
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
 		r.addOutcome(result.Outcome)
+		if name, _, ok := strings.Cut(result.Scenario, "/"); ok { // Earlier releases record a workload only in the name.
+			result.Workload = name
+		}
 		_ = result.Judge() // Earlier releases record no verdict. The failures are also in the outcome.
 		r.addOutcome(result.Outcome)
 		if !result.Disturbed && result.ForeignCores > bystander.MaxCores { // Earlier releases do not record warnings.

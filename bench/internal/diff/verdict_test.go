@@ -82,6 +82,12 @@ func TestSummaryAndUnits(t *testing.T) {
 	}
 }
 
+func TestReleasedPhaseWithoutRequestsHasNotFailed(t *testing.T) {
+	if s := sideOf(runOf(t, &load.Result{Scenario: "w/wait", Seconds: 1})); s.Verdict != load.VerdictPassed {
+		t.Errorf("got %+v", s.Outcome)
+	}
+}
+
 func TestOutcomeOfEveryReport(t *testing.T) {
 	for _, document := range []map[string]any{
 		{"scenario": "read"}, {"samples": nil, "subjects": nil}, {"points": nil, "subjects": nil}, {"course": nil, "writes": 0},

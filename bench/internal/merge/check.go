@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/load"
@@ -33,6 +34,11 @@ func Read(name string, in io.Reader) (File, error) {
 	}
 	if err != nil {
 		return File{}, fmt.Errorf("read %s: %w; specify a file that --json wrote for a scenario or workload, without --find-rate", name, err)
+	}
+	for _, r := range f.Results {
+		if workload, _, ok := strings.Cut(r.Scenario, "/"); ok && r.Workload == "" { // Earlier releases record it only in the name.
+			r.Workload = workload
+		}
 	}
 	return f, nil
 }
