@@ -4,7 +4,6 @@ package way
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
