@@ -3,6 +3,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/bench/scenario"
@@ -24,21 +26,30 @@ The manual page is "troupe help benchmarking".`,
   troupe bench fill --keys 1000000 --pid $(pidof troupe)
   troupe bench compare --troupe ./troupe`,
 	}
-	root.AddCommand(
+	group := func(title string, commands ...*cobra.Command) []*cobra.Command {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, c := range commands {
+			c.GroupID = title
+			c.Flags().VisitAll(acceptUnits)
+		}
+		root.AddCommand(commands...)
+		return commands
+	}
+	requests := group("Measure requests",
 		steadyCommand("read", "Get random keys", scenario.Read()),
 		steadyCommand("write", "Set random keys", scenario.Write()),
-		mixedCommand(), bigCommand(), runCommand(),
-		prodMixCommand(),
-		createCommand(), multiCommand(),
 		steadyCommand("list", "List the children of random nodes", scenario.List()),
+		mixedCommand(), prodMixCommand(), bigCommand(), createCommand(), multiCommand(), fillCommand(), loneCommand())
+	sessions := group("Measure sessions, watches and recipes",
+		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
 		recipeCommand("lock", "Pass a lock from session to session", 50, scenario.Lock()),
 		recipeCommand("queue", "Add items to a queue and consume them", 8, scenario.Queue()),
 		recipeCommand("barrier", "Enter and leave a double barrier", 50, scenario.Barrier()),
-		steadyCommand("churn", "Open sessions and close each one immediately", scenario.Churn()),
-		idleCommand(), stormCommand(), failoverCommand(), fillCommand(), loneCommand(),
-		latencyCommand(), echoCommand(), startCommand(), cleanCommand(), compareCommand(), growCommand(),
-		recordCommand(), replayCommand(),
-		diffCommand(), mergeCommand(),
-	)
+		idleCommand(), stormCommand())
+	diagnoses := []*cobra.Command{failoverCommand(), latencyCommand(), echoCommand()}
+	group("Run your own load", runCommand(slices.Concat(requests, sessions, diagnoses)), recordCommand(), replayCommand())
+	group("Find outages and bottlenecks", append(diagnoses, startCommand())...)
+	group("Compare servers and results", compareCommand(), growCommand(), diffCommand(), mergeCommand())
+	group("Clean up", cleanCommand())
 	return root
 }

@@ -74,7 +74,7 @@ func (f *flags) findWorkloadRate(ctx context.Context, c *cobra.Command, w *workl
 	if err != nil {
 		return wrongUse(fmt.Errorf("--find-rate: %w", err))
 	}
-	f.cfg.Rate = search.Rate
+	f.cfg.Rate = cmp.Or(f.cfg.Rate, search.Rate)
 	return f.findRate(ctx, c, search.Duration, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
 		report, err := search.Step(ctx, cfg)
 		for _, warning := range report.Warnings {

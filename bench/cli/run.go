@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -19,61 +20,65 @@ type runFlags struct {
 	flags
 	list, print, check bool
 	scale              float64
+	scenarios          []*cobra.Command
+	scenarioFlags      []string // the names of the flags that do not apply to a workload
 }
 
-func runCommand() *cobra.Command {
-	f := &runFlags{}
+func runCommand(scenarios []*cobra.Command) *cobra.Command {
+	f := &runFlags{scenarios: scenarios}
+	names := workload.Names()
+	for _, s := range scenarios {
+		if !slices.Contains(names, s.Name()) {
+			names = append(names, s.Name())
+		}
+	}
 	c := &cobra.Command{
-		Use: "run FILE|NAME", Short: "Run a workload from a YAML file, or a bundled workload",
+		Use: "run FILE|NAME", Short: "Run a workload file, a bundled workload or a built-in scenario",
 		Long: `Run a workload from a YAML file (- for standard input), or a bundled workload. The run creates its
 own nodes below --root and removes them afterwards. The exit code is 1 if a reply is wrong, refused or
 missing or if a rate or threshold is not met, and 2 if the workload is invalid.
-See "troupe help workloads".` + limitHelp + `
+See "troupe help workloads".
+
+NAME may also be a built-in scenario: "troupe bench run read -c 4" is "troupe bench read -c 4".` + limitHelp + `
 
 Bundled workloads:
   ` + strings.Join(workload.Names(), "\n  "),
 		Example: `  troupe bench run --list
   troupe bench run multi
   troupe bench run --print mixed-ramp > mine.yaml
-  troupe bench run mine.yaml --json mine.json`,
+  troupe bench run mine.yaml --rate 2000 --duration 1m --json mine.json`,
 		Args: cobra.MaximumNArgs(1), RunE: f.run,
-		ValidArgsFunction: cobra.FixedCompletions(workload.Names(), cobra.ShellCompDirectiveDefault),
+		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveDefault),
 	}
 	f.bind(c)
 	set := c.Flags()
 	set.BoolVar(&f.list, "list", false, "list the bundled workloads")
 	set.BoolVar(&f.print, "print", false, "print the workload's YAML instead of running it")
-	set.BoolVar(&f.check, "check", false, "validate the workload without connecting to a server")
+	set.BoolVar(&f.check, "check", false, "validate the workload and print the memory that it needs, without connecting to a server")
 	set.Float64Var(&f.scale, "scale", 1, "multiply the numbers of clients, nodes and repetitions, the rates and the durations by this factor")
 	f.bindStart(c)
 	f.bindFindRate(c)
-	set.DurationVarP(&f.cfg.Duration, "duration", "d", 0, "length of each step of --find-rate; by default, the duration of the phase")
-	for _, unused := range []string{"keys", "size"} {
-		_ = set.MarkHidden(unused) // fails only for a flag that does not exist
-	}
+	set.Float64Var(&f.cfg.Rate, "rate", 0, "operations per second in the fastest measured phase; other rates keep their proportions")
+	set.DurationVarP(&f.cfg.Duration, "duration", "d", 0, "duration of each measured phase that has one, or of each step of --find-rate")
+	f.bindScenarios(set)
 	return c
 }
 
 func (f *runFlags) run(c *cobra.Command, args []string) error {
 	c.SilenceUsage = true
 	switch {
-	case f.list && (len(args) > 0 || f.print || f.check), f.print && (f.check || f.scale != 1):
-		return wrongUse(errors.New("--list takes no workload, and --print cannot be combined with --check or --scale"))
+	case f.list && (len(args) > 0 || f.print || f.check), f.print && (f.check || f.scale != 1 || f.cfg.Rate != 0 || f.cfg.Duration != 0):
+		return wrongUse(errors.New("--list takes no workload, and --print cannot be combined with --check, --scale, --rate or --duration"))
 	case f.list:
 		return listWorkloads(c.OutOrStdout())
 	case len(args) == 0:
 		return wrongUse(errors.New("specify a workload file or the name of a bundled workload; --list shows the names"))
-	case c.Flags().Changed("duration") && !c.Flags().Changed("find-rate"):
-		return wrongUse(errors.New("--duration applies only to --find-rate: edit the workload's phases, or use --scale"))
-	case c.Flags().Changed("keys") || c.Flags().Changed("size"):
-		return wrongUse(errors.New("--keys and --size do not apply to a workload: edit its tree, or use --scale"))
+	case f.scenario(args[0]) != nil && !isWorkload(args[0]):
+		return runScenario(c, f.scenario(args[0]))
 	}
 	ctx, stop := interruptible(c)
 	defer stop()
-	w, err := workload.Read(ctx, args[0], c.InOrStdin())
-	if err == nil && f.scale != 1 {
-		w, err = w.Scaled(f.scale)
-	}
+	w, err := f.read(ctx, c, args[0])
 	switch {
 	case err != nil:
 		return wrongUse(err)
@@ -81,7 +86,7 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 		_, err = c.OutOrStdout().Write(w.Text())
 		return err
 	case f.check:
-		_, err = fmt.Fprintf(c.OutOrStdout(), "%s is valid (%s)\n", w.Name, w.Summary())
+		_, err = fmt.Fprintf(c.OutOrStdout(), "%s is valid (%s)\n%s\n", w.Name, w.Summary(), w.Needs())
 		return err
 	}
 	if err := f.connect(c); err != nil {
@@ -98,6 +103,28 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 	}
 	f.identifyServers(ctx) // after an interruption, the servers can no longer be queried
 	return f.measure(ctx, c, w)
+}
+
+// read reads the workload and applies the flags to it.
+func (f *runFlags) read(ctx context.Context, c *cobra.Command, name string) (*workload.Workload, error) {
+	w, err := workload.Read(ctx, name, c.InOrStdin())
+	if err == nil {
+		err = f.rejectScenarioFlags(c, name)
+	}
+	if err == nil && f.scale != 1 {
+		w, err = w.Scaled(f.scale)
+	}
+	set := c.Flags()
+	switch {
+	case err != nil || f.print || set.Changed("find-rate") && !f.check:
+		return w, err
+	case set.Changed("rate") && f.cfg.Rate == 0, set.Changed("duration") && f.cfg.Duration == 0:
+		return nil, errors.New("--rate and --duration must be above 0 for a workload; omit them to use the values in the file")
+	}
+	if w, err = w.With(f.cfg.Rate, f.cfg.Duration); err != nil {
+		return nil, err
+	}
+	return w, w.Validate()
 }
 
 // measure runs the workload and prints its results, also after a failure.

@@ -43,3 +43,6 @@ func (t *texts) Set(s string) error {
 
 // Type implements pflag.Value.
 func (t *texts) Type() string { return t.name }
+
+// GetSlice implements cobra.SliceValue.
+func (t *texts) GetSlice() []string { return t.list }
