@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 var be = binary.BigEndian
@@ -55,8 +56,7 @@ func (b *BareServer) receive(c *bareConn) error {
 // answer appends the answer to one request.
 func (b *BareServer) answer(c *bareConn, body []byte) error {
 	if !c.greeted {
-		c.greeted = true
-		c.out = append(c.out, wire.Greeting()...)
+		b.greet(c, body)
 		return nil
 	}
 	const header = 4 + 4
@@ -64,10 +64,17 @@ func (b *BareServer) answer(c *bareConn, body []byte) error {
 		return fmt.Errorf("%w: %d bytes", errBareRequest, len(body))
 	}
 	xid, code, record := be.Uint32(body), int32(be.Uint32(body[4:])), body[header:]
-	if code == wire.OpClose.Code() {
-		c.closing = true
+	switch {
+	case code == wire.OpClose.Code():
+		b.closeSession(c, body)
 		c.out = b.appendReply(c.out, xid, 0)
 		return nil
+	case code == wire.OpPing.Code():
+		ping := int32(wire.XidPing)
+		c.out = b.appendReply(c.out, uint32(ping), 0)
+		return nil
+	case b.nodes != nil:
+		return b.answerFromTree(c, xid, messages.OpCode(code), record)
 	}
 	path, record, ok := cutBuffer(record)
 	key, isKey := b.keys.KeyOf(path)
@@ -97,6 +104,32 @@ func (b *BareServer) answer(c *bareConn, body []byte) error {
 	return nil
 }
 
+// greet opens a session, or resumes the one that the request names.
+func (b *BareServer) greet(c *bareConn, request []byte) {
+	const requestOffset, replyOffset = 16, 12 // of the session id
+	if len(request) >= requestOffset+8 {
+		c.session = be.Uint64(request[requestOffset:])
+	}
+	if c.session == 0 {
+		b.sessions++
+		c.session = b.sessions
+	}
+	c.greeted, c.out = true, wire.Greeting()
+	be.PutUint64(c.out[replyOffset:], c.session)
+}
+
+// closeSession deletes the ephemeral nodes of a connection's session.
+func (b *BareServer) closeSession(c *bareConn, request []byte) {
+	c.closing = true
+	if owned := b.ephemerals[c.session]; owned != nil {
+		b.log(c, request)
+		for _, n := range owned {
+			b.remove(n)
+		}
+		delete(b.ephemerals, c.session)
+	}
+}
+
 // get answers with the value that the key has, and notes a watch.
 func (b *BareServer) get(c *bareConn, xid, key uint32, watch bool) {
 	if b.values[key] == nil {
@@ -104,7 +137,8 @@ func (b *BareServer) get(c *bareConn, xid, key uint32, watch bool) {
 	}
 	value := b.values[key]
 	c.out = b.appendReply(c.out, xid, 4+len(value)+wire.StatBytes)
-	c.out = append(be.AppendUint32(c.out, uint32(len(value))), value...)
+	c.out = be.AppendUint32(c.out, uint32(len(value)))
+	c.share(value)
 	c.out = appendBareStat(c.out, len(value))
 	if watch {
 		b.watchers[key] = append(b.watchers[key], c)
@@ -115,18 +149,15 @@ func (b *BareServer) get(c *bareConn, xid, key uint32, watch bool) {
 // before the disk has the request.
 func (b *BareServer) set(c *bareConn, xid, key uint32, value []byte) {
 	b.zxid++
-	b.values[key] = append(b.values[key][:0], value...)
+	b.values[key] = replaceValue(b.values[key], value)
 	c.out = appendBareStat(b.appendReply(c.out, xid, wire.StatBytes), len(value))
 	c.waits = true
-	if len(b.watchers) == 0 {
+	if len(b.watchers[key]) == 0 {
 		return
 	}
+	path := b.keys.Path(key)
 	for _, w := range b.watchers[key] {
-		if w.fd >= 0 {
-			w.out = b.appendEvent(w.out, key)
-			w.waits = true
-			b.touch(w)
-		}
+		b.notify(w, wire.EventDataChanged, path)
 	}
 	delete(b.watchers, key)
 }
@@ -140,15 +171,17 @@ func (b *BareServer) appendReply(out []byte, xid uint32, bytes int) []byte {
 	return be.AppendUint32(out, wire.CodeOK)
 }
 
-// appendEvent appends the event that the data of a key changed.
-func (b *BareServer) appendEvent(out []byte, key uint32) []byte {
+// notify queues a watch event, which is sent once its change is durable.
+func (b *BareServer) notify(c *bareConn, event uint32, path string) {
+	if c.fd < 0 || c.closing {
+		return
+	}
 	const fixed = 4 + 4 + 4
-	path := b.keys.PathBytes()
 	xid := int32(wire.XidWatch)
-	out = b.appendReply(out, uint32(xid), fixed+path)
-	out = be.AppendUint32(out, wire.EventDataChanged)
-	out = be.AppendUint32(out, wire.EventStateConnected)
-	return b.keys.AppendPath(be.AppendUint32(out, uint32(path)), key)
+	c.out = be.AppendUint32(b.appendReply(c.out, uint32(xid), fixed+len(path)), event)
+	c.out = wire.AppendString(be.AppendUint32(c.out, wire.EventStateConnected), path)
+	c.waits = true
+	b.touch(c)
 }
 
 // appendBareStat appends a Stat that tells the length of the data only.

@@ -20,8 +20,8 @@ import (
 
 // BareServer answers the generator with the least work that the protocol and the
 // disk demand, so what it reaches is the limit of this machine for a row of a
-// comparison. It is no server for anybody: it has no tree, no sessions, no
-// versions and no log that could be read again, and believes what it is sent.
+// comparison. It has no ACLs, no session expiry and no log that could be read
+// again, and it trusts its input.
 //
 // One goroutine looks at all sockets, reads what has arrived, makes the sets among
 // it durable with one write and one sync, and sends the answers.
@@ -40,6 +40,11 @@ type BareServer struct {
 	stopped  atomic.Bool
 	done     chan struct{}
 	err      error // why it ended by itself, once done is closed
+
+	nodes             map[string]*bareNode   // by path, with "" for the root; nil if the server has a keyspace
+	ephemerals        map[uint64][]*bareNode // by session
+	sessions, changes uint64                 // counts so far
+	result            []byte                 // reused for the record of a reply
 }
 
 // bareConn is one connection.
@@ -50,8 +55,11 @@ type bareConn struct {
 	touched   bool
 	waits     bool // an answer in out has to wait for the disk
 	wantWrite bool
-	in        []byte // input that ends within a frame
-	out       []byte // answers not sent yet
+	in        []byte   // input that ends within a frame
+	out       []byte   // answers not sent yet
+	queue     [][]byte // unsent output that precedes out
+	session   uint64
+	notified  uint64 // the last change for which the connection received an event
 }
 
 const (
@@ -59,17 +67,23 @@ const (
 	bareInputBytes = 128 << 10
 	// bareWait bounds how long the server waits, so that it notices its end.
 	bareWait = 10 * time.Millisecond
+	// shareBytes is the size from which replies refer to a value or a child list instead of copying it.
+	shareBytes = 16 << 10
 )
 
 var errBareRequest = errors.New("the bare server does not support this request")
 
 // StartBare starts a bare server on a free port of the loopback interface. Every
 // key has a value already. The folder gets the file that sets are written to,
-// which is removed at the end.
+// which is removed at the end. With a keyspace of zero keys, the server instead
+// stores the nodes that its clients create, as workloads require.
 func StartBare(dir string, keys keyspace.Keyspace) (*BareServer, error) {
 	b := &BareServer{
 		listener: -1, keys: keys, values: make([][]byte, keys.Count), watchers: make(map[uint32][]*bareConn),
 		input: make([]byte, bareInputBytes), done: make(chan struct{}),
+	}
+	if keys.Count == 0 {
+		b.nodes, b.ephemerals = map[string]*bareNode{"": {}}, make(map[uint64][]*bareNode)
 	}
 	err := b.listen()
 	if err == nil {
@@ -113,7 +127,6 @@ func (b *BareServer) Stop() error {
 	b.stopped.Store(true)
 	<-b.done
 	socket.AddProcessors(-1)
-	b.release()
 	return b.err
 }
 
@@ -139,6 +152,7 @@ func (b *BareServer) run() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	defer close(b.done)
+	defer b.release() // After a failure, clients must not wait for their timeouts.
 	for !b.stopped.Load() && b.err == nil {
 		b.err = b.look()
 	}
@@ -220,7 +234,7 @@ func (b *BareServer) drop(c *bareConn) {
 	b.conns[c.fd] = nil
 	b.poll.Remove(c.fd)
 	socket.Close(c.fd)
-	c.fd = -1
+	c.fd, c.in, c.out, c.queue = -1, nil, nil, nil
 }
 
 // touch has the connection's answers sent after this look.
@@ -237,13 +251,11 @@ func (b *BareServer) flush(c *bareConn) {
 	if c.fd < 0 {
 		return
 	}
-	n, err := socket.Write(c.fd, c.out)
-	if err != nil && !errors.Is(err, socket.ErrAgain) {
+	if err := c.send(); err != nil && !errors.Is(err, socket.ErrAgain) {
 		b.drop(c)
 		return
 	}
-	c.out = c.out[:copy(c.out, c.out[n:])]
-	more := len(c.out) > 0
+	more := len(c.out) > 0 || len(c.queue) > 0
 	if more != c.wantWrite {
 		c.wantWrite = more
 		if b.poll.Modify(c.fd, more) != nil {
@@ -253,4 +265,45 @@ func (b *BareServer) flush(c *bareConn) {
 	if !more && c.closing {
 		b.drop(c)
 	}
+}
+
+// share appends a payload to the output. The caller must not modify a payload of shareBytes or more afterwards.
+func (c *bareConn) share(payload []byte) {
+	if len(payload) < shareBytes {
+		c.out = append(c.out, payload...)
+		return
+	}
+	c.queue, c.out = append(c.queue, c.out, payload), c.out[len(c.out):]
+}
+
+// replaceValue returns a copy of value, which reuses the old value's memory unless a reply may share it.
+func replaceValue(old, value []byte) []byte {
+	if len(old) >= shareBytes {
+		old = nil
+	}
+	return append(old[:0], value...)
+}
+
+// send writes output with one system call.
+func (c *bareConn) send() error {
+	if len(c.queue) == 0 {
+		n, err := socket.Write(c.fd, c.out)
+		c.out = c.out[:copy(c.out, c.out[n:])]
+		return err
+	}
+	if len(c.out) > 0 {
+		c.queue, c.out = append(c.queue, c.out), c.out[len(c.out):]
+	}
+	const maxBuffers = 16
+	n, err := unix.SendmsgBuffers(c.fd, c.queue[:min(len(c.queue), maxBuffers)], nil, nil, 0)
+	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {
+		return socket.ErrAgain
+	}
+	for n > 0 && n >= len(c.queue[0]) {
+		n, c.queue = n-len(c.queue[0]), c.queue[1:]
+	}
+	if n > 0 {
+		c.queue[0] = c.queue[0][n:]
+	}
+	return err
 }

@@ -51,6 +51,8 @@ The fill and startup measurements are then skipped, and the leader is killed a f
 The report then shows the pause, the disconnected clients and the failed requests.
 With --both, standalone servers are compared first, then ensembles.
 Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
+Both servers are warmed up with each load before it is measured. The column "limit" is the
+result of a bare server that does the least possible work.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
 To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
@@ -63,6 +65,9 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	f.bindSubjects(set)
 	set.IntVar(&f.cfg.Rounds, "rounds", f.cfg.Rounds, "number of rounds; each server runs once per round")
 	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to warm up each server before its measurements; a JVM needs this")
+	set.DurationVar(&f.cfg.MeasureWarmup, "load-warmup", f.cfg.MeasureWarmup, "how long to run each load before measuring it")
+	set.IntVar(&f.cfg.WorkloadWarmups, "workload-warmups", f.cfg.WorkloadWarmups,
+		"unmeasured runs of each workload; fewer, but at least 3, once they have taken 20s")
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
 	set.IntVar(&f.cfg.IdleSessions, "idle", f.cfg.IdleSessions, "number of idle sessions to hold; 0 skips this measurement")
 	set.DurationVar(&f.cfg.IdleHold, "idle-hold", f.cfg.IdleHold, "how long to hold the idle sessions")
@@ -139,8 +144,12 @@ func (f *compareFlags) run(c *cobra.Command) error {
 	if err := f.cfg.Validate(); err != nil {
 		return wrongUse(err)
 	}
+	files := []string{"table.txt", "results.json", "results.html", "results.png"}
+	if f.both {
+		files = append(files, "ensemble-table.txt", "ensemble-results.json")
+	}
 	var err error
-	if f.cfg.LogDir, err = f.folder(); err != nil {
+	if f.cfg.LogDir, err = f.folder(c, files...); err != nil {
 		return err
 	}
 	comparisons, failed := f.compare(ctx)
@@ -154,9 +163,16 @@ func (f *compareFlags) run(c *cobra.Command) error {
 	return errors.Join(f.report(c, comparisons), failed)
 }
 
-// prepare arranges for Ctrl-C, for a progress line and for what is said.
+// prepare sets up signal handling, the progress line and the status lines. The context also ends if standard error is a closed pipe.
+// Further signals have no effect until stop is called, because the servers and their directories must be removed first.
 func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, stop func()) {
-	ctx, stop = signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := interruptible(c)
+	discarded := make(chan os.Signal, 1)
+	signal.Notify(discarded, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	stop = func() {
+		cancel()
+		signal.Stop(discarded)
+	}
 	clear = func() {}
 	if f.quiet {
 		f.cfg.Say = func(string) {}
@@ -167,15 +183,23 @@ func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, st
 	}
 	f.cfg.Say = func(line string) {
 		clear()
-		fmt.Fprintln(c.ErrOrStderr(), line)
+		if _, err := fmt.Fprintln(c.ErrOrStderr(), line); errors.Is(err, syscall.EPIPE) {
+			cancel()
+		}
 	}
 	return ctx, clear, stop
 }
 
-// folder makes the folder for the results and returns its full path.
-func (f *compareFlags) folder() (string, error) {
+// folder creates the results directory, checks that the named files can be written there, and returns its absolute path.
+func (f *compareFlags) folder(c *cobra.Command, files ...string) (string, error) {
 	if err := os.MkdirAll(f.out, 0o755); err != nil {
 		return "", fmt.Errorf("create the results directory: %w", err)
+	}
+	kinds := map[string]userfile.Kind{".txt": userfile.Text, ".json": userfile.JSON, ".html": userfile.HTML, ".png": userfile.PNG}
+	for _, name := range files {
+		if err := resultFile(c, filepath.Join(f.out, name), kinds[filepath.Ext(name)]).Check(); err != nil {
+			return "", err
+		}
 	}
 	path, err := filepath.Abs(f.out)
 	if err != nil {
@@ -249,8 +273,10 @@ func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Compariso
 	var failed error
 	for _, comparison := range comparisons {
 		comparison.HideGoals = !f.goals
-		if err := comparison.WriteTextWithin(c.OutOrStdout(), screen.Width(c.OutOrStdout())); err != nil {
-			return err
+		for _, g := range comparison.Goals() {
+			if f.goals && !g.Reached() {
+				comparison.Conclude(fmt.Errorf("goal missed: %s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)
+			}
 		}
 		prefix := ""
 		if f.both && comparison.Ensemble > 0 {
@@ -260,5 +286,9 @@ func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Compariso
 			writeJSON(c, filepath.Join(f.out, prefix+"results.json"), comparison))
 	}
 	html, png := filepath.Join(f.out, "results.html"), filepath.Join(f.out, "results.png")
-	return errors.Join(failed, writePage(c, page.OfComparisons(comparisons...), html, png))
+	failed = errors.Join(failed, writePage(c, page.OfComparisons(comparisons...), html, png))
+	for _, comparison := range comparisons { // last, because standard output may be closed or blocked
+		failed = errors.Join(failed, comparison.WriteTextWithin(c.OutOrStdout(), screen.Width(c.OutOrStdout())))
+	}
+	return failed
 }

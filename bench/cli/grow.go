@@ -49,7 +49,8 @@ other curves run only if their flags are given, and there is no time limit unles
 	set.IntVar(&f.cfg.LargestSync, "large-sync", 0, "maximum size at which --large includes a follower's first sync, which needs memory for "+
 		"two servers (0 for all sizes)")
 	f.find.bindSubjects(set)
-	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement")
+	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to run the load before each measurement; 20 times as long, "+
+		"up to 10s, the first time that a server receives it")
 	set.DurationVar(&f.cfg.Measure, "measure", f.cfg.Measure, "duration of each measurement")
 	set.DurationVar(&f.cfg.Patience, "timeout", f.cfg.Patience, "time limit for measuring one point of a curve; the curve ends at the first "+
 		"point that exceeds it (0 for no limit)")
@@ -81,20 +82,29 @@ func (f *growFlags) run(c *cobra.Command) error {
 		return wrongUse(err)
 	}
 	var err error
-	if f.cfg.LogDir, err = f.find.folder(); err != nil {
+	if f.cfg.LogDir, err = f.find.folder(c, "growth.json", "growth.html", "growth.png"); err != nil {
 		return err
 	}
 	growth, failed := grow.Run(ctx, f.cfg)
 	clear()
-	if growth == nil || len(growth.Points) == 0 {
+	if growth == nil {
 		return failed
 	}
 	if failed != nil && ctx.Err() != nil {
 		failed = errors.New("interrupted; the output directory contains the results so far")
 	}
 	in := func(name string) string { return filepath.Join(f.find.out, name) }
-	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), in("growth.png")))
-	if err == nil {
+	picture := in("growth.png")
+	if len(growth.Points) == 0 {
+		picture = ""
+	}
+	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), picture))
+	for _, failure := range growth.Failures {
+		if f.find.quiet && failed == nil {
+			fmt.Fprintln(c.ErrOrStderr(), failure)
+		}
+	}
+	if err == nil && picture != "" {
 		fmt.Fprintf(c.OutOrStdout(), "%d results; see %s, and growth.png and growth.json in the same "+
 			"directory\n", len(growth.Points), in("growth.html"))
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -15,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/bench/usage"
+	"github.com/troupekeeper/troupe/bench/wire"
 )
 
 // Sample is one figure that one run gave.
@@ -28,12 +30,19 @@ type Sample struct {
 	Result *load.Result `json:"result,omitempty"`
 	// Phases replaces Result for a workload, whose Value is the total time of these phases in seconds.
 	Phases []*load.Result `json:"phases,omitempty"`
+	// WarmupSeconds holds the times of a workload's unmeasured runs, which show whether the server had reached a steady speed.
+	WarmupSeconds []float64 `json:"warmup_seconds,omitempty"`
 	// ForeignCores is a lower bound of the CPU usage of other programs, for a measurement without a Result or Phases. Zero means unknown.
 	ForeignCores float64 `json:"foreign_cores,omitempty"`
 }
 
 // Comparison is everything a comparison measured.
 type Comparison struct {
+	load.Outcome
+	// Commits holds the commit of each Troupe subject, or "unknown". Files of earlier releases have neither Commits nor Warmup.
+	Commits map[string]string `json:"commits,omitempty"`
+	Warmup  *Warmup           `json:"warmup,omitempty"`
+
 	Began    string            `json:"began"`
 	Machine  usage.MachineInfo `json:"machine"`
 	Versions map[string]string `json:"versions"`
@@ -57,7 +66,7 @@ type comparer struct {
 	cfg       Config
 	out       *Comparison
 	workloads []*workload.Workload
-	failures  []error // of workloads; the comparison continues after them
+	failures  []error // of single rows; the comparison continues after them
 }
 
 // several says that each subject is an ensemble.
@@ -80,6 +89,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	c := &comparer{cfg: cfg, workloads: workloads, out: &Comparison{
 		Began:   time.Now().UTC().Format(time.RFC3339),
 		Machine: usage.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
+		Commits: make(map[string]string), Warmup: cfg.warmup(),
 	}}
 	if c.several() {
 		c.out.Ensemble = cfg.Ensemble
@@ -87,6 +97,9 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	for _, s := range cfg.Subjects {
 		c.out.Subjects = append(c.out.Subjects, s.Name)
 		c.out.Versions[s.Name] = s.Version
+		if s.Commit != "" {
+			c.out.Commits[s.Name] = s.Commit
+		}
 	}
 	if cfg.KillsOnly {
 		workloads = nil
@@ -95,15 +108,25 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 		c.out.Workloads = append(c.out.Workloads, w.Name)
 	}
 	err = c.all(ctx)
+	interrupted := err != nil && ctx.Err() != nil
+	c.out.Outcome = load.NewOutcome(errors.Join(c.failures...), interrupted)
+	if !interrupted || errors.Is(err, wire.ErrWrongAnswer) {
+		c.out.Conclude(err, interrupted)
+	}
 	return c.out, errors.Join(append(c.failures, err)...)
 }
 
 // round measures each subject once, and the limits of the machine before and after them.
 func (c *comparer) round(ctx context.Context, round int) error {
-	if c.cfg.WorkloadsOnly || c.cfg.KillsOnly {
-		return c.turns(ctx, round)
+	type step = func(context.Context, int) error
+	steps := []step{c.ceilings, c.disk, c.workloadCeilings, c.turns, c.halfCeiling}
+	switch {
+	case c.cfg.WorkloadsOnly:
+		steps = []step{c.workloadCeilings, c.turns}
+	case c.cfg.KillsOnly:
+		steps = []step{c.turns}
 	}
-	for _, step := range []func(context.Context, int) error{c.ceilings, c.disk, c.turns, c.halfCeiling} {
+	for _, step := range steps {
 		if err := step(ctx, round); err != nil {
 			return err
 		}
@@ -142,7 +165,7 @@ func (c *comparer) all(ctx context.Context) error {
 	return nil
 }
 
-// turn measures one subject once, idle sessions on servers of their own.
+// turn measures one subject once, the memory of idle sessions on servers of their own.
 func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error {
 	who := fmt.Sprintf("round %d, %s", round, s.Name)
 	if c.cfg.IdleSessions > 0 {
@@ -170,6 +193,9 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 			}
 		}
 		if err := c.measure(ctx, halfMeasure(c.peak(round)), cfg, s.Name, round); err != nil {
+			return err
+		}
+		if err := c.idleCPU(ctx, cfg, s.Name, round); err != nil {
 			return err
 		}
 		if err := c.large(ctx, cfg, s.Name, round); err != nil {
@@ -211,18 +237,42 @@ func (c *comparer) idle(ctx context.Context, s subject.Subject, cfg load.Config,
 	if err := c.quietRun(ctx, first, scenario.Churn()); err != nil {
 		return fmt.Errorf("open the first sessions: %w", err)
 	}
-	cfg.Sessions, cfg.Warmup, cfg.Duration = c.cfg.IdleSessions, 0, c.cfg.IdleHold
+	cfg.Warmup = 0
+	r, err := c.holdIdle(ctx, cfg)
+	if err == nil {
+		c.add(measureIdleMemory, s.Name, round, float64(r.Server.RSSAfter-r.Server.RSSBefore)/1024/float64(c.cfg.IdleSessions), nil)
+	}
+	return err
+}
+
+// idleCPU measures the CPU usage of idle sessions. The servers must be warm, because pings are too rare to warm them up.
+func (c *comparer) idleCPU(ctx context.Context, cfg load.Config, subject string, round int) error {
+	if c.cfg.IdleSessions == 0 {
+		return nil
+	}
+	cfg.Warmup = c.loadWarmup(cfg)
+	r, err := c.holdIdle(ctx, cfg)
+	if err == nil {
+		c.add(measureIdleCPU, subject, round, 100*r.Server.Cores, r)
+	}
+	return err
+}
+
+func (c *comparer) holdIdle(ctx context.Context, cfg load.Config) (*load.Result, error) {
+	cfg.Sessions, cfg.Duration = c.cfg.IdleSessions, c.cfg.IdleHold
 	r, err := c.run(ctx, cfg, scenario.Idle())
-	if err != nil {
-		return err
+	if err == nil && r.Server == nil {
+		err = fmt.Errorf("cannot read the server's CPU and memory usage: %v", r.Messages)
 	}
-	if r.Server == nil {
-		return fmt.Errorf("cannot read the server's CPU and memory usage: %v", r.Messages)
+	return r, err
+}
+
+// loadWarmup returns how long a load runs on the servers of cfg before it is measured.
+func (c *comparer) loadWarmup(cfg load.Config) time.Duration {
+	if cfg.ServerInside {
+		return min(c.cfg.MeasureWarmup, limitWarmup)
 	}
-	growth := float64(r.Server.RSSAfter-r.Server.RSSBefore) / 1024 / float64(c.cfg.IdleSessions)
-	c.add(measureIdleMemory, s.Name, round, growth, nil)
-	c.add(measureIdleCPU, s.Name, round, 100*r.Server.Cores, r)
-	return nil
+	return c.cfg.MeasureWarmup
 }
 
 // measure runs one measure under load and keeps its figures.
@@ -244,7 +294,7 @@ func (c *comparer) tryMeasure(ctx context.Context, m loadMeasure, cfg load.Confi
 		return &load.Result{}, nil // The mixed load received no answer, so there is no rate to halve.
 	}
 	cfg.Sessions, cfg.Window, cfg.Rate = m.sessions, m.window, m.rate
-	cfg.Warmup, cfg.Duration, cfg.SkipPrepare = c.cfg.MeasureWarmup, c.cfg.Measure, true
+	cfg.Warmup, cfg.Duration, cfg.SkipPrepare = c.loadWarmup(cfg), c.cfg.Measure, true
 	for runs := 1; ; runs++ {
 		r, err := c.run(ctx, cfg, m.scenario)
 		if err != nil || m.value(r) > 0 || runs == maxRuns {
@@ -273,6 +323,22 @@ const (
 	fillWindow   = 64
 )
 
+// fill creates the keys, whose directories must exist. The first keys are the warm-up.
+func (c *comparer) fill(ctx context.Context, cfg load.Config, subject string) (*load.Result, error) {
+	cfg.Sessions, cfg.Window, cfg.Warmup, cfg.Duration, cfg.SkipPrepare = fillSessions, fillWindow, 0, 0, true
+	first := cfg
+	if first.Keys.Count = cfg.Keys.Count / (100 / fillWarmupPercent); first.Keys.Count > 0 {
+		if err := c.quietRun(ctx, first, scenario.Fill()); err != nil {
+			return nil, fmt.Errorf("warm up: %w", err)
+		}
+	}
+	r, err := c.run(ctx, cfg, scenario.FillFrom(uint32(first.Keys.Count)))
+	if err == nil {
+		c.add(measureFill, subject, 1, r.PerSecond, r)
+	}
+	return r, err
+}
+
 // fillAndStart fills a fresh server, stops it in good order and times its start.
 func (c *comparer) fillAndStart(ctx context.Context, s subject.Subject) error {
 	home, err := os.MkdirTemp(c.cfg.Dir, "fill-*")
@@ -286,10 +352,11 @@ func (c *comparer) fillAndStart(ctx context.Context, s subject.Subject) error {
 	}
 	cfg := c.config(servers.Addresses(), servers.PIDs())
 	cfg.Keys.Count = c.cfg.FillKeys
-	cfg.Sessions, cfg.Window, cfg.Warmup, cfg.Duration = fillSessions, fillWindow, 0, 0
-	r, err := c.run(ctx, cfg, scenario.Fill())
+	var r *load.Result
+	if err = scenario.MakeDirs(cfg); err == nil {
+		r, err = c.fill(ctx, cfg, s.Name)
+	}
 	if err == nil {
-		c.add(measureFill, s.Name, 1, r.PerSecond, r)
 		if r.Server != nil {
 			c.add(measureFillMemory, s.Name, 1, float64(r.Server.RSSAfter)/float64(c.cfg.FillKeys), nil)
 		}
@@ -344,6 +411,9 @@ func (c *comparer) addSample(s Sample) {
 		c.out.Samples, text = append(c.out.Samples, s), figure.Value(s.Value)
 	} else {
 		c.out.Unanswered = append(c.out.Unanswered, s.attempt())
+		if slices.Contains(c.out.Subjects, s.Subject) {
+			c.failures = append(c.failures, fmt.Errorf("round %d, %s, %s: %s", s.Round, s.Subject, s.Measure, noAnswer))
+		}
 	}
 	c.cfg.Say(fmt.Sprintf("  %-9s %-32s %s", s.Subject, s.Measure, text))
 }

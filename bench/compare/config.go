@@ -36,8 +36,10 @@ type Config struct {
 	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
 	// Zero skips the respective measurement.
 	Watchers, Kills int
-	// Workloads lists bundled workloads by name, or workload files. Each runs once per round, after the other loads, and becomes a row.
+	// Workloads lists bundled workloads by name, or workload files. Each is measured once per round, after the other loads, as a row.
 	Workloads []string
+	// WorkloadWarmups is the number of unmeasured runs before each measured run of a workload. Slow workloads get fewer; see [Warmup].
+	WorkloadWarmups int
 	// WorkloadsOnly skips all other measurements. The servers are still warmed up.
 	WorkloadsOnly bool
 	// KillsOnly skips all measurements except the leader kills, which require an ensemble. The servers are still warmed up.
@@ -49,10 +51,10 @@ type Config struct {
 	Progress func(load.Progress)
 }
 
-// DefaultConfig returns a configuration with three rounds, which take less than ten minutes.
+// DefaultConfig returns a configuration with three rounds.
 func DefaultConfig() Config {
 	return Config{
-		Rounds: 3, Warmup: 15 * time.Second, MeasureWarmup: time.Second, Measure: 3 * time.Second,
+		Rounds: 3, Warmup: 15 * time.Second, MeasureWarmup: 5 * time.Second, Measure: 3 * time.Second, WorkloadWarmups: 5,
 		Keys:         keyspace.Keyspace{Root: "/bench", Count: 10_000, ValueBytes: 100},
 		IdleSessions: 5000, IdleHold: 10 * time.Second, FillKeys: 1_000_000, Watchers: 1000, Kills: 3,
 		Say: func(string) {},
@@ -68,6 +70,10 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid number of rounds %d: must be 0 to 100", c.Rounds)
 	case c.Measure < 100*time.Millisecond:
 		return fmt.Errorf("invalid measurement duration %v: must be at least 100ms", c.Measure)
+	case c.Warmup < 0 || c.MeasureWarmup < 0:
+		return fmt.Errorf("invalid warm-up %v: must not be negative", min(c.Warmup, c.MeasureWarmup))
+	case c.WorkloadWarmups < 0:
+		return fmt.Errorf("invalid number of workload warm-ups %d: must not be negative", c.WorkloadWarmups)
 	case c.IdleSessions < 0 || c.IdleSessions > load.SessionsMax:
 		return fmt.Errorf("invalid number of idle sessions %d: must be 0 to %d", c.IdleSessions, load.SessionsMax)
 	case c.FillKeys < 0 || c.FillKeys > keyspace.KeysMax:

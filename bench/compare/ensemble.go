@@ -56,6 +56,12 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if used := usage.Take(servers.PIDs()); used.ServerErr == nil { // unknown but on Linux
 		c.add(measureMemory, servers.Subject.Name, round, float64(used.Server.RSSBytes)/(1<<20), nil)
 	}
+	idle := func() error {
+		return c.idleCPU(ctx, c.config(servers.Addresses(), servers.PIDs()), servers.Subject.Name, round)
+	}
+	if err := c.again(ctx, fmt.Sprintf("round %d, %s, %s", round, servers.Subject.Name, measureIdleCPU), idle); err != nil {
+		return err
+	}
 	if err := c.runWorkloads(ctx, servers, round); err != nil {
 		return err
 	}

@@ -196,7 +196,7 @@ func TestEnsembleThatDoesNotStart(t *testing.T) {
 	cfg := DefaultConfig()
 	broken := func(string, []subject.Member, int) ([]string, error) { return []string{"false"}, nil }
 	cfg.Subjects = []subject.Subject{{Name: "False", Command: broken}}
-	cfg.Ensemble, cfg.FillKeys, cfg.Measure, cfg.MeasureWarmup = 3, 0, 100*time.Millisecond, 0
+	cfg.Ensemble, cfg.FillKeys, cfg.KillsOnly = 3, 0, true
 	cfg.Dir, cfg.LogDir = t.TempDir(), t.TempDir()
 	if _, err := Run(context.Background(), cfg); err == nil || !strings.Contains(err.Error(), "server 1 of 3") {
 		t.Errorf("got %v", err)

@@ -7,12 +7,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/baseline"
+	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/bench/socket"
 )
 
 // What the machine allows, measured in the same run with the same loads: the
@@ -52,9 +55,53 @@ func (c *comparer) ceilings(ctx context.Context, round int) error {
 	if err != nil {
 		return err
 	}
-	return c.withBare(c.cfg.Keys, func(cfg load.Config) error {
-		return c.limitsOf(ctx, cfg, BareSubject, round, bareMeasures(c.cfg.Watchers))
+	err = c.withBare(c.cfg.Keys, func(cfg load.Config) error {
+		if err := c.limitsOf(ctx, cfg, BareSubject, round, bareMeasures(c.cfg.Watchers)); err != nil {
+			return err
+		}
+		err := socket.EnoughFiles(2 * c.cfg.IdleSessions) // This process holds both ends of each connection.
+		if err == nil {
+			err = c.idleCPU(ctx, cfg, BareSubject, round)
+		}
+		return c.optionalLimit(ctx, measureIdleCPU, err)
 	})
+	if err != nil || c.several() {
+		return err
+	}
+	return c.withBare(largeKeys(), func(cfg load.Config) error { return c.limitsOf(ctx, cfg, BareSubject, round, largeMeasures()) })
+}
+
+// workloadCeilings measures each workload on a bare server, after at most one unmeasured run.
+func (c *comparer) workloadCeilings(ctx context.Context, round int) error {
+	unsupported := []string{"add-watch", "get-acl", "set-acl", "expire"}
+	for _, w := range c.workloads {
+		err := c.withBare(keyspace.Keyspace{Root: c.cfg.Keys.Root}, func(cfg load.Config) error {
+			if i := slices.IndexFunc(unsupported, w.Uses); i >= 0 {
+				return fmt.Errorf("the operation %s is not supported", unsupported[i])
+			}
+			s, err := c.measureWorkload(ctx, cfg, w, min(1, c.cfg.WorkloadWarmups))
+			if err == nil {
+				s.Subject, s.Round = BareSubject, round
+				c.addSample(s)
+			}
+			return err
+		})
+		if err := c.optionalLimit(ctx, w.Name, err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// optionalLimit turns an error of the bare server, which may be nil, into a note. It returns an error only if ctx has ended.
+func (c *comparer) optionalLimit(ctx context.Context, measure string, err error) error {
+	if err != nil && ctx.Err() == nil {
+		text := fmt.Sprintf("%s has no limit from the bare server: %s", measure, strings.ReplaceAll(err.Error(), "\n", "; "))
+		if !slices.Contains(c.out.Notes, text) {
+			c.note(text)
+		}
+	}
+	return ctx.Err()
 }
 
 // halfCeiling measures the limit of the row at half load, once its rate is known.
@@ -64,17 +111,15 @@ func (c *comparer) halfCeiling(ctx context.Context, round int) error {
 	})
 }
 
-// fillCeiling measures the limit of creating many keys.
+// fillCeiling measures the limits of creating many keys and of setting them afterwards.
 func (c *comparer) fillCeiling(ctx context.Context) error {
 	keys := c.cfg.Keys
 	keys.Count = c.cfg.FillKeys
 	return c.withBare(keys, func(cfg load.Config) error {
-		cfg.Sessions, cfg.Window, cfg.Warmup, cfg.Duration, cfg.SkipPrepare = fillSessions, fillWindow, 0, 0, true
-		r, err := c.run(ctx, cfg, scenario.Fill())
-		if err == nil {
-			c.add(measureFill, BareSubject, 1, r.PerSecond, r)
+		if _, err := c.fill(ctx, cfg, BareSubject); err != nil || keys.Count < snapshotKeys {
+			return err
 		}
-		return err
+		return c.limitsOf(ctx, cfg, BareSubject, 1, []loadMeasure{snapshotMeasure()})
 	})
 }
 
@@ -120,5 +165,35 @@ func (c *Comparison) limits(row reportRow, view reportTable) map[int]float64 {
 			limits[round] = bare
 		}
 	}
+	if row.unit == unitSyncs {
+		return ratios(c.values(measureSync, DiskSubject, view.of), limits, false)
+	}
 	return limits
+}
+
+// limitNotes returns lines that name the rows that cannot have a limit, and those in which a subject is better than the limit.
+func (c *Comparison) limitNotes() (lines []string) {
+	impossible := []string{
+		measureMemory, measureIdleMemory, measureFillMemory, measureStartMemory, measureSnapshot, measureStart,
+		measureOutageAny, measureOutageAll, measureOutageLongest,
+	}
+	var missing bool
+	var beaten []string
+	for _, row := range c.table(reportTable{of: sampleValue}).Rows {
+		missing = missing || slices.Contains(impossible, row.Measure)
+		better := func(f figure.Figure) bool {
+			return f.Rounds > 0 && f.Median != row.Limit.Median && row.Lower == (f.Median < row.Limit.Median)
+		}
+		if row.Limit.Rounds > 0 && slices.ContainsFunc(row.Subjects, better) {
+			beaten = append(beaten, row.Measure)
+		}
+	}
+	if missing {
+		lines = append(lines, "no limit (-) for memory, restarts, the effect of snapshots and leader kills: the bare server has no process, "+
+			"stored tree or leader of its own")
+	}
+	if len(beaten) > 0 {
+		lines = append(lines, "a server did better than the limit, which is therefore not a bound, in: "+strings.Join(beaten, "; "))
+	}
+	return lines
 }

@@ -144,6 +144,9 @@ func slowest99(r *load.Result) (us float64) {
 	return us
 }
 
+// unitSyncs is the unit of a latency that is divided by the time of one fdatasync.
+const unitSyncs = "syncs"
+
 // reportRow is a row of the table.
 type reportRow struct {
 	measure string
@@ -166,9 +169,9 @@ func reportRows() []reportRow {
 		{measureHalf, "us", true, "", ""},
 		{"get w1 c1, median", "us", true, "echo w1 c1, median", ""},
 		{measureLoneSet, "us", true, "echo w1 c1, median", ""},
-		{measureSetInSyncs, "syncs", true, "", ""},
+		{measureSetInSyncs, unitSyncs, true, "echo w1 c1, median", measureLoneSet},
 		{"set w1 c1 at the leader, median", "us", true, "echo w1 c1, median", measureLoneSet},
-		{measureLeaderInSyncs, "syncs", true, "", ""},
+		{measureLeaderInSyncs, unitSyncs, true, "echo w1 c1, median", measureLoneSet},
 		{measureChurn, "sessions/s", false, "", ""},
 		{measureStorm, "ms", true, "", ""},
 		{measureLarge, "ops/s", false, "", ""},

@@ -3,12 +3,14 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/commit"
 	"github.com/troupekeeper/troupe/bench/screen"
 )
 
@@ -184,6 +186,12 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 	for _, line := range c.Lead() {
 		fmt.Fprintln(w, line)
 	}
+	if c.Verdict != "" {
+		fmt.Fprintln(w, "verdict:", c.Verdict)
+	}
+	for _, failure := range c.Failures {
+		fmt.Fprintln(w, " ", failure)
+	}
 	for _, t := range c.Tables() {
 		if len(t.Rows) == 0 {
 			continue
@@ -205,8 +213,9 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 func (c *Comparison) Lead() []string {
 	lines := []string{fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s; %d rounds", c.Began, c.Machine.Processors, c.Machine.Model,
 		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, c.Rounds)}
-	for _, s := range c.Subjects {
-		lines = append(lines, s+": "+c.Versions[s])
+	lines = append(lines, commit.Lines(c.Subjects, c.Versions, c.Commits)...)
+	if c.Warmup != nil {
+		lines = append(lines, "load generator and bare server: commit "+cmp.Or(c.Commit, commit.Unknown), c.Warmup.text())
 	}
 	if c.Ensemble > 0 {
 		lines = append(lines, fmt.Sprintf(
@@ -223,7 +232,7 @@ func (c *Comparison) Lead() []string {
 	for _, note := range c.Notes {
 		lines = append(lines, "note: "+note)
 	}
-	return append(lines, c.Warnings()...)
+	return slices.Concat(lines, c.limitNotes(), c.Warnings())
 }
 
 // reportTable is one view of the samples.

@@ -34,6 +34,11 @@ const (
 	snapshotFile = "snapshot."
 )
 
+func snapshotMeasure() loadMeasure {
+	tail := func(r *load.Result) float64 { return r.Main().P999US }
+	return loadMeasure{name: measureSnapshotTail, scenario: scenario.Write(), window: 32, sessions: 8, rate: snapshotRate, value: tail}
+}
+
 // underSnapshots writes to a full server for a while, long enough for a snapshot.
 // It measures the slowest writes, and compares those that come while snapshots are
 // written with the rest.
@@ -41,16 +46,17 @@ func (c *comparer) underSnapshots(ctx context.Context, servers *subject.Servers,
 	if c.cfg.FillKeys < snapshotKeys {
 		return nil
 	}
-	cfg.Sessions, cfg.Window, cfg.Rate = 8, 32, snapshotRate
+	m := snapshotMeasure()
+	cfg.Sessions, cfg.Window, cfg.Rate = m.sessions, m.window, m.rate
 	cfg.Warmup, cfg.Duration, cfg.SkipPrepare = c.cfg.MeasureWarmup, snapshotTime, true
 	stop := watchSnapshots(servers.Home)
-	r, err := c.run(ctx, cfg, scenario.Write())
+	r, err := c.run(ctx, cfg, m.scenario)
 	busy := stop()
 	if err != nil {
 		return err
 	}
 	if len(busy) > 0 {
-		c.add(measureSnapshotTail, servers.Subject.Name, 1, r.Main().P999US, r)
+		c.add(measureSnapshotTail, servers.Subject.Name, 1, m.value(r), r)
 	}
 	ratio, ok := snapshotEffect(r.MeasuredFrom(), r.Series, busy)
 	if !ok {

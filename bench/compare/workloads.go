@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
@@ -48,7 +49,7 @@ func (c *Comparison) rows() []reportRow {
 	return rows
 }
 
-// runWorkloads runs each workload once on warm servers. A workload that fails without a wrong reply does not stop the comparison, whose
+// runWorkloads measures each workload once. A workload that fails without a wrong reply does not stop the comparison, whose
 // other rows take many minutes to measure. Run returns its error at the end.
 func (c *comparer) runWorkloads(ctx context.Context, servers *subject.Servers, round int) error {
 	for _, w := range c.workloads {
@@ -68,16 +69,34 @@ func (c *comparer) runWorkloads(ctx context.Context, servers *subject.Servers, r
 }
 
 func (c *comparer) runWorkload(ctx context.Context, servers *subject.Servers, w *workload.Workload, round int) error {
-	var report *workload.Report
+	var s Sample
 	err := c.underOneLeader(ctx, servers, w.Name, func(cfg load.Config) (err error) {
-		cfg.Progress = c.cfg.Progress
-		report, err = workload.Run(ctx, cfg, w)
+		s, err = c.measureWorkload(ctx, cfg, w, c.cfg.WorkloadWarmups)
 		return err
 	})
 	if err == nil {
-		c.addSample(Sample{Measure: w.Name, Subject: servers.Subject.Name, Round: round, Value: report.Elapsed.Seconds(), Phases: report.Results})
+		s.Subject, s.Round = servers.Subject.Name, round
+		c.addSample(s)
 	}
 	return err
+}
+
+// measureWorkload repeats a workload until the servers are warm, and returns the next run as a sample without subject and round.
+func (c *comparer) measureWorkload(ctx context.Context, cfg load.Config, w *workload.Workload, warmups int) (Sample, error) {
+	cfg.Progress = c.cfg.Progress
+	s, began := Sample{Measure: w.Name}, time.Now()
+	for {
+		measured := warm(len(s.WarmupSeconds), warmups, time.Since(began))
+		report, err := workload.Run(ctx, cfg, w.Strict())
+		if err != nil {
+			return s, err
+		}
+		if measured {
+			s.Value, s.Phases = report.Elapsed.Seconds(), report.Results
+			return s, nil
+		}
+		s.WarmupSeconds = append(s.WarmupSeconds, report.Elapsed.Seconds())
+	}
 }
 
 // phasesCPU returns the CPU time, in seconds, that the servers used during the measured phases of a workload.

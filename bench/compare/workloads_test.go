@@ -80,7 +80,8 @@ func TestOnlyWorkloadsRunAndAFailureDoesNotStopTheOthers(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "oversized failed") || c == nil {
 		t.Fatalf("got %v", err)
 	}
-	if len(c.Samples) != 1 || c.Samples[0].Measure != "small" || c.Samples[0].Phases[0].Answers != 10 {
+	if own := slices.DeleteFunc(c.Samples, func(s Sample) bool { return s.Subject == BareSubject }); len(own) != 1 ||
+		own[0].Measure != "small" || own[0].Phases[0].Answers != 10 {
 		t.Errorf("samples %+v, notes %q", c.Samples, c.Notes)
 	}
 	if !slices.Contains(c.Notes, err.Error()) {

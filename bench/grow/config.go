@@ -22,7 +22,8 @@ type Config struct {
 	// LargestSync is the maximum size at which the curve "large" includes a follower's first synchronization, which needs memory for two
 	// servers. Zero means no maximum.
 	LargestSync int
-	// Each measurement under load warms up for Warmup and lasts for Measure.
+	// Each measurement under load warms up for Warmup and lasts for Measure. The first time that a server receives a load, the
+	// warm-up is 20 times as long, up to 10 s.
 	Warmup, Measure time.Duration
 	// Patience is the timeout for measuring one point. If a subject exceeds it, the subject's curve ends at that point. Zero means no
 	// timeout.
@@ -76,3 +77,6 @@ func (c Config) Validate() error {
 	// Check the open file limit now, so that the run does not fail later at its largest point.
 	return socket.EnoughFiles(c.Largest["connections"])
 }
+
+// firstWarmup returns how long a load runs unmeasured on a server that has not received it before, so that a JVM can compile its code.
+func (c Config) firstWarmup() time.Duration { return max(c.Warmup, min(20*c.Warmup, 10*time.Second)) }

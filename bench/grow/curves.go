@@ -3,7 +3,9 @@
 package grow
 
 import (
+	"cmp"
 	"context"
+	"errors"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
@@ -25,8 +27,7 @@ type Curve struct {
 	ensemble bool
 }
 
-// Curves lists what can grow. The usual sizes take about ten minutes in all
-// and less than 2 GiB.
+// Curves lists what can grow. The usual sizes need less than 2 GiB.
 func Curves() []Curve {
 	return []Curve{
 		{"connections", "connections, each with a session", 1, 1000, 50_000, (*grower).connections, false},
@@ -99,35 +100,59 @@ func (g *grower) connections(ctx context.Context, run *curveRun) error {
 	})
 }
 
-// znodes fills one server further and further.
+// znodes fills one server further and further. Memory is measured on a separate server that receives no other load, because new nodes
+// would reuse the heap that a warm-up leaves.
 func (g *grower) znodes(ctx context.Context, run *curveRun) error {
-	return g.with(ctx, run, 1, func(cfg load.Config) error {
-		cfg.Sessions, cfg.Window = usualSessions, usualWindow
+	err := g.with(ctx, run, 1, func(cfg load.Config) error {
+		cfg.Sessions, cfg.Window, cfg.Keys.Count = usualSessions, usualWindow, 0
 		empty, _ := memory(cfg)
-		return g.fillEach(ctx, run, cfg, func(ctx context.Context, cfg load.Config, n int) error {
-			if full, ok := memory(cfg); ok {
+		return g.each(ctx, run, func(ctx context.Context, n int) error {
+			_, err := g.fill(ctx, &cfg, n)
+			if full, ok := memory(cfg); ok && err == nil {
 				g.add(run, n, "memory per znode", "B", max(0, full-empty)/float64(n), nil)
 			}
-			return g.rates(ctx, run, cfg, n)
+			return err
 		})
 	})
+	if ctx.Err() != nil || errors.Is(err, wire.ErrWrongAnswer) {
+		return err
+	}
+	return cmp.Or(g.with(ctx, run, 1, func(cfg load.Config) error {
+		cfg.Sessions, cfg.Window = usualSessions, usualWindow
+		return g.fillEach(ctx, run, cfg, func(ctx context.Context, cfg load.Config, n int) error { return g.rates(ctx, run, cfg, n) })
+	}), err)
 }
 
-// fillEach creates the keys up to each point and calls a function there.
+// fill extends the keyspace of cfg to n keys and creates the additional ones.
+func (g *grower) fill(ctx context.Context, cfg *load.Config, n int) (*load.Result, error) {
+	had := cfg.Keys.Count
+	cfg.Keys.Count = n
+	fill := *cfg
+	fill.Warmup, fill.Duration = 0, 0
+	if err := scenario.MakeDirs(fill); err != nil {
+		return nil, err
+	}
+	return g.run(ctx, fill, scenario.FillFrom(uint32(had)))
+}
+
+// fillEach creates the keys up to each point and calls a function there. The warm-up creates and deletes the keys of the first point.
 func (g *grower) fillEach(ctx context.Context, run *curveRun, cfg load.Config, use func(context.Context, load.Config, int) error) error {
-	had := 0
-	return g.each(ctx, run, func(ctx context.Context, n int) error {
-		cfg.Keys.Count = n
-		if err := scenario.MakeDirs(cfg); err != nil {
+	cfg.Keys.Count = 0
+	err := g.warmUp(func() error {
+		first := cfg
+		if _, err := g.fill(ctx, &first, run.points[0]); err != nil {
 			return err
 		}
-		fill := cfg
-		fill.Warmup, fill.Duration = 0, 0
-		r, err := g.run(ctx, fill, scenario.FillFrom(uint32(had)))
+		return scenario.RemoveKeys(ctx, first)
+	})
+	if err != nil {
+		return err
+	}
+	return g.each(ctx, run, func(ctx context.Context, n int) error {
+		r, err := g.fill(ctx, &cfg, n)
 		if err != nil {
 			return err
 		}
-		had = n
 		g.add(run, n, "create", "ops/s", r.PerSecond, r)
 		return use(ctx, cfg, n)
 	})
@@ -165,16 +190,12 @@ func (g *grower) children(ctx context.Context, run *curveRun) error {
 	})
 }
 
-// watches leaves a watch on each of so many znodes, holds them, and fires all.
+// watches leaves a watch on each of so many znodes, holds them, and fires all. Memory is measured before the warm-up.
 func (g *grower) watches(ctx context.Context, run *curveRun) error {
 	return g.each(ctx, run, func(ctx context.Context, n int) error {
 		return g.with(ctx, run, 1, func(cfg load.Config) error {
-			cfg.Sessions, cfg.Window, cfg.Keys.Count = usualSessions, usualWindow, n
-			if err := scenario.MakeDirs(cfg); err != nil {
-				return err
-			}
-			cfg.Warmup, cfg.Duration = 0, 0
-			if _, err := g.run(ctx, cfg, scenario.Fill()); err != nil {
+			cfg.Sessions, cfg.Window, cfg.Keys.Count, cfg.Warmup, cfg.Duration = usualSessions, usualWindow, 0, 0, 0
+			if _, err := g.fill(ctx, &cfg, n); err != nil {
 				return err
 			}
 			before, known := memory(cfg)
@@ -182,10 +203,20 @@ func (g *grower) watches(ctx context.Context, run *curveRun) error {
 			if err != nil {
 				return err
 			}
-			g.add(run, n, "watches left", "per second", r.PerSecond, r)
 			if known && r.Server != nil {
 				g.add(run, n, "memory per watch", "B", max(0, float64(r.Server.RSSAfter)-before)/float64(n), nil)
 			}
+			err = g.warmUp(func() error {
+				_, err := g.run(ctx, cfg, scenario.WatchEach(true))
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			if r, err = g.run(ctx, cfg, scenario.WatchEach(false)); err != nil {
+				return err
+			}
+			g.add(run, n, "watches left", "per second", r.PerSecond, r)
 			r, err = g.run(ctx, cfg, scenario.WatchEach(true))
 			if err != nil {
 				return err

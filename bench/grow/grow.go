@@ -19,6 +19,13 @@ import (
 
 // Growth is everything that was measured, in the order in which it was.
 type Growth struct {
+	load.Outcome
+	// Commits holds the commit of each Troupe subject, or "unknown".
+	Commits map[string]string `json:"commits,omitempty"`
+	// FirstWarmupSeconds is how long each load ran before its first measurement on a server, and WarmupSeconds before later ones.
+	FirstWarmupSeconds float64 `json:"first_warmup_seconds,omitempty"`
+	WarmupSeconds      float64 `json:"warmup_seconds,omitempty"`
+
 	Began    string            `json:"began"`
 	Machine  usage.MachineInfo `json:"machine"`
 	Subjects []string          `json:"subjects"`
@@ -43,8 +50,9 @@ type Point struct {
 
 // grower carries out a growth.
 type grower struct {
-	cfg Config
-	out *Growth
+	cfg  Config
+	out  *Growth
+	warm map[string]bool // the scenarios that the current servers have run
 }
 
 // curveRun is one curve of one subject.
@@ -55,7 +63,7 @@ type curveRun struct {
 }
 
 // Run measures each curve with each subject, on fresh servers. A subject that
-// cannot follow ends its curve with a note. When ctx is cancelled it returns
+// cannot follow ends its curve with a note and a failed verdict, but without an error. When ctx is cancelled it returns
 // what it has so far with the error.
 func Run(ctx context.Context, cfg Config) (*Growth, error) {
 	if err := cfg.Validate(); err != nil {
@@ -63,10 +71,15 @@ func Run(ctx context.Context, cfg Config) (*Growth, error) {
 	}
 	g := &grower{cfg: cfg, out: &Growth{
 		Began: time.Now().UTC().Format(time.RFC3339), Machine: usage.ThisMachine(), Versions: make(map[string]string),
+		Outcome: load.NewOutcome(nil, false), Commits: make(map[string]string),
+		FirstWarmupSeconds: cfg.firstWarmup().Seconds(), WarmupSeconds: cfg.Warmup.Seconds(),
 	}}
 	for _, s := range cfg.Subjects {
 		g.out.Subjects = append(g.out.Subjects, s.Name)
 		g.out.Versions[s.Name] = s.Version
+		if s.Commit != "" {
+			g.out.Commits[s.Name] = s.Commit
+		}
 	}
 	for _, curve := range Curves() {
 		largest := cfg.Largest[curve.Name]
@@ -77,21 +90,37 @@ func Run(ctx context.Context, cfg Config) (*Growth, error) {
 			run := &curveRun{curve: curve, subject: s, points: curve.points(largest)}
 			cfg.Say(fmt.Sprintf("%s, %s: %v", curve.Name, s.Name, run.points))
 			err := curve.measure(g, ctx, run)
-			if ctx.Err() != nil {
+			switch {
+			case errors.Is(err, wire.ErrWrongAnswer):
+				return g.out, g.fail(fmt.Errorf("%s, %s: %w", curve.Name, s.Name, err))
+			case ctx.Err() != nil:
+				g.out.Conclude(nil, true)
 				return g.out, fmt.Errorf("%s, %s: %w", curve.Name, s.Name, ctx.Err())
-			}
-			if errors.Is(err, wire.ErrWrongAnswer) {
-				return g.out, fmt.Errorf("%s, %s: %w", curve.Name, s.Name, err)
-			}
-			if err != nil {
-				g.note(fmt.Sprintf("%s: the curve for %s ended early: %v", curve.Name, s.Name, err))
+			case err != nil:
+				g.note(g.fail(fmt.Errorf("%s: the curve for %s ended early: %w", curve.Name, s.Name, err)).Error())
 			}
 		}
 	}
 	if len(g.out.Points) == 0 {
-		return g.out, errors.New("nothing was measured")
+		return g.out, g.fail(errors.New("nothing was measured"))
 	}
 	return g.out, nil
+}
+
+// fail adds err to the outcome and returns it.
+func (g *grower) fail(err error) error {
+	g.out.Conclude(err, false)
+	return err
+}
+
+// warmUp repeats a fixed amount of work for the time of a first warm-up.
+func (g *grower) warmUp(work func() error) error {
+	for began := time.Now(); time.Since(began) < g.cfg.firstWarmup(); {
+		if err := work(); err != nil {
+			return fmt.Errorf("warm up: %w", err)
+		}
+	}
+	return nil
 }
 
 // each measures the points of a curve one after the other. What fails with an
@@ -155,6 +184,7 @@ func (g *grower) with(ctx context.Context, run *curveRun, voters int, use func(l
 func (g *grower) withObservers(ctx context.Context, run *curveRun, voters, observers int, use func(load.Config) error) error {
 	l := subject.Layout{Servers: voters, Observers: observers, Dir: g.cfg.Dir, LogDir: g.cfg.LogDir}
 	return subject.With(ctx, run.subject, l, func(servers *subject.Servers) error {
+		g.warm = make(map[string]bool)
 		cfg := load.DefaultConfig()
 		cfg.Servers, cfg.ServerPIDs = servers.Addresses(), servers.PIDs()
 		cfg.Warmup, cfg.Duration, cfg.Progress = g.cfg.Warmup, g.cfg.Measure, g.cfg.Progress
@@ -171,6 +201,9 @@ func (g *grower) run(ctx context.Context, cfg load.Config, scenario load.Scenari
 // measure runs a scenario for cfg.Duration. A run without any reply, as when one fsync outlasts it, measures nothing, so it is repeated
 // with twice the duration.
 func (g *grower) measure(ctx context.Context, cfg load.Config, scenario load.Scenario) (*load.Result, error) {
+	if !g.warm[scenario.Name] {
+		g.warm[scenario.Name], cfg.Warmup = true, g.cfg.firstWarmup()
+	}
 	for ; ; cfg.Duration *= 2 {
 		if r, err := g.run(ctx, cfg, scenario); err != nil || r.PerSecond > 0 {
 			return r, err

@@ -17,7 +17,12 @@ import (
 // are alone and of ensembles.
 func OfComparisons(all ...*compare.Comparison) *Page {
 	p := &Page{Title: "Servers compared"}
+	var outcome load.Outcome
 	for _, c := range all {
+		if c.Verdict != "" {
+			outcome.Commit, outcome.Failures = c.Commit, append(outcome.Failures, c.Failures...)
+			outcome.Conclude(nil, c.Verdict == load.VerdictInterrupted || outcome.Verdict == load.VerdictInterrupted)
+		}
 		if len(c.Subjects) == 2 {
 			p.Title = c.Subjects[0] + " and " + c.Subjects[1] + " compared"
 		}
@@ -53,8 +58,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 	}
 	p.Lead = []string{"Each result is the median of the rounds, followed by the minimum and maximum. Ratios are computed within a round; a " +
 		"ratio above 1 means that the second server is better. The limit is the result that a minimal server achieved with the same load in " +
-		"the same run. The minimal server only sends replies and makes each batch of writes durable with one fsync. It has no tree, no " +
-		"sessions and no replayable log."}
+		"the same run. The minimal server only sends replies and makes each batch of writes durable with one fsync. It has no ACLs, no " +
+		"replication and no replayable log."}
+	p.SetOutcome(outcome)
 	return p
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/grow"
+	"github.com/troupekeeper/troupe/bench/internal/commit"
 )
 
 // OfGrowth shows what operations cost as something grows: a section for each
@@ -20,8 +21,11 @@ func OfGrowth(g *grow.Growth) *Page {
 	m := g.Machine
 	p.Lead = append(p.Lead, fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s",
 		g.Began, m.Processors, m.Model, m.MemoryMiB, m.OS, m.Kernel, m.Go))
-	for _, s := range g.Subjects {
-		p.Lead = append(p.Lead, s+": "+g.Versions[s])
+	p.SetOutcome(g.Outcome)
+	p.Lead = append(p.Lead, commit.Lines(g.Subjects, g.Versions, g.Commits)...)
+	if g.Verdict != "" {
+		p.Lead = append(p.Lead, fmt.Sprintf("warm-up of every server: %g s of each load before its first measurement, %g s before later ones",
+			g.FirstWarmupSeconds, g.WarmupSeconds))
 	}
 	p.Lead = append(p.Lead, "Each curve varies one parameter and keeps the others fixed. A flat line means that the server scales well.")
 	for _, note := range g.Notes {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"syscall"
 	"time"
 )
@@ -36,16 +37,21 @@ func StartProcess(argv []string, dir, logPath string) (*Process, error) {
 	}
 	p := &Process{cmd: exec.Command(argv[0], argv[1:]...), log: log, exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, log, log
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	err = p.cmd.Start()
+	p.cmd.SysProcAttr = processAttributes()
+	started := make(chan error)
+	go func() {
+		// Linux kills the server when the thread that started it exits.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		started <- p.cmd.Start()
+		_ = p.cmd.Wait() // ProcessState says how it ended
+		close(p.exited)
+	}()
+	err = <-started
 	_ = log.Close() // the process has it open itself
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", argv[0], err)
 	}
-	go func() {
-		_ = p.cmd.Wait() // ProcessState says how it ended
-		close(p.exited)
-	}()
 	return p, nil
 }
 
@@ -66,7 +72,10 @@ func (p *Process) Kill() error {
 
 // Stop asks the process to end and waits for it. One that does not listen is
 // killed, and that is an error.
-func (p *Process) Stop() error {
+func (p *Process) Stop() error { return p.stop(context.Background()) }
+
+// stop is like Stop, but kills the process group without an error as soon as ctx ends.
+func (p *Process) stop(ctx context.Context) error {
 	select {
 	case <-p.exited:
 		return fmt.Errorf("%s exited unexpectedly: %v; see %s", p.cmd.Path, p.cmd.ProcessState, p.log.Name())
@@ -80,11 +89,20 @@ func (p *Process) Stop() error {
 	select {
 	case <-p.exited:
 		return nil
+	case <-ctx.Done():
+		p.killGroup()
+		return nil
 	case <-timer.C:
-		_ = p.cmd.Process.Kill()
-		<-p.exited
+		p.killGroup()
 		return fmt.Errorf("%s did not stop within %v and was killed; see %s", p.cmd.Path, stopGrace, p.log.Name())
 	}
+}
+
+// killGroup kills the process, and the server too if the process is a wrapper script. It waits until the process has exited.
+func (p *Process) killGroup() {
+	_ = syscall.Kill(-p.PID(), syscall.SIGKILL)
+	_ = p.cmd.Process.Kill() // It may have left its group.
+	<-p.exited
 }
 
 // await calls a function that waits for the server, and cancels it when the

@@ -41,7 +41,8 @@ type Servers struct {
 	release      func()     // gives the ports back
 }
 
-// With runs a function with fresh servers on empty folders.
+// With runs a function with fresh servers on empty folders. If ctx has ended, it kills them afterwards instead of waiting for a
+// shutdown, because their data is discarded.
 func With(ctx context.Context, of Subject, l Layout, use func(*Servers) error) error {
 	home, err := os.MkdirTemp(l.Dir, "run-*")
 	if err != nil {
@@ -52,7 +53,7 @@ func With(ctx context.Context, of Subject, l Layout, use func(*Servers) error) e
 	if err != nil {
 		return err
 	}
-	return errors.Join(use(s), s.Stop())
+	return errors.Join(use(s), s.stop(ctx))
 }
 
 // Start starts a subject and waits until all its servers serve.
@@ -205,12 +206,14 @@ func (s *Servers) Kill(i int, then func()) error {
 }
 
 // Stop stops all servers that run, at the same time.
-func (s *Servers) Stop() error {
+func (s *Servers) Stop() error { return s.stop(context.Background()) }
+
+func (s *Servers) stop(ctx context.Context) error {
 	failed := make([]error, len(s.processes))
 	var wait sync.WaitGroup
 	for i, p := range s.processes {
 		if p != nil {
-			wait.Go(func() { failed[i] = p.Stop() })
+			wait.Go(func() { failed[i] = p.stop(ctx) })
 		}
 	}
 	wait.Wait()

@@ -4,11 +4,15 @@ package subject
 
 import (
 	"bytes"
+	"cmp"
+	"debug/buildinfo"
 	"fmt"
 	"net"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+
+	"github.com/troupekeeper/troupe/bench/internal/commit"
 )
 
 // Subject is a server implementation under test.
@@ -17,6 +21,8 @@ type Subject struct {
 	Name string
 	// Version is the version that the server reports.
 	Version string
+	// Commit is the commit from which a Troupe binary was built, or "unknown". It is empty for other servers.
+	Commit string
 	// Command writes the configuration for members[at] into the home directory, where the server also stores its data. It returns the
 	// command line that starts the server. Calling it again with the same directory restarts the server with its existing data.
 	Command func(home string, members []Member, at int) ([]string, error)
@@ -58,8 +64,9 @@ func Troupe(program string, arguments ...string) (Subject, error) {
 	if path, err = filepath.Abs(path); err != nil {
 		return Subject{}, fmt.Errorf("find the binary to measure: %w", err)
 	}
+	info, _ := buildinfo.ReadFile(path) // A wrapper script has none.
 	return Subject{
-		Name: "Troupe", Version: firstLine(path, "version"),
+		Name: "Troupe", Version: firstLine(path, "version"), Commit: cmp.Or(commit.Of(info), commit.Unknown),
 		Command: func(home string, members []Member, at int) ([]string, error) {
 			config, err := WriteConfig(home, members, at)
 			if err != nil {
