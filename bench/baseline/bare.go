@@ -20,7 +20,7 @@ import (
 
 // BareServer answers the generator with the least work that the protocol and the
 // disk demand, so what it reaches is the limit of this machine for a row of a
-// comparison. It has no ACLs, no session expiry and no log that could be read
+// comparison. It has no access control, no session expiry and no log that could be read
 // again, and it trusts its input.
 //
 // One goroutine looks at all sockets, reads what has arrived, makes the sets among

@@ -11,13 +11,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// This file serves workloads. It keeps only the state that their checks can observe: values, change counts, child names, one-shot
-// watches and the owners of ephemeral nodes. A multi is not atomic, and sessions never expire.
+// This file serves workloads. It keeps only the state that their checks can observe: values, ACLs, change counts, child names,
+// one-shot watches and the owners of ephemeral nodes. A multi is not atomic, and sessions never expire.
 
 // bareNode is a node that a client has created.
 type bareNode struct {
 	path       string
 	value      []byte
+	acl        []byte // encoded; never enforced
+	czxid      uint64
 	parent     *bareNode // nil for the root and for a deleted node
 	index      int       // in parent.children
 	children   []*bareNode
@@ -57,12 +59,20 @@ func (f *fields) buffer() []byte {
 	return buffer
 }
 
+func (f *fields) acl() []byte {
+	start := f.rest
+	for entries := f.number(4); entries > 0 && !f.truncated; entries-- {
+		_, _, _ = f.number(4), f.buffer(), f.buffer()
+	}
+	return start[:len(start)-len(f.rest)]
+}
+
 // answerFromTree appends the reply to a request of a workload.
 func (b *BareServer) answerFromTree(c *bareConn, xid uint32, op messages.OpCode, record []byte) error {
 	f, code := &fields{rest: record}, int32(wire.CodeOK)
 	b.result = b.result[:0]
 	switch op {
-	case messages.OpGetData, messages.OpExists, messages.OpGetChildren2:
+	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpGetChildren2, messages.OpGetACL:
 		if n := b.nodes[string(f.buffer())]; n != nil {
 			b.read(c, xid, op, n, f.number(1) != 0)
 			return nil
@@ -97,19 +107,29 @@ func (b *BareServer) log(c *bareConn, record []byte) {
 
 func (b *BareServer) read(c *bareConn, xid uint32, op messages.OpCode, n *bareNode, watch bool) {
 	watched, count, payload := &n.data, len(n.value), n.value
-	if op == messages.OpGetChildren2 {
+	statBytes := wire.StatBytes
+	switch op {
+	case messages.OpGetChildren:
+		statBytes = 0
+		fallthrough
+	case messages.OpGetChildren2:
 		for ; n.listed < len(n.children); n.listed++ {
 			n.names = wire.AppendString(n.names, n.children[n.listed].path[len(n.path)+1:])
 		}
 		watched, count, payload = &n.list, n.listed, n.names
-	}
-	if op == messages.OpExists {
-		c.out = b.appendReply(c.out, xid, wire.StatBytes)
-	} else {
-		c.out = be.AppendUint32(b.appendReply(c.out, xid, 4+len(payload)+wire.StatBytes), uint32(count))
+		fallthrough
+	case messages.OpGetData:
+		c.out = be.AppendUint32(b.appendReply(c.out, xid, 4+len(payload)+statBytes), uint32(count))
 		c.share(payload)
+	case messages.OpGetACL:
+		c.out = b.appendReply(c.out, xid, len(n.acl)+statBytes)
+		c.share(n.acl)
+	default:
+		c.out = b.appendReply(c.out, xid, statBytes)
 	}
-	c.out = n.appendStat(c.out)
+	if statBytes > 0 {
+		c.out = n.appendStat(c.out)
+	}
 	if watch {
 		watched.watchers = append(watched.watchers, c)
 	}
@@ -135,7 +155,7 @@ func (b *BareServer) write(c *bareConn, op messages.OpCode, f *fields) int32 {
 		}
 	case messages.OpCreate:
 		return b.create(c, f)
-	case messages.OpSetData, messages.OpDelete:
+	case messages.OpSetData, messages.OpSetACL, messages.OpDelete:
 		switch n := b.nodes[string(f.buffer())]; {
 		case n == nil:
 			return wire.CodeNoNode
@@ -143,6 +163,8 @@ func (b *BareServer) write(c *bareConn, op messages.OpCode, f *fields) int32 {
 			n.value = replaceValue(n.value, f.buffer())
 			b.changed(&n.data, wire.EventDataChanged, n.path)
 			b.result = n.appendStat(b.result)
+		case op == messages.OpSetACL:
+			n.acl, b.result = bytes.Clone(f.acl()), n.appendStat(b.result)
 		case len(n.children) > 0:
 			return codeNotEmpty
 		default:
@@ -155,10 +177,7 @@ func (b *BareServer) write(c *bareConn, op messages.OpCode, f *fields) int32 {
 }
 
 func (b *BareServer) create(c *bareConn, f *fields) int32 {
-	path, value := f.buffer(), f.buffer()
-	for entries := f.number(4); entries > 0 && !f.truncated; entries-- {
-		_, _, _ = f.number(4), f.buffer(), f.buffer() // an ACL entry
-	}
+	path, value, acl := f.buffer(), f.buffer(), f.acl()
 	kind, parent := wire.CreateKind(f.number(4)), b.nodes[string(path[:max(0, bytes.LastIndexByte(path, '/'))])]
 	switch {
 	case parent == nil:
@@ -168,7 +187,10 @@ func (b *BareServer) create(c *bareConn, f *fields) int32 {
 	case b.nodes[string(path)] != nil:
 		return wire.CodeNodeExists
 	}
-	n := &bareNode{path: string(path), value: bytes.Clone(value), parent: parent, index: len(parent.children)}
+	n := &bareNode{path: string(path), value: bytes.Clone(value), acl: parent.acl, czxid: b.zxid, parent: parent, index: len(parent.children)}
+	if !bytes.Equal(acl, n.acl) {
+		n.acl = bytes.Clone(acl)
+	}
 	b.nodes[n.path], parent.children = n, append(parent.children, n)
 	if kind&wire.Ephemeral != 0 {
 		b.ephemerals[c.session] = append(b.ephemerals[c.session], n)
@@ -232,6 +254,7 @@ func (n *bareNode) appendStat(out []byte) []byte {
 	const versionOffset, cversionOffset = 32, 36
 	out = appendBareStat(out, len(n.value))
 	stat := out[len(out)-wire.StatBytes:]
+	be.PutUint64(stat, n.czxid)
 	be.PutUint32(stat[versionOffset:], n.data.version)
 	be.PutUint32(stat[cversionOffset:], n.list.version)
 	be.PutUint32(stat[wire.StatChildrenOffset:], uint32(len(n.children)))

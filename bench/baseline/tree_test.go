@@ -44,6 +44,8 @@ phases:
           - {op: list, tree: wide, watch: true, count: 2}
           - {op: delete, tree: wide}
           - {op: list, tree: wide, watch: true}
+          - {op: set-acl, tree: big}
+          - {op: get-acl, tree: big}
           - reconnect
   - {name: close, run: [{clients: all, steps: [close]}]}
 `))

@@ -73,7 +73,7 @@ func (c *comparer) ceilings(ctx context.Context, round int) error {
 
 // workloadCeilings measures each workload on a bare server, after at most one unmeasured run.
 func (c *comparer) workloadCeilings(ctx context.Context, round int) error {
-	unsupported := []string{"add-watch", "get-acl", "set-acl", "expire"}
+	unsupported := []string{"add-watch", "expire"}
 	for _, w := range c.workloads {
 		err := c.withBare(keyspace.Keyspace{Root: c.cfg.Keys.Root}, func(cfg load.Config) error {
 			if i := slices.IndexFunc(unsupported, w.Uses); i >= 0 {

@@ -39,7 +39,7 @@ func TestWorkloadRowsAreWarmAndHaveLimits(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Subjects, cfg.Dir, cfg.LogDir = []subject.Subject{troupe}, t.TempDir(), t.TempDir()
 	cfg.Rounds, cfg.Warmup, cfg.Keys.Count, cfg.WorkloadsOnly, cfg.WorkloadWarmups = 1, 0, 10, true, 2
-	for _, w := range [][2]string{{"plain", "get"}, {"acl", "get-acl"}, {"errors", "set, size: 2MB"}} {
+	for _, w := range [][2]string{{"plain", "get"}, {"watch", "add-watch"}, {"errors", "set, size: 2MB"}} {
 		file := filepath.Join(cfg.LogDir, w[0]+".yaml")
 		text := "on-error: continue\ntree: {data: {size: 10}}\nclients: {all: {count: 1}}\n" +
 			"phases: [{name: work, run: [{clients: all, steps: [{op: get, tree: data}, {tree: data, op: " + w[1] + "}]}]}]\n"
@@ -53,7 +53,7 @@ func TestWorkloadRowsAreWarmAndHaveLimits(t *testing.T) {
 		t.Fatalf("%v, %+v", err, c)
 	}
 	if rows := c.Tables()[0].Rows; len(rows) != 2 || rows[0].Limit.Rounds != 1 || rows[1].Limit.Rounds != 0 {
-		t.Errorf("rows %+v, want plain with a limit and acl without", rows)
+		t.Errorf("rows %+v, want plain with a limit and watch without", rows)
 	}
 	for _, s := range c.Samples {
 		if s.Subject == troupe.Name && len(s.WarmupSeconds) != 2 {
@@ -61,7 +61,7 @@ func TestWorkloadRowsAreWarmAndHaveLimits(t *testing.T) {
 		}
 	}
 	text := textOf(t, c)
-	for _, want := range []string{"runs of each workload: 2", "acl has no limit", ", commit " + troupe.Commit, "verdict: failed"} {
+	for _, want := range []string{"runs of each workload: 2", "watch has no limit", ", commit " + troupe.Commit, "verdict: failed"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
