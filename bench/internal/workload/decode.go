@@ -28,7 +28,7 @@ var (
 	firstLinePattern = regexp.MustCompile(`^(found|did not find|could not find|mapping|block)`)
 )
 
-// syntaxCauses explains errors whose causes are invisible in an editor. A cause applies if text matches the parser's error and pattern
+// syntaxCauses explains errors whose causes the parser does not name. A cause applies if text matches the parser's error and pattern
 // matches the file.
 var syntaxCauses = []struct {
 	text, pattern *regexp.Regexp
@@ -37,6 +37,7 @@ var syntaxCauses = []struct {
 	{regexp.MustCompile(`UTF-8`), regexp.MustCompile(`\x{FFFD}`), "the line is not valid UTF-8; save the file as UTF-8"},
 	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)^ *\t[ \t]*[^\s#]`), "the line is indented with a tab; use spaces"},
 	{regexp.MustCompile(`line`), regexp.MustCompile(`(?m)(^ *|:)\x{A0}`), "the line contains a no-break space; use ordinary spaces"},
+	{regexp.MustCompile(`token`), regexp.MustCompile("(?m)^```"), "the line is a Markdown code fence; remove it"},
 }
 
 // foreignFormats matches the starts of files that plainText cannot convert.

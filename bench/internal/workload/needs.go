@@ -28,7 +28,7 @@ const (
 // Memory per item in bytes, without paths and values. The generator's numbers include the garbage between two collections.
 const (
 	generatorBase    = 48 << 20
-	generatorNode    = 240
+	generatorNode    = 400
 	generatorCounter = 96 // of a parent's children, or of a persistent watch
 	generatorClient  = 2 << 10
 	generatorWatch   = 100
@@ -39,7 +39,7 @@ const (
 
 	serverNode    = 150
 	serverSession = 16 << 10
-	serverWatch   = 50
+	serverWatch   = 90
 
 	// assumedRate stands in for the unknown speed of a closed loop that sets watches, in operations per second.
 	assumedRate = 10_000

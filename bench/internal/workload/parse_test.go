@@ -41,7 +41,7 @@ func TestErrorsNameTheFileAndLine(t *testing.T) {
 		{"  g:", "\tg:", "w.yaml:4: invalid YAML: the line is indented with a tab"},
 		{"  g:", "  g: # \xe4 \n  ", "w.yaml:4: invalid YAML: the line is not valid UTF-8"},
 		{"  g:", "\u00a0 g: a:", "w.yaml:4: invalid YAML: the line contains a no-break space"},
-		{"tree:", "```yaml\ntree:", "w.yaml:1: invalid YAML"},
+		{"tree:", "```yaml\ntree:", "w.yaml:1: invalid YAML: the line is a Markdown code fence"},
 		{"count", "cuont", `w.yaml:4: unknown key "cuont"`},
 		{"count: 2", "count: 2, count: 3", `w.yaml:4: duplicate key "count"`},
 		{"count: 2", "count: 0", `w.yaml:4: invalid count "0"`},
