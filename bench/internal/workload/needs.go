@@ -73,7 +73,8 @@ func (t *treeNeeds) leaves() float64 { return t.parents * max(1, t.children) }
 // Needs describes in one line the memory that the workload needs, and its largest messages.
 func (w *Workload) Needs() string {
 	n := w.needs()
-	text := fmt.Sprintf("needs about %s of memory in the generator and %s for data on each server", formatBytes(n.generator()), formatBytes(n.server))
+	text := fmt.Sprintf("needs about %s of memory in the generator and %s for data on each server",
+		formatBytes(n.generator()), formatBytes(n.server))
 	if n.unbounded {
 		text += ", plus the nodes that it creates as fast as the server allows"
 	}
@@ -124,12 +125,12 @@ func memoryLimit() (limit float64, source string) {
 	}
 	var r unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_AS, &r) == nil {
-		// The Go runtime reserves over a gigabyte of addresses, which includes the first part of the heap.
-		const reservedHeap = 16 << 20
+		// The Go runtime has already reserved over a gigabyte of addresses. Further threads and fragmentation take up to half of the rest.
+		const reservedHeap = generatorBase + 16<<20
 		var pages float64
 		statm, _ := os.ReadFile("/proc/self/statm") // exists only on Linux
 		_, _ = fmt.Sscan(string(statm), &pages)
-		lower(float64(r.Cur)-pages*float64(os.Getpagesize())+generatorBase+reservedHeap, "its address space limit (ulimit -v)")
+		lower(reservedHeap+(float64(r.Cur)-pages*float64(os.Getpagesize()))/2, "its address space limit (ulimit -v)")
 	}
 	return limit, source
 }
@@ -276,7 +277,8 @@ func (n *needs) addTraffic(ph *phaseSpec, a *activitySpec) float64 {
 		mean, largest, parts = mean+share*m.mean, max(largest, m.mean), parts+share*m.parts
 		if m.mean > maxRequestBytes || m.reply > maxReplyBytes {
 			n.oversized = fmt.Sprintf("a multi in phase %s has a request of %s and a reply of %s, but the maximum sizes are %s and %s; "+
-				"reduce its count or size", ph.name, formatBytes(m.mean), formatBytes(m.reply), formatBytes(maxRequestBytes), formatBytes(maxReplyBytes))
+				"reduce its count or size",
+				ph.name, formatBytes(m.mean), formatBytes(m.reply), formatBytes(maxRequestBytes), formatBytes(maxReplyBytes))
 		}
 		burst := 0.0
 		for _, sent := range slices.Concat([]*opSpec{o}, o.reactions) {
@@ -304,8 +306,8 @@ func (n *needs) addTraffic(ph *phaseSpec, a *activitySpec) float64 {
 		outstanding = min(outstanding, math.Ceil(max(a.rateFrom, a.rateTo)))
 		buffered = min(outstanding, clients)
 	}
-	// A request is encoded into one buffer, appended to the session's, and that is copied after a partial write.
-	buffers := buffered*mean + largest + max(largest, buffered/clients*mean)
+	// A request is encoded into one buffer, appended to the session's, and that is copied when it grows and after a partial write.
+	buffers := buffered*mean + largest + max(largest, 2*buffered/clients*mean)
 	return outstanding*(generatorRequest+parts*generatorPart) + garbageFactor*buffers + clients*reactions
 }
 
