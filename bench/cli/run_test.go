@@ -28,8 +28,8 @@ func TestRunAWorkloadFile(t *testing.T) {
 		{"op: multi, p99: 1h", "-q", "threshold met", false, false},
 		{"op: multi, p99: 1h", "--json=-", `"scenario": "multi/commit"`, false, false},
 		{"op: multi, p99: 1ns", "-q", "threshold not met", true, false},
-		{"op: get, p99: 1h", "-q", "p99 of get was never measured", true, false},
-		{"op: multi, p98: 1h", "-q", `unknown key "p98"`, true, true},
+		{"op: get, p99: 1h", "-q", "cannot apply", true, true},
+		{"op: multi, q98: 1h", "-q", `unknown key "q98"`, true, true},
 	} {
 		if err := os.WriteFile(file, []byte(printed+"thresholds: [{"+c.threshold+"}]\n"), 0o600); err != nil {
 			t.Fatal(err)

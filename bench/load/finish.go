@@ -3,6 +3,7 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -71,6 +72,17 @@ func (l *loop) endMeasure() {
 	}
 	l.cpuSpent[1] = l.cpu()
 	l.rec.end(l.now)
+}
+
+// measuredTime returns the time from the first loop's start to the last loop's end.
+func (r *run) measuredTime() time.Duration {
+	var from, to time.Duration
+	for _, l := range r.loops {
+		if l.rec.to > 0 {
+			from, to = min(cmp.Or(from, l.rec.from), l.rec.from), max(to, l.rec.to)
+		}
+	}
+	return to - from
 }
 
 // warnOfPauses adds warnings about delays that the latencies and the duration do not make obvious.

@@ -246,7 +246,7 @@ func (l *loop) tick() {
 		}
 		l.p99.Store(int64(last.P99US * 1e3))
 	}
-	if l.now-l.lastScan >= min(time.Second, l.options.SessionTimeout/4) {
+	if l.now-l.lastScan >= min(time.Second, l.options.SessionTimeout/4, l.options.ReplyTimeout/4) {
 		l.lastScan = l.now
 		l.scan()
 	}

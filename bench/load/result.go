@@ -235,13 +235,12 @@ func (r *run) result(interrupted bool) *Result {
 		res.Wrong += l.rec.wrong
 		res.passive = res.passive && l.sentByLoad == 0
 		res.Unsent += l.unsent
-		res.Seconds = max(res.Seconds, (l.rec.to - l.rec.from).Seconds())
 		loopCPU += l.cpuSpent[1] - l.cpuSpent[0]
 		for text, n := range l.rec.messages {
 			messages[text] += n
 		}
 	}
-	if res.Seconds > 0 {
+	if res.Seconds = r.measuredTime().Seconds(); res.Seconds > 0 {
 		res.PerSecond = float64(res.Answers) / res.Seconds
 	}
 	res.Series = mergeSeries(series)
