@@ -39,6 +39,9 @@ func (r *Run) addComparison(c *compare.Comparison) {
 		}
 		unpaced := *s.Result
 		unpaced.Rate = 0 // The rate of an open loop follows from the throughput measured in the same round.
+		if unpaced.OpenLoop != nil && unpaced.OpenLoop.AutoWindow {
+			unpaced.Window = 0
+		}
 		r.addLoad(s.Measure, &unpaced)
 	}
 	for _, table := range c.Tables() {
@@ -173,14 +176,16 @@ func (r *Run) addFailover(f *failover.Report) {
 func (r *Run) addSearch(s *findrate.Report) {
 	const group = "rate search"
 	r.set(group, "goal", s.Goal)
-	for _, step := range s.Steps {
+	for i, step := range s.Steps {
 		if step.Result == nil {
 			continue
 		}
 		r.addOrigin(step.Result)
 		unpaced := *step.Result
 		unpaced.Rate, unpaced.Window = 0, 0 // Both change from step to step.
-		r.addLoad(group, &unpaced)
+		if i == 0 {                         // The definition of a workload can depend on the step's rate.
+			r.addLoad(group, &unpaced)
+		}
 		if step.Result.ForeignCores > bystander.MaxCores {
 			r.warn("the %s was disturbed by other programs; repeat the run", group)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -85,6 +86,14 @@ func TestSummaryAndUnits(t *testing.T) {
 func TestReleasedPhaseWithoutRequestsHasNotFailed(t *testing.T) {
 	if s := sideOf(runOf(t, &load.Result{Scenario: "w/wait", Seconds: 1})); s.Verdict != load.VerdictPassed {
 		t.Errorf("got %+v", s.Outcome)
+	}
+}
+
+func TestSearchesWithDifferentStepsHaveTheSameLoad(t *testing.T) {
+	steps := []findrate.Step{{Result: &load.Result{Definition: "first"}}, {Result: &load.Result{Definition: "second"}}}
+	d := Of(runOf(t, findrate.Report{Rate: 100, Steps: steps[:1]}), runOf(t, findrate.Report{Rate: 200, Steps: steps}))
+	if err := d.CheckRegression(10); err != nil {
+		t.Error(err)
 	}
 }
 
