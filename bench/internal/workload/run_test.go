@@ -231,7 +231,7 @@ func TestServerMistakesFailTheRun(t *testing.T) {
 		}
 		return body
 	}
-	for _, c := range []struct {
+	for i, c := range []struct {
 		name, want string
 		scale      float64
 		change     func(*sync.Once, int32, []byte) []byte
@@ -248,7 +248,9 @@ func TestServerMistakesFailTheRun(t *testing.T) {
 				var once sync.Once
 				cfg := startProxy(t, direct, func(xid int32, body []byte) []byte { return c.change(&once, xid, body) })
 				cfg.ReplyTimeout = d
-				_, err := Run(t.Context(), cfg, loadScaled(t, c.name, c.scale))
+				w := loadScaled(t, c.name, c.scale)
+				w.continueOnError = i%2 == 0 // excuses none of these
+				_, err := Run(t.Context(), cfg, w)
 				if err == nil {
 					t.Fatalf("the run succeeded, want %s", c.want)
 				}

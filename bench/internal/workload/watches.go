@@ -42,16 +42,6 @@ func (s *subscription) activate(feed *counter) {
 // restart forgets earlier changes. Servers do not report changes that happen while a client is disconnected.
 func (s *subscription) restart(feed *counter) { s.active, s.seen = true, feed.certain() }
 
-// next counts an event, and returns the number of changes before the one that caused it.
-func (s *subscription) next(feed *counter) int32 {
-	seen := s.seen
-	s.seen = min(seen+1, feed.certain())
-	if feed.possible() == feed.certain() { // the change may have been in flight when the watch became active
-		return s.seen - 1
-	}
-	return seen
-}
-
 func (s *subscription) missing(feed *counter) int {
 	if !s.active {
 		return 0
@@ -244,7 +234,12 @@ func (r *runner) matchEvent(c *client, n *node, eventType int32) *opSpec {
 	}
 	for _, feed := range feeds {
 		if s := c.subscriptions[feed]; s != nil && s.total < feed.possible() {
-			r.measureEvent(feed.sentAt(s.next(feed)))
+			before := s.seen
+			s.seen = min(before+1, feed.certain())
+			if !r.disturbed { // the change may have been in flight when the watch became active
+				before = s.seen - 1
+			}
+			r.measureEvent(feed.sentAt(before))
 			s.total++
 			return s.op
 		}
