@@ -4,6 +4,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -119,6 +120,9 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	if err := f.schedule(c, slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Exclusive })); err != nil {
 		return err
 	}
+	if scenarios[0].Prepare != nil && !scenarios[0].Exclusive {
+		f.shareKeys(c)
+	}
 	f.identifyServers(ctx)
 	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
@@ -127,25 +131,30 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 		r, err := load.Run(ctx, f.cfg, scenario)
 		clear()
 		if err != nil {
-			failed = err
-			break
+			return errors.Join(failed, f.writeFailure(c, results, scenario, err))
 		}
 		results = append(results, r)
-		failed = errors.Join(failed, r.Err(), r.RateErr())
+		failed = errors.Join(failed, r.Judge())
 		f.cfg.StartAt = time.Time{} // the next scenario follows immediately
 		if r.Interrupted {
 			break
 		}
 	}
-	if len(results) > 0 {
-		if err := f.write(c, results); err != nil {
-			return err
-		}
-		if slices.ContainsFunc(scenarios, func(s load.Scenario) bool { return s.Prepare != nil }) {
-			f.printCleanupHint(c)
-		}
+	return errors.Join(failed, f.write(c, results))
+}
+
+// writeFailure writes the results so far with the reason why a scenario could not run, and returns that reason. Without results it still
+// replaces the result files, so that those of an earlier run cannot pass for this one's.
+func (f *flags) writeFailure(c *cobra.Command, results []*load.Result, s load.Scenario, err error) error {
+	if errors.Is(err, context.Canceled) {
+		err = fmt.Errorf("%s: interrupted before the measurement", s.Name)
 	}
-	return failed
+	if len(results) > 0 {
+		results[len(results)-1].Conclude(err, false)
+		return errors.Join(err, f.write(c, results))
+	}
+	results = []*load.Result{{Scenario: s.Name, Title: s.Title, Servers: f.cfg.Servers, Outcome: load.NewOutcome(err, false)}}
+	return errors.Join(err, f.output(c, func(io.Writer, int) error { return nil }, results, page.OfResults(results)))
 }
 
 // connect finds out which servers are meant, and how to reach them.
@@ -168,7 +177,13 @@ func (f *flags) connect(c *cobra.Command) error {
 	if err != nil {
 		return wrongUse(fmt.Errorf("--servers must be host:port or host, separated by commas: %w", err))
 	}
+	if !strings.HasPrefix(f.cfg.Keys.Root, "/") { // the chroot would hide the error
+		return wrongUse(f.cfg.Keys.Validate())
+	}
 	f.cfg.Servers, f.cfg.Keys.Root = servers, chroot+f.cfg.Keys.Root
+	if f.access != nil {
+		leftoversOf(c).flags.Store(f)
+	}
 	return nil
 }
 

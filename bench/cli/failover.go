@@ -47,7 +47,6 @@ that a write was lost, repeated or reordered.`,
 			return err
 		}
 		report.ServerVersion = version
-		defer f.printCleanupHint(c)
 		return errors.Join(f.writeFailOver(c, report), err)
 	}
 	f.bind(c)

@@ -3,32 +3,163 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/messages"
 )
 
-// printCleanupHint prints the command that deletes the znodes a run created. A run does not delete them itself, so that the next run
-// can reuse them.
-func (f *flags) printCleanupHint(c *cobra.Command) {
-	if !f.quiet {
-		fmt.Fprintf(c.ErrOrStderr(), "%s remains on the server; to remove it: %s\n", f.cfg.Keys.Root, f.cleanupCommand())
+// leftovers tracks the znodes that a command has on the server. A scenario does not delete its keys, so that the next run can reuse them.
+type leftovers struct {
+	trail owned.Trail
+	// flags is nil if the command uses only servers that it has started.
+	flags          atomic.Pointer[flags]
+	terminalClosed atomic.Bool
+	// shared reports that other generators may be using the same keys.
+	shared bool
+}
+
+type leftoversKey struct{}
+
+func leftoversOf(c *cobra.Command) *leftovers {
+	l, ok := c.Context().Value(leftoversKey{}).(*leftovers)
+	if !ok {
+		l = &leftovers{}
+		c.SetContext(context.WithValue(c.Context(), leftoversKey{}, l))
+	}
+	return l
+}
+
+// print prints a cleanup command for each root that remains.
+func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
+	f := l.flags.Load()
+	for _, root := range l.trail.Roots() {
+		if f != nil && err == nil {
+			_, err = fmt.Fprintf(c.ErrOrStderr(), "%s%s remains on the server; to remove it: %s\n", prefix, root, f.cleanupCommand(c, root))
+		}
+	}
+	return err
+}
+
+// finish prints the cleanup commands. If nobody can read them, it removes the directories that this command has created instead. Those
+// that it has reused stay, because the run that created them has printed the command.
+func (l *leftovers) finish(c *cobra.Command) {
+	defer c.SetContext(context.WithValue(c.Context(), leftoversKey{}, nil)) // a program may execute the command again
+	f, unread := l.flags.Load(), l.print(c, "") != nil || l.terminalClosed.Load()
+	if f == nil || !unread || l.shared {
+		return
+	}
+	conn := f.newConn()
+	conn.Reached = true
+	defer conn.Close()
+	ctx := context.WithoutCancel(c.Context())
+	for _, dir := range l.trail.Dirs() {
+		if _, err := conn.Remove(ctx, dir); err != nil {
+			return // there is no stream on which to report it
+		}
 	}
 }
 
-// cleanupCommand returns the command line that deletes the znodes this run created.
-func (f *flags) cleanupCommand() string {
-	defaults := load.DefaultConfig()
-	line := "troupe bench clean -s " + strings.Join(f.cfg.Servers, ",")
-	line += f.access.Repeat()
-	if f.cfg.Keys.Root != defaults.Keys.Root {
-		line += " --root " + f.cfg.Keys.Root
+// printCleanupHint reports the remaining znodes before the command ends.
+func (f *flags) printCleanupHint(c *cobra.Command) {
+	l := leftoversOf(c)
+	l.finish(c)
+	l.flags.Store(nil)
+}
+
+func (f *flags) newConn() *owned.Conn {
+	return &owned.Conn{Servers: f.cfg.Servers, Access: f.cfg.Access, Timeout: f.cfg.ReplyTimeout}
+}
+
+// cleanupCommand returns the command line that deletes the benchmark's znodes below root, which includes any chroot. It contains no secret.
+func (f *flags) cleanupCommand(c *cobra.Command, root string) string {
+	line := "troupe bench clean -s " + messages.ShellWord(strings.Join(f.cfg.Servers, ",")) + f.access.Repeat()
+	if root != load.DefaultConfig().Keys.Root {
+		line += " --root " + messages.ShellWord(root)
 	}
-	if f.cfg.Keys.Count > defaults.Keys.Count {
-		line += fmt.Sprintf(" --keys %d", f.cfg.Keys.Count)
+	if given, ok := c.Flags().Lookup("auth").Value.(pflag.SliceValue); ok {
+		for _, credential := range given.GetSlice() {
+			scheme, proof, _ := strings.Cut(credential, ":")
+			if proof, _, _ = strings.Cut(proof, ":"); scheme != "digest" { // digest:USER prompts for the password
+				proof = "CREDENTIAL"
+			}
+			line += " --auth " + messages.ShellWord(scheme+":"+proof)
+		}
 	}
 	return line
+}
+
+func cleanCommand() *cobra.Command {
+	f := &flags{}
+	c := &cobra.Command{
+		Use: "clean", Short: "Delete the znodes that benchmarks have created", Args: cobra.NoArgs,
+		Long: `Delete the znodes that scenarios, workloads and replays have created at or below --root, including
+those of runs that were killed or are still running. All other znodes remain.`,
+		RunE: func(c *cobra.Command, _ []string) error { return f.clean(c) },
+	}
+	f.bind(c)
+	ignoreFlags(c, "json", "html", "png", "pid")
+	for _, unused := range []string{"keys", "size", "session-timeout"} {
+		_ = c.Flags().MarkHidden(unused) // fails only for a flag that does not exist
+	}
+	return c
+}
+
+func (f *flags) clean(c *cobra.Command) error {
+	c.SilenceUsage = true
+	ctx, stop := interruptible(c)
+	defer stop()
+	if err := f.connect(c); err != nil {
+		return err
+	}
+	if err := f.check(nil); err != nil {
+		return err
+	}
+	conn, progress, root, total := f.newConn(), progressOf(c, f.quiet), f.cfg.Keys.Root, 0
+	defer conn.Close()
+	conn.Progress = func(replies int) {
+		owned.TrailOf(ctx).Add(root)
+		total += replies
+		progress.Show("cleaning %s: %d requests", root, total)
+	}
+	removed, err := conn.Remove(ctx, root)
+	progress.Done()
+	if errors.Is(err, context.Canceled) {
+		return fmt.Errorf("interrupted after deleting %d znodes", removed.Deleted)
+	}
+	if err != nil || f.quiet {
+		return err
+	}
+	text := fmt.Sprintf("%s: znodes deleted: %d", root, removed.Deleted)
+	if removed.Foreign > len(removed.Examples) {
+		removed.Examples = append(removed.Examples, "…")
+	}
+	if removed.Foreign > 0 {
+		text += fmt.Sprintf("; left because no benchmark is known to have created them: %d (%s)",
+			removed.Foreign, strings.Join(removed.Examples, ", "))
+	}
+	_, _ = fmt.Fprintln(c.ErrOrStderr(), text)
+	return nil
+}
+
+// ignoreFlags hides common flags that have no effect on a command, and warns if they are given.
+func ignoreFlags(c *cobra.Command, names ...string) {
+	for _, name := range names {
+		c.Flags().Lookup(name).Hidden = true
+	}
+	c.PreRun = func(c *cobra.Command, _ []string) {
+		for _, name := range names {
+			if c.Flags().Changed(name) {
+				_, _ = fmt.Fprintf(c.ErrOrStderr(), "warning: `troupe bench %s` ignores --%s\n", c.Name(), name)
+			}
+		}
+	}
 }

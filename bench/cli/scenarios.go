@@ -217,27 +217,6 @@ func echoCommand() *cobra.Command {
 	return c
 }
 
-func cleanCommand() *cobra.Command {
-	f := &flags{}
-	c := &cobra.Command{Use: "clean", Short: "Delete the keys that other scenarios created", Args: cobra.NoArgs}
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		c.SilenceUsage = true
-		ctx, stop := interruptible(c)
-		defer stop()
-		if err := f.connect(c); err != nil {
-			return err
-		}
-		if err := f.check(nil); err != nil {
-			return err
-		}
-		clear := f.progress(c.ErrOrStderr())
-		defer clear()
-		return scenario.Clean(ctx, f.cfg)
-	}
-	f.bind(c)
-	return c
-}
-
 // startup is the result of the start scenario.
 type startup struct {
 	Command      []string `json:"command"`
@@ -281,6 +260,7 @@ func startCommand() *cobra.Command {
 		return nil
 	}
 	f.bind(c)
+	ignoreFlags(c, "html", "png", "pid")
 	c.Flags().Uint32Var(&key, "key", 0, "index of the key to read")
 	c.Flags().DurationVar(&limit, "limit", 5*time.Minute, "maximum time to wait for the read")
 	c.Flags().StringVar(&logPath, "log", os.DevNull, "file for the server's output")

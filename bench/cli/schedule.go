@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/screen"
 )
 
 // bindStart adds the flag that starts several generators together.
@@ -38,6 +40,18 @@ func (f *flags) schedule(c *cobra.Command, exclusive bool) error {
 		_, _ = fmt.Fprintf(c.ErrOrStderr(), "measuring starts at %s, in %v\n", at.Format(time.RFC3339), at.Sub(now).Round(100*time.Millisecond))
 	}
 	return nil
+}
+
+// shareKeys protects the keys of a run with a start time, which other generators may use, from being removed when the terminal closes. It
+// prints the cleanup command in advance instead.
+func (f *flags) shareKeys(c *cobra.Command) {
+	if f.cfg.StartAt.IsZero() {
+		return
+	}
+	leftoversOf(c).shared = true
+	if !f.quiet || screen.Width(c.ErrOrStderr()) > 0 {
+		_, _ = fmt.Fprintln(c.ErrOrStderr(), "to remove the keys after all generators have finished:", f.cleanupCommand(c, f.cfg.Keys.Root))
+	}
 }
 
 // parseStart parses the value of --start-at, which must be in the future.

@@ -6,14 +6,55 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/internal/owned"
+	"github.com/troupekeeper/troupe/bench/screen"
 )
 
-// interruptible returns a context that ends at Ctrl-C or SIGTERM. A second signal ends the process.
+// interruptible returns a context that ends at Ctrl-C, SIGTERM or SIGHUP. Only a second Ctrl-C or SIGTERM ends the process: a closed
+// terminal often sends SIGHUP twice, and a closed pipe merely makes writes fail. The nodes that remain on the server are reported
+// either then or by stop.
 func interruptible(c *cobra.Command) (ctx context.Context, stop context.CancelFunc) {
-	ctx, stop = signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
-	return ctx, stop
+	left, atTerminal := leftoversOf(c), screen.Width(c.ErrOrStderr()) > 0
+	ctx, cancel := context.WithCancel(owned.WithTrail(c.Context(), &left.trail))
+	signals, harmless := make(chan os.Signal, 4), make(chan os.Signal, 1)
+	signal.Notify(harmless, syscall.SIGPIPE)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
+		signal.Notify(signals, syscall.SIGHUP)
+		signal.Notify(harmless, syscall.SIGHUP)
+	}
+	go func() {
+		interrupted := false
+		for s := range signals {
+			switch {
+			case s == syscall.SIGHUP:
+				left.terminalClosed.Store(atTerminal)
+			case interrupted:
+				exit := func() { // by the signal's default action, so that a calling shell stops too
+					signal.Stop(signals)
+					_ = syscall.Kill(os.Getpid(), s.(syscall.Signal))
+				}
+				blocked := time.AfterFunc(time.Second, exit)
+				_ = left.print(c, "\n")
+				blocked.Stop()
+				exit()
+			default:
+				interrupted = true
+			}
+			cancel()
+		}
+	}()
+	return ctx, sync.OnceFunc(func() {
+		cancel()
+		left.finish(c)
+		signal.Stop(harmless)
+		signal.Stop(signals)
+		close(signals)
+	})
 }

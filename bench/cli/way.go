@@ -69,6 +69,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	if err != nil {
 		return err
 	}
+	f.shareKeys(c)
 	version := f.identifyServers(ctx)
 	clear := f.progress(c.ErrOrStderr())
 	report, err := way.Run(ctx, f.cfg, ports)
@@ -77,8 +78,8 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 		return err
 	}
 	report.Result.ServerVersion = version
-	defer f.printCleanupHint(c)
-	return errors.Join(f.output(c, report.WriteText, report, nil), report.Result.Err(), report.Result.RateErr())
+	failed := report.Result.Judge()
+	return errors.Join(f.output(c, report.WriteText, report, nil), failed)
 }
 
 // adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the ports of the servers

@@ -83,7 +83,7 @@ func (a *Access) Greet(conn net.Conn, address string, timeoutMS int32, timeout t
 // Resume is like Greet, but resumes a session that has seen the given zxid. The zero session opens a new one.
 func (a *Access) Resume(conn net.Conn, address string, timeoutMS int32, timeout time.Duration, zxid int64, session wire.ConnectResponse,
 ) (net.Conn, wire.ConnectResponse, error) {
-	c := &Client{Access: *a, timeoutMS: timeoutMS, zxid: zxid, session: session}
+	c := &Client{Access: *a, SessionTimeout: time.Duration(timeoutMS) * time.Millisecond, zxid: zxid, session: session}
 	err := c.attach(conn, address, timeout)
 	return c.conn, c.session, err
 }

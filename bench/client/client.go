@@ -26,8 +26,8 @@ type Client struct {
 	// answered is the xid of the last request whose reply was awaited, and queued holds the requests that have not been sent.
 	answered int32
 	queued   []byte
-	// timeoutMS is the session timeout to request, in milliseconds. Zero means sessionTimeoutMS.
-	timeoutMS int32
+	// SessionTimeout is the session timeout to request. Zero means 30 seconds.
+	SessionTimeout time.Duration
 	// Diagnose makes the client probe a server that does not reply to the handshake, to find out whether it speaks another protocol. The
 	// probe may take longer than the handshake itself.
 	Diagnose bool
@@ -87,7 +87,8 @@ func (c *Client) greet(timeout time.Duration) error {
 	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
-	if _, err := c.conn.Write(wire.AppendReconnectRequest(nil, cmp.Or(c.timeoutMS, sessionTimeoutMS), c.zxid, c.session)); err != nil {
+	timeoutMS := cmp.Or(int32(c.SessionTimeout.Milliseconds()), sessionTimeoutMS)
+	if _, err := c.conn.Write(wire.AppendReconnectRequest(nil, timeoutMS, c.zxid, c.session)); err != nil {
 		return wire.ExplainGreeting(err)
 	}
 	body, err := c.greeting(timeout)

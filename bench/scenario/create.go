@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -20,7 +21,8 @@ func CreateDelete() load.Scenario { return CreateDeleteOf(wire.Persistent) }
 func CreateDeleteOf(kind wire.CreateKind) load.Scenario {
 	return load.Scenario{
 		Name: "create", Title: "create of new keys, each deleted after it", Exclusive: true,
-		MaxWindow: func(c load.Config) int { return c.Keys.Count / (2 * c.Sessions) },
+		Definition: fmt.Sprintf("create flags %d", kind),
+		MaxWindow:  func(c load.Config) int { return c.Keys.Count / (2 * c.Sessions) },
 		Check: func(c load.Config) error {
 			if c.Keys.Count < 2*c.Sessions*c.Window {
 				return fmt.Errorf("invalid number of keys %d: must be at least 2 x sessions x window (%d)", c.Keys.Count, 2*c.Sessions*c.Window)
@@ -28,10 +30,12 @@ func CreateDeleteOf(kind wire.CreateKind) load.Scenario {
 			return nil
 		},
 		Prepare: func(ctx context.Context, cfg load.Config) error {
-			if err := MakeDirs(cfg); err != nil {
-				return err
-			}
-			return RemoveKeys(ctx, cfg)
+			return withConn(cfg, "prepare", func(c *owned.Conn) error {
+				if err := c.MakeDirs(ctx, cfg.Keys); err != nil {
+					return err
+				}
+				return c.RemoveKeys(ctx, cfg.Keys)
+			})
 		},
 		Load: func(p load.Part) load.Load {
 			c := &createDelete{kind: kind}

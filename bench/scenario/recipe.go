@@ -5,9 +5,10 @@ package scenario
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/client"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -17,7 +18,13 @@ import (
 
 // recipe returns a scenario whose workload runs below a dedicated, initially empty znode.
 func recipe(name, title string, start func(load.Part, string) load.Load) load.Scenario {
-	parent := func(k keyspace.Keyspace) string { return k.Root + "/" + name }
+	var taken sync.Map // the roots below which the recipe's name belongs to someone else
+	parent := func(k keyspace.Keyspace) string {
+		if _, ok := taken.Load(k.Root); ok {
+			return k.Root + "/troupe-bench-" + name
+		}
+		return k.Root + "/" + name
+	}
 	return load.Scenario{
 		Name: name, Title: title, Exclusive: true,
 		Check: func(c load.Config) error {
@@ -31,22 +38,18 @@ func recipe(name, title string, start func(load.Part, string) load.Load) load.Sc
 			}
 			return nil
 		},
-		Prepare: func(_ context.Context, cfg load.Config) error {
-			one := cfg
-			one.Keys.Count = 1
-			if err := MakeDirs(one); err != nil {
-				return err
-			}
-			err := withClient(cfg, func(c *client.Client) error {
-				if err := c.RemoveTree(parent(cfg.Keys), cfg.ReplyTimeout); err != nil {
+		Prepare: func(ctx context.Context, cfg load.Config) error {
+			return prepare(ctx, cfg, func(c *owned.Conn) error {
+				if err := c.MakeRoot(ctx, cfg.Keys.Root); err != nil {
 					return err
 				}
-				return c.Mkdir(parent(cfg.Keys), cfg.ReplyTimeout)
-			})
-			if err != nil {
+				err := c.MakeEmpty(ctx, parent(cfg.Keys))
+				if errors.Is(err, owned.ErrForeign) {
+					taken.Store(cfg.Keys.Root, true)
+					err = c.MakeEmpty(ctx, parent(cfg.Keys))
+				}
 				return err
-			}
-			return settle(cfg)
+			})
 		},
 		Load: func(p load.Part) load.Load { return start(p, parent(p.Keyspace)) },
 	}
