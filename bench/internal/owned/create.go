@@ -221,6 +221,7 @@ type Tree struct {
 	Conn    *Conn
 	pending []request
 	bytes   int
+	czxid   uint64 // of the last node; 0 until Finish
 }
 
 // Create adds a node with an encoded ACL.
@@ -233,12 +234,19 @@ func (t *Tree) Create(ctx context.Context, path string, data, acl []byte) (err e
 	return err
 }
 
-// Finish sends the pending creates. It then rewrites the root's marker, so that the root's mzxid separates these nodes from later ones.
-func (t *Tree) Finish(ctx context.Context, root string) error {
+// Finish sends the pending creates.
+func (t *Tree) Finish(ctx context.Context) error {
+	if len(t.pending) == 0 {
+		return nil
+	}
+	last := t.pending[len(t.pending)-1].path
 	if err := t.flush(ctx); err != nil {
 		return err
 	}
-	_, err := t.Conn.exchange(ctx, newRequest(messages.OpSetData, root, be.AppendUint32(wire.AppendString(nil, Marker), 0)...))
+	replies, err := t.Conn.exchange(ctx, newRequest(messages.OpExists, last, 0))
+	if err == nil && len(replies[0].record) == wire.StatBytes {
+		t.czxid = be.Uint64(replies[0].record)
+	}
 	return err
 }
 

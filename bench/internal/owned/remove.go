@@ -88,13 +88,13 @@ func (c *Conn) Prune(ctx context.Context, dir string) error {
 	return nil
 }
 
-// RemoveCreated is a shortcut for [Conn.Remove] that reads no values. It deletes the given nodes, which the caller has created before
-// [Tree.Finish], unless they have children or have been replaced since.
-func (c *Conn) RemoveCreated(ctx context.Context, root string, paths []string) error {
-	limit, err := c.call(ctx, newRequest(messages.OpExists, root, 0), wire.CodeNoNode, codeNoAuth)
-	if err != nil || len(limit.record) != wire.StatBytes || len(paths) == 0 {
-		return err
+// Remove is a shortcut that reads no values, and must be followed by [Conn.Remove]. It deletes the given nodes of a finished tree, unless
+// they have children or have been replaced.
+func (t *Tree) Remove(ctx context.Context, paths []string) error {
+	if t.czxid == 0 || len(paths) == 0 {
+		return nil
 	}
+	c := t.Conn
 	for chunk := range slices.Chunk(paths, max(1, min(batchOps, batchBytes/len(paths[0])))) {
 		var reads, deletes []request
 		for _, path := range chunk {
@@ -102,7 +102,7 @@ func (c *Conn) RemoveCreated(ctx context.Context, root string, paths []string) e
 		}
 		replies, err := c.exchange(ctx, reads...)
 		for i, r := range replies {
-			if len(r.record) == wire.StatBytes && be.Uint64(r.record) < be.Uint64(limit.record[8:]) { // czxid and mzxid
+			if len(r.record) == wire.StatBytes && be.Uint64(r.record) <= t.czxid {
 				deletes = append(deletes, deleteRequest(chunk[i], anyVersion))
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -33,7 +34,7 @@ type runner struct {
 	random  *keyspace.Random
 
 	root    string
-	created []string // the root and those of its ancestors that the run created, from the top down
+	created *owned.Tree // nil until the root may exist
 	trees   []*tree
 	byPath  map[string]*node
 	clients []*client   // by session index: first one probe per server, then the groups
