@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
@@ -238,10 +239,25 @@ func (f *Fake) execute(op int32, record []byte) (code int32, out []byte) {
 		delete(f.versions, path)
 		return wire.CodeOK, nil
 	case wire.OpGet.Code():
-		return wire.CodeOK, append(wire.AppendString(nil, string(data)), f.stat(path)...)
+		stat := f.stat(path)
+		if string(data) == owned.Marker { // counting is too slow for every key
+			be.PutUint32(stat[wire.StatChildrenOffset:], uint32(len(f.children(path))))
+		}
+		return wire.CodeOK, append(wire.AppendString(nil, string(data)), stat...)
+	case int32(messages.OpGetChildren):
+		return wire.CodeOK, NamesRecord(f.children(path)...)
 	default:
 		return wire.CodeOK, f.stat(path)
 	}
+}
+
+func (f *Fake) children(parent string) (names []string) {
+	for path := range f.Nodes {
+		if name, ok := strings.CutPrefix(path, parent+"/"); ok && !strings.Contains(name, "/") {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // stat returns a node's encoded Stat, with its data length and its version.

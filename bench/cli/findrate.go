@@ -56,16 +56,12 @@ func (f *flags) searchOptions(c *cobra.Command, length time.Duration) (findrate.
 // findScenarioRate runs --find-rate for a scenario.
 func (f *flags) findScenarioRate(ctx context.Context, c *cobra.Command, s load.Scenario) error {
 	prepared := false
-	err := f.findRate(ctx, c, 0, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
+	return f.findRate(ctx, c, 0, func(ctx context.Context, cfg load.Config) (*load.Result, error) {
 		cfg.SkipPrepare = prepared && !s.Exclusive
 		result, err := load.Run(ctx, cfg, s)
 		prepared = prepared || err == nil
 		return result, err
 	})
-	if prepared && s.Prepare != nil {
-		f.printCleanupHint(c)
-	}
-	return err
 }
 
 // findWorkloadRate runs --find-rate for a workload.

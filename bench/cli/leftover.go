@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,10 +31,11 @@ type leftovers struct {
 type leftoversKey struct{}
 
 func leftoversOf(c *cobra.Command) *leftovers {
-	l, ok := c.Context().Value(leftoversKey{}).(*leftovers)
+	ctx := cmp.Or(c.Context(), context.Background())
+	l, ok := ctx.Value(leftoversKey{}).(*leftovers)
 	if !ok {
 		l = &leftovers{}
-		c.SetContext(context.WithValue(c.Context(), leftoversKey{}, l))
+		c.SetContext(context.WithValue(ctx, leftoversKey{}, l))
 	}
 	return l
 }
@@ -66,13 +68,6 @@ func (l *leftovers) finish(c *cobra.Command) {
 			return // there is no stream on which to report it
 		}
 	}
-}
-
-// printCleanupHint reports the remaining znodes before the command ends.
-func (f *flags) printCleanupHint(c *cobra.Command) {
-	l := leftoversOf(c)
-	l.finish(c)
-	l.flags.Store(nil)
 }
 
 func (f *flags) newConn() *owned.Conn {

@@ -61,7 +61,7 @@ func TestOutageMovesClientsToOtherServers(t *testing.T) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	// One for each client, and those of the preparation.
-	if want := int64(3 + 3 + 1 + 2*f.Config().Sessions); f.Sessions != want {
+	if want := int64(3 + 3 + 1); f.Sessions != want {
 		t.Errorf("%d sessions were opened, want %d", f.Sessions, want)
 	}
 }

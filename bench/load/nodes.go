@@ -5,6 +5,7 @@ package load
 import (
 	"fmt"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -58,7 +59,7 @@ func (s *Session) CreateAs(key uint32, kind wire.CreateKind) {
 	} else {
 		b = s.appendKey(b, key)
 	}
-	b = append(s.appendNewValue(b, key), wire.OpenACL...)
+	b = append(s.appendNewValue(b, key), owned.ACL(s.loop.keys.ValueBytes)...)
 	s.end(be.AppendUint32(b, uint32(kind)), start)
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
@@ -44,7 +45,7 @@ func (s *Session) beginRecipe(code int32, tag uint32) (b []byte, start int, ok b
 // CreatePath creates a node with a new value of key 0.
 func (s *Session) CreatePath(tag uint32, path string, kind wire.CreateKind) {
 	if b, start, ok := s.beginRecipe(wire.OpCreate.Code(), tag); ok {
-		b = append(s.appendNewValue(wire.AppendString(b, path), 0), wire.OpenACL...)
+		b = append(s.appendNewValue(wire.AppendString(b, path), 0), owned.ACL(s.loop.keys.ValueBytes)...)
 		s.end(be.AppendUint32(b, uint32(kind)), start)
 	}
 }

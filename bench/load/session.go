@@ -9,6 +9,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -106,7 +107,7 @@ func (s *Session) Create(key uint32) {
 		return
 	}
 	b = s.appendNewValue(s.appendKey(b, key), key)
-	b = append(b, wire.OpenACL...)
+	b = append(b, owned.ACL(s.loop.keys.ValueBytes)...)
 	s.end(be.AppendUint32(b, 0), start)
 }
 

@@ -9,7 +9,9 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
+	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
@@ -103,8 +105,13 @@ func TestNodesWithFamiliarNamesSurvive(t *testing.T) {
 func TestNodesAddedLaterSurvive(t *testing.T) {
 	a := newApplication(t, "/a/b")
 	runRequests(t, a.cfg, Read(), 10)
-	runRequests(t, a.cfg, Queue(), 10)
-	a.create("", "/a/b/0000/00000099", "/a/b/queue/item-0000009999")
+	queue, prepared := Queue(), a.cfg
+	a.must(queue.Prepare(t.Context(), a.cfg))
+	a.create("", "/a/b/0000/00000099", "/a/b/queue/item-0000000000")
+	prepared.SkipPrepare, prepared.Duration = true, time.Minute
+	if r := benchtest.Run(t, prepared, queue); r.Wrong == 0 {
+		t.Errorf("the foreign item was not reported: %+v", r.Messages)
+	}
 	runRequests(t, a.cfg, Queue(), 10)
 	a.clean("/a", "/a/b", "/a/b/0000", "/a/b/queue")
 }

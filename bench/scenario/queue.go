@@ -19,7 +19,7 @@ import (
 func Queue() load.Scenario {
 	s := recipe("queue", "items put into a queue and taken in order", func(p load.Part, parent string) load.Load {
 		return &queueLoad{part: p, parent: parent, put: make(map[uint32]time.Duration), early: make(map[uint32]time.Duration),
-			lists: make(map[*load.Session][]string)}
+			lists: make(map[*load.Session][]string), ours: make(map[uint32]uint64), held: make(map[heldItem]bool)}
 	})
 	s.Round = wire.OpTake
 	return s
@@ -44,7 +44,15 @@ type queueLoad struct {
 	flying int                        // puts without an answer
 	paused []*load.Session            // producers that wait for room
 	lists  map[*load.Session][]string // what each consumer takes next
+	ours   map[uint32]uint64          // a bit for each item whose put was acknowledged
+	held   map[heldItem]bool
 	moved  time.Duration
+}
+
+// heldItem is an item that a consumer has listed before its put was acknowledged. It may be another client's, so its delete has to wait.
+type heldItem struct {
+	consumer *load.Session
+	number   uint32
 }
 
 func (q *queueLoad) prefix() string { return q.parent + "/item-" }
@@ -109,10 +117,8 @@ func (q *queueLoad) Answered(s *load.Session, op wire.Op, tag uint32, code int32
 		if len(q.lists[s]) > 0 || s.Outstanding() == 0 {
 			q.take(s)
 		}
-	case code == wire.CodeOK:
-		if err := wire.CheckData(s.Answer(), 0, q.part.Keyspace.ValueBytes); err != nil {
-			s.Fail(fmt.Errorf("item %d of the queue: %w", tag, err))
-		}
+	default:
+		q.read(s, tag, code)
 	}
 }
 
@@ -131,9 +137,40 @@ func (q *queueLoad) take(s *load.Session) {
 		s.Fail(fmt.Errorf("the queue holds %q: %w", list[0], err))
 		return
 	}
-	path := q.parent + "/" + list[0]
-	s.ReadPath(wire.OpGet, uint32(number), path, false)
-	s.DeletePath(uint32(number)|queueDelete, path)
+	s.ReadPath(wire.OpGet, uint32(number), q.parent+"/"+list[0], false)
+	q.deleteOwn(s, uint32(number))
+}
+
+func (q *queueLoad) path(number uint32) string {
+	return fmt.Sprintf("%s%0*d", q.prefix(), wire.NumberDigits, number)
+}
+
+// deleteOwn sends the delete of an item if this load has put it, and otherwise holds it until the consumer's next read of the item.
+func (q *queueLoad) deleteOwn(s *load.Session, number uint32) (sent bool) {
+	if q.ours[number/64]>>(number%64)&1 == 0 {
+		q.held[heldItem{s, number}] = true
+		return false
+	}
+	delete(q.held, heldItem{s, number})
+	s.DeletePath(number|queueDelete, q.path(number))
+	return true
+}
+
+// read checks the value of an item, and continues with it if it is held.
+func (q *queueLoad) read(s *load.Session, number uint32, code int32) {
+	var err error
+	if code == wire.CodeOK {
+		err = wire.CheckData(s.Answer(), 0, q.part.Keyspace.ValueBytes)
+	}
+	switch {
+	case err != nil:
+		s.Fail(fmt.Errorf("item %d of the queue: %w", number, err))
+	case !q.held[heldItem{s, number}] || q.deleteOwn(s, number):
+	case q.flying == 0:
+		s.Fail(fmt.Errorf("the queue holds item %d, which this run has not added", number))
+	default:
+		s.ReadPath(wire.OpGet, number, q.path(number), false)
+	}
 }
 
 // acknowledged notes an item that was put.
@@ -142,6 +179,7 @@ func (q *queueLoad) acknowledged(s *load.Session) {
 	if err == nil {
 		var number uint64
 		number, err = strconv.ParseUint(path[len(q.prefix()):], 10, 31)
+		q.ours[uint32(number)/64] |= 1 << (number % 64)
 		if _, gone := q.early[uint32(number)]; gone {
 			delete(q.early, uint32(number))
 			s.Record(wire.OpTake, 0)
