@@ -7,14 +7,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"reflect"
 	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -43,12 +45,25 @@ func leftoversOf(c *cobra.Command) *leftovers {
 // print prints a cleanup command for each root that remains.
 func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
 	f := l.flags.Load()
+	if f == nil || f.quiet && f.stdoutTaken() && outputsMerged(c) { // a script parses both streams as one document
+		return nil
+	}
 	for _, root := range l.trail.Roots() {
-		if f != nil && err == nil {
+		if err == nil {
 			_, err = fmt.Fprintf(c.ErrOrStderr(), "%s%s remains on the server; to remove it: %s\n", prefix, root, f.cleanupCommand(c, root))
 		}
 	}
 	return err
+}
+
+// outputsMerged reports whether standard output and standard error go to the same file or pipe.
+func outputsMerged(c *cobra.Command) bool {
+	if _, standard := c.ErrOrStderr().(*screen.Writer); !standard {
+		return reflect.TypeOf(c.ErrOrStderr()).Comparable() && c.OutOrStdout() == c.ErrOrStderr()
+	}
+	stdout, _ := os.Stdout.Stat() // SameFile is false after an error
+	stderr, _ := os.Stderr.Stat()
+	return os.SameFile(stdout, stderr) && screen.Width(os.Stderr) == 0
 }
 
 // finish prints the cleanup commands. If nobody can read them, it removes the directories that this command has created instead. Those
@@ -80,7 +95,7 @@ func (f *flags) cleanupCommand(c *cobra.Command, root string) string {
 	if root != load.DefaultConfig().Keys.Root {
 		line += " --root " + messages.ShellWord(root)
 	}
-	if given, ok := c.Flags().Lookup("auth").Value.(pflag.SliceValue); ok {
+	if given, ok := c.Flags().Lookup("auth").Value.(cobra.SliceValue); ok {
 		for _, credential := range given.GetSlice() {
 			scheme, proof, _ := strings.Cut(credential, ":")
 			if proof, _, _ = strings.Cut(proof, ":"); scheme != "digest" { // digest:USER prompts for the password
