@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
@@ -167,6 +168,7 @@ func (f *compareFlags) run(c *cobra.Command) error {
 // Further signals have no effect until stop is called, because the servers and their directories must be removed first.
 func (f *compareFlags) prepare(c *cobra.Command) (ctx context.Context, clear, stop func()) {
 	ctx, cancel := interruptible(c)
+	ctx = owned.WithTrail(ctx, &owned.Trail{}) // The nodes disappear with the servers, so none are reported as remaining.
 	discarded := make(chan os.Signal, 1)
 	signal.Notify(discarded, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	stop = func() {
