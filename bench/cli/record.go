@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"net"
 	"os"
-	"os/signal"
 	"strings"
 	"syscall"
 	"time"
@@ -107,10 +106,8 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	// A closed pipe on standard output or error must not end the process, and the clients' connections with it.
-	pipes := make(chan os.Signal, 1)
-	signal.Notify(pipes, syscall.SIGPIPE)
-	defer signal.Stop(pipes)
+	ctx, stop := interruptible(c)
+	defer stop()
 	newProxy := record.New
 	if strings.HasSuffix(strings.ToLower(name), ".gz") {
 		newProxy = record.NewCompressed
@@ -119,8 +116,6 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return errors.Join(err, closeFile())
 	}
-	ctx, stop := interruptible(c)
-	defer stop()
 	stderr := c.ErrOrStderr()
 	_, _ = fmt.Fprintf(stderr, "recording to %s: connect clients to %s, which forwards to %s; Ctrl-C stops\n",
 		name, listener.Addr(), strings.Join(servers, ","))

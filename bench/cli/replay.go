@@ -117,11 +117,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	if report.Interrupted {
 		err = errors.Join(err, errors.New("the replay was interrupted, so only a part of the recording was checked"))
 	}
-	err = errors.Join(err, f.writeReport(c, report))
-	if f.keep {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "the znodes stay on the server; remove them with `%s`\n", cfg.CleanupCommand())
-	}
-	return err
+	return errors.Join(err, f.writeReport(c, report))
 }
 
 func (f *replayFlags) writeReport(c *cobra.Command, report *replay.Report) error {

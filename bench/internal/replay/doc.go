@@ -8,6 +8,7 @@
 // Invariants:
 //
 //   - Every path that is sent is below a root that the replay has created itself.
+//   - A write can succeed only at a path where the replay's own create has succeeded (impossibleVersion).
 //   - A step waits only for earlier steps, so the replay cannot deadlock.
 //   - Two steps of different sessions are concurrent only if their order affects neither result (locks.go).
 //   - Memory depends on the size of the tree and the number of open sessions, not on the length of the recording.

@@ -167,7 +167,6 @@ func (c *connection) send() {
 			c.client.Send(messages.OpSync, encoded(c.encode(nil, &action{code: messages.OpSync, place: place{node: &node{}}})))
 		}
 		record := encoded(c.encode(nil, &s.action))
-		c.ledger.expect(c, &s.action, 1)
 		c.calls.push(call{step: s, bytes: len(record), sent: time.Now(), call: c.client.Send(s.wireCode(), record)})
 		return true
 	})
@@ -262,7 +261,6 @@ func (c *connection) close(s *step) {
 		c.fail(fmt.Errorf("close a session: %w", err), 1)
 	case s != nil:
 		c.tally.answered(s, latency, true)
-		c.ledger.closed(c)
 		c.complete(s.mark, c.client.LastZxid())
 	}
 }
@@ -314,10 +312,6 @@ func (c *connection) receive(r call) bool {
 	}
 	got, correct := s.blank(), false
 	err := got.DecodeReply(r.call.Header.Err, r.call.Body)
-	if err == nil {
-		c.ledger.answered(c, &s.action, &got)
-		c.ledger.expect(c, &s.action, -1)
-	}
 	if err != nil {
 		c.differs(s, s.op.Name, s.op.Path, "a valid reply", err.Error())
 	} else if expected, actual := c.compare(&s.action, &got); expected != "" {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -22,7 +23,8 @@ const maxTTLMS = 1<<40 - 1
 // impossibleVersion makes a write fail. It is sent for a path at which the replay has no node, because another client may have one there.
 const impossibleVersion = math.MaxInt32
 
-var openACL = []messages.ACL{{Perms: 31, ID: messages.Identity{Scheme: "world", ID: "anyone"}}}
+// openACL is the ACL of all nodes of a replay. The tag permits a cleanup to delete them.
+var openACL = []messages.ACL{{Perms: 31, ID: messages.Identity{Scheme: "world", ID: "anyone"}}, owned.Tag}
 
 // encoded is a request record that is already encoded.
 type encoded []byte

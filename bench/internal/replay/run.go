@@ -22,6 +22,7 @@ import (
 	benchclient "github.com/troupekeeper/troupe/bench/client"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
@@ -51,10 +52,7 @@ type Config struct {
 	Progress     *screen.Progress
 }
 
-// CleanupCommand returns the command line that deletes the nodes of the replay.
-func (c *Config) CleanupCommand() string {
-	return fmt.Sprintf("troupe cli --server %s deleteall %s", strings.Join(c.Servers, ","), c.Root)
-}
+var errForeignNodes = errors.New("another client has created nodes below the root")
 
 type run struct {
 	connections connectionCounts
@@ -65,7 +63,6 @@ type run struct {
 	workers sync.WaitGroup
 	survey  survey
 	planner *planner
-	ledger  *ledger
 	players []*player
 	window  []*step
 	weight  int
@@ -76,7 +73,7 @@ type run struct {
 // error together mean that the replay was cut short or that its nodes could not be deleted. The report's Outcome has those
 // failures and all others, such as differences.
 func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error) {
-	r := &run{cfg: cfg, ledger: newLedger(), survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
+	r := &run{cfg: cfg, survey: survey{initial: map[string]int32{}, resumed: map[string]bool{}}}
 	defer cfg.Progress.Done()
 	if err := r.scan(open()); err != nil {
 		return nil, fmt.Errorf("read the recording: %w", err)
@@ -139,19 +136,28 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 		return false, fmt.Errorf("%w; is a server running there? Set the address with --servers", err)
 	}
 	defer func() { _ = c.Close() }()
-	ctx = context.WithoutCancel(ctx) // an interrupted create would leave it unknown whether the root must be deleted
-	if _, err := c.CreateWith(ctx, r.cfg.Root, []byte{}, client.CreateOptions{}); err != nil {
+	create := func(path string) error {
+		// An interrupted create would leave it unknown whether the root must be deleted.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.ReplyTimeout)
+		defer cancel()
+		_, err := c.CreateWith(ctx, path, []byte{}, client.CreateOptions{ACL: openACL})
+		return err
+	}
+	owned.TrailOf(ctx).Add(r.cfg.Root)
+	if err := create(r.cfg.Root); err != nil {
+		if client.OutcomeOf(err) == client.OutcomeUnknown {
+			return false, fmt.Errorf("create the root of the replay: no reply: %w", err)
+		}
+		owned.TrailOf(ctx).Forget(r.cfg.Root)
 		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing, writable one", err)
 	}
-	r.ledger.add(r.cfg.Root, nil)
 	for i := range r.cfg.Copies {
 		p := &player{run: r, index: i, root: r.cfg.Root, sessions: map[int]*connection{}, writes: newFifo[*step]()}
 		if r.cfg.Copies > 1 {
 			p.root += "/" + strconv.Itoa(i+1)
-			if _, err := c.CreateWith(ctx, p.root, []byte{}, client.CreateOptions{}); err != nil {
+			if err := create(p.root); err != nil {
 				return true, fmt.Errorf("create the root of a copy: %w", err)
 			}
-			r.ledger.add(p.root, nil)
 		}
 		r.players = append(r.players, p)
 	}
@@ -159,16 +165,18 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 }
 
 func (r *run) deleteRoot(ctx context.Context) error {
-	c, err := r.connect(ctx, r.cfg.Servers, 0, nil)
-	if err == nil {
-		defer func() { _ = c.Close() }()
-		err = r.ledger.deleteAll(ctx, c, func(deleted int) { r.cfg.Progress.Show("cleaning up: %d nodes deleted", deleted) })
+	c := &owned.Conn{
+		Servers: r.cfg.Servers, Access: r.cfg.Access, Timeout: r.cfg.ReplyTimeout, Reached: true,
+		Progress: func(int) { r.cfg.Progress.Show("cleaning up %s", r.cfg.Root) },
 	}
-	if errors.Is(err, errForeignNodes) {
-		return fmt.Errorf("%s remains on the server: %w; inspect them before you delete it", r.cfg.Root, err)
-	}
+	defer c.Close()
+	removed, err := c.Remove(ctx, r.cfg.Root)
 	if err != nil {
-		return fmt.Errorf("delete the nodes of the replay: %w; remove them with `%s`", err, r.cfg.CleanupCommand())
+		return fmt.Errorf("delete the nodes of the replay: %w", err)
+	}
+	if removed.Foreign > 0 {
+		owned.TrailOf(ctx).Add(r.cfg.Root)
+		return fmt.Errorf("%s remains on the server: %w, such as %s", r.cfg.Root, errForeignNodes, strings.Join(removed.Examples, ", "))
 	}
 	return nil
 }

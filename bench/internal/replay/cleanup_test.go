@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -34,16 +34,20 @@ func TestCleanupKeepsNodesOfOtherClients(t *testing.T) {
 	}
 }
 
-func TestCleanupDeletesNodesOfUnansweredCreates(t *testing.T) {
-	c, l := servertest.Connect(t, servertest.Standalone(t).Address()), newLedger()
-	for _, node := range []string{"/r", "/r/plain", "/r/n-0000000007"} {
-		must(c.Create(t.Context(), node, nil, client.Persistent))
-	}
-	l.add("/r", nil)
-	l.unanswered = map[creation]int{{"/r/plain", false}: 1, {"/r/n-", true}: 1, {"/r/missing/n-", true}: 1}
-	err := l.deleteAll(t.Context(), c, func(int) {})
-	if _, _, listErr := c.Children(t.Context(), "/r"); err != nil || !errors.Is(listErr, messages.ErrNoNode) {
-		t.Errorf("got %v; listing the root gives %v", err, listErr)
+func TestKeptNodesAreRecognizedByALaterCleanup(t *testing.T) {
+	cfg, trail := settings(servertest.Standalone(t).Address()), &owned.Trail{}
+	cfg.Keep, cfg.Copies = true, 2
+	must(Run(owned.WithTrail(t.Context(), trail), cfg, func() io.Reader {
+		return strings.NewReader(script(
+			`a "op":"create","path":"/q/n-","mode":2,"size":100,"created":"/q/n-0000000007"`,
+			`a "op":"setData","path":"/","size":3`,
+			`a "op":"setACL","path":"/q"`,
+		))
+	}))
+	c := &owned.Conn{Servers: cfg.Servers, Timeout: cfg.ReplyTimeout}
+	defer c.Close()
+	if got := must(c.Remove(t.Context(), cfg.Root)); got.Deleted != 7 || got.Foreign > 0 || !slices.Contains(trail.Roots(), cfg.Root) {
+		t.Errorf("got %+v and the trail %v", got, trail.Roots())
 	}
 }
 
