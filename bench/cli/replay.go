@@ -89,6 +89,11 @@ func (f *replayFlags) config(c *cobra.Command) (cfg replay.Config, err error) {
 	}
 	cfg.Servers, cfg.Access, cfg.Root, cfg.ReplyTimeout = f.cfg.Servers, f.cfg.Access, f.cfg.Keys.Root, f.cfg.ReplyTimeout
 	cfg.Copies, cfg.Keep, cfg.ServerPIDs, cfg.Progress = f.copies, f.keep, f.cfg.ServerPIDs, progressOf(c, f.quiet)
+	if !f.quiet && !f.keep {
+		cfg.RootCreated = func() {
+			_, _ = fmt.Fprintf(c.ErrOrStderr(), "if this replay is killed, remove its znodes with: %s\n", f.cleanupCommand(c, cfg.Root))
+		}
+	}
 	return cfg, nil
 }
 

@@ -257,6 +257,8 @@ func (c *connection) close(s *step) {
 	c.tally.waited(messages.OpCloseSession.String(), latency)
 	switch {
 	case broken:
+	case err != nil && ctx.Err() != nil:
+		c.fail(fmt.Errorf("no reply to closeSession within %v (--reply-timeout)", c.cfg.ReplyTimeout), 1)
 	case err != nil:
 		c.fail(fmt.Errorf("close a session: %w", err), 1)
 	case s != nil:
