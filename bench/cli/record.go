@@ -136,7 +136,7 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 	case err != nil:
 		return fmt.Errorf("the recording %s is incomplete: %w; the part that was written can be replayed%s", name, err, unservedClients(s))
 	case piped:
-		_, _ = fmt.Fprintf(stderr, "sent %s to the pipe; they are recorded only if its reader saves them%s\n", recordStatus(s), unservedClients(s))
+		_, _ = fmt.Fprintf(stderr, "sent %s to the pipe; its reader must still save them%s\n", recordStatus(s), unservedClients(s))
 	default:
 		_, _ = fmt.Fprintf(stderr, "recorded %s in %s%s\n", recordStatus(s), name, unservedClients(s))
 	}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/internal/recording"
 )
 
@@ -96,7 +97,9 @@ func (p *Proxy) dial(ctx context.Context, turn int) (conn net.Conn, err error) {
 func (p *Proxy) forward(ctx context.Context, client net.Conn, turn int) {
 	server, err := p.dial(ctx, turn)
 	if err != nil {
-		if ctx.Err() == nil {
+		if connlimit.Closed(err) { // the reset of a refused connection can arrive before the dial returns
+			p.journal.update(func(s *Status) { s.Refused.add(err) })
+		} else if ctx.Err() == nil {
 			p.journal.update(func(s *Status) { s.Unreachable.add(err) })
 		}
 		_ = client.Close()

@@ -112,7 +112,9 @@ func (r *Report) failures() (err error) {
 
 // itemize returns the sum of the counts, and a list of them that starts with the largest.
 func itemize(counts map[string]int64) (sum int64, list string) {
-	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+	names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b))
+	})
 	for i, name := range names {
 		sum += counts[name]
 		names[i] = fmt.Sprintf("%d times %s", counts[name], name)
@@ -131,7 +133,7 @@ func (t *tally) addWarnings(r *Report) {
 	skipped, _ := itemize(s.Skipped)
 	warn(skipped > 0, "%d of %d recorded requests cannot be replayed and were skipped", skipped, s.Requests)
 	warn(s.Dropped > 0, "the recording lacks %d entries, because the recorder could not write fast enough", s.Dropped)
-	warn(s.Truncated, "the recording is truncated and has no end mark: the file was cut, or the recorder was killed, failed or is still running")
+	warn(s.Truncated, "the recording is truncated and has no end mark: it was cut, or the recorder was killed, failed or is still running")
 	warn(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
 	warn(s.WaitSeconds >= 1, "the longest wait for the server was %.1f s, for %s", s.WaitSeconds, t.waitedFor)
 }
