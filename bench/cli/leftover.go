@@ -66,7 +66,7 @@ func outputsMerged(c *cobra.Command) bool {
 	return os.SameFile(stdout, stderr) && screen.Width(os.Stderr) == 0
 }
 
-// finish prints the cleanup commands. If nobody can read them, it removes the directories that this command has created instead. Those
+// finish prints the cleanup commands. If they cannot be read, it removes the directories that this command has created instead. Those
 // that it has reused stay, because the run that created them has printed the command.
 func (l *leftovers) finish(c *cobra.Command) {
 	defer c.SetContext(context.WithValue(c.Context(), leftoversKey{}, nil)) // a program may execute the command again

@@ -149,6 +149,8 @@ func TestTheTreeOfAnEarlierReleaseIsUsedAndRemoved(t *testing.T) {
 	a.create(string(keyspace.AppendValue(nil, 0, 7, 100)), "/bench/0000/00000000", "/bench/queue/item-0000000003")
 	runRequests(t, a.cfg, Read(), 10)
 	runRequests(t, a.cfg, Queue(), 10)
+	a.cfg.Keys.ValueBytes = 0
+	a.must(Prepare(t.Context(), a.cfg))
 	clear(a.nodes)
 	a.clean()
 }

@@ -75,8 +75,8 @@ func (q request) check(code int32, tolerated ...int32) error {
 }
 
 func (q request) failed(err error) error {
-	const defaultMaxBuffer = 0xfffff
-	if len(q.record) > defaultMaxBuffer {
+	const defaultMaxBuffer, smallMaxBuffer = 0xfffff, 1024
+	if len(q.record) > defaultMaxBuffer || len(q.record) > smallMaxBuffer && connlimit.Closed(err) {
 		err = fmt.Errorf("%w; the request has %d bytes, which may be too large for the server's jute.maxbuffer", err, len(q.record))
 	}
 	return fmt.Errorf("%s %s: %w", q.op, q.path, err)
@@ -129,7 +129,7 @@ func (c *Conn) await(ctx context.Context, step func(*session) error) error {
 func (c *Conn) connect(ctx context.Context) error {
 	for began := time.Now(); c.session == nil; time.Sleep(retryPause) {
 		var failed error
-		var patience time.Duration
+		var maxWait time.Duration
 		for range c.Servers {
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -143,13 +143,13 @@ func (c *Conn) connect(ctx context.Context) error {
 				c.Reached = true
 				return nil
 			case c.Reached && errors.Is(err, syscall.ECONNREFUSED):
-				patience = max(patience, restartTime)
+				maxWait = max(maxWait, restartTime)
 			case c.Reached, len(c.Servers) > 1 && connlimit.Closed(err):
-				patience = electionTime
+				maxWait = electionTime
 			}
 			failed = errors.Join(failed, err)
 		}
-		if time.Since(began) >= min(patience, c.Timeout) {
+		if time.Since(began) >= min(maxWait, c.Timeout) {
 			return failed
 		}
 	}

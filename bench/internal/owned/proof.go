@@ -1,14 +1,3 @@
-// Package owned creates and removes the znodes of benchmarks. It never deletes or overwrites a node without proof that a benchmark has
-// created it.
-//
-// Each node carries its own proof, which the create request stores. The proof therefore survives a killed generator, and a node that
-// another client adds to a benchmark's directory does not inherit it:
-//
-//   - A directory has [Marker] as its data.
-//   - A node of a load has a generated name and a self-describing value (package keyspace).
-//   - A node whose data is too short for that, or is dictated by a recording, has the ACL entry [Tag].
-//
-// Earlier releases left their directories without data; see unmarked.go.
 package owned
 
 import (
@@ -54,10 +43,14 @@ func ACL(size int) []byte {
 	return wire.OpenACL
 }
 
+func isKey(node string) bool {
+	return keyPath.MatchString(path.Base(path.Dir(node)) + "/" + path.Base(node))
+}
+
 // generated reports whether a load writes this value to a node with this path.
 func generated(node string, value []byte) bool {
 	dir, name := path.Split(node)
-	if keyPath.MatchString(path.Base(dir) + "/" + name) {
+	if isKey(node) {
 		key, _ := keyspace.ParseDigits([]byte(name[:keyspace.KeyDigits]))
 		return len(value) > 1 && keyspace.CheckValue(value, key, len(value)) == nil // a single byte can match by chance
 	}

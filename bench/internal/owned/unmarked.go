@@ -33,7 +33,9 @@ func (c *Conn) borrow(ctx context.Context, dir node) error {
 }
 
 func holdsValues(children []node) bool {
-	return slices.ContainsFunc(children, func(n node) bool { return n.proof == byValue })
+	return slices.ContainsFunc(children, func(n node) bool {
+		return n.proof == byValue || n.proof == byTag && isKey(n.path) // a key that was resized
+	})
 }
 
 // borrowed reports whether dir is protected by one of its siblings, which are sorted.
