@@ -44,7 +44,7 @@ that a write was lost, repeated or reordered.`,
 		report, err := failover.Run(ctx, f.cfg, clients, threshold)
 		clear()
 		if report == nil {
-			return err
+			return f.writeOutcome(c, err)
 		}
 		report.ServerVersion = version
 		return errors.Join(f.writeFailOver(c, report), err)

@@ -125,10 +125,10 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 	}
 	report, err := findrate.Run(ctx, o)
 	if len(report.Steps) == 0 {
-		return err
+		return f.writeOutcome(c, err)
 	}
 	write(strings.Join(report.Summary(), "\n"))
-	return errors.Join(err, writeErr, writeJSON(c, f.json, report), writePage(c, report.Page(), f.html, f.png))
+	return errors.Join(err, unlessPipeClosed(writeErr), writeJSON(c, f.json, report), writePage(c, report.Page(), f.html, f.png))
 }
 
 // stepLine formats a row with fixed column widths, because each row is printed before the next is known.

@@ -112,7 +112,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	defer in.Close()
 	report, err := replay.Run(ctx, cfg, func() io.Reader { return in.Reader(ctx) })
 	if report == nil {
-		return err
+		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, err)
 	}
 	report.Title, report.ServerVersion = "replay of "+filepath.Base(name), f.identifyServers(c.Context())
 	err = nil // it is one of the report's failures

@@ -9,9 +9,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
@@ -63,9 +65,28 @@ func (f *flags) output(c *cobra.Command, text func(w io.Writer, width int) error
 		err = errors.Join(err, writePage(c, p, f.html, f.png))
 	}
 	if w := c.OutOrStdout(); !f.stdoutTaken() {
-		err = errors.Join(err, text(w, screen.Width(w)))
+		err = errors.Join(err, unlessPipeClosed(text(w, screen.Width(w))))
 	}
 	return err
+}
+
+// unlessPipeClosed returns nil if err only means that the reader of the text, such as head, has exited.
+func unlessPipeClosed(err error) error {
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
+// writeOutcome saves only the failure of a run that has no report, so that the files of an earlier run cannot pass for this one's. It
+// returns that failure.
+func (f *flags) writeOutcome(c *cobra.Command, err error) error {
+	if errors.As(err, new(UsageError)) {
+		return err
+	}
+	outcome, p := load.NewOutcome(err, false), &page.Page{Title: "troupe bench: " + c.Name()}
+	p.SetOutcome(outcome)
+	return errors.Join(err, writeJSON(c, f.json, outcome), writePage(c, p, f.html, f.png))
 }
 
 // writeResult writes to a file, or to standard output for "-". It does nothing if name is "".

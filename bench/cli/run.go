@@ -155,7 +155,7 @@ func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Wo
 	}
 	err = f.write(c, report.Results)
 	if _, printErr := io.WriteString(out, summary.String()); err == nil {
-		err = printErr
+		err = unlessPipeClosed(printErr)
 	}
 	return errors.Join(err, report.Err())
 }

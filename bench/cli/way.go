@@ -67,7 +67,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	}
 	ports, err := f.adminPorts(ctx, admin)
 	if err != nil {
-		return err
+		return f.writeOutcome(c, err)
 	}
 	f.shareKeys(c)
 	version := f.identifyServers(ctx)
@@ -75,7 +75,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	report, err := way.Run(ctx, f.cfg, ports)
 	clear()
 	if err != nil {
-		return err
+		return f.writeOutcome(c, err)
 	}
 	report.Result.ServerVersion = version
 	failed := report.Result.Judge()

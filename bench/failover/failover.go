@@ -3,6 +3,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,17 +44,14 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 		return nil, err
 	}
 	interrupted := o.watch(ctx, cfg)
-	o.mu.Lock()
-	report := o.tracker.finish(time.Now())
-	o.tracker = nil
-	o.mu.Unlock()
-	err = o.Stop()
+	err = o.Stop() // awaits the writes in flight, which count
+	report := o.tracker.finish(cmp.Or(o.tracker.end, time.Now()))
 	report.Servers, report.Window, report.Interrupted, report.Impact = cfg.Servers, cfg.Window, interrupted, &o.impact
 	for _, text := range slices.Sorted(maps.Keys(o.causes)) {
 		report.Messages = append(report.Messages, load.Message{Text: text, Count: o.causes[text]})
 	}
 	if report.Writes == 0 && !interrupted {
-		err = errors.Join(err, fmt.Errorf("nothing was measured: no write was acknowledged within %v", cfg.Duration))
+		err = errors.Join(err, errors.New("nothing was measured: no write was acknowledged"))
 	}
 	report.Outcome = load.NewOutcome(err, interrupted)
 	return report, err

@@ -82,7 +82,7 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 	o := &Outage{cfg: cfg, stop: make(chan struct{}), causes: map[string]int64{}}
 	for i := range clients {
 		w := &writer{outage: o, key: uint32(i), at: i % len(cfg.Servers)}
-		w.client.Access = cfg.Access
+		w.client.Access, w.client.SessionTimeout = cfg.Access, cfg.SessionTimeout
 		if err := w.client.Dial(cfg.Servers[w.at], cfg.ReplyTimeout); err != nil {
 			servers := len(cfg.Servers)
 			err = connlimit.Explain(err, cfg.Servers[w.at], i/servers, (clients-w.at+servers-1)/servers)
@@ -129,6 +129,15 @@ func (o *Outage) acknowledged(w *writer, begun time.Time) {
 	o.took[w.key] = time.Since(o.mark)
 	if o.fatal == nil && !slices.Contains(o.took, 0) {
 		close(o.up)
+	}
+}
+
+// stopped records that a client has completed or given up its last write.
+func (o *Outage) stopped(w *writer) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.tracker != nil {
+		o.tracker.stop(int(w.key), time.Now())
 	}
 }
 

@@ -12,10 +12,13 @@ type tracker struct {
 	threshold time.Duration
 	began     time.Time
 	lastAny   time.Time
-	last      []time.Time // of each client
+	last      []time.Time // of each client; zero once it has stopped
 	breaks    []trackedBreak
 	course    []int64
 	writes    int64
+
+	end  time.Time // when the last client stopped
+	able bool      // a client has stopped although it could write
 }
 
 type trackedBreak struct {
@@ -49,7 +52,7 @@ func (t *tracker) wrote(client int, now time.Time) {
 // several clients that overlap are one break.
 func (t *tracker) gap(client int, now time.Time, lasting bool) {
 	since := t.last[client]
-	if now.Sub(since) <= t.threshold {
+	if since.IsZero() || now.Sub(since) <= t.threshold {
 		return
 	}
 	if n := len(t.breaks); n == 0 || !t.breaks[n-1].to.After(since) {
@@ -61,9 +64,16 @@ func (t *tracker) gap(client int, now time.Time, lasting bool) {
 	if since.Before(b.from) {
 		b.from = since
 	}
-	if nobody := now.Sub(t.lastAny); nobody > t.threshold {
+	if nobody := now.Sub(t.lastAny); nobody > t.threshold && !t.able {
 		b.nobody = max(b.nobody, nobody)
 	}
+}
+
+// stop records that a client sends no further write.
+func (t *tracker) stop(client int, now time.Time) {
+	t.gap(client, now, true)
+	t.able = t.able || now.Sub(t.last[client]) <= t.threshold
+	t.last[client], t.end = time.Time{}, now
 }
 
 // finish notes who still cannot write, and tells everything.

@@ -34,24 +34,34 @@ func (w *writer) run() error {
 	ticker := time.NewTicker(outageBeat)
 	defer ticker.Stop()
 	for {
+		if err := w.step(); err != nil {
+			return err
+		}
+		<-ticker.C
 		select {
 		case <-w.outage.stop:
+			w.outage.stopped(w)
 			return w.check()
-		case <-ticker.C:
-		}
-		if w.backoff > 0 {
-			w.backoff--
-			continue
-		}
-		switch err := w.writeBatch(); {
-		case isFatal(err):
-			return err
-		case err != nil:
-			w.tryNextServer(err)
-		case w.recalled.Load():
-			w.returnToFirstServer()
+		default:
 		}
 	}
+}
+
+// step does the work of one interval. It returns only fatal errors.
+func (w *writer) step() error {
+	if w.backoff > 0 {
+		w.backoff--
+		return nil
+	}
+	switch err := w.writeBatch(); {
+	case isFatal(err):
+		return err
+	case err != nil:
+		w.tryNextServer(err)
+	case w.recalled.Load():
+		w.returnToFirstServer()
+	}
+	return nil
 }
 
 func isFatal(err error) bool {

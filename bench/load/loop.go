@@ -7,6 +7,7 @@ import (
 	"math"
 	"net"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -261,7 +262,8 @@ func (l *loop) scan() {
 			}
 		} else if o, ok := s.waiting.oldest(); ok {
 			if l.now-max(o.sent, s.heard) > l.options.ReplyTimeout {
-				l.drop(s, fmt.Errorf("%s request to %v timed out after %v: %w", o.op, s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
+				what := strings.TrimPrefix(o.op.String()+" request", wire.OpRecipe.String()+" ")
+				l.drop(s, fmt.Errorf("%s to %v timed out after %v: %w", what, s.addr, l.options.ReplyTimeout, wire.ErrNoAnswer))
 			}
 		} else if s.state == stateOpen && s.timeout > 0 && l.now-max(s.dialed, s.answered) > s.timeout/2 {
 			s.keepAlive()

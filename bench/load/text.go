@@ -21,6 +21,9 @@ func WriteText(w io.Writer, results []*Result) error { return WriteTextWithin(w,
 
 // WriteTextWithin is like WriteText, but omits columns and wraps notes that do not fit in width. A width of 0 means unlimited.
 func WriteTextWithin(w io.Writer, results []*Result, width int) error {
+	if len(results) == 1 && results[0].Seconds == 0 && results[0].Sessions == 0 && results[0].Verdict == VerdictFailed {
+		return nil // the run failed before it began
+	}
 	heading := []string{"scenario", "op", "sessions", "window", "count", "ops/s", "p50", "p99", "p99.9", "max"}
 	t := screen.Table{
 		Rows:  [][]string{heading},

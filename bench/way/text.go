@@ -15,7 +15,7 @@ import (
 
 // WriteText writes the report as text for a terminal of the given width. A width of 0 means unlimited.
 func (r *Report) WriteText(w io.Writer, width int) error {
-	if err := load.WriteTextWithin(w, []*load.Result{r.Result}, width); err != nil || r.Median.Zxid == "" {
+	if err := load.WriteTextWithin(w, []*load.Result{r.Result}, width); err != nil || r.Median.Servers == nil {
 		return err
 	}
 	if _, err := io.WriteString(w, "\nWrite latency by stage, in us:\n"); err != nil {

@@ -168,5 +168,9 @@ func (s *Search) Step(ctx context.Context, cfg load.Config) (*Report, error) {
 		step.phases = append(step.phases, warmup)
 	}
 	step.phases = append(step.phases, measured)
-	return Run(ctx, cfg, step)
+	report, err := Run(ctx, cfg, step)
+	for _, r := range report.Results {
+		r.Definition = s.w.definition() // the same for every rate
+	}
+	return report, err
 }
