@@ -1,4 +1,4 @@
-// Package recording defines the file that `troupe bench record` writes and `troupe bench replay` reads. The manual page replay.md
+// Package recording defines the file that `troupe bench record` writes and `troupe bench replay` reads. bench/README.md
 // specifies the format.
 //
 // Invariants:
