@@ -294,8 +294,14 @@ func (c *bareConn) send() error {
 	if len(c.out) > 0 {
 		c.queue, c.out = append(c.queue, c.out), c.out[len(c.out):]
 	}
-	const maxBuffers = 16
-	n, err := unix.SendmsgBuffers(c.fd, c.queue[:min(len(c.queue), maxBuffers)], nil, nil, 0)
+	// Larger writes delay the first reply of a burst, and smaller ones lower the throughput.
+	const maxBuffers, maxBytes = 16, 1 << 20
+	buffers, room := make([][]byte, 0, maxBuffers), maxBytes
+	for _, part := range c.queue[:min(len(c.queue), maxBuffers)] {
+		part = part[:min(len(part), room)]
+		buffers, room = append(buffers, part), room-len(part)
+	}
+	n, err := unix.SendmsgBuffers(c.fd, buffers, nil, nil, 0)
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {
 		return socket.ErrAgain
 	}
