@@ -88,7 +88,8 @@ func TestGrowNotesWhoCannotFollow(t *testing.T) {
 	broken := subject.Subject{Name: "Broken", Command: func(string, []subject.Member, int) ([]string, error) { return []string{"false"}, nil }}
 	cfg.Subjects = append(cfg.Subjects, broken)
 	g, err := Run(context.Background(), cfg)
-	if err != nil || len(g.Notes) != 2 || g.Verdict != load.VerdictFailed || !strings.Contains(g.Notes[0], "the curve for Broken ended early") {
+	if err != nil || len(g.Notes) != 2 || g.Verdict != load.VerdictFailed ||
+		!strings.Contains(g.Notes[0], "the curve for Broken ended early") {
 		t.Errorf("%v, notes %q", err, g.Notes)
 	}
 }

@@ -1,4 +1,3 @@
-// Package commit identifies the source code from which a Go binary was built.
 package commit
 
 import (

@@ -1,0 +1,2 @@
+// Package commit identifies the source code from which a Go binary was built.
+package commit
