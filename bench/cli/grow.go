@@ -94,17 +94,13 @@ func (f *growFlags) run(c *cobra.Command) error {
 		failed = errors.New("interrupted; the output directory contains the results so far")
 	}
 	in := func(name string) string { return filepath.Join(f.find.out, name) }
-	picture := in("growth.png")
-	if len(growth.Points) == 0 {
-		picture = ""
-	}
-	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), picture))
+	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), in("growth.png")))
 	for _, failure := range growth.Failures {
 		if f.find.quiet && failed == nil {
 			fmt.Fprintln(c.ErrOrStderr(), failure)
 		}
 	}
-	if err == nil && picture != "" {
+	if err == nil && len(growth.Points) > 0 {
 		fmt.Fprintf(c.OutOrStdout(), "%d results; see %s, and growth.png and growth.json in the same "+
 			"directory\n", len(growth.Points), in("growth.html"))
 	}

@@ -24,8 +24,8 @@ import (
 type leftovers struct {
 	trail owned.Trail
 	// flags is nil if the command uses only servers that it has started.
-	flags          atomic.Pointer[flags]
-	terminalClosed atomic.Bool
+	flags                    atomic.Pointer[flags]
+	signaled, terminalClosed atomic.Bool
 	// shared reports that other generators may be using the same keys.
 	shared bool
 }
@@ -37,9 +37,19 @@ func leftoversOf(c *cobra.Command) *leftovers {
 	l, ok := ctx.Value(leftoversKey{}).(*leftovers)
 	if !ok {
 		l = &leftovers{}
+		l.trail.OnFirst = func() { l.announce(c) }
 		c.SetContext(context.WithValue(ctx, leftoversKey{}, l))
 	}
 	return l
+}
+
+// announce prints the cleanup command in advance, for the endings at which nothing can be printed.
+func (l *leftovers) announce(c *cobra.Command) {
+	f := l.flags.Load()
+	if f == nil || c.Name() == "clean" || f.quiet && screen.Width(c.ErrOrStderr()) == 0 || f.stdoutTaken() && outputsMerged(c) {
+		return
+	}
+	_, _ = fmt.Fprintln(c.ErrOrStderr(), "if this run is killed, remove its znodes with:", f.cleanupCommand(c, f.cfg.Keys.Root))
 }
 
 // print prints a cleanup command for each root that remains.
@@ -66,11 +76,11 @@ func outputsMerged(c *cobra.Command) bool {
 	return os.SameFile(stdout, stderr) && screen.Width(os.Stderr) == 0
 }
 
-// finish prints the cleanup commands. If they cannot be read, it removes the directories that this command has created instead. Those
-// that it has reused stay, because the run that created them has printed the command.
+// finish prints the cleanup commands. If a signal has ended both the run and their reader, it removes the directories that this command
+// has created instead. Those that it has reused stay, because the run that created them has printed the command.
 func (l *leftovers) finish(c *cobra.Command) {
 	defer c.SetContext(context.WithValue(c.Context(), leftoversKey{}, nil)) // a program may execute the command again
-	f, unread := l.flags.Load(), l.print(c, "") != nil || l.terminalClosed.Load()
+	f, unread := l.flags.Load(), l.print(c, "") != nil && l.signaled.Load() || l.terminalClosed.Load()
 	if f == nil || !unread || l.shared {
 		return
 	}
@@ -155,6 +165,9 @@ func (f *flags) clean(c *cobra.Command) error {
 	if removed.Foreign > 0 {
 		text += fmt.Sprintf("; left because no benchmark is known to have created them: %d (%s)",
 			removed.Foreign, strings.Join(removed.Examples, ", "))
+	}
+	if removed.Unreadable > 0 {
+		text += fmt.Sprintf("; %d of them cannot be read (NoAuth)", removed.Unreadable)
 	}
 	_, _ = fmt.Fprintln(c.ErrOrStderr(), text)
 	return nil

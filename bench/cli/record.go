@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -124,7 +125,7 @@ func (f *recordFlags) run(c *cobra.Command, name string) error {
 		defer close(done)
 		proxy.Serve(ctx, listener)
 	}()
-	s := followRecording(proxy, done, stderr, progressOf(c, f.quiet))
+	s := followRecording(ctx, proxy, done, stderr, progressOf(c, f.quiet))
 	pipe, piped := asPipe(out)
 	if piped && s.WriteErr == nil && readerExits(pipe) {
 		s.WriteErr = syscall.EPIPE
@@ -243,7 +244,8 @@ func unservedClients(s record.Status) (text string) {
 
 // followRecording shows progress and warnings until done is closed, and returns the final status. A warning is repeated only if more
 // clients are affected, and at most once per recordWarningInterval.
-func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress) record.Status {
+func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struct{}, stderr io.Writer, progress *screen.Progress,
+) record.Status {
 	defer progress.Done()
 	ticker := time.NewTicker(recordStatusInterval)
 	defer ticker.Stop()
@@ -262,6 +264,7 @@ func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer
 			warn(true, format, f.Count, f.Last)
 		}
 	}
+	running := time.Now()
 	for stopped := false; ; {
 		select {
 		case <-done:
@@ -271,6 +274,10 @@ func followRecording(proxy *record.Proxy, done <-chan struct{}, stderr io.Writer
 		s := proxy.Status()
 		warn(s.WriteErr != nil, "recording has stopped, but traffic is still forwarded: %v", s.WriteErr)
 		warn(s.WriteErr == nil && s.Dropped > 0, "the file is too slow, so entries are being dropped; traffic is still forwarded")
+		if ctx.Err() == nil {
+			running = time.Now()
+		}
+		warn(!stopped && time.Since(running) > 2*time.Second, "waiting for the output to accept the last entries; a second Ctrl-C discards them")
 		warn(s.TLS > 0, "a client uses TLS; its traffic is forwarded, but cannot be recorded")
 		warn(s.Undecoded > 0, "a connection has a frame that cannot be decoded; the rest of its traffic is forwarded, but not recorded")
 		repeat(s.Refused, "the server refused a client (%d so far): %v; it may not be serving, or has reached maxClientCnxns "+

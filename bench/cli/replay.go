@@ -89,11 +89,6 @@ func (f *replayFlags) config(c *cobra.Command) (cfg replay.Config, err error) {
 	}
 	cfg.Servers, cfg.Access, cfg.Root, cfg.ReplyTimeout = f.cfg.Servers, f.cfg.Access, f.cfg.Keys.Root, f.cfg.ReplyTimeout
 	cfg.Copies, cfg.Keep, cfg.ServerPIDs, cfg.Progress = f.copies, f.keep, f.cfg.ServerPIDs, progressOf(c, f.quiet)
-	if !f.quiet && !f.keep {
-		cfg.RootCreated = func() {
-			_, _ = fmt.Fprintf(c.ErrOrStderr(), "if this replay is killed, remove its znodes with: %s\n", f.cleanupCommand(c, cfg.Root))
-		}
-	}
 	return cfg, nil
 }
 
@@ -107,7 +102,7 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 	defer stop()
 	in, err := userfile.Source{Name: name, Stdin: c.InOrStdin(), Truncated: func() { cfg.Truncated = true }}.Open(ctx, userfile.JSON)
 	if err != nil {
-		return fmt.Errorf("open the recording: %w", err)
+		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, fmt.Errorf("open the recording: %w", err))
 	}
 	defer in.Close()
 	report, err := replay.Run(ctx, cfg, func() io.Reader { return in.Reader(ctx) })

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-
-	"github.com/troupekeeper/troupe/bench/screen"
 )
 
 // bindStart adds the flag that starts several generators together.
@@ -42,17 +40,8 @@ func (f *flags) schedule(c *cobra.Command, exclusive bool) error {
 	return nil
 }
 
-// shareKeys protects the keys of a run with a start time, which other generators may use, from being removed when the terminal closes. It
-// prints the cleanup command in advance instead.
-func (f *flags) shareKeys(c *cobra.Command) {
-	if f.cfg.StartAt.IsZero() {
-		return
-	}
-	leftoversOf(c).shared = true
-	if !f.quiet || screen.Width(c.ErrOrStderr()) > 0 {
-		_, _ = fmt.Fprintln(c.ErrOrStderr(), "to remove the keys after all generators have finished:", f.cleanupCommand(c, f.cfg.Keys.Root))
-	}
-}
+// shareKeys protects the keys of a run with a start time, which other generators may use, from being removed when the terminal closes.
+func (f *flags) shareKeys(c *cobra.Command) { leftoversOf(c).shared = !f.cfg.StartAt.IsZero() }
 
 // parseStart parses the value of --start-at, which must be in the future.
 func parseStart(text string, now time.Time) (time.Time, error) {

@@ -16,6 +16,9 @@ import (
 	"github.com/troupekeeper/troupe/bench/screen"
 )
 
+// duplicateWindow is the time in which a repeated signal counts as the same one. timeout(1) signals the process and then its group.
+const duplicateWindow = 250 * time.Millisecond
+
 // interruptible returns a context that ends at Ctrl-C, SIGTERM or SIGHUP. Only a second Ctrl-C or SIGTERM ends the process: a closed
 // terminal often sends SIGHUP twice, and a closed pipe merely makes writes fail. The nodes that remain on the server are reported
 // either then or by stop.
@@ -30,12 +33,15 @@ func interruptible(c *cobra.Command) (ctx context.Context, stop context.CancelFu
 		signal.Notify(harmless, syscall.SIGHUP)
 	}
 	go func() {
-		interrupted := false
+		var first os.Signal
+		var firstAt time.Time
 		for s := range signals {
+			left.signaled.Store(true)
 			switch {
 			case s == syscall.SIGHUP:
 				left.terminalClosed.Store(atTerminal)
-			case interrupted:
+			case s == first && time.Since(firstAt) < duplicateWindow:
+			case first != nil:
 				exit := func() { // by the signal's default action, so that a calling shell stops too
 					signal.Stop(signals)
 					_ = syscall.Kill(os.Getpid(), s.(syscall.Signal))
@@ -45,7 +51,7 @@ func interruptible(c *cobra.Command) (ctx context.Context, stop context.CancelFu
 				blocked.Stop()
 				exit()
 			default:
-				interrupted = true
+				first, firstAt = s, time.Now()
 			}
 			cancel()
 		}

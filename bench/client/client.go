@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -142,9 +143,20 @@ func (c *Client) greeting(timeout time.Duration) ([]byte, error) {
 	return body, err
 }
 
-// frame reads one frame. The result is valid until the next call.
+// frame reads one frame. The result is valid until the next call. Any length is accepted, because a cleanup must be able to list whatever
+// a load has created. The buffer grows only as the bytes arrive.
 func (c *Client) frame() (body []byte, err error) {
-	c.buf, err = wire.ReadFrame(c.conn, c.buf)
+	var head [4]byte
+	if _, err := io.ReadFull(c.conn, head[:]); err != nil {
+		return nil, err
+	}
+	length := int32(be.Uint32(head[:]))
+	if length < 0 {
+		return nil, fmt.Errorf("invalid frame length %d", length)
+	}
+	buf := bytes.NewBuffer(c.buf[:0])
+	_, err = io.CopyN(buf, c.conn, int64(length))
+	c.buf = buf.Bytes()
 	return c.buf, err
 }
 

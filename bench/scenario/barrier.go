@@ -79,6 +79,11 @@ func (b *barrier) begin(s *load.Session, c *barrierClient) {
 	s.ReadPath(wire.OpExists, barrierWatch, c.waitFor, true)
 }
 
+// Expected applies if another load wraps this one, which hides ExpectedAt.
+func (*barrier) Expected(_ wire.Op, code int32) bool {
+	return code == wire.CodeNoNode || code == wire.CodeNodeExists
+}
+
 // ExpectedAt accepts what two sessions at the same step run into.
 func (*barrier) ExpectedAt(step uint32, code int32) bool {
 	return code == wire.CodeNoNode && (step == barrierWatch || step == barrierOther) || code == wire.CodeNodeExists && step == barrierReady

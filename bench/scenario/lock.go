@@ -55,6 +55,9 @@ func (k *lock) Start(s *load.Session) {
 	s.CreatePath(lockCreate, k.parent+"/lock-", wire.EphemeralSequential)
 }
 
+// Expected applies if another load wraps this one, which hides ExpectedAt.
+func (*lock) Expected(_ wire.Op, code int32) bool { return code == wire.CodeNoNode }
+
 // ExpectedAt accepts that the node before is gone already. Answered reports the loss of the holder's own node as a wrong reply.
 func (*lock) ExpectedAt(step uint32, code int32) bool {
 	return code == wire.CodeNoNode && (step == lockWatch || step == lockRelease)

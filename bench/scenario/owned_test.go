@@ -81,7 +81,9 @@ func TestNodesWithFamiliarNamesSurvive(t *testing.T) {
 	for name, c := range map[string]struct {
 		data string
 		size int
-	}{"with data": {"real", 20}, "empty": {"", 0}} {
+	}{
+		"with data": {"real", 20}, "empty": {"", 0}, "number": {"\x4d\x00\x00\x00", 4}, "two numbers": {string(keyspace.AppendValue(nil, 0, 9, 16)), 16},
+	} {
 		t.Run(name, func(t *testing.T) {
 			a := newApplication(t, "/app")
 			a.cfg.Keys.ValueBytes = c.size
@@ -147,6 +149,7 @@ func TestTheTreeOfAnEarlierReleaseIsUsedAndRemoved(t *testing.T) {
 	a := newApplication(t, "/bench")
 	a.create("", "/bench", "/bench/numbered", "/bench/0000", "/bench/0001", "/bench/queue")
 	a.create(string(keyspace.AppendValue(nil, 0, 7, 100)), "/bench/0000/00000000", "/bench/queue/item-0000000003")
+	a.create(string(keyspace.AppendValue(nil, 1, 7, 10)), "/bench/0000/00000001")
 	runRequests(t, a.cfg, Read(), 10)
 	runRequests(t, a.cfg, Queue(), 10)
 	a.cfg.Keys.ValueBytes = 0

@@ -79,6 +79,9 @@ func (q *queueLoad) more(s *load.Session) {
 	q.flying += s.Outstanding() - before
 }
 
+// Expected applies if another load wraps this one, which hides ExpectedAt.
+func (*queueLoad) Expected(_ wire.Op, code int32) bool { return code == wire.CodeNoNode }
+
 // ExpectedAt accepts that another consumer was faster.
 func (*queueLoad) ExpectedAt(tag uint32, code int32) bool {
 	return code == wire.CodeNoNode && tag != queuePut && tag != queueList

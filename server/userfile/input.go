@@ -211,7 +211,8 @@ type gzipPrefix struct {
 func (g *gzipPrefix) Read(p []byte) (int, error) {
 	n, err := g.in.Read(p)
 	g.started = g.started || n > 0
-	if errors.Is(err, io.ErrUnexpectedEOF) && g.truncated != nil && g.started {
+	// An invalid header follows a complete stream, for example as padding.
+	if (errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, gzip.ErrHeader)) && g.truncated != nil && g.started {
 		g.truncated()
 		g.in, err = io.MultiReader(), io.EOF
 	}

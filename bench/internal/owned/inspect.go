@@ -61,7 +61,7 @@ func (c *Conn) inspectBatch(ctx context.Context, nodes []node) error {
 	if err != nil {
 		return err
 	}
-	var doubtful []*node
+	var doubtful, short []*node
 	for i, r := range replies {
 		n := &nodes[i]
 		if n.gone, n.hidden = r.code == wire.CodeNoNode, r.code == codeNoAuth; r.code != wire.CodeOK {
@@ -76,9 +76,12 @@ func (c *Conn) inspectBatch(ctx context.Context, nodes []node) error {
 		switch {
 		case string(data) == Marker:
 			n.proof = byMarker
-		case generated(n.path, data):
+		case generated(n.path, data) && !NeedsTag(n.size):
 			n.proof = byValue
 		default:
+			if generated(n.path, data) {
+				short = append(short, n)
+			}
 			doubtful, getACLs = append(doubtful, n), append(getACLs, newRequest(messages.OpGetACL, n.path))
 		}
 	}
@@ -88,7 +91,10 @@ func (c *Conn) inspectBatch(ctx context.Context, nodes []node) error {
 			doubtful[i].proof = byTag
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return c.proveShortKeys(ctx, short)
 }
 
 // children returns the sorted paths of a node's children.

@@ -32,8 +32,11 @@ func WithTag(acl []byte) []byte {
 	return slices.Concat(be.AppendUint32(nil, be.Uint32(acl)+1), acl[4:], encodedTag)
 }
 
+// provingBytes is the size from which a value has 8 bytes of the generator's pattern. The header alone could be an application's numbers.
+const provingBytes = keyspace.ValueHeadBytes + 8
+
 // NeedsTag reports whether a value of the given size is too short to identify a benchmark's node.
-func NeedsTag(size int) bool { return size < keyspace.ValueHeadBytes }
+func NeedsTag(size int) bool { return size < provingBytes }
 
 // ACL returns the encoded open ACL for a node whose values have the given size.
 func ACL(size int) []byte {
@@ -47,7 +50,7 @@ func isKey(node string) bool {
 	return keyPath.MatchString(path.Base(path.Dir(node)) + "/" + path.Base(node))
 }
 
-// generated reports whether a load writes this value to a node with this path.
+// generated reports whether a load writes this value to a node with this path. That is no proof if the value needs a tag.
 func generated(node string, value []byte) bool {
 	dir, name := path.Split(node)
 	if isKey(node) {

@@ -27,6 +27,8 @@ type Removed struct {
 	// Foreign counts the nodes that were left because no benchmark is known to have created them. Examples has some of their paths.
 	Foreign  int
 	Examples []string
+	// Unreadable counts the foreign nodes whose ACL forbids reading them.
+	Unreadable int
 }
 
 type removal struct {
@@ -46,7 +48,7 @@ func (c *Conn) Remove(ctx context.Context, root string) (Removed, error) {
 	r := &removal{conn: c, failed: errInUse}
 	// A pass can miss writes of an interrupted run that were still in flight.
 	for pass := 0; pass < maxPasses && errors.Is(r.failed, errInUse); pass++ {
-		r.Foreign, r.Examples, r.failed = 0, nil, nil
+		r.Removed, r.failed = Removed{Deleted: r.Deleted}, nil
 		if err := c.Sync(ctx, root); err != nil {
 			return r.Removed, err
 		}
@@ -183,6 +185,9 @@ func (r *removal) delete(ctx context.Context, nodes []node) error {
 			switch {
 			case n.gone:
 			case !n.ours():
+				if n.hidden {
+					r.Unreadable++
+				}
 				if r.Foreign++; r.Foreign <= maxExamples {
 					r.Examples = append(r.Examples, n.path)
 				}

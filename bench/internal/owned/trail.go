@@ -8,6 +8,10 @@ import (
 
 // A Trail records where a command has nodes on the server, so that it can report them however it ends. It is safe for concurrent use.
 type Trail struct {
+	// OnFirst, if not nil, is called before the first node is created.
+	OnFirst func()
+
+	first sync.Once
 	mu    sync.Mutex
 	roots []string
 	dirs  []string
@@ -30,6 +34,9 @@ func TrailOf(ctx context.Context) *Trail {
 
 // Add records that a run may have nodes at or below root.
 func (t *Trail) Add(root string) {
+	if t.OnFirst != nil {
+		t.first.Do(t.OnFirst)
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !slices.Contains(t.roots, root) {

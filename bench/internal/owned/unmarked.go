@@ -70,3 +70,22 @@ func proveByOrder(root *node, children []node) {
 		}
 	}
 }
+
+// proveShortKeys accepts untagged keys whose short values match, if an earlier release has created their keyspace (see proveByOrder).
+func (c *Conn) proveShortKeys(ctx context.Context, keys []*node) error {
+	released := map[string]bool{}
+	for _, n := range slices.DeleteFunc(keys, (*node).ours) {
+		root := path.Dir(path.Dir(n.path))
+		if _, known := released[root]; !known {
+			dirs, err := c.inspect(ctx, path.Join(root, "numbered"), path.Join(root, "0000"))
+			if err != nil {
+				return err
+			}
+			released[root] = dirs[0].blank() && dirs[1].blank() && dirs[0].czxid+1 == dirs[1].czxid
+		}
+		if released[root] {
+			n.proof = byValue
+		}
+	}
+	return nil
+}

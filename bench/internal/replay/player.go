@@ -290,7 +290,7 @@ func (c *connection) awaitReply(r call) error {
 		return fmt.Errorf("no reply to %s %s within %v (--reply-timeout)", op.Name, op.Path, c.cfg.ReplyTimeout)
 	}
 	if r.call.Err == nil || r.call.Header.Err != messages.ErrOK {
-		return nil
+		return nil //nolint:nilerr // an error code is a reply, which the caller compares
 	}
 	err := fmt.Errorf("no reply to %s %s from %s: %w", op.Name, op.Path, c.server, r.call.Err)
 	if size := max(r.bytes, dataBytes(&r.step.action)); size >= largeRequestBytes {

@@ -106,6 +106,8 @@ func (r *Report) failures() (err error) {
 	fail(refused > 0, "the server refused %d requests: %s", refused, codes)
 	skipped, reasons := itemize(r.Replay.Skipped)
 	fail(2*skipped > r.Replay.Requests, "most requests were skipped (%d of %d): %s", skipped, r.Replay.Requests, reasons)
+	fail(r.Replay.Dropped > r.Replay.Requests, "the recorder dropped most entries (%d, with %d requests left)", r.Replay.Dropped,
+		r.Replay.Requests)
 	fail(r.checked == 0 && !r.Interrupted, "no request of the recording could be replayed")
 	return err
 }

@@ -50,7 +50,6 @@ type Config struct {
 	ReplyTimeout time.Duration
 	ServerPIDs   []int
 	Progress     *screen.Progress
-	RootCreated  func() // may be nil
 }
 
 var errForeignNodes = errors.New("another client has created nodes below the root")
@@ -144,6 +143,7 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 		_, err := c.CreateWith(ctx, path, []byte{}, client.CreateOptions{ACL: openACL})
 		return err
 	}
+	r.cfg.Progress.Done() // the trail may print a line
 	owned.TrailOf(ctx).Add(r.cfg.Root)
 	if err := create(r.cfg.Root); err != nil {
 		if client.OutcomeOf(err) == client.OutcomeUnknown {
@@ -151,10 +151,6 @@ func (r *run) createRoots(ctx context.Context) (created bool, err error) {
 		}
 		owned.TrailOf(ctx).Forget(r.cfg.Root)
 		return false, fmt.Errorf("create the root of the replay: %w; --root must name a new node below an existing, writable one", err)
-	}
-	if r.cfg.RootCreated != nil {
-		r.cfg.Progress.Done()
-		r.cfg.RootCreated()
 	}
 	for i := range r.cfg.Copies {
 		p := &player{run: r, index: i, root: r.cfg.Root, sessions: map[int]*connection{}, writes: newFifo[*step]()}
