@@ -27,6 +27,9 @@ func loadWorkloads(sources []string) ([]*workload.Workload, error) {
 			return nil, fmt.Errorf("invalid workload %s: a comparison cannot read it from a pipe; save it to a file", source)
 		}
 		w, err := workload.Load(source)
+		if err == nil {
+			err = w.Strict().Validate()
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -198,17 +198,12 @@ func (g *grower) run(ctx context.Context, cfg load.Config, scenario load.Scenari
 	return load.RunClean(ctx, cfg, scenario)
 }
 
-// measure runs a scenario for cfg.Duration. A run without any reply, as when one fsync outlasts it, measures nothing, so it is repeated
-// with twice the duration.
+// measure runs a scenario for cfg.Duration. The first run of a scenario on a server has a longer warm-up.
 func (g *grower) measure(ctx context.Context, cfg load.Config, scenario load.Scenario) (*load.Result, error) {
 	if !g.warm[scenario.Name] {
 		g.warm[scenario.Name], cfg.Warmup = true, g.cfg.firstWarmup()
 	}
-	for ; ; cfg.Duration *= 2 {
-		if r, err := g.run(ctx, cfg, scenario); err != nil || r.PerSecond > 0 {
-			return r, err
-		}
-	}
+	return g.run(ctx, cfg, scenario)
 }
 
 // add keeps a figure and says it.

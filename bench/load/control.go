@@ -26,7 +26,8 @@ type Control struct {
 	loop  *loop
 	addrs []*net.TCPAddr
 
-	tolerant bool // only wrong replies make Poll fail
+	expected time.Duration // of the current measurement
+	tolerant bool          // only wrong replies make Poll fail
 }
 
 // Consumer is a load that checks large replies to [Session.Call] while they arrive, so that the loop does not have to buffer them.
@@ -185,6 +186,7 @@ func (c *Control) Poll(wait time.Duration) error {
 // Begin starts a measurement. Its expected duration, which may be 0, determines the resolution of the time series.
 func (c *Control) Begin(expected time.Duration) {
 	l := c.loop
+	c.expected = expected
 	c.run.watchBystanders()
 	c.run.began = time.Now()
 	c.run.marks.from = usage.Take(c.run.cfg.ServerPIDs)

@@ -130,9 +130,18 @@ type Schedule struct {
 	SendDelay figure.Latency
 }
 
+// Tolerates reports whether a backlog at the end of the expected duration is too small to miss the rate. The caller must then still send
+// it, so that the latencies include it.
+func (c *Control) Tolerates(backlog int64, rate float64) bool {
+	return float64(backlog) <= toleratedBacklog(rate, c.expected.Seconds())
+}
+
 // AddOpenLoop sets res.OpenLoop for the measurement that has just ended. The result's Rate and Unsent must be set.
 func (c *Control) AddOpenLoop(res *Result, s Schedule) {
 	t := paceTotals{rate: res.Rate, seconds: res.Seconds, unsent: res.Unsent, busy: c.loop.busy(), windowLimit: LimitServer}
+	if c.expected > 0 {
+		t.seconds = min(t.seconds, c.expected.Seconds())
+	}
 	t.growth = growthFromEmpty(s.Backlog, res)
 	t.blocked = res.Seconds * (1 - t.busy) // operations remain unsent only if the windows are full
 	smallWindow := s.Slots > 0 && float64(s.Slots) < min(amplePipeline, res.Rate*autoWindowTime.Seconds())

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/troupekeeper/troupe/bench/internal/commit"
 )
 
 // Values of [Outcome.Verdict].
@@ -82,22 +84,6 @@ func (r *Result) Judge() error {
 }
 
 var buildCommit = sync.OnceValue(func() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return ""
-	}
-	const digits = 12
-	var commit, suffix string
-	for _, s := range info.Settings {
-		switch {
-		case s.Key == "vcs.revision":
-			commit = s.Value[:min(digits, len(s.Value))]
-		case s.Key == "vcs.modified" && s.Value == "true":
-			suffix = "-dirty"
-		}
-	}
-	if commit == "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-	return commit + suffix
+	info, _ := debug.ReadBuildInfo()
+	return commit.Of(info)
 })

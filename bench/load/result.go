@@ -117,7 +117,8 @@ func (r *Result) Err() error {
 	if r.Refused > 0 && !r.ErrorsAllowed {
 		all = append(all, fmt.Errorf("%s: %d requests refused%s", r.Scenario, r.Refused, r.cause("refused")))
 	}
-	mayBeSilent := r.passive || r.Interrupted || r.Scenario == "idle" || r.Workload != ""
+	neverBegan := r.Sessions == 0 && len(r.Failures) > 0
+	mayBeSilent := r.passive || r.Interrupted || r.Scenario == "idle" || r.Workload != "" || neverBegan
 	if len(all) == 0 && r.Answers == 0 && (!mayBeSilent || r.Lost+r.Refused > 0) {
 		return errors.New(r.Scenario + ": nothing was measured: no reply arrived in the measured time")
 	}

@@ -93,6 +93,10 @@ func (p *Page) WritePNG(w io.Writer) error {
 			all = append(all, s.Drawings...)
 		}
 	}
+	if alone := p.banner; len(all) == 0 && alone.Verdict != "" {
+		alone.width = 1000
+		return chart.WritePNG(w, 1, alone)
+	}
 	if len(all) == 0 {
 		return errors.New("nothing to draw: there are no measurements")
 	}

@@ -5,6 +5,7 @@ package accuracy
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -74,6 +75,9 @@ func (r run) result(t *testing.T) *load.Result {
 			Result *load.Result `json:"result"`
 		}
 		r.decode(t, &breakdown)
+		if breakdown.Result == nil {
+			t.Fatal("the report has no result")
+		}
 		return breakdown.Result
 	}
 	var results []*load.Result
@@ -242,4 +246,26 @@ func TestRunWithoutAReplyFails(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// The proxy cannot count operations that are never sent, so this test compares the report with the schedule.
+func TestOperationsThatWereDueDuringAFinalStallAreMeasured(t *testing.T) {
+	t.Parallel()
+	server := startServer(t)
+	const due = 3
+	for _, k := range []kind{
+		{command: "read -c 1 -w 1 --keys 5 --warmup 0s --session-timeout 39s", at: due - 1},
+		{command: "run $F", at: due - 1, file: `{tree: {t: }, clients: {c: {count: 1, session-timeout: 39s}},
+  phases: [{name: p, duration: 1h, run: [{clients: c, rate: 1, window: 1, steps: [get]}]}]}`},
+	} {
+		servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
+			timed := k
+			timed.command += fmt.Sprint(" -d $D --rate ", (due-0.5)/d.Seconds())
+			r := timed.run(t, server, stall, d)
+			if result := r.result(t); result.Answers != due || result.Unsent != 0 || result.Main().P50US < us(d) {
+				return fmt.Errorf("want %d replies, of which two waited for the stall: %s", due, r.output)
+			}
+			return nil
+		})
+	}
 }

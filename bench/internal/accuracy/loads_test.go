@@ -124,7 +124,8 @@ func (k kind) run(t *testing.T, server *servertest.Member, f fault, d time.Durat
 func (k kind) runUntilFault(t *testing.T, server *servertest.Member, f fault) (r run, pause time.Duration) {
 	t.Helper()
 	servertest.RetrySlower(t, 100*time.Millisecond, func(d time.Duration) error {
-		if r, pause = k.run(t, server, f, d), 2*d; !r.triggered || strings.Contains(r.output, "open a session") {
+		if r, pause = k.run(t, server, f, d), 2*d; !r.triggered || strings.Contains(r.output, "open a session") ||
+			strings.Contains(r.output, "did not handle any") {
 			return fmt.Errorf("the load ended before the fault: %s", r.output)
 		}
 		return nil

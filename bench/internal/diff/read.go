@@ -92,6 +92,8 @@ func (r *Run) addDocument(document json.RawMessage) ([]*load.Result, error) {
 		return nil, parseAndAdd(document, r.addSearch)
 	case has("result"):
 		document = fields["result"]
+	case has("failures") && !has("scenario"): // The run failed before it had a report.
+		return nil, nil
 	case !has("scenario"):
 		return nil, errUnknownFormat
 	}

@@ -183,7 +183,7 @@ func (r *Run) addSearch(s *findrate.Report) {
 		r.addOrigin(step.Result)
 		unpaced := *step.Result
 		unpaced.Rate, unpaced.Window = 0, 0 // Both change from step to step.
-		if i == 0 {                         // The definition of a workload can depend on the step's rate.
+		if i == 0 {                         // All steps have the same load.
 			r.addLoad(group, &unpaced)
 		}
 		if step.Result.ForeignCores > bystander.MaxCores {

@@ -96,7 +96,7 @@ func loadOf(scope string, r *load.Result) []setting {
 		{scope, "rate", rate},
 		{scope, "key distribution", cmp.Or(r.Distribution, "uniform")},
 	}
-	if r.Scenario != "replay" || r.Definition == "" { // The title of a replay is a file name, and the definition identifies its contents.
+	if r.Scenario != "replay" && r.Workload == "" || r.Definition == "" { // Their titles are a file name and a description.
 		settings = slices.Insert(settings, 0, setting{scope, "operations", strconv.Quote(r.Title)})
 	}
 	if recordsDefinition(r) {

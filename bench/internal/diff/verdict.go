@@ -125,16 +125,18 @@ func (s *Summary) count(c Change) {
 	}
 }
 
-// CheckRegression adds a check to the summary, and returns an error if it fails. The check passes only if B is a complete, successful
-// run of the same load as A, and is at most tolerance percent worse.
+// CheckRegression adds a check to the summary, and returns an error if it fails. The check passes only if A and B are complete,
+// successful runs of the same load, and B is at most tolerance percent worse.
 func (d *Diff) CheckRegression(tolerance float64) error {
 	var reasons []string
 	fail := func(format string, args ...any) { reasons = appendNew(reasons, fmt.Sprintf(format, args...)) }
-	switch d.B.Verdict {
-	case load.VerdictFailed:
-		fail("run B failed")
-	case load.VerdictInterrupted:
-		fail("run B was interrupted")
+	for i, verdict := range []string{d.A.Verdict, d.B.Verdict} {
+		switch verdict {
+		case load.VerdictFailed:
+			fail("run %c failed", 'A'+i)
+		case load.VerdictInterrupted:
+			fail("run %c was interrupted", 'A'+i)
+		}
 	}
 	s := &d.Summary
 	if s.LoadsDiffer {

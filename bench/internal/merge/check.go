@@ -50,6 +50,9 @@ func check(files []File) error {
 	seen := make(map[string]int)
 	for i, f := range files {
 		for _, r := range f.Results {
+			if len(r.Origins) == 0 && len(r.Failures) > 0 {
+				return fmt.Errorf("%s has no measurement, because its run failed: %s", f.Name, r.Failures[0])
+			}
 			if len(r.Origins) == 0 {
 				return fmt.Errorf("%s has no latency histograms, because an earlier release wrote it, and percentiles cannot be merged "+
 					"without them; repeat the run with this release", f.Name)
@@ -95,7 +98,8 @@ func loadDifference(as, bs []*load.Result) string {
 			{"key distribution", a.Distribution, b.Distribution},
 			{"open loop", a.Rate > 0, b.Rate > 0},
 		} {
-			if p.a != p.b {
+			// The title of a workload is only its description.
+			if p.a != p.b && (p.name != "operations" || a.Definition == "" || a.Definition != b.Definition) {
 				return fmt.Sprintf("%s: %#v and %#v", p.name, p.a, p.b)
 			}
 		}

@@ -22,10 +22,11 @@ type activity struct {
 	inFlight int           // operations that are not complete, without reactions
 	turn     int           // the next client of an open loop or of lockstep
 	issued   int64
-	unsent   int64 // operations that were due but unsent when the duration was over
-	expired  bool  // the duration is over
+	unsent   int64 // operations that were due and never sent
+	expired  bool  // the duration is over, and no overdue operation will be sent any more
 
 	// These fields describe an open loop.
+	phaseRate     float64
 	full, wasFull bool          // no client has room for the operation that is due: now, and at any time
 	freed         time.Duration // when a client last had room again
 	backlog       int64         // see markBacklog
@@ -64,7 +65,7 @@ func (r *runner) startActivities(ph *phaseSpec) (all []*activity) {
 	r.lastProgress = r.control.Now()
 	for _, spec := range ph.activities {
 		a := &activity{activitySpec: spec, clients: r.groups[spec.group.index], began: r.control.Now(), duration: ph.duration}
-		a.working = len(a.clients)
+		a.working, a.phaseRate = len(a.clients), ph.rate()
 		for _, c := range a.clients {
 			c.activity, c.joined, c.next, c.round, c.step, c.repetition = a, false, nil, 0, 0, 0
 		}
@@ -111,11 +112,15 @@ func (r *runner) runActivities(ctx context.Context, ph *phaseSpec, all []*activi
 func (r *runner) advance(a *activity) (wait time.Duration) {
 	now, wait := r.control.Now(), time.Second
 	if a.duration > 0 && now >= a.began+a.duration && !a.expired {
+		now = a.began + a.duration - 1
 		if a.paced() && a.working > 0 {
-			r.sendDue(a, a.began+a.duration-1)
-			a.unsent = a.overdue(now)
+			r.sendDue(a, now)
 		}
-		a.expired = true
+		a.markBacklog(now + 1)
+		if a.unsent = 0; a.paced() && a.working > 0 {
+			a.unsent = a.overdue(now + 1)
+		}
+		a.expired = !a.paced() || a.nextDue() > now || !r.control.Tolerates(a.unsent, a.phaseRate)
 	}
 	if a.finished() {
 		a.markBacklog(now)

@@ -17,9 +17,9 @@ func (w *Workload) Uses(operation string) bool {
 }
 
 // Strict returns a copy that stops at the first error, regardless of on-error. A run with errors does less work, so its time cannot be
-// compared with that of another run.
+// compared with that of another run. The copy has no thresholds.
 func (w *Workload) Strict() *Workload {
 	strict := *w
-	strict.continueOnError = false
+	strict.continueOnError, strict.thresholds = false, nil
 	return &strict
 }

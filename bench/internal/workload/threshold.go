@@ -115,7 +115,7 @@ func (t threshold) covers(ph *phaseSpec) bool {
 // kinds returns the threshold's operation, or else all kinds that count as replies.
 func (t threshold) kinds() (kinds []kind) {
 	for k := range kindCount {
-		if t.op == k.String() || t.op == "" && k != opEvent && k != opReconnect && k != opExpire {
+		if t.op == k.String() || t.op == "" && k.isReply() {
 			kinds = append(kinds, k)
 		}
 	}
@@ -297,10 +297,12 @@ func (t threshold) evaluateRate(ph *phaseSpec, r *load.Result, count float64) lo
 
 // keptUp reports whether a phase followed a schedule of the given seconds. It is stricter than RateErr, which tolerates a server that
 // is a few percent too slow. Such a server ends late by twice the median wait, whereas a few slow replies leave the median unchanged.
+// Those may extend the phase by 5% or 250 ms.
 func keptUp(r *load.Result, seconds float64) bool {
 	const chanceUS = 100_000
 	return r.RateErr() == nil && !slices.ContainsFunc(r.Latency, func(l figure.Latency) bool {
-		return min((r.Seconds-seconds)*1e6-l.MinUS, 2*(l.P50US-l.MinUS)) > chanceUS
+		lateUS := (r.Seconds-seconds)*1e6 - l.MinUS
+		return min(lateUS, 2*(l.P50US-l.MinUS)) > chanceUS || lateUS > max(0.05*seconds, 0.25)*1e6
 	})
 }
 
