@@ -24,7 +24,7 @@ const reportInterval = 250 * time.Millisecond
 
 // Run lets clients write for cfg.Duration and reports every outage that blocked a client for longer than threshold. The caller is
 // responsible for killing servers. If ctx is canceled, Run stops early and reports the results so far. It returns both the report and
-// an error if a session was lost, a reply was wrong or no write succeeded.
+// an error if a session was lost, a reply was wrong, no write succeeded or an outage had not ended.
 func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Duration) (*Report, error) {
 	if threshold < 2*outageBeat {
 		return nil, fmt.Errorf("invalid outage threshold %v: must be at least %v, twice the interval between writes", threshold, 2*outageBeat)
@@ -52,6 +52,9 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 	}
 	if report.Writes == 0 && !interrupted {
 		err = errors.Join(err, errors.New("nothing was measured: no write was acknowledged"))
+	}
+	if err == nil && !interrupted && slices.ContainsFunc(report.Breaks, func(b Break) bool { return b.Lasting }) {
+		err = errors.New("some clients could not write at the end of the run, so the length of the last outage is unknown")
 	}
 	report.Outcome = load.NewOutcome(err, interrupted)
 	return report, err

@@ -137,7 +137,7 @@ func (o *Outage) stopped(w *writer) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.tracker != nil {
-		o.tracker.stop(int(w.key), time.Now())
+		o.tracker.stop(int(w.key), time.Now(), w.trouble == nil)
 	}
 }
 

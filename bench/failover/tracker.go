@@ -69,10 +69,11 @@ func (t *tracker) gap(client int, now time.Time, lasting bool) {
 	}
 }
 
-// stop records that a client sends no further write.
-func (t *tracker) stop(client int, now time.Time) {
-	t.gap(client, now, true)
-	t.able = t.able || now.Sub(t.last[client]) <= t.threshold
+// stop records that a client sends no further write. able reports that its last write has succeeded.
+func (t *tracker) stop(client int, now time.Time, able bool) {
+	if t.able = t.able || able; !able {
+		t.gap(client, now, true)
+	}
 	t.last[client], t.end = time.Time{}, now
 }
 

@@ -124,7 +124,7 @@ func (r *run) prepare() error {
 		if err != nil {
 			return err
 		}
-		l.hangUp, l.round = r.scenario.HangUp, r.scenario.Round
+		l.hangUp, l.round, l.pingAtEnd = r.scenario.HangUp, r.scenario.Round, r.scenario.Name == "idle"
 		l.share = share(r.cfg.Requests, i, threads)
 		if r.cfg.Rate > 0 {
 			if l.pace, err = paceLoad(&r.cfg, r.scenario.Name, load, threads); err != nil {

@@ -23,6 +23,14 @@ const (
 
 // finish limits the load to the work that remains from the measured time. The loop calls it in each iteration after that time.
 func (l *loop) finish() {
+	if l.pingAtEnd && l.rec.active && l.rec.stopped == 0 {
+		for _, s := range l.sessions[:min(len(l.sessions), len(l.options.Servers))] {
+			s.Ping()
+			if err := s.flush(); err != nil {
+				l.drop(s, err)
+			}
+		}
+	}
 	l.stop()
 	switch {
 	case !l.rec.active || l.halted():

@@ -116,7 +116,7 @@ func (l *loop) answer(s *Session, body []byte) error {
 		return nil
 	}
 	if p.op == wire.OpWatch && h.Code == wire.CodeOK {
-		s.arm(p.key)
+		s.arm(p.key, record)
 	}
 	if h.Code != wire.CodeOK && !l.expected(p, h.Code) {
 		l.rec.refuse(p.op, h.Code)

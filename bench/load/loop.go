@@ -80,6 +80,7 @@ type loop struct {
 	started  bool
 	openErr  error
 
+	pingAtEnd  bool          // the load sends too rarely to notice that a server has stopped
 	sentByLoad int64         // requests until the loop began to close the sessions
 	round      wire.Op       // see Scenario.Round; noRound if there is none
 	lastRound  time.Duration // when a round was last completed

@@ -125,14 +125,22 @@ func (r *Result) Err() error {
 	return errors.Join(all...)
 }
 
-// cause returns the most frequent cause of the given kind of error, after a colon, or "" if no message names one.
+// cause returns the most frequent causes of the given kind of error, after a colon, or "" if no message names one.
 func (r *Result) cause(kind string) string {
+	const shown = 3
+	var causes []string
 	for _, m := range r.Messages {
-		if prefix, cause, ok := strings.Cut(m.Text, ": "); ok && strings.HasSuffix(prefix, kind) {
-			return ": " + cause
+		if prefix, cause, ok := strings.Cut(m.Text, ": "); ok && strings.HasSuffix(prefix, kind) && !slices.Contains(causes, cause) {
+			causes = append(causes, cause)
 		}
 	}
-	return ""
+	switch {
+	case len(causes) == 0:
+		return ""
+	case len(causes) > shown:
+		causes = append(causes[:shown], "and other causes")
+	}
+	return ": " + strings.Join(causes, "; ")
 }
 
 // Of returns the latencies of one kind of request, empty if there was none.

@@ -60,12 +60,12 @@ type Session struct {
 	answered  time.Duration // when the last answer came
 	took      time.Duration // its latency
 	waiting   queue
-	record    []byte              // of the recipe's answer that is being handled
-	number    int32               // of the last sequential node created
-	armed     map[uint32]struct{} // keys with a watch of this session
-	partial   []byte              // input that ends within a frame
-	need      int                 // bytes of that frame
-	out       []byte              // requests not yet written
+	record    []byte            // of the recipe's answer that is being handled
+	number    int32             // of the last sequential node created
+	armed     map[uint32]uint32 // keys with a watch of this session, and the version that it has read
+	partial   []byte            // input that ends within a frame
+	need      int               // bytes of that frame
+	out       []byte            // requests not yet written
 }
 
 // Index numbers the sessions of a run from 0.
@@ -305,7 +305,10 @@ func (s *Session) checkAnswer(p outstanding, h wire.ReplyHeader, record []byte) 
 	keys := &s.loop.keys
 	switch p.op {
 	case wire.OpGet, wire.OpWatch:
-		return wire.CheckData(record, p.key, keys.ValueBytes)
+		if err := wire.CheckData(record, p.key, keys.ValueBytes); err != nil || len(s.armed) == 0 {
+			return err
+		}
+		return s.checkWatched(p.key, record)
 	case wire.OpSet:
 		return wire.CheckStat(record, keys.ValueBytes)
 	case wire.OpCreate:

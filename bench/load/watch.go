@@ -53,11 +53,25 @@ func (s *Session) GiveUp() {
 func (s *Session) Watches() int { return len(s.armed) }
 
 // arm notes a watch, which servers keep once for each key and session.
-func (s *Session) arm(key uint32) {
+func (s *Session) arm(key uint32, record []byte) {
 	if s.armed == nil {
-		s.armed = make(map[uint32]struct{})
+		s.armed = make(map[uint32]uint32)
 	}
-	s.armed[key] = struct{}{}
+	s.armed[key] = versionOf(record)
+}
+
+// versionOf returns the version in the record of a verified reply to a get.
+func versionOf(record []byte) uint32 {
+	const offset = 32
+	return be.Uint32(record[len(record)-wire.StatBytes+offset:])
+}
+
+// checkWatched returns an error if a get shows a change whose watch event has not arrived.
+func (s *Session) checkWatched(key uint32, record []byte) error {
+	if version, watched := s.armed[key]; watched && version != versionOf(record) {
+		return errors.New("a read shows a change of a watched key, but the watch event is missing")
+	}
+	return nil
 }
 
 // event handles the record of a watch event. One that no watch asked for, or

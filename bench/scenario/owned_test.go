@@ -82,7 +82,8 @@ func TestNodesWithFamiliarNamesSurvive(t *testing.T) {
 		data string
 		size int
 	}{
-		"with data": {"real", 20}, "empty": {"", 0}, "number": {"\x4d\x00\x00\x00", 4}, "two numbers": {string(keyspace.AppendValue(nil, 0, 9, 16)), 16},
+		"with data": {"real", 20}, "empty": {"", 0}, "number": {"\x4d\x00\x00\x00", 4},
+		"two numbers": {string(keyspace.AppendValue(nil, 0, 9, 16)), 16},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newApplication(t, "/app")

@@ -11,10 +11,12 @@ import (
 
 func TestCleanRemovesEverything(t *testing.T) {
 	f := benchtest.StartFake(t, nil)
-	if err := Prepare(context.Background(), f.Config()); err != nil {
+	cfg := f.Config()
+	cfg.Keys.ValueBytes = 100 // the fake server stores no ACLs, which identify short values
+	if err := Prepare(context.Background(), cfg); err != nil {
 		t.Fatal(err)
 	}
-	if err := Clean(context.Background(), f.Config()); err != nil {
+	if err := Clean(context.Background(), cfg); err != nil {
 		t.Fatal(err)
 	}
 	if got := f.Paths("/"); got != 0 {

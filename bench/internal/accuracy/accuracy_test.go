@@ -187,7 +187,8 @@ func TestFailoverReportMatchesProxy(t *testing.T) {
 		if (f == stall || f == silence) && !slices.ContainsFunc(report.Breaks, covers) {
 			t.Errorf("no outage covers the pause of %v: %+v", pause, report.Breaks)
 		}
-		if failed := f == silence; (r.err != nil) != failed || (report.Verdict == load.VerdictFailed) != failed {
+		failed := f == silence || slices.ContainsFunc(report.Breaks, func(b failover.Break) bool { return b.Lasting })
+		if (r.err != nil) != failed || (report.Verdict == load.VerdictFailed) != failed {
 			t.Errorf("got the error %v and the outcome %+v after %d writes", r.err, report.Outcome, report.Writes)
 		}
 		if f == refusal && !strings.Contains(r.output, "Throttled") {
@@ -267,5 +268,13 @@ func TestOperationsThatWereDueDuringAFinalStallAreMeasured(t *testing.T) {
 			}
 			return nil
 		})
+	}
+}
+
+func TestLostEventsFailTheProductionMix(t *testing.T) {
+	t.Parallel()
+	k := kind{command: "prod-mix -c 2 -w 32 --keys 2 -n 2000 --session-timeout 39s"}
+	if r := k.run(t, startServer(t), lostEvents, 0); r.err == nil || !strings.Contains(r.err.Error(), "event is missing") {
+		t.Errorf("got %v: %s", r.err, r.output)
 	}
 }

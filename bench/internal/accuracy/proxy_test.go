@@ -31,6 +31,7 @@ const (
 	onlyDelay  fault = "delay"
 	stall      fault = "stall"       // holds all replies and events until after the end of the run
 	lateEvents fault = "late events" // the same, but begins at a watch event, for which no request is outstanding
+	lostEvents fault = "lost events" // drops all watch events
 	refusal    fault = "refusal"     // replies with an error instead of forwarding the request
 	cut        fault = "cut"         // closes the request's connection
 	silence    fault = "silence"     // never replies again
@@ -178,7 +179,7 @@ func (p *proxy) forwardReplies(l *link) {
 		switch {
 		case r.faulted && p.fault == cut:
 			return
-		case l.muted:
+		case l.muted, p.fault == lostEvents && r.at.IsZero():
 			continue
 		}
 		<-time.After(time.Until(due))
