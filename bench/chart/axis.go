@@ -122,11 +122,11 @@ func newRuler(axis Axis, values []float64, from, to float64, wanted int) *ruler 
 	case Nines:
 		r.ticks = []float64{0, 50}
 		for p := 90.0; p < 99.99995; p = 100 - (100-p)/10 {
-			if r.ticks = append(r.ticks, p); p >= high {
+			if r.ticks = append(r.ticks, p); p >= high-1e-9 {
 				break
 			}
 		}
-		r.low, r.high = 0, axis.transform(max(high, 50))
+		r.low, r.high = 0, axis.transform(r.ticks[len(r.ticks)-1])
 	default:
 		r.linearTicks(min(0, low), high, wanted)
 	}

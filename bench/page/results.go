@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -26,16 +27,26 @@ const (
 func OfResults(results []*load.Result) *Page {
 	p := &Page{Title: "troupe bench"}
 	var names []string
+	var allowed int64
 	for _, r := range results {
 		if name := cmp.Or(r.Workload, r.Scenario); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 		p.Lead = append(p.Lead, leadOf(r))
+		if r.ErrorsAllowed {
+			allowed += r.Refused + r.Lost
+		}
 	}
 	if len(names) > 0 {
 		p.Title += ": " + strings.Join(names, ", ")
 	}
 	p.SetOutcome(outcomeOf(results))
+	if allowed > 0 {
+		p.banner.Verdict = fmt.Sprintf("%s (allowed errors: %s)", cmp.Or(p.banner.Verdict, "unknown"), figure.Count(float64(allowed)))
+		if p.banner.Ink == inkPassed {
+			p.banner.Ink = inkWarning
+		}
+	}
 	if lines := thresholdsOf(results); len(lines) > 0 {
 		p.Sections = append(p.Sections, Section{Title: "Thresholds", Text: lines})
 	}
@@ -68,6 +79,9 @@ func outcomeOf(results []*load.Result) load.Outcome {
 		o.Commit = cmp.Or(o.Commit, r.Commit)
 		o.Conclude(judged.Judge(), interrupted)
 	}
+	if o.Verdict == load.VerdictPassed && slices.ContainsFunc(results, saved.ThresholdsUnknown) {
+		o.Verdict = ""
+	}
 	return o
 }
 
@@ -87,15 +101,12 @@ func thresholdsOf(results []*load.Result) []string {
 	return lines
 }
 
-// isPhase reports whether r belongs to a workload. Earlier releases record that only in the name.
-func isPhase(r *load.Result) bool { return r.Workload != "" || strings.Contains(r.Scenario, "/") }
-
 // parametersOf lists the parameters that apply to the load. The activities of a workload differ in their windows, sizes and pacing, and a
 // replay has none of these.
 func parametersOf(r *load.Result) []string {
 	parts := []string{r.Title, r.Definition, fmt.Sprintf("connections %d", r.Sessions)}
 	switch {
-	case isPhase(r):
+	case saved.Workload(r) != "":
 		if r.Rate > 0 {
 			parts = append(parts, fmt.Sprintf("scheduled at %s/s on average", chart.Short(r.Rate)))
 		}
@@ -190,8 +201,13 @@ func groupsOf(results []*load.Result) []kindGroup {
 	var shared kindGroup
 	var separate []kindGroup
 	for _, r := range results {
-		for latencies := range slices.Chunk(r.Latency, chart.SeriesInks) {
+		parts := (len(r.Latency) + chart.SeriesInks - 1) / chart.SeriesInks
+		for part := range parts { // Even parts leave no request type alone, without a legend or bars.
+			latencies := r.Latency[part*len(r.Latency)/parts : (part+1)*len(r.Latency)/parts]
 			group := kindGroup{suffix: ": " + r.Scenario}
+			if parts > 1 {
+				group.suffix = fmt.Sprintf(" (%d of %d)%s", part+1, parts, group.suffix)
+			}
 			for i, l := range latencies {
 				k := kind{Latency: l, name: l.Op, ink: i, perSecond: float64(l.Count) / max(r.Seconds, 1e-9)}
 				if len(ops) <= chart.SeriesInks {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -50,7 +51,9 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 		latencyNote += "; shaded: no replies"
 	}
 	latencyLabel := "latency"
-	if slices.ContainsFunc(results, func(r *load.Result) bool { return len(r.Latency) > 1 && !isPhase(r) && r.Scenario != "replay" }) {
+	if slices.ContainsFunc(results, func(r *load.Result) bool {
+		return len(r.Latency) > 1 && saved.Workload(r) == "" && r.Scenario != "replay"
+	}) {
 		latencyLabel += " of the slowest request type"
 	}
 	x := chart.Axis{Label: "elapsed measured time (s)"}

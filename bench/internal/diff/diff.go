@@ -114,6 +114,10 @@ func changeOf(title string, a, b *metric) Change {
 		c.Percent = &percent
 	}
 	c.Verdict = c.judge(a.erratic || b.erratic)
+	// Additional short outages lower the median, although they are no improvement.
+	if more := len(b.values) - len(a.values); a.perOutage && (more > 0 && c.B.Value < c.A.Value || more < 0 && c.B.Value > c.A.Value) {
+		c.Verdict, c.secondary = verdictUndecided, true
+	}
 	return c
 }
 

@@ -88,7 +88,7 @@ func (s Side) text() string {
 func (d *Diff) summary() []string {
 	var lines []string
 	s := d.Summary
-	total := fmt.Sprintf("summary: %d worse, %d better, %d similar, %d with too little evidence", s.Worse, s.Better, s.Similar, s.Undecided)
+	total := fmt.Sprintf("summary: %d worse, %d better, %d similar, %d undecided", s.Worse, s.Better, s.Similar, s.Undecided)
 	addSide := func(name string, side Side, only []Missing) {
 		for _, text := range side.Failures {
 			lines = append(lines, name+" failed: "+text)

@@ -161,14 +161,23 @@ func (r *Run) addFailover(f *failover.Report) {
 		count("killed servers: failed requests", i.Killed.FailedRequests)
 		count("wrong replies", i.WrongReplies)
 	}
+	var longest, total failover.Break
 	for _, b := range f.Breaks {
+		longest.NobodyMS, longest.AllMS = max(longest.NobodyMS, b.NobodyMS), max(longest.AllMS, b.AllMS)
+		total.NobodyMS, total.AllMS = total.NobodyMS+b.NobodyMS, total.AllMS+b.AllMS
 		if b.Lasting {
 			r.warn("%s: some clients had not recovered when the run ended", group)
 		}
 		outage, recovery := single("outage of all clients", "ms", lower, b.NobodyMS, nil), single("time to recover", "ms", lower, b.AllMS, nil)
 		outage.optional, recovery.optional = true, true
+		outage.perOutage, recovery.perOutage = true, true
 		all = append(all, outage, recovery)
 	}
+	all = append(all,
+		single("longest outage of all clients", "ms", lower, longest.NobodyMS, nil),
+		single("total outage of all clients", "ms", lower, total.NobodyMS, nil),
+		single("longest time to recover", "ms", lower, longest.AllMS, nil),
+		single("total time to recover", "ms", lower, total.AllMS, nil))
 	r.addAll(group, all)
 }
 

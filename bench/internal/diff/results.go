@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -39,9 +40,7 @@ func (r *Run) addResults(results []*load.Result) {
 		r.addOrigin(result)
 		r.warnOfErrors(group, result)
 		r.addOutcome(result.Outcome)
-		if name, _, ok := strings.Cut(result.Scenario, "/"); ok { // Earlier releases record a workload only in the name.
-			result.Workload = name
-		}
+		result.Workload = saved.Workload(result)
 		_ = result.Judge() // Earlier releases record no verdict. The failures are also in the outcome.
 		r.addOutcome(result.Outcome)
 		if !result.Disturbed && result.ForeignCores > bystander.MaxCores { // Earlier releases do not record warnings.
@@ -75,7 +74,7 @@ func (r *Run) addOrigin(result *load.Result) {
 }
 
 func (r *Run) addLoad(scope string, result *load.Result) {
-	r.defined, r.undefined = r.defined || result.Definition != "", r.undefined || !recordsDefinition(result)
+	r.defined, r.undefined = r.defined || result.Definition != "", r.undefined || !saved.HasDefinition(result)
 	for _, s := range loadOf(scope, result) {
 		r.settings = appendNew(r.settings, s)
 	}
@@ -99,14 +98,11 @@ func loadOf(scope string, r *load.Result) []setting {
 	if r.Scenario != "replay" && r.Workload == "" || r.Definition == "" { // Their titles are a file name and a description.
 		settings = slices.Insert(settings, 0, setting{scope, "operations", strconv.Quote(r.Title)})
 	}
-	if recordsDefinition(r) {
+	if saved.HasDefinition(r) {
 		settings = append(settings, setting{scope, "definition", strconv.Quote(r.Definition)})
 	}
 	return settings
 }
-
-// recordsDefinition reports whether the definition is known, even if it is empty. Earlier releases record neither it nor a commit.
-func recordsDefinition(r *load.Result) bool { return r.Definition != "" || r.Commit != "" }
 
 func (r *Run) warnOfErrors(group string, result *load.Result) {
 	sum := r.errors[group]
@@ -204,7 +200,7 @@ func (p percentile) intervals(r *load.Result, overall float64) []float64 {
 	if p.ofInterval == nil || slices.ContainsFunc(r.Latency, func(l figure.Latency) bool { return p.of(l) > overall }) {
 		return nil
 	}
-	if len(r.Latency) > 1 && strings.Contains(r.Scenario, "/") { // The series of a workload's phase mixes all request types.
+	if len(r.Latency) > 1 && saved.Workload(r) != "" { // The series of a workload's phase mixes all request types.
 		return nil
 	}
 	var values []float64

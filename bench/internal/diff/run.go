@@ -77,6 +77,8 @@ type metric struct {
 	secondary bool
 	// An optional metric can be absent from a successful run of the same load.
 	optional bool
+	// A perOutage metric has one value for each outage.
+	perOutage bool
 }
 
 // setting is a parameter that must be equal in both runs for a fair comparison.

@@ -30,6 +30,9 @@ const (
 	// decisiveFactor is the change above which no spread is needed for a verdict. erraticFactor replaces it for an erratic metric.
 	decisiveFactor = 2
 	erraticFactor  = 50
+	// An erratic latency needs only stallFactor if it changes by at least stallUS, which is too long for a scheduling delay.
+	stallFactor = 10
+	stallUS     = 100_000
 )
 
 // judge returns the verdict on c. See [metric] for erratic.
@@ -44,7 +47,8 @@ func (c Change) judge(erratic bool) string {
 		return c.direction()
 	case factor > decisiveFactor:
 		scattered := c.A.repeated() && c.B.repeated() && usualForA && usualForB
-		if scattered || erratic && (factor < erraticFactor || notFinite(factor)) {
+		stall := c.Unit == "us" && factor >= stallFactor && math.Abs(a-b) >= stallUS
+		if scattered || erratic && !stall && (factor < erraticFactor || notFinite(factor)) {
 			return verdictUndecided
 		}
 		return c.direction()
@@ -95,9 +99,9 @@ func (c Change) loss() float64 {
 type Summary struct {
 	Worse  int `json:"worse"`
 	Better int `json:"better"`
-	// Similar counts the changes within the spread, and those of at most 10% with an unknown spread.
+	// Similar counts the changes within the spread.
 	Similar int `json:"similar"`
-	// Undecided counts the remaining metrics, which have too little evidence.
+	// Undecided counts the remaining metrics, which have an unknown spread or too little evidence.
 	Undecided int `json:"undecided"`
 	// LoadsDiffer reports that the runs did not send the same load.
 	LoadsDiffer bool `json:"loads_differ"`
@@ -118,7 +122,7 @@ func (s *Summary) count(c Change) {
 		s.Worse++
 	case c.Verdict == verdictBetter:
 		s.Better++
-	case c.Verdict == verdictWithin || c.factor() <= overlapFactor:
+	case c.Verdict == verdictWithin:
 		s.Similar++
 	default:
 		s.Undecided++

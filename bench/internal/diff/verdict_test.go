@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/bench/load"
 )
@@ -50,7 +51,16 @@ func TestRegressionCheck(t *testing.T) {
 		{"", func(_, b *load.Result) { b.Latency[0].P999US *= 3 }},
 		{"", func(_, b *load.Result) { b.Latency[0].Count-- }}, // too few for p99.9
 		{"", func(_, b *load.Result) { b.Definition = "new" }}, // A is from an earlier release
-		{"", func(a, b *load.Result) { a.Lost, b.Lost, b.ErrorsAllowed = 5, 5, true }},
+		{"", func(a, b *load.Result) { a.Lost, b.Lost, a.ErrorsAllowed, b.ErrorsAllowed = 5, 5, true, true }},
+		{"", func(a, b *load.Result) {
+			a.Workload, b.Workload, a.Definition, b.Definition, b.Title = "w", "w", "same", "same", "reworded (--rate 80)"
+		}},
+		{"loads differ", func(_, b *load.Result) { b.Title = "other operations" }},
+		{"loads differ", func(a, b *load.Result) { a.Verdict, b.Definition = load.VerdictPassed, "new" }},
+		{"A failed", func(a, _ *load.Result) { a.Lost = 5 }},
+		{"A was interrupted", func(a, _ *load.Result) { a.Interrupted = true }},
+		{"get p99 from", func(a, b *load.Result) { a.Latency[0].P99US, b.Latency[0].P99US = 13_500, 431_000 }},
+		{"", func(a, b *load.Result) { a.Latency[0].P99US, b.Latency[0].P99US = 135, 4310 }},
 		{"-15.0%", func(_, b *load.Result) { b.PerSecond *= 0.85 }},
 		{"get p99.9 from 1.00 to 100 s", func(_, b *load.Result) { b.Latency[0].P999US *= 100 }},
 		{"B failed", func(_, b *load.Result) { b.Wrong = 1 }},
@@ -75,7 +85,7 @@ func TestRegressionCheck(t *testing.T) {
 func TestSummaryAndUnits(t *testing.T) {
 	d := Of(runOf(t, result(900)), runOf(t, result(300)))
 	wantText(t, d, "get p50 ms 1.11 3.33 +200.0% worse")
-	if text := textOf(t, d); !strings.HasSuffix(text, "summary: 2 worse, 0 better, 0 similar, 0 with too little evidence\n") {
+	if text := textOf(t, d); !strings.HasSuffix(text, "summary: 2 worse, 0 better, 0 similar, 0 undecided\n") {
 		t.Error(text)
 	}
 	if c := d.Changes[2]; c.Unit != "us" || c.A.Value < 1000 {
@@ -104,5 +114,30 @@ func TestOutcomeOfEveryReport(t *testing.T) {
 	} {
 		document["verdict"], document["failures"], document["commit"] = "failed", []string{"disk full"}, "abc"
 		wantText(t, Of(runOf(t, result(100)), runOf(t, document)), "generator commit abc; failed", "B failed: disk full")
+	}
+}
+
+func TestUnknownSpreadIsNotSimilar(t *testing.T) {
+	if s := Of(runOf(t, result(900)), runOf(t, result(901))).Summary; s.Similar != 0 || s.Undecided == 0 {
+		t.Errorf("got %+v", s)
+	}
+}
+
+func TestLongestAndTotalOutage(t *testing.T) {
+	outages := func(lengths ...float64) *Run {
+		f := failover.Report{Seconds: 1, Writes: 5, Course: []int64{5}}
+		for _, ms := range lengths {
+			f.Breaks = append(f.Breaks, failover.Break{NobodyMS: ms, AllMS: ms})
+		}
+		return runOf(t, f)
+	}
+	bad := outages(2000, 84, 84)
+	for _, good := range []*Run{outages(), outages(505)} {
+		if d := Of(good, bad); d.CheckRegression(10) == nil || d.Summary.Worse != 4 || d.Summary.Better != 0 {
+			t.Error(textOf(t, d))
+		}
+		if err := Of(bad, good).CheckRegression(10); err != nil {
+			t.Error(err)
+		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -36,9 +36,7 @@ func Read(name string, in io.Reader) (File, error) {
 		return File{}, fmt.Errorf("read %s: %w; specify a file that --json wrote for a scenario or workload, without --find-rate", name, err)
 	}
 	for _, r := range f.Results {
-		if workload, _, ok := strings.Cut(r.Scenario, "/"); ok && r.Workload == "" { // Earlier releases record it only in the name.
-			r.Workload = workload
-		}
+		r.Workload = saved.Workload(r)
 	}
 	return f, nil
 }
@@ -103,7 +101,7 @@ func loadDifference(as, bs []*load.Result) string {
 				return fmt.Sprintf("%s: %#v and %#v", p.name, p.a, p.b)
 			}
 		}
-		if a.Definition != b.Definition && recordsDefinition(a) && recordsDefinition(b) {
+		if a.Definition != b.Definition && saved.HasDefinition(a) && saved.HasDefinition(b) {
 			return fmt.Sprintf("definition: %q and %q", a.Definition, b.Definition)
 		}
 	}
@@ -112,9 +110,6 @@ func loadDifference(as, bs []*load.Result) string {
 	}
 	return ""
 }
-
-// recordsDefinition reports whether the definition is known, even if it is empty. Earlier releases record neither it nor a commit.
-func recordsDefinition(r *load.Result) bool { return r.Definition != "" || r.Commit != "" }
 
 // period is a span of measured time.
 type period struct{ from, to time.Time }

@@ -13,6 +13,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -53,6 +54,13 @@ func Files(files []File) ([]*load.Result, error) {
 			addOutcome(m, *f.Results[i], f.Name)
 		}
 		_ = m.Judge() // The failures are also in the result.
+		if slices.ContainsFunc(parts, saved.ThresholdsUnknown) {
+			m.MergeNotes = append(m.MergeNotes, "warning: a file comes from an earlier release, which does not record whether the workload met "+
+				"its thresholds; check the exit code of each generator")
+			if m.Verdict == load.VerdictPassed {
+				m.Verdict = ""
+			}
+		}
 		merged = append(merged, m)
 	}
 	return merged, nil

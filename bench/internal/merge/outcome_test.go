@@ -18,6 +18,9 @@ func phases(definitions ...string) []File {
 		name := string(rune('a' + i))
 		r := run(name, 100, time.Millisecond)
 		r.Definition, r.Workload, r.ErrorsAllowed, r.Lost = definition, "w", true, 1
+		if definition != "" {
+			r.Verdict = load.VerdictPassed
+		}
 		files = append(files, File{name, []*load.Result{r}})
 	}
 	return files
@@ -32,7 +35,8 @@ func TestDefinitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := merged[0]
-	if m.Definition != "one" || m.Workload != "w" || m.Verdict != load.VerdictPassed || !strings.Contains(m.Notes(), "earlier release") {
+	if m.Definition != "one" || m.Workload != "w" || m.Verdict != "" || !strings.Contains(m.Notes(), "whole load") ||
+		!strings.Contains(m.Notes(), "met its thresholds") {
 		t.Errorf("got %+v", m)
 	}
 }
@@ -52,5 +56,20 @@ func TestOneFailedGeneratorFailsTheMerge(t *testing.T) {
 	}
 	if m, err := mergeWith(func(b *load.Result) { b.Answers, b.Latency = 0, nil }); err != nil || m.Verdict != load.VerdictFailed {
 		t.Errorf("a generator without replies: %+v, %v", m, err)
+	}
+}
+
+func TestTitleOfAWorkloadIsIgnored(t *testing.T) {
+	files := phases("one", "one")
+	files[1].Results[0].Title = "reworded (--rate 80)"
+	if merged, err := Files(files); err != nil || merged[0].Verdict != load.VerdictPassed {
+		t.Errorf("got %+v, %v", merged, err)
+	}
+}
+
+func TestGeneratorThatNeverConnected(t *testing.T) {
+	_, err := mergeWith(func(b *load.Result) { b.Origins, b.Failures = nil, []string{"connection refused"} })
+	if err == nil || !strings.Contains(err.Error(), "b.json has no measurement, because its run failed: connection refused") {
+		t.Errorf("got %v", err)
 	}
 }

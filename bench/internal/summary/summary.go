@@ -36,7 +36,7 @@ func isRequest(name string) bool {
 			return op.Answered()
 		}
 	}
-	return true
+	return name != "reconnect" && name != "expire" // These operations of a workload have no reply of their own.
 }
 
 // Percentile returns the latency in microseconds at 50, 90, 99, 99.9 or 100 percent. It returns NaN if there are too few samples, or if

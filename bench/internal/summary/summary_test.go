@@ -35,7 +35,7 @@ func TestTotalRow(t *testing.T) {
 	oldSet.Histogram = ""
 	for want, rows := range map[string][]figure.Latency{
 		"total 1.00 ms 20.0 ms":         {get, set},
-		"total replies 1.00 ms 20.0 ms": {get, set, event},
+		"total replies 1.00 ms 20.0 ms": {get, set, event, latencyOf(t, "reconnect", 3, time.Second), latencyOf(t, "expire", 2, time.Second)},
 		"total - -":                     {get, oldSet},
 	} {
 		total := Rows(rows, 100)[len(rows)]
