@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/figure"
@@ -25,6 +26,10 @@ type activity struct {
 	unsent   int64 // operations that were due and never sent
 	expired  bool  // the duration is over, and no overdue operation will be sent any more
 
+	// These fields describe lockstep.
+	blockedSince time.Duration // the start of the outage that the next operation waits for, or 0
+	overtime     bool          // such an operation has been sent after the duration
+
 	// These fields describe an open loop.
 	phaseRate     float64
 	full, wasFull bool          // no client has room for the operation that is due: now, and at any time
@@ -35,7 +40,9 @@ type activity struct {
 
 func (a *activity) paced() bool { return a.rateFrom+a.rateTo > 0 }
 
-func (a *activity) finished() bool { return a.expired || a.working == 0 }
+func (a *activity) finished() bool {
+	return a.working == 0 || a.expired && (a.blockedSince == 0 || a.overtime)
+}
 
 // dueBy returns how many operations of an open loop are due within the first t seconds. The rate changes linearly over the phase.
 func (a *activity) dueBy(t float64) float64 {
@@ -68,6 +75,7 @@ func (r *runner) startActivities(ph *phaseSpec) (all []*activity) {
 		a.working, a.phaseRate = len(a.clients), ph.rate()
 		for _, c := range a.clients {
 			c.activity, c.joined, c.next, c.round, c.step, c.repetition = a, false, nil, 0, 0, 0
+			c.overtime = false
 		}
 		all = append(all, a)
 	}
@@ -94,7 +102,7 @@ func (r *runner) runActivities(ctx context.Context, ph *phaseSpec, all []*activi
 			blocked = blocked || a.lockstep && a.inFlight == 0
 		}
 		if finished && r.busy == 0 && r.settled() && !r.halted {
-			return nil
+			return r.fatal
 		}
 		if finished && r.busy == 0 || blocked && r.reacting == 0 && !r.settled() {
 			if err := r.checkStall(); err != nil {
@@ -102,7 +110,7 @@ func (r *runner) runActivities(ctx context.Context, ph *phaseSpec, all []*activi
 			}
 			wait = min(wait, r.probeEndings())
 		}
-		if err := r.poll(ctx, wait); err != nil {
+		if err := r.poll(ctx, min(wait, r.probeExpiry())); err != nil {
 			return err
 		}
 	}
@@ -140,13 +148,27 @@ func (r *runner) advance(a *activity) (wait time.Duration) {
 	case a.paced():
 		wait = min(wait, r.sendDue(a, now))
 	case a.lockstep && a.inFlight == 0 && r.settled():
-		if c := r.nextReady(a); c != nil {
-			r.start(c, now)
-			r.control.Flush(c.session)
+		if r.step(a, now) {
 			wait = 0 // an operation may complete without a reply
 		}
 	}
 	return wait
+}
+
+// step starts the next operation of lockstep, and reports whether a client was ready for it.
+func (r *runner) step(a *activity, now time.Duration) bool {
+	c, at := r.nextReady(a), max(a.began, cmp.Or(a.blockedSince, now))
+	a.blockedSince = 0
+	if c == nil {
+		if slices.ContainsFunc(a.clients, func(c *client) bool { return c.unplanned && !c.done() }) {
+			a.blockedSince = at
+		}
+		return false
+	}
+	a.overtime = a.expired
+	r.start(c, at)
+	r.control.Flush(c.session)
+	return true
 }
 
 // sendDue sends the operations of an open loop that are due, and returns the time until the next one.
@@ -189,8 +211,15 @@ func (r *runner) nextReady(a *activity) *client {
 // fill starts operations of a closed loop until the client's window is full. It opens a session if the client has work but no session.
 func (r *runner) fill(c *client, inCallback bool) {
 	a := c.activity
-	if a == nil || !c.joined || a.expired || c.done() || r.halted {
+	if a == nil || !c.joined || c.done() || r.halted {
 		return
+	}
+	if a.expired {
+		// Operations that an outage has delayed beyond the duration are still sent, so that their latency shows it.
+		if c.blockedSince == 0 || c.blockedSince >= a.began+a.duration || c.overtime {
+			return
+		}
+		c.overtime = true
 	}
 	if c.state == clientClosed {
 		r.open(c)

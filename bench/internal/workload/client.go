@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 type clientState uint8
@@ -35,14 +36,15 @@ type client struct {
 	zxid    int64         // of the last reply other than to setWatches; the client has received the events up to it
 
 	outage
-	heard        time.Duration // when the last reply arrived
-	timeouts     int           // since then
+	heard        time.Duration // when the last reply or event arrived
+	timeouts     int           // since the last reply
 	retryAt      time.Duration // sweep leaves the client alone until this time
 	blockedSince time.Duration // while the window is refilled after an outage, its start; otherwise 0
 	held         []request     // see hold
 
 	activity                *activity // nil if the client's group has none in this phase
 	joined                  bool
+	overtime                bool // the window has been filled after the duration
 	next                    *opSpec
 	round, step, repetition int
 	inFlight                int
@@ -113,8 +115,8 @@ func (r *runner) endConnection(c *client, k kind, at time.Duration) {
 		r.endSession(c)
 		c.session.Close()
 	default:
-		if r.endSession(c) {
-			r.ending.expired = append(r.ending.expired, at)
+		if witness := r.endSession(c); witness.ephemeral {
+			r.ending.expect(expiry{witness: witness, at: at, due: r.control.Now() + c.session.Timeout(), timeout: c.session.Timeout()})
 			r.ending.deadline = max(r.ending.deadline, r.control.Now()+2*c.session.Timeout())
 		}
 		r.control.Disconnect(c.session)
@@ -157,6 +159,9 @@ func (r *runner) finishReconnect(c *client) {
 	}
 	c.state = clientOpen
 	for feed, s := range c.subscriptions {
+		if n := int(feed.acked - s.seen); n > 0 && r.w.continueOnError {
+			r.note("an event of a persistent or recursive watch was missed because of a disconnect", n)
+		}
 		s.restart(feed)
 	}
 	if !c.probe {
@@ -184,6 +189,7 @@ func (r *runner) closeAnswered(c *client, code int32) {
 		c.retryAt = r.control.Now() + r.cfg.ReplyTimeout
 		return
 	}
+	r.markFailed(opClose)
 	r.countRefusal(opClose.String(), code, false)
 	r.postponeEndings()
 }
@@ -200,21 +206,67 @@ func (r *runner) Closed(s *load.Session) (reopen bool) {
 
 // endings tracks the ephemeral nodes of ended sessions until every server has deleted them.
 type endings struct {
-	parents   []*node
-	expired   []time.Duration // when the sessions that have yet to expire were disconnected
-	deadline  time.Duration   // by when those sessions should have expired
-	timeout   time.Duration   // the longest timeout of the ended sessions
-	uncertain bool            // a failure has occurred, so some sessions may have expired before they were ended
-	waiting   int             // outstanding probe requests
-	probed    bool            // a round of probes has started, and no session has ended since
-	remain    bool            // that round has found ephemeral nodes
-	next      time.Duration   // start of the next round
+	parents    []*node
+	expired    []expiry      // the sessions that have yet to expire, by due time
+	deadline   time.Duration // by when those sessions should have expired
+	timeout    time.Duration // the longest timeout of the ended sessions
+	uncertain  bool          // a failure has occurred, so some sessions may have expired before they were ended
+	waiting    int           // outstanding probe requests
+	probed     bool          // a round of probes has started, and no session has ended since
+	remain     bool          // that round has found ephemeral nodes
+	next       time.Duration // start of the next round
+	nextExpiry time.Duration // see probeExpiry
 }
 
 const probeInterval = 2 * time.Millisecond
 
-// endSession accounts for the watches and ephemeral nodes that end with the client's session, and reports whether it had such nodes.
-func (r *runner) endSession(c *client) (ephemerals bool) {
+// expiry is a session that an expire operation has disconnected.
+type expiry struct {
+	witness          child // one of its ephemeral nodes
+	at, due, timeout time.Duration
+}
+
+var expiryOp = &opSpec{kind: opExists}
+
+func (e *endings) expect(x expiry) {
+	i := len(e.expired)
+	for i > 0 && e.expired[i-1].due > x.due {
+		i--
+	}
+	e.expired = slices.Insert(e.expired, i, x)
+}
+
+// probeExpiry polls for the session that should expire next, so that its latency does not depend on the rest of the phase. It returns
+// the time until its next action.
+func (r *runner) probeExpiry() time.Duration {
+	e, c, now := &r.ending, r.probes()[0], r.control.Now()
+	if len(e.expired) == 0 || c.state != clientOpen || r.probingExpiry || r.halted {
+		return time.Second
+	}
+	x := e.expired[0]
+	if at := max(e.nextExpiry, x.due-x.timeout/2); now < at { // the timeout runs from the session's last request or ping
+		return at - now
+	}
+	r.probingExpiry, r.record = true, append(x.witness.appendPath(r.record[:0], 0), 0)
+	r.call(c, messages.OpExists, request{op: expiryOp, at: now, internal: true, write: write{child: x.witness}}, r.record)
+	r.control.Flush(c.session)
+	return time.Second
+}
+
+// expiryProbed ends a request of probeExpiry. Errors are left to probeEndings, which verifies the deletions.
+func (r *runner) expiryProbed(witness child, gone bool) {
+	r.probingExpiry = false
+	if e := &r.ending; gone && len(e.expired) > 0 && e.expired[0].witness == witness {
+		r.measure(opExpire, e.expired[0].at)
+		e.expired = e.expired[1:]
+	} else {
+		e.nextExpiry = r.control.Now() + sweepInterval
+	}
+}
+
+// endSession accounts for the watches and ephemeral nodes that end with the client's session, and returns one such node, if any.
+func (r *runner) endSession(c *client) (witness child) {
+	r.failOverdue(c)
 	for counter, w := range c.watches {
 		r.disarm(counter, w)
 	}
@@ -236,11 +288,11 @@ func (r *runner) endSession(c *client) (ephemerals bool) {
 			r.countEphemeral(ch, -1)
 			dir.deletes++
 			r.changeSent(ch.parent, &dir.changes, c.since)
-			ephemerals, r.ending.probed = true, false
+			witness, r.ending.probed = ch, false
 		}
 		c.owned[t] = kept
 	}
-	return ephemerals
+	return witness
 }
 
 // probeEndings polls every server until the ephemeral nodes of ended sessions are gone. It returns the time until its next action.
@@ -261,8 +313,8 @@ func (r *runner) probeEndings() time.Duration {
 			}
 			dir.ending = nil
 		}
-		for _, at := range e.expired {
-			r.measure(opExpire, at)
+		for _, x := range e.expired {
+			r.measure(opExpire, x.at)
 		}
 		*e, r.lastProgress = endings{}, now
 		return 0
@@ -322,6 +374,11 @@ func (r *runner) checkStall() error {
 			count, example = count+n, path
 		}
 	}
+	return r.missingError(waited, count, example)
+}
+
+func (r *runner) missingError(waited time.Duration, count int, example string) error {
+	r.missing = count
 	return fmt.Errorf("%w after %v waiting for watch events: %d missing, for example for %s; if the server is slow, raise --reply-timeout",
 		errMissing, waited, count, example)
 }

@@ -70,9 +70,25 @@ func (r *runner) countLoss(requests int, err error) {
 	}
 }
 
+// markFailed records that an operation of the running phase was lost or refused.
+func (r *runner) markFailed(k kind) {
+	if r.measuring {
+		r.failedKinds |= 1 << k
+	}
+}
+
 // abandon updates the model for a request that was lost or refused. The workload's operations are not repeated. A reaction that sets a
 // watch is repeated, because the client would otherwise stay silent for the rest of the run.
 func (r *runner) abandon(c *client, q request, cause error) {
+	switch {
+	case q.op == expiryOp:
+		r.expiryProbed(q.write.child, false)
+		return
+	case q.op.kind == opDelete:
+		r.markFailed(q.write.kind)
+	case !q.internal:
+		r.markFailed(q.op.kind)
+	}
 	r.lastProgress = r.control.Now()
 	for _, w := range append(q.parts, q.write) {
 		switch {

@@ -32,6 +32,7 @@ const (
 	expire            // closes the session and the connection
 	hang              // sends nothing more on the connection
 	pretend           // replies with success, without forwarding the request
+	mute              // forwards the request, but no events after it
 )
 
 const (
@@ -115,9 +116,12 @@ func (p *faultProxy) serve(near net.Conn) {
 func forwardReplies(near, far net.Conn, faults <-chan fault, answered chan<- bool) {
 	defer close(answered)
 	defer func() { _ = near.Close() }()
+	muted := false
 	for body, err := wire.ReadFrame(far, nil); err == nil; body, err = wire.ReadFrame(far, nil) {
 		if statInt(body, 0) == wire.XidWatch {
-			writeFrame(near, body)
+			if !muted {
+				writeFrame(near, body)
+			}
 			continue
 		}
 		switch <-faults {
@@ -125,6 +129,8 @@ func forwardReplies(near, far net.Conn, faults <-chan fault, answered chan<- boo
 			return
 		case refuse:
 			body = be.AppendUint32(body[:wire.ReplyHeaderBytes-4], 1<<32-127)
+		case mute:
+			muted = true
 		case pretend:
 			body = body[:wire.ReplyHeaderBytes]
 		default:
@@ -233,6 +239,10 @@ func TestEveryFailureIsInTheResults(t *testing.T) {
 		"1 requests refused": {tenSets, inTurn(messages.OpSetData, refuse)},
 		"jute.maxbuffer":     {strings.Replace(tenSets, "[set]", "[{op: set, size: 2MB}]", 1), inTurn(messages.OpSetData)},
 		"threshold not met":  {carryOn + tenSets + "thresholds: [{error-rate: 5%}]", inTurn(messages.OpSetData, refuse)},
+		"every get failed": {
+			carryOn + oneClient + "phases: [{name: p, run: [{clients: c, steps: [get, set]}]}]\nthresholds: [{p99: 1h}]",
+			inTurn(messages.OpGetData, refuse),
+		},
 		"no reply arrived":   {carryOn + tenSets, inTurn(messages.OpSetData, slices.Repeat([]fault{loseRequest}, 10)...)},
 		"reply is malformed": {carryOn + tenSets, inTurn(messages.OpSetData, loseReply, pretend)},
 		"acknowledged write": {
@@ -256,7 +266,7 @@ func TestTimeoutsEndEveryWait(t *testing.T) {
 		want           string
 	}{
 		"hung":        {hang, pass, false, 9, "<nil>"},
-		"gone":        {loseRequest, loseRequest, false, 2, "gave up reconnecting"},
+		"gone":        {loseRequest, loseRequest, false, 2, "may also be behind the client"},
 		"interrupted": {hang, pass, true, 2, "interrupted, so the thresholds were not checked"},
 	} {
 		t.Run(name, func(t *testing.T) {

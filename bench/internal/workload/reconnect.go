@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/connlimit"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -34,13 +35,17 @@ type outage struct {
 	unrestored error // why a setWatches request has failed on this connection
 }
 
+func timedOut(err error) bool {
+	return errors.Is(err, wire.ErrNoAnswer) || errors.Is(err, os.ErrDeadlineExceeded)
+}
+
 // dropped is called when a connection, or an attempt to connect, has failed.
 func (r *runner) dropped(s *load.Session, err error) {
 	if r.stopped {
 		return
 	}
 	c, now := r.clients[s.Index()], r.control.Now()
-	if errors.Is(err, wire.ErrNoAnswer) || errors.Is(err, os.ErrDeadlineExceeded) {
+	if timedOut(err) {
 		r.avoidUntil[c.server] = now + 4*r.cfg.ReplyTimeout
 		c.timeouts++
 	}
@@ -55,6 +60,8 @@ func (r *runner) dropped(s *load.Session, err error) {
 		for t, owned := range c.owned {
 			c.owned[t] = slices.DeleteFunc(owned, func(ch child) bool { return ch.ephemeral })
 		}
+	case connlimit.Closed(err): // usual during an election; checkOutage reports the possible causes if it lasts
+		r.note("connection attempt failed: "+r.cfg.Servers[c.server]+" closed the connection", 1)
 	default:
 		r.note("connection attempt failed: "+err.Error(), 1)
 	}
@@ -72,13 +79,20 @@ func (r *runner) connectionBroke(c *client, err error) {
 	// A request whose reply the loop has counted as wrong is no longer outstanding in the session.
 	r.countLoss(min(c.unanswered(), c.session.Outstanding()), err)
 	if c.state == clientClosing {
+		if c.unanswered() > 0 {
+			r.markFailed(opClose)
+		}
 		r.Closed(c.session)
 		return
 	}
 	if c.state == clientOpen {
-		c.unplanned, c.since = true, r.control.Now()
-		if c.outstanding() > 0 {
-			c.since = max(c.requests[c.head].at, c.heard)
+		latest := r.control.Now()
+		if timedOut(err) { // possibly a ping
+			latest -= r.cfg.ReplyTimeout
+		}
+		c.unplanned, c.since = true, max(c.waitingSince(latest), c.heard)
+		if c.inFlight > 0 && c.activity != nil && c.activity.lockstep {
+			c.activity.blockedSince = c.since
 		}
 	}
 	for c.outstanding() > 0 {
@@ -90,6 +104,7 @@ func (r *runner) connectionBroke(c *client, err error) {
 
 // suspend marks a client whose session is about to move to another connection.
 func (r *runner) suspend(c *client) {
+	r.failOverdue(c)
 	c.state, c.unrestored = clientResuming, nil
 	r.busy++
 	for _, s := range c.subscriptions {
@@ -129,7 +144,7 @@ func (r *runner) recovered(c *client) {
 // sweep starts the connection attempts and repeated requests that are due. It returns an error if the run has to give up.
 func (r *runner) sweep() error {
 	now := r.control.Now()
-	if now < r.nextSweep || !r.disturbed && now < r.nextSweep+time.Second {
+	if now < r.nextSweep || !r.disturbed && now < r.nextSweep+min(time.Second, r.cfg.ReplyTimeout/10) {
 		return r.fatal
 	}
 	r.nextSweep = now + sweepInterval
@@ -152,6 +167,8 @@ func (r *runner) sweep() error {
 		case c.state == clientOpen && len(c.held) > 0:
 			r.sendHeld(c)
 			r.control.Flush(c.session)
+		case c.state == clientOpen && r.continues():
+			r.checkLag(c)
 		}
 	}
 	return r.fatal
@@ -166,8 +183,12 @@ func (r *runner) checkOutage(c *client) error {
 	case c.timeouts > 2*len(r.cfg.Servers):
 		return fmt.Errorf("gave up after %d consecutive timeouts: %w", c.timeouts, c.cause)
 	case c.attempts > len(r.cfg.Servers) && now-max(c.began, r.lastRecovery) > 2*r.cfg.ReplyTimeout:
-		return fmt.Errorf("gave up reconnecting after %v (the limit is twice --reply-timeout): %w",
-			(now - c.began).Round(100*time.Millisecond), c.cause)
+		hint := ""
+		if c.state == clientResuming && !c.expired && connlimit.Closed(c.cause) {
+			hint = "; the server may also be behind the client, for example if it was restored from an older copy"
+		}
+		return fmt.Errorf("gave up reconnecting after %v (the limit is twice --reply-timeout): %w%s",
+			(now - c.began).Round(100*time.Millisecond), c.cause, hint)
 	}
 	return nil
 }
@@ -219,4 +240,59 @@ func (r *runner) suspectServers() bool {
 		}
 	}
 	return r.busy > 0
+}
+
+// lag describes a subscription that has been owed events without interruption. It is zero once they have all arrived.
+type lag struct {
+	since   time.Duration // when sweep noticed it, or last checked it
+	wanted  int32         // changes that were acknowledged before that check
+	overdue int           // those of them whose events did not precede the reply to the check
+}
+
+var lagOp = &opSpec{kind: opSync}
+
+// checkLag sends a sync if a subscription has lagged for the reply timeout. The reply tells lost events from a hung connection.
+func (r *runner) checkLag(c *client) {
+	now, check := r.control.Now(), false
+	for feed, s := range c.subscriptions {
+		switch {
+		case s.missing(feed) == 0:
+			s.lag = lag{}
+		case s.since == 0:
+			s.since = now
+		case now-s.since > r.cfg.ReplyTimeout && !slices.ContainsFunc(c.requests[c.head:], func(q request) bool { return q.op == lagOp }):
+			s.since, s.wanted, check = now, feed.acked, true
+		}
+	}
+	if check {
+		r.sendInternal(c, request{op: lagOp})
+	}
+}
+
+// failOverdue ends the run if a connection ends with overdue events, which can then no longer arrive.
+func (r *runner) failOverdue(c *client) {
+	for _, s := range c.subscriptions {
+		if s.overdue > 0 {
+			r.fatal = r.missingError(r.cfg.ReplyTimeout, r.missing+s.overdue, s.path)
+		}
+		s.lag = lag{}
+	}
+}
+
+// waitingSince returns when the oldest request or change was sent for which the client awaits a reply or event, but at most limit.
+func (c *client) waitingSince(limit time.Duration) time.Duration {
+	if c.outstanding() > 0 {
+		limit = min(limit, c.requests[c.head].at)
+	}
+	for changes, w := range c.watches {
+		if at := changes.sentAt(w.seen); w.seen < changes.latest && at != unknownTime {
+			limit = min(limit, at)
+		}
+	}
+	for feed, s := range c.subscriptions {
+		if at := feed.sentAt(s.seen); s.missing(feed) > 0 && at != unknownTime {
+			limit = min(limit, at)
+		}
+	}
+	return limit
 }

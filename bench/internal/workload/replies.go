@@ -38,6 +38,10 @@ func (r *runner) Answered(s *load.Session, op wire.Op, _ uint32, code int32) {
 		return
 	}
 	q := r.pop(c)
+	if q.op == expiryOp {
+		r.expiryProbed(q.write.child, code == wire.CodeNoNode)
+		return
+	}
 	k := q.op.kind
 	if k == opDelete {
 		k = q.write.kind
@@ -109,6 +113,11 @@ func (r *runner) check(c *client, q *request, record []byte) (err error) {
 	case opSync:
 		if len(record) < 4 || string(record[4:]) != r.root {
 			return errors.New("the reply contains a different path")
+		}
+		if q.op == lagOp {
+			for _, s := range c.subscriptions {
+				s.overdue = int(max(0, s.wanted-s.seen))
+			}
 		}
 		return nil
 	case opAddWatch:

@@ -65,7 +65,7 @@ func (r *runner) conclude(ended, cleanup error) {
 		result.Workload, result.Definition, result.ErrorsAllowed = w.Name, w.definition(), w.continueOnError
 	}
 	if !interrupted {
-		w.applyThresholds(measured)
+		w.applyThresholds(measured, r.failed)
 	}
 	if ended != nil { // the phase may be incomplete
 		last.Thresholds = slices.DeleteFunc(last.Thresholds, func(t load.Threshold) bool { return t.Met })

@@ -70,6 +70,11 @@ type runner struct {
 	lastRecovery time.Duration    // when an outage of a client last ended
 	nextSweep    time.Duration
 	suspected    time.Duration // the value of lastProgress for which suspectServers has sent requests
+
+	probingExpiry bool                   // a request of probeExpiry is outstanding
+	missing       int                    // events whose absence has ended the run
+	failedKinds   kindSet                // operations that were lost or refused in the running phase
+	failed        map[*phaseSpec]kindSet // the same for each measured phase
 }
 
 // Run creates the workload's tree below cfg.Keys.Root, runs its phases and removes the tree, even if ctx is canceled. Of cfg it uses
@@ -117,7 +122,7 @@ func Run(ctx context.Context, cfg load.Config, w *Workload) (*Report, error) {
 func newRunner(cfg load.Config, w *Workload) *runner {
 	r := &runner{
 		w: w, cfg: cfg, report: &Report{}, random: keyspace.NewRandom(mathrand.Uint64()), byPath: map[string]*node{},
-		notes: map[string]int64{}, avoidUntil: make([]time.Duration, len(cfg.Servers)),
+		notes: map[string]int64{}, avoidUntil: make([]time.Duration, len(cfg.Servers)), failed: map[*phaseSpec]kindSet{},
 		root: path.Join(cfg.Keys.Root, w.Name+"-"+strings.ToLower(rand.Text()[:8])),
 	}
 	for _, spec := range w.trees {
@@ -251,8 +256,9 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	if !ph.measured {
 		return err
 	}
+	r.failed[ph], r.failedKinds = r.failedKinds, 0
 	if errors.Is(err, errMissing) {
-		result.Lost++
+		result.Lost += int64(max(1, r.missing))
 		result.Messages = append(result.Messages, load.Message{Text: "lost: " + err.Error(), Count: 1})
 	}
 	r.moveNotes(result)

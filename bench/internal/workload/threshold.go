@@ -144,10 +144,15 @@ func (w *Workload) validateThresholds() error {
 	return nil
 }
 
+// limitsOutages reports whether the threshold limits a latency that a run without failures may lack.
+func (t threshold) limitsOutages(w *Workload) bool {
+	return w.continueOnError && t.metric != metricRate && (t.op == opReconnect.String() || t.op == opSetWatches.String())
+}
+
 // obstacle returns the reason why no server can meet the threshold, or "".
 func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) string {
 	kinds, seconds := t.kinds(), 0.0
-	occurs := t.op == "" || w.continueOnError && slices.Contains([]kind{opConnect, opReconnect, opSetWatches}, kinds[0])
+	occurs := t.op == "" || t.limitsOutages(w)
 	for _, ph := range w.phases {
 		if !t.covers(ph) {
 			continue
@@ -163,6 +168,8 @@ func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) st
 		}
 	}
 	switch {
+	case t.metric == metricErrors && t.limit > 0 && !w.continueOnError:
+		return "the first error ends a workload without `on-error: continue`"
 	case !occurs && t.phase == "":
 		return t.op + " never occurs as a separate operation in a measured phase"
 	case !occurs:
@@ -176,17 +183,17 @@ func (t threshold) obstacle(w *Workload, consequences map[*phaseSpec]kindSet) st
 }
 
 // applyThresholds adds the outcome of each threshold to the results that it applies to. The last result also gets the limit on the
-// total time, and the thresholds that fail because they lack a measurement.
-func (w *Workload) applyThresholds(results []*load.Result) {
+// total time, and the thresholds that fail because they lack a measurement. failed has the operations that were lost or refused.
+func (w *Workload) applyThresholds(results []*load.Result, failed map[*phaseSpec]kindSet) {
 	if len(results) == 0 {
 		return
 	}
 	for _, t := range w.thresholds {
-		t.apply(w, results)
+		t.apply(w, results, failed)
 	}
 }
 
-func (t threshold) apply(w *Workload, results []*load.Result) {
+func (t threshold) apply(w *Workload, results []*load.Result, failed map[*phaseSpec]kindSet) {
 	add := func(r *load.Result, t threshold, outcome load.Threshold, complete bool) {
 		if outcome.Met && !complete {
 			outcome = load.Threshold{Text: " was not checked, because the run ended early"}
@@ -205,7 +212,7 @@ func (t threshold) apply(w *Workload, results []*load.Result) {
 			continue
 		}
 		last, seconds = results[i], seconds+results[i].Seconds
-		if outcome, ok := t.evaluate(ph, last); ok {
+		if outcome, ok := t.evaluate(ph, last, failed[ph]); ok {
 			named := t
 			if len(results) > 1 {
 				named.phase = ph.name
@@ -217,6 +224,8 @@ func (t threshold) apply(w *Workload, results []*load.Result) {
 	switch {
 	case t.metric == metricElapsed:
 		add(last, t, t.compare(seconds*1e6), !missing && completed(last))
+	case !applied && t.limitsOutages(w):
+		add(last, t, load.Threshold{Met: true, Text: ": none was needed"}, !missing && completed(last))
 	case !applied:
 		add(last, t, neverMeasured, true)
 	case missing && completed(last):
@@ -232,8 +241,11 @@ func completed(r *load.Result) bool {
 }
 
 // evaluate returns the outcome for one phase, with a text that continues the subject. ok is false if the phase has nothing to evaluate.
-func (t threshold) evaluate(ph *phaseSpec, r *load.Result) (outcome load.Threshold, ok bool) {
+func (t threshold) evaluate(ph *phaseSpec, r *load.Result, failedKinds kindSet) (outcome load.Threshold, ok bool) {
 	rows := slices.DeleteFunc(slices.Clone(r.Latency), func(l figure.Latency) bool { return l.Count == 0 || t.op != "" && l.Op != t.op })
+	hopeless := slices.DeleteFunc(t.kinds(), func(k kind) bool {
+		return failedKinds&(1<<k) == 0 || slices.ContainsFunc(rows, func(l figure.Latency) bool { return l.Op == k.String() })
+	})
 	switch failed := r.Refused + r.Lost; {
 	case t.metric == metricElapsed:
 		return outcome, false
@@ -241,6 +253,8 @@ func (t threshold) evaluate(ph *phaseSpec, r *load.Result) (outcome load.Thresho
 		return t.compare(float64(failed) / float64(max(1, failed+r.Answers))), failed+r.Answers > 0
 	case t.metric == metricRate && t.op == "":
 		return t.evaluateRate(ph, r, float64(r.Answers)), true
+	case len(hopeless) > 0:
+		return load.Threshold{Text: neverMeasured.Text + ": every " + hopeless[0].String() + " failed"}, true
 	case len(rows) == 0: // success in another phase must not hide that every attempt failed in this one
 		return neverMeasured, failed > 0 && slices.ContainsFunc(ph.activities, func(a *activitySpec) bool { return a.share(t.kinds()...) > 0 })
 	case t.metric == metricRate:

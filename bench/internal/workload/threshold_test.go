@@ -69,7 +69,7 @@ func TestThresholdOutcomes(t *testing.T) {
 	} {
 		r := phaseResult(2, risingLatency("get", 980, 100*time.Millisecond), risingLatency("list", 10, time.Second))
 		r.Refused, r.Lost, r.ErrorsAllowed = 4, 6, true
-		mustParse(t, onePhase("", "steps: [get, list]")+"thresholds: [{"+text+"}]").applyThresholds([]*load.Result{r})
+		mustParse(t, onePhase("", "steps: [get, list]")+"thresholds: [{"+text+"}]").applyThresholds([]*load.Result{r}, nil)
 		if got := fmt.Sprint(r.Thresholds); len(r.Thresholds) != 1 || !strings.HasPrefix(got, "[{"+want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}
@@ -102,7 +102,7 @@ func TestMinRateOfAnOpenLoop(t *testing.T) {
 		wantError(t, c.name, w.Validate(), "")
 		r := phaseResult(c.seconds, risingLatency("get", c.gets, c.slowest))
 		r.Unsent = c.unsent
-		if w.applyThresholds([]*load.Result{r}); r.Thresholds[0].Met != c.met {
+		if w.applyThresholds([]*load.Result{r}, nil); r.Thresholds[0].Met != c.met {
 			t.Errorf("%s: got %v", c.name, r.Thresholds)
 		}
 	}
@@ -121,7 +121,7 @@ func TestThresholdsNeedEvidence(t *testing.T) {
 			if second != nil {
 				results = append(results, second)
 			}
-			mustParse(t, text+"thresholds: [{"+limit+"}]").applyThresholds(results)
+			mustParse(t, text+"thresholds: [{"+limit+"}]").applyThresholds(results, nil)
 			wantError(t, limit+", "+name, results[len(results)-1].Judge(), "threshold not met")
 		}
 	}
@@ -156,6 +156,8 @@ func TestThresholdsThatCannotApply(t *testing.T) {
 		{"steps: [get]", "elapsed: 4s", "longer than 4.00 s"},
 		{"repeat: 5, steps: [get]", "elapsed: 1ms", ""},
 		{"repeat: 5, rate: 5, steps: [get]", "elapsed: 1s", "longer than 1.80 s"},
+		{"steps: [get]", "error-rate: 1%", "on-error: continue"},
+		{"steps: [get]", "error-rate: 0", ""},
 		{"steps: [get]", "p999: 1s", "invalid percentile p999"},
 		{"steps: [get]", "p0: 1s", "invalid percentile p0"},
 		{"steps: [get]", "error-rate: 1", "must be a percentage"},

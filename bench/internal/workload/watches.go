@@ -31,6 +31,8 @@ type subscription struct {
 	active bool
 	seen   int32 // changes that had been sent when it became active, plus events since then
 	total  int32 // events on this connection
+
+	lag
 }
 
 func (s *subscription) activate(feed *counter) {
@@ -64,7 +66,7 @@ func (r *runner) subscribe(c *client, q request) {
 	}
 	s := c.subscriptions[q.feed()]
 	if s == nil {
-		s = &subscription{path: q.node.path}
+		s = &subscription{path: q.node.path, seen: q.feed().acked}
 		if q.op.recursive {
 			s.path = q.node.tree.top
 		}
@@ -168,6 +170,7 @@ func (r *runner) PathEvent(s *load.Session, eventType int32, eventPath string) e
 	if r.stopped || c.state == clientClosing {
 		return nil
 	}
+	c.heard = r.control.Now()
 	n := r.byPath[eventPath]
 	if eventType == wire.EventCreated || eventType == wire.EventDeleted {
 		n = r.byPath[eventPath[:max(0, strings.LastIndexByte(eventPath, '/'))]]
@@ -240,7 +243,9 @@ func (r *runner) matchEvent(c *client, n *node, eventType int32) *opSpec {
 				before = s.seen - 1
 			}
 			r.measureEvent(feed.sentAt(before))
-			s.total++
+			if s.total++; s.missing(feed) == 0 {
+				s.lag = lag{}
+			}
 			return s.op
 		}
 	}
