@@ -78,6 +78,8 @@ func (b *BareServer) answerFromTree(c *bareConn, xid uint32, op messages.OpCode,
 			return nil
 		}
 		code = wire.CodeNoNode
+	case messages.OpMultiRead: // only a cleanup sends it, and then falls back to single gets
+		code = int32(messages.ErrBadArguments)
 	case messages.OpSync:
 		b.result = append(b.result, record...)
 	case messages.OpSetWatches:

@@ -48,6 +48,8 @@ type Conn struct {
 
 	session *session
 	next    int // index of the next server to try
+
+	singleReads bool // a multiRead has failed
 }
 
 // A request has a record that starts with a path, unless it is a multi.
@@ -227,14 +229,19 @@ func (c *Conn) send(ctx context.Context, batch []request, tolerated ...int32) ([
 	return replies, err
 }
 
+// combine returns a multi or multiRead with the given requests.
+func combine(op messages.OpCode, batch []request) request {
+	var record []byte
+	for _, q := range batch {
+		record = append(wire.AppendMultiHeader(record, int32(q.op), false), q.record...)
+	}
+	return request{op, batch[0].path, wire.AppendMultiHeader(record, -1, true)}
+}
+
 // sendAsMulti is like send, but first tries all writes in one transaction, which is faster.
 func (c *Conn) sendAsMulti(ctx context.Context, batch []request, tolerated ...int32) error {
 	if len(batch) > 1 {
-		var record []byte
-		for _, q := range batch {
-			record = append(wire.AppendMultiHeader(record, int32(q.op), false), q.record...)
-		}
-		replies, err := c.exchange(ctx, request{messages.OpMulti, batch[0].path, wire.AppendMultiHeader(record, -1, true)})
+		replies, err := c.exchange(ctx, combine(messages.OpMulti, batch))
 		if err != nil {
 			return err
 		}

@@ -37,6 +37,9 @@ func TestEveryStepOutlastsABrokenConnection(t *testing.T) {
 	must(tree.Remove(ctx, paths))
 	removed, err := c.Remove(ctx, keys.Root)
 	must(err)
+	if c.singleReads {
+		t.Error("a multiRead has failed")
+	}
 	if names, _, err := other.Children(ctx, keys.Root); err != nil || len(names) != 1 || names[0] != "replaced" || removed.Foreign != 1 {
 		t.Errorf("left %v, %+v, %v", names, removed, err)
 	}

@@ -57,7 +57,7 @@ func (c *Conn) inspectBatch(ctx context.Context, nodes []node) error {
 	for _, n := range nodes {
 		gets = append(gets, newRequest(messages.OpGetData, n.path, 0))
 	}
-	replies, err := c.send(ctx, gets, wire.CodeNoNode, codeNoAuth)
+	replies, err := c.read(ctx, gets)
 	if err != nil {
 		return err
 	}
