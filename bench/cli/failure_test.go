@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestARunThatCannotBeginSavesItsFailure(t *testing.T) {
@@ -26,6 +27,17 @@ func TestARunThatCannotBeginSavesItsFailure(t *testing.T) {
 		}
 		if out, err := execute("diff", name+".json", name+".json", "--fail-on-regression"); err == nil || !strings.Contains(out, "A failed") {
 			t.Errorf("%s: diff gives %v: %s", command, err, out)
+		}
+	}
+}
+
+func TestTheCleanupCommandComesFirst(t *testing.T) {
+	t.Parallel()
+	address := servertest.Standalone(t).Address()
+	for _, command := range []string{"read --keys 5 -n 5", "run multi --scale 0.01"} {
+		out, err := execute(append(strings.Fields(command), "-s", address)...)
+		if first, _, _ := strings.Cut(out, "\n"); err != nil || !strings.HasSuffix(first, "troupe bench clean -s "+address) {
+			t.Errorf("%s: got %v: %s", command, err, out)
 		}
 	}
 }

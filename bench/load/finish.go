@@ -59,10 +59,11 @@ func (l *loop) stop() {
 // catchingUp reports whether overdue operations are still to be sent. A backlog that is large enough to miss the rate is not sent, because
 // that could take arbitrarily long.
 func (p *pace) catchingUp(r *recorder) bool {
-	if p == nil || p.due == 0 || p.due > r.stopped {
-		return false
-	}
-	return float64(p.behind) <= toleratedBacklog(1/p.interval.Seconds(), (r.stopped-r.from).Seconds())
+	return p != nil && p.due != 0 && p.due <= r.stopped && !p.tooFarBehind(r)
+}
+
+func (p *pace) tooFarBehind(r *recorder) bool {
+	return float64(p.behind) > toleratedBacklog(1/p.interval.Seconds(), (r.stopped-r.from).Seconds())
 }
 
 // halted reports whether an error has ended a load whose sessions depend on each other. The load is then no longer called, so that it

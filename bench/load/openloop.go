@@ -52,6 +52,7 @@ type paceTotals struct {
 	growth, unsent int64   // growth of the backlog in the measured time, and its unsent part at the end
 	busy           float64 // share of the measured time
 	blocked        float64 // seconds that a loop waited for a free slot
+	dropped        bool    // see Schedule.Dropped
 	windowLimit    string  // the limit to report if full windows delayed the load
 }
 
@@ -69,7 +70,7 @@ func (t paceTotals) limit() string {
 	}
 	lostSeconds := float64(t.growth) / t.rate
 	switch {
-	case float64(t.growth) <= tolerated:
+	case float64(t.growth) <= tolerated && !t.dropped:
 		return ""
 	case t.busy >= saturatedShare:
 		return LimitGenerator
@@ -94,6 +95,7 @@ func (r *run) addOpenLoop(res *Result) {
 		o.Unanswered += p.unanswered[1]
 		t.seconds = max(t.seconds, (l.rec.stopped - l.rec.from).Seconds())
 		t.unsent += p.behind
+		t.dropped = t.dropped || p.tooFarBehind(l.rec)
 		t.growth += p.unanswered[1] - p.unanswered[0]
 		t.blocked = max(t.blocked, p.blocked.Seconds())
 		t.busy = max(t.busy, l.busy())
@@ -124,6 +126,8 @@ func (l *loop) busy() float64 {
 type Schedule struct {
 	// Backlog counts the operations that were due but not complete when the schedule ended.
 	Backlog int64
+	// Dropped reports that a part of the load has missed its own rate, so that its backlog was not sent.
+	Dropped bool
 	// Slots is the total size of the windows if the user chose them and they became full, and otherwise 0.
 	Slots int
 	// SendDelay becomes [OpenLoop.SendDelay].
@@ -142,7 +146,7 @@ func (c *Control) AddOpenLoop(res *Result, s Schedule) {
 	if c.expected > 0 {
 		t.seconds = min(t.seconds, c.expected.Seconds())
 	}
-	t.growth = growthFromEmpty(s.Backlog, res)
+	t.growth, t.dropped = growthFromEmpty(s.Backlog, res), s.Dropped
 	t.blocked = res.Seconds * (1 - t.busy) // operations remain unsent only if the windows are full
 	smallWindow := s.Slots > 0 && float64(s.Slots) < min(amplePipeline, res.Rate*autoWindowTime.Seconds())
 	if smallWindow {

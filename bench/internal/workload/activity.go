@@ -31,7 +31,6 @@ type activity struct {
 	overtime     bool          // such an operation has been sent after the duration
 
 	// These fields describe an open loop.
-	phaseRate     float64
 	full, wasFull bool          // no client has room for the operation that is due: now, and at any time
 	freed         time.Duration // when a client last had room again
 	backlog       int64         // see markBacklog
@@ -72,7 +71,7 @@ func (r *runner) startActivities(ph *phaseSpec) (all []*activity) {
 	r.lastProgress = r.control.Now()
 	for _, spec := range ph.activities {
 		a := &activity{activitySpec: spec, clients: r.groups[spec.group.index], began: r.control.Now(), duration: ph.duration}
-		a.working, a.phaseRate = len(a.clients), ph.rate()
+		a.working = len(a.clients)
 		for _, c := range a.clients {
 			c.activity, c.joined, c.next, c.round, c.step, c.repetition = a, false, nil, 0, 0, 0
 			c.overtime = false
@@ -128,7 +127,7 @@ func (r *runner) advance(a *activity) (wait time.Duration) {
 		if a.unsent = 0; a.paced() && a.working > 0 {
 			a.unsent = a.overdue(now + 1)
 		}
-		a.expired = !a.paced() || a.nextDue() > now || !r.control.Tolerates(a.unsent, a.phaseRate)
+		a.expired = !a.paced() || a.nextDue() > now || !r.control.Tolerates(a.unsent, a.rate())
 	}
 	if a.finished() {
 		a.markBacklog(now)

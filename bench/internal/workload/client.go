@@ -159,7 +159,7 @@ func (r *runner) finishReconnect(c *client) {
 	}
 	c.state = clientOpen
 	for feed, s := range c.subscriptions {
-		if n := int(feed.acked - s.seen); n > 0 && r.w.continueOnError {
+		if n := int(feed.acked - s.seen); n > 0 {
 			r.note("an event of a persistent or recursive watch was missed because of a disconnect", n)
 		}
 		s.restart(feed)

@@ -50,6 +50,7 @@ func (r *runner) describeSchedule(result *load.Result, activities []*activity) {
 	s := load.Schedule{SendDelay: figure.Summarise("send", r.delays)}
 	for _, a := range activities {
 		s.Backlog += a.backlog
+		s.Dropped = s.Dropped || a.expired && !r.control.Tolerates(a.unsent, a.rate())
 		if slots := a.window * len(a.clients); a.wasFull && a.window < openLoopWindow && (s.Slots == 0 || slots < s.Slots) {
 			s.Slots = slots
 		}

@@ -167,7 +167,7 @@ func (r *runner) sweep() error {
 		case c.state == clientOpen && len(c.held) > 0:
 			r.sendHeld(c)
 			r.control.Flush(c.session)
-		case c.state == clientOpen && r.continues():
+		case c.state == clientOpen && !r.halted:
 			r.checkLag(c)
 		}
 	}

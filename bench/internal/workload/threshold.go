@@ -315,7 +315,10 @@ func (t threshold) evaluateRate(ph *phaseSpec, r *load.Result, count float64) lo
 func keptUp(r *load.Result, seconds float64) bool {
 	const chanceUS = 100_000
 	return r.RateErr() == nil && !slices.ContainsFunc(r.Latency, func(l figure.Latency) bool {
-		lateUS := (r.Seconds-seconds)*1e6 - l.MinUS
+		if l.Op == opExpire.String() || l.Op == opEvent.String() { // the phase may wait for sessions to expire
+			return false
+		}
+		lateUS := min((r.Seconds-seconds)*1e6, l.MaxUS) - l.MinUS
 		return min(lateUS, 2*(l.P50US-l.MinUS)) > chanceUS || lateUS > max(0.05*seconds, 0.25)*1e6
 	})
 }

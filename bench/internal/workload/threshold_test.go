@@ -88,7 +88,8 @@ func TestMinRateOfAnOpenLoop(t *testing.T) {
 	}{
 		{"on time", "4s", "rate: 20, steps: [get]", "20", 4.001, 80, quick, 0, true},
 		{"slow last reply", "4s", "rate: 20, steps: [get]", "20", 4.2, 80, quick, 0, true},
-		{"pause at the end", "4s", "rate: 20, steps: [get]", "20", 6, 80, quick, 0, false},
+		{"pause at the end", "4s", "rate: 20, steps: [get]", "20", 6, 80, 2 * time.Second, 0, false},
+		{"waiting for another activity", "4s", "rate: 20, steps: [get]", "20", 6, 80, quick, 0, true},
 		{"repeat", "", "rate: 20, repeat: 40, steps: [get]", "20", 4.2, 80, quick, 0, true},
 		{"ramp", "4s", "rate: {from: 40, to: 0}, steps: [get]", "20", 4.001, 80, quick, 0, true},
 		{"incomplete round", "4.1s", "rate: 20, steps: [set, get]", "10, op: get", 4.101, 40, quick, 0, true},
