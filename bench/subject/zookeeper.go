@@ -33,6 +33,8 @@ func WriteConfig(home string, members []Member, at int) (string, error) {
 		return "", fmt.Errorf("create the data directory: %w", err)
 	}
 	text := fmt.Sprintf("tickTime=2000\ndataDir=%s\nmaxClientCnxns=0\nadmin.enableServer=false\nforceSync=yes\n", data)
+	// Java's default of 50 is below the number of connections that a load opens at once, and TCP repeats a dropped one only after a second.
+	text += "clientPortListenBacklog=4096\n"
 	if len(members) == 1 {
 		text += fmt.Sprintf("clientPort=%d\nclientPortAddress=127.0.0.1\n", members[at].ClientPort)
 	} else {
