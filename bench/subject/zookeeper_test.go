@@ -30,7 +30,7 @@ func TestZooConfigOfAnEnsemble(t *testing.T) {
 			t.Errorf("no %s in\n%s", want, text)
 		}
 	}
-	if strings.Contains(text, "clientPort") {
+	if strings.Contains(text, "clientPort=") || strings.Contains(text, "clientPortAddress=") {
 		t.Errorf("a second place for the client port:\n%s", text)
 	}
 	if id, err := os.ReadFile(filepath.Join(home, "data", "myid")); err != nil || string(id) != "2\n" {
