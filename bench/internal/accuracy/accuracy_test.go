@@ -61,9 +61,6 @@ func (k kind) check(t *testing.T, server *servertest.Member, f fault) {
 	if longest := merged(t, result, k.round); f == stall && longest.MaxUS < precision*us(pause) {
 		t.Errorf("the maximum latency is %v us despite a stall of %v", longest.MaxUS, pause)
 	}
-	if round := row(result, k.round); f == lateEvents && round.MaxUS < precision*us(pause) {
-		t.Errorf("the longest %s took %v us although an event was %v late", k.round, round.MaxUS, pause)
-	}
 }
 
 func us(d time.Duration) float64 { return float64(d.Microseconds()) }

@@ -128,6 +128,10 @@ func (k kind) runUntilFault(t *testing.T, server *servertest.Member, f fault) (r
 			strings.Contains(r.output, "did not handle any") {
 			return fmt.Errorf("the load ended before the fault: %s", r.output)
 		}
+		// In too short a run, the first event belongs to a round that begins after the end. A hidden pause fails at every duration.
+		if f == lateEvents && row(r.result(t), k.round).MaxUS < precision*us(pause) {
+			return fmt.Errorf("no %s includes an event that was %v late: %s", k.round, pause, r.output)
+		}
 		return nil
 	})
 	t.Logf("the proxy counted %d requests, %d replies and %d refusals\n%s", r.requests, len(r.latencies), r.refused, r.output)
