@@ -94,7 +94,7 @@ type run struct {
 // run runs the load for the given time through a new proxy.
 func (k kind) run(t *testing.T, server *servertest.Member, f fault, d time.Duration) run {
 	t.Helper()
-	p := &proxy{server: server.Address(), fault: f, at: k.at, pause: 2 * d, closes: k.name == "churn"}
+	p := &proxy{server: server.Address(), fault: f, at: k.at, pause: 2 * d, closes: k.name == "churn", recipe: k.round != ""}
 	timeout := time.Minute
 	if f == silence {
 		p.at, timeout = 1, 3*d

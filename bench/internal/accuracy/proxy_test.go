@@ -56,6 +56,7 @@ type proxy struct {
 	at     int64         // the number of the request at which the fault occurs
 	pause  time.Duration // of a stall
 	closes bool          // closing a session is part of the load
+	recipe bool          // error replies of the server are part of the load
 
 	mu      sync.Mutex
 	changed sync.Cond
@@ -214,6 +215,8 @@ func (p *proxy) reply(r request, frame []byte) []byte {
 	case r.faulted && p.fault == refusal:
 		p.refused++
 		return wire.EndFrame(be.AppendUint32(frame[:16], uint32(code)), 0)
+	case r.counted && !p.recipe && be.Uint32(frame[16:]) != wire.CodeOK: // such as the delete after a refused create
+		p.refused++
 	case r.counted:
 		if r.op == wire.OpSet.Code() {
 			p.sets++
