@@ -148,11 +148,6 @@ func (u *bucketUser) start(flags ...string) *client.Client {
 	for _, m := range u.e.Members {
 		p := cmdtest.Command(u.t, u.binary, append([]string{"serve", m.ConfigFile()}, flags...)...).Env(u.store.env...).Start()
 		u.running = append(u.running, p)
-		u.t.Cleanup(func() {
-			if u.t.Failed() {
-				u.t.Logf("the log of %v:\n%s", m, p.Stdout.String())
-			}
-		})
 	}
 	for _, m := range u.e.Members {
 		m.Connect().Abandon()
