@@ -139,6 +139,18 @@ func TestMultipartUploadAndInterruptedRead(t *testing.T) {
 	wantError(t, err, "replaced while")
 }
 
+func TestSmallObjectIsReplacedAfterTheListing(t *testing.T) {
+	s, fsys := buckettest.Start(t), mounted(t)
+	s.Put("p/label", []byte("one"))
+	if _, err := fsys.ReadDir(dir); err != nil {
+		t.Fatal(err)
+	}
+	s.Put("p/label", []byte("one, two"))
+	if got, err := disk.ReadSmallFile(fsys, dir+"/label", 100); err != nil || string(got) != "one, two" {
+		t.Errorf("read %q, %v", got, err)
+	}
+}
+
 func TestFailedUploadLeavesNothing(t *testing.T) {
 	s := buckettest.Start(t)
 	data := random(partBytes + 1000)

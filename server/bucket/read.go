@@ -37,9 +37,11 @@ func (m *mount) Open(name string) (disk.File, error) {
 	case err != nil:
 	case k.path == "" || e.IsDir:
 		err = fmt.Errorf("%v is not an object: %w", k, fs.ErrNotExist)
-	case !listed:
+	case !listed || o.mayBeReplaced():
 		o.size = -1
-		err = o.fetch(0, 0)
+		if err = o.fetch(0, 0); o.size != e.Size {
+			o.listedETag = ""
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -59,6 +61,13 @@ type object struct {
 	etag  string // of the first response; some stores format it differently in listings
 	block []byte
 	start int64 // the offset of block
+}
+
+// mayBeReplaced reports whether the size from the listing must not be used. A server rewrites small objects, such as the label of its log,
+// while others read them. They take one request in any case, unless they are cached.
+func (o *object) mayBeReplaced() bool {
+	_, cached := o.m.endpoint.cachedHead(head{o.key.String(), o.listedETag, int(o.size)})
+	return !cached && o.size <= minBlock && !isSegment(o.key) && !strings.HasSuffix(o.key.path, backupSuffix)
 }
 
 // Read implements io.Reader.
