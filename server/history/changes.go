@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -77,7 +78,7 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 	}
 	defer r.close()
 	l := &lister{Query: q, reader: r, notes: r.unavailable}
-	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap})
+	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap, needs: s.Upto, timeout: listTimeout})
 	if err == nil && !q.Below && !l.complete && len(r.line.Bases) > 0 {
 		err = l.fromSnapshot(r.line.Bases[0], true)
 	}
@@ -128,10 +129,12 @@ func (l *lister) txn(t *txn) error {
 	})
 }
 
-// noteGap adds a note about missing transactions. Transactions that precede the oldest log, or that have not been written to the log
-// yet, do not count as missing.
+// listTimeout is how long a list waits for the log. It is short, because a list is useful without the newest changes.
+const listTimeout = time.Second
+
+// noteGap adds a note about missing transactions. Transactions that precede the oldest log do not count as missing.
 func (l *lister) noteGap(g gap) {
-	if l.first != 0 && g.upto < l.Upto {
+	if g.unlogged || l.first != 0 && g.upto < l.Upto {
 		l.notes = append(l.notes, g.String()+": their changes are not listed")
 	}
 }
@@ -300,6 +303,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return err
 	}
 	first, err := r.visit(visitor{
+		needs: at, timeout: lineage.LogTimeout,
 		gap: func(g gap) {
 			if g.after < at {
 				known, exists, missing = false, false, &g
@@ -332,7 +336,7 @@ func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte
 		return nil, err
 	case !known && at < first:
 		return nil, fmt.Errorf("%w: %s at %v; this server's log starts at %v", ErrNoValue, path, at, first)
-	case !known && missing != nil && missing.after != 0:
+	case !known && missing != nil && (missing.after != 0 || missing.unlogged):
 		return nil, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
 	case !exists:
 		return nil, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)

@@ -70,7 +70,7 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 	}
 	found.Bytes = b.bytes
 	if len(found.Nodes) == 0 || found.Nodes[0].Path != path {
-		if b.missing.after != 0 {
+		if b.missing.after != 0 || b.missing.unlogged {
 			return nil, fmt.Errorf("%s at %v cannot be rebuilt: %v; restore the subtree from a backup instead", path, found.At, b.missing)
 		}
 		return nil, fmt.Errorf("%w: %s at %v, according to the files that this server still has", ErrNoValue, path, found.At)
@@ -88,9 +88,11 @@ type run struct {
 // lastDeletion returns the run of deletes that most recently deleted the node.
 func (r *reader) lastDeletion(path string) (*run, error) {
 	var last *run
+	var missing gap
 	runs := map[messages.SessionID]*run{}
 	first, err := r.visit(visitor{
-		gap:      func(gap) { clear(runs) },
+		needs: r.Upto, timeout: lineage.LogTimeout,
+		gap:      func(g gap) { clear(runs); missing = g },
 		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
 		txn: func(t *txn) error {
 			return eachChange(t, func(c Change, _ []byte) error {
@@ -118,6 +120,9 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 			})
 		},
 	})
+	if err == nil && missing.unlogged { // an earlier deletion would bring back old values
+		err = fmt.Errorf("the last deletion of %s is unknown: %v; try again or use another member", path, missing)
+	}
 	if err == nil && last == nil {
 		err = fmt.Errorf("%s: %w, which starts at %v", path, ErrNotDeleted, first)
 	}
@@ -152,7 +157,7 @@ func (r *reader) build(b *builder, upto messages.Zxid) error {
 		}
 	}
 	_, err := r.visit(visitor{
-		after: after,
+		after: after, needs: b.deletion.At, timeout: lineage.LogTimeout,
 		gap: func(g gap) {
 			if g.after < b.deletion.At { // the subtree is complete only if it was created after the gap
 				b.replace(nil)

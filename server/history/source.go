@@ -74,13 +74,22 @@ type visitor struct {
 	// gap is called where transactions are missing, before any snapshot that follows. The visitor must then discard what it knows about
 	// the tree.
 	gap func(g gap)
+	// The visit waits up to timeout for each transaction up to needs that the server has not logged yet.
+	needs   messages.Zxid
+	timeout time.Duration
 }
 
 // gap is a range of transactions, (after, upto], that is in no log.
-type gap struct{ after, upto messages.Zxid }
+type gap struct {
+	after, upto messages.Zxid
+	unlogged    bool // the range is after the end of the logs
+}
 
 // String describes the gap in notes and errors.
 func (g gap) String() string {
+	if g.unlogged {
+		return fmt.Sprintf("the transactions after %v up to %v cannot be read (%v)", g.after, g.upto, lineage.ErrLogBehind)
+	}
 	return fmt.Sprintf("the transactions after %v up to %v are in no remaining log", g.after, g.upto)
 }
 
@@ -96,7 +105,10 @@ func (r *reader) visit(v visitor) (first messages.Zxid, err error) {
 		err = v.snapshot(*b, true)
 	}
 	for seen := int64(0); err == nil; {
-		rec, ok := log.Next()
+		if log.At() >= v.needs {
+			v.timeout = 0
+		}
+		rec, ok := log.Await(r.ctx, v.timeout)
 		if !ok {
 			err = r.skip(log, v, first == 0)
 			continue
@@ -124,17 +136,19 @@ func (r *reader) skip(log *lineage.Cursor, v visitor, first bool) error {
 	switch {
 	case !more && at >= r.Upto:
 		return errDone
+	case r.ctx.Err() != nil:
+		return r.ctx.Err()
 	case !more && log.Damage() != nil:
 		return fmt.Errorf("read the transaction log: %w", log.Damage())
 	case !more:
-		v.gap(gap{at, r.Upto})
+		v.gap(gap{after: at, upto: r.Upto, unlogged: true})
 		return errDone
 	}
 	b := r.line.BaseAt(next)
 	if restore, ok := r.line.RestoreAfter(at); !ok || restore.Start != next {
-		v.gap(gap{at, next})
+		v.gap(gap{after: at, upto: next})
 	} else if b == nil {
-		v.gap(gap{next - 1, next}) // only the restored state itself is missing
+		v.gap(gap{after: next - 1, upto: next}) // only the restored state itself is missing
 	}
 	log.MoveTo(next)
 	if b == nil {

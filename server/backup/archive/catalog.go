@@ -121,9 +121,9 @@ func (p Place) ranges(ctx context.Context, cache *lineage.Cache) ([]Range, error
 func (w *walker) extend(ctx context.Context, r *Range) (messages.Zxid, error) {
 	for n := 0; n%progressEvery != 0 || ctx.Err() == nil; n++ {
 		end := w.log.At()
-		s, err := w.next()
+		s, err := w.next(ctx)
 		switch {
-		case errors.Is(err, io.EOF) || errors.Is(err, errLogBehind):
+		case errors.Is(err, io.EOF) || errors.Is(err, lineage.ErrLogBehind):
 			r.Present = w.place.Store != nil && errors.Is(err, io.EOF)
 			return end, nil
 		case errors.As(err, new(*gapError)):

@@ -49,14 +49,14 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	}
 	defer lineage.Hold(p.Store, p.Backups)()
 	p = p.mounted(ctx)
-	s, err := awaitTree(ctx, p, when, progress)
+	s, err := treeAt(ctx, p, when, progress)
 	failure := bucket.Failure(p.FS)
 	if failure == nil {
 		return s, err
 	}
 	if p.Store != nil && ctx.Err() == nil {
 		p.Backups = ""
-		if s, err = awaitTree(ctx, p, when, progress); err == nil {
+		if s, err = treeAt(ctx, p, when, progress); err == nil {
 			return s, nil
 		}
 		return nil, fmt.Errorf("%w; this server's own files do not suffice: %w", failure, err)
@@ -64,37 +64,16 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	return nil, failure
 }
 
-// awaitTree retries while the server's log lags behind its tree.
-func awaitTree(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
-	for attempt := 1; ; attempt++ {
-		s, err := treeAt(ctx, p, when, progress)
-		if !errors.Is(err, errLogBehind) || attempt == logAttempts {
-			return s, err
-		}
-		select {
-		case <-time.After(logRetryInterval):
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
-}
-
-// If the log lags behind the tree, the log is read up to logAttempts times before its last transactions are reported as missing.
-const (
-	logAttempts      = 5
-	logRetryInterval = 100 * time.Millisecond
-)
-
 func treeAt(ctx context.Context, p Place, when When, progress func(persistence.Progress)) (*State, error) {
 	line, err := p.open(nil)
 	if err != nil {
 		return nil, err
 	}
-	w := &walker{place: p, line: line, log: line.Cursor()}
+	w := &walker{place: p, line: line, log: line.Cursor(), timeout: lineage.LogTimeout}
 	defer w.log.Close()
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
-		if zxid, newest, err = w.find(when.Time); err != nil {
+		if zxid, newest, err = w.find(ctx, when.Time); err != nil {
 			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(timeLayout), err)
 		}
 	}
@@ -148,7 +127,7 @@ func (w *walker) apply(
 		if t.LastZxid() == zxid {
 			return &State{Tree: t, Time: at}, nil
 		}
-		s, err := w.next()
+		s, err := w.next(ctx)
 		switch {
 		case errors.Is(err, io.EOF) && zxid == lineage.Unlimited:
 			if damage := cmp.Or(w.log.Damage(), w.line.UnreadableAfter(t.LastZxid())); damage != nil {

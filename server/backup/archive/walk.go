@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,8 @@ type walker struct {
 	place Place
 	line  *lineage.History
 	log   *lineage.Cursor
+
+	timeout time.Duration // for each transaction that the server has not logged yet
 }
 
 // step is a transaction or a restore.
@@ -58,13 +61,9 @@ func (e *gapError) Error() string {
 // Unwrap returns the underlying reason, if any.
 func (e *gapError) Unwrap() error { return e.reason }
 
-// errLogBehind reports that the logs end before the last transaction in the server's tree. That is normal for a short time, because a
-// quorum of other members can commit a transaction before this server has written it.
-var errLogBehind = errors.New("the log ends before the last applied transaction")
-
 // next returns io.EOF when no later transaction is known, and a *gapError when some are missing.
-func (w *walker) next() (*step, error) {
-	rec, ok := w.log.Next()
+func (w *walker) next(ctx context.Context) (*step, error) {
+	rec, ok := w.log.Await(ctx, w.timeout)
 	if ok {
 		s := &step{}
 		var err error
@@ -72,6 +71,9 @@ func (w *walker) next() (*step, error) {
 			return nil, fmt.Errorf("%s, byte %d: %w", rec.File, rec.Offset, err)
 		}
 		return s, nil
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
 	}
 	at := w.log.At()
 	if t, ok := w.line.RestoreAfter(at); ok && t.TimeMs != 0 {
@@ -84,7 +86,7 @@ func (w *walker) next() (*step, error) {
 	if w.place.Store != nil && at < w.place.Upto {
 		reason := w.log.Damage()
 		if reason == nil {
-			reason = errLogBehind
+			reason = lineage.ErrLogBehind
 		}
 		return nil, &gapError{after: at, next: w.place.Upto, reason: reason}
 	}
@@ -97,7 +99,7 @@ const maxClockSkew = 10 * time.Minute
 
 // find returns the zxid that was current at the given time: the transaction just before the first one with a later timestamp. The
 // result newest is true if there is no later transaction.
-func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error) {
+func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
 	for i := range w.line.Bases {
 		if !w.line.Bases[i].Time.After(at.Add(-maxClockSkew)) || from < 0 && !w.line.Bases[i].Time.After(at) {
@@ -110,7 +112,7 @@ func (w *walker) find(at time.Time) (zxid messages.Zxid, newest bool, err error)
 	w.log.MoveTo(w.line.Bases[from].Zxid)
 	for {
 		before := w.log.At()
-		s, err := w.next()
+		s, err := w.next(ctx)
 		var gap *gapError
 		switch {
 		case errors.Is(err, io.EOF):

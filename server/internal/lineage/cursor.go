@@ -1,8 +1,11 @@
 package lineage
 
 import (
+	"context"
 	"errors"
 	"io"
+	"slices"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -43,11 +46,58 @@ func (c *Cursor) Next() (txnlog.Record, bool) {
 		}
 		c.Close()
 	}
-	c.damage = nil
-	for _, l := range c.h.logs() {
-		if len(l.Segments) == 0 || l.Segments[0].prev > c.at {
-			continue
+	return c.enterAny(slices.DeleteFunc(slices.Clone(c.h.logs()), func(l *Log) bool {
+		return len(l.Segments) == 0 || l.Segments[0].prev > c.at
+	})...)
+}
+
+// LogTimeout is how long an operation waits for transactions that it needs and that the server has not logged yet.
+const LogTimeout = 10 * time.Second
+
+// ErrLogBehind reports that the logs end before the last transaction in the server's tree.
+var ErrLogBehind = errors.New("the log ends before the last applied transaction; the server's disk is slow or full, or it keeps no log")
+
+// The interval at which Await reads the log doubles between these limits, because each attempt reads a whole segment.
+const (
+	minAwaitInterval = 10 * time.Millisecond
+	maxAwaitInterval = time.Second
+)
+
+// Await is like Next, but waits for a record that the server has applied and not logged yet. That is normal for as long as an fsync
+// takes, because a quorum of other members can commit a transaction. It returns false after the timeout, and when ctx is done.
+func (c *Cursor) Await(ctx context.Context, timeout time.Duration) (txnlog.Record, bool) {
+	rec, ok := c.Next()
+	if ok || timeout == 0 || !c.behind() {
+		return rec, ok
+	}
+	deadline := time.Now().Add(timeout)
+	var previous error
+	for interval := minAwaitInterval; time.Now().Before(deadline); interval = min(2*interval, maxAwaitInterval) {
+		select {
+		case <-time.After(min(interval, time.Until(deadline))):
+		case <-ctx.Done():
+			return rec, false
 		}
+		// Records that are appended during a read look like damage, but only to that read.
+		if rec, ok = c.enterAny(c.h.Own); ok || c.damage != nil && previous != nil {
+			break
+		}
+		previous = c.damage
+	}
+	return rec, ok
+}
+
+// behind reports whether the server has applied transactions after the position, and nothing but its log can provide them.
+func (c *Cursor) behind() bool {
+	_, restored := c.h.RestoreAfter(c.at)
+	_, more := c.Resume()
+	return !restored && !more && c.h.o.Upto != Unlimited && c.at < c.h.o.Upto
+}
+
+// enterAny continues with the first of the logs that has the next record.
+func (c *Cursor) enterAny(logs ...*Log) (txnlog.Record, bool) {
+	c.damage = nil
+	for _, l := range logs {
 		rec, err := c.enter(l)
 		if err == nil {
 			c.at = messages.Zxid(rec.Zxid)
