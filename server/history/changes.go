@@ -134,7 +134,7 @@ const listTimeout = time.Second
 
 // noteGap adds a note about missing transactions. Transactions that precede the oldest log do not count as missing.
 func (l *lister) noteGap(g gap) {
-	if g.unlogged || l.first != 0 && g.upto < l.Upto {
+	if g.unlogged || l.first != 0 {
 		l.notes = append(l.notes, g.String()+": their changes are not listed")
 	}
 }

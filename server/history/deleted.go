@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -92,7 +93,12 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 	runs := map[messages.SessionID]*run{}
 	first, err := r.visit(visitor{
 		needs: r.Upto, timeout: lineage.LogTimeout,
-		gap:      func(g gap) { clear(runs); missing = g },
+		gap: func(g gap) {
+			clear(runs)
+			if onlyRestore := g.upto == g.after+1 && persistence.IsRestore(g.upto); !onlyRestore {
+				missing = g
+			}
+		},
 		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
 		txn: func(t *txn) error {
 			return eachChange(t, func(c Change, _ []byte) error {
@@ -120,10 +126,14 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 			})
 		},
 	})
-	if err == nil && missing.unlogged { // an earlier deletion would bring back old values
+	switch {
+	case err != nil:
+	case last != nil && missing.upto > last.last: // an earlier deletion would bring back old values
+		err = fmt.Errorf("%s was deleted at %v, and possibly again later: %v; use another member, or undo that deletion with --at %v",
+			path, last.last, missing, last.first-1)
+	case missing.unlogged:
 		err = fmt.Errorf("the last deletion of %s is unknown: %v; try again or use another member", path, missing)
-	}
-	if err == nil && last == nil {
+	case last == nil:
 		err = fmt.Errorf("%s: %w, which starts at %v", path, ErrNotDeleted, first)
 	}
 	return last, err

@@ -132,3 +132,24 @@ func TestListOfALaggingLog(t *testing.T) {
 		expect(4, 0)
 	})
 }
+
+// A member that has caught up from a snapshot never logs the second deletion.
+func TestSnapshotAheadOfTheLog(t *testing.T) {
+	withLaggingLog(t, "deletion in the gap", func(t *testing.T, l *laggingLog) {
+		leader := newKit(t)
+		for _, value := range []string{"old", "new"} {
+			leader.create(ann, "/a", value)
+			leader.delete(ann, "/a")
+		}
+		disktest.Must(t, l.store.WriteSnapshot(leader.state.Tree))
+		if got, err := undeletedValue(t.Context(), l.from, 0); err == nil || !strings.HasSuffix(err.Error(), "--at "+l.logged.String()) {
+			t.Errorf("the last deletion: got %q, %v", got, err)
+		}
+		if got, err := undeletedValue(t.Context(), l.from, l.logged); err != nil || got != "old" {
+			t.Errorf("the suggested zxid: got %q, %v", got, err)
+		}
+		if got, err := history.Read(t.Context(), l.from, history.Query{Path: "/a", Limit: 10}); err != nil || len(got.Notes) != 1 {
+			t.Errorf("the list has no note: %+v, %v", got, err)
+		}
+	})
+}
