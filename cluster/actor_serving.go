@@ -89,7 +89,7 @@ func (s *serving) receive(ctx actor.Context, msg any) {
 	case actors.ReplaceState:
 		s.replaceState(ctx, m)
 	case finishFailed:
-		s.answerRestore(m.err)
+		s.answerRestore(fmt.Errorf("nothing was restored: %w", m.err))
 	case *zab.Finished:
 		s.beginReplacing(ctx, m)
 	case transferTimeout:
