@@ -275,6 +275,9 @@ func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Compariso
 	var failed error
 	for _, comparison := range comparisons {
 		comparison.HideGoals = !f.goals
+		if f.goals && comparison.Verdict == load.VerdictPassed && len(comparison.Goals()) == 0 {
+			comparison.Conclude(errors.New("no goal was checked: goals need the loads of two servers, standalone or with --ensemble 3"), false)
+		}
 		for _, g := range comparison.Goals() {
 			if f.goals && !g.Reached() {
 				comparison.Conclude(fmt.Errorf("goal missed: %s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)

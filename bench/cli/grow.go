@@ -96,7 +96,7 @@ func (f *growFlags) run(c *cobra.Command) error {
 	in := func(name string) string { return filepath.Join(f.find.out, name) }
 	err = errors.Join(writeJSON(c, in("growth.json"), growth), writePage(c, page.OfGrowth(growth), in("growth.html"), in("growth.png")))
 	for _, failure := range growth.Failures {
-		if f.find.quiet && failed == nil {
+		if f.find.quiet && (failed == nil || failure != failed.Error()) {
 			fmt.Fprintln(c.ErrOrStderr(), failure)
 		}
 	}

@@ -147,6 +147,7 @@ func (c *comparer) turns(ctx context.Context, round int) error {
 func (c *comparer) all(ctx context.Context) error {
 	for round := 1; round <= c.cfg.Rounds; round++ {
 		if err := c.round(ctx, round); err != nil {
+			c.out.Notes = append(c.out.Notes, fmt.Sprintf("only %d of the %d rounds are complete", round-1, c.cfg.Rounds))
 			return err
 		}
 	}

@@ -66,6 +66,8 @@ func (c Config) Validate() error {
 	switch {
 	case len(c.Subjects) == 0:
 		return errors.New("at least one server to measure is required")
+	case c.Rounds == 0 && (c.FillKeys == 0 || c.WorkloadsOnly || c.KillsOnly):
+		return errors.New("nothing to measure: 0 rounds leave only the fill, which is skipped too")
 	case c.Rounds < 0 || c.Rounds > 100:
 		return fmt.Errorf("invalid number of rounds %d: must be 0 to 100", c.Rounds)
 	case c.Measure < 100*time.Millisecond:

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -30,7 +31,7 @@ func TestEveryEndingRemovesServersAndSavesResults(t *testing.T) {
 				t.Fatal(err)
 			}
 			cmd := exec.CommandContext(t.Context(), binary, "bench", "compare", "--only=troupe", "--troupe", wrapper, "--dir", data, "--out", out,
-				"--warmup=0s", "--rounds=100", "--workloads-only", "--workload-warmups=0", "--workloads")
+				"--goals", "--warmup=0s", "--rounds=100", "--workloads-only", "--workload-warmups=0", "--workloads")
 			var files []string
 			for _, name := range []string{"a.yaml", "b.yaml", "c.yaml"} {
 				files = append(files, filepath.Join(out, name))
@@ -69,9 +70,28 @@ func TestEveryEndingRemovesServersAndSavesResults(t *testing.T) {
 			if left, _ := os.ReadDir(data); len(left) > 0 || syscall.Kill(pid, 0) == nil {
 				t.Errorf("the server %d or the files %v remain", pid, left)
 			}
+			if text := fmt.Sprint(c.Notes); !strings.Contains(text, "of the 100 rounds") {
+				t.Errorf("the results do not mention the missing rounds: %s", text)
+			}
 			if c.Verdict != load.VerdictInterrupted || c.Commits["Troupe"] != "unknown" {
 				t.Errorf("outcome %+v, commits %v", c.Outcome, c.Commits)
 			}
 		})
+	}
+}
+
+func TestNothingToMeasureIsInvalid(t *testing.T) {
+	cfg := DefaultConfig()
+	cfg.Subjects, cfg.Rounds, cfg.FillKeys = []subject.Subject{{Name: "A"}}, 0, 0
+	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "nothing to measure") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestUncheckedGoalsFailTheVerdict(t *testing.T) {
+	output, err := exec.CommandContext(t.Context(), servertest.Binary(t), "bench", "compare", "--only=troupe", "--goals", "--rounds=0",
+		"--fill=1000", "--warmup=0s", "--load-warmup=0s", "--dir", t.TempDir(), "--out", t.TempDir()).CombinedOutput()
+	if err != nil || !strings.Contains(string(output), "verdict: failed\n  no goal was checked") {
+		t.Errorf("%v:\n%s", err, output)
 	}
 }

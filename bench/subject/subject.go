@@ -10,6 +10,7 @@ import (
 	"net"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/bench/internal/commit"
@@ -19,7 +20,7 @@ import (
 type Subject struct {
 	// Name is a single word that labels the subject in tables.
 	Name string
-	// Version is the version that the server reports.
+	// Version is the version that the server reports, followed by any deviations from the standard configuration.
 	Version string
 	// Commit is the commit from which a Troupe binary was built, or "unknown". It is empty for other servers.
 	Commit string
@@ -55,7 +56,7 @@ func (m Member) learnerMode() string {
 }
 
 // Troupe returns the subject for a troupe binary. Like the ZooKeeper subject, it logs only warnings and errors. The arguments are
-// appended to the `troupe serve` command line.
+// appended to the `troupe serve` command line. The server takes no settings from environment variables.
 func Troupe(program string, arguments ...string) (Subject, error) {
 	path, err := exec.LookPath(program)
 	if err != nil {
@@ -65,14 +66,15 @@ func Troupe(program string, arguments ...string) (Subject, error) {
 		return Subject{}, fmt.Errorf("find the binary to measure: %w", err)
 	}
 	info, _ := buildinfo.ReadFile(path) // A wrapper script has none.
+	serve, removed := withoutSettings(path, "serve")
 	return Subject{
-		Name: "Troupe", Version: firstLine(path, "version"), Commit: cmp.Or(commit.Of(info), commit.Unknown),
+		Name: "Troupe", Version: firstLine(path, "version") + deviations(arguments, removed), Commit: cmp.Or(commit.Of(info), commit.Unknown),
 		Command: func(home string, members []Member, at int) ([]string, error) {
 			config, err := WriteConfig(home, members, at)
 			if err != nil {
 				return nil, err
 			}
-			return append([]string{path, "serve", config, "--log-level", "warn"}, arguments...), nil
+			return slices.Concat(serve, []string{config, "--log-level", "warn"}, arguments), nil
 		},
 	}, nil
 }
