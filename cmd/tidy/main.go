@@ -1,21 +1,31 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"os"
 )
 
 // main prints every finding of the repository around the working directory and exits 1 if there is one.
 func main() {
+	list := flag.Bool("fingerprints", false, "print the content of "+oldLinesList+" for this source tree instead of checking it")
+	flag.Parse()
 	root, err := findRoot(".")
-	if err == nil {
-		var tree *Tree
-		if tree, err = ReadTree(root); err == nil {
-			os.Exit(report(Check(tree, DefaultPolicy())))
-		}
+	exitOn(err)
+	tree, err := ReadTree(root)
+	exitOn(err)
+	if *list {
+		fmt.Print(listOldLines(tree))
+		return
 	}
-	fmt.Fprintln(os.Stderr, "tidy:", err)
-	os.Exit(2)
+	os.Exit(report(Check(tree, DefaultPolicy())))
+}
+
+func exitOn(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "tidy:", err)
+		os.Exit(2)
+	}
 }
 
 // report prints the findings one a line and returns the exit code.

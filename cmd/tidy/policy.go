@@ -30,16 +30,9 @@ type Policy struct {
 
 	Bans []Ban
 
-	LineRunes     int // longest line of Go source
-	FileLines     int // hard limit
-	FileReason    int // above this a file needs an exception with a reason
-	FunctionLines int
-	TestLines     int // longest function in a test file: its tables are data
-	ReceiveLines  int // longest Receive method: one line a case
-
-	// LongFunctions holds present offenders as "file:Type.Method" or "file:Function" → lines. It is a ratchet: an
-	// entry may only shrink, and goes when the function fits.
-	LongFunctions map[string]int
+	LineRunes  int // longest line of Go source
+	FileLines  int // hard limit
+	FileReason int // above this a file needs an exception with a reason
 
 	Exceptions []Exception
 }
@@ -131,9 +124,6 @@ func DefaultPolicy() *Policy {
 		Bans: defaultBans(),
 
 		LineRunes: 140, FileLines: 600, FileReason: 400,
-		FunctionLines: 70, TestLines: 120, ReceiveLines: 40,
-
-		LongFunctions: map[string]int{},
 
 		Exceptions: []Exception{
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},

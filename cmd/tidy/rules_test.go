@@ -39,7 +39,7 @@ func TestRules(t *testing.T) {
 // runRule checks the tree with the real policy, without exceptions, and returns the places where the rule is broken.
 func runRule(rule string, files map[string]string) []string {
 	policy := DefaultPolicy()
-	policy.Exceptions, policy.LongFunctions = nil, nil
+	policy.Exceptions = nil
 	content := maps.Clone(files)
 	content["go.mod"] = modFile
 	var places []string
@@ -52,7 +52,8 @@ func runRule(rule string, files map[string]string) []string {
 }
 
 func allCases() []ruleCase {
-	return slices.Concat(layoutCases, importCases, banCases, sizeCases(), textCases, readmeCases, mentionCases, wordingCases, listingCases)
+	return slices.Concat(layoutCases, importCases, banCases, sizeCases(), textCases, readmeCases, mentionCases, wordingCases, listingCases,
+		compressedCases())
 }
 
 // TestEveryRuleCanFail demands from each rule and each ban of the table one tree that breaks it and one that keeps it.
@@ -119,37 +120,5 @@ func TestExceptionMustBeNeededAndGiveAReason(t *testing.T) {
 	}
 	if len(texts) != 2 || !strings.Contains(texts[0], "no reason") || !strings.Contains(texts[1], "no finding of the rule mutex") {
 		t.Errorf("findings about exceptions: %q", texts)
-	}
-}
-
-func TestRatchetOnlyShrinks(t *testing.T) {
-	long := "package m\n\nfunc (s *S[K]) Long() {\n" + many(78, "\t_ = 0") + "}\n" // 80 lines
-	tree := NewTree(map[string]string{"go.mod": modFile, "messages/m.go": long})
-	for _, c := range []struct {
-		entry int
-		want  string
-	}{{0, "limit is 70"}, {80, ""}, {79, "grew to 80"}, {81, "shrank to 80"}} {
-		policy := DefaultPolicy()
-		policy.LongFunctions = map[string]int{}
-		if c.entry > 0 {
-			policy.LongFunctions["messages/m.go:S.Long"] = c.entry
-		}
-		checkRatchet(t, checkFunctionSize(tree, policy), c.want)
-	}
-	short := NewTree(map[string]string{"messages/m.go": "package m\n\nfunc (s *S[K]) Long() {}\n"})
-	policy := DefaultPolicy()
-	policy.LongFunctions = map[string]int{"messages/m.go:S.Long": 80}
-	checkRatchet(t, checkFunctionSize(short, policy), "fits now")
-	policy.LongFunctions = map[string]int{"messages/m.go:Gone": 80}
-	checkRatchet(t, checkFunctionSize(short, policy), "is gone")
-}
-
-func checkRatchet(t *testing.T, found []Finding, want string) {
-	t.Helper()
-	switch {
-	case want == "" && len(found) > 0:
-		t.Errorf("found %v, want nothing", found)
-	case want != "" && (len(found) != 1 || !strings.Contains(found[0].Text, want)):
-		t.Errorf("found %v, want one finding with %q", found, want)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"go/ast"
-	"sort"
 	"unicode/utf8"
 )
 
@@ -27,66 +26,6 @@ func checkFileReason(t *Tree, p *Policy) (found []Finding) {
 		}
 	})
 	return found
-}
-
-// checkFunctionSize compares every function with its limit and keeps the ratchet of present offenders exact.
-func checkFunctionSize(t *Tree, p *Policy) (found []Finding) {
-	met := map[string]bool{}
-	t.Go(func(f *File) {
-		for _, decl := range f.Syntax.Decls {
-			fn, ok := decl.(*ast.FuncDecl)
-			if !ok || fn.Body == nil {
-				continue
-			}
-			key := f.Path + ":" + functionName(fn)
-			lines := f.Line(fn.End()) - f.Line(fn.Pos()) + 1
-			met[key] = p.LongFunctions[key] > 0
-			if text := p.functionFault(f, fn, key, lines); text != "" {
-				found = append(found, Finding{f.Path, f.Line(fn.Pos()), "function-size", text})
-			}
-		}
-	})
-	var gone []string
-	for key := range p.LongFunctions {
-		if !met[key] {
-			gone = append(gone, key)
-		}
-	}
-	sort.Strings(gone)
-	for _, key := range gone {
-		found = append(found, Finding{"cmd/tidy/policy.go", 1, "function-size", key + " is gone; remove its entry from LongFunctions."})
-	}
-	return found
-}
-
-func (p *Policy) functionFault(f *File, fn *ast.FuncDecl, key string, lines int) string {
-	limit, advice := p.FunctionLines, "extract a step into a named function."
-	switch {
-	case f.IsTest():
-		limit = p.TestLines
-	case fn.Recv != nil && fn.Name.Name == "Receive":
-		limit, advice = p.ReceiveLines, "use one line per case, move the work into the logic, and model phases as behaviors."
-	}
-	known := p.LongFunctions[key]
-	switch {
-	case known == 0 && lines > limit:
-		return fmt.Sprintf("%s has %d lines, the limit is %d: %s", fn.Name.Name, lines, limit, advice)
-	case known > 0 && lines > known:
-		return fmt.Sprintf("%s grew to %d lines from %d; the ratchet only shrinks: %s", fn.Name.Name, lines, known, advice)
-	case known > 0 && lines <= limit:
-		return fmt.Sprintf("%s fits now; remove its entry from LongFunctions in cmd/tidy/policy.go.", fn.Name.Name)
-	case known > 0 && lines < known:
-		return fmt.Sprintf("%s shrank to %d lines; lower its entry in LongFunctions in cmd/tidy/policy.go.", fn.Name.Name, lines)
-	}
-	return ""
-}
-
-// functionName returns "Function" or "Type.Method".
-func functionName(fn *ast.FuncDecl) string {
-	if fn.Recv == nil || len(fn.Recv.List) == 0 {
-		return fn.Name.Name
-	}
-	return receiverName(fn.Recv.List[0].Type) + "." + fn.Name.Name
 }
 
 // receiverName returns the type's name without pointer and type parameters.

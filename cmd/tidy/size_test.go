@@ -2,11 +2,6 @@ package main
 
 import "strings"
 
-// function returns Go source whose function starts on line 3 and has the given number of lines.
-func function(head string, lines int) string {
-	return "package p\n\n" + head + " {\n" + many(lines-2, "\t_ = 0") + "}\n"
-}
-
 func sizeCases() []ruleCase {
 	wide := strings.Repeat("x", 137)
 	return []ruleCase{
@@ -21,15 +16,6 @@ func sizeCases() []ruleCase {
 		{"file-reason", "at the wish, a test, or a case for the hard limit", map[string]string{
 			"server/a.go": "package a\n" + many(399, "//"), "server/a_test.go": "package a\n" + many(500, "//"),
 			"server/b.go": "package a\n" + many(600, "//"),
-		}, nil},
-
-		{"function-size", "function, Receive and test above their limits", map[string]string{
-			"server/a.go": function("func f()", 71), "actors/x_actor.go": function("func (a *x) Receive(c C)", 41),
-			"server/a_test.go": function("func f()", 121),
-		}, []string{"actors/x_actor.go:3", "server/a.go:3", "server/a_test.go:3"}},
-		{"function-size", "at their limits", map[string]string{
-			"server/a.go": function("func f()", 70), "actors/x_actor.go": function("func (a *x) Receive(c C)", 40),
-			"server/a_test.go": function("func f()", 120), "server/b.go": function("func Receive()", 70),
 		}, nil},
 
 		{"line-length", "141 characters", map[string]string{"server/a.go": "package a\n\n//\t " + wide + "y\n"}, []string{"server/a.go:3"}},
