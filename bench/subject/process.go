@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/troupekeeper/troupe/bench/orphan"
 )
 
 // stopGrace is how long a server may take to stop before it is killed. A JVM
@@ -43,7 +45,13 @@ func StartProcess(argv []string, dir, logPath string) (*Process, error) {
 		// Linux kills the server when the thread that started it exits.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		started <- p.cmd.Start()
+		err := p.cmd.Start()
+		started <- err
+		if err != nil {
+			return
+		}
+		dismiss := orphan.Guard(p.PID(), stopGrace)
+		defer dismiss()
 		_ = p.cmd.Wait() // ProcessState says how it ended
 		close(p.exited)
 	}()

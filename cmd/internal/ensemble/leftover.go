@@ -16,8 +16,9 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/process"
 )
 
-// If `troupe ensemble` is killed, its servers keep running, and the next run stops them. A running `troupe ensemble` locks its
-// directory, so that a second run does not mistake its servers for leftovers.
+// If `troupe ensemble` is killed, the guards of package orphan stop its servers. The next run stops any that remain, because they are
+// still shutting down or had no guard. A running `troupe ensemble` locks its directory, so that a second run does not mistake its servers
+// for leftovers.
 
 // lock locks the directory until release is called. If another process holds the lock, the error names that process.
 func (l ensembleLayout) lock() (release func(), err error) {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/orphan"
 	"github.com/troupekeeper/troupe/cmd/internal/process"
 )
 
@@ -55,7 +56,12 @@ func (p *ensembleProcess) start(ends chan<- processEnd) error {
 		return fmt.Errorf("server %d: %w", p.server.ID, err)
 	}
 	p.cmd, p.paused, p.heard, p.wish, p.ended = cmd, false, false, "", ""
-	go func() { ends <- processEnd{p, cmd, cmd.Wait()} }()
+	dismiss := orphan.Guard(cmd.Process.Pid, ensembleStopPatience)
+	go func() {
+		err := cmd.Wait()
+		dismiss()
+		ends <- processEnd{p, cmd, err}
+	}()
 	return nil
 }
 
