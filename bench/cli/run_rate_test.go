@@ -34,7 +34,7 @@ func TestWorkloadWaitsForTheStartAndFailsOnAMissedRate(t *testing.T) {
 	t.Parallel()
 	address, file := servertest.Standalone(t).Address(), filepath.Join(t.TempDir(), "a.json")
 	workload := pacedWorkload(t, "250ms", "rate: 10000000, window: 1") // a backlog of up to 100 ms is tolerated
-	at, out, err := executeSoon("run", workload, "-s", address, "--json", file)
+	at, out, err := executeSoon(t, "run", workload, "-s", address, "--json", file)
 	if err == nil || !strings.Contains(err.Error(), "paced/second: the rate was not reached") {
 		t.Fatalf("%v: %s", err, out)
 	}

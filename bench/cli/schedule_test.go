@@ -101,14 +101,17 @@ func startGenerator(t *testing.T) (commandLine io.WriteCloser, wait func()) {
 }
 
 // executeSoon runs the command with a start time in the near future. It chooses another time if that one passed before it was parsed.
-func executeSoon(arguments ...string) (at time.Time, out string, err error) {
-	for lead := 300 * time.Millisecond; ; lead *= 2 {
+func executeSoon(t *testing.T, arguments ...string) (at time.Time, out string, err error) {
+	t.Helper()
+	servertest.RetrySlower(t, 300*time.Millisecond, func(lead time.Duration) error {
 		at = time.Now().Add(lead)
 		out, err = execute(append(arguments, "--start-at", at.Format(time.RFC3339Nano))...)
-		if err == nil || lead > servertest.Timeout || !strings.Contains(err.Error(), "in the past") {
-			return at, out, err
+		if err != nil && strings.Contains(err.Error(), "in the past") && time.Now().After(at) {
+			return fmt.Errorf("%w: %w", servertest.ErrTooSlow, err)
 		}
-	}
+		return nil
+	})
+	return at, out, err
 }
 
 // alignStarts checks that no saved run started early, and gives all of them the same start. On a busy machine a run may start late, and
@@ -140,7 +143,7 @@ func TestTwoProcessesStartTogetherAndMerge(t *testing.T) {
 		if err := json.NewDecoder(os.Stdin).Decode(&arguments); err != nil {
 			t.Fatal(err)
 		}
-		if _, out, err := executeSoon(arguments...); err != nil {
+		if _, out, err := executeSoon(t, arguments...); err != nil {
 			t.Fatal(err, out)
 		}
 		return

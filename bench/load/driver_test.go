@@ -46,8 +46,9 @@ func runUntilTimeout(t *testing.T, cfg load.Config) (r *load.Result) {
 	t.Helper()
 	servertest.RetrySlower(t, 300*time.Millisecond, func(d time.Duration) (err error) {
 		cfg.ReplyTimeout, cfg.SessionTimeout = d, d+d/3
+		stalls := servertest.NewStallMeter(t, d/4)
 		r, err = load.Run(t.Context(), cfg, scenario.Read())
-		return err
+		return stalls.Excuse(err)
 	})
 	return r
 }

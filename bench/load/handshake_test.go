@@ -48,12 +48,13 @@ func TestSilentHTTPServersAreToldApart(t *testing.T) {
 	for _, scenario := range []load.Scenario{scenario.Read(), scenario.Churn()} {
 		servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
 			cfg.ReplyTimeout = d
+			stalls := servertest.NewStallMeter(t, d/4)
 			_, err := load.Run(context.Background(), cfg, scenario)
 			if err == nil {
 				t.Fatalf("%s ran against an HTTP server", scenario.Name)
 			}
 			if !errors.Is(err, wire.ErrOtherProtocol) || !strings.Contains(err.Error(), "etcd") {
-				return fmt.Errorf("%s: %w", scenario.Name, err)
+				return stalls.Excuse(fmt.Errorf("%s: %w", scenario.Name, err))
 			}
 			return nil
 		})

@@ -4,7 +4,7 @@ package load_test
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -84,8 +84,8 @@ func runAndKill(t *testing.T, scenario load.Scenario, duration time.Duration) (*
 	}
 	r := benchtest.Run(t, cfg, scenario)
 	kill() // makes inTime visible to this goroutine
-	if !inTime {
-		return nil, errors.New("the server was killed too late")
+	if !inTime && r.Wrong == 0 {
+		return nil, fmt.Errorf("%w: the server was killed too late", servertest.ErrTooSlow)
 	}
 	return r, nil
 }

@@ -18,16 +18,18 @@ import (
 
 func TestStormTellsEveryWatcher(t *testing.T) {
 	t.Parallel()
-	f := benchtest.StartFake(t, nil)
-	second, _ := f.Listen(t)
-	cfg := f.Config()
-	cfg.Servers = append(cfg.Servers, second.Addr().String())
-	cfg.Sessions = 21
 	var r *load.Result
 	servertest.RetrySlower(t, 300*time.Millisecond, func(d time.Duration) error {
+		f := benchtest.StartFake(t, nil)
+		second, _ := f.Listen(t)
+		cfg := f.Config()
+		cfg.Servers = append(cfg.Servers, second.Addr().String())
+		cfg.Sessions = 21
 		cfg.Duration = d
-		if r = benchtest.Run(t, cfg, Storm()); r.Err() == nil && r.Of(wire.OpLastEvent).Count == 0 {
-			return errors.New("no storm was completed")
+		stalls := servertest.NewStallMeter(t, d/4)
+		r = benchtest.Run(t, cfg, Storm())
+		if r.Refused+r.Lost+r.Wrong == 0 && r.Of(wire.OpLastEvent).Count == 0 {
+			return stalls.Excuse(errors.New("no storm was completed"))
 		}
 		return nil
 	})
@@ -44,34 +46,44 @@ func TestStormTellsEveryWatcher(t *testing.T) {
 // An event that does not come is noticed in time.
 func TestStormMissesAnEvent(t *testing.T) {
 	t.Parallel()
-	f := benchtest.StartFake(t, nil)
-	f.Spoil = func(_ int, op int32, b []byte) []byte {
-		if op == wire.OpSet.Code() {
-			clear(f.Watchers) // so that nobody will be told
-		}
-		return b
-	}
 	servertest.RetrySlower(t, 100*time.Millisecond, func(d time.Duration) error {
+		f := benchtest.StartFake(t, nil)
+		f.Spoil = func(_ int, op int32, b []byte) []byte {
+			if op == wire.OpSet.Code() {
+				clear(f.Watchers) // so that nobody will be told
+			}
+			return b
+		}
 		cfg := f.Config()
 		cfg.Sessions, cfg.Duration, cfg.ReplyTimeout = 5, 4*d, d
+		stalls := servertest.NewStallMeter(t, d/4)
 		r, err := load.Run(t.Context(), cfg, Storm())
-		if err == nil && (r.Lost != 4 || r.Wrong != 0 || len(r.Messages) != 1 ||
-			!strings.Contains(r.Messages[0].Text, "timed out waiting for a watch event")) {
-			return fmt.Errorf("%d lost, want 4; %d wrong; %+v", r.Lost, r.Wrong, r.Messages)
+		switch {
+		case err != nil:
+			return stalls.Excuse(err)
+		case r.Wrong != 0:
+			return fmt.Errorf("%d wrong; %+v", r.Wrong, r.Messages)
+		case r.Lost != 4 || len(r.Messages) != 1 || !strings.Contains(r.Messages[0].Text, "timed out waiting for a watch event"):
+			return stalls.Excuse(fmt.Errorf("%d lost, want 4; %+v", r.Lost, r.Messages))
 		}
-		return err
+		return nil
 	})
 }
 
 // An event that tells of something else than what was done is wrong.
 func TestStormToldOfSomethingElse(t *testing.T) {
 	t.Parallel()
-	f := benchtest.StartFake(t, nil)
-	f.EventKind = 4
 	servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
+		f := benchtest.StartFake(t, nil)
+		f.EventKind = 4
 		cfg := f.Config()
 		cfg.Duration = d
-		if r := benchtest.Run(t, cfg, Storm()); r.Wrong != 1 || !strings.Contains(r.Messages[0].Text, "type 4") {
+		stalls := servertest.NewStallMeter(t, d/4)
+		r := benchtest.Run(t, cfg, Storm())
+		if r.Wrong == 0 {
+			return stalls.Excuse(errors.New("no event was found wrong"))
+		}
+		if r.Wrong != 1 || !strings.Contains(r.Messages[0].Text, "type 4") {
 			return fmt.Errorf("%d wrong, want 1; %+v", r.Wrong, r.Messages)
 		}
 		return nil

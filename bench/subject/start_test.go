@@ -31,12 +31,13 @@ func TestFirstReadWaitsForTheKey(t *testing.T) {
 		t.Errorf("%v after %d refusals", err, refusals)
 	}
 	servertest.RetrySlower(t, 100*time.Millisecond, func(limit time.Duration) error {
+		stalls := servertest.NewStallMeter(t, limit/4)
 		_, err := FirstRead(context.Background(), cfg, 300, limit)
 		if err == nil {
 			t.Fatal("a key that does not exist was read")
 		}
 		if !strings.Contains(err.Error(), "NoNode") {
-			return err
+			return stalls.Excuse(err)
 		}
 		return nil
 	})

@@ -84,8 +84,7 @@ func TestStatusIsTrue(t *testing.T) {
 			t.Parallel()
 			slots <- struct{}{}
 			t.Cleanup(func() { <-slots })
-			// On a loaded machine, members may notice a fault late or give up a healthy peer. A false answer is false at any speed,
-			// provided that each attempt selects the same stop.
+			// Each attempt selects the same stop, so that a retry cannot avoid a false approval.
 			servertest.RetrySlower(t, 2*time.Second, func(syncLimit time.Duration) error {
 				return f.check(t, syncLimit, rand.New(rand.NewPCG(seed, uint64(i))))
 			})
@@ -93,7 +92,8 @@ func TestStatusIsTrue(t *testing.T) {
 	}
 }
 
-// check starts an ensemble, injects the fault and checks the answers.
+// check starts an ensemble, injects the fault and checks the answers. Members that are stalled may notice a fault late or give up a healthy
+// peer, so an error counts as too slow if the machine has stalled for a round of questions. Any other error is a false status.
 func (f heldFault) check(t *testing.T, syncLimit time.Duration, random *rand.Rand) error {
 	const ticks = 5
 	o := servertest.Options{Voters: f.voters, Faults: true, Keys: servertest.Keys(
@@ -103,6 +103,7 @@ func (f heldFault) check(t *testing.T, syncLimit time.Duration, random *rand.Ran
 		o.Program = target(t)
 	}
 	e := servertest.Start(t, o)
+	stalls := servertest.NewStallMeter(t, syncLimit/2)
 	leader := e.Leader()
 	if f.inject != nil {
 		f.inject(e, append(memberList{leader}, e.Running(leader)...))
@@ -118,7 +119,7 @@ func (f heldFault) check(t *testing.T, syncLimit time.Duration, random *rand.Ran
 		t.Logf("%2d %s", counts[event], event)
 	}
 	if err == nil && counts["ready"]+counts["not ready"] == 0 {
-		return fmt.Errorf("no member has responded: %v", counts)
+		err = fmt.Errorf("no member has responded: %v", counts)
 	}
-	return err
+	return stalls.Excuse(err)
 }

@@ -1,10 +1,12 @@
 package e2e_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/server/console"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -17,22 +19,26 @@ func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	e.AwaitLinks()
 	last, stopping := e.Leader(), e.Follower()
-	for attempt := 1; ; attempt++ { // on a busy machine the announcement may time out
+	const announceTimeout = 500 * time.Millisecond // after which a member stops without having announced it
+	servertest.RetrySlower(t, announceTimeout, func(time.Duration) error {
+		began := time.Now()
 		stopping.Stop()
+		took := time.Since(began)
 		var kinds []string
 		for _, event := range getConsole[status.Charts](t, last, "charts").Events {
 			kinds = append(kinds, event.Kind)
 		}
 		if slices.Contains(kinds, "stop") {
-			break
+			return nil
 		}
-		if attempt == 20 {
-			t.Fatalf("no shutdown among the events %v", kinds)
+		if took < announceTimeout {
+			return fmt.Errorf("no shutdown among the events %v", kinds)
 		}
 		stopping.Start()
 		e.AwaitServing()
 		e.AwaitLinks()
-	}
+		return fmt.Errorf("%w: the shutdown took %v, and is not among the events %v", servertest.ErrTooSlow, took, kinds)
+	})
 	for _, m := range e.Running(last) {
 		m.Stop()
 	}

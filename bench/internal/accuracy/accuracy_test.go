@@ -234,10 +234,14 @@ func TestRunWithoutAReplyFails(t *testing.T) {
 	server := startServer(t)
 	k := kind{command: "read -c 6 --keys 5 --rate 0.001 --warmup $D -d 10ms"} // the only request belongs to the warm-up
 	servertest.RetrySlower(t, 100*time.Millisecond, func(d time.Duration) error {
+		stalls := servertest.NewStallMeter(t, d/4)
 		r := k.run(t, server, onlyDelay, d)
 		result := r.result(t)
+		if result.Answers > 0 && r.last.Sub(r.began) >= d {
+			return fmt.Errorf("%w: the reply may have arrived after the warm-up", servertest.ErrTooSlow)
+		}
 		if result.Answers > 0 {
-			return errors.New("the reply arrived after the warm-up")
+			return stalls.Excuse(errors.New("a reply of the warm-up was counted"))
 		}
 		if r.err == nil || result.Verdict != load.VerdictFailed {
 			t.Errorf("the run passed: %s", r.output)
@@ -259,9 +263,10 @@ func TestOperationsThatWereDueDuringAFinalStallAreMeasured(t *testing.T) {
 		servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
 			timed := k
 			timed.command += fmt.Sprint(" -d $D --rate ", (due-0.5)/d.Seconds())
+			stalls := servertest.NewStallMeter(t, d/10) // the last operation is due d/5 before the end
 			r := timed.run(t, server, stall, d)
 			if result := r.result(t); result.Answers != due || result.Unsent != 0 || result.Main().P50US < us(d) {
-				return fmt.Errorf("want %d replies, of which two waited for the stall: %s", due, r.output)
+				return stalls.Excuse(fmt.Errorf("want %d replies, of which two waited for the stall: %s", due, r.output))
 			}
 			return nil
 		})

@@ -87,6 +87,7 @@ type run struct {
 	err    error
 	output string
 	json   []byte
+	began  time.Time
 	took   time.Duration
 	*tally
 }
@@ -113,9 +114,9 @@ func (k kind) run(t *testing.T, server *servertest.Member, f fault, d time.Durat
 	c.SetOut(&output)
 	c.SetErr(&output)
 	c.SetArgs(append(args, "-s", p.start(t), "--root", fmt.Sprint("/r", roots.Add(1)), "--reply-timeout", timeout.String(), "--json", saved))
-	began := time.Now()
-	r := run{err: c.Execute()}
-	r.took, r.output, r.tally = time.Since(began), output.String(), p.result()
+	r := run{began: time.Now()}
+	r.err = c.Execute()
+	r.took, r.output, r.tally = time.Since(r.began), output.String(), p.result()
 	r.json, _ = os.ReadFile(saved) // decode reports a missing file
 	return r
 }
@@ -124,13 +125,22 @@ func (k kind) run(t *testing.T, server *servertest.Member, f fault, d time.Durat
 func (k kind) runUntilFault(t *testing.T, server *servertest.Member, f fault) (r run, pause time.Duration) {
 	t.Helper()
 	servertest.RetrySlower(t, 100*time.Millisecond, func(d time.Duration) error {
-		if r, pause = k.run(t, server, f, d), 2*d; !r.triggered || strings.Contains(r.output, "open a session") ||
-			strings.Contains(r.output, "did not handle any") {
-			return fmt.Errorf("the load ended before the fault: %s", r.output)
-		}
-		// In too short a run, the first event belongs to a round that begins after the end. A hidden pause fails at every duration.
-		if f == lateEvents && row(r.result(t), k.round).MaxUS < precision*us(pause) {
-			return fmt.Errorf("no %s includes an event that was %v late: %s", k.round, pause, r.output)
+		stalls := servertest.NewStallMeter(t, d/4)
+		r, pause = k.run(t, server, f, d), 2*d
+		switch {
+		case !r.triggered && r.took < d:
+			return fmt.Errorf("the load ended early, before the fault: %s", r.output)
+		case !r.triggered:
+			return fmt.Errorf("%w: the load did not reach the fault: %s", servertest.ErrTooSlow, r.output)
+		case f == silence && strings.Contains(r.output, "failed to open a session"): // only this fault has a short timeout
+			return fmt.Errorf("%w: a handshake timed out: %s", servertest.ErrTooSlow, r.output)
+		case strings.Contains(r.output, "did not handle any"):
+			return fmt.Errorf("%w: the load ended before a write was sampled: %s", servertest.ErrTooSlow, r.output)
+		case f == lateEvents && row(r.result(t), k.round).MaxUS < precision*us(pause):
+			if r.firstEvent.Sub(r.began) >= d {
+				return fmt.Errorf("%w: the first event may belong to a round after the end: %s", servertest.ErrTooSlow, r.output)
+			}
+			return stalls.Excuse(fmt.Errorf("no %s includes an event that was %v late: %s", k.round, pause, r.output))
 		}
 		return nil
 	})

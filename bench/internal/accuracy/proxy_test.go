@@ -44,6 +44,7 @@ type tally struct {
 	sets              int64           // that were acknowledged
 	latencies         []time.Duration // of the replies that were forwarded unchanged
 	first, last       time.Time       // the first request and the last reply
+	firstEvent        time.Time       // only with lateEvents
 	paths             map[string]bool // of gets
 }
 
@@ -198,7 +199,8 @@ func (p *proxy) match(l *link, frame []byte) (r request, due time.Time) {
 	if int32(be.Uint32(frame[4:])) != wire.XidWatch {
 		r, l.pending = l.pending[0], l.pending[1:]
 	} else if p.fault == lateEvents && !p.triggered {
-		p.triggered, p.resume = true, time.Now().Add(p.pause)
+		p.triggered, p.firstEvent = true, time.Now()
+		p.resume = p.firstEvent.Add(p.pause)
 	}
 	l.muted = l.muted || p.fault == silence && r.counted
 	if due = r.at.Add(delay); due.Before(p.resume) {

@@ -41,6 +41,14 @@ const (
 	faultTimeout = 39 * time.Second
 )
 
+// noDiskWaits configures the server of a test with a short timeout, because a servertest.StallMeter does not detect a slow disk.
+const noDiskWaits = "forceSync=no"
+
+var errNoResult = errors.New("no phase has a result")
+
+// hasResult reports whether a run got past its setup, to which a short timeout also applies.
+func hasResult(r *Report) bool { return r != nil && len(r.Results) > 0 }
+
 // faultProxy forwards one request per connection at a time. choose is never called concurrently.
 type faultProxy struct {
 	target  string
@@ -271,7 +279,7 @@ func TestEveryFailureIsInTheResults(t *testing.T) {
 
 func TestTimeoutsEndEveryWait(t *testing.T) {
 	t.Parallel()
-	direct := serverConfig(t)
+	direct := serverConfig(t, noDiskWaits)
 	for name, c := range map[string]struct {
 		set, handshake fault // for the third set, and the handshakes after it
 		interrupt      bool
@@ -299,9 +307,13 @@ func TestTimeoutsEndEveryWait(t *testing.T) {
 					return f
 				})
 				cfg.ReplyTimeout = timeout
-				report, _ := Run(ctx, cfg, mustParse(t, carryOn+tenSets+"thresholds: [{max: 1h}]"))
+				stalls := servertest.NewStallMeter(t, timeout/4)
+				report, err := Run(ctx, cfg, mustParse(t, carryOn+tenSets+"thresholds: [{max: 1h}]"))
+				if !hasResult(report) {
+					return stalls.Excuse(errors.Join(errNoResult, err))
+				}
 				if r, got := report.Results[0], fmt.Sprint(report.Err()); r.Answers != c.answers || r.Lost != 1 || !strings.Contains(got, c.want) {
-					return fmt.Errorf("got %s:\n%s", got, r.Notes())
+					return stalls.Excuse(fmt.Errorf("got %s:\n%s", got, r.Notes()))
 				}
 				return nil
 			})

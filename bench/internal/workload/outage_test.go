@@ -32,19 +32,23 @@ func TestMissedEventsAreListed(t *testing.T) {
 
 func TestReconnectDoesNotForgiveOverdueEvents(t *testing.T) {
 	t.Parallel()
-	direct := serverConfig(t)
+	direct := serverConfig(t, noDiskWaits)
 	servertest.RetrySlower(t, 200*time.Millisecond, func(timeout time.Duration) error {
 		watch, syncs := inTurn(messages.OpAddWatch, mute), inTurn(messages.OpSync, pass, pass, loseRequest)
 		cfg := withFaults(t, direct, func(op messages.OpCode) fault { return max(watch(op), syncs(op)) })
 		cfg.ReplyTimeout = timeout
+		stalls := servertest.NewStallMeter(t, timeout/4)
 		report, err := Run(t.Context(), cfg, mustParse(t, carryOn+fmt.Sprintf(`
 tree: {a: }
 clients: {c: {count: 1}, d: {count: 1}}
 phases:
 - {name: p, duration: %v, run: [{clients: c, repeat: 1, steps: [add-watch, set, set]}, {clients: d, rate: 1, steps: [get]}]}
 `, 10*timeout)))
+		if !hasResult(report) {
+			return stalls.Excuse(errors.Join(errNoResult, err))
+		}
 		if r := report.Results[0]; !errors.Is(err, errMissing) || r.Lost != 2 {
-			return fmt.Errorf("got %q:\n%s", r.Failures, r.Notes())
+			return stalls.Excuse(fmt.Errorf("got %q:\n%s", r.Failures, r.Notes()))
 		}
 		return nil
 	})
@@ -52,15 +56,19 @@ phases:
 
 func TestLatencyIncludesAFinalOutage(t *testing.T) {
 	t.Parallel()
-	direct := serverConfig(t)
+	direct := serverConfig(t, noDiskWaits)
 	for _, pacing := range []string{"window: 1", "lockstep: true"} {
 		servertest.RetrySlower(t, 200*time.Millisecond, func(timeout time.Duration) error {
 			cfg := withFaults(t, direct, inTurn(messages.OpSetData, pass, hang))
 			cfg.ReplyTimeout = timeout
-			report, _ := Run(t.Context(), cfg, mustParse(t, carryOn+oneClient+fmt.Sprintf(
+			stalls := servertest.NewStallMeter(t, timeout/8)
+			report, err := Run(t.Context(), cfg, mustParse(t, carryOn+oneClient+fmt.Sprintf(
 				"phases: [{name: p, duration: %v, run: [{clients: c, %s, steps: [set]}]}]\nthresholds: [{op: set, max: %[1]v}]", timeout/2, pacing)))
+			if !hasResult(report) {
+				return stalls.Excuse(errors.Join(errNoResult, err))
+			}
 			if got := fmt.Sprint(report.Err()); counts(report)["set"] != 2 || !strings.Contains(got, "max of set: measured") {
-				return fmt.Errorf("%s: got %v, %s", pacing, counts(report), got)
+				return stalls.Excuse(fmt.Errorf("%s: got %v, %s", pacing, counts(report), got))
 			}
 			return nil
 		})

@@ -122,7 +122,7 @@ func loadScaled(t *testing.T, name string, scale float64) *Workload {
 
 func TestBundledWorkloads(t *testing.T) {
 	t.Parallel()
-	cfg := serverConfig(t)
+	cfg := serverConfig(t, noDiskWaits)
 	cfg.Servers = append(cfg.Servers, cfg.Servers[0])
 	want := map[string]map[string]int64{
 		"registry-start": {"list": 40}, "registry-rollout": {"create": 1, "event": 10, "list": 10},
@@ -140,7 +140,8 @@ func TestBundledWorkloads(t *testing.T) {
 		if name == "sessions-expire" {
 			servertest.RetrySlower(t, time.Second, func(timeout time.Duration) error {
 				w.groups[0].timeout = timeout
-				return run()
+				stalls := servertest.NewStallMeter(t, timeout/4)
+				return stalls.Excuse(run())
 			})
 		} else if err := run(); err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -214,7 +215,7 @@ func TestListsLargerThanTheReadBuffer(t *testing.T) {
 
 func TestServerMistakesFailTheRun(t *testing.T) {
 	t.Parallel()
-	direct := serverConfig(t)
+	direct := serverConfig(t, noDiskWaits)
 	const data = wire.ReplyHeaderBytes + 4
 	// Each attempt has its own Once, so that exactly one of its replies is wrong.
 	large := func(change func(body []byte)) func(*sync.Once, int32, []byte) []byte {
@@ -250,12 +251,13 @@ func TestServerMistakesFailTheRun(t *testing.T) {
 				cfg.ReplyTimeout = d
 				w := loadScaled(t, c.name, c.scale)
 				w.continueOnError = i%2 == 0 // excuses none of these
+				stalls := servertest.NewStallMeter(t, d/4)
 				_, err := Run(t.Context(), cfg, w)
 				if err == nil {
 					t.Fatalf("the run succeeded, want %s", c.want)
 				}
 				if !strings.Contains(err.Error(), c.want) {
-					return fmt.Errorf("want %s, got %w", c.want, err)
+					return stalls.Excuse(fmt.Errorf("want %s, got %w", c.want, err))
 				}
 				return nil
 			})

@@ -3,6 +3,7 @@ package clienttest_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // longSession never expires during a test.
@@ -167,7 +169,8 @@ func TestHeldRequestsOfAClosedConnectionAreLost(t *testing.T) {
 	c := clienttest.Start(t, 1).Dial(t, longSession)
 	session := sessionOf(t, c)
 	// A request that the client has not written yet goes out on the next connection and succeeds, so the test tries again.
-	for wait := 50 * time.Millisecond; wait < time.Minute; wait *= 2 {
+	servertest.RetrySlower(t, 300*time.Millisecond, func(wait time.Duration) error {
+		stalls := servertest.NewStallMeter(t, wait/4)
 		c.Partition()
 		path := "/after-" + wait.String()
 		call := sendCreate(c, session, path)
@@ -179,14 +182,15 @@ func TestHeldRequestsOfAClosedConnectionAreLost(t *testing.T) {
 		}
 		session.DropConnection()
 		c.Heal()
-		if err := call.Wait(t.Context()); err != nil {
-			if !errors.Is(err, client.ErrConnectionLoss) || exists(t, c, path) {
-				t.Errorf("the request arrived, or failed for another reason: %v", err)
-			}
-			return
+		err = call.Wait(t.Context())
+		if err == nil {
+			return stalls.Excuse(errors.New("the request succeeded"))
 		}
-	}
-	t.Error("every request arrived")
+		if !errors.Is(err, client.ErrConnectionLoss) || exists(t, c, path) {
+			return fmt.Errorf("the request arrived, or failed for another reason: %w", err)
+		}
+		return nil
+	})
 }
 
 func TestNewConnectionsHangDuringAPartition(t *testing.T) {

@@ -1,18 +1,24 @@
 package e2e_test
 
 import (
+	"errors"
+	"fmt"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
+// shortLease is the timeout of a session that has to expire during a test.
+const shortLease = 3 * time.Second
+
 // leasedSession returns a session with a lease that owns /held. A short session can expire on a loaded machine, so it tries several.
-func leasedSession(t *testing.T, c *clienttest.Client) *client.Client {
+func leasedSession(t *testing.T, c *clienttest.Client) (s *client.Client) {
 	t.Helper()
-	for attempt := 1; ; attempt++ {
-		s := currentSession(t, c.Conn)
+	servertest.RetrySlower(t, shortLease, func(time.Duration) error {
+		s = currentSession(t, c.Conn)
 		err := s.WaitDeleted(t.Context(), "/held")
 		if err == nil {
 			_, err = s.Create(t.Context(), "/held", nil, client.Ephemeral)
@@ -20,12 +26,13 @@ func leasedSession(t *testing.T, c *clienttest.Client) *client.Client {
 		if err == nil {
 			_, err = s.Lease(t.Context())
 		}
-		if err == nil || attempt == 5 {
-			mustSucceed(t, err)
-			return s
+		if errors.Is(err, client.ErrSessionExpired) || errors.Is(err, client.ErrConnectionLoss) {
+			_ = s.Close() // otherwise it expires
+			return fmt.Errorf("%w: %w", servertest.ErrTooSlow, err)
 		}
-		_ = s.Close() // otherwise it expires
-	}
+		return err
+	})
+	return s
 }
 
 func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
@@ -42,7 +49,7 @@ func TestLeasedSessionEndsBeforeItsNodeIsDeleted(t *testing.T) {
 			e := startSteady(t)
 			leader := e.Leader()
 			follower := (leader + 1) % 3
-			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1], Timeout: 3 * time.Second})
+			holder := e.Dial(t, client.Options{Servers: e.Servers()[follower : follower+1], Timeout: shortLease})
 			s := leasedSession(t, holder)
 			rival := currentSession(t, e.Dial(t, client.Options{Servers: e.Servers()[leader : leader+1], Timeout: time.Minute}).Conn)
 			cut(e, holder, follower)

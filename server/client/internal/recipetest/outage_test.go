@@ -18,17 +18,22 @@ import (
 func TestRegistrationsAreReplacedBeforeTheirOldSessionsAreClosed(t *testing.T) {
 	f := newFixture(t)
 	servertest.RetrySlower(t, 3*time.Second, func(timeout time.Duration) error {
-		var restarted atomic.Bool
-		var gaps atomic.Int32
+		var restarted atomic.Pointer[time.Time]
+		var closed, expired atomic.Int32
 		sessions := map[string]*client.Client{}
 		for i := range 12 {
 			path := fmt.Sprint("/workers/", timeout, "-", i)
 			c := f.ensemble.Dial(t, client.Options{Timeout: timeout, BeforeWrite: func(messages.OpCode) error {
-				if !restarted.Load() {
+				if restarted.Load() == nil {
 					return nil
 				}
-				if _, err := f.admin.Exists(f.ctx, path); errors.Is(err, client.ErrNoNode) {
-					gaps.Add(1)
+				_, err := f.admin.Exists(f.ctx, path)
+				switch {
+				case !errors.Is(err, client.ErrNoNode):
+				case time.Since(*restarted.Load()) < timeout: // a restart gives every session a full timeout
+					closed.Add(1)
+				default:
+					expired.Add(1)
 				}
 				return nil
 			}})
@@ -43,14 +48,18 @@ func TestRegistrationsAreReplacedBeforeTheirOldSessionsAreClosed(t *testing.T) {
 		for _, s := range sessions {
 			<-s.Done()
 		}
-		restarted.Store(true)
+		now := time.Now()
+		restarted.Store(&now)
 		f.ensemble.Restart(0)
 		for path, s := range sessions {
 			old, _ := s.Session()
 			f.until(path, func(_ string, stat client.Stat) bool { return stat.Czxid != 0 && stat.EphemeralOwner != int64(old) })
 		}
-		if n := gaps.Load(); n > 0 {
+		if n := closed.Load(); n > 0 {
 			return fmt.Errorf("%d nodes were missing before they were registered again", n)
+		}
+		if n := expired.Load(); n > 0 {
+			return fmt.Errorf("%w: %d nodes expired before they were registered again", servertest.ErrTooSlow, n)
 		}
 		return nil
 	})
