@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -273,26 +275,45 @@ func TestPeerListenerPanicsAtOnce(t *testing.T) {
 	a.verify()
 }
 
-// TestLeadershipTransferWithAHandlerThatFails: the leader doesn't wait for the last words of a handler that is no more.
+// TestLeadershipTransferWithAHandlerThatFails makes a learner handler panic on the last message of the old leader. The old leader must
+// not wait for that handler: it must follow the successor without disconnecting its clients.
 func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 	t.Parallel()
 	a := newArena(t, &panicReport{})
-	from := a.place("leader")
-	s := a.saboteurs[from]
-	s.arm("learnerhandler@/learner4-", anyMessage, 10_000)
-	servertest.Receive(t, "the panic of a handler", s.hit)
-	servertest.Await(t, "the transfer", func() error { // it is refused while the leader starts a new epoch after the first panic
-		makeLeader(t, a.Ensemble, a.Members[from]) // an earlier transfer may have ended with the election of another member
-		return a.Members[from].Server().MoveLeader(servertest.Context(t), messages.ServerID((from+1)%arenaObserver+1))
-	})
-	s.arm("nobody", "", 0)
-	a.AwaitServing()
-	a.progress("writes after the transfer", 5)
-	for _, m := range a.Members {
-		if strings.Contains(m.Log(), "timed out waiting for the successor") {
-			t.Error("the transfer has waited for a handler that had failed")
+	servertest.RetrySlower(t, zab.TransferLimit, func(time.Duration) error {
+		a.AwaitServing()
+		a.AwaitLinks()
+		a.progress("writes before the transfer", 5)
+		from := a.place("leader")
+		old, s := a.Members[from], a.saboteurs[from]
+		a.forget()
+		s.arm("learnerhandler@/learner4-", "TransferLeadership", 1)
+		defer s.arm("nobody", "", 0)
+		ctx, began := servertest.Context(t), time.Now() // ctx ends before failover.holdClients would end the wait for the handler
+		moveErr := old.Server().MoveLeader(ctx, messages.ServerID((from+1)%arenaObserver+1))
+		took := time.Since(began)
+		err := servertest.Poll(ctx, "the old leader has a role again", func() error {
+			if old.Mode() == "" {
+				return errors.New("it may be waiting for the handler that has failed")
+			}
+			return nil
+		})
+		switch {
+		case err != nil:
+			return err
+		case took >= zab.TransferLimit: // the transfer was canceled or became a failover, but did not wait for the handler
+			return fmt.Errorf("%w: the transfer took %v", servertest.ErrTooSlow, took)
+		case moveErr != nil:
+			return moveErr
+		case len(s.hit) == 0:
+			return errors.New("no handler has failed during the transfer")
 		}
-	}
+		a.progress("writes after the transfer", 5)
+		if slices.ContainsFunc(a.writers[from], func(w *writer) bool { return w.losses.Load() > 0 }) {
+			return errors.New("the old leader has disconnected a client")
+		}
+		return nil
+	})
 	a.verify()
 }
 
