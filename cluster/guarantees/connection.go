@@ -88,8 +88,12 @@ func (c *Connection) sentFrame(frame []byte) error {
 		return nil // their replies may overtake others
 	}
 	r := &request{conn: c, xid: header.Xid, op: header.Op, sent: h.now()}
+	c.pending = append(c.pending, r)
+	if header.Op == messages.OpSASL {
+		return nil // a login belongs to the connection: it has no place in the session's order, and its reply has no zxid
+	}
 	r.decode(&d)
-	c.requests, c.pending, h.requests = append(c.requests, r), append(c.pending, r), append(h.requests, r)
+	c.requests, h.requests = append(c.requests, r), append(h.requests, r)
 	return nil
 }
 

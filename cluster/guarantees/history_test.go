@@ -112,6 +112,7 @@ func TestSessionOrder(t *testing.T) {
 		return func(_ *script, c *connection, broken bool) {
 			c.create("/n/lock", "mine", flags)
 			next := c.reconnect(server)
+			next.send(messages.OpSASL, "", jute.AppendBuffer(nil, nil)).ok(0) // a login does not wait for earlier writes
 			next.get("/other").noNode(zxid(broken, 10, 11))
 			next.get(path).shows(11, "mine", 11, 11, 0)
 		}
