@@ -2,6 +2,7 @@ package servertest
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"net"
 	"net/http"
@@ -28,6 +29,25 @@ func Connect(t testing.TB, servers string, change ...func(*client.Options)) *cli
 	return c
 }
 
+// ConfigureClient sets the options that a client needs to reach the members: the network and, with Production, TLS and the login of the
+// first admin. It may be called on any goroutine.
+func (e *Ensemble) ConfigureClient(o *client.Options) {
+	e.network.routeClient(o)
+	if e.admin != nil {
+		o.TLS, o.SASL = func(string) *tls.Config { return e.TLS() }, e.SASL()
+	}
+}
+
+// DialClient is like Dial, but also performs the TLS handshake if the profile requires it. It is for tests that read or write the bytes
+// of the client protocol, and leaves the login to them.
+func (e *Ensemble) DialClient(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := e.Dial(ctx, address)
+	if err != nil || e.admin == nil {
+		return conn, err
+	}
+	return client.Secure(ctx, conn, address, e.admin.tls)
+}
+
 // Word sends a four-letter word to the member and returns the response.
 func (m *Member) Word(word string) string {
 	m.e.t.Helper()
@@ -38,7 +58,7 @@ func (m *Member) Word(word string) string {
 
 // TryWord is like Word, but returns the error. It may be called on any goroutine.
 func (m *Member) TryWord(ctx context.Context, word string) (string, error) {
-	conn, err := m.e.Dial(ctx, m.Address())
+	conn, err := m.e.DialClient(ctx, m.Address())
 	if err != nil {
 		return "", err
 	}
@@ -58,11 +78,16 @@ type Response struct {
 	Body   string
 }
 
-// HTTP sends a request to the member's admin server. The headers are pairs of a name and a value.
+// HTTP sends a request to the member's admin server. The headers are pairs of a name and a value. With Production, it uses HTTPS
+// and the password of the first admin, unless the headers replace Authorization.
 func (m *Member) HTTP(method, path, body string, headers ...string) Response {
 	m.e.t.Helper()
 	request, err := http.NewRequestWithContext(Context(m.e.t), method, "http://"+m.AdminAddress()+path, strings.NewReader(body))
 	m.e.must(err)
+	if a := m.e.admin; a != nil {
+		request.URL.Scheme = "https"
+		request.SetBasicAuth(a.user, a.password)
+	}
 	for i := 0; i < len(headers); i += 2 {
 		request.Header.Set(headers[i], headers[i+1])
 	}
@@ -70,6 +95,7 @@ func (m *Member) HTTP(method, path, body string, headers ...string) Response {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 		return m.e.Dial(ctx, address)
 	}}
+	transport.TLSClientConfig = m.e.TLS()
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	m.e.must(err)
 	defer response.Body.Close()

@@ -24,7 +24,7 @@ func (m *Member) ConfigFile() string { return filepath.Join(m.Dir(), "zoo.cfg") 
 
 // ServerLine returns the line of zoo.cfg that lists this member.
 func (m *Member) ServerLine() string {
-	host, role := m.e.network.ip(m), "participant"
+	host, role := m.IP(), "participant"
 	if m.e.options.DNS != nil {
 		host = m.HostName()
 	}
@@ -38,10 +38,13 @@ func (m *Member) ServerLine() string {
 func (m *Member) HostName() string { return fmt.Sprintf("s%d.test", m.ID) }
 
 // Configure replaces the member's zoo.cfg with one that has the ensemble's keys and lists the given members. With fewer than two of
-// them, the member is a standalone server.
+// them, the member is a standalone server. It needs the plain profile.
 func (m *Member) Configure(members ...*Member) {
 	m.e.t.Helper()
-	ip := m.e.network.ip(m)
+	if m.e.options.Profile == Production {
+		m.e.t.Fatalf("configure %v: its zoo.cfg comes from troupe init; use Add, Replace or Set", m)
+	}
+	ip := m.IP()
 	keys := maps.Clone(defaultKeys)
 	keys["dataDir"], keys["admin.serverAddress"], keys["admin.serverPort"] = m.DataDir(), ip, strconv.Itoa(m.ports.admin)
 	if m.e.options.Faults {

@@ -9,11 +9,30 @@
 // The same [Ensemble] runs servers in the test's process, Troupe processes ([Troupe]) or real ZooKeeper ([ZooKeeper]). Every member has
 // a directory with its zoo.cfg and its log. Members stop when the test ends, and a failed test prints the end of each log.
 //
+// # The production profile
+//
+//	e := servertest.Start(t, servertest.Options{Voters: 3, Profile: servertest.Production})
+//	c := e.Connect()            // with TLS, as admin
+//	out, err := e.Run("status") // with the variables of admin/env
+//
+// With [Production], the members are processes, and the troupe init of [Options.Program] writes their files. They therefore have TLS on
+// all ports, required logins, a join token, backups and the shipped timing, and they bootstrap with the key join. The kit selects only
+// the hosts and the ports, and sets GOMAXPROCS so that a member has the event loops of a machine with eight CPUs. It adds none of its
+// default keys, even with Options.Faults. A test changes a setting explicitly, with [Options.InitFlags] or [Options.Keys]: for example,
+// "tickTime=400" makes members notice a silent peer after 2 s instead of 10 s, and only the four-letter word srvr is enabled by default.
+//
+// The clients, waits and faults work as with the plain profile, and log in as the first admin, who bypasses ACLs. For a client of your
+// own, use [Ensemble.ConfigureClient], or [Ensemble.DialClient] and [Ensemble.SASL]. Spares have no files until [Ensemble.Add] or
+// [Ensemble.Replace]. A spare gets the lowest free server id when it joins, which may differ from Member.ID. A single voter is an ensemble
+// of one, not a standalone server.
+//
+// The profile does not need root. Without separate hosts, it needs the loopback addresses 127.0.48.x, or the test is skipped.
+//
 // # Time
 //
-// No default timeout can expire on a loaded machine: members tolerate a minute of silence, sessions last a minute, and waits fail after
-// [Timeout]. A test that is about a timeout sets that timeout itself. [Options.Faults] shortens syncLimit, because members must then
-// notice a silent peer.
+// With the plain profile, no default timeout can expire on a loaded machine: members tolerate a minute of silence, sessions last a minute,
+// and waits fail after [Timeout]. A test that is about a timeout sets that timeout itself. [Options.Faults] shortens syncLimit, because
+// members must then notice a silent peer.
 //
 // Members in the test's process count a stall of that process as at most a quarter of a second, so one stall expires none of their longer
 // timeouts. Clients and contexts use real time.

@@ -24,6 +24,9 @@ type Options struct {
 	Faults    bool              // enables the faults that the package comment lists, and shortens syncLimit to three seconds
 	Panics    bool              // the test causes panics; otherwise a panic in the log of a member fails the test
 
+	Profile   Profile  // with Production, a nil Program means Troupe
+	InitFlags []string // further flags of troupe init, for Production
+
 	// The following fields apply only to members in the test's process.
 
 	OnDisk bool                               // keeps the data in the member's directory instead of in memory
@@ -43,6 +46,7 @@ type Ensemble struct {
 	network     network
 	notSeparate error       // is why the members share the loopback interface; nil if they have separate hosts
 	clock       *stallClock // of the members in the test's process
+	admin       *admin      // nil with the plain profile
 	releases    []func()    // release the reserved ports
 }
 
@@ -71,6 +75,9 @@ func Keys(lines ...string) map[string]string {
 // New writes the configuration of an ensemble and starts no member.
 func New(t testing.TB, o Options) *Ensemble {
 	t.Helper()
+	if o.Profile == Production && o.Program == nil {
+		o.Program = Troupe(t)
+	}
 	if o.Program != nil && (o.DNS != nil || o.Stages != nil || o.Change != nil) {
 		t.Fatal("start an ensemble: the options DNS, Stages and Change do not apply to processes")
 	}
@@ -85,6 +92,10 @@ func New(t testing.TB, o Options) *Ensemble {
 	t.Cleanup(e.close)
 	for id := 1; id <= size; id++ {
 		e.Members = append(e.Members, newMember(e, id))
+	}
+	if o.Profile == Production {
+		e.provision()
+		return e
 	}
 	for _, m := range e.Members {
 		m.Configure(e.Founders()...)
@@ -134,6 +145,7 @@ func (e *Ensemble) endAll(end func(*Member)) {
 }
 
 // AwaitServing waits until all running members serve clients and exactly one of them leads. It ignores paused and isolated members.
+// With Production, a member that joins as an observer must also have become a voter, unless Member.Observer is set.
 func (e *Ensemble) AwaitServing() {
 	e.t.Helper()
 	Await(e.t, "all members serve", func() error {
@@ -173,6 +185,9 @@ func (e *Ensemble) findLeader(allServe bool) (*Member, error) {
 		if err != nil && m.Running() && (allServe || errors.Is(err, ErrPermanent)) {
 			return nil, err
 		}
+		if allServe && e.options.Profile == Production && mode == "observer" && !m.Observer {
+			return nil, fmt.Errorf("%v has joined, but does not vote yet", m)
+		}
 		if mode == "leader" || mode == "standalone" {
 			leaders = append(leaders, m)
 		}
@@ -197,7 +212,7 @@ func (e *Ensemble) ConnectString() string { return strings.Join(e.Addresses(), "
 // Connect opens a session with any of the founders; see the function Connect.
 func (e *Ensemble) Connect(change ...func(*client.Options)) *client.Client {
 	e.t.Helper()
-	return Connect(e.t, e.ConnectString(), append([]func(*client.Options){e.network.routeClient}, change...)...)
+	return Connect(e.t, e.ConnectString(), append([]func(*client.Options){e.ConfigureClient}, change...)...)
 }
 
 // close stops the members. After a failure it prints their logs, and keeps their directories if those hold data.

@@ -125,12 +125,16 @@ func (n *separateHosts) deliver(to int, packet []byte) {
 	_, _ = n.hosts[to].tun.Write(packet) // TCP retransmits a packet that the host cannot accept
 }
 
-func (*separateHosts) add(*Member) ports {
-	return ports{client: 2181, quorum: 2888, election: 3888, admin: 8080}
+func (*separateHosts) add(m *Member) ports {
+	p := ports{client: 2181, quorum: 2888, election: 3888, admin: 8080}
+	if m.e.options.Profile == Production {
+		p.client, p.metrics = 2281, 7000
+	}
+	return p
 }
 
 func (*separateHosts) ip(m *Member) string             { return hostIP(m.ID).String() }
-func (n *separateHosts) within(m *Member, f func())    { n.hosts[m.ID].do(f) }
+func (n *separateHosts) within(m *Member, f func())    { n.hosts[hostID(m)].do(f) }
 func (n *separateHosts) routeClient(o *client.Options) { o.Dial = n.dial }
 
 // Only processes run on separate hosts, and they use neither of these.

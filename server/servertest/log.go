@@ -48,12 +48,14 @@ func (m *Member) checkLog() {
 	}
 }
 
-// AwaitLinks waits until each running voter in the test's process has an election link to all others. Members can serve before that,
-// but a change of leader may then elect another member than the chosen one, or disconnect clients. AwaitLinks reads the
+// AwaitLinks waits until each running voter in the test's process, or with Production, has an election link to all others. Members can
+// serve before that, but a change of leader may then elect another member than the chosen one, or disconnect clients. AwaitLinks reads the
 // members' logs, so it does not work if Options.Change replaces the logger.
 func (e *Ensemble) AwaitLinks() {
 	e.t.Helper()
-	voters := slices.DeleteFunc(e.Founders()[:e.options.Voters], func(m *Member) bool { return !m.Running() || m.Program != nil })
+	voters := slices.DeleteFunc(e.Founders()[:e.options.Voters], func(m *Member) bool {
+		return !m.Running() || (m.Program != nil && e.options.Profile != Production)
+	})
 	for _, m := range voters {
 		for _, other := range voters {
 			if other != m {

@@ -17,6 +17,8 @@ import (
 )
 
 // loopback runs all members on 127.0.0.1. With Options.Faults, members in the test's process reach each other through proxies.
+//
+// With Production, the members have the same ports and different loopback addresses, because troupe init requires that.
 type loopback struct {
 	t        testing.TB
 	faults   bool
@@ -56,17 +58,45 @@ func newLoopback(t testing.TB, o Options) *loopback {
 
 func (n *loopback) add(m *Member) ports {
 	n.t.Helper()
-	free, release, err := freeport.Reserve(4)
-	if err != nil {
-		n.t.Fatal(err)
+	if m.e.options.Profile == Production {
+		return n.sharedPorts(m)
 	}
-	m.e.releases = append(m.e.releases, release)
+	free := n.reserve(m.e, 4)
 	p := ports{client: free[0], quorum: free[1], election: free[2], admin: free[3]}
 	n.owners[strconv.Itoa(p.quorum)], n.owners[strconv.Itoa(p.election)] = m, m
 	return p
 }
 
-func (*loopback) ip(*Member) string           { return "127.0.0.1" }
+// sharedPorts returns the same ports for all members. It skips the test on a system such as macOS, which has only one loopback address.
+func (n *loopback) sharedPorts(m *Member) ports {
+	n.t.Helper()
+	l, err := net.Listen("tcp", net.JoinHostPort(n.ip(m), "0"))
+	if err != nil {
+		n.t.Skipf("the production profile needs a loopback address for each server: %v", err)
+	}
+	_ = l.Close()
+	if len(m.e.Members) > 0 {
+		return m.e.Members[0].ports
+	}
+	free := n.reserve(m.e, 5)
+	return ports{client: free[0], quorum: free[1], election: free[2], admin: free[3], metrics: free[4]}
+}
+
+func (n *loopback) reserve(e *Ensemble, count int) []int {
+	n.t.Helper()
+	free, release, err := freeport.Reserve(count)
+	e.must(err)
+	e.releases = append(e.releases, release)
+	return free
+}
+
+func (*loopback) ip(m *Member) string {
+	if m.e.options.Profile == Production {
+		return fmt.Sprint("127.0.48.", 10+m.ID) // founders get their ids in the alphabetical order of their addresses
+	}
+	return "127.0.0.1"
+}
+
 func (*loopback) within(_ *Member, f func())  { localHost().do(f) }
 func (*loopback) routeClient(*client.Options) {}
 

@@ -17,6 +17,7 @@ type Member struct {
 	MyID     int      // is the server id that Configure and ServerLine use; it starts as ID
 	Observer bool     // selects the role in ServerLine
 	Program  *Program // is used by the next Start; nil runs the member in the test's process
+	Flags    []string // are further flags of troupe serve for the next Start of a process
 	FS       disk.FS  // holds the data of a member in the test's process; a test may replace it while the member is stopped
 
 	e        *Ensemble
@@ -26,7 +27,7 @@ type Member struct {
 	isolated bool
 }
 
-type ports struct{ client, quorum, election, admin int }
+type ports struct{ client, quorum, election, admin, metrics int }
 
 // instance is one run of a member, in the test's process or as a process.
 type instance interface {
@@ -51,10 +52,18 @@ func newMember(e *Ensemble, id int) *Member {
 func (m *Member) String() string { return fmt.Sprintf("server %d", m.ID) }
 
 // Dir returns the directory that holds the member's zoo.cfg, its log and DataDir.
-func (m *Member) Dir() string { return filepath.Join(m.e.dir, strconv.Itoa(m.ID)) }
+func (m *Member) Dir() string {
+	if m.e.options.Profile == Production {
+		return filepath.Join(m.e.dir, m.IP())
+	}
+	return filepath.Join(m.e.dir, strconv.Itoa(m.ID))
+}
 
 // DataDir returns the default value of the key dataDir.
 func (m *Member) DataDir() string { return filepath.Join(m.Dir(), "data") }
+
+// IP returns the address of the member's host. With Production, it differs between the members, and is their host name in troupe init.
+func (m *Member) IP() string { return m.e.network.ip(m) }
 
 // Address returns the host:port for clients.
 func (m *Member) Address() string { return m.address(m.ports.client) }
@@ -62,9 +71,13 @@ func (m *Member) Address() string { return m.address(m.ports.client) }
 // AdminAddress returns the host:port of the admin server.
 func (m *Member) AdminAddress() string { return m.address(m.ports.admin) }
 
-func (m *Member) address(port int) string {
-	return net.JoinHostPort(m.e.network.ip(m), strconv.Itoa(port))
-}
+// MetricsAddress returns the host:port for Prometheus. Only Production opens that port.
+func (m *Member) MetricsAddress() string { return m.address(m.ports.metrics) }
+
+// ElectionAddress returns the host:port for elections and for the key join.
+func (m *Member) ElectionAddress() string { return m.address(m.ports.election) }
+
+func (m *Member) address(port int) string { return net.JoinHostPort(m.IP(), strconv.Itoa(port)) }
 
 // Running reports whether the member was started and has not been stopped or killed. It may be called on any goroutine.
 func (m *Member) Running() bool { return m.run.Load() != nil }
@@ -186,5 +199,5 @@ func (m *Member) AwaitMode(want string) {
 // Connect opens a session with this member; see the function Connect.
 func (m *Member) Connect(change ...func(*client.Options)) *client.Client {
 	m.e.t.Helper()
-	return Connect(m.e.t, m.Address(), append([]func(*client.Options){m.e.network.routeClient}, change...)...)
+	return Connect(m.e.t, m.Address(), append([]func(*client.Options){m.e.ConfigureClient}, change...)...)
 }

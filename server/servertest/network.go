@@ -17,7 +17,7 @@ import (
 type network interface {
 	add(m *Member) ports // is called once for each member
 	ip(m *Member) string
-	// within calls f where the member runs, so that a process that f starts belongs to the member's host.
+	// within calls f where the member runs, so that a process that f starts belongs to the member's host. Nil stands for the clients.
 	within(m *Member, f func())
 	dial(ctx context.Context, address string) (net.Conn, error)
 	routeClient(o *client.Options)
@@ -53,16 +53,32 @@ func (e *Ensemble) SeparateHosts() error { return e.notSeparate }
 func (m *Member) OnHost(f func()) { m.e.network.within(m, f) }
 
 // LimitDisk gives a member that has not started yet a DataDir with the given capacity, which only its process and OnHost can see. It needs
-// separate hosts.
+// separate hosts. With Production, the default directory of the backups shares that capacity.
 func (m *Member) LimitDisk(bytes int64) {
 	m.e.t.Helper()
 	m.e.needSeparateHosts()
-	var err error
-	if m.OnHost(func() { err = mountTmpfs(m.DataDir(), bytes) }); err != nil {
+	mount := m.DataDir()
+	prepare := func() error { return os.WriteFile(filepath.Join(mount, "myid"), fmt.Appendln(nil, m.MyID), 0o644) }
+	if m.e.options.Profile == Production {
+		mount = filepath.Join(m.Dir(), "disk")
+		prepare = func() error {
+			return errors.Join(linkToNewDir(m.DataDir(), mount), linkToNewDir(filepath.Join(m.Dir(), "backups"), mount))
+		}
+	}
+	err := os.MkdirAll(mount, 0o755)
+	m.e.must(err)
+	m.OnHost(func() { err = mountTmpfs(mount, bytes) })
+	if err != nil {
 		m.e.t.Skipf("this test needs a small file system: %v", err)
 	}
-	m.OnHost(func() { err = os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.MyID), 0o644) })
+	m.OnHost(func() { err = prepare() })
 	m.e.must(err)
+}
+
+// linkToNewDir makes path a symbolic link to a new directory of the same name in parent.
+func linkToNewDir(path, parent string) error {
+	dir := filepath.Join(parent, filepath.Base(path))
+	return errors.Join(os.Mkdir(dir, 0o700), os.Symlink(dir, path))
 }
 
 // Dial opens a TCP connection from the host of the test's clients. It may be called on any goroutine.

@@ -35,6 +35,9 @@ func startProcess(m *Member) (instance, error) {
 	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), stopCode: m.Program.stopCode, exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = m.Dir(), log, log
 	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}
+	if m.e.options.Profile == Production {
+		p.cmd.Env = append(p.cmd.Env, fmt.Sprint("GOMAXPROCS=", productionProcs))
+	}
 	if err := m.StartCommand(p.cmd); err != nil {
 		return nil, err
 	}
@@ -46,9 +49,12 @@ func startProcess(m *Member) (instance, error) {
 }
 
 // StartCommand starts a process on the member's host. On Linux the process does not outlive the test's process.
-func (m *Member) StartCommand(cmd *exec.Cmd) (err error) {
+func (m *Member) StartCommand(cmd *exec.Cmd) error { return m.e.startCommand(m, cmd) }
+
+// startCommand starts a process on the host of a member, or on that of the test's clients if m is nil.
+func (e *Ensemble) startCommand(m *Member, cmd *exec.Cmd) (err error) {
 	cmd.SysProcAttr = processAttributes()
-	m.OnHost(func() { err = cmd.Start() })
+	e.network.within(m, func() { err = cmd.Start() })
 	return err
 }
 

@@ -14,6 +14,7 @@ import (
 
 // Program is a server that runs as a process.
 type Program struct {
+	binary   string // empty for ZooKeeper
 	command  func(m *Member) ([]string, error)
 	keys     map[string]string // override defaultKeys
 	stopCode int               // the exit code after SIGTERM
@@ -28,8 +29,9 @@ func Troupe(t testing.TB) *Program {
 // TroupeAt returns the server in another binary, such as a release or a custom build.
 func TroupeAt(binary string) *Program {
 	return &Program{
+		binary: binary,
 		command: func(m *Member) ([]string, error) {
-			return []string{binary, "serve", m.ConfigFile(), "--log-level", "info", "--log-format", "json"}, nil
+			return append([]string{binary, "serve", m.ConfigFile(), "--log-level", "info", "--log-format", "json"}, m.Flags...), nil
 		},
 	}
 }
