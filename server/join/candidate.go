@@ -256,6 +256,9 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 		return s
 	case isOwn(clients):
 		return own
+	case port == strconv.Itoa(c.Line.Addresses[0].ElectionPort):
+		// This is an election port there too. If it requires TLS, a client's handshake would make that server log a wrong sslQuorum setting.
+		return s
 	}
 	return c.queryAsClient(ctx, clients, s)
 }
