@@ -43,7 +43,8 @@ func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
 func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
 
 func runChaos(t *testing.T, voters, observers int) {
-	runWithFaults(t, servertest.Options{Voters: voters, Observers: observers, Faults: true}, func(c *chaos) func(context.Context) {
+	o := servertest.Options{Voters: voters, Observers: observers, Faults: true, Profile: profileFlag}
+	runWithFaults(t, o, func(c *chaos) func(context.Context) {
 		kinds := c.ensemble.kinds(*onlyFlag)
 		return func(ctx context.Context) { c.storm(ctx, kinds) }
 	})

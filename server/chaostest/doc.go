@@ -26,6 +26,21 @@
 // The servers come from server/servertest. Network faults and small disks need its separate hosts, and are omitted without Linux and root.
 // The tests run concurrently, so select a single one with -run to measure its times.
 //
+// # Profiles
+//
+//	go test ./server/chaostest -run '^TestChaos$' -profile production -tick 400ms
+//
+// With -profile production, the servers run from the output of troupe init, and the clients use TLS and log in; see server/servertest.
+// The servers keep the shipped timing unless -tick is set. Set it for TestChaos, whose faults end before members with the shipped timing
+// give up a silent peer. The flag applies to TestChaos, TestStandaloneChaos, TestLeaderKilled, TestSilentLeader,
+// TestSessionsOverLeaderChanges, TestRollingUpgrade and TestDowngradeAfterKeeperWrites. The tests in shipped_test.go always use that
+// profile and the shipped timing, and all other tests use the plain profile.
+//
+// # Earlier releases
+//
+// TestRollingUpgrade and TestDowngradeAfterKeeperWrites run with the binary of any release, which -released names. The production profile
+// needs 0.2 or later, because 0.1 has no troupe init. TestUpgradePage needs 0.1.
+//
 // # Guarantees
 //
 // The bytes of all client connections of TestChaos go to package cluster/guarantees, which checks G1 to G5 (history_test.go). The test

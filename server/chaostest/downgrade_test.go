@@ -22,7 +22,8 @@ func TestDowngradeAfterKeeperWrites(t *testing.T) {
 	if *releasedFlag == "" {
 		t.Skip("needs the binary of the last release: pass -released")
 	}
-	e := newEnsemble(t, servertest.Options{Voters: 3, Keys: map[string]string{"keeper.compatible": "true", "snapCount": "100"}})
+	keys := servertest.Keys("keeper.compatible=true", "snapCount=100", "4lw.commands.whitelist=srvr,hash")
+	e := newEnsemble(t, servertest.Options{Voters: 3, Keys: keys, Profile: profileFlag})
 	ctx := testContext(t, 3*time.Minute)
 	e.StartAll()
 	c, err := e.connect(ctx, client.Options{})
@@ -54,6 +55,9 @@ func TestDowngradeAfterKeeperWrites(t *testing.T) {
 		e.StartAll()
 		got, err := e.agree(ctx)
 		e.must(err)
+		if wipe && e.Profile() == servertest.Production { // the member has joined again, which is a reconfiguration
+			want.nodes[messages.ConfigPath] = got.nodes[messages.ConfigPath]
+		}
 		if text := want.differs(got); text != "" {
 			t.Fatalf("the tree has changed after the downgrade of %v:\n    %s", members, text)
 		}

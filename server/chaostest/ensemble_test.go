@@ -24,14 +24,17 @@ type ensemble struct {
 }
 
 // newEnsemble configures an ensemble of the target and starts no member. With o.Faults, members give up a silent peer after five ticks.
-// Without it they wait longer than load can delay them.
+// Without it they wait longer than load can delay them. With the production profile, that applies only if the flag -tick is set.
 func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 	t.Helper()
-	long := fmt.Sprint(int64(20 * time.Second / *tickFlag))
-	keys := servertest.Keys(fmt.Sprint("tickTime=", tickFlag.Milliseconds()), "initLimit="+long, "syncLimit="+long,
-		"minSessionTimeout=", "preAllocSize="+sized("1024", ""), "admin.enableServer=false")
-	if o.Faults {
-		keys["initLimit"], keys["syncLimit"] = "25", "5"
+	keys := map[string]string{}
+	if o.Profile == servertest.Plain {
+		keys = servertest.Keys("minSessionTimeout=", "preAllocSize="+sized("1024", ""), "admin.enableServer=false")
+	} else if !strict() {
+		t.Fatal("-profile production needs -target troupe")
+	}
+	if !hasShippedTiming(o.Profile) {
+		maps.Copy(keys, timingKeys(o.Faults))
 	}
 	maps.Copy(keys, o.Keys)
 	if o.Program == nil {
@@ -46,6 +49,25 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 		t.Logf("network faults are omitted: %v", err)
 	}
 	return e
+}
+
+// timingKeys returns the keys for the tick that the flag -tick selects.
+func timingKeys(faults bool) map[string]string {
+	long := fmt.Sprint(int64(20 * time.Second / *tickFlag))
+	keys := servertest.Keys(fmt.Sprint("tickTime=", tickFlag.Milliseconds()), "initLimit="+long, "syncLimit="+long, "maxSessionTimeout=120000")
+	if faults {
+		keys["initLimit"], keys["syncLimit"] = "25", "5"
+	}
+	return keys
+}
+
+// describe returns the settings for the title of a measurement.
+func (e *ensemble) describe() string {
+	timing := fmt.Sprint("tick ", *tickFlag)
+	if hasShippedTiming(e.Profile()) {
+		timing = "shipped timing"
+	}
+	return fmt.Sprintf("%s, %v profile, %d servers, %s", *targetFlag, e.Profile(), len(e.Founders()), timing)
 }
 
 func (e *ensemble) must(err error) {
@@ -78,6 +100,7 @@ func (e *ensemble) connect(ctx context.Context, o client.Options) (*client.Clien
 		o.Timeout = keptTimeout
 	}
 	o.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return e.dial(ctx, "test", addr) }
+	o.SASL = e.SASL()
 	o.Wait, o.KeepSession = true, true // the tests check when the servers expire sessions
 	return client.Connect(ctx, o)
 }
@@ -108,14 +131,14 @@ func (e *ensemble) create(ctx context.Context, data string, paths ...string) err
 	return nil
 }
 
-// wipe kills a member and empties its data directory, except for myid.
+// wipe kills a member and empties its data directory, except for a myid that is part of the configuration.
 func (e *ensemble) wipe(m *servertest.Member) {
 	e.t.Helper()
 	m.Kill()
 	entries, err := os.ReadDir(m.DataDir())
 	e.must(err)
 	for _, entry := range entries {
-		if entry.Name() != "myid" {
+		if entry.Name() != "myid" || e.Profile() == servertest.Production {
 			e.must(os.RemoveAll(filepath.Join(m.DataDir(), entry.Name())))
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 var (
@@ -23,10 +25,23 @@ var (
 	sessionsFlag  = flag.Int("sessions", 100, "how many sessions TestSessionsOverLeaderChanges holds")
 	changesFlag   = flag.Int("changes", 2, "how many leaders it takes away from them")
 	cutsFlag      = flag.Int("cuts", 2, "how many first starts TestPowerAndDisk cuts off")
-	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime of the servers; tests of silent peers give them up after five")
+	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime; a silent peer is given up after five; see also -profile")
 	loopbackFlag  = flag.Bool("loopback", false, "use this machine's loopback even if separate hosts can be had")
 	_             = flag.Bool("long", false, "run the tests at full size, as any other flag of this package except -seed does")
 )
+
+var profileFlag servertest.Profile
+
+func init() {
+	flag.Var(&profileFlag, "profile", "plain, or production for the output of troupe init, with its timing unless -tick is set")
+}
+
+// hasShippedTiming reports whether an ensemble of this profile keeps the timing that troupe init writes.
+func hasShippedTiming(profile servertest.Profile) bool {
+	shipped := profile == servertest.Production
+	flag.Visit(func(f *flag.Flag) { shipped = shipped && f.Name != "tick" })
+	return shipped
+}
 
 // sized returns small for a plain go test, and full if a flag of this package other than -seed is set, as it is for a measurement.
 func sized[T any](small, full T) T {

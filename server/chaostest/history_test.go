@@ -34,9 +34,10 @@ func (c recordedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// dial connects the named client to a member. The connection is part of the history if the ensemble has a record.
+// dial connects the named client to a member. The connection is part of the history if the ensemble has a record. The history needs the
+// plaintext, so this function performs the TLS handshake instead of the client.
 func (e *ensemble) dial(ctx context.Context, name, addr string) (net.Conn, error) {
-	conn, err := e.Dial(ctx, addr)
+	conn, err := e.DialClient(ctx, addr)
 	if err != nil || e.record == nil {
 		return conn, err
 	}

@@ -113,7 +113,7 @@ func (c *crowd) audit(ctx context.Context) (err error) {
 // idle sessions do no more than ping. None of them may expire.
 func TestSessionsOverLeaderChanges(t *testing.T) {
 	t.Parallel()
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag})
 	ctx := testContext(t, time.Duration(*changesFlag+2)*servertest.Timeout)
 	e.StartAll()
 	e.must(e.create(ctx, "", idleFolder))
@@ -125,8 +125,7 @@ func TestSessionsOverLeaderChanges(t *testing.T) {
 	if err := c.gather(ctx, *sessionsFlag); err != nil {
 		t.Fatal(err)
 	}
-	times := newTable(fmt.Sprintf("%d idle sessions, %s, %d servers, tick %v", *sessionsFlag, *targetFlag, *serversFlag, *tickFlag),
-		"all connected", "all serve")
+	times := newTable(fmt.Sprintf("%d idle sessions, %s", *sessionsFlag, e.describe()), "all connected", "all serve")
 	for i := range *changesFlag {
 		connected, whole, err := c.change(ctx, i%2 == 0)
 		if err = errors.Join(err, c.lost()); err != nil {

@@ -116,7 +116,7 @@ func (ws *writers) goodWeather(ctx context.Context) (leader *servertest.Member) 
 // until the killed server is a full member again after its restart.
 func TestLeaderKilled(t *testing.T) {
 	t.Parallel()
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag})
 	ctx := testContext(t, time.Duration(*killsFlag+2)*servertest.Timeout)
 	e.StartAll()
 	ws, err := startWriters(ctx, e)
@@ -124,8 +124,7 @@ func TestLeaderKilled(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ws.stop()
-	times := newTable(fmt.Sprintf("leader killed, %s, %d servers, tick %v", *targetFlag, *serversFlag, *tickFlag),
-		"first write", "all writers", "longest gap", "full member")
+	times := newTable("leader killed, "+e.describe(), "first write", "all writers", "longest gap", "full member")
 	for i := range *killsFlag {
 		leader := ws.goodWeather(ctx)
 		leader.Signal(os.Kill) // Kill would return only after the exit, when the election has already started

@@ -136,7 +136,7 @@ func (r *reconnector) interrupt(ctx context.Context, dir string) bool {
 		_ = old.Close() // otherwise the server has no sign that the connection is lost, as after a network failure
 	}
 	r.conn = nil
-	_ = r.resume(next, addr) // after a failure, call tries another server
+	_ = r.resume(ctx, next, addr) // after a failure, call tries another server
 	watch := r.rng.IntN(2) == 0
 	for ctx.Err() == nil {
 		if _, err := r.call(ctx, readRequest(messages.OpGetChildren2, dir, watch), readRequest(messages.OpGetData, dir, watch)); err == nil {
@@ -170,7 +170,7 @@ func (r *reconnector) call(ctx context.Context, requests ...request) (last jute.
 		if err != nil {
 			return last, err
 		}
-		if err := r.resume(conn, addr); err != nil {
+		if err := r.resume(ctx, conn, addr); err != nil {
 			return last, err
 		}
 	}
@@ -191,7 +191,7 @@ func (r *reconnector) dial(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // resume opens or resumes the session on conn, which becomes the current connection or is closed. An expired session is a violation.
-func (r *reconnector) resume(conn net.Conn, addr string) (err error) {
+func (r *reconnector) resume(ctx context.Context, conn net.Conn, addr string) (err error) {
 	defer func() {
 		if err != nil {
 			_ = conn.Close()
@@ -220,7 +220,13 @@ func (r *reconnector) resume(conn net.Conn, addr string) (err error) {
 		r.session = 0
 		return client.ErrSessionExpired
 	}
-	r.conn, r.addr, r.session, r.password = conn, addr, response.Session, response.Password
+	r.session, r.password = response.Session, response.Password
+	if login := r.e.SASL(); login != nil {
+		if err := client.Prove(ctx, conn, addr, login, requestPatience); err != nil {
+			return err
+		}
+	}
+	r.conn, r.addr = conn, addr
 	return nil
 }
 

@@ -35,7 +35,7 @@ const silenceHeld = 20 * time.Second
 // isn't heard or hears nothing, and until it is a full member again when that is over.
 func TestSilentLeader(t *testing.T) {
 	t.Parallel()
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Faults: true})
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Faults: true, Profile: profileFlag})
 	ctx := testContext(t, time.Duration(*silencesFlag+1)*5*servertest.Timeout)
 	e.StartAll()
 	ws, err := startWriters(ctx, e)
@@ -43,8 +43,7 @@ func TestSilentLeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ws.stop()
-	times := newTable(fmt.Sprintf("leader silent, %s, %d servers, tick %v, given up after 5", *targetFlag, *serversFlag, *tickFlag),
-		"first write", "all writers", "longest gap", "full member")
+	times := newTable("leader silent, "+e.describe()+", given up after 5 ticks", "first write", "all writers", "longest gap", "full member")
 	defer say("%v", times)
 	for _, s := range silences {
 		rounds := *silencesFlag

@@ -29,9 +29,16 @@ var (
 func TestUpgradePage(t *testing.T) {
 	t.Parallel()
 	if *releasedFlag == "" {
-		t.Skip("needs the binary of the last release: pass -released")
+		t.Skip("needs the binary of release 0.1: pass -released")
 	}
 	ctx := testContext(t, 5*time.Minute)
+	version, err := exec.CommandContext(ctx, *releasedFlag, "version").Output()
+	if err != nil {
+		t.Fatalf("%s version: %v", *releasedFlag, err)
+	}
+	if !strings.Contains(string(version), " 0.1.0") {
+		t.Skipf("the page is about release 0.1, but -released is %s", version)
+	}
 	e := pageEnsemble{newEnsemble(t, servertest.Options{Voters: 3}), t.TempDir()}
 	installed := filepath.Join(e.bin, "troupe")
 	e.must(exec.CommandContext(ctx, "cp", *releasedFlag, installed).Run())

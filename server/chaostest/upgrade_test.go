@@ -11,21 +11,19 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-var releasedFlag = flag.String("released", "", "absolute path of the binary of the last release, for the upgrade and downgrade tests")
+var releasedFlag = flag.String("released", "", "absolute path of the binary of an earlier release, for the upgrade and downgrade tests")
 
 // TestRollingUpgrade replaces members of the last release one at a time, rolls them back, and upgrades them again, while clients write.
-// No write may be lost, and the ensemble must get one id and keep it.
+// No write may be lost, and the ensemble must get one id and keep it. With the production profile, the release's own troupe init
+// writes the files.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	if *releasedFlag == "" {
 		t.Skip("needs the binary of the last release: pass -released")
 	}
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	current, released := target(t), servertest.TroupeAt(*releasedFlag)
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Program: released, Profile: profileFlag})
 	ctx := testContext(t, 5*time.Minute)
-	current, released := e.Members[0].Program, servertest.TroupeAt(*releasedFlag)
-	for _, m := range e.Members {
-		m.Program = released
-	}
 	e.StartAll()
 	writers, err := startWriters(ctx, e)
 	e.must(err)

@@ -46,7 +46,7 @@ func newUser(name string, rng *rand.Rand, e *ensemble, r *record) *user {
 // attach opens a session and waits until it stands.
 func (u *user) attach(ctx context.Context) error {
 	conn, err := client.Connect(ctx, client.Options{
-		Servers: u.e.Addresses(), Timeout: u.timeout, Wait: true,
+		Servers: u.e.Addresses(), Timeout: u.timeout, Wait: true, SASL: u.e.SASL(),
 		Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialPatience)
 			defer cancel()

@@ -88,7 +88,9 @@ func (v *view) read(ctx context.Context, c *client.Client, layer []string) (next
 		}
 		v.nodes[path] = viewNode{string(data.Data), data.Stat, fmt.Sprint(acl.ACL)}
 		for _, name := range children.Children {
-			next = append(next, messages.JoinPath(path, name))
+			if child := messages.JoinPath(path, name); child != messages.UsersPath { // no client may read the stored users
+				next = append(next, child)
+			}
 		}
 	}
 	return next, nil

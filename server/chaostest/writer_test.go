@@ -60,7 +60,7 @@ func (e *ensemble) onlyOnce() func(context.Context, string) (net.Conn, error) {
 		}
 		ctx, cancel := context.WithTimeout(ctx, attachPatience)
 		defer cancel()
-		return e.Dial(ctx, addr)
+		return e.DialClient(ctx, addr)
 	}
 }
 
@@ -97,7 +97,7 @@ func (w *writer) attach(ctx context.Context) bool {
 	defer cancel()
 	conn, err := client.Connect(trying, client.Options{
 		Servers: []string{addr}, Timeout: writerTimeout, Session: w.session, Password: w.password, Dial: w.e.onlyOnce(),
-		KeepSession: true,
+		SASL: w.e.SASL(), KeepSession: true,
 	})
 	if errors.Is(err, client.ErrSessionExpired) {
 		w.session, w.password = 0, nil
