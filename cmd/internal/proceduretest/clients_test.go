@@ -46,12 +46,20 @@ func (o *operator) await(event string, check func() error) {
 	o.must(err)
 }
 
-func responds(ctx context.Context, m *servertest.Member) error {
+// responds returns nil once a server accepts requests. A server that waits to join has no client port yet, but has an election port.
+func (o *operator) responds(m *servertest.Member) error {
 	if m.Exited() {
 		return fmt.Errorf("%v has exited: %w", m, servertest.ErrPermanent)
 	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(o.t.Context(), attemptTimeout)
 	defer cancel()
+	if o.production() {
+		conn, err := o.e.Dial(ctx, m.ElectionAddress())
+		if err == nil {
+			_ = conn.Close()
+		}
+		return err
+	}
 	_, err := m.TryWord(ctx, "ruok")
 	return err
 }
@@ -60,7 +68,9 @@ func responds(ctx context.Context, m *servertest.Member) error {
 func (o *operator) session(m *servertest.Member, use func(context.Context, *client.Client) error) error {
 	ctx, cancel := context.WithTimeout(o.t.Context(), attemptTimeout)
 	defer cancel()
-	c, err := client.Connect(ctx, client.Options{Servers: []string{m.Address()}, Timeout: servertest.Timeout})
+	options := client.Options{Servers: []string{m.Address()}, Timeout: servertest.Timeout}
+	o.e.ConfigureClient(&options)
+	c, err := client.Connect(ctx, options)
 	if err == nil {
 		defer c.Abandon()
 		err = use(ctx, c)

@@ -79,7 +79,7 @@ func (o *operator) status(servers ...*servertest.Member) string {
 	for _, m := range servers {
 		addresses = append(addresses, m.Address())
 	}
-	return cmdtest.Command(o.t, o.target.binary, "status", "--server", strings.Join(addresses, ",")).Run().Output
+	return cmdtest.Command(o.t, o.target.binary, "status", "--server", strings.Join(addresses, ",")).Env(o.e.Env()...).Run().Output
 }
 
 // suggestion matches the headline of troupe status and the command below it.
@@ -108,6 +108,12 @@ func (o *operator) awaitServingOr(cause *regexp.Regexp) (command string) {
 // awaitLossOr waits until ZooKeeper serves without an acknowledged write, or until the headline of Troupe's status matches the cause.
 func (o *operator) awaitLossOr(cause *regexp.Regexp) {
 	o.t.Helper()
+	if o.production() { // troupe status cannot reach a server that waits to join
+		for _, m := range o.members() {
+			m.AwaitLog("waiting to join an ensemble: found 2 of 3 servers")
+		}
+		return
+	}
 	if !o.target.isZooKeeper() {
 		o.awaitServingOr(cause)
 		return
@@ -142,7 +148,7 @@ func (o *operator) resolve(d *difference) {
 	}
 	path := o.t.TempDir()
 	o.must(os.Symlink(o.target.binary, filepath.Join(path, "troupe")))
-	p := cmdtest.Command(o.t, "/bin/sh", "-c", command).Env("PATH=" + path).StartOnTerminal()
+	p := cmdtest.Command(o.t, "/bin/sh", "-c", command).Env(o.e.Env()...).Env("PATH=" + path).StartOnTerminal()
 	const prompt = `type (\S+): $`
 	p.Type(regexp.MustCompile(prompt).FindStringSubmatch(p.Stdout.AwaitMatch(o.t, prompt))[1] + "\n")
 	if result := p.Wait(); result.Code != 0 {

@@ -4,6 +4,7 @@
 //
 //	go test ./cmd/internal/proceduretest -long -run 'Procedures/troupe'
 //	go test ./cmd/internal/proceduretest -long -run 'Procedures/zookeeper/wiped' -v
+//	go test ./cmd/internal/proceduretest -long -run Procedures -profile production
 //	.ci/run procedures
 //
 // The table is in procedures_test.go. A procedure uses only what an operator has with both servers: it edits, copies and deletes files,
@@ -17,6 +18,11 @@
 // A row that names a difference must leave Troupe waiting. The headline of troupe status must then name the cause, and the command that
 // it suggests must be the documented one. The test runs that command as printed, and then checks the outcome (differences_test.go).
 // The exception is the reset of a member, which the status describes in words: the test runs the manual's command on the stopped member.
+//
+// With -profile production, the rows run only on Troupe, on an ensemble from troupe init with the shipped timing (see server/servertest).
+// The operator then changes the membership as the manual describes for such an ensemble: with troupe init --add or --replace, the key
+// join and troupe leave (production_test.go). One more row follows the runbooks for backups, rolling restarts and recovery. A row that
+// cannot apply gives the reason in its field plainOnly.
 //
 // The rollbacks need the binaries of earlier versions, which the flags -released and -without-identities name. ZooKeeper runs the same
 // steps without a change of version. A kill does not discard unsynced data; server/killtest and the simulation cover that.

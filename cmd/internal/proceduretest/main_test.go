@@ -5,6 +5,7 @@ package proceduretest
 import (
 	"flag"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -13,10 +14,16 @@ import (
 var (
 	longFlag     = flag.Bool("long", false, "run the procedures")
 	binaryFlag   = flag.String("binary", "", "absolute path of the troupe binary; empty: build it from this source tree")
-	releasedFlag = flag.String("released", "", "absolute path of the binary of the last release")
+	releasedFlag = flag.String("released", "", "absolute path of the binary of an earlier release; 0.2 or later for -profile production")
 	ancientFlag  = flag.String("without-identities", "", "absolute path of a binary that predates ensemble ids and directory ids")
 	weedFlag     = flag.String("weed", "", "absolute path of the SeaweedFS binary, which the tests of backups in a bucket need")
 )
+
+var profileFlag servertest.Profile
+
+func init() {
+	flag.Var(&profileFlag, "profile", "configuration for TestProcedures: plain, or production for the output of troupe init")
+}
 
 func TestMain(m *testing.M) { servertest.Main(m) }
 
@@ -24,6 +31,7 @@ func TestMain(m *testing.M) { servertest.Main(m) }
 type target struct {
 	program *servertest.Program
 	binary  string // runs the operator commands; empty for ZooKeeper
+	profile servertest.Profile
 }
 
 func (t target) isZooKeeper() bool { return t.binary == "" }
@@ -37,14 +45,21 @@ func TestProcedures(t *testing.T) {
 		if binary == "" {
 			binary = servertest.Binary(t)
 		}
-		runAll(t, target{servertest.TroupeAt(binary), binary})
+		runAll(t, target{servertest.TroupeAt(binary), binary, profileFlag})
 	})
-	t.Run("zookeeper", func(t *testing.T) { runAll(t, target{program: quickZooKeeper(t)}) })
+	if profileFlag == servertest.Plain {
+		t.Run("zookeeper", func(t *testing.T) { runAll(t, target{program: quickZooKeeper(t)}) })
+	}
 }
 
 func runAll(t *testing.T, on target) {
 	earlier := []struct{ flag, binary string }{{"released", *releasedFlag}, {"without-identities", *ancientFlag}}
-	for _, p := range procedures {
+	rows := procedures
+	if on.profile == servertest.Production {
+		earlier = earlier[:1] // a binary without identities cannot read the files of troupe init
+		rows = slices.Concat(runbooks, procedures)
+	}
+	for _, p := range rows {
 		if !p.rollsBack || on.isZooKeeper() {
 			t.Run(p.name, func(t *testing.T) { p.run(t, on, on.program) })
 			continue
@@ -61,6 +76,9 @@ func runAll(t *testing.T, on target) {
 }
 
 func (p procedure) run(t *testing.T, on target, earlier *servertest.Program) {
+	if on.profile == servertest.Production && p.plainOnly != "" {
+		t.Skip(p.plainOnly)
+	}
 	t.Parallel()
 	o := newOperator(t, on, earlier, p)
 	if !p.stopped {
@@ -68,7 +86,11 @@ func (p procedure) run(t *testing.T, on target, earlier *servertest.Program) {
 		o.check()
 	}
 	p.steps(o)
-	if p.differs != nil && !on.isZooKeeper() {
+	switch {
+	case p.differs == nil || on.isZooKeeper() || (o.production() && p.joinServes):
+	case o.production() && p.joinMisleads:
+		o.resolveDespiteStatus(p.differs)
+	default:
 		o.resolve(p.differs)
 	}
 	if p.zooKeeperLosesData && on.isZooKeeper() {

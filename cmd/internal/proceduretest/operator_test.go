@@ -30,11 +30,14 @@ type operator struct {
 }
 
 func newOperator(t *testing.T, on target, earlier *servertest.Program, p procedure) *operator {
-	// A leader that loses its followers in the middle of a procedure must give up well within the timeout of a wait.
-	keys := servertest.Keys(append([]string{"initLimit=100", "syncLimit=100"}, p.keys...)...)
+	keys := servertest.Keys(p.keys...)
+	if on.profile == servertest.Plain {
+		// A leader that loses its followers in the middle of a procedure must give up well within the timeout of a wait.
+		keys["initLimit"], keys["syncLimit"] = "100", "100"
+	}
 	size := p.voters + p.observers
 	e := servertest.New(t, servertest.Options{
-		Voters: p.voters, Observers: p.observers, Spares: machines - size, Program: on.program, Keys: keys,
+		Voters: p.voters, Observers: p.observers, Spares: machines - size, Program: on.program, Profile: on.profile, Keys: keys,
 	})
 	return &operator{t: t, e: e, target: on, earlier: earlier, listed: upTo(size)}
 }
@@ -48,6 +51,13 @@ func upTo(n int) (numbers []int) {
 }
 
 func (o *operator) machine(n int) *servertest.Member { return o.e.Members[n-1] }
+
+func (o *operator) machines(numbers []int) (members []*servertest.Member) {
+	for _, n := range numbers {
+		members = append(members, o.machine(n))
+	}
+	return members
+}
 
 // members returns the listed machines that are running.
 func (o *operator) members() (running []*servertest.Member) {
@@ -67,21 +77,30 @@ func (o *operator) must(err error) {
 }
 
 // list writes a zoo.cfg that lists these machines, and a myid file, on each of them. A single machine becomes a standalone server.
+// For the production profile, see listHosts.
 func (o *operator) list(numbers ...int) {
 	o.t.Log("list", numbers)
+	before, members := o.machines(o.listed), o.machines(numbers)
 	o.listed = numbers
-	var members []*servertest.Member
-	for _, n := range numbers {
-		members = append(members, o.machine(n))
+	if o.production() {
+		o.listHosts(before, members)
+		return
 	}
 	for _, m := range members {
 		m.Configure(members...)
 	}
 }
 
-// setID and setObserver take effect with the next call of list.
-func (o *operator) setID(n, id int)                  { o.machine(n).MyID = id }
-func (o *operator) setObserver(n int, observer bool) { o.machine(n).Observer = observer }
+// setID takes effect with the next call of list.
+func (o *operator) setID(n, id int) { o.machine(n).MyID = id }
+
+// setObserver takes effect with the next call of list and a restart.
+func (o *operator) setObserver(n int, observer bool) {
+	o.machine(n).Observer = observer
+	if o.production() {
+		o.storeRole(n, observer)
+	}
+}
 
 // install selects the version for the next start of all machines.
 func (o *operator) install(version *servertest.Program) {
@@ -91,7 +110,7 @@ func (o *operator) install(version *servertest.Program) {
 	}
 }
 
-// start starts the servers, and waits until their client ports respond. They need not serve.
+// start starts the servers, and waits until they respond. They need not serve.
 func (o *operator) start(numbers ...int) {
 	o.t.Helper()
 	o.t.Log("start", numbers)
@@ -99,7 +118,7 @@ func (o *operator) start(numbers ...int) {
 		o.machine(n).Start()
 	}
 	for _, n := range numbers {
-		o.await(fmt.Sprintf("machine %d responds", n), func() error { return responds(o.t.Context(), o.machine(n)) })
+		o.await(fmt.Sprintf("machine %d responds", n), func() error { return o.responds(o.machine(n)) })
 	}
 }
 
@@ -170,16 +189,25 @@ func (o *operator) put(saved string, numbers ...int) {
 	o.t.Log("replace the directories of", numbers)
 	for _, n := range numbers {
 		m := o.machine(n)
+		if o.production() && !hasFiles(m) {
+			o.e.Add(m)
+		}
 		o.must(os.RemoveAll(m.DataDir()))
 		o.must(os.CopyFS(m.DataDir(), os.DirFS(saved)))
 		o.must(os.WriteFile(filepath.Join(m.DataDir(), "myid"), fmt.Appendln(nil, m.MyID), 0o644))
 	}
 }
 
-// wipe leaves only myid in the data directories of stopped servers.
+// wipe leaves only myid in the data directories of stopped servers. With the production profile it leaves nothing, because the server
+// has written that file itself.
 func (o *operator) wipe(numbers ...int) {
 	o.t.Helper()
 	o.put(o.t.TempDir(), numbers...)
+	if o.production() {
+		for _, m := range o.machines(numbers) {
+			o.must(os.RemoveAll(m.DataDir()))
+		}
+	}
 }
 
 // replaceDisks wipes the disks one at a time, and checks the ensemble after each.

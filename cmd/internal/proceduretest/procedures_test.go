@@ -14,9 +14,12 @@ type procedure struct {
 	keys              []string // lines of zoo.cfg
 	stopped           bool     // the steps start from machines that have never run
 	rollsBack         bool     // the steps install operator.earlier
+	plainOnly         string   // is why the row does not apply to the production profile; empty if it does
 	steps             func(o *operator)
 
 	differs            *difference // is why Troupe waits after the steps; nil if it serves
+	joinServes         bool        // with the production profile, Troupe serves despite differs
+	joinMisleads       bool        // with the production profile, the status does not name the cause; see resolveDespiteStatus
 	zooKeeperLosesData bool        // the steps call awaitLossOr, after which ZooKeeper is not checked
 }
 
@@ -43,20 +46,23 @@ var losses = []procedure{
 	}},
 	{name: "one wiped disk", voters: 3, steps: func(o *operator) { o.replaceDisks(3) }},
 	{name: "two wiped disks, one after the other", voters: 3, steps: func(o *operator) { o.replaceDisks(3, 2) }},
-	{name: "wiped majority", voters: 3, differs: wipedMajority, steps: func(o *operator) {
+	{name: "wiped majority", voters: 3, differs: wipedMajority, joinMisleads: true, steps: func(o *operator) {
 		o.kill(2, 3)
 		o.wipe(2, 3)
 		o.start(2)
-		o.awaitServingOr(newDirectory) // two empty ZooKeeper servers that start together could elect each other
+		if !o.production() {
+			o.awaitServingOr(newDirectory) // two empty ZooKeeper servers that start together could elect each other
+		}
 		o.start(3)
 	}},
-	{name: "wiped majority, one member stays down", voters: 3, differs: voterIsDown, steps: func(o *operator) {
+	{name: "wiped majority, one member stays down", voters: 3, differs: voterIsDown, joinMisleads: true, steps: func(o *operator) {
 		o.kill(2, 3)
 		o.wipe(2, 3)
 		o.start(2)
 	}},
 	{
 		name: "wiped majority starts first", voters: 3, keys: []string{"bootstrapExpect=3"}, differs: wipedMajority, zooKeeperLosesData: true,
+		joinMisleads: true,
 		steps: func(o *operator) {
 			o.stop(1, 2, 3)
 			o.wipe(2, 3)
@@ -65,12 +71,16 @@ var losses = []procedure{
 			o.start(1)
 		},
 	},
-	{name: "two of three start first, and one is lost", voters: 3, stopped: true, differs: neverSeen, steps: func(o *operator) {
-		o.start(1, 2)
-		o.check()
-		o.kill(2)
-		o.start(3)
-	}},
+	{
+		name: "two of three start first, and one is lost", voters: 3, stopped: true, differs: neverSeen,
+		plainOnly: "troupe init sets bootstrapExpect, so two of three members do not bootstrap an ensemble",
+		steps: func(o *operator) {
+			o.start(1, 2)
+			o.check()
+			o.kill(2)
+			o.start(3)
+		},
+	},
 }
 
 var copies = []procedure{
@@ -84,7 +94,7 @@ var copies = []procedure{
 		o.put(o.save(2), o.listed...)
 		o.start(o.listed...)
 	}},
-	{name: "directory copied to two new machines", voters: 3, differs: movedCopies, steps: func(o *operator) {
+	{name: "directory copied to two new machines", voters: 3, differs: movedCopies, joinServes: true, steps: func(o *operator) {
 		o.stop(1, 2, 3)
 		o.setID(4, 2)
 		o.setID(5, 3)
@@ -146,6 +156,8 @@ var copies = []procedure{
 	}},
 }
 
+const storedIDs = "an ensemble from troupe init assigns the ids and stores them in its membership, so no file can change one"
+
 var addresses = []procedure{
 	{name: "new addresses for all members", voters: 3, steps: func(o *operator) {
 		o.stop(1, 2, 3)
@@ -162,14 +174,14 @@ var addresses = []procedure{
 		o.start(4)
 		o.restart(2, 3)
 	}},
-	{name: "new id for one member, rolling", voters: 3, steps: func(o *operator) {
+	{name: "new id for one member, rolling", voters: 3, plainOnly: storedIDs, steps: func(o *operator) {
 		o.stop(3)
 		o.setID(3, 7)
 		o.list(1, 2, 3)
 		o.start(3)
 		o.restart(1, 2)
 	}},
-	{name: "new id for one member, full stop", voters: 3, steps: func(o *operator) {
+	{name: "new id for one member, full stop", voters: 3, plainOnly: storedIDs, steps: func(o *operator) {
 		o.stop(1, 2, 3)
 		o.setID(3, 7)
 		o.list(1, 2, 3)
@@ -181,6 +193,7 @@ var addresses = []procedure{
 func resizeRolling(o *operator, size int) {
 	old := o.listed
 	if size < len(old) {
+		o.leave(old[size:]...)
 		o.stop(old[size:]...)
 	}
 	o.list(upTo(size)...)
@@ -191,6 +204,7 @@ func resizeRolling(o *operator, size int) {
 // resizeStopped changes the number of members while all of them are stopped.
 func resizeStopped(o *operator, size int) {
 	old := o.listed
+	o.leave(old[min(size, len(old)):]...)
 	o.stop(old...)
 	o.list(upTo(size)...)
 	o.start(old[:min(size, len(old))]...)
@@ -227,6 +241,8 @@ func regrow(resize func(*operator, int), size int, wipe bool) func(*operator) {
 	}
 }
 
+const joinedCopy = "a copy of a joined member's directory follows the leader, but never joins under a new id: a new host must be empty"
+
 var sizes = []procedure{
 	{name: "grow from 1 to 3", voters: 1, steps: func(o *operator) { resizeStopped(o, 3) }},
 	{name: "grow from 1 to 2 to 3, rolling", voters: 1, steps: func(o *operator) {
@@ -236,8 +252,8 @@ var sizes = []procedure{
 	}},
 	{name: "grow from 3 to 5, rolling", voters: 3, steps: func(o *operator) { resizeRolling(o, 5) }},
 	{name: "grow from 3 to 5, full stop", voters: 3, steps: func(o *operator) { resizeStopped(o, 5) }},
-	{name: "grow from 1 to 3 with copies", voters: 1, steps: func(o *operator) { growWithCopies(o, 3) }},
-	{name: "grow from 3 to 5 with copies", voters: 3, steps: func(o *operator) { growWithCopies(o, 5) }},
+	{name: "grow from 1 to 3 with copies", voters: 1, plainOnly: joinedCopy, steps: func(o *operator) { growWithCopies(o, 3) }},
+	{name: "grow from 3 to 5 with copies", voters: 3, plainOnly: joinedCopy, steps: func(o *operator) { growWithCopies(o, 5) }},
 	{name: "shrink from 5 to 3, rolling", voters: 5, steps: func(o *operator) { resizeRolling(o, 3) }},
 	{name: "shrink from 5 to 3, full stop", voters: 5, steps: func(o *operator) { resizeStopped(o, 3) }},
 	{name: "shrink from 3 to 1, rolling", voters: 3, steps: func(o *operator) { resizeRolling(o, 1) }},
@@ -287,6 +303,9 @@ func replaceMachine(id int) func(*operator) {
 		o.kill(3)
 		o.setID(4, id)
 		o.list(1, 2, 4)
+		if id != 3 {
+			o.leave(3)
+		}
 		o.restart(1, 2)
 		o.check()
 		o.start(4)
@@ -299,6 +318,7 @@ func besideOldMachine(o *operator, n int) {
 	o.switchOn(n)
 	o.check()
 	o.kill(n)
+	o.leave(n) // a removed member that has the key join rejoins when it starts
 }
 
 var oldMachines = []procedure{
