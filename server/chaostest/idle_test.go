@@ -113,7 +113,8 @@ func (c *crowd) audit(ctx context.Context) (err error) {
 // idle sessions do no more than ping. None of them may expire.
 func TestSessionsOverLeaderChanges(t *testing.T) {
 	t.Parallel()
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag})
+	keys := servertest.Keys("maxClientCnxns=0") // all sessions come from one address
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag, Keys: keys})
 	ctx := testContext(t, time.Duration(*changesFlag+2)*servertest.Timeout)
 	e.StartAll()
 	e.must(e.create(ctx, "", idleFolder))
