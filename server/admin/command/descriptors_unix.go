@@ -10,17 +10,27 @@ import (
 
 // fileDescriptors returns the number of open file descriptors and their limit. A value is -1 if the system does not report it.
 func fileDescriptors() (open, limit int64) {
-	open, limit = -1, -1
-	if d, err := os.Open("/dev/fd"); err == nil {
-		names, err := d.Readdirnames(-1)
-		_ = d.Close()
-		if err == nil {
-			open = int64(len(names)) - 1 // the directory itself was open
-		}
-	}
+	limit = -1
 	var l unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &l); err == nil {
 		limit = int64(l.Cur)
 	}
-	return open, limit
+	return countDescriptors(), limit
+}
+
+func countDescriptors() int64 {
+	// Since Linux 6.2, the size of this directory is the count. Listing it takes microseconds for each client connection.
+	if info, err := os.Stat("/proc/self/fd"); err == nil && info.Size() > 0 {
+		return info.Size()
+	}
+	d, err := os.Open("/dev/fd")
+	if err != nil {
+		return -1
+	}
+	defer d.Close()
+	names, err := d.Readdirnames(-1)
+	if err != nil {
+		return -1
+	}
+	return int64(len(names)) - 1 // the directory itself is open
 }
