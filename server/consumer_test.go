@@ -33,7 +33,9 @@ func newBlockedConsumer(t *testing.T, servers int, keys map[string]string) *bloc
 		select {
 		case <-b.open:
 		case <-ctx.Done():
-			return ctx.Err()
+		}
+		if err := ctx.Err(); err != nil { // a canceled call may run only after the test has closed b.open
+			return err
 		}
 		for _, commit := range commits {
 			if commit.Gap != nil {

@@ -3,6 +3,7 @@ package server_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -156,19 +157,28 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 
 func TestRestoreChecksEveryMember(t *testing.T) {
 	t.Parallel()
-	e := servertest.New(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys(superDigest)})
-	small, observer := disk.NewMemFS(), e.Members[3]
-	small.Capacity, observer.FS = 48<<20, small
-	backup := get(e.StartAll().Leader(), "/backup").Body
-	for _, path := range []string{"/restore?dry_run", "/restore"} {
-		if r := post(e.Members[0], path, backup); r.Status != 507 || !strings.Contains(r.Body, "on server 4 has") {
-			t.Errorf("%s: %d %s", path, r.Status, r.Body)
+	const queryTimeout = 3 * time.Second // the server's; a member that takes longer is not checked
+	servertest.RetrySlower(t, queryTimeout, func(time.Duration) error {
+		e := servertest.New(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys(superDigest)})
+		defer e.StopAll()
+		small, observer := disk.NewMemFS(), e.Members[3]
+		small.Capacity, observer.FS = 48<<20, small
+		backup := get(e.StartAll().Leader(), "/backup").Body
+		for _, path := range []string{"/restore?dry_run", "/restore"} {
+			r := post(e.Members[0], path, backup)
+			if strings.Contains(r.Body, "server 4 was not checked (no response within") {
+				return fmt.Errorf("%w: %s: %s", servertest.ErrTooSlow, path, r.Body)
+			}
+			if r.Status != 507 || !strings.Contains(r.Body, "on server 4 has") {
+				return fmt.Errorf("%s: %d %s", path, r.Status, r.Body)
+			}
 		}
-	}
-	observer.Stop()
-	if r := post(e.Members[0], "/restore?dry_run", backup); r.Status != 200 || !strings.Contains(r.Body, "server 4 was not checked") {
-		t.Errorf("%d %s", r.Status, r.Body)
-	}
+		observer.Stop()
+		if r := post(e.Members[0], "/restore?dry_run", backup); r.Status != 200 || !strings.Contains(r.Body, "server 4 was not checked") {
+			return fmt.Errorf("without the observer: %d %s", r.Status, r.Body)
+		}
+		return nil
+	})
 }
 
 // TestRestoreEndsIfTheLeaderHangs checks that a restore reports its outcome while its leader is still blocked.
