@@ -13,7 +13,7 @@ help: ## list the targets
 quick: ## test your change and the core, in about a minute
 	@.ci/run quick
 
-check: ## run everything that CI runs (`.ci/run --list` lists the steps)
+check: ## run the gate (`.ci/run all` runs everything that CI runs)
 	@.ci/run
 
 build: ## build the static binary bin/troupe

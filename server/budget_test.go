@@ -14,7 +14,10 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest"
 )
 
-var updateBudgets = flag.Bool("update", false, "write the counts of TestBudgets to "+budgetFile)
+var (
+	updateBudgets = flag.Bool("update", false, "write the counts of TestBudgets to "+budgetFile)
+	longFlag      = flag.Bool("long", false, "also count the rows of TestBudgets that need a large tree; the CI step budgets sets it")
+)
 
 // budgetProcess is the environment variable that marks the process in which TestBudgets counts.
 const budgetProcess = "BUDGET_TEST_PROCESS"
@@ -43,6 +46,9 @@ func TestBudgets(t *testing.T) {
 				names = append(names, name)
 				t.Run(name, func(t *testing.T) {
 					ran = true
+					if p.operations >= largeTree && !*longFlag && !*updateBudgets {
+						t.Skip("needs a large tree: pass -long")
+					}
 					used := p.count(t, members, shape)
 					if *updateBudgets {
 						table.rows[name] = used
@@ -74,7 +80,7 @@ func TestBudgets(t *testing.T) {
 func countInNewProcess(t *testing.T) {
 	_, rows, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$/"+rows, fmt.Sprint("-update=", *updateBudgets),
-		fmt.Sprint("-test.timeout=", flag.Lookup("test.timeout").Value))
+		fmt.Sprint("-long=", *longFlag), fmt.Sprint("-test.timeout=", flag.Lookup("test.timeout").Value))
 	cmd.Env = append(os.Environ(), budgetProcess+"=1", "GOMEMLIMIT=off")
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s\nIf the change is intended, run %q and give the reason in the commit message.", err, output, budgetCommand)

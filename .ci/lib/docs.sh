@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # For steps that run the commands in the documentation.
 
-# enter_copy changes into a fresh copy of the working tree. The path is the same for all steps, so they share Go's build cache.
+# enter_copy changes into a fresh copy of the working tree.
 enter_copy() {
-	local copy=$CI_TEMP/copy
+	local copy=$CI_TEMP/$CI_STEP.copy
 	rm -rf "$copy" && mkdir "$copy"
 	source_files | tar --null -cf - -T - | tar -xf - -C "$copy"
 	cd "$copy" || exit 1

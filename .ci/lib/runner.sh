@@ -1,8 +1,10 @@
 # shellcheck shell=bash
 # Runs steps for .ci/run and reports their results. A step passes with exit code 0 and is skipped with 77. It reports through the
-# files NAME.note, NAME.show and NAME.skipped in CI_TEMP, which the functions in step.sh write.
+# files NAME.note, NAME.show, NAME.skipped and NAME.retries in CI_TEMP, which the functions in step.sh write. Each lane is a subshell,
+# which leaves the summary's row for a step in NAME.row.
 
-passed=0 failed=0 skipped=0 skipped_tests=0 table='' step_pid='' interrupted=0
+lanes=() step_pid='' interrupted=0
+readonly row_format='%-12s %-8s %6s %6s %7s %7s  %s\n'
 
 # process_tree prints a process and its descendants, parents first, so that a script is stopped before its command fails.
 process_tree() { # pid
@@ -23,9 +25,11 @@ stop_tree() { # pid
 	done
 }
 
+# interrupt passes a signal on to the lanes or, in a lane, stops its step.
 interrupt() {
 	trap '' INT TERM HUP
 	interrupted=1
+	[ ${#lanes[@]} = 0 ] || kill -TERM "${lanes[@]}" 2>/dev/null
 	[ -z "$step_pid" ] || stop_tree "$step_pid"
 }
 
@@ -40,14 +44,16 @@ show_failure() { # log
 
 # execute runs a step's script and returns its exit code, or 124 after the timeout. The script gets a process group of its own, so
 # that Ctrl-C reaches the driver first, and so that the servers that a failed step leaves behind can be stopped.
-execute() { # name timeout
-	local status=0
+execute() { # name timeout niceness
+	local status=0 watcher
 	set -m
-	CI_STEP=$1 CI_STEP_TIMEOUT=$2 bash ".ci/steps/$1" >"$CI_TEMP/$1.log" 2>&1 &
+	CI_STEP=$1 CI_STEP_TIMEOUT=$2 nice -n "$3" bash ".ci/steps/$1" >"$CI_TEMP/$1.log" 2>&1 &
 	step_pid=$!
 	set +m
 	timeout "$2" tail -s 0.1 --pid="$step_pid" -f /dev/null &
-	wait $!
+	watcher=$!
+	[ "$interrupted" = 0 ] || stop_tree "$step_pid" # the signal came before step_pid was set
+	wait "$watcher"
 	[ $? != 124 ] || { stop_tree "$step_pid"; status=124; }
 	wait "$step_pid" || status=$((status ? status : $?))
 	kill -TERM -- "-$step_pid" 2>/dev/null
@@ -55,35 +61,87 @@ execute() { # name timeout
 	return "$status"
 }
 
-run_step() { # name timeout description
-	local files=$CI_TEMP/$1 start=$SECONDS status result note='' tests=0
-	[ "$interrupted" = 0 ] || return
-	printf '== %-12s %s\n' "$1" "$3"
-	rm -f "$files".{note,show,skipped}
-	execute "$1" "$2" 2>/dev/null # without bash's messages about terminated jobs
+# sum prints the sum of the numbers in a file, which may be missing.
+sum() { touch "$1" && awk '{ sum += $1 } END { print sum + 0 }' "$1"; }
+
+# print_whole prints its standard input without letting another lane's output in between.
+print_whole() { flock "$CI_TEMP/output.lock" cat; }
+
+run_step() { # name lane timeout description
+	local files=$CI_TEMP/$1 status result note='' niceness=0 wall user system cpu TIMEFORMAT='%0R %0U %0S'
+	[ "$2" != cpu ] || niceness=19
+	printf '== %-12s %s\n' "$1" "$4" | print_whole
+	# The CPU time is that of the processes that have been waited for, which leaves out daemons.
+	{ time execute "$1" "$3" "$niceness" 2>/dev/null; } 2>"$files.time" # without bash's messages about terminated jobs
 	status=$?
+	read -r wall user system < <(tail -n 1 "$files.time")
+	cpu=$((user + system))
 	[ ! -f "$files.note" ] || note=$(<"$files.note")
-	[ ! -f "$files.skipped" ] || tests=$(awk '{ sum += $1 } END { print sum + 0 }' "$files.skipped")
 	[ "$interrupted" = 0 ] || status=130 note=interrupted
 	case $status in
-	0) result=passed passed=$((passed + 1)) ;;
-	77) result=skipped skipped=$((skipped + 1)) ;;
-	124) result=failed failed=$((failed + 1)) note="timed out after $2 s" ;;
-	*) result=failed failed=$((failed + 1)) ;;
+	0) result=passed ;;
+	77) result=skipped ;;
+	124) result=failed note="timed out after $3 s" ;;
+	*) result=failed ;;
 	esac
-	skipped_tests=$((skipped_tests + tests))
-	[ "$result" != failed ] || show_failure "$files.log"
-	printf '   %-12s %s, %d s%s\n' "$1" "$result" $((SECONDS - start)) "${note:+ ($note)}"
-	[ ! -f "$files.show" ] || sed 's/^/      /' "$files.show"
-	table+=$(printf '%-12s %-8s %7d %13d  %s' "$1" "$result" $((SECONDS - start)) "$tests" "$note")$'\n'
+	# shellcheck disable=SC2059 # the format is a constant
+	printf "$row_format" "$1" "$result" "$wall" "$cpu" "$(sum "$files.skipped")" "$(sum "$files.retries")" "$note" >"$files.row"
+	{
+		[ "$result" != failed ] || { echo "-- $1 failed:" && show_failure "$files.log"; }
+		printf '   %-12s %s, %d s, %d s of CPU%s\n' "$1" "$result" "$wall" "$cpu" "${note:+ ($note)}"
+		[ ! -f "$files.show" ] || sed 's/^/      /' "$files.show"
+	} | print_whole
 }
 
-# summarize prints the results, removes the logs and exits.
-summarize() {
-	printf '\n%-12s %-8s %7s %13s  %s\n%s' step result seconds 'skipped tests' note "$table"
-	printf 'total %d s, %d skipped tests\n' "$SECONDS" "$skipped_tests"
+# run_lane runs the steps whose lane matches a pattern, one after another.
+run_lane() { # steps pattern
+	local name lane limit what
+	lanes=()
+	trap interrupt TERM HUP
+	while read -r name _ lane limit what <&3 && [ "$interrupted" = 0 ]; do
+		[[ ! $lane =~ ^($2)$ ]] || run_step "$name" "$lane" "${CI_TIMEOUT:-$limit}" "$what" 3<&-
+	done 3<<<"$1"
+}
+
+# run_lanes runs lanes side by side, and returns when all have finished.
+run_lanes() { # steps pattern...
+	local pattern
+	for pattern in "${@:2}"; do
+		[ "$interrupted" = 0 ] || break
+		run_lane "$1" "$pattern" &
+		lanes+=($!)
+	done
+	until wait; do :; done # a signal interrupts the wait
+	lanes=()
+}
+
+# summarize prints the results and removes the logs. It fails if a step has failed or has left no result.
+# shellcheck disable=SC2059 # the format is a constant
+summarize() { # steps
+	local name rows
+	rows=$(while read -r name _; do
+		cat "$CI_TEMP/$name.row" 2>/dev/null || [ "$interrupted" = 1 ] || printf "$row_format" "$name" failed 0 0 0 0 'its lane has died'
+	done <<<"$1")
+	printf "\n$row_format%s\n" step result 'wall s' 'CPU s' skipped retries note "$rows"
+	awk -v wall="$SECONDS" '{ cpu += $4; skipped += $5; retries += $6 }
+		END { printf "total %d s, %d s of CPU, %d skipped tests, %d retries\n", wall, cpu, skipped, retries }' <<<"$rows"
 	if [ "${CI_KEEP:-0}" = 1 ]; then echo "logs: $CI_TEMP"; else chmod -R u+w "$CI_TEMP" && rm -rf "$CI_TEMP"; fi
-	printf 'ci: %d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
-	[ "$interrupted" = 0 ] || exit 130
-	exit $((failed > 0))
+	awk '{ n[$2]++ } END { printf "ci: %d passed, %d failed, %d skipped\n", n["passed"], n["failed"], n["skipped"]; exit n["failed"] > 0 }' \
+		<<<"$rows"
+}
+
+# run_steps runs rows of the table in .ci/run, and exits.
+run_steps() { # steps serial
+	local status=0
+	trap interrupt INT TERM HUP
+	if [ "$2" = 1 ]; then
+		run_lanes "$1" '.*'
+	else
+		run_lanes "$1" first
+		run_lanes "$1" cpu load wait
+		run_lanes "$1" last
+	fi
+	summarize "$1" || status=1
+	[ "$interrupted" = 0 ] || status=130
+	exit "$status"
 }

@@ -9,10 +9,16 @@ export INTEROP_TMP=$CI_TEMP
 # shellcheck source=/dev/null
 . server/interop/lib.sh
 
+# All steps use the settings of the shipped binary, so each package is compiled once. With -trimpath, Go's build cache also serves other
+# clones and copies of the tree. The caller's GOFLAGS are replaced, because they could select fewer tests.
+export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+
 # Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
-export RELEASE=5323b840ca48db382cca17c330813a0f8e519a45
+export RELEASE=1280ed43d0f1d5d9fd78cf0875c40deadc4bff39
+# The release before it, 0.1. Its members must also serve one ensemble with those of this commit.
+export RELEASE_0_1=5323b840ca48db382cca17c330813a0f8e519a45
 # A commit that predates ensemble ids and directory ids. Members must survive a rollback to it.
 export WITHOUT_IDENTITIES=8733bd23247d76af8e88cee9ee2671f87718fe62
 
@@ -21,6 +27,12 @@ export PACKAGER=cmd/troupe/deploy/build/packager
 
 # Go's test timeout expires before the step's, because it prints the stacks of all goroutines.
 export GO_TEST_TIMEOUT=$((CI_STEP_TIMEOUT * 9 / 10))s
+
+# Tools are kept here between runs.
+readonly tools=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci
+
+# full_form reports whether the step runs in its full form. It runs in its short form only as part of the gate.
+full_form() { [ "$CI_FORM" = full ]; }
 
 # note sets the step's line in the summary.
 note() { printf '%s\n' "$*" >"$CI_TEMP/$CI_STEP.note"; }
@@ -39,6 +51,23 @@ count_skipped() { echo "$1" >>"$CI_TEMP/$CI_STEP.skipped"; }
 # count_skipped_in does so for a line such as "12 passed, 0 failed, 3 skipped".
 count_skipped_in() { count_skipped "$(sed -n 's/.* \([0-9][0-9]*\) skipped.*/\1/p' <<<"$1")"; }
 
+# count_retries shows the lines that servertest.RetrySlower has logged in the verbose output of go test, and counts them in the summary.
+count_retries() { # file
+	local retry='retrying after "too slow"'
+	grep -cF "$retry" "$1" >>"$CI_TEMP/$CI_STEP.retries" || return 0
+	grep -F "$retry" "$1" | sed 's/^ *//' | cut -c 1-200 | show
+}
+
+# once creates a file by running a command, unless the file exists. Steps that need it at the same time wait for the first one. The
+# command must create the file last.
+once() { # file command...
+	mkdir -p "${1%/*}"
+	{
+		flock 8
+		[ -e "$1" ] || "${@:2}" 8>&-
+	} 8>"$1.lock"
+}
+
 # online reports whether the Go module proxy responds.
 online() { (cd "$CI_TEMP" && timeout 30 go list -m github.com/rs/zerolog@latest) >/dev/null 2>&1; }
 
@@ -47,17 +76,21 @@ has_commit() { git rev-parse -q --verify "$1^{commit}" >/dev/null; }
 # need_commit skips the step in a clone that lacks a commit.
 need_commit() { has_commit "$1" || skip "this clone lacks commit ${1:0:7}"; }
 
-# need_tool builds a Go program into CI_TEMP, or skips the step if there is no network.
+# need_tool links a Go program into CI_TEMP. It builds the program once for each version of Go, or skips the step if there is no network.
 need_tool() { # package@version
-	GOBIN=$CI_TEMP go install "$1" >"$CI_TEMP/install.out" 2>&1 && return
-	cat "$CI_TEMP/install.out"
+	local package=${1%@*} dir program
+	dir=$tools/${1##*/}-$(go env GOVERSION | cut -d' ' -f1) program=${package##*/}
+	if once "$dir/$program" env GOBIN="$dir" go install -ldflags='-s -w' "$1"; then
+		ln -sf "$dir/$program" "$CI_TEMP/$program"
+		return
+	fi
 	online || skip "no network to install ${1##*/}"
 	fail "cannot install $1"
 }
 
 # need_conda adds programs from conda-forge to PATH, or skips the step. Later runs find them in a directory of the user's cache.
 need_conda() { # directory 'program...' package...
-	local dir=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci/$1 programs
+	local dir=$tools/$1 programs
 	read -ra programs <<<"$2"
 	shift 2
 	PATH=$PATH:$dir/bin
@@ -81,17 +114,24 @@ source_files() { # pathspec...
 }
 
 # build_troupe builds the static binary, CI_TEMP/troupe, as it is shipped. All steps of a run share it.
-build_troupe() { [ -x "$CI_TEMP/troupe" ] || CGO_ENABLED=0 go build -trimpath -o "$CI_TEMP/troupe" ./cmd/troupe; }
+build_troupe() { once "$CI_TEMP/troupe" go build -o "$CI_TEMP/troupe" ./cmd/troupe; }
 
-# build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT. All steps of a run share it.
-build_commit() { # commit
-	[ ! -x "$CI_TEMP/troupe-$1" ] || return 0
-	extract "$1" "$CI_TEMP/$1"
-	(cd "$CI_TEMP/$1" && CGO_ENABLED=0 go build -trimpath -o "$CI_TEMP/troupe-$1" ./cmd/troupe)
+# build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT, from the files in CI_TEMP/source-COMMIT. All steps share them.
+build_commit() { once "$CI_TEMP/troupe-$1" extract_and_build "$1"; }
+
+extract_and_build() { # commit
+	extract "$1" "$CI_TEMP/source-$1" && go build -C "$CI_TEMP/source-$1" -ldflags='-s -w' -o "$CI_TEMP/troupe-$1" ./cmd/troupe
+}
+
+# run_tests runs the tests of a package verbosely, with the flags of a test binary. All steps of a run share that binary.
+run_tests() { # directory flag...
+	local binary=$CI_TEMP/tests/${1//\//_}.test
+	once "$binary" go test -c -vet=off -ldflags='-s -w' -o "$binary" "./$1" &&
+		(cd "$1" && "$binary" -test.v -test.paniconexit0 -test.timeout "$GO_TEST_TIMEOUT" "${@:2}")
 }
 
 # check_go_tests runs a command that prints the verbose output of go test. It shows the failed and the skipped tests, counts the
-# skipped ones, and ends the step as skipped if no test ran. The whole output is in CI_TEMP/STEP.out.
+# skipped ones and the retries, and ends the step as skipped if no test ran. The whole output is in CI_TEMP/STEP.out.
 check_go_tests() { # command...
 	local out=$CI_TEMP/$CI_STEP.out status=0 passed skipped
 	"$@" >"$out" 2>&1 || status=1
@@ -100,17 +140,27 @@ check_go_tests() { # command...
 	passed=$(grep -c '^ *--- PASS: ' "$out") || true
 	skipped=$(grep -c '^ *--- SKIP: ' "$out") || true
 	count_skipped "$skipped"
+	count_retries "$out"
 	note "$passed tests passed"
 	[ "$status" = 0 ] || exit 1
 	[ "$passed" -gt 0 ] || skip "no test ran"
 }
 
-# in_parallel calls a function with two arguments at the same time, and prints the outputs one after the other.
-in_parallel() { # function first second
-	local status=0
-	"$1" "$3" >"$CI_TEMP/$CI_STEP.second" 2>&1 &
-	"$1" "$2" || status=1
-	wait $! || status=1
-	cat "$CI_TEMP/$CI_STEP.second"
+# expect_passes fails unless a test has passed the given number of times, in the output of check_go_tests or in another file.
+expect_passes() { # test count [file]
+	[ "$(grep -c "^--- PASS: $1 " "${3:-$CI_TEMP/$CI_STEP.out}")" = "$2" ] || fail "$1 did not pass $2 time(s): correct .ci/steps/$CI_STEP"
+}
+
+# in_parallel calls a function with each argument at the same time, and prints the outputs one after the other.
+in_parallel() { # function argument...
+	local status=0 argument pids=() i
+	for argument in "${@:2}"; do
+		"$1" "$argument" >"$CI_TEMP/$CI_STEP.part${#pids[@]}.out" 2>&1 &
+		pids+=($!)
+	done
+	for i in "${!pids[@]}"; do
+		wait "${pids[i]}" || status=1
+		cat "$CI_TEMP/$CI_STEP.part$i.out"
+	done
 	return "$status"
 }

@@ -14,9 +14,34 @@ concurrency:
   cancel-in-progress: ${{ github.ref != 'refs/heads/main' }}
 
 jobs:
-  ci:
+  list:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 5
+    outputs:
+      steps: ${{ steps.list.outputs.steps }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: List the steps of .ci/run all
+        id: list
+        shell: bash # sets pipefail
+        run: |
+          steps=$(.ci/run --list | awk '$3 != "named" { print $1 }' | jq -Rnc '[inputs]')
+          echo "steps=$steps" >>"$GITHUB_OUTPUT"
+
+  step:
+    name: ${{ matrix.step }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        step: ${{ fromJSON(needs.list.outputs.steps) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    env:
+      # These steps compile or download much that no other step needs. The others use the cache of the step test.
+      CACHE: ${{ contains(fromJSON('["build", "chart", "interop", "lint", "packages", "race"]'), matrix.step) && matrix.step || 'test' }}
     container:
       image: golang:1.26-bookworm # the steps install Debian's packages
       options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # namespaces for the steps chaos and chart
@@ -28,32 +53,45 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      - uses: mamba-org/setup-micromamba@v2 # the steps chart and bucket install programs from conda-forge
+      - uses: mamba-org/setup-micromamba@v2 # these steps install programs from conda-forge
+        if: matrix.step == 'chart' || matrix.step == 'bucket'
         with:
           init-shell: none
-      - uses: actions/cache@v4
+      # A cache cannot be changed, so each run on main saves one under a new key, and the next run restores the newest.
+      - uses: actions/cache/restore@v4
+        id: cache
         with:
           path: |
             /go/pkg/mod
             ~/.cache
-          key: ci-${{ hashFiles('**/go.sum', '.golangci.yml', '.ci/steps/*') }}
-          restore-keys: ci-
-      - name: Run all steps
+            ~/.m2
+          key: ci-${{ env.CACHE }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: ci-${{ env.CACHE }}-
+      - name: Run the step
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run
+          .ci/run "$STEP"
         env:
           CI_KEEP: 1
+          STEP: ${{ matrix.step }}
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() && github.ref == 'refs/heads/main' && env.CACHE == matrix.step }}
+        with:
+          path: |
+            /go/pkg/mod
+            ~/.cache
+            ~/.m2
+          key: ${{ steps.cache.outputs.cache-primary-key }}
       - name: Upload the logs
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs
+          name: logs-${{ matrix.step }}
           path: |
             /tmp/troupe-ci.*/*.log
             /tmp/troupe-ci.*/*.out
 
-  # The job above skips this test, because its container cannot create cgroups.
+  # The step packages skips this test, because its container cannot create cgroups.
   runc:
     runs-on: ubuntu-latest
     timeout-minutes: 20

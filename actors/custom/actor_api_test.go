@@ -69,6 +69,7 @@ func expectStage(t *testing.T, s *stagetest.Server, id, state, failure string) {
 }
 
 func TestAPoolThatFinishesOutOfOrderConformsAtEachHookPoint(t *testing.T) {
+	t.Parallel()
 	type later struct{ item custom.Item }
 	places := []custom.Place{custom.BeforeRequest, custom.BeforePrep, custom.BeforeProposal, custom.AfterCommit, custom.BeforeReply}
 	for _, place := range places {

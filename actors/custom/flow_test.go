@@ -193,6 +193,7 @@ func TestOtherTrafficDoesNotHideLostItems(t *testing.T) {
 }
 
 func TestALateWorkerDoesNotRestartAStageWithConcurrency(t *testing.T) {
+	t.Parallel()
 	p := &slowPool{}
 	s := stagetest.New(t, stagetest.Options{}, p.spec(custom.BeforePrep, custom.Refuse, 4))
 	if code := s.Connect().Create("/late", ""); code != messages.ErrSystemError {
@@ -348,6 +349,7 @@ func TestABurstOfRepliesWaitsForASlowStage(t *testing.T) {
 }
 
 func TestAStageWithConcurrencyConformsAtEachHookPoint(t *testing.T) {
+	t.Parallel()
 	places := []custom.Place{custom.BeforeRequest, custom.BeforePrep, custom.BeforeProposal, custom.AfterCommit, custom.BeforeReply}
 	for _, place := range places {
 		spec := receiver("test", place, func(env *custom.Env, ctx actor.Context) {

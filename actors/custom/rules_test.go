@@ -56,6 +56,7 @@ func hideSubtrees(env *custom.Env, item *custom.Item) {
 }
 
 func TestReadRulesHaveNoHoles(t *testing.T) {
+	t.Parallel()
 	for name, check := range map[string]func(*custom.Env, *custom.Item){"Accesses": hideAccesses, "Subtrees": hideSubtrees, "Path": hidePath} {
 		for _, declared := range slices.Compact([]bool{false, name != "Path"}) {
 			t.Run(fmt.Sprint(name, "/", declared), func(t *testing.T) {

@@ -2,5 +2,5 @@ package sim
 
 import "flag"
 
-// The CI step "long" sets this flag.
+// The CI step "sim" sets this flag.
 var longFlag = flag.Bool("long", false, "run the tests that use a sample of their seeds with all of them")

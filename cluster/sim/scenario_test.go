@@ -8,7 +8,7 @@ import (
 
 // TestScenarios runs ensembles to which one kind of thing happens again and again.
 func TestScenarios(t *testing.T) {
-	runs := uint64(2)
+	runs := uint64(1)
 	if *longFlag {
 		runs = 6
 	}

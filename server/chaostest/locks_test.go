@@ -28,7 +28,7 @@ type lockRun struct {
 // servers are killed, and an operator deletes nodes and changes ACLs.
 func TestLockSafety(t *testing.T) {
 	if *lockRoundsFlag == 0 {
-		t.Skip("runs only with -lock-rounds; server/internal/locktest has a shorter version without processes")
+		t.Skip("runs only with -lock-rounds; server/internal/locktest has a version without processes")
 	}
 	seed := startSeed(t)
 	count := *serversFlag + 1

@@ -49,12 +49,15 @@ func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 }
 
 // TestShippedFailover removes the leader of an ensemble that has exactly the settings of troupe init. The followers' clients must keep
-// their connections and their ephemeral nodes, and the former leader must catch up. A silent leader is given up only after ten seconds,
-// so that case runs only at full size.
+// their connections and their ephemeral nodes, and the former leader must catch up. The first backup and a silent leader take about ten
+// seconds each, so the test waits for them only at full size.
 func TestShippedFailover(t *testing.T) {
 	t.Parallel()
 	e := shippedEnsemble(t)
 	e.StartAll()
+	if sized(false, true) {
+		e.Leader().AwaitLog("backup saved and verified")
+	}
 	e.failOver("killed", (*servertest.Member).Kill)
 	if sized(false, true) {
 		e.failOver("silent", (*servertest.Member).Pause)

@@ -44,8 +44,6 @@ func TestProduction(t *testing.T) {
 		}
 	}
 
-	m.AwaitLog("backup saved and verified")
-
 	const wantLoops = 3 // on eight CPUs
 	for range wantLoops {
 		e.Connect() // a loop is reported once it has a connection

@@ -55,6 +55,8 @@ func start(t *testing.T, o servertest.Options, roles []custom.Role) (*servertest
 	return servertest.Start(t, o), func() instance { return servertest.Receive(t, "an instance of the service", instances) }
 }
 
+func TestMain(m *testing.M) { servertest.Main(m) }
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -92,6 +94,7 @@ func moveLeader(t *testing.T, e *servertest.Ensemble) {
 }
 
 func TestWatchesMultisAndLocks(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{}, leaderOnly)
 	i, c, ctx := next(), e.Connect(), servertest.Context(t)
 	for change, err := range i.conn.Watch(ctx, "/in", client.WatchOptions{}) {
@@ -118,6 +121,7 @@ func TestWatchesMultisAndLocks(t *testing.T) {
 }
 
 func TestFailureRestartsTheService(t *testing.T) {
+	t.Parallel()
 	for want, exit := range map[string]func() error{
 		"out of brooms":  func() error { return errors.New("out of brooms") },
 		"panic: broken":  func() error { panic("broken") },
@@ -138,6 +142,7 @@ func TestFailureRestartsTheService(t *testing.T) {
 }
 
 func TestFinishedServiceClosesItsSession(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{}, nil)
 	i := next()
 	i.own(t, "/owner")
@@ -150,6 +155,7 @@ func TestFinishedServiceClosesItsSession(t *testing.T) {
 
 // The instances write without a pause and ignore their contexts. The log must have the writes of each instance in one run.
 func TestInstancesOnLeadersDoNotInterleave(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{Voters: 3, Faults: true}, leaderOnly)
 	ctx := servertest.Context(t)
 	var writers sync.WaitGroup
@@ -202,6 +208,7 @@ func TestInstancesOnLeadersDoNotInterleave(t *testing.T) {
 }
 
 func TestServiceOnEveryMember(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("localSessionsEnabled=true")}, nil)
 	instances := map[int]instance{}
 	path := func(id int) string { return "/member-" + strconv.Itoa(id) }
@@ -230,6 +237,7 @@ func TestServiceOnEveryMember(t *testing.T) {
 }
 
 func TestStandaloneServerClosesSessionsBeforeItStops(t *testing.T) {
+	t.Parallel()
 	closed := make(chan struct{}, 8)
 	tap := custom.Spec{ID: "tap", Place: custom.BeforeProposal, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -252,6 +260,7 @@ func TestStandaloneServerClosesSessionsBeforeItStops(t *testing.T) {
 }
 
 func TestStopWithoutQuorumIsBounded(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("syncLimit=100000")}, nil)
 	for range 3 {
 		next()
@@ -263,6 +272,7 @@ func TestStopWithoutQuorumIsBounded(t *testing.T) {
 }
 
 func TestRestrictionsOfClientPortsDoNotApply(t *testing.T) {
+	t.Parallel()
 	spec, instances := probe(t, nil)
 	e := servertest.New(t, servertest.Options{Stages: []custom.Spec{spec}, Keys: servertest.Keys(
 		"maxClientCnxns=1", "maxCnxns=1", "enforce.auth.enabled=true", "enforce.auth.schemes=digest",
@@ -277,6 +287,7 @@ func TestRestrictionsOfClientPortsDoNotApply(t *testing.T) {
 }
 
 func TestIdentitiesAndOtherStages(t *testing.T) {
+	t.Parallel()
 	rule := custom.Spec{ID: "rule", Place: custom.BeforeRequest, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 			for i := range batch {
@@ -306,6 +317,7 @@ func TestIdentitiesAndOtherStages(t *testing.T) {
 }
 
 func TestActorUsesTheClient(t *testing.T) {
+	t.Parallel()
 	conns := make(chan *client.Conn, 1)
 	spec := custom.Spec{ID: "actor", Place: custom.Service, Actor: func(env *custom.Env) (actor.Actor, error) {
 		conn, err := service.Dial(env, client.Options{Timeout: time.Minute})
@@ -323,6 +335,7 @@ func TestActorUsesTheClient(t *testing.T) {
 }
 
 func TestStateSurvivesTheInstance(t *testing.T) {
+	t.Parallel()
 	_, next := start(t, servertest.Options{}, nil)
 	ctx := servertest.Context(t)
 	for _, want := range []string{"", "saved"} {
@@ -342,6 +355,7 @@ func TestStateSurvivesTheInstance(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	e, next := start(t, servertest.Options{Voters: 3}, leaderOnly)
 	for range 2 {
 		i := next()
@@ -371,6 +385,7 @@ func TestMetrics(t *testing.T) {
 }
 
 func TestMisuseIsExplained(t *testing.T) {
+	t.Parallel()
 	for place, want := range map[custom.Place]string{custom.Service: "clienttest.WithStages", custom.AfterCommit: "needs the Place"} {
 		spec, _ := probe(t, nil)
 		spec.Place = place

@@ -185,6 +185,7 @@ func TestLinksBetweenPages(t *testing.T) {
 
 // TestLinksFromCode checks the topics that messages, alerts and the console refer to. An unknown topic would silently become a search.
 func TestLinksFromCode(t *testing.T) {
+	t.Parallel()
 	known := manualAnchors()
 	for _, p := range testManual.pages() {
 		for _, name := range p.names() {

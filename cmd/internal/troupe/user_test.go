@@ -249,6 +249,7 @@ func startWithAdmin(t *testing.T, onDisk bool) *servertest.Member {
 
 // TestOperatorConnectionLosesItsRights gives each name the admin role again, so that only the connection's own state can reject it.
 func TestOperatorConnectionLosesItsRights(t *testing.T) {
+	t.Parallel()
 	m := startWithAdmin(t, false)
 	const request = "GET /users HTTP/1.1\r\nHost: localhost\r\n\r\n"
 	status := func(conn net.Conn) int {
@@ -296,6 +297,7 @@ func TestOperatorConnectionLosesItsRights(t *testing.T) {
 }
 
 func TestInitialUsersAreStoredOnlyOnce(t *testing.T) {
+	t.Parallel()
 	m := startWithAdmin(t, true)
 	mustRunUser(t, m, "admin:first", "second", "passwd admin --password-stdin")
 	restart := func() {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 	"github.com/troupekeeper/troupe/server/internal/locktest"
@@ -16,7 +17,7 @@ import (
 
 var (
 	seedFlag   = flag.Uint64("seed", 1, "the seed that selects the order of the faults, their victims and the locks")
-	roundsFlag = flag.Int("rounds", 1, "how often each fault is injected")
+	roundsFlag = flag.Int("rounds", 0, "how often each fault is injected; 0 skips the test, except under the race detector")
 )
 
 const (
@@ -28,6 +29,9 @@ const (
 
 func TestRecipesAreSafeUnderFaults(t *testing.T) {
 	t.Parallel()
+	if *roundsFlag == 0 && !actortest.RaceDetector {
+		t.Skip("waits for many sessions to expire: pass -rounds")
+	}
 	ensemble := clienttest.Start(t, members)
 	ensemble.Leader() // skips the test on external servers
 	start := time.Now()
@@ -57,7 +61,7 @@ func TestRecipesAreSafeUnderFaults(t *testing.T) {
 	}
 
 	rng := rand.New(rand.NewPCG(*seedFlag, 0))
-	for round := 0; round < *roundsFlag && err == nil; round++ {
+	for round := 0; round < max(*roundsFlag, 1) && err == nil; round++ {
 		err = run.Inject(ctx, faults(ensemble, clients, rng))
 	}
 	stop(nil)
