@@ -4,5 +4,5 @@ package orphan
 
 import "time"
 
-// Guard has no effect on this system, where no command starts servers.
-func Guard(int, time.Duration) (dismiss func()) { return func() {} }
+// guard has no effect on this system, where no command starts servers.
+func guard(int, time.Duration) (dismiss func()) { return func() {} }

@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// shell runs the guards. A test replaces it.
+var shell = "/bin/sh"
+
 // guardScript waits for the end of its input, and then gives the process group $1 up to $2 seconds to exit. It repeats SIGTERM, because
 // a server that is about to re-execute itself can lose the signal.
 const guardScript = `read -r line
@@ -21,11 +24,11 @@ while [ "$left" -gt 0 ]; do
 done
 kill -s KILL -- "-$1"`
 
-// Guard stops the process group that pid leads if the calling process dies before it calls dismiss. The group receives SIGTERM, and
-// SIGKILL after the timeout. Call dismiss as soon as the process has exited, because its ID may be reused. Guard has no effect if
-// /bin/sh cannot be started, as in an image without a shell.
-func Guard(pid int, timeout time.Duration) (dismiss func()) {
-	cmd := exec.Command("/bin/sh", "-c", guardScript, "guard", strconv.Itoa(pid), strconv.Itoa(int(timeout/time.Second)))
+// guard stops the process group that pid leads if the calling process dies before it calls dismiss. The group receives SIGTERM, and
+// SIGKILL after the timeout. Call dismiss as soon as the process has exited, because its ID may be reused. It has no effect if the
+// shell cannot be started, as in an image without one.
+func guard(pid int, timeout time.Duration) (dismiss func()) {
+	cmd := exec.Command(shell, "-c", guardScript, "guard", strconv.Itoa(pid), strconv.Itoa(int(timeout/time.Second)))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // signals to the caller's group or from its terminal must not reach the guard
 	_, err := cmd.StdinPipe()                            // cmd keeps the pipe open until Wait
 	if err != nil || cmd.Start() != nil {

@@ -12,7 +12,10 @@ import (
 	"time"
 )
 
-const asCaller = "ORPHAN_TEST_AS_CALLER"
+const (
+	asCaller     = "ORPHAN_TEST_AS_CALLER"
+	withoutShell = "ORPHAN_TEST_WITHOUT_SHELL"
+)
 
 // TestMain can act as a command that runs a script with a guard.
 func TestMain(m *testing.M) {
@@ -30,17 +33,21 @@ func runCaller(script string) {
 	}
 	cmd := exec.Command("/bin/sh", "-c", script)
 	cmd.Stdin, cmd.Stdout, cmd.SysProcAttr = os.Stdin, os.Stdout, &syscall.SysProcAttr{Setpgid: true}
-	if err := cmd.Start(); err != nil {
+	if os.Getenv(withoutShell) != "" {
+		shell = os.DevNull
+	}
+	exited := make(chan struct{})
+	if err := Start(cmd, timeout, func(error) { close(exited) }); err != nil {
 		panic(err)
 	}
-	defer Guard(cmd.Process.Pid, timeout)()
 	_, _ = os.Stdout.WriteString("guarded\n")
-	_ = cmd.Wait()
+	<-exited
 }
 
 func TestPausedProcessStopsCleanly(t *testing.T) {
 	t.Parallel()
-	if got := killCaller(t, "trap '' HUP; trap 'echo clean; exit' TERM; echo started; kill -s STOP $$; cat", time.Minute); got != "clean\n" {
+	const script = `trap '' HUP; trap 'trap "" TERM; echo clean; exit' TERM; echo started; kill -s STOP $$; cat`
+	if got := killCaller(t, script, time.Minute); got != "clean\n" {
 		t.Errorf("the script printed %q instead of handling SIGTERM", got)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"runtime"
 	"syscall"
 	"time"
 
@@ -40,23 +39,8 @@ func StartProcess(argv []string, dir, logPath string) (*Process, error) {
 	p := &Process{cmd: exec.Command(argv[0], argv[1:]...), log: log, exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, log, log
 	p.cmd.SysProcAttr = processAttributes()
-	started := make(chan error)
-	go func() {
-		// Linux kills the server when the thread that started it exits.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := p.cmd.Start()
-		started <- err
-		if err != nil {
-			return
-		}
-		dismiss := orphan.Guard(p.PID(), stopGrace)
-		defer dismiss()
-		_ = p.cmd.Wait() // ProcessState says how it ended
-		close(p.exited)
-	}()
-	err = <-started
-	_ = log.Close() // the process has it open itself
+	err = orphan.Start(p.cmd, stopGrace, func(error) { close(p.exited) }) // ProcessState has the result
+	_ = log.Close()                                                       // the process has it open itself
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", argv[0], err)
 	}

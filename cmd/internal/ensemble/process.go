@@ -52,16 +52,10 @@ func (p *ensembleProcess) start(ends chan<- processEnd) error {
 	cmd.Env = ensembleEnvironment(os.Environ())
 	// Ctrl-C on the terminal goes to all processes of a group: the servers must hear of it from this program, in its order.
 	process.NewGroup(cmd)
-	if err := cmd.Start(); err != nil {
+	if err := orphan.Start(cmd, ensembleStopPatience, func(err error) { ends <- processEnd{p, cmd, err} }); err != nil {
 		return fmt.Errorf("server %d: %w", p.server.ID, err)
 	}
 	p.cmd, p.paused, p.heard, p.wish, p.ended = cmd, false, false, "", ""
-	dismiss := orphan.Guard(cmd.Process.Pid, ensembleStopPatience)
-	go func() {
-		err := cmd.Wait()
-		dismiss()
-		ends <- processEnd{p, cmd, err}
-	}()
 	return nil
 }
 

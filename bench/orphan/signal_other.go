@@ -1,0 +1,7 @@
+//go:build !linux
+
+package orphan
+
+import "os/exec"
+
+func setDeathSignal(*exec.Cmd) {}
