@@ -19,7 +19,7 @@ func shippedEnsemble(t *testing.T) *ensemble {
 	return &ensemble{Ensemble: servertest.New(t, servertest.Options{Voters: 3, Profile: servertest.Production, Program: target(t)}), t: t}
 }
 
-// A member that waits for the others must not retry a failed query in plaintext, because the other member would log that their TLS
+// A member that waits for the others must not retry an unanswered query in plaintext, because the other member would log that their TLS
 // settings differ.
 func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 	t.Parallel()
@@ -31,14 +31,13 @@ func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 	e.must(other.(*net.TCPListener).SetDeadline(deadline))
 	e.Members[0].Start()
 	const handshakeRecord = 0x16
-	for queries := 0; queries < 4; {
+	for queries := 0; queries < 3; {
 		conn, err := other.Accept()
 		e.must(err)
 		conn.SetDeadline(deadline)
+		defer conn.Close() // a slow member neither responds nor closes the connection
 		first := make([]byte, 1)
-		_, err = io.ReadFull(conn, first)
-		conn.Close()
-		if err != nil {
+		if _, err = io.ReadFull(conn, first); err != nil {
 			continue // the query has timed out
 		}
 		if first[0] != handshakeRecord {

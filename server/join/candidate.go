@@ -201,7 +201,7 @@ func exchange(ctx context.Context, calls *members.Calls, t token, own Presence, 
 	case errors.Is(err, members.ErrEarlierRelease):
 		return Sighting{Address: address, Final: true, Problem: "runs an earlier release that does not support --join: upgrade all members first"}
 	case err != nil:
-		return Sighting{Address: address, Problem: address + ":" + lastPart(err)}
+		return Sighting{Address: address, Problem: address + ":" + lastPart(err), timedOut: ctx.Err() != nil}
 	case mismatch != "":
 		return Sighting{Address: address, Problem: address + " " + mismatch, wrongToken: true, claimedMembers: response.Members}
 	}
@@ -256,8 +256,9 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 		return s
 	case isOwn(clients):
 		return own
-	case port == strconv.Itoa(c.Line.Addresses[0].ElectionPort):
-		// This is an election port there too. If it requires TLS, a client's handshake would make that server log a wrong sslQuorum setting.
+	case s.timedOut && port == strconv.Itoa(c.Line.Addresses[0].ElectionPort):
+		// A client port would have closed the connection, so this is the election port of a slow server. If it requires TLS, a client's
+		// handshake would make that server log a wrong sslQuorum setting.
 		return s
 	}
 	return c.queryAsClient(ctx, clients, s)
