@@ -11,8 +11,9 @@ import (
 // the server on p is down.
 type span struct{ low, count int }
 
-// These ports are below the ephemeral port range of most systems, so outgoing connections cannot take them.
-var common = span{10_000, 11_000}
+// These ports are below the ephemeral port range of most systems, so outgoing connections cannot take them. The scripts in
+// server/interop use the ports from 20,000 on, and run at the same time in CI.
+var common = span{10_000, 5_000}
 
 // Test is the subset of *testing.T that ForTest uses.
 type Test interface {
