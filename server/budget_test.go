@@ -45,10 +45,10 @@ func TestBudgets(t *testing.T) {
 				name := fmt.Sprintf("%s/%d/%v", p.name, members, shape)
 				names = append(names, name)
 				t.Run(name, func(t *testing.T) {
-					ran = true
 					if p.operations >= largeTree && !*longFlag && !*updateBudgets {
-						t.Skip("needs a large tree: pass -long")
+						t.Skip("needs a large tree")
 					}
+					ran = true
 					used := p.count(t, members, shape)
 					if *updateBudgets {
 						table.rows[name] = used
@@ -61,7 +61,7 @@ func TestBudgets(t *testing.T) {
 		}
 	}
 	if !ran {
-		t.Fatal("no row matches the pattern")
+		t.Fatal("no row matches the pattern; the rows with a large tree need -long")
 	}
 	if *updateBudgets {
 		if err := table.write(names); err != nil {

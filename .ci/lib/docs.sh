@@ -1,9 +1,14 @@
 # shellcheck shell=bash
 # For steps that run the commands in the documentation.
 
-# enter_copy changes into a fresh copy of the working tree.
+# enter_copy changes into a fresh copy of the working tree, where commands build as they do for a user. Go's build cache then depends on
+# the path, so all steps and runs use the same one, and take turns.
 enter_copy() {
-	local copy=$CI_TEMP/$CI_STEP.copy
+	local copy=$CI_CACHE/copy
+	build_as_user
+	mkdir -p "$CI_CACHE"
+	exec 7>"$copy.lock"
+	flock 7
 	rm -rf "$copy" && mkdir "$copy"
 	source_files | tar --null -cf - -T - | tar -xf - -C "$copy"
 	cd "$copy" || exit 1

@@ -50,14 +50,16 @@ execute() { # name timeout niceness
 	CI_STEP=$1 CI_STEP_TIMEOUT=$2 nice -n "$3" bash ".ci/steps/$1" >"$CI_TEMP/$1.log" 2>&1 &
 	step_pid=$!
 	set +m
+	echo "$step_pid" >"$CI_TEMP/$1.pid"
 	timeout "$2" tail -s 0.1 --pid="$step_pid" -f /dev/null &
 	watcher=$!
 	[ "$interrupted" = 0 ] || stop_tree "$step_pid" # the signal came before step_pid was set
 	wait "$watcher"
 	[ $? != 124 ] || { stop_tree "$step_pid"; status=124; }
-	wait "$step_pid" || status=$((status ? status : $?))
+	wait "$step_pid" || status=$((status ? status : $? == 124 ? 1 : $?))
 	kill -TERM -- "-$step_pid" 2>/dev/null
 	step_pid=''
+	rm "$CI_TEMP/$1.pid"
 	return "$status"
 }
 
@@ -105,7 +107,7 @@ run_lane() { # steps pattern
 
 # run_lanes runs lanes side by side, and returns when all have finished.
 run_lanes() { # steps pattern...
-	local pattern
+	local pattern file
 	for pattern in "${@:2}"; do
 		[ "$interrupted" = 0 ] || break
 		run_lane "$1" "$pattern" &
@@ -113,6 +115,11 @@ run_lanes() { # steps pattern...
 	done
 	until wait; do :; done # a signal interrupts the wait
 	lanes=()
+	for file in "$CI_TEMP"/*.pid; do
+		[ -e "$file" ] || continue
+		stop_tree "$(<"$file")" # the step's lane has died
+		rm "$file"
+	done
 }
 
 # summarize prints the results and removes the logs. It fails if a step has failed or has left no result.

@@ -9,15 +9,19 @@ export INTEROP_TMP=$CI_TEMP
 # shellcheck source=/dev/null
 . server/interop/lib.sh
 
-# All steps use the settings of the shipped binary, so each package is compiled once. With -trimpath, Go's build cache also serves other
+# Steps use the settings of the shipped binary, so each package is compiled once. With -trimpath, Go's build cache also serves other
 # clones and copies of the tree. The caller's GOFLAGS are replaced, because they could select fewer tests.
+caller_cgo=${CGO_ENABLED-} caller_goflags=${GOFLAGS-}
 export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+
+# build_as_user restores the caller's settings, for a step that checks the build itself.
+build_as_user() { export CGO_ENABLED=$caller_cgo GOFLAGS=$caller_goflags; }
 
 # Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
 export RELEASE=1280ed43d0f1d5d9fd78cf0875c40deadc4bff39
-# The release before it, 0.1. Its members must also serve one ensemble with those of this commit.
+# The release 0.1. Its members must also serve one ensemble with those of this commit.
 export RELEASE_0_1=5323b840ca48db382cca17c330813a0f8e519a45
 # A commit that predates ensemble ids and directory ids. Members must survive a rollback to it.
 export WITHOUT_IDENTITIES=8733bd23247d76af8e88cee9ee2671f87718fe62
@@ -28,8 +32,8 @@ export PACKAGER=cmd/troupe/deploy/build/packager
 # Go's test timeout expires before the step's, because it prints the stacks of all goroutines.
 export GO_TEST_TIMEOUT=$((CI_STEP_TIMEOUT * 9 / 10))s
 
-# Tools are kept here between runs.
-readonly tools=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci
+# This directory is kept between runs.
+export CI_CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci
 
 # full_form reports whether the step runs in its full form. It runs in its short form only as part of the gate.
 full_form() { [ "$CI_FORM" = full ]; }
@@ -79,7 +83,7 @@ need_commit() { has_commit "$1" || skip "this clone lacks commit ${1:0:7}"; }
 # need_tool links a Go program into CI_TEMP. It builds the program once for each version of Go, or skips the step if there is no network.
 need_tool() { # package@version
 	local package=${1%@*} dir program
-	dir=$tools/${1##*/}-$(go env GOVERSION | cut -d' ' -f1) program=${package##*/}
+	dir=$CI_CACHE/${1##*/}-$(go env GOVERSION | cut -d' ' -f1) program=${package##*/}
 	if once "$dir/$program" env GOBIN="$dir" go install -ldflags='-s -w' "$1"; then
 		ln -sf "$dir/$program" "$CI_TEMP/$program"
 		return
@@ -90,7 +94,7 @@ need_tool() { # package@version
 
 # need_conda adds programs from conda-forge to PATH, or skips the step. Later runs find them in a directory of the user's cache.
 need_conda() { # directory 'program...' package...
-	local dir=$tools/$1 programs
+	local dir=$CI_CACHE/$1 programs
 	read -ra programs <<<"$2"
 	shift 2
 	PATH=$PATH:$dir/bin
@@ -113,7 +117,7 @@ source_files() { # pathspec...
 	done
 }
 
-# build_troupe builds the static binary, CI_TEMP/troupe, as it is shipped. All steps of a run share it.
+# build_troupe builds the static binary, CI_TEMP/troupe. All steps of a run share it.
 build_troupe() { once "$CI_TEMP/troupe" go build -o "$CI_TEMP/troupe" ./cmd/troupe; }
 
 # build_commit builds the binary of a commit as CI_TEMP/troupe-COMMIT, from the files in CI_TEMP/source-COMMIT. All steps share them.

@@ -41,7 +41,9 @@ jobs:
     timeout-minutes: 60
     env:
       # These steps compile or download much that no other step needs. The others use the cache of the step test.
-      CACHE: ${{ contains(fromJSON('["build", "chart", "interop", "lint", "packages", "race"]'), matrix.step) && matrix.step || 'test' }}
+      CACHE: >-
+        ${{ contains(fromJSON('["bucket", "build", "chart", "interop", "lint", "packages", "race", "readme", "released"]'), matrix.step)
+        && matrix.step || 'test' }}
     container:
       image: golang:1.26-bookworm # the steps install Debian's packages
       options: --init --cap-add NET_ADMIN --cap-add SYS_ADMIN --security-opt apparmor=unconfined # namespaces for the steps chaos and chart
@@ -90,6 +92,17 @@ jobs:
           path: |
             /tmp/troupe-ci.*/*.log
             /tmp/troupe-ci.*/*.out
+
+  # One result for rules that protect a branch.
+  ci:
+    needs: step
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    steps:
+      - run: test "$RESULT" = success
+        env:
+          RESULT: ${{ needs.step.result }}
 
   # The step packages skips this test, because its container cannot create cgroups.
   runc:
