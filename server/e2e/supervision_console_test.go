@@ -163,8 +163,10 @@ func TestPanicsCostWhatTheConsoleShows(t *testing.T) {
 	roles := []func() *servertest.Member{s.Leader, s.Follower, func() *servertest.Member { return s.Members[3] }}
 	done := map[string]bool{}
 	for _, role := range roles[:sized(2, 3)] {
-		for _, kind := range s.injectors[role().ID].Kinds() {
-			if transient := kind == "call" || kind == "syncsender"; !transient && (*longFlag || !done[kind]) {
+		for i, kind := range s.injectors[role().ID].Kinds() {
+			transient := kind == "call" || kind == "syncsender"
+			sampled := !done[kind] && (i%3 == 0 || actortest.RaceDetector) // the gate's step race covers every kind
+			if !transient && (*longFlag || sampled) {
 				done[kind] = true
 				s.inject(role(), kind, nil)
 			}

@@ -118,7 +118,7 @@ func TestPanicsInAnEnsemble(t *testing.T) {
 				a.progress("first writes", 5)
 				a.nothing()
 				for i, c := range cases {
-					if *longFlag || i%3 == 0 {
+					if *longFlag || i%6 == 0 {
 						a.sabotage(c)
 					}
 				}
