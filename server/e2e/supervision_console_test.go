@@ -155,7 +155,7 @@ func (s *supervised) textOf(m *servertest.Member, kind string) (text string) {
 }
 
 // TestPanicsCostWhatTheConsoleShows makes each kind of running actor panic. The consequence must be the one in the console's supervision
-// tree, and the connections to the other members must stay open. Without -long, each kind panics in only one role.
+// tree, and the connections to the other members must stay open. Without -long, a sample of the kinds panics, each in one role.
 func TestPanicsCostWhatTheConsoleShows(t *testing.T) {
 	t.Parallel()
 	keys := servertest.Keys("localSessionsEnabled=true", "failover.holdClients=60000")

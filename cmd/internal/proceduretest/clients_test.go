@@ -130,6 +130,7 @@ func (o *operator) check() {
 	members := o.members()
 	o.await("all members serve", o.serving(members...))
 	for _, m := range members {
+		o.awaitStoredUsers(m)
 		o.write(m)
 	}
 	o.await("all members have the same nodes", func() error {

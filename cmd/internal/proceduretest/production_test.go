@@ -37,6 +37,19 @@ func (o *operator) awaitTroupe(args ...string) {
 	})
 }
 
+// awaitStoredUsers waits for a member's copy of the users, which follows within seconds of its first start. Without the copy, the first
+// admin is only a viewer while the member has no quorum.
+func (o *operator) awaitStoredUsers(m *servertest.Member) {
+	o.t.Helper()
+	if !o.production() {
+		return
+	}
+	o.await(fmt.Sprint(m, " has a copy of the users"), func() error {
+		_, err := os.Stat(filepath.Join(m.DataDir(), "users.json"))
+		return err
+	})
+}
+
 func hasFiles(m *servertest.Member) bool {
 	_, err := os.Stat(m.ConfigFile())
 	return err == nil
