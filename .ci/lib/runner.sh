@@ -71,7 +71,7 @@ print_whole() { flock "$CI_TEMP/output.lock" cat; }
 
 run_step() { # name lane timeout description
 	local files=$CI_TEMP/$1 status result note='' niceness=0 wall user system cpu TIMEFORMAT='%0R %0U %0S'
-	[ "$2" != cpu ] || niceness=19
+	[ "$2" != cpu ] || niceness=10
 	printf '== %-12s %s\n' "$1" "$4" | print_whole
 	# The CPU time is that of the processes that have been waited for, which leaves out daemons.
 	{ time execute "$1" "$3" "$niceness" 2>/dev/null; } 2>"$files.time" # without bash's messages about terminated jobs
