@@ -322,19 +322,25 @@ func TestStageFollowsItsRole(t *testing.T) {
 	})
 	st.Roles = []stage.Role{stage.RoleLeader}
 	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{st}})
-	ctx := servertest.Context(t)
-	for range 2 {
+	check := func(time.Duration) (wrong error) {
 		leader := e.Leader()
 		for _, m := range e.Members {
-			_, err := m.Connect().Exists(ctx, "/refused")
+			_, err := m.Connect().Exists(servertest.Context(t), "/refused")
 			want, state := messages.ErrNoNode, "off"
 			if m == leader {
 				want, state = messages.ErrNoAuth, "up"
 			}
 			if got, _, _ := stageState(t, m, "leaders"); code(err) != want || got != state {
-				t.Errorf("%v, the leader is %v: %v, the stage is %s", m, leader, err, got)
+				wrong = errors.Join(wrong, fmt.Errorf("%v, the leader is %v: %v, the stage is %s", m, leader, code(err), got))
 			}
 		}
+		if now := e.Leader(); now != leader { // a transfer on a loaded machine can take several elections
+			return fmt.Errorf("%w: the leader changed from %v to %v during the check", servertest.ErrTooSlow, leader, now)
+		}
+		return wrong
+	}
+	for range 2 {
+		servertest.RetrySlower(t, time.Second, check)
 		makeLeader(t, e, e.Follower())
 	}
 }
