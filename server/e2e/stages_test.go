@@ -331,7 +331,7 @@ func TestStageFollowsItsRole(t *testing.T) {
 				want, state = messages.ErrNoAuth, "up"
 			}
 			if got, _, _ := stageState(t, m, "leaders"); code(err) != want || got != state {
-				wrong = errors.Join(wrong, fmt.Errorf("%v, the leader is %v: %v, the stage is %s", m, leader, code(err), got))
+				wrong = errors.Join(wrong, fmt.Errorf("%v, the leader is %v: %w, the stage is %s", m, leader, code(err), got))
 			}
 		}
 		if now := e.Leader(); now != leader { // a transfer on a loaded machine can take several elections
