@@ -50,7 +50,7 @@ func TestStormMissesAnEvent(t *testing.T) {
 		f := benchtest.StartFake(t, nil)
 		f.Spoil = func(_ int, op int32, b []byte) []byte {
 			if op == wire.OpSet.Code() {
-				clear(f.Watchers) // so that nobody will be told
+				clear(f.Watchers) // no client receives an event
 			}
 			return b
 		}
