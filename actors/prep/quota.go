@@ -29,6 +29,10 @@ func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode
 	return messages.ErrOK
 }
 
+// quotasOutdated reports whether a proposal may change a quota. Limits and usage come from the tree, so later requests must wait until the
+// tree has applied it. If the request with that zxid has failed, the wait ends with the last proposal.
+func (p *Processor) quotasOutdated() bool { return min(p.quotaChange, p.last) > p.applied }
+
 func over(used, limit int64) bool { return limit >= 0 && used > limit }
 
 func (p *Processor) warnQuota(root, what string, used, limit int64) {
@@ -41,6 +45,9 @@ func (p *Processor) warnQuota(root, what string, used, limit int64) {
 // once, because every later proposal happens only if this one does, and because a follower may have told a client of a
 // delete that this server's own tree doesn't have yet. Within a multi it makes no room, as in ZooKeeper.
 func (p *Processor) chargeQuota(path string, count, bytes int64) {
+	if p.opts.EnforceQuota && messages.HasPathPrefix(path, messages.QuotaPath) {
+		p.quotaChange = p.zxid
+	}
 	if count == 0 && bytes == 0 {
 		return
 	}

@@ -49,6 +49,30 @@ func TestQuotaDoesNotApplyToSystemNodes(t *testing.T) {
 	}
 }
 
+// A write that follows a change of its quota is checked against the new limit, even if the tree has not applied that change yet.
+func TestWriteWaitsForAChangeOfItsQuota(t *testing.T) {
+	d := quotaKit(t, 5, -1)
+	limits := messages.QuotaPath + "/a/" + messages.QuotaLimitNode
+	if code := d.set(limits, "count=-1,bytes=-1=;countHardLimit=1", -1); code != messages.ErrOK {
+		t.Fatal(code)
+	}
+	if !d.prep.Crowded() {
+		t.Fatal("requests are validated against the old limit")
+	}
+	d.apply()
+	if code := d.create("/a/x", 0); code != messages.ErrQuotaExceeded {
+		t.Errorf("a create above the new limit: %v", code)
+	}
+	failing := jute.AppendMulti(nil, []jute.MultiOp{
+		{Op: messages.OpDelete, Record: jute.PathVersion{Path: limits, Version: -1}},
+		{Op: messages.OpCheck, Record: jute.PathVersion{Path: "/missing", Version: -1}},
+	})
+	d.code(messages.OpMulti, failing)
+	if d.prep.Crowded() {
+		t.Error("requests wait for a change that has failed")
+	}
+}
+
 // A client that was told of a delete may use the room that it makes, however far the leader's own tree has got.
 func TestPrepQuotaRoomOfADelete(t *testing.T) {
 	d := quotaKit(t, 2, -1)
