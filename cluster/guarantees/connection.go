@@ -1,6 +1,7 @@
 package guarantees
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -24,23 +25,43 @@ type Connection struct {
 	timeout        time.Duration // 0 unless the server granted the session
 	resumes        bool          // the client asked for an existing session
 	provesSessions bool          // see jute.ProvesSessions
+	givesReasons   bool          // see jute.GivesReasons
+
+	identities []messages.Identity
+	logins     []moment // when the client requested each identity
+	keeper     bool     // the client has sent one of Keeper's operations
 
 	requests []*request
 	pending  []*request
 	events   []watchEvent
 	pings    []ping
 	pongs    int // how many of the pings are answered
+	auths    int // how many addAuth requests are unanswered
 }
 
-type watchEvent struct {
-	jute.WatcherEvent
-	received moment
-}
+// String returns the names of the client and the server.
+func (c *Connection) String() string { return c.client + " at " + c.server }
 
 // Connection adds a connection. The names appear in reports, and the server's name must be the same for all connections to that server.
 func (h *History) Connection(client, server string) *Connection {
 	return &Connection{
 		history: h, client: client, server: server, out: jute.Splitter{Limit: math.MaxInt32}, in: jute.Splitter{Limit: math.MaxInt32},
+	}
+}
+
+// Identify records identities that the connection has for all further requests, from a certificate or a SASL login. The history itself
+// records those of addAuth.
+func (c *Connection) Identify(ids ...messages.Identity) {
+	c.history.mu.Lock()
+	defer c.history.mu.Unlock()
+	c.identify(ids)
+}
+
+func (c *Connection) identify(ids []messages.Identity) {
+	for _, id := range ids {
+		if !slices.Contains(c.identities, id) {
+			c.identities, c.logins = append(c.identities, id), append(c.logins, c.history.now())
+		}
 	}
 }
 
@@ -67,7 +88,7 @@ func (c *Connection) feed(s *jute.Splitter, b []byte, record func([]byte) error)
 	}
 	if err != nil {
 		c.ignored = true
-		h.violations = append(h.violations, Violation{Guarantee: "G2", Reason: fmt.Sprintf("%s at %s: %v", c.client, c.server, err)})
+		h.violate("G7", "%v: %v", c, err)
 	}
 }
 
@@ -81,18 +102,23 @@ func (c *Connection) sentFrame(frame []byte) error {
 	}
 	d := jute.NewDecoder(frame)
 	header := jute.DecodeRequestHeader(&d)
-	if header.Op == messages.OpPing {
+	switch header.Op { // the replies to both may overtake others
+	case messages.OpPing:
 		c.pings = append(c.pings, ping{sent: h.now()})
+		return nil
+	case messages.OpAuth:
+		login := jute.DecodeAuthPacket(&d)
+		c.identify(h.settings.Authenticate(login.Scheme, login.Auth))
+		c.auths++
+		return nil
 	}
-	if header.Op == messages.OpPing || header.Op == messages.OpAuth {
-		return nil // their replies may overtake others
-	}
-	r := &request{conn: c, xid: header.Xid, op: header.Op, sent: h.now()}
+	r := &request{conn: c, index: len(c.requests), xid: header.Xid, op: header.Op, body: d.Rest(), identities: c.identities, sent: h.now()}
 	c.pending = append(c.pending, r)
 	if header.Op == messages.OpSASL {
 		return nil // a login belongs to the connection: it has no place in the session's order, and its reply has no zxid
 	}
-	r.decode(&d)
+	c.keeper = c.keeper || r.needsKeeper()
+	r.keeper = c.keeper
 	c.requests, h.requests = append(c.requests, r), append(h.requests, r)
 	return nil
 }
@@ -104,20 +130,23 @@ func (c *Connection) receivedFrame(frame []byte) error {
 	d := jute.NewDecoder(frame)
 	header := jute.DecodeReplyHeader(&d)
 	switch {
+	case header.Xid == messages.XidPing && c.pongs < len(c.pings):
+		c.pings[c.pongs].answered = c.history.now()
+		c.pongs++
+	case header.Xid == messages.XidPing && c.history.options.KeepAlives, header.Xid == jute.XidRejection && c.givesReasons:
 	case header.Xid == messages.XidPing:
-		c.pingAnswered()
-	case header.Xid == messages.XidAuth:
-		return nil
+		return errors.New("received a ping reply, but no ping is pending")
+	case header.Xid == messages.XidAuth && c.auths > 0:
+		c.auths--
 	case header.Xid == messages.XidWatchEvent:
-		c.events = append(c.events, watchEvent{jute.DecodeWatcherEvent(&d), c.history.now()})
+		c.events = append(c.events, watchEvent{jute.DecodeWatcherEvent(&d), header.Zxid, c.history.now()})
 	case len(c.pending) == 0:
 		return fmt.Errorf("received a reply to request %d, but no request is pending", header.Xid)
 	case c.pending[0].xid != header.Xid:
 		return fmt.Errorf("received a reply to request %d before the reply to request %d", header.Xid, c.pending[0].xid)
 	default:
-		r := c.pending[0]
-		c.pending, r.answered = c.pending[1:], c.history.now()
-		r.decodeReply(header, &d)
+		c.pending[0].recordReply(header, d.Rest())
+		c.pending = c.pending[1:]
 	}
 	if err := d.Err(); err != nil {
 		return fmt.Errorf("decode the reply to request %d: %w", header.Xid, err)
@@ -133,7 +162,7 @@ func (c *Connection) handshake(frame []byte) error {
 	if c.ignored = r.ReadOnly; c.ignored {
 		return nil
 	}
-	c.answered, c.provesSessions = c.history.now(), jute.ProvesSessions(frame)
+	c.answered, c.provesSessions, c.givesReasons = c.history.now(), jute.ProvesSessions(frame), jute.GivesReasons(frame)
 	if r.Timeout > 0 {
 		c.session, c.password, c.timeout = r.Session, string(r.Password), time.Duration(r.Timeout)*time.Millisecond
 	}

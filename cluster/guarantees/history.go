@@ -2,9 +2,11 @@ package guarantees
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/guarantees/internal/model"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -16,13 +18,31 @@ type Options struct {
 	ClockDrift float64
 	// LocalSessions indicates that a session may be known to one server only, so that others report it as expired.
 	LocalSessions bool
+	// LocalUpgrading indicates that a local session becomes global when it creates an ephemeral node.
+	LocalUpgrading bool
 	// SplitSessionEnds indicates that sessions may own more ephemeral nodes than one transaction can delete.
 	SplitSessionEnds bool
+	// KeepAlives indicates that the service may send ping replies that the client has not requested.
+	KeepAlives bool
+	// ZooKeeper indicates that the service is ZooKeeper 3.8.
+	ZooKeeper bool
+
+	// The service's settings, with their keys.
+	LinearizableReads bool          // reads.linearizable
+	SkipACL           bool          // skipACL
+	EnforceQuota      bool          // enforceQuota
+	NoTTL             bool          // extendedTypesEnabled=false
+	SuperDigest       string        // DigestAuthenticationProvider.superDigest
+	NeverUsed         time.Duration // znode.container.maxNeverUsedIntervalMs
+
+	// Encode and Decode convert values to and from their stored form, as the service's codec does. They are nil if it has none.
+	Encode, Decode func(path string, data []byte) []byte
 }
 
 // History is everything that the clients of one service have sent and received. It is safe for concurrent use.
 type History struct {
-	options Options
+	options  Options
+	settings model.Settings
 
 	mu          sync.Mutex
 	events      int64
@@ -31,6 +51,8 @@ type History struct {
 	requests    []*request  // in the order in which they were sent
 	violations  []Violation // found while recording
 	leaderless  []*leaderlessPeriod
+	log         []*transaction
+	refusals    []messages.ErrCode
 }
 
 // moment is a point in a history. The zero value means never.
@@ -60,13 +82,38 @@ type Report struct {
 	Violations []Violation
 	// Checked is the number of cases, by guarantee, in which a violation would have been noticed.
 	Checked map[string]int
+	// Recomputed is the number of replies that were compared with the model.
+	Recomputed map[Outcome]int
+}
+
+// Outcome is a kind of reply. For a multi, Code is the first error.
+type Outcome struct {
+	Op   messages.OpCode
+	Code messages.ErrCode
 }
 
 // NewHistory returns an empty history.
-func NewHistory(o Options) *History { return &History{options: o} }
+func NewHistory(o Options) *History {
+	return &History{options: o, settings: model.Settings{
+		SkipACL: o.SkipACL, EnforceQuota: o.EnforceQuota, NoTTL: o.NoTTL, SuperDigest: o.SuperDigest, NeverUsed: o.NeverUsed,
+		ZooKeeper: o.ZooKeeper, Encode: o.Encode, Decode: o.Decode,
+	}}
+}
 
-// Stop ends the recording, so that pending requests remain unanswered. Call it before an operation that deliberately discards writes, such
-// as a restore.
+// MayRefuse records that a fault or a custom stage may fail requests with these codes from now on, whatever the state of the tree. Such a
+// request must have no effect.
+func (h *History) MayRefuse(codes ...messages.ErrCode) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, code := range codes {
+		if !slices.Contains(h.refusals, code) {
+			h.refusals = append(h.refusals, code)
+		}
+	}
+}
+
+// Stop ends the recording of connections, so that pending requests remain unanswered. Call it before an operation that deliberately
+// removes transactions from the log, such as a recovery.
 func (h *History) Stop() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,18 +125,29 @@ func (h *History) now() moment {
 	return moment{h.events, h.options.Now()}
 }
 
-// Check examines the history so far. The same history always gives the same report.
-func (h *History) Check() Report {
+// violate reports a violation while recording.
+func (h *History) violate(guarantee, format string, args ...any) {
+	h.violations = append(h.violations, Violation{Guarantee: guarantee, Reason: fmt.Sprintf(format, args...)})
+}
+
+// Check examines the history. Its log must reach at least as far as any reply. The same history always gives the same report.
+func (h *History) Check() Report { return h.check(true) }
+
+// CheckSoFar is like Check, but the contents of replies that are newer than the log are not examined.
+func (h *History) CheckSoFar() Report { return h.check(false) }
+
+func (h *History) check(complete bool) Report {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	c := &checker{History: h, Report: Report{Checked: map[string]int{}}}
+	c := &checker{History: h, Report: Report{Checked: map[string]int{}, Recomputed: map[Outcome]int{}}, complete: complete && len(h.log) > 0}
 	c.Violations = append(c.Violations, h.violations...)
 	c.collectSessions()
-	c.collectNodes()
+	c.matchLog()
+	c.collectReplies()
 	c.checkWrites()
 	c.checkOrder()
 	c.checkReads()
-	c.checkWatches()
+	c.checkWithModel()
 	c.checkSessions()
 	c.checkLeaderless()
 	return c.Report
@@ -99,10 +157,14 @@ func (h *History) Check() Report {
 type checker struct {
 	*History
 	Report
-	sessions     []*session // in the order of their first connections
-	sessionByID  map[messages.SessionID]*session
-	nodes        map[string]*node
-	acknowledged timeline
+	complete    bool       // the log reaches as far as the replies
+	sessions    []*session // in the order of their first connections
+	sessionByID map[messages.SessionID]*session
+	seen        timeline // of all replies
+}
+
+func (c *checker) fail(guarantee, format string, args ...any) {
+	c.expect(false, guarantee, format, args...)
 }
 
 // expect counts a case, and reports a violation unless ok.

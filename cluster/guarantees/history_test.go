@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -35,7 +34,9 @@ func checkPairs(t *testing.T, guarantee string, pairs []pair) {
 			check := func(broken bool) guarantees.Report {
 				s := newScript(guarantees.Options{})
 				c := s.open(1)
-				c.create("/n", "v0", 0).ok(10)
+				s.commit(messages.TxnHeader{Session: 1, Op: messages.OpCreateSession}, &messages.CreateSessionTxn{})
+				s.skipTo(9)
+				c.create("/n", "v0").commit().ok(10)
 				p.play(s, c, broken)
 				return s.Check()
 			}
@@ -50,95 +51,137 @@ func checkPairs(t *testing.T, guarantee string, pairs []pair) {
 	}
 }
 
+func TestLog(t *testing.T) {
+	checkPairs(t, "G1", []pair{
+		{"a lost write", "lacks the acknowledged write", false, func(s *script, c *connection, broken bool) {
+			write := c.create("/a", "")
+			if !broken {
+				write.commit()
+			}
+			s.skipTo(11)
+			write.ok(11)
+		}},
+		{"a failed write has no effect", "contrary to its reply", false, func(s *script, c *connection, broken bool) {
+			s.MayRefuse(messages.ErrSystemError)
+			write := c.set("/n", "v1", 1)
+			write.reply(10, messages.ErrSystemError, nil)
+			if broken {
+				write.commit()
+			}
+		}},
+		{"a write that is executed twice", "a second time", false, func(_ *script, c *connection, broken bool) {
+			write := c.set("/n", "v1", 1).commit()
+			if broken {
+				write.commit()
+			}
+		}},
+		{"xids that restart", "had the effect", false, func(s *script, _ *connection, broken bool) {
+			c := s.open(2)
+			c.set("/n", "v1", 1)
+			write := c.reconnect("b").set("/n", "v2", 1)
+			write.as(&messages.SetDataTxn{Path: "/n", Data: []byte(either(broken, "v3", "v2")), Version: 1}).commit()
+		}},
+		{"a state that was never committed", "not in the log", false, func(_ *script, c *connection, broken bool) {
+			c.get("/b").noNode(zxid(broken, 11, 10))
+		}},
+	})
+}
+
 func TestWrites(t *testing.T) {
 	checkPairs(t, "G1", []pair{
-		{"unique zxids", "same zxid", false, func(s *script, c *connection, broken bool) {
-			a, b := c.create("/a", "", 0), s.open(2).create("/b", "", 0)
-			a.ok(12)
-			b.ok(zxid(broken, 12, 11))
+		{"real time", "is ordered before", false, func(s *script, c *connection, broken bool) {
+			s.commit(messages.TxnHeader{Session: 2, Xid: 1, Op: messages.OpDelete}, &messages.DeleteTxn{Path: "/n"})
+			c.get("/b").noNode(zxid(broken, 11, 10))
+			s.open(2).remove("/n").ok(11)
 		}},
-		{"real time", "is ordered before", false, func(s *script, _ *connection, broken bool) {
-			s.open(2).create("/b", "", 0).ok(zxid(broken, 9, 11))
-		}},
-		{"rejection", "was rejected in a state", false, func(s *script, _ *connection, broken bool) {
+		{"a stale rejection", "was rejected in a state", false, func(s *script, _ *connection, broken bool) {
 			s.open(2).remove("/b").noNode(zxid(broken, 9, 10))
 		}},
-		{"a rejected write has no effect", "no write can have stored", false, func(_ *script, c *connection, broken bool) {
-			c.set("/n", "v1").reply(10, either(broken, messages.ErrBadVersion, messages.ErrSystemError), nil)
-			c.get("/n").shows(11, "v1", 10, 11, 1)
-		}},
-		{"a lost set", "lost a write", false, func(s *script, c *connection, broken bool) {
-			c.set("/n", "v1").shows(11, "", 10, 11, 1)
-			s.open(2).get("/n").shows(zxid(broken, 12, 10), "v0", 10, 10, 0)
-		}},
-		{"a lost create", "disappeared without a delete", false, func(s *script, c *connection, broken bool) {
-			if !broken {
-				s.open(2).remove("/n")
+		{"an error that is older than the read before it", "want {create, ok", false, func(s *script, c *connection, broken bool) {
+			look, create := c.read(messages.OpExists, "/n", false), c.create("/n", "")
+			s.open(2).remove("/n").commit().ok(11)
+			if broken {
+				look.noNode(11)
+			} else {
+				look.shows(10, "v0", 10, 10, 0)
 			}
-			c.list("/").lists(12)
+			create.reply(zxid(broken, 11, 10), messages.ErrNodeExists, nil)
 		}},
-		{"a recursive removal", "disappeared without a delete", false, func(_ *script, c *connection, broken bool) {
-			c.create("/n/c", "", 0).ok(11)
-			r := jute.RemoveRecursiveRequest{Path: either(broken, "/other", "/n"), Limit: 5}
-			c.send(messages.OpRemoveRecursive, "", r.Append(nil)).ok(12)
-			c.get("/n/c").noNode(12)
-		}},
-		{"a lost delete", "appeared without a create", false, func(s *script, c *connection, broken bool) {
-			c.remove("/n").ok(11)
-			s.open(2).list("/").lists(zxid(broken, 12, 10), "n")
-		}},
-		{"a write that is executed twice", "no write can have stored", false, func(s *script, c *connection, broken bool) {
-			s.open(2).set("/n", "v1")
-			c.get("/n").shows(11, "v1", 10, 11, 1)
-			c.get("/n").shows(12, "v1", 10, zxid(broken, 12, 11), either[int32](broken, 2, 1))
-		}},
-		{"a version is skipped", "was set 1 to 1 times", false, func(s *script, c *connection, broken bool) {
+		{"an error without a fault", "returned {delete, system error}", false, func(s *script, c *connection, broken bool) {
 			if !broken {
-				s.open(2).set("/n", "v1")
+				s.MayRefuse(messages.ErrSystemError)
 			}
-			c.set("/n", "v2").shows(12, "", 10, 12, 2)
+			c.remove("/n").reply(10, messages.ErrSystemError, nil)
 		}},
-		{"a version is repeated", "was set 1 to 1 times", false, func(_ *script, c *connection, broken bool) {
-			c.set("/n", "v1").shows(11, "", 10, 11, either[int32](broken, 0, 1))
+		{"a stale value", "want {getData, ok, \"v1\"", false, func(s *script, c *connection, broken bool) {
+			c.set("/n", "v1", 1).commit().shows(11, "v1", 10, 11, 1)
+			s.open(2).get("/n").shows(zxid(broken, 11, 10), "v0", 10, 10, 0)
 		}},
-		{"a write has one version", "two versions", false, func(_ *script, c *connection, broken bool) {
-			c.get("/n").shows(10, "v0", 10, 10, either[int32](broken, 1, 0))
+		{"a lost delete", "want {getChildren, ok, [zookeeper]}", false, func(s *script, c *connection, broken bool) {
+			c.remove("/n").commit().ok(11)
+			s.open(2).list("/").lists(zxid(broken, 11, 10), "zookeeper", "n")
+		}},
+		{"a version is skipped", "as version 2], want", false, func(_ *script, c *connection, broken bool) {
+			c.set("/n", "v1", either[int32](broken, 2, 1)).commit()
+		}},
+		{"an ACL is ignored", "the model returns {setData, not authorised}", false, func(_ *script, c *connection, broken bool) {
+			acl := messages.WorldACL(either(broken, messages.PermRead, messages.PermWrite))
+			c.createWith(messages.OpCreate, jute.CreateRequest{Path: "/a", ACL: acl}, 0).commit()
+			c.set("/a", "v1", 1).commit()
+		}},
+		{"a TTL node is deleted after its renewal", "has a TTL of 5 ms", true, func(s *script, c *connection, broken bool) {
+			c.createWith(messages.OpCreateTTL, jute.CreateRequest{Path: "/t", ACL: open, Flags: 5, TTL: 5}, messages.TTLOwner(5)).commit()
+			s.skipTo(19)
+			c.set("/t", "alive", 1).commit()
+			s.skipTo(zxid(broken, 24, 25))
+			s.sweep("/t")
+		}},
+		{"a new container is deleted", "has never had a child", true, func(s *script, c *connection, broken bool) {
+			c.createWith(messages.OpCreateContainer, jute.CreateRequest{Path: "/c", ACL: open, Flags: 4}, messages.ContainerOwner).commit()
+			if !broken {
+				c.create("/c/child", "").commit()
+				c.remove("/c/child").commit()
+			}
+			s.sweep("/c")
 		}},
 	})
 }
 
 func TestSessionOrder(t *testing.T) {
-	lateWrite := func(server string, flags int32, path string) func(*script, *connection, bool) {
+	lateWrite := func(server string) func(*script, *connection, bool) {
 		return func(_ *script, c *connection, broken bool) {
-			c.create("/n/lock", "mine", flags)
+			write := c.create("/n/lock", "mine")
 			next := c.reconnect(server)
 			next.send(messages.OpSASL, "", jute.AppendBuffer(nil, nil)).ok(0) // a login does not wait for earlier writes
+			write.commit()
 			next.get("/other").noNode(zxid(broken, 10, 11))
-			next.get(path).shows(11, "mine", 11, 11, 0)
 		}
 	}
 	checkPairs(t, "G2", []pair{
-		{"reconnect to the same server", "after the session's later request", true, lateWrite("a", 0, "/n/lock")},
-		{"reconnect to another server", "after the session's later request", true, lateWrite("b", 0, "/n/lock")},
-		{"a sequential node", "after the session's later request", true, lateWrite("a", stage.FlagSequential, "/n/lock0000000007")},
+		{"reconnect to the same server", "after the session's later request", true, lateWrite("a")},
+		{"reconnect to another server", "after the session's later request", true, lateWrite("b")},
 		{"reconnect to an expired session", "received the answer to a reconnect", true, func(s *script, c *connection, broken bool) {
-			c.set("/n", "late")
+			late := c.set("/n", "late", 1)
 			s.now = sessionTimeout
 			s.connect("a", 1, 0)
-			next := s.open(2)
-			next.create("/b", "", 0).ok(12)
-			next.get("/n").shows(13, "late", 10, zxid(broken, 13, 11), 1)
+			other := s.open(2).create("/b", "")
+			either(broken, other, late).commit()
+			either(broken, late, other).commit()
 		}},
-		{"pipelined writes", "before the earlier request", false, func(s *script, c *connection, broken bool) {
-			c.create("/a", "a", 0)
-			c.create("/b", "b", 0)
-			reader := s.open(2)
-			reader.get("/a").shows(13, "a", 12, 12, 0)
-			reader.get("/b").shows(13, "b", zxid(broken, 11, 13), zxid(broken, 11, 13), 0)
+		{"pipelined writes", "before the earlier request", false, func(_ *script, c *connection, broken bool) {
+			a, b := c.create("/a", "a"), c.create("/b", "b")
+			either(broken, b, a).commit()
+			either(broken, a, b).commit()
 		}},
-		{"order of replies", "before the reply to request 2", false, func(_ *script, c *connection, broken bool) {
-			first, second := c.sync(), c.sync()
-			either(broken, second, first).ok(10)
+		{"a write is skipped", "is valid and was not executed", false, func(s *script, c *connection, broken bool) {
+			c.set("/n", "skipped", 1)
+			later := c.create("/b", "")
+			if !broken {
+				other := s.open(2)
+				other.remove("/n").commit()
+				other.create("/n", "").commit()
+			}
+			later.commit()
 		}},
 	})
 }
@@ -151,11 +194,10 @@ func TestReads(t *testing.T) {
 		{"after a reconnect without requests", "older state", false, func(_ *script, c *connection, broken bool) {
 			c.reconnect("b").reconnect("c").get("/b").noNode(zxid(broken, 9, 10))
 		}},
-		{"after a sync", "lacks the acknowledged write", true, func(s *script, _ *connection, broken bool) {
+		{"a sync", "lacks the state of", true, func(s *script, _ *connection, broken bool) {
 			reader := s.open(2)
 			reader.get("/b").noNode(8) // a read without a sync may be stale
-			reader.sync().ok(9)
-			reader.get("/b").noNode(zxid(broken, 9, 10))
+			reader.sync().ok(zxid(broken, 9, 10))
 		}},
 	})
 }
@@ -169,22 +211,26 @@ func TestWatches(t *testing.T) {
 			change(c)
 			watcher.get("/other").noNode(10) // a reply from before the change needs no event
 			if !broken {
-				watcher.event(kind, path)
+				watcher.event(11, kind, path)
 			}
 			watcher.get("/other").noNode(11)
-			watcher.event(kind, path)
+			if broken {
+				watcher.event(11, kind, path)
+			}
 		}
 	}
 	data := func(c *connection) { c.read(messages.OpGetData, "/n", true).shows(10, "v0", 10, 10, 0) }
 	absent := func(c *connection) { c.read(messages.OpExists, "/n/c", true).noNode(10) }
 	children := func(c *connection) { c.read(messages.OpGetChildren, "/n", true).lists(10) }
+	persistent := func(c *connection) { c.addWatch("/n", messages.WatchPersistent) }
+	recursive := func(c *connection) { c.addWatch("/", messages.WatchPersistentRecursive) }
 	restored := func(c *connection) {
 		r := jute.SetWatches{RelativeZxid: 10, Data: []string{"/n"}, Exist: []string{}, Child: []string{}}
 		c.send(messages.OpSetWatches, "", r.Append(nil, messages.OpSetWatches)).ok(10)
 	}
-	set := func(c *connection) { c.set("/n", "v1").shows(11, "", 10, 11, 1) }
-	create := func(c *connection) { c.create("/n/c", "", 0).ok(11) }
-	remove := func(c *connection) { c.remove("/n").ok(11) }
+	set := func(c *connection) { c.set("/n", "v1", 1).commit() }
+	create := func(c *connection) { c.create("/n/c", "").commit() }
+	remove := func(c *connection) { c.remove("/n").commit() }
 	const reason = "had not fired"
 	checkPairs(t, "G4", []pair{
 		{"data", reason, false, fires(data, set, messages.EventNodeDataChanged, "/n")},
@@ -192,13 +238,42 @@ func TestWatches(t *testing.T) {
 		{"creation", reason, false, fires(absent, create, messages.EventNodeCreated, "/n/c")},
 		{"children", reason, false, fires(children, create, messages.EventNodeChildrenChanged, "/n")},
 		{"deletion of the parent", reason, false, fires(children, remove, messages.EventNodeDeleted, "/n")},
+		{"persistent", reason, false, fires(persistent, create, messages.EventNodeChildrenChanged, "/n")},
+		{"recursive", reason, false, fires(recursive, create, messages.EventNodeCreated, "/n/c")},
 		{"restored", reason, false, fires(restored, set, messages.EventNodeDataChanged, "/n")},
+		{"a watch fires twice", "no watch matches it", false, func(_ *script, c *connection, broken bool) {
+			either(broken, data, persistent)(c)
+			set(c)
+			c.set("/n", "v2", 2).commit()
+			c.event(11, messages.EventNodeDataChanged, "/n")
+			c.event(12, messages.EventNodeDataChanged, "/n")
+		}},
+		{"an event is lost", "but its next event is", false, func(_ *script, c *connection, broken bool) {
+			persistent(c)
+			set(c)
+			c.set("/n", "v2", 2).commit()
+			c.event(zxid(broken, 12, 11), messages.EventNodeDataChanged, "/n")
+		}},
+		{"an event overtakes its read", "before the reply that set the watch", false, func(s *script, c *connection, broken bool) {
+			read := c.read(messages.OpGetData, "/n", true)
+			set(s.open(2))
+			if broken {
+				c.event(11, messages.EventNodeDataChanged, "/n")
+			}
+			read.shows(10, "v0", 10, 10, 0)
+		}},
+		{"an event reveals an unreadable node", "no watch matches it", false, func(_ *script, c *connection, broken bool) {
+			recursive(c)
+			acl := messages.WorldACL(either(broken, messages.PermWrite, messages.PermRead))
+			c.createWith(messages.OpCreate, jute.CreateRequest{Path: "/a", ACL: acl}, 0).commit()
+			c.event(11, messages.EventNodeCreated, "/a")
+		}},
 	})
 }
 
 func TestSessions(t *testing.T) {
 	expiresAt := func(s *script, broken bool, active time.Duration) {
-		s.now = active + either(broken, sessionTimeout-time.Second, sessionTimeout)
+		s.now = active + either(broken, sessionTimeout-time.Microsecond, sessionTimeout)
 	}
 	checkPairs(t, "G5", []pair{
 		{"a refused reconnect", "reported it as expired", false, func(s *script, c *connection, broken bool) {
@@ -207,7 +282,7 @@ func TestSessions(t *testing.T) {
 			expiresAt(s, broken, 0)
 			s.connect("b", 1, 0)
 		}},
-		{"two syncs prove activity", "was active at 4.6875s", false, func(s *script, c *connection, broken bool) {
+		{"two syncs prove activity", "was active at 5s", false, func(s *script, c *connection, broken bool) {
 			s.now = 5 * time.Second
 			c.sync().ok(10)
 			s.now = 6 * time.Second
@@ -215,32 +290,60 @@ func TestSessions(t *testing.T) {
 			expiresAt(s, broken, 5*time.Second)
 			c.sync().reply(10, messages.ErrSessionExpired, nil)
 		}},
-		{"a missing ephemeral node", "/e was gone", false, func(s *script, c *connection, broken bool) {
-			c.create("/e", "", stage.FlagEphemeral).ok(11)
+		{"a reply shows the end before the test has read the log", "which precedes", false, func(s *script, c *connection, broken bool) {
 			expiresAt(s, broken, 0)
-			s.open(2).get("/e").noNode(12)
+			s.open(2).get("/e").noNode(11)
+			s.now = 2 * sessionTimeout
+			c.expire()
 		}},
-		{"ephemeral nodes disappear together", "did not disappear together", false, func(s *script, c *connection, broken bool) {
-			c.create("/n/e", "", stage.FlagEphemeral).ok(11)
-			c.create("/n/f", "", stage.FlagEphemeral).ok(12)
+		{"ephemeral nodes disappear together", "outlasted", false, func(s *script, c *connection, broken bool) {
+			c.createEphemeral("/n/e").commit()
+			c.createEphemeral("/n/f").commit()
 			s.now = sessionTimeout
-			s.open(2).list("/n").lists(13, either(broken, []string{"f"}, nil)...)
-		}},
-		{"closing deletes them", "outlasted", false, func(s *script, c *connection, broken bool) {
-			c.create("/n/e", "", stage.FlagEphemeral).ok(11)
-			c.send(messages.OpCloseSession, "", nil).ok(12)
-			s.open(2).list("/n").lists(12, either(broken, []string{"e"}, nil)...)
+			c.expire(either(broken, []string{"/n/e"}, []string{"/n/e", "/n/f"})...)
 		}},
 	})
+}
+
+func TestOneReplyForEachRequest(t *testing.T) {
+	checkPairs(t, "G7", []pair{
+		{"order of replies", "before the reply to request 2", false, func(_ *script, c *connection, broken bool) {
+			first, second := c.sync(), c.sync()
+			either(broken, second, first).ok(10)
+		}},
+		{"an unrequested ping reply", "no ping is pending", false, func(_ *script, c *connection, broken bool) {
+			if !broken {
+				c.send(messages.OpPing, "", nil)
+			}
+			call{conn: c, xid: messages.XidPing}.ok(10)
+		}},
+		{"bytes after a reply", "unexpected bytes", false, func(_ *script, c *connection, broken bool) {
+			c.get("/b").reply(10, messages.ErrNoNode, either(broken, []byte{1}, nil))
+		}},
+	})
+}
+
+func TestCheckSoFarIgnoresRepliesBeyondTheLog(t *testing.T) {
+	s := newScript(guarantees.Options{})
+	c := s.open(1)
+	c.create("/a", "").commit().ok(1)
+	c.create("/b", "").ok(2)
+	if r := s.CheckSoFar(); len(r.Violations) > 0 || r.Recomputed[guarantees.Outcome{Op: messages.OpCreate}] != 1 {
+		t.Errorf("the report so far is %+v", r)
+	}
+	if r := s.Check(); len(r.Violations) != 1 {
+		t.Errorf("the complete report is %+v", r)
+	}
 }
 
 func TestNothingIsRecordedAfterStop(t *testing.T) {
 	s := newScript(guarantees.Options{})
 	c := s.open(1)
-	c.create("/n", "v0", 0).ok(10)
+	c.create("/n", "v0").commit().ok(1)
 	s.Stop()
-	c.get("/n").noNode(20)
-	if r := s.Check(); len(r.Violations) > 0 || r.Checked["G1"] != 1 {
+	c.get("/n").noNode(1)
+	c.create("/later", "").commit()
+	if r := s.Check(); len(r.Violations) > 0 || len(r.Recomputed) != 1 {
 		t.Errorf("the report is %+v", r)
 	}
 }

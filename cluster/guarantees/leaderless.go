@@ -32,14 +32,6 @@ func (h *History) Leaderless(server string) (end func()) {
 
 func (p *leaderlessPeriod) contains(m moment) bool { return p.from.before(m) && !p.to.before(m) }
 
-// pingAnswered matches a reply with the oldest unanswered ping.
-func (c *Connection) pingAnswered() {
-	if c.pongs < len(c.pings) {
-		c.pings[c.pongs].answered = c.history.now()
-		c.pongs++
-	}
-}
-
 func (c *checker) checkLeaderless() {
 	for _, p := range c.leaderless {
 		for _, conn := range c.connections {

@@ -27,9 +27,9 @@ func (c *checker) checkConnectionOrder(conn *Connection) {
 	var last *request
 	for _, r := range conn.requests {
 		if r.committed != 0 && last != nil {
-			c.expect(r.committed > max(last.committed, last.zxid), "G2", "%v took effect before the earlier request %v", r, last)
+			c.expect(r.committed > last.position(), "G2", "%v took effect before the earlier request %v", r, last)
 		}
-		if r.committed != 0 || r.zxid != 0 {
+		if r.position() != 0 {
 			last = r
 		}
 	}
@@ -51,9 +51,9 @@ func (c *checker) checkReconnects(conn *Connection, later []*Connection) (abando
 		if write == nil || write.answered.before(next.sent) {
 			return abandoned // G3 covers what the client has seen
 		}
-		abandoned = append(abandoned, finishedWrite{next.answered, write})
+		abandoned = append(abandoned, finished{next.answered, write})
 		for _, r := range next.requests {
-			if first == nil && r.outcome != unknown {
+			if first == nil && r.placed() {
 				first = r
 			}
 		}

@@ -2,11 +2,11 @@ package guarantees
 
 import "github.com/troupekeeper/troupe/messages"
 
-// G3: a session never reads an older state than it has seen, and a read after a sync includes every write that was acknowledged before the
-// sync. The checks compare zxids; G1 verifies that each reply shows the state at its zxid.
+// G3: a session never reads an older state than it has seen. A sync, and a linearizable read, reach every state that any client had seen
+// when they were sent. The checks compare zxids; G1 verifies that each reply shows the state at its zxid.
 //
 // ZooKeeper's leader answers a sync without a quorum, even after it has been replaced. A client cannot recognize that case, so no stale
-// read after a sync counts against ZooKeeper.
+// sync counts against ZooKeeper.
 
 func (c *checker) checkReads() {
 	for _, s := range c.sessions {
@@ -32,19 +32,17 @@ func newestReply(seen *request, conn *Connection, before moment) *request {
 
 // checkConnectionReads checks the replies of one connection. seen is the session's newest earlier reply, or nil.
 func (c *checker) checkConnectionReads(conn *Connection, seen *request) {
-	var sync, write *request
 	for _, r := range conn.requests {
-		if r.outcome == unknown {
+		if !r.placed() {
 			continue
 		}
 		if seen != nil {
 			c.expect(r.zxid >= seen.zxid, "G3", "%v shows an older state than %v", r, seen)
 		}
-		if seen = r; r.op == messages.OpSync {
-			sync, write = r, c.acknowledged.newestBefore(r.sent)
-		} else if write != nil {
-			c.expectBeyond(r.zxid >= write.committed, true, "G3", "%v follows %v, but lacks the acknowledged write %v", r, sync, write)
-			write = nil // later replies are at least as new
+		seen = r
+		linearizable := r.op == messages.OpSync || (c.options.LinearizableReads && r.op.IsRead())
+		if earlier := c.seen.newestBefore(r.sent); linearizable && earlier != nil {
+			c.expectBeyond(r.zxid >= earlier.zxid, true, "G3", "%v lacks the state of %v, which was answered before it was sent", r, earlier)
 		}
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // G5: a session never expires before its timeout, and its ephemeral nodes disappear in the same transaction.
@@ -18,16 +17,9 @@ type session struct {
 	id          messages.SessionID
 	connections []*Connection // in the order of their connect requests
 
-	// States of the session's ephemeral nodes: the latest in which one exists, and the earliest in which one has disappeared although no
-	// client deleted it.
-	lastOwned, firstLost nodeState
-	ended                moment // when a client first learned that the session had ended
-	evidence             string // how it learned that
-}
-
-type nodeState struct {
-	path string
-	*state
+	end      *transaction // the first that closes it, or a restore
+	ended    moment       // when the end was first known
+	evidence string       // how it became known
 }
 
 func (c *checker) collectSessions() {
@@ -44,19 +36,27 @@ func (c *checker) collectSessions() {
 	}
 }
 
-// owned records that one of the session's ephemeral nodes exists in a state.
-func (s *session) owned(n *node, st *state) {
-	if s.lastOwned.state == nil || st.at > s.lastOwned.at {
-		s.lastOwned = nodeState{n.path, st}
+// closed checks a transaction that closes a session. The session still owns the remaining nodes afterward.
+func (c *checker) closed(t *transaction, remaining []string) {
+	final := !c.options.SplitSessionEnds || t.request != nil
+	c.expect(len(remaining) == 0 || !final, "G5", "the ephemeral nodes %q outlasted %v, which closed session %v",
+		remaining, t.header.Zxid, t.header.Session)
+	if s := c.sessionByID[t.header.Session]; s != nil && s.end == nil {
+		s.end = t
+		s.endedBy(t.known, fmt.Sprintf("it had been closed by %v", t.header.Zxid))
+		if first, ok := c.seen.firstReaching(t.header.Zxid); ok {
+			s.endedBy(first.at, fmt.Sprintf("it had been closed by %v, which precedes %v", t.header.Zxid, first.newest))
+		}
 	}
 }
 
-// lost records that one of the session's ephemeral nodes is gone in a state, although no client deleted it.
-func (s *session) lost(n *node, st *state) {
-	if s.firstLost.state == nil || st.at < s.firstLost.at {
-		s.firstLost = nodeState{n.path, st}
+// restored records that a restore has ended the sessions that began before it.
+func (c *checker) restored(t *transaction) {
+	for _, s := range c.sessions {
+		if s.end == nil && s.connections[0].sent.before(t.known) {
+			s.end = t
+		}
 	}
-	s.endedBy(st.by.answered, fmt.Sprintf("its ephemeral node %s was gone in %v", n.path, st.by))
 }
 
 func (s *session) endedBy(m moment, evidence string) {
@@ -80,10 +80,13 @@ func (c *checker) checkSessions() {
 				}
 			}
 		}
-		if s.ended.happened() && (closing == nil || s.ended.before(closing.sent)) {
+		restored := s.end != nil && s.end.body == nil
+		if s.ended.happened() && !restored && (closing == nil || s.ended.before(closing.sent)) {
 			c.checkTimeout(s)
 		}
-		c.checkEphemerals(s, closing)
+		if closing != nil && closing.outcome == succeeded && !c.beyondLog(closing.zxid) && !c.options.LocalSessions {
+			c.expect(closing.committed == closing.zxid, "G5", "the log lacks the acknowledged request %v", closing)
+		}
 	}
 }
 
@@ -99,8 +102,7 @@ func (c *checker) checkTimeout(s *session) {
 				timeout = min(timeout, other.timeout)
 			}
 		}
-		// Servers measure in milliseconds.
-		earliest := active + time.Duration(float64(timeout)/(1+c.options.ClockDrift)) - 2*time.Millisecond
+		earliest := active + time.Duration(float64(timeout)/(1+c.options.ClockDrift))
 		c.expect(s.ended.time >= earliest, "G5", "session %v of %s has a timeout of %v and was active at %v through %s, but at %v %s",
 			s.id, conn.client, timeout, active, conn.server, s.ended.time, s.evidence)
 	}
@@ -118,24 +120,9 @@ func provenActivity(conn *Connection) (active time.Duration, ok bool) {
 			continue
 		}
 		for ; len(syncs) > 0 && syncs[0].answered.before(r.sent); syncs = syncs[1:] {
-			active, ok = max(active, syncs[0].sent.time-conn.timeout/jute.TouchesPerTimeout), true
+			active, ok = max(active, syncs[0].sent.time), true
 		}
 		syncs = append(syncs, r)
 	}
 	return active, ok
-}
-
-// checkEphemerals verifies that no ephemeral node outlasts the end of its session. closing is the client's closeSession, or nil.
-func (c *checker) checkEphemerals(s *session, closing *request) {
-	owned := s.lastOwned
-	if owned.state == nil {
-		return
-	}
-	if closing != nil && closing.outcome == succeeded {
-		c.expect(owned.at < closing.zxid, "G5", "the ephemeral node %s outlasted %v: it is %v", owned.path, closing, owned.state)
-	}
-	if lost := s.firstLost; lost.state != nil && !c.options.SplitSessionEnds {
-		c.expect(owned.at < lost.at, "G5", "the ephemeral nodes of session %v did not disappear together: %s is %v, but %s is %v",
-			s.id, lost.path, lost.state, owned.path, owned.state)
-	}
 }

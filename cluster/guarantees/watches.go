@@ -1,137 +1,125 @@
 package guarantees
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/cluster/guarantees/internal/model"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// G4: a watch event arrives before any reply that shows the change, and none is lost while the connection lasts.
-//
-// A watch is set at the zxid of a read. If the history proves that the node changed after that, the event must precede every reply of the
-// connection that has reached the change. A lost event is therefore noticed at the next reply.
+// G4: a connection receives the model's events, in the model's order, and no others. An event follows the reply that has set its watch,
+// and precedes every reply that has reached its change. A lost event is therefore noticed at the next event or reply.
 
-// interval holds a change that happened after one zxid, and no later than another.
-type interval struct{ after, by messages.Zxid }
-
-// intervals are the known changes of a node.
-type intervals []interval
-
-func (list *intervals) addAt(z messages.Zxid) {
-	if z != 0 {
-		*list = append(*list, interval{z - 1, z})
-	}
+// watchEvent is an event that a client has received or must receive.
+type watchEvent struct {
+	jute.WatcherEvent
+	zxid     messages.Zxid // of the change, or noZxid
+	received moment
 }
 
-// sort prepares the intervals for firstAfter.
-func (list intervals) sort() {
-	slices.SortFunc(list, func(a, b interval) int { return cmp.Compare(a.after, b.after) })
-	for i := len(list) - 2; i >= 0; i-- {
-		list[i].by = min(list[i].by, list[i+1].by)
-	}
+// noZxid marks the events of setWatches, and all events of ZooKeeper 3.8.
+const noZxid = ^messages.Zxid(0)
+
+// String describes the event for a report.
+func (e watchEvent) String() string {
+	return fmt.Sprintf("%v of %s with zxid %v", e.Type, e.Path, e.zxid)
 }
 
-// firstAfter returns the lowest zxid by which a change after z is known to have happened.
-func (list intervals) firstAfter(z messages.Zxid) (by messages.Zxid, ok bool) {
-	i, _ := slices.BinarySearchFunc(list, z, func(v interval, z messages.Zxid) int { return cmp.Compare(v.after, z) })
-	if i == len(list) {
-		return 0, false
-	}
-	return list[i].by, true
+// watcher is the state of one connection during a replay.
+type watcher struct {
+	model.Watches
+	conn     *Connection
+	last     *request    // the latest that has been replayed
+	matched  int         // how many of the connection's events the model has produced
+	missing  *watchEvent // the first event that is due, but had not arrived when the recording ended
+	diverged bool        // a violation was reported, and further ones would only follow from it
+	listed   bool        // it is in replay.watching
 }
 
-// watch is a watch that must fire.
-type watch struct {
-	set      *request
-	path     string
-	children bool
-	by       messages.Zxid // the watched node had changed by this zxid
+func (p *replay) watcher(conn *Connection) *watcher {
+	if p.watchers[conn] == nil {
+		p.watchers[conn] = &watcher{conn: conn}
+	}
+	return p.watchers[conn]
 }
 
-func (e watchEvent) fires(w watch) bool {
-	return e.Path == w.path && (e.Type == messages.EventNodeDeleted || w.children == (e.Type == messages.EventNodeChildrenChanged))
+// finished reports whether the connection has received nothing that remains to be checked.
+func (w *watcher) finished() bool {
+	requests := w.conn.requests[w.last.index+1:]
+	return w.diverged || (w.matched == len(w.conn.events) && (len(requests) == 0 || requests[0].outcome == unknown))
 }
 
-func (c *checker) checkWatches() {
-	for _, n := range c.sortedNodes() {
-		c.collectIntervals(n)
-	}
-	for _, n := range c.nodes {
-		n.dataChanges.sort()
-		n.childChanges.sort()
-	}
-	for _, conn := range c.connections {
-		c.checkConnectionWatches(conn)
-	}
-}
-
-func (c *checker) collectIntervals(n *node) {
-	for i, s := range n.states {
-		if s.stat != nil {
-			n.dataChanges.addAt(s.stat.Mzxid)
-			n.childChanges.addAt(s.stat.Pzxid)
-		}
-		if i == 0 || n.states[i-1].exists == s.exists || n.states[i-1].at == s.at {
-			continue
-		}
-		change := interval{n.states[i-1].at, s.at}
-		n.dataChanges, n.childChanges = append(n.dataChanges, change), append(n.childChanges, change)
-		if parent := c.nodes[messages.ParentPath(n.path)]; parent != nil {
-			parent.childChanges = append(parent.childChanges, change)
-		}
-	}
-}
-
-func (c *checker) checkConnectionWatches(conn *Connection) {
-	var watches []watch
-	next := 0 // index of the first event that has not arrived yet
-	for _, r := range conn.requests {
-		if r.outcome == unknown {
-			continue
-		}
-		for ; next < len(conn.events) && conn.events[next].received.before(r.answered); next++ {
-			before := len(watches)
-			watches = slices.DeleteFunc(watches, conn.events[next].fires)
-			c.Checked["G4"] += before - len(watches)
-		}
-		if r.op == messages.OpRemoveWatches {
-			watches = slices.DeleteFunc(watches, func(w watch) bool { return w.path == r.path })
-		}
-		watches = slices.DeleteFunc(append(watches, c.watchesOf(r, conn.events[:next])...), func(w watch) bool {
-			if r.zxid >= w.by {
-				c.expect(false, "G4", "%s had changed by %v, but the watch from %v had not fired before %v", w.path, w.by, w.set, r)
-			}
-			return r.zxid >= w.by
-		})
-	}
-}
-
-// watchesOf returns the watches that a request sets on nodes that are known to change afterward. events are those before its reply.
-func (c *checker) watchesOf(r *request, events []watchEvent) (watches []watch) {
-	add := func(since messages.Zxid, children bool, paths ...string) {
-		for _, path := range paths {
-			w, n := watch{set: r, path: path, children: children}, c.nodes[path]
-			if n == nil || r.restore != nil && slices.ContainsFunc(events, func(e watchEvent) bool { return e.fires(w) }) {
+// fire passes the triggers of a transaction to all connections.
+func (p *replay) fire(z messages.Zxid, triggers []model.Trigger) {
+	p.watching = slices.DeleteFunc(p.watching, func(w *watcher) bool {
+		w.listed = !w.Empty() && !w.finished()
+		return !w.listed
+	})
+	for _, w := range p.watching {
+		for _, t := range triggers {
+			setBy, fires := w.Fire(t)
+			if !fires {
 				continue
 			}
-			changes := n.dataChanges
-			if children {
-				changes = n.childChanges
-			}
-			if by, ok := changes.firstAfter(since); ok {
-				w.by = by
-				watches = append(watches, w)
+			// A login has no zxid. It has certainly taken effect once a later request has been answered.
+			if p.tree.Allows(model.Client{Identities: w.conn.identities}, t.ACL, messages.PermRead) {
+				required := p.tree.Allows(p.client(w.last), t.ACL, messages.PermRead)
+				p.expectEvent(w, t, z, w.conn.requests[setBy].answered, required)
 			}
 		}
 	}
-	switch {
-	case r.restore != nil:
-		add(r.restore.RelativeZxid, false, r.restore.Data...)
-		add(r.restore.RelativeZxid, true, r.restore.Child...)
-		add(r.zxid, false, r.restore.Exist...) // a node that was created and deleted while the client was disconnected leaves no trace
-	case r.watch && (r.outcome == succeeded || r.op == messages.OpExists):
-		add(r.zxid, r.op != messages.OpGetData && r.op != messages.OpExists, r.path)
+}
+
+// expectEvent compares the connection's next event with the model's, which must not arrive before a moment.
+func (p *replay) expectEvent(w *watcher, t model.Trigger, z messages.Zxid, earliest moment, required bool) {
+	want := watchEvent{WatcherEvent: jute.WatcherEvent{Type: t.Type, State: messages.StateSyncConnected, Path: t.Path}, zxid: z}
+	if w.diverged || w.missing != nil {
+		return
 	}
-	return watches
+	if w.matched == len(w.conn.events) {
+		if required {
+			w.missing = &want
+		}
+		return
+	}
+	switch got := w.conn.events[w.matched]; {
+	case got.WatcherEvent == want.WatcherEvent && (got.zxid == z || p.options.ZooKeeper):
+		w.matched++
+		p.expect(earliest.before(got.received), "G4", "%v received %v at %v, before the reply that set the watch", w.conn, got, got.received.time)
+	case required:
+		w.diverged = true
+		p.fail("G4", "%v received %v at %v, but its next event is %v", w.conn, got, got.received.time, want)
+	}
+}
+
+// checkEventsBefore verifies that all events up to the current state precede a reply. The reply may itself cause the missed events.
+func (p *replay) checkEventsBefore(w *watcher, r *request, missed []model.Trigger) {
+	for _, t := range missed {
+		p.expectEvent(w, t, noZxid, r.sent, true)
+	}
+	w.last = r
+	if !w.listed && !w.Empty() {
+		w.listed, p.watching = true, append(p.watching, w)
+	}
+	late := w.missing
+	if w.matched > 0 && r.answered.before(w.conn.events[w.matched-1].received) {
+		late = &w.conn.events[w.matched-1]
+	}
+	if late != nil && !w.diverged {
+		w.diverged = true
+		p.fail("G4", "the watch for %v had not fired before %v", late, r)
+	}
+}
+
+// checkRemainingEvents verifies that the model has produced all events of a connection.
+func (p *replay) checkRemainingEvents(w *watcher) {
+	if w.diverged || !p.complete || w.matched == len(w.conn.events) {
+		return
+	}
+	e, pending := w.conn.events[w.matched], w.conn.pending
+	if e.zxid != noZxid || len(pending) == 0 || pending[0].op.Base() != messages.OpSetWatches {
+		p.fail("G4", "%v received %v at %v, but no watch matches it", w.conn, e, e.received.time)
+	}
 }

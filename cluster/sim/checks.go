@@ -239,7 +239,8 @@ func (w *World) compare(s *server, t *tree.Tree) {
 			w.fail("state", "final state of %s: %s exists = %v, want %v", s.name, path, ok, want.exists)
 			return
 		}
-		if !ok || messages.ParentPath(path) == messages.SystemPath || path == messages.RootPath || path == messages.SystemPath {
+		builtIn := messages.ParentPath(path) == messages.SystemPath || path == messages.RootPath || path == messages.SystemPath
+		if !ok || builtIn || messages.BaseName(path) == messages.QuotaStatNode {
 			continue
 		}
 		stat := n.Stat()

@@ -22,7 +22,6 @@ type client struct {
 	timeout  int32
 	opened   int64         // when the session was
 	last     messages.Zxid // the newest that it has been told
-	floor    messages.Zxid // what everybody had been told before its last sync that was answered
 	xid      int32
 	visit    *visit   // the connection that it uses
 	prev     *visit   // the last one whose watches were all set
@@ -30,12 +29,12 @@ type client struct {
 	heard    int64    // when a server last said something
 	retryAt  int64
 	always   *server
-	gone     bool      // it does nothing more
-	idle     bool      // it asks nothing of its own accord
-	reads    bool      // it only reads: a write that waits would hold up what is behind it, and no read or sync would be seen to be old
-	lively   []contact // of life, of late
+	gone     bool // it does nothing more
+	idle     bool // it asks nothing of its own accord
+	reads    bool // it only reads: a write that waits would hold up what is behind it, and no read or sync would be seen to be old
 
 	unconfirmed  []string // nodes that it tried to create just before a reconnect
+	foreign      bool     // its handshake is that of ZooKeeper's libraries, and not that of Troupe's client
 	restartsXids bool     // each connection starts with the xid 1
 }
 
@@ -56,10 +55,9 @@ type visit struct {
 	last    messages.Zxid
 	began   int64
 	said    int64 // when it last asked something
-	data    map[string]messages.Zxid
-	child   map[string]messages.Zxid // armed watches: the zxid after which they wait
-	closing bool                     // it has said goodbye
-	rearms  *rearm                   // watches of an earlier connection that are being set anew
+	watches watches
+	closing bool             // it has said goodbye
+	load    *guarantees.Load // nil unless the connection uses the full API
 
 	// For failover mode.
 	session   messages.SessionID // that it asked for or received
@@ -77,10 +75,7 @@ type question struct {
 	path  string
 	watch bool
 	at    int64
-	floor messages.Zxid // of a sync or a linearizable read: what everybody had been told when it was asked
-
-	keeper *keeperQuestion // nil unless the request has Keeper's operations
-	write  *sentWrite      // nil unless the request is a write in failover mode
+	then  func() // is called when the request has succeeded; may be nil
 }
 
 const (
@@ -94,6 +89,7 @@ func (w *World) newClient(always *server) *client {
 	w.clientSerial++
 	c := &client{w: w, name: fmt.Sprintf("c%d", w.clientSerial), always: always, timeout: w.plan.sessionTimeout()}
 	c.reads = w.clientSerial%4 == 0 || w.plan.linearizable && w.clientSerial%2 == 0
+	c.foreign = w.plan.fullAPI && w.clientSerial%3 == 0
 	c.host = w.net.Host(c.name)
 	c.look()
 	return c
@@ -137,7 +133,7 @@ func (c *client) connect(s *server) {
 	c.w.visits++
 	v := &visit{
 		c: c, s: s, number: c.w.visits, split: jute.Splitter{Limit: 1 << 30}, last: c.last, began: c.w.clock.us, said: c.w.clock.us,
-		data: map[string]messages.Zxid{}, child: map[string]messages.Zxid{}, seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid,
+		watches: newWatches(), seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid,
 	}
 	c.visit, v.session = v, c.session
 	if f := c.w.failover; f != nil {
@@ -160,7 +156,11 @@ func (c *client) connect(s *server) {
 			r.Password = make([]byte, messages.PasswordLength)
 		}
 		c.w.trace.say(c.name, "connects to %s with session %v and last zxid %v", s.name, c.session, c.last)
-		v.write(frameOf(r.AppendWantingReasons(nil))) // the server then promises that syncs prove a session alive
+		if c.foreign {
+			v.write(frameOf(r.Append(nil)))
+		} else {
+			v.write(frameOf(r.AppendWantingReasons(nil))) // the server then promises that syncs prove a session alive
+		}
 	})
 }
 
@@ -228,8 +228,7 @@ func (c *client) drop() {
 		v.close()
 	}
 	c.hangUp()
-	c.session, c.password, c.last, c.floor, c.xid, c.left = 0, nil, 0, 0, 0, nil
-	c.prev, c.lively = nil, nil
+	c.session, c.password, c.last, c.xid, c.left, c.prev = 0, nil, 0, 0, nil, nil
 }
 
 func (v *visit) received(chunk []byte, err error) {
@@ -271,9 +270,6 @@ func (v *visit) handshake(frame []byte) {
 		c.w.fail("wire", "%s received an invalid handshake from %s: %v", c.name, v.s.name, err)
 		return
 	}
-	if c.session != 0 && (r.Timeout != 0 || !c.w.plan.localSessions) {
-		c.w.history.settledXid[c.session] = max(c.w.history.settledXid[c.session], v.xid)
-	}
 	if r.Timeout == 0 {
 		c.w.trace.say(c.name, "is told by %s that session %v has expired", v.s.name, c.session)
 		c.w.stats.add("session rejected")
@@ -306,6 +302,7 @@ func (v *visit) handshake(frame []byte) {
 	c.w.stats.add("session served")
 	c.w.trace.say(c.name, "has session %v at %s", c.session, v.s.name)
 	v.rearm()
+	v.startLoad()
 	v.lookForUnconfirmed()
 	if v.onReady != nil && v.usable() {
 		v.onReady(v)
@@ -317,12 +314,10 @@ func (v *visit) ask(q question, body []byte) {
 	c := v.c
 	xid := messages.XidPing
 	q.at, v.said = c.w.clock.us, c.w.clock.us
-	if c.w.failover != nil && q.op.IsWrite() {
-		q.write = new(decodeWrite(q.op, body))
-		q.write.floor = c.w.told
-	}
-	if q.op != messages.OpPing {
-		q.xid = v.nextXid(&q)
+	if q.op == messages.OpAuth {
+		xid = messages.XidAuth
+	} else if q.op != messages.OpPing {
+		q.xid = v.nextXid(q.op, body)
 		xid = v.wireXid(q.xid)
 		v.asked = append(v.asked, q)
 		c.w.trace.say(c.name, "sends to %s: %v#%d %s", v.s.name, q.op, q.xid, q.path)

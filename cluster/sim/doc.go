@@ -14,13 +14,12 @@
 //	         faults_disk: what disks lose although it was to be durable
 //	liveness a healthy majority must serve while (faults_permanent) the other machines stay faulty; device: disks that block
 //	failover the leader fails with requests in flight (failover_faults, failover_clients), and connections must survive (failover_checks)
-//	         leaderless: when a server must be silent; rejections: errors need a committed cause; xids: clients that restart them
+//	         leaderless: when a server must be silent; xids: clients that restart them
 //	themes   fault profiles: runs that repeat a few kinds of faults
 //	traps    triggers, which wait for a moment such as an acknowledgment, and (traps_strikes) the faults that they inject
 //	client   clients as programs that use the wire format, and remember what they have been told
-//	workload what they ask for
-//	expiry   whether sessions end too early
-//	history  what has happened by all that was ever applied, and what clients must be told because of it
+//	workload what they ask for, and (full_api) the requests of guarantees.Load
+//	history  every transaction that was ever applied; (guarantees) the model recomputes each reply and event from it
 //	checks   what every server must agree to
 //	operator the procedures of the manual and the usual mistakes: bootstrap, join, replace, leave, recover, backup, restore, wrong disks
 //	invariants what must hold in spite of them: one identity, one bootstrap, no removal by silence, rising counters, true successes

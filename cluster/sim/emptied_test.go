@@ -42,6 +42,7 @@ func TestEmptiedMajority(t *testing.T) {
 				}
 			}
 			w.history, w.leaders, w.told = newHistory(w), map[uint32]string{}, 0 // the checks now apply to the new ensemble
+			w.startClientHistory()
 			for _, s := range all {
 				s.applied, s.disk = 0, disk.NewMemFS()
 			}

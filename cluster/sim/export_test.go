@@ -85,3 +85,12 @@ func WithLargeWrites(o Options) Options {
 	}
 	return o
 }
+
+// WithBusyClients returns the options of a run without faults, in which many clients use the full API and Keeper's operations.
+func WithBusyClients(o Options) Options {
+	o.tune = func(p *plan) {
+		withFaults()(p)
+		p.fullAPI, p.keeper, p.busy, p.lastCounter = true, true, 8, 0
+	}
+	return o
+}

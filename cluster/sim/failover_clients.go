@@ -101,7 +101,11 @@ func (f *failover) onAnyConnection(act func(*visit)) {
 
 func (f *failover) requests(v *visit) {
 	for range 1 + f.rand.IntN(3) {
-		f.request(v)
+		if v.load != nil && f.rand.IntN(3) > 0 {
+			v.sendLoad()
+		} else {
+			f.request(v)
+		}
 	}
 }
 
@@ -192,7 +196,7 @@ func (f *failover) roam(v *visit) {
 func (f *failover) readBack(paths []string) {
 	visits := f.connected()
 	for _, v := range visits {
-		v.ask(question{op: messages.OpSync, path: messages.RootPath, floor: f.told}, jute.AppendString(nil, messages.RootPath))
+		v.ask(question{op: messages.OpSync, path: messages.RootPath}, jute.AppendString(nil, messages.RootPath))
 	}
 	f.onAnyConnection(func(v *visit) {
 		for _, path := range paths {

@@ -78,10 +78,9 @@ func (f *failover) hang(s *server) {
 	f.trace.say(s.name, "is suspended")
 	f.harm(s, func() {
 		f.trace.say(s.name, "resumes")
-		f.stoodStill = f.clock.us
 		p.resume()
 	})
-	p.paused, f.stoodStill = true, f.clock.us
+	p.paused = true
 }
 
 // cutOffAlone partitions a server from all others. Its clients still reach it.

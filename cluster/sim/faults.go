@@ -193,6 +193,7 @@ func (w *World) fillDisk() bool {
 		room = max(room, 2048) // a server that cannot create its data directory is right to exit
 	}
 	s.disk.Capacity = size - free + room
+	w.mayRefuse(messages.ErrNotReadOnly)
 	w.trace.say(s.name, "has only %d bytes of free disk space", room)
 	w.later(w.between(0, 5*time.Second), func() {
 		w.trace.say(s.name, "has free disk space again")
@@ -219,11 +220,9 @@ func (w *World) standStill() bool {
 	}
 	l := s.life
 	l.process.paused = true
-	w.stoodStill = w.clock.us
 	d := w.between(0, 3*time.Duration(w.plan.syncLimit)*w.plan.tick)
 	w.trace.say(s.name, "is suspended for %v", d)
 	w.later(d, func() {
-		w.stoodStill = w.clock.us
 		if l.process.paused && !l.process.dead {
 			w.trace.say(s.name, "resumes")
 			l.process.resume()
@@ -269,7 +268,6 @@ func (w *World) heal() {
 			continue
 		}
 		if l.process.paused {
-			w.stoodStill = w.clock.us
 			l.process.resume()
 		}
 	}

@@ -16,7 +16,6 @@ func (w *World) resumeDeposedLeader() bool {
 	w.trace.say(old.name, "is suspended until it has a successor")
 	l.process.paused = true
 	for end := w.clock.us + 5*time.Second.Microseconds(); w.told.Epoch() <= l.epoch && w.clock.us < end && !w.failed(); {
-		w.stoodStill = w.clock.us
 		if c := w.clients[w.rand.IntN(len(w.clients))]; c.visit != nil && c.visit.ready && !c.visit.closing && c.visit.s != old {
 			w.request(c.visit)
 		}
@@ -28,7 +27,6 @@ func (w *World) resumeDeposedLeader() bool {
 		}
 	}
 	w.partitionFor(time.Second, []string{old.name}, w.names(func(s *server) bool { return s != old }))
-	w.stoodStill = w.clock.us
 	l.process.resume()
 	return w.told.Epoch() > l.epoch
 }

@@ -112,7 +112,7 @@ func (l *liveness) switchOff(s *server) {
 
 func (l *liveness) pause(s *server) {
 	if s.up() && !s.life.process.paused {
-		s.life.process.paused, s.life.device.pausedAt, l.stoodStill = true, l.clock.us, l.clock.us
+		s.life.process.paused, s.life.device.pausedAt = true, l.clock.us
 	}
 }
 
@@ -129,7 +129,7 @@ func (l *liveness) repeat(limit time.Duration, f func()) {
 
 func (l *liveness) pauseRepeatedly(s *server) {
 	l.repeat(l.plan.syncTime()*pick[time.Duration](l.rand, 1, 2, 4), func() {
-		if l.stoodStill = l.clock.us; s.up() && s.life.process.paused {
+		if s.up() && s.life.process.paused {
 			l.trace.say(s.name, "resumes")
 			s.life.device.resumed()
 			s.life.process.resume()

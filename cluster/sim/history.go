@@ -6,32 +6,31 @@ import (
 	"math"
 	"slices"
 
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// history is all that has ever been applied by any server: what servers and clients are checked against. It grows at
-// its end and nowhere else.
+// history is every transaction that any server has applied. Servers are checked against it, and it is the log with which package
+// guarantees checks the clients' replies. It grows only at its end.
 type history struct {
 	w        *World
 	entries  []entry
 	index    map[messages.Zxid]int
 	digests  map[messages.Zxid]digest
 	paths    map[string][]nodeState // by zxid, the last one of a zxid counts
-	kids     map[string][]messages.Zxid
-	names    map[string][]string // of all children that a node ever had, rising
+	names    map[string][]string    // of all children that a node ever had, rising
 	xids     map[messages.SessionID]map[int32]messages.Zxid
 	lastXid  map[messages.SessionID]int32
 	rejected map[messages.SessionID]map[int32]messages.ErrCode
 	sessions map[messages.SessionID]*sessionState
-	// settledXid is each session's last request before a reconnect that was answered. No request up to it may be committed afterward.
-	settledXid map[messages.SessionID]int32
-	numbers    map[writeKey]int32 // of the writes of clients that restart their xids
+	numbers  map[writeKey]int32 // of the writes of clients that restart their xids
 }
 
 type entry struct {
-	header  messages.TxnHeader
-	encoded []byte
-	by      string // who applied it first
+	header   messages.TxnHeader
+	encoded  []byte
+	by       string            // who applied it first
+	restored []guarantees.Node // all nodes after a restore; nil for a transaction
 }
 
 type digest struct {
@@ -53,16 +52,15 @@ type nodeState struct {
 	data         string
 	version      int32
 	owner        messages.SessionID
-	was          messages.EventType // what a data watch hears
 }
 
 func newHistory(w *World) *history {
 	h := &history{
 		w: w, index: map[messages.Zxid]int{}, digests: map[messages.Zxid]digest{},
-		paths: map[string][]nodeState{}, kids: map[string][]messages.Zxid{}, names: map[string][]string{},
+		paths: map[string][]nodeState{}, names: map[string][]string{},
 		xids: map[messages.SessionID]map[int32]messages.Zxid{}, lastXid: map[messages.SessionID]int32{},
 		rejected: map[messages.SessionID]map[int32]messages.ErrCode{},
-		sessions: map[messages.SessionID]*sessionState{}, settledXid: map[messages.SessionID]int32{}, numbers: map[writeKey]int32{},
+		sessions: map[messages.SessionID]*sessionState{}, numbers: map[writeKey]int32{},
 	}
 	for _, path := range []string{messages.RootPath, messages.SystemPath, messages.QuotaPath, messages.ConfigPath} {
 		h.paths[path] = []nodeState{{exists: true}}
@@ -133,6 +131,7 @@ func (h *history) append(by string, prev messages.Zxid, encoded []byte) {
 		h.entries = append(h.entries, entry{header: header, encoded: append([]byte(nil), encoded...), by: by})
 		h.w.trace.mix(uint64(z))
 		h.add(&header, body)
+		h.w.reportCommitted(&h.entries[len(h.entries)-1])
 		if o := h.w.operator; o != nil && header.Op == messages.OpReconfig {
 			o.checkRemovals(prev, z)
 		}
@@ -156,15 +155,6 @@ func (h *history) add(header *messages.TxnHeader, body messages.TxnBody) {
 	if xid := h.numberOf(header, body); header.Op != messages.OpCreateSession && xid != 0 {
 		if h.xids[s] == nil {
 			h.xids[s] = map[int32]messages.Zxid{}
-		}
-		if xid <= h.lastXid[s] {
-			h.w.fail("client order", "request %d of session %v was committed as %v, after request %d", xid, s, z, h.lastXid[s])
-		}
-		if xid <= h.settledXid[s] {
-			h.w.fail("client order", "request %d of session %v was committed as %v, after a later reconnect was answered", xid, s, z)
-		}
-		if code, ok := h.rejected[s][xid]; ok {
-			h.w.fail("rejected requests", "request %d of session %v was rejected (%v), but committed as %v", xid, s, code, z)
 		}
 		h.xids[s][xid] = z
 		h.lastXid[s] = xid
@@ -209,9 +199,6 @@ func (h *history) closeSession(header *messages.TxnHeader, b *messages.CloseSess
 		return
 	}
 	state.closed = z
-	if header.Xid == 0 && len(state.owns) == 0 { // otherwise it answers nobody, whoever asked for it
-		h.w.expired(header)
-	}
 }
 
 func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
@@ -222,10 +209,7 @@ func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
 		h.delete(b.Path, z)
 	case *messages.SetDataTxn:
 		old := h.at(b.Path, z)
-		if b.Path != messages.ConfigPath && (!old.exists || b.Version != old.version+1) {
-			h.w.fail("model", "%v sets %s to version %d, but its previous state was %+v", z, b.Path, b.Version, old)
-		}
-		old.zxid, old.mzxid, old.data, old.version, old.was = z, z, h.w.clientValue(b.Path, b.Data), b.Version, messages.EventNodeDataChanged
+		old.zxid, old.mzxid, old.data, old.version = z, z, h.w.clientValue(b.Path, b.Data), b.Version
 		h.set(b.Path, old)
 	case *messages.MultiTxn:
 		for _, op := range b.Ops {
@@ -235,11 +219,7 @@ func (h *history) apply(z messages.Zxid, body messages.TxnBody) {
 }
 
 func (h *history) create(z messages.Zxid, b *messages.CreateTxn) {
-	parent := messages.ParentPath(b.Path)
-	if h.at(b.Path, z).exists || !h.at(parent, z).exists {
-		h.w.fail("model", "%v creates %s, which already exists or has no parent", z, b.Path)
-	}
-	s := nodeState{zxid: z, czxid: z, mzxid: z, exists: true, owner: b.Owner.Session(), was: messages.EventNodeCreated}
+	s := nodeState{zxid: z, czxid: z, mzxid: z, exists: true, owner: b.Owner.Session()}
 	s.data = h.w.clientValue(b.Path, b.Data)
 	if s.owner != 0 {
 		state := h.sessions[s.owner]
@@ -254,13 +234,10 @@ func (h *history) create(z messages.Zxid, b *messages.CreateTxn) {
 
 func (h *history) delete(path string, z messages.Zxid) {
 	old := h.at(path, z)
-	if !old.exists || len(h.children(path, z)) > 0 {
-		h.w.fail("model", "%v deletes %s, which does not exist or has children", z, path)
-	}
 	if old.owner != 0 {
 		delete(h.sessions[old.owner].owns, path)
 	}
-	h.set(path, nodeState{zxid: z, was: messages.EventNodeDeleted})
+	h.set(path, nodeState{zxid: z})
 }
 
 func (h *history) set(path string, s nodeState) {
@@ -271,9 +248,6 @@ func (h *history) set(path string, s nodeState) {
 		h.names[parent] = slices.Insert(h.names[parent], i, name)
 	}
 	h.paths[path] = append(h.paths[path], s)
-	if s.was != messages.EventNodeDataChanged {
-		h.kids[parent] = append(h.kids[parent], s.zxid)
-	}
 	if a := h.w.abilities; a != nil {
 		a.checkWrite(path, s)
 	}
@@ -305,43 +279,6 @@ func (h *history) children(path string, z messages.Zxid) (names []string) {
 }
 
 const never = messages.Zxid(math.MaxUint64)
-
-// nextData is the first transaction behind another one that a data watch on path hears of.
-func (h *history) nextData(path string, after messages.Zxid) messages.Zxid {
-	states := h.paths[path]
-	first := never
-	for i := len(states) - 1; i >= 0 && states[i].zxid > after; i-- {
-		first = states[i].zxid
-	}
-	return first
-}
-
-// nextChild is the first one that a child watch hears of.
-func (h *history) nextChild(path string, after messages.Zxid) messages.Zxid {
-	first := never
-	kids := h.kids[path]
-	for i := len(kids) - 1; i >= 0 && kids[i] > after; i-- {
-		first = kids[i]
-	}
-	states := h.paths[path]
-	for i := len(states) - 1; i >= 0 && states[i].zxid > after; i-- {
-		if states[i].was == messages.EventNodeDeleted {
-			first = min(first, states[i].zxid)
-		}
-	}
-	return first
-}
-
-// lastChild is the last change of a node's children up to a zxid.
-func (h *history) lastChild(path string, z messages.Zxid) messages.Zxid {
-	kids := h.kids[path]
-	for i := len(kids) - 1; i >= 0; i-- {
-		if kids[i] <= z {
-			return kids[i]
-		}
-	}
-	return 0
-}
 
 // open are the sessions that have not been closed, or not wholly, and the ephemerals that they own.
 func (h *history) open() (sessions, ephemerals int) {

@@ -55,9 +55,6 @@ func (h *history) truncate(fork messages.Zxid) {
 	h.entries = slices.DeleteFunc(h.entries, func(e entry) bool { return after(e.header.Zxid) })
 	maps.DeleteFunc(h.index, func(z messages.Zxid, _ int) bool { return after(z) })
 	maps.DeleteFunc(h.digests, func(z messages.Zxid, _ digest) bool { return after(z) })
-	for parent, changes := range h.kids {
-		h.kids[parent] = slices.DeleteFunc(changes, after)
-	}
 	for session, xids := range h.xids {
 		maps.DeleteFunc(xids, func(_ int32, z messages.Zxid) bool { return after(z) })
 		h.lastXid[session] = 0
@@ -65,8 +62,7 @@ func (h *history) truncate(fork messages.Zxid) {
 			h.lastXid[session] = max(h.lastXid[session], xid)
 		}
 	}
-	h.w.witnessed.Stop()
-	clear(h.settledXid)
+	h.w.startClientHistory()
 	clear(h.rejected) // a request that was rejected in the abandoned part of the history may still be in a survivor's log
 	maps.DeleteFunc(h.sessions, func(_ messages.SessionID, s *sessionState) bool { return after(s.opened) })
 	for _, s := range h.sessions {

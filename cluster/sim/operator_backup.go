@@ -39,7 +39,6 @@ func (o *operator) backupDeposed() {
 	l := old.life
 	l.process.paused = true
 	for end := o.clock.us + 10*time.Second.Microseconds(); o.told.Epoch() <= l.epoch && o.clock.us < end && !o.failed(); {
-		o.stoodStill = o.clock.us
 		o.act()
 		o.pass(100 * time.Millisecond)
 	}
@@ -47,7 +46,6 @@ func (o *operator) backupDeposed() {
 	if o.told.Epoch() > l.epoch && o.backup(old) {
 		o.did(old, "backup requested from a deposed leader")
 	}
-	o.stoodStill = o.clock.us
 	l.process.resume()
 }
 

@@ -169,8 +169,8 @@ func (o *operator) startTimeline(s *server, last messages.Zxid) {
 	o.recovered = epoch
 	o.did(s, "ensemble recovered")
 	// The survivor may have proposals that the lost majority had discarded, and the recovery commits them.
-	o.witnessed.Stop()
-	clear(o.history.settledXid)
+	o.judgeClients(o.witnessed.Check())
+	o.startClientHistory()
 	if r.fork == o.history.last() {
 		return
 	}

@@ -64,6 +64,7 @@ func (s *server) armPanic(kind string, nth int, idle time.Duration) {
 // sendPoison sends a write that changes prep's overlay and then makes prep panic. The usual checks require that it has no effect.
 func (v *visit) sendPoison() {
 	v.c.w.stats.add("request that causes a panic")
+	v.c.w.mayRefuse(messages.ErrSystemError)
 	v.ask(question{op: messages.OpMulti, path: poisonPath}, jute.AppendMulti(nil, []jute.MultiOp{
 		{Op: messages.OpCreate, Record: jute.CreateRequest{Path: poisonPath, ACL: actortest.OpenACL()}},
 		{Op: messages.OpCreate, Record: jute.CreateRequest{Path: poisonPath + "/child", ACL: actortest.Poison{}.ACL("write")}},

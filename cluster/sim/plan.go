@@ -29,6 +29,7 @@ type plan struct {
 	lastCounter       uint32        // of an epoch
 	reconfig          bool          // members change
 	linearizable      bool          // reads.linearizable
+	fullAPI           bool          // see full_api.go
 	keeper            bool          // keeper.compatible, and clients send Keeper's operations
 	distrustEmpty     bool          // db.autocreate=false
 	localSessions     bool          // localSessionsEnabled
@@ -125,6 +126,7 @@ func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o.Conn.MaxTimeout = int32(40 * p.tick.Milliseconds())
 	o.Conn.TickMs = p.tick.Milliseconds()
 	o.Prep.ReconfigEnabled = p.reconfig
+	o.Prep.EnforceQuota = p.fullAPI
 	o.Prep.MaxEnded = p.mostEnded
 	o.StepSize = p.stepSize
 	o.Conn.LinearizableReads = p.linearizable

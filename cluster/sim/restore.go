@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
@@ -57,7 +59,6 @@ func (s *server) restoreBackup(done func(error)) bool {
 		return false
 	}
 	w.restores[z] = backup
-	w.witnessed.Stop()
 	w.trace.say(s.name, "is asked to restore the backup at %v as %v", backup, z)
 	l.rt.System.Root.Send(s.life.peer, actors.ReplaceState{With: p, Done: func(was *tree.Tree, err error) {
 		p.Abort()
@@ -122,7 +123,15 @@ func (w *World) keptRestores() {
 // higher than all earlier values.
 func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 	h.index[z] = len(h.entries)
-	h.entries = append(h.entries, entry{header: messages.TxnHeader{Zxid: z}, by: by})
+	e := entry{header: messages.TxnHeader{Zxid: z}, by: by}
+	t.Walk(func(_ []byte, n tree.Node) bool {
+		e.restored = append(e.restored, guarantees.Node{
+			Path: n.Path(), Data: bytes.Clone(n.Data()), ACL: n.ACL(), Owner: n.Owner(), Stat: n.Stat(), Creates: n.Creates64(),
+		})
+		return true
+	})
+	h.entries = append(h.entries, e)
+	h.w.reportCommitted(&e)
 	h.w.trace.mix(uint64(z))
 	for path := range h.paths {
 		s := h.at(path, backup)
@@ -143,7 +152,7 @@ func (h *history) restore(by string, z, backup messages.Zxid, t *tree.Tree) {
 				}
 			}
 		}
-		s.zxid, s.was = z, messages.EventNodeDeleted
+		s.zxid = z
 		h.paths[path] = append(h.paths[path], s)
 	}
 	for _, s := range h.sessions {

@@ -174,7 +174,7 @@ func (s *server) assemble(l *life) (err error) {
 	if err != nil {
 		return err
 	}
-	reg.SkipACL(true) // clients change members
+	reg.SkipACL(!s.w.checksACLs())
 	p := &s.w.plan
 	l.store, err = persistence.OpenStore(persistence.StoreOptions{
 		FS: watchedFS{deviceFS{l.fs, &l.device}, s}, DataDir: "data", LogDir: "data",

@@ -8,12 +8,14 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/sim"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 var (
@@ -96,8 +98,34 @@ func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 
 // mixes these procedures with the others.
 func TestProcedures(t *testing.T) { runSeeds(t, 40, sim.WithProcedures, 1, 2, 3, 4) }
 
-// TestKeeperOperations runs seeds in which half of the requests are Keeper's operations, and takes the same flags.
+// TestKeeperOperations runs seeds with the full API and Keeper's operations, and takes the same flags.
 func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
+
+// The load reaches the model with every operation that succeeds, and with every error that depends on the tree.
+func TestModelSeesEveryOperation(t *testing.T) {
+	var missing []string
+	for _, op := range messages.OpCodes() {
+		switch op {
+		case messages.OpPing, messages.OpAuth, messages.OpSASL, messages.OpCreateSession, messages.OpCloseSession: // they have no result
+		case messages.OpReconfig, messages.OpDeleteContainer, messages.OpCheck, messages.OpPut, messages.OpChildrenPage, messages.OpWalk:
+		default:
+			missing = append(missing, "recomputed: "+op.String()+": ok")
+		}
+	}
+	for _, code := range []messages.ErrCode{
+		messages.ErrNoNode, messages.ErrNodeExists, messages.ErrBadVersion, messages.ErrNotEmpty, messages.ErrNoAuth, messages.ErrInvalidACL,
+		messages.ErrNoChildrenForEphemerals, messages.ErrQuotaExceeded, messages.ErrBadArguments,
+	} {
+		missing = append(missing, "recomputed: multi: "+code.Error())
+	}
+	for seed := uint64(1); len(missing) > 0; seed++ {
+		r := sim.Run(sim.WithBusyClients(sim.Options{Seed: seed}))
+		if r.Property != "" || seed > 50 {
+			t.Fatalf("after seed %d, the model has not seen %q; %s %s", seed, missing, r.Property, r.Reason)
+		}
+		missing = slices.DeleteFunc(missing, func(name string) bool { return r.Stats.Counts[name] > 0 })
+	}
+}
 
 // TestLargeWrites lets reads and faults arrive between the steps of a write. In the last two seeds, a learner starts to serve then.
 func TestLargeWrites(t *testing.T) {

@@ -52,7 +52,7 @@ func holdingStages(seed uint64, maxHold time.Duration, places ...stage.Place) (s
 	return stages
 }
 
-// drawFeatures gives every fourth run a stage that holds items, and every sixth run Keeper's operations.
+// drawFeatures gives every fourth run a stage that holds items.
 func (w *World) drawFeatures(seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 20))
 	if r.IntN(4) == 0 && w.stages == nil {
@@ -60,5 +60,4 @@ func (w *World) drawFeatures(seed uint64) {
 		w.stages = holdingStages(seed, pick(r, 20*time.Millisecond, 300*time.Millisecond), place)
 		w.stats.add("run with a stage at " + place.String())
 	}
-	w.plan.keeper = r.IntN(6) == 0
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 const (
@@ -59,6 +60,7 @@ func (w *World) addAbilities(seed uint64) {
 		panic(err) // the specifications are constant
 	}
 	w.abilities, w.stages = a, nil
+	w.refusals = []messages.ErrCode{messages.ErrSystemError, messages.ErrNoAuth, messages.ErrQuotaExceeded}
 	for _, s := range stages {
 		w.stages = append(w.stages, s)
 	}
@@ -122,10 +124,13 @@ func (p *workerPool) work(ctx actor.Context) {
 }
 
 func newPrefixCodec(*custom.Env) (encode, decode custom.Transform, err error) {
-	encode = func(_ string, data []byte) ([]byte, error) { return append([]byte(encodedPrefix), data...), nil }
-	decode = func(_ string, data []byte) ([]byte, error) { return bytes.TrimPrefix(data, []byte(encodedPrefix)), nil }
+	encode = func(path string, data []byte) ([]byte, error) { return addPrefix(path, data), nil }
+	decode = func(path string, data []byte) ([]byte, error) { return removePrefix(path, data), nil }
 	return encode, decode, nil
 }
+
+func addPrefix(_ string, data []byte) []byte    { return append([]byte(encodedPrefix), data...) }
+func removePrefix(_ string, data []byte) []byte { return bytes.TrimPrefix(data, []byte(encodedPrefix)) }
 
 func newQuota(env *custom.Env) (custom.Stage, error) {
 	return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -205,10 +210,10 @@ func (a *abilities) checkQuotas(z messages.Zxid) {
 	}
 }
 
-// explains reports whether a stage can fail a write with an error in the state after a transaction.
-func (a *abilities) explains(q question, code messages.ErrCode, z messages.Zxid) bool {
-	if code == messages.ErrQuotaExceeded {
-		return len(a.w.history.children(messages.ParentPath(q.path), z)) >= maxChildren
+// checkRejection verifies that a stage has a reason to fail a single write.
+func (a *abilities) checkRejection(v *visit, q question, h jute.ReplyHeader) {
+	full := len(a.w.history.children(messages.ParentPath(q.path), h.Zxid)) >= maxChildren
+	if h.Err == messages.ErrQuotaExceeded && q.op.Base() == messages.OpCreate && !full {
+		v.errorf("stage rule", "%v#%d of %s was rejected at %v, when its parent was not full", q.op, q.xid, q.path, h.Zxid)
 	}
-	return code == messages.ErrSystemError || code == messages.ErrNoAuth && forbidden(q.path, []byte("7"))
 }

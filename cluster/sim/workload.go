@@ -35,6 +35,9 @@ func (w *World) act() {
 	case n == 4:
 		v.closing = true
 		v.ask(question{op: messages.OpCloseSession}, nil)
+	case n < 8 && v.load != nil:
+		w.fallSilent(c)
+		w.clients[i] = w.newClient(nil)
 	case n < 13 && !c.reads:
 		w.reconnectInFlight(c)
 	default:
@@ -43,8 +46,8 @@ func (w *World) act() {
 		}
 		for range 1 + w.rand.IntN(3) {
 			switch {
-			case w.plan.keeper && w.rand.IntN(2) == 0:
-				w.keeperRequest(v)
+			case v.load != nil && w.rand.IntN(3) > 0:
+				v.sendLoad()
 			case w.plan.stepSize > 0 && !c.reads && w.rand.IntN(5) == 0:
 				w.largeMulti(v)
 			default:
@@ -82,9 +85,6 @@ func (w *World) request(v *visit) {
 	remove := jute.PathVersion{Path: path, Version: version}
 	read := jute.PathWatch{Path: []byte(path), Watch: watch}
 	q := question{path: path, watch: watch}
-	if w.plan.linearizable {
-		q.floor = w.told
-	}
 	ask := func(op messages.OpCode, body []byte) {
 		q.op = op
 		v.ask(q, body)
@@ -117,11 +117,7 @@ func (w *World) request(v *visit) {
 	case 11:
 		ask(messages.OpGetChildren, read.Append(nil))
 	case 12, 13:
-		q.floor = w.told
 		ask(messages.OpSync, jute.AppendString(nil, path))
-		if !w.plan.linearizable {
-			q.floor = 0
-		}
 		ask(messages.OpGetData, read.Append(nil))
 	case 14:
 		create.Flags = 0

@@ -46,7 +46,6 @@ type World struct {
 	serial       int
 	clientSerial int
 	visits       int
-	stoodStill   int64 // when a server last did
 
 	triggers []*trigger
 	fired    []*firedTrigger
@@ -74,6 +73,7 @@ func Run(o Options) (res Result) {
 		o.Tail = 200
 	}
 	w := newWorld(o)
+	w.checksAtEnd = true
 	defer func() {
 		if r := recover(); r != nil {
 			w.fail("panic", "outside any actor: %v\n%s", r, debug.Stack())
@@ -133,10 +133,14 @@ func newWorld(o Options) *World {
 		w.plan.drawTriggers(rand.New(rand.NewPCG(o.Seed, 7)))
 		w.drawFeatures(o.Seed)
 	}
+	if o.tune == nil {
+		w.plan.drawFullAPI(rand.New(rand.NewPCG(o.Seed, 22)))
+	}
 	if o.largeWrites {
 		w.plan.stepSize = 1
 	}
-	w.history, w.witnessed = newHistory(w), w.newClientHistory()
+	w.history = newHistory(w)
+	w.startClientHistory()
 	w.net = clustertest.NewNetwork(w.steps, w.clock, o.Seed)
 	w.net.Buffer = w.plan.buffer
 	w.net.Delay = w.delay
@@ -255,6 +259,9 @@ func (w *World) await(what string, timeout time.Duration, done func() bool) {
 		w.pass(50 * time.Millisecond)
 	}
 	w.stats.longest("ms until "+what, (w.clock.us-began)/1000)
+	if !w.checksAtEnd && w.bug == nil {
+		w.judgeClients(w.witnessed.CheckSoFar())
+	}
 }
 
 // calm ends all that is wrong and sees that the ensemble recovers.

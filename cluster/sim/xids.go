@@ -15,15 +15,8 @@ type writeKey struct {
 	content string // the data of a create or a set, or the path of a delete
 }
 
-// sentWrite is the part of a write that the checks need. For a multi it describes the last operation.
-type sentWrite struct {
-	content string
-	version int32
-	floor   messages.Zxid // the newest zxid that any client had seen when the write was sent
-}
-
-// decodeWrite describes a write of the ordinary workload.
-func decodeWrite(op messages.OpCode, body []byte) (write sentWrite) {
+// requestContent returns the content of a write of the ordinary workload. For a multi it describes the last operation.
+func requestContent(op messages.OpCode, body []byte) string {
 	var record any
 	switch d := jute.NewDecoder(body); op.Base() {
 	case messages.OpCreate:
@@ -38,13 +31,13 @@ func decodeWrite(op messages.OpCode, body []byte) (write sentWrite) {
 	}
 	switch r := record.(type) {
 	case jute.CreateRequest:
-		write.content = string(r.Data)
+		return string(r.Data)
 	case jute.SetDataRequest:
-		write.content, write.version = string(r.Data), r.Version
+		return string(r.Data)
 	case jute.PathVersion:
-		write.content, write.version = r.Path, r.Version
+		return r.Path
 	}
-	return write
+	return ""
 }
 
 // contentOf returns the content of the write that became a transaction.
@@ -57,7 +50,9 @@ func contentOf(body messages.TxnBody) string {
 	case *messages.DeleteTxn:
 		return b.Path
 	case *messages.MultiTxn:
-		return contentOf(b.Ops[len(b.Ops)-1].Body)
+		if len(b.Ops) > 0 {
+			return contentOf(b.Ops[len(b.Ops)-1].Body)
+		}
 	}
 	return ""
 }
@@ -71,14 +66,15 @@ func (v *visit) wireXid(number int32) int32 {
 }
 
 // nextXid numbers the session's next request. It skips an xid with which an earlier connection has sent an identical write.
-func (v *visit) nextXid(q *question) int32 {
+func (v *visit) nextXid(op messages.OpCode, body []byte) int32 {
 	c := v.c
-	if c.xid++; !c.restartsXids || q.write == nil {
+	c.xid++
+	if !c.restartsXids || !op.IsWrite() {
 		return c.xid
 	}
-	key := writeKey{c.session, v.wireXid(c.xid), q.write.content}
+	key := writeKey{c.session, v.wireXid(c.xid), requestContent(op, body)}
 	if c.w.history.numbers[key] != 0 {
-		return v.nextXid(q)
+		return v.nextXid(op, body)
 	}
 	c.w.history.numbers[key] = c.xid
 	return c.xid
