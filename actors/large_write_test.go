@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -334,5 +335,32 @@ func TestEventsOfALargeWriteAreSentTogether(t *testing.T) {
 	}
 	if s.finish(); len(events) != 20 {
 		t.Errorf("the first output has %d of 20 events", len(events))
+	}
+}
+
+// The final stage must not keep all events of a write for every watcher, because no limit on unread output applies there.
+func TestEventsOfAVeryLargeWriteAreSentInParts(t *testing.T) {
+	const creates, maxPart = 600, 300
+	parent := "/w/" + strings.Repeat("p", 1000)
+	for _, interleaved := range []bool{false, true} { // events for another watcher prevent sharing
+		s := newStepped(t)
+		w, watcher := s.writer(), s.connect(nil)
+		w.call(messages.OpCreate, createRequest(parent, 0))
+		watcher.call(messages.OpAddWatch, jute.AppendInt(jute.AppendString(nil, "/w"), int32(messages.WatchPersistentRecursive)))
+		if interleaved {
+			s.connect(nil).call(messages.OpAddWatch, jute.AppendInt(jute.AppendString(nil, parent), int32(messages.WatchPersistent)))
+		}
+		s.manual = true
+		w.ask(messages.OpMulti, jute.AppendMulti(nil, createsBelow(parent+"/n", creates, 0)))
+		events, largest := 0, 0
+		for more := true; more; {
+			more = s.advance(1)
+			n := len(watcher.take())
+			events, largest = events+n, max(largest, n)
+		}
+		s.finish()
+		if events != creates || largest > maxPart || (interleaved && largest > maxPart/10) {
+			t.Errorf("interleaved %v: %d of %d events arrived, up to %d in one part", interleaved, events, creates, largest)
+		}
 	}
 }

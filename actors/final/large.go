@@ -21,6 +21,10 @@ const (
 	// maxEarlyNodes limits the number of nodes that an overtaking read shows, and maxEarlyBytes the size of its request.
 	maxEarlyNodes = 4096
 	maxEarlyBytes = 256 << 10
+	// maxCollectedBytes limits the events that are copied for a connection before they are sent, and maxCollectedPieces its references to
+	// shared events.
+	maxCollectedBytes  = 2 * shareAfter
+	maxCollectedPieces = 16
 )
 
 // largeTxn is the state of the transaction that is being applied in steps.
@@ -56,10 +60,13 @@ func (f *Processor) worked(n int) {
 	}
 }
 
-// collectsEvents reports whether a connection's output waits for the remaining events of the large transaction. A step has only a few
-// events for each of many watchers, so sending them would take a system call per event.
+// collectsEvents reports whether a connection's output waits for further events of the large transaction. A step has only a few
+// events for each of many watchers, so sending them would take a system call per event. Once they are sent, the limits on unread output
+// apply to them.
 func (f *Processor) collectsEvents(c *connState) bool {
-	return f.large != nil && c.lastEvent > f.large.before && c.pending.Replies == 0 && !c.pending.Close
+	o := &c.pending
+	return f.large != nil && c.lastEvent > f.large.before && o.Replies == 0 && !o.Close &&
+		len(o.Frames) < maxCollectedBytes && len(o.Pieces) < maxCollectedPieces
 }
 
 // overtake answers the reads that need not wait for the large transaction, and returns their number. It replaces each of them by the zero
