@@ -17,6 +17,8 @@ type replyPlace struct {
 	conns map[messages.SessionID]messages.ConnID
 
 	changes map[messages.ConnID][]*replyvalues.Reply // the changed replies in each connection's next output
+
+	arrived usage // the entries since the last call of limitClosed
 }
 
 // otherReply is a reply that this stage does not need, but a later stage may.
@@ -41,7 +43,7 @@ func (p *replyPlace) take(ctx actor.Context, msg any) bool {
 		}
 	}
 	if p.inside.has(uint64(conn)) {
-		p.enter(entry{msg: msg, key: uint64(conn)})
+		p.queue(ctx, entry{msg: msg, key: uint64(conn)})
 	} else {
 		p.forward(ctx, msg)
 	}
@@ -63,10 +65,10 @@ func (p *replyPlace) replies(ctx actor.Context, m *repliesSeen) {
 		}
 		switch key := uint64(r.Conn); {
 		case p.selects(item):
-			p.enter(entry{item: p.present(*item), key: key})
+			p.queue(ctx, entry{item: p.present(*item), key: key})
 		case p.next() == nil && !item.changed():
 		case p.inside.has(key):
-			p.enter(entry{msg: otherReply{*item}, key: key})
+			p.queue(ctx, entry{msg: otherReply{*item}, key: key})
 		default:
 			passed = p.passOn(passed, item)
 		}

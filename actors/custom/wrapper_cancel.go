@@ -77,6 +77,31 @@ func (w *wrapper) cancel(key uint64) (all []entry) {
 	return all
 }
 
+// dropWaiting removes and returns the entries that the stage has not received and for which drop returns true. It calls drop for the
+// entries of each key in arrival order. Once drop has returned true for a key, it must do so for the key's later entries.
+func (w *wrapper) dropWaiting(drop func(*entry) bool) (dropped []entry) {
+	remove := func(e entry) bool {
+		if !drop(&e) {
+			return false
+		}
+		dropped = append(dropped, e)
+		w.waitingBytes -= int(e.size)
+		return true
+	}
+	t := &w.turns
+	t.order = slices.DeleteFunc(t.order, func(key uint64) bool {
+		t.lines[key] = slices.DeleteFunc(t.lines[key], remove)
+		if len(t.lines[key]) > 0 {
+			return false
+		}
+		delete(t.lines, key)
+		return true
+	})
+	t.n -= len(dropped)
+	w.backlog = slices.DeleteFunc(w.backlog, remove)
+	return dropped
+}
+
 // dropSent removes the entries that have been forwarded before.
 func (w *wrapper) dropSent(out []entry) []entry {
 	n := len(out)

@@ -4,7 +4,7 @@ import "slices"
 
 // Items wait in the wrapper until the stage has capacity for them. No deadline runs there. The wrapper needs no limit of its own: a
 // connection stops reading while too many of its requests are unanswered, those of a closed connection are abandoned (actor_abandon.go),
-// and AfterCommit leaves its backlog in the log.
+// its replies are limited (actor_reply_closed.go), and AfterCommit leaves its backlog in the log.
 
 // maxHeldBytes is the size of the items in a stage from which it receives no further item.
 const maxHeldBytes = 32 << 20
