@@ -190,13 +190,15 @@ func (c *Client) Receive(op wire.Op, timeout time.Duration) (code int32, answer 
 			return 0, nil, fmt.Errorf("%s: %w", op, err)
 		}
 	}
-	body, err := c.frame()
-	if err != nil {
-		return 0, nil, fmt.Errorf("read the reply to %s: %w", op, err)
-	}
-	h, answer, err := wire.ParseReplyHeader(body)
-	if err != nil {
-		return 0, nil, fmt.Errorf("parse the reply to %s: %w", op, err)
+	h := wire.ReplyHeader{Xid: wire.XidPing}
+	for h.Xid == wire.XidPing { // this client never pings, so such a reply is the keep-alive of a limit
+		body, err := c.frame()
+		if err != nil {
+			return 0, nil, fmt.Errorf("read the reply to %s: %w", op, err)
+		}
+		if h, answer, err = wire.ParseReplyHeader(body); err != nil {
+			return 0, nil, fmt.Errorf("parse the reply to %s: %w", op, err)
+		}
 	}
 	if h.Xid != c.answered {
 		return 0, nil, fmt.Errorf("%w: reply to %s has xid %d, want %d", wire.ErrWrongAnswer, op, h.Xid, c.answered)

@@ -92,8 +92,11 @@ func (s *Session) keep(rest []byte, need int) {
 
 // answer handles one frame of an open session.
 func (l *loop) answer(s *Session, body []byte) error {
-	s.heard = l.now
 	h, record, err := wire.ParseReplyHeader(body)
+	if err == nil && h.Xid == wire.XidPing && !s.waiting.promotePing() {
+		return nil // the keep-alive of a limit, which must not extend the reply timeout
+	}
+	s.heard = l.now
 	if err == nil && h.Xid == wire.XidWatch {
 		if err = l.event(s, record); err == nil {
 			return nil

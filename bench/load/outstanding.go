@@ -44,6 +44,22 @@ func (q *queue) pop() outstanding {
 	return o
 }
 
+// promotePing moves the oldest ping to the front, because its reply may overtake those to earlier requests. It reports whether
+// there is one.
+func (q *queue) promotePing() bool {
+	at := func(i int) *outstanding { return &q.ring[(q.head+i)&(len(q.ring)-1)] }
+	for i := range q.size {
+		if ping := *at(i); ping.op == wire.OpPing {
+			for ; i > 0; i-- {
+				*at(i) = *at(i - 1)
+			}
+			*at(0) = ping
+			return true
+		}
+	}
+	return false
+}
+
 // oldest returns the oldest request without removing it.
 func (q *queue) oldest() (outstanding, bool) {
 	if q.size == 0 {

@@ -6,7 +6,21 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/troupekeeper/troupe/bench/wire"
 )
+
+func TestPingReplyOvertakesEarlierRequests(t *testing.T) {
+	var q queue
+	for xid, op := range []wire.Op{wire.OpGet, wire.OpSet, wire.OpPing, wire.OpGet} {
+		q.push(outstanding{xid: int32(xid), op: op})
+	}
+	for i, want := range []int32{2, 0, 1, 3} {
+		if found, got := q.promotePing(), q.pop().xid; found != (i == 0) || got != want {
+			t.Errorf("reply %d: found a ping: %v; popped %d, want %d", i, found, got, want)
+		}
+	}
+}
 
 func TestQueueKeepsOrderWhileItGrows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
