@@ -235,6 +235,7 @@ func (a *connActor) endHandshake(ctx actor.Context) {
 	a.stats.Session.Store(int64(m.Session))
 	a.stats.Timeout.Store(m.Timeout)
 	a.stats.Reasons.Store(a.core.reasons)
+	a.stats.Legacy.Store(a.core.legacy)
 	a.send(ctx, a.core.SessionReady(m, a.rt.Clock.MonoUs()))
 }
 

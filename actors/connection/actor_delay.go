@@ -22,6 +22,9 @@ type Limiter func(ids []messages.Identity, op messages.OpCode, body []byte, wake
 type Delay struct {
 	// Blocked means that the wait lasts until the limits change.
 	Blocked bool
+	// KeepAlive means that the client gets ping replies that it has not requested while it waits, so that it stays connected. The protocol
+	// does not allow them, and some libraries take them for the reply to another request.
+	KeepAlive bool
 	// Cancel ends the wait. It returns false if it is too late to prevent the call of wake.
 	Cancel func() bool
 }
@@ -97,8 +100,8 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 	return a.core.delaysFull(total)
 }
 
-// watchPeer makes the connection end if the client's host does not acknowledge the replies of keepAlive within the session timeout. A
-// session that keepAlive touches has no other sign of life, and would keep the locks of a failed host until TCP gives up.
+// watchPeer makes the connection end if the client's host does not acknowledge a reply or TCP's keep-alive probes within the session
+// timeout. A session that keepAlive touches has no other sign of life, and would keep the locks of a failed host until TCP gives up.
 func (a *connActor) watchPeer(on bool) {
 	if on == a.limits.watched {
 		return

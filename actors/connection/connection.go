@@ -56,6 +56,8 @@ type Conn struct {
 	timeout    int32
 	deadline   int64 // session deadline that the last reported touch led to, in ticks
 	touched    int64 // time of that touch, monotonic milliseconds
+	lastInput  int64 // when bytes last arrived, monotonic microseconds
+	wasIdle    bool  // the client has been idle since its last ping; see noteInput
 	identities []messages.Identity
 	exchange   sasl.Exchange // nil: the client hasn't begun one
 	saslTokens int           // taken so far
@@ -108,6 +110,7 @@ func (c *Conn) Bytes(chunk []byte, nowUs int64) messages.Outbox {
 			return word
 		}
 	}
+	c.noteInput(nowUs)
 	c.delays.pipelined = c.delays.handshake != nil
 	if c.stream != nil {
 		c.stream.Feed(chunk)

@@ -10,7 +10,7 @@ import (
 
 // A Limiter delays requests here, before they count as outstanding, so a limited client uses none of the budgets that other clients share.
 //
-//   - Requests wait in order. Pings, authentication and the probes of server/client's leases overtake them.
+//   - Requests wait in order. Pings, authentication and the probes of server/client's leases overtake them; order.go has the exceptions.
 //   - The connection continues to read, in order to see those, until the waiting requests reach maxDelayed bytes.
 //   - Beyond that the client's pings are stuck in the socket, and some clients send none while they wait; see keepAlive.
 //   - Waiting requests are never executed after the client has given them up by closing its connection or its session.
@@ -29,7 +29,7 @@ const (
 	closeAfterKeepAlives = 3
 	// lastProbeXid is the highest xid that server/client gives to the probes of a lease.
 	lastProbeXid = -1 << 16
-	// errAbandoned is the error of a waiting request that is never executed. Every client knows it as ConnectionLoss.
+	// errAbandoned is the error of a waiting request that is never executed. It is ConnectionLoss, which every client can handle.
 	errAbandoned messages.ErrCode = -4
 )
 
@@ -44,13 +44,15 @@ type limitSource interface {
 // delayedRequest is a request that waits for a limit, or behind one that does.
 type delayedRequest struct {
 	messages.Request
-	size int // of the frame
+	size int  // of the frame
+	free bool // it is not presented to the limiter
 }
 
 // delays is the state of a connection's waiting requests. It stays zero for a client that no limit has delayed.
 type delays struct {
 	queue     engine.FIFO[delayedRequest]
 	bytes     int
+	logins    int               // entries of the queue that only count an auth or SASL packet toward the limits
 	handshake *messages.Connect // waits instead of the queue; nil if there is none
 	pipelined bool              // more input has arrived while the handshake waits
 	head      *Delay            // the wait of the handshake or of the first request; nil if there is none
@@ -62,16 +64,24 @@ type delays struct {
 	abandoned bool              // the waiting requests are to fail as soon as all earlier ones are answered
 }
 
+// hasRequests reports whether a request that has no reply yet is waiting.
+func (d *delays) hasRequests() bool { return d.queue.Len() > d.logins }
+
 // submit forwards a request, or makes it wait. size is that of its frame.
 func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) {
-	d := &c.delays
-	if h.Op == messages.OpPing {
-		d.pinged = true
+	queued := c.delays.queue.Len() > 0
+	switch {
+	case h.Op == messages.OpPing:
+		c.ping(h, size, nowUs)
+	case queued && !c.overtakes(h), !queued && c.limiting() && c.mustWait(h, body):
+		c.delay(h, body, delayedRequest{size: size, free: h.Op == messages.OpCloseSession})
+	default:
+		c.pass(h, body, size, nowUs)
 	}
-	if d.queue.Len() > 0 && !c.overtakes(h) || d.queue.Len() == 0 && c.limiting() && c.mustWait(h, body) {
-		c.delay(h, body, size)
-		return
-	}
+}
+
+// pass adds a request to the next batch.
+func (c *Conn) pass(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	c.input.request(size, c.isLarge(size))
 	c.initRequest(c.enqueue(), h, body, nowUs)
 }
@@ -87,25 +97,30 @@ func (c *Conn) mustWait(h jute.RequestHeader, body []byte) bool {
 	return c.delays.head != nil
 }
 
-// overtakes reports whether a request maintains the session and needs no place in the order of requests. A client whose probes waited
+// overtakes reports whether a request is the probe of a lease, which needs no place in the order of requests. A client whose probes waited
 // would give up its locks. Any client can claim that a sync is a probe, so their number is limited.
 func (c *Conn) overtakes(h jute.RequestHeader) bool {
 	if h.Op != messages.OpSync || h.Xid > lastProbeXid || !c.reasons {
-		return h.Op == messages.OpPing
+		return false
 	}
 	c.delays.probes++
 	return c.delays.probes <= probesPerKeepAlive
 }
 
-// delay appends a request to the queue. It copies the body, which would otherwise retain everything that was read with it.
-func (c *Conn) delay(h jute.RequestHeader, body []byte, size int) {
+// delay completes r and appends it to the queue. It copies the body, which would otherwise retain everything that was read with it.
+func (c *Conn) delay(h jute.RequestHeader, body []byte, r delayedRequest) {
 	d := &c.delays
-	r := delayedRequest{size: size}
 	c.initRequest(&r.Request, h, bytes.Clone(body), 0)
 	d.queue.Add(r)
 	d.bytes += len(body) + delayedOverhead
 	d.closing, d.pinged = h.Op == messages.OpCloseSession, false
 	c.abandonIfBlocked()
+}
+
+// delayReply appends a reply without a record to a queue that is not empty.
+func (c *Conn) delayReply(h jute.RequestHeader, code messages.ErrCode) {
+	h, body := placeholder(h, code)
+	c.delay(h, body, delayedRequest{free: true})
 }
 
 // abandonIfBlocked lets a session close without waiting for a block to end.
@@ -115,12 +130,13 @@ func (c *Conn) abandonIfBlocked() {
 	}
 }
 
-// authenticated is called after each auth or SASL packet. The packet has been answered, because it may prove that the client is exempt.
+// authenticated is called after each auth or SASL packet. The packet has taken effect, because it may prove that the client is exempt.
 // It still counts as a request, so a flood of them fills the queue.
 func (c *Conn) authenticated() {
 	d, h := &c.delays, jute.RequestHeader{Op: messages.OpAuth}
 	if c.phase != phaseClosed && (d.queue.Len() > 0 || c.limiting() && c.mustWait(h, nil)) {
-		c.delay(h, nil, 0)
+		d.logins++
+		c.delay(h, nil, delayedRequest{})
 	}
 }
 
@@ -164,7 +180,7 @@ func (c *Conn) resume(granted bool, nowUs int64) messages.Outbox {
 		return c.openSession(m)
 	}
 	for ; d.queue.Len() > 0; granted = false {
-		if r := d.queue.First(); !granted && r.Op != messages.OpCloseSession {
+		if r := d.queue.First(); !granted && !r.free {
 			if d.head = c.limits.admit(c.identities, r.Op, r.Body); d.head != nil {
 				c.abandonIfBlocked()
 				return nil
@@ -189,6 +205,9 @@ func (c *Conn) takeFirst() delayedRequest {
 	r := *d.queue.First()
 	d.bytes -= len(r.Body) + delayedOverhead
 	d.pinged = false
+	if r.Op == messages.OpAuth {
+		d.logins--
+	}
 	if d.queue.Drop(1); d.queue.Len() == 0 {
 		d.queue = engine.FIFO[delayedRequest]{}
 	}
@@ -229,11 +248,11 @@ func (c *Conn) delaysFull(total int64) bool {
 	return full
 }
 
-// keepAlive keeps the session and the connection of a client alive while its requests wait. silentMs is the time since the last reply.
+// keepAlive keeps the session of a client alive while its requests wait. silentMs is the time since the last reply.
 //
-// A client that is sending requests does not ping, but disconnects after two thirds of the timeout without a reply. It therefore gets
-// the reply to a ping that it has not sent, which the Java and C clients and Kazoo accept. An idle client pings after a third of the
-// timeout, and needs none. If the connection is not reading, it answers sooner, because a ping may be stuck in the socket.
+// A client that is sending requests does not ping, but disconnects after two thirds of the timeout without a reply. With Delay.KeepAlive,
+// it gets the reply to a ping that it has not sent. An idle client pings after a third of the timeout, and needs none. If the connection
+// is not reading, it answers sooner, because a ping may be stuck in the socket.
 //
 // The C client sends no ping while a request is outstanding, and Kazoo none while replies arrive. Silence therefore lets a session expire
 // only if the connection is reading, and the client is server/client or has pinged since the queue last changed.
@@ -248,9 +267,9 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 		d.closeAge++
 		d.abandoned = d.abandoned || d.closeAge >= closeAfterKeepAlives
 	}
-	if !d.abandoned && (silentMs >= int64(c.timeout)*2/5 || stalled && (c.reasons || silentMs >= int64(c.timeout)/5)) {
-		c.input.request(0, false)
-		c.initRequest(c.enqueue(), jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, nowUs)
+	due := silentMs >= int64(c.timeout)*2/5 || (stalled && (c.reasons || silentMs >= int64(c.timeout)/5))
+	if due && !d.abandoned && d.head != nil && d.head.KeepAlive {
+		c.pass(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
 	}
 	if stalled || !c.reasons && !d.pinged {
 		return c.touch(nowUs)

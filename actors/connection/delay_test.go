@@ -15,6 +15,7 @@ import (
 type fakeLimits struct {
 	tokens   int
 	blocked  bool
+	pings    bool
 	canceled int
 }
 
@@ -25,7 +26,7 @@ func (f *fakeLimits) admit([]messages.Identity, messages.OpCode, []byte) *Delay 
 		f.tokens--
 		return nil
 	}
-	return &Delay{Blocked: f.blocked, Cancel: func() bool { f.canceled++; return true }}
+	return &Delay{Blocked: f.blocked, KeepAlive: f.pings, Cancel: func() bool { f.canceled++; return true }}
 }
 
 func limitedConn(t *testing.T, limits *fakeLimits, xids ...int32) *Conn {
@@ -86,8 +87,19 @@ func TestOnlyAFewProbesOvertake(t *testing.T) {
 	}
 }
 
+func TestNoUnrequestedReplyByDefault(t *testing.T) {
+	for _, own := range []bool{false, true} {
+		c := limitedConn(t, &fakeLimits{}, 1)
+		c.reasons, c.delays.stalled = own, true
+		if out := c.keepAlive(9000, 10e6); len(out) != 1 || out[0].Slot != messages.SlotSessions {
+			t.Errorf("the session is not touched: %v", out)
+		}
+		wantForwarded(t, c)
+	}
+}
+
 func TestKeepAliveOfALimitedClient(t *testing.T) {
-	c := limitedConn(t, &fakeLimits{}, 1)
+	c := limitedConn(t, &fakeLimits{pings: true}, 1)
 	c.Bytes(requestFrame(messages.XidPing, messages.OpPing), 3000)
 	wantForwarded(t, c, messages.XidPing)
 	if out := c.keepAlive(3400, 10e6); out != nil || c.delaysFull(2*delayedBudget) {
@@ -216,12 +228,11 @@ func TestWaitingHandshakeEndsWithItsConnection(t *testing.T) {
 func TestCredentialsAreAnsweredAndCounted(t *testing.T) {
 	limits := &fakeLimits{}
 	c := limitedConn(t, limits)
-	packet := jute.AppendString(jute.AppendString(jute.AppendInt(nil, 0), "digest"), "ann:secret")
-	c.Bytes(slices.Concat(requestFrame(messages.XidAuth, messages.OpAuth, packet...), requestFrame(1, messages.OpGetData)), 3000)
-	if got := written(c); !bytes.Equal(got, errorFrame(messages.XidAuth, messages.ErrOK)) || c.delays.queue.Len() != 2 {
+	c.Bytes(slices.Concat(loginFrame(), loginFrame(), requestFrame(1, messages.OpGetData)), 3000)
+	if got := written(c); !bytes.Equal(got, bytes.Repeat(errorFrame(messages.XidAuth, messages.ErrOK), 2)) || c.delays.queue.Len() != 3 {
 		t.Errorf("wrote %x, and %d requests wait", got, c.delays.queue.Len())
 	}
-	limits.tokens = 2
+	limits.tokens = 3
 	c.identitiesChanged(3000)
 	wantForwarded(t, c, 1)
 }

@@ -7,7 +7,8 @@
 // Invariants:
 //
 //   - Requests are forwarded in the order in which the client sent them, and frames reach the client in the order in which they arrive
-//     here. Authentication is answered here and therefore overtakes earlier requests, as clients expect.
+//     here. Authentication is answered here and therefore overtakes earlier requests, as in ZooKeeper.
+//   - Each request gets one reply, unless a Delay asks for more. order.go decides which replies must not overtake others.
 //   - Reads are also answered here, directly from the tree, if the client has no other request outstanding (stage.Reads).
 //   - No actor blocks on a socket. The server stops reading from a client that does not read its replies. All pending output shares one
 //     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed.

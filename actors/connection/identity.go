@@ -58,7 +58,7 @@ func (c *Conn) setCertificate(cert *x509.Certificate) {
 	c.identities = ids
 }
 
-// authenticate handles an auth packet. It replies immediately, ahead of earlier requests, as clients expect.
+// authenticate handles an auth packet. It takes effect immediately, ahead of earlier requests.
 func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	p := jute.DecodeAuthPacket(d)
 	if d.Err() != nil {
@@ -71,7 +71,7 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	}
 	ids, err := c.auth.Authenticate(c.peer, c.identities, p.Scheme, p.Auth)
 	if limit := (*auth.LimitError)(nil); errors.As(err, &limit) {
-		c.reply(xid, limit.Code) // the client keeps its existing identities
+		c.replyToAuth(xid, limit.Code) // the client keeps its existing identities
 		return nil
 	}
 	if errors.Is(err, auth.ErrOtherEnsemble) {
@@ -85,6 +85,6 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 		return nil
 	}
 	c.identities = ids
-	c.reply(xid, messages.ErrOK)
+	c.replyToAuth(xid, messages.ErrOK)
 	return messages.Outbox{}.To(messages.SlotNext, &messages.ConnIdentities{Conn: c.id, Identities: ids})
 }

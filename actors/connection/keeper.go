@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -33,10 +34,8 @@ func (c *Conn) discovers(path string) bool {
 	return !c.reasons && (path == messages.KeeperFlagsPath || path == messages.KeeperAPIVersionPath && c.allowsReadOnly)
 }
 
-// needsAuthCode returns the error for a request of a client that has not authenticated. ClickHouse does not know ZooKeeper's code for it.
+// needsAuthCode returns the error for a request of a client that has not authenticated.
 func (c *Conn) needsAuthCode(op messages.OpCode, body []byte) messages.ErrCode {
-	if c.stream != nil || op == messages.OpGetData && c.discovers(jute.PeekPath(body)) {
-		return messages.ErrAuthFailed
-	}
-	return messages.ErrSessionClosedNeedsAuth
+	clickHouse := c.stream != nil || (op == messages.OpGetData && c.discovers(jute.PeekPath(body)))
+	return clientcode.Client{Legacy: c.legacy, ClickHouse: clickHouse}.NeedsAuth()
 }

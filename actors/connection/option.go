@@ -31,5 +31,5 @@ func (c *Conn) option(xid int32, text string) {
 		c.close(fmt.Sprintf("unknown connection option %.40q: use %s or %s", text, OptionLinearizableReads, OptionLocalReads), true)
 		return
 	}
-	c.reply(xid, messages.ErrOK)
+	c.replyToAuth(xid, messages.ErrOK)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -95,8 +94,8 @@ func (c *Conn) discard(out *messages.Outbox, nowUs int64) bool {
 		c.closeOversized(o)
 	case o.left == 0:
 		c.intake.discarding = nil
-		rejected := stage.Rejected(&messages.Request{Op: h.Op}, messages.ErrBadArguments)
-		c.submit(jute.RequestHeader{Xid: h.Xid, Op: rejected.Op}, rejected.Body, 0, nowUs)
+		rejected, body := placeholder(h, messages.ErrBadArguments)
+		c.submit(rejected, body, 0, nowUs)
 		c.feedStalled()
 	}
 	return true

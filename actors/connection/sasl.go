@@ -117,7 +117,7 @@ func (c *Conn) saslFailed(xid int32, err error) {
 	code := messages.ErrAuthFailed
 	switch {
 	case slices.Contains(c.opts.RequireScheme, auth.SchemeSASL):
-		code = messages.ErrSessionClosedNeedsAuth
+		code = c.needsAuthCode(messages.OpSASL, nil)
 	case c.auth.SASL().KeepFailed:
 		c.replyToken(xid, messages.ErrOK, nil)
 		return

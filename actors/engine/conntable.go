@@ -39,6 +39,7 @@ type ConnStats struct {
 	Ending      atomic.Int64 // as many bytes, from when it is told to end for that
 	Paused      atomic.Bool  // it doesn't read, because too many requests are outstanding
 	Reasons     atomic.Bool  // the client has asked for the reasons of rejections
+	Legacy      atomic.Bool  // the client's handshake lacks the read-only field
 	BytesIn     atomic.Int64 // from the client …
 	BytesOut    atomic.Int64 // … and to it, since the connection began
 

@@ -58,6 +58,10 @@ func NewStage(env *stage.Env) actor.Actor {
 		a.reads.stepSize.Store(int64(a.core.stepSize))
 	}
 	a.core.wantsReasons = env.Conns.WantsReasons
+	a.core.isLegacy = func(id messages.ConnID) bool {
+		stats := env.Conns.Stats(id)
+		return stats != nil && stats.Legacy.Load()
+	}
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}
 	if env.ZooKeeper != nil {

@@ -25,6 +25,7 @@ func codeClient(t *testing.T, kind string) *readsKit {
 	k := newReadsKit(t)
 	k.keeper = kind == "ClickHouse"
 	k.f.wantsReasons = func(messages.ConnID) bool { return kind == "Troupe" }
+	k.f.isLegacy = func(messages.ConnID) bool { return kind == "legacy" }
 	if kind == "ClickHouse without keeper.compatible" {
 		k.f.keeper = stage.NewKeeper(false)
 		k.want(k.get(messages.KeeperFlagsPath), messages.ErrNoNode.Error())
@@ -68,6 +69,19 @@ func TestEveryCodeIsOneThatTheClientKnows(t *testing.T) {
 					t.Errorf("%s: reply %d has the code %d for %d", kind, i, sent, code)
 				}
 			}
+		}
+	}
+}
+
+func TestCodeOfAFullDisk(t *testing.T) {
+	for kind, want := range map[string]messages.ErrCode{
+		"Troupe": messages.ErrNotReadOnly, "ZooKeeper": messages.ErrNotReadOnly, "legacy": messages.ErrBadArguments,
+	} {
+		got := codeClient(t, kind).codesFor(func(results []messages.ErrCode) *messages.Completion {
+			return &messages.Completion{Err: messages.ErrNotReadOnly, Results: append(results, messages.ErrNotReadOnly)}
+		})
+		if got[0] != want || got[1] != want {
+			t.Errorf("%s: got %d, want %d", kind, got, want)
 		}
 	}
 }

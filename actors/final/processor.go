@@ -44,6 +44,7 @@ type Processor struct {
 	shuffles uint64         // shuffled listings so far, which seeds the next one
 
 	wantsReasons func(messages.ConnID) bool // reports whether a client has asked for the reasons of rejections; nil means that none has
+	isLegacy     func(messages.ConnID) bool // reports clientcode.Client.Legacy; nil means that no client is
 
 	stepSize int
 	large    *largeTxn // nil unless a transaction is being applied in steps

@@ -30,6 +30,8 @@ type setting struct {
 	Path    string  `json:"path,omitempty"`
 	Rate    float64 `json:"rate,omitempty"`
 	Block   bool    `json:"block,omitempty"`
+
+	KeepAlive bool `json:"keep_alive,omitempty"`
 }
 
 type change struct {
@@ -124,6 +126,8 @@ func newAdd() *cobra.Command {
 	add.addSelector(c)
 	c.Flags().Float64Var(&add.Rate, "rate", 0, "allow `N` requests per second on each member, for all selected clients together")
 	c.Flags().BoolVar(&add.Block, "block", false, "hold the selected requests until the limit ends; sessions stay alive")
+	c.Flags().BoolVar(&add.KeepAlive, "keep-alive", false,
+		"keep waiting clients connected with ping replies that they have not requested; unsafe for Rust's clients")
 	duration := c.Flags().Duration("for", 0, "remove the limit after this time, such as 30m or 1h; by default it does not expire")
 	f := operate.Add(c, true)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -140,6 +144,9 @@ func newAdd() *cobra.Command {
 		done, until := "limited "+add.selector()+" to "+add.rate()+" on each member", "until `troupe limit remove`"
 		if add.Block {
 			done = "blocked " + add.selector()
+		}
+		if add.KeepAlive {
+			done += ", with keep-alive"
 		}
 		if add.ForMs > 0 {
 			until = "for " + duration.String()
@@ -194,7 +201,11 @@ func newList() *cobra.Command {
 			if l.PathHidden {
 				l.Path = "[hidden by an ACL]"
 			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%d\t%d\n", cell(l.Address), cell(l.User), cell(l.Path), l.rate(), left, l.Delayed, l.Waiting)
+			rate := l.rate()
+			if l.KeepAlive {
+				rate += ",keep-alive"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%d\t%d\n", cell(l.Address), cell(l.User), cell(l.Path), rate, left, l.Delayed, l.Waiting)
 		}
 		return errors.Join(w.Flush(), f.Print(cmd, r, func(w io.Writer) { fmt.Fprint(w, table.String()) }))
 	}
@@ -207,6 +218,9 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 		return err
 	}
 	r, err := request(cmd, f, http.MethodPost, body)
+	if c.KeepAlive && errors.As(err, new(operate.UsageError)) {
+		return fmt.Errorf("%w (a server of an earlier release rejects --keep-alive, and always sends these replies)", err)
+	}
 	if err != nil {
 		return err
 	}

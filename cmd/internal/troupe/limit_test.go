@@ -75,7 +75,10 @@ func TestLimitsInAnEnsemble(t *testing.T) {
 		t.Fatalf("a blocked request has returned %v", calls[0].Err)
 	default:
 	}
-	runLimit(t, one, "add --path /app --rate 6000")
+	runLimit(t, one, "add --path /app --rate 6000 --keep-alive")
+	if out := runLimit(t, observer, "list"); !strings.Contains(out, "/app  6000/s,keep-alive") {
+		t.Errorf("the list is:\n%s", out)
+	}
 	for i, call := range calls {
 		if servertest.Receive(t, "a delayed reply", call.Done); call.Err != nil {
 			t.Fatalf("request %d: %v", i, call.Err)

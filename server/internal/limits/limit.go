@@ -35,6 +35,8 @@ type setting struct {
 	selector
 	Rate  float64 `json:"rate,omitempty"` // requests per second on each member
 	Block bool    `json:"block,omitempty"`
+	// KeepAlive is connection.Delay.KeepAlive. A member of an earlier release ignores it, and drops it when it changes the table.
+	KeepAlive bool `json:"keep_alive,omitempty"`
 }
 
 // limit is an entry of the stored table.
@@ -141,7 +143,7 @@ func (c *change) normalize() error {
 		return errors.New("invalid duration: use a positive duration of at most ten years")
 	case c.Action == "add" && !c.All:
 		return c.setting.normalize()
-	case c.Action != "remove" || c.Rate != 0 || c.Block || c.ForMs != 0:
+	case c.Action != "remove" || c.Rate != 0 || c.Block || c.KeepAlive || c.ForMs != 0:
 		return errors.New("invalid action: use add with a rate or a block, or remove without them")
 	case c.All && c.selector != selector{}:
 		return errors.New("remove either all limits or the limit of one selector")
@@ -161,6 +163,9 @@ func (c *change) operation() string {
 		text += " block"
 	case c.Rate > 0:
 		text += fmt.Sprintf(" rate %v", c.Rate)
+	}
+	if c.KeepAlive {
+		text += " keep-alive"
 	}
 	if c.ForMs > 0 {
 		text += fmt.Sprintf(" for %v", time.Duration(c.ForMs)*time.Millisecond)

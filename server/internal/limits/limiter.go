@@ -124,12 +124,13 @@ func (l *limiter) admit(ids []messages.Identity, op messages.OpCode, body []byte
 		return l.admit(ids, op, body, wake)
 	}
 	defer l.mu.Unlock()
+	keepAlive := slices.ContainsFunc(needs, func(n need) bool { return n.lane.rule.KeepAlive })
 	w := &waiter{needs: needs, wake: wake}
 	if l.advance(w) {
 		return nil
 	}
 	l.delayed.Add(1)
-	return &connection.Delay{Blocked: w.needs[0].lane.rate.Rate == 0, Cancel: func() bool {
+	return &connection.Delay{Blocked: w.needs[0].lane.rate.Rate == 0, KeepAlive: keepAlive, Cancel: func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return w.leave()

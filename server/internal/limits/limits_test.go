@@ -211,6 +211,30 @@ func TestChangesAndCancellation(t *testing.T) {
 	}
 }
 
+func TestKeepAliveIsAnOptionOfTheMatchingLimits(t *testing.T) {
+	l, _ := newLimiter(
+		setting{selector: selector{User: "ann"}, Block: true}, setting{selector: selector{Path: "/c"}, Rate: 1, KeepAlive: true},
+	)
+	for path, want := range map[string]bool{"/c": true, "/other": false} {
+		if got := l.admit(ann, messages.OpGetData, pathBody(path), func(bool) {}).KeepAlive; got != want {
+			t.Errorf("the keep-alive for %s is %v", path, got)
+		}
+	}
+}
+
+// TestStoredKeepAlive pins the stored form: members of earlier releases accept only format 1, and ignore fields that they do not know.
+func TestStoredKeepAlive(t *testing.T) {
+	const released = `{"format":1,"limits":[{"path":"/a","block":true,"id":"A"}`
+	add := change{setting: setting{selector: selector{Path: "/b"}, Rate: 2, KeepAlive: true}, Action: "add"}
+	text, err := add.apply([]byte(released+"]}"), 0)
+	if err != nil || !strings.HasPrefix(string(text), released+`,{"path":"/b","rate":2,"keep_alive":true,"id":`) {
+		t.Fatalf("stored %s: %v", text, err)
+	}
+	if list, err := parse(text); err != nil || list[0].KeepAlive || !list[1].KeepAlive {
+		t.Errorf("loaded %+v: %v", list, err)
+	}
+}
+
 func TestChanges(t *testing.T) {
 	add := func(s selector, rate float64, forMs int64) change {
 		return change{setting: setting{selector: s, Rate: rate}, Action: "add", ForMs: forMs}
