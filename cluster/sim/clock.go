@@ -101,6 +101,7 @@ type process struct {
 	w      *World
 	skew   int64 // of its time of day, in milliseconds
 	rate   int64 // milliseconds of its clock in a second
+	origin int64 // of its monotonic clock, in microseconds
 	dead   bool
 	paused bool
 	held   []func()
@@ -137,10 +138,10 @@ func (l *process) resume() {
 func (l *process) Throughput() int { return 1 }
 
 // WallMs implements actors.Clock.
-func (l *process) WallMs() int64 { return startWallMs + l.MonoUs()/1000 + l.skew }
+func (l *process) WallMs() int64 { return startWallMs + (l.MonoUs()-l.origin)/1000 + l.skew }
 
 // MonoUs implements actors.Clock.
-func (l *process) MonoUs() int64 { return l.w.clock.us * l.rate / 1000 }
+func (l *process) MonoUs() int64 { return l.origin + l.w.clock.us*l.rate/1000 }
 
 // After implements actors.Clock. By its own clock the server never gets up too early.
 func (l *process) After(d time.Duration, f func()) engine.Timer {

@@ -18,7 +18,7 @@
 //	themes   fault profiles: runs that repeat a few kinds of faults
 //	traps    triggers, which wait for a moment such as an acknowledgment, and (traps_strikes) the faults that they inject
 //	client   clients as programs that use the wire format, and remember what they have been told
-//	workload what they ask for, and (full_api) the requests of guarantees.Load
+//	workload what they ask for, and (full_api) the requests of guarantees.Load; deadlines: requests just before an expiry
 //	history  every transaction that was ever applied; (guarantees) the model recomputes each reply and event from it
 //	checks   what every server must agree to
 //	operator the procedures of the manual and the usual mistakes: bootstrap, join, replace, leave, recover, backup, restore, wrong disks

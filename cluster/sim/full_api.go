@@ -50,24 +50,3 @@ func (v *visit) sendLoad() {
 	}
 }
 
-// fallSilent lets a client prove with two syncs that its session is alive, soon after another request, and then send nothing more. The
-// session must last for its whole timeout from the first sync.
-func (w *World) fallSilent(c *client) {
-	v := c.visit
-	sync := func(then func()) {
-		if v.usable() {
-			v.ask(question{op: messages.OpSync, then: then}, jute.AppendString(nil, messages.RootPath))
-		}
-	}
-	w.trace.say(c.name, "proves that its session is alive, and falls silent")
-	c.idle = true
-	sync(func() {
-		w.later(w.between(0, c.sessionTimeout()/16), func() {
-			sync(func() { sync(func() { c.gone = true }) })
-		})
-	})
-	w.later(c.sessionTimeout(), func() {
-		c.gone = true
-		c.host.Crash()
-	})
-}

@@ -133,7 +133,7 @@ func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o.Conn.PromptTouches, o.Conn.ProvesSessions = true, true
 	o.Conn.HandshakeTimeout = 3 * time.Second
 	o.Conn.Words = map[string]bool{}
-	o.Sweep.Interval = time.Second
+	o.Sweep.Interval = sweepInterval
 	o.SetKeeper(stage.NewKeeper(p.keeper))
 	o.SnapCount = p.snapCount
 	o.SessionServer = id

@@ -132,6 +132,9 @@ func (s *server) start() {
 	}
 	s.w.trace.say(s.name, "starts, incarnation %d", s.lives)
 	p := &process{w: s.w, skew: s.skew, rate: s.rate}
+	if s.w.plan.fullAPI {
+		p.origin = s.w.rand.Int64N(time.Minute.Microseconds()) // the ticks of different processes are not aligned
+	}
 	if s.w.plan.joins && !s.standalone {
 		if s.volume.id == 0 {
 			s.waiting = p

@@ -92,6 +92,8 @@ func (a *recorder) check(msg any) {
 	switch a.kind {
 	case "final":
 		a.checkApplied()
+	case "sweeper":
+		w.raceNextSweep()
 	case engine.StandaloneActor, "stallguard":
 		w.looked(a.s)
 	case engine.PeerActor:
