@@ -245,3 +245,36 @@ func TestReadersOfOneListShareTheBudget(t *testing.T) {
 		}
 	}
 }
+
+// A rejected write is answered in the state that it was rejected in, however long the replies before it take.
+func TestRejectionOfASlowReaderKeepsItsPlace(t *testing.T) {
+	for name, write := range map[string]recordOf{
+		"create": {messages.OpCreate, createRequest("/small", 0)},
+		"multi": {messages.OpMulti, jute.AppendMulti(nil, []jute.MultiOp{
+			{Op: messages.OpCheck, Record: jute.PathVersion{Path: "/small", Version: 7}},
+		})},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const reads = 30
+			p := newPipeline(t, pipelineOptions{})
+			other, c := p.connect(nil), p.connect(nil)
+			other.call(messages.OpCreate, createRequest("/big", 0))
+			other.call(messages.OpSetData, setRequest("/big", string(make([]byte, megabyte)), -1))
+			created := other.call(messages.OpCreate, createRequest("/small", 0))
+			c.peer.Window = 0
+			for range reads {
+				c.ask(messages.OpGetData, getRequest("/big", false))
+			}
+			c.ask(messages.OpExists, getRequest("/small", true))
+			c.ask(write.op, write.body)
+			p.settle()
+			other.call(messages.OpDelete, (&jute.PathVersion{Path: "/small", Version: -1}).Append(nil))
+			c.peer.Open(1 << 40)
+			p.settle()
+			got := c.take()[reads:]
+			if len(got) != 3 || got[0].err != messages.ErrOK || got[1].zxid != created.zxid || got[2].op != messages.OpNotification {
+				t.Errorf("got %v, want the node, the rejection at %v, and the event of the delete", got, created.zxid)
+			}
+		})
+	}
+}

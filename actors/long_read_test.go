@@ -94,6 +94,20 @@ func TestLongReadPrecedesAWriteOfItsClient(t *testing.T) {
 	wantLongListing(t, got[2:], 2, longListing+1)
 }
 
+func TestLongReadAndRejectionPrecedeTheNextTransaction(t *testing.T) {
+	s, lister, other := duringLongListing(t, false)
+	before := other.call(messages.OpExists, getRequest("/calm", false))
+	lister.ask(messages.OpCreate, createRequest("/calm", 0))
+	s.advance(1)
+	other.ask(messages.OpDelete, (&jute.PathVersion{Path: "/calm", Version: -1}).Append(nil))
+	s.finish()
+	got := lister.take()
+	wantLongListing(t, got, 2, longListing)
+	if got[1].err != messages.ErrNodeExists || got[1].zxid != before.zxid {
+		t.Errorf("got %v at %v, want that the node exists at %v", got[1], got[1].zxid, before.zxid)
+	}
+}
+
 func TestBacklogAfterALongReadIsAppliedInSteps(t *testing.T) {
 	const writes, maxPerStep = 200, 100
 	s, _, writer := duringLongListing(t, false)

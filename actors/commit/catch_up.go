@@ -99,7 +99,10 @@ func (c *Processor) forgetOutcomes(selected func(after messages.Zxid) bool) {
 			item.outcome = nil
 		}
 	})
-	c.early = slices.DeleteFunc(c.early, func(e earlyRejection) bool { return selected(e.after) })
+	c.early = slices.DeleteFunc(c.early, func(e *messages.Completion) bool { return selected(e.After) })
+	if selected(c.last) {
+		c.due = nil
+	}
 }
 
 func (c *Processor) abandon(r *messages.Request, reason string) {

@@ -109,3 +109,21 @@ func TestSyncIsResubmittedToTheSameLeader(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A rejection that waits behind a sync either precedes the next transaction of the new history, or is decided again.
+func TestRejectionBehindASyncKeepsItsPlaceInAFailover(t *testing.T) {
+	for want, committed := range map[string][]int32{
+		"answer request 1 of session 0x7\nreject request 2 of session 0x7: no node\napply 0xb\napply 0xc\n": {-1},
+		"apply 0xb\n": nil,
+	} {
+		p := waitingFor(messages.OpSync, 1)
+		p.Submit([]messages.Request{{Conn: testConn, Session: testSession, Ticket: 2, Xid: 2, Op: messages.OpSetData}})
+		p.Completed([]messages.Completion{{Ticket: 2, After: 10, Err: messages.ErrNoNode}})
+		p.catchUp(&failover.CatchUp{CatchUp: stage.CatchUp{Items: history(committed...)}}, func(messages.ConnID) bool { return true })
+		p.resubmitAfterCatchUp()
+		p.Committed([]messages.Proposal{{Header: messages.TxnHeader{Zxid: p.last + 1}}})
+		if got := describe(p.Flush()); got != want {
+			t.Errorf("after %d missed transactions:\n%swant:\n%s", len(committed), got, want)
+		}
+	}
+}

@@ -7,6 +7,6 @@
 //
 //   - Transactions are delivered in zxid order, without gaps.
 //   - A session's requests are delivered in order, except for pings.
-//   - A rejected write is delivered after all transactions that were proposed before it.
+//   - A rejected write is delivered after all transactions that were proposed before it, and before the next one.
 //   - A request goes to a new leader only if it has had no effect, and no later write of its session has (catch_up.go).
 package commit

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/internal/rejection"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -19,18 +20,18 @@ import (
 //     flight.
 //   - A committed transaction passes in zxid order, together with the request that it belongs to and the reads behind
 //     that request.
-//   - A rejected write passes when all transactions that were proposed before it have passed: its client then sees
-//     the state that explains the rejection. Otherwise a client could be told "node exists" and then read that there
-//     is no such node.
+//   - A rejected write passes after all transactions that were proposed before it, and before the next one, so its client sees the state
+//     that explains the rejection. See package rejection.
 //   - Pings never wait, not even for replies to earlier requests: a slow disk must not look like a dead server.
 type Processor struct {
 	last      messages.Zxid // the last transaction that has passed
 	sessions  map[messages.SessionID]*sessionQueue
-	byRequest requestIndex         // the queues that hold requests with an id
-	early     []earlyRejection     // rejections that came before the transactions they have to follow, by zxid
-	idle      []*sessionQueue      // empty queues, to be used by the next sessions
-	out       *messages.Deliveries // nil: no batch has been begun
-	lastOut   int                  // size of the last batch, for the capacity of the next one
+	byRequest requestIndex           // the queues that hold requests with an id
+	early     []*messages.Completion // outcomes that came before the transactions they have to follow, by zxid
+	due       []messages.RequestID   // rejections of the state at last that wait behind a sync or a linearizable read
+	idle      []*sessionQueue        // empty queues, to be used by the next sessions
+	out       *messages.Deliveries   // nil: no batch has been begun
+	lastOut   int                    // size of the last batch, for the capacity of the next one
 	tally     tally
 
 	// The connections that were given up since the last catch-up, and those of them that the request processor does not know of.
@@ -58,11 +59,6 @@ type queuedRequest struct {
 	sent    int64                // as in messages.Requests
 
 	failovers int // leaders that failed while it waited
-}
-
-type earlyRejection struct {
-	after   messages.Zxid
-	request messages.RequestID
 }
 
 // New makes the commit processor of a server whose tree is at the zxid last.
@@ -143,6 +139,9 @@ func (c *Processor) Committed(items []messages.Proposal) {
 		if !p.Header.Zxid.Follows(c.last) {
 			panic(fmt.Sprintf("commit: transaction %v does not directly follow %v", p.Header.Zxid, c.last))
 		}
+		if len(c.due) > 0 {
+			c.releaseDue()
+		}
 		c.last = p.Header.Zxid
 		if c.pass(p) {
 			local++
@@ -169,9 +168,20 @@ func (c *Processor) pass(p *messages.Proposal) (local bool) {
 	return true
 }
 
-// answerOvertaken answers the syncs and linearizable reads that stand before a committed write of their session, and the
-// rejected writes between them. These reads wait for a proof that the leader still leads, and a quorum that acknowledged a
-// later proposal is such a proof.
+// releaseDue answers the rejections that must precede the next committed transaction. That transaction was proposed after their writes
+// had reached prep, so it also completes the syncs and linearizable reads before those writes.
+func (c *Processor) releaseDue() {
+	for _, request := range c.due {
+		if q := c.byRequest.get(request); q != nil {
+			c.answerOvertaken(q, request)
+			c.settle(q)
+		}
+	}
+	c.due = c.due[:0]
+}
+
+// answerOvertaken answers the syncs and linearizable reads that stand before a write of their session, and the rejected writes between
+// them. These reads wait for a proof that the leader still leads, and a quorum that acknowledged a later proposal is such a proof.
 func (c *Processor) answerOvertaken(q *sessionQueue, request messages.RequestID) {
 	for q.Len() > 0 && q.First().request.Ticket != request {
 		outcome := q.First().outcome
@@ -197,10 +207,19 @@ func (c *Processor) Completed(items []messages.Completion) {
 		}
 		q.mark(r)
 		if r.After <= c.last {
-			c.settle(q)
+			c.reached(q, r)
 			continue
 		}
-		c.early = append(c.early, earlyRejection{after: r.After, request: r.Ticket})
+		c.early = append(c.early, r)
+	}
+	c.due = slices.DeleteFunc(c.due, func(id messages.RequestID) bool { return c.byRequest.get(id) == nil })
+}
+
+// reached handles an outcome whose preceding transactions have all passed.
+func (c *Processor) reached(q *sessionQueue, outcome *messages.Completion) {
+	c.settle(q)
+	if rejection.HasPlace(outcome) && c.byRequest.get(outcome.Ticket) != nil {
+		c.due = append(c.due, outcome.Ticket)
 	}
 }
 
@@ -218,9 +237,9 @@ func (q *sessionQueue) mark(r *messages.Completion) {
 // session have passed as well, so the rejected one is at the head of its queue, or only syncs stand before it.
 func (c *Processor) releaseEarly() {
 	n := 0
-	for n < len(c.early) && c.early[n].after <= c.last {
-		if q := c.byRequest.get(c.early[n].request); q != nil {
-			c.settle(q)
+	for n < len(c.early) && c.early[n].After <= c.last {
+		if q := c.byRequest.get(c.early[n].Ticket); q != nil {
+			c.reached(q, c.early[n])
 		}
 		n++
 	}

@@ -14,7 +14,7 @@ import (
 // Held requests are answered in session order, so they must not see a later write by the same client. The transaction of that write
 // cannot be delayed, so all held requests of the client are answered before the transaction is applied, even if that exceeds the
 // window. The excess is charged to an allowance that all clients share, called the overdraft. A client that needs more than the
-// remaining overdraft is disconnected.
+// remaining overdraft is disconnected. The same applies to a rejected write, whose error is true only until the next transaction.
 const (
 	// window is the maximum output in flight per connection, in cost units.
 	window = 1 << 20

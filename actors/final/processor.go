@@ -136,7 +136,7 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 				d.Refusal = f.reconstruct(&d.Request)
 				f.reportLostOutcome(d)
 			}
-			if c := f.conns[d.Request.Conn]; c == nil || !f.holdBack(c, d) {
+			if c := f.conns[d.Request.Conn]; c == nil || cannotBeHeld(d) || !f.holdBack(c, d) {
 				f.completeWithoutTxn(&d.Request, d.Refusal)
 			}
 		default:

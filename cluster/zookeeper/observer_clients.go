@@ -84,7 +84,7 @@ func (o *Observer) Requests(m *messages.Requests) {
 
 func (o *Observer) submit(r *request) {
 	if code := r.check(o.zk34, o.maxRequestSize); code != messages.ErrOK {
-		o.complete(r, code, nil)
+		o.completeAfter(0, r, code, nil) // ZooKeeper has not ordered this request, so it has no place among the transactions
 		return
 	}
 	o.requests.add(r)
@@ -96,8 +96,12 @@ func (o *Observer) submit(r *request) {
 
 // complete finishes a request that has no transaction of its own.
 func (o *Observer) complete(r *request, code messages.ErrCode, results []messages.ErrCode) {
+	o.completeAfter(o.last, r, code, results)
+}
+
+func (o *Observer) completeAfter(zxid messages.Zxid, r *request, code messages.ErrCode, results []messages.ErrCode) {
 	o.outcomes = append(o.outcomes, messages.Completion{
-		Origin: o.learner, Ticket: r.Ticket, After: o.last, Err: code, Results: results, Rejection: stage.RejectionOf(&r.Request),
+		Origin: o.learner, Ticket: r.Ticket, After: zxid, Err: code, Results: results, Rejection: stage.RejectionOf(&r.Request),
 	})
 }
 
