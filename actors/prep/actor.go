@@ -51,6 +51,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	a.core.OnLimit(env.LogLimit)
 	a.core.pending.pace = pace{size: cmp.Or(env.Options.StepSize, steps.DefaultSize), pause: a.pause, aside: a.aside}
 	a.core.panicked = a.panicked
+	a.core.neverUsedMs = env.Options.Sweep.NeverUsed.Milliseconds()
 	a.core.timeClose = func() (ended func()) {
 		began := env.Clock.MonoUs()
 		return func() { env.Metrics.PrepCloseTime.Observe(env.Clock.MonoUs()-began, 1) }

@@ -37,9 +37,9 @@ func (p *Processor) delete(r *messages.Request, q *jute.PathVersion) (messages.T
 	return &messages.DeleteTxn{Path: q.Path}, messages.ErrOK
 }
 
-// deleteContainer deletes a container or TTL node for the sweeper. It validates again what the sweeper has seen, because the
-// node may have got a child since, and it never deletes an ephemeral. A client that sends this operation needs DELETE on the
-// parent, as for any delete; ZooKeeper doesn't check that.
+// deleteContainer deletes a container or TTL node for the sweeper. The sweeper has seen only the tree, without the writes in flight, so
+// every condition is checked again. A client that sends this operation needs DELETE on the parent, as for any delete; ZooKeeper doesn't
+// check that. It never deletes an ephemeral.
 func (p *Processor) deleteContainer(r *messages.Request, path string) (messages.TxnBody, messages.ErrCode) {
 	parentPath, ok := rawParent(path)
 	if !ok || messages.IsBuiltIn(path) {
@@ -56,11 +56,21 @@ func (p *Processor) deleteContainer(r *messages.Request, path string) (messages.
 		return nil, messages.ErrNoNode
 	case node.children > 0:
 		return nil, messages.ErrNotEmpty
-	case node.owner.IsEphemeral(), fromServer(r) && node.owner == 0:
+	case node.owner.IsEphemeral(), fromServer(r) && !p.sweepable(&node):
 		return nil, messages.ErrBadVersion
 	}
 	p.enterDelete(path, &node)
 	return &messages.DeleteTxn{Path: path}, messages.ErrOK
+}
+
+// sweepable applies the rule of tree.SweepCandidates to a node without children, at the time of the transaction.
+func (p *Processor) sweepable(node *record) bool {
+	age := p.time - node.mtime
+	if node.owner.IsContainer() {
+		return node.creates > 0 || (p.neverUsedMs > 0 && age > p.neverUsedMs)
+	}
+	ttl := node.owner.TTL()
+	return ttl > 0 && age > ttl
 }
 
 func (p *Processor) enterDelete(path string, node *record) {

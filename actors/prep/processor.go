@@ -24,6 +24,8 @@ type Processor struct {
 	epoch   uint32        // epoch of the zxids to assign
 	full    bool          // the log's disk is full, so only closeSession is accepted
 
+	neverUsedMs int64 // see stage.SweepOptions.NeverUsed
+
 	// See contain.go.
 	panicked  func(r *messages.Request, reason any) // called when a request causes a panic; if nil, the panic is not recovered
 	applied   messages.Zxid                         // the tree has applied at least the transactions up to this zxid
