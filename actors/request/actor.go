@@ -143,6 +143,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	case stage.HoldWrites, stage.CatchUp, failover.Abandoned, stage.Relink, stage.Resubmitted:
 		a.changeLeader(ctx)
 	case *messages.SessionsExpired:
+		m = a.core.stillExpired(m, a.env.Clock.MonoUs())
 		a.ledger.sessionsClosed(m.Sessions...)
 		a.core.Expired(m)
 	case *messages.UpgradeRefused:

@@ -2,6 +2,7 @@ package request
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -43,7 +44,7 @@ func (p *Processor) reattachLocal(m *messages.Connect, s *localSession) {
 		p.out = p.out.To(messages.SlotConn, &messages.SessionRefused{Conn: m.Conn})
 		return
 	}
-	s.timeout = m.Timeout
+	s.timeout, s.resumed = m.Timeout, m.Received
 	p.bound[m.Session] = m.Conn
 	if p.readOnly {
 		p.ready(m.Conn, m.Session, s)
@@ -132,6 +133,15 @@ func (p *Processor) UpgradeRejected(m *messages.UpgradeRefused) {
 	delete(p.locals.upgraded, m.Session)
 	p.locals.sessions[m.Session] = s
 	p.out = p.out.To(messages.SlotLocal, &messages.SessionOpened{Session: m.Session, Timeout: s.timeout})
+}
+
+// stillExpired removes the sessions that a client has reattached since their tracker found them expired. The tracker has given those a new
+// timeout by now.
+func (p *Processor) stillExpired(m *messages.SessionsExpired, nowUs int64) *messages.SessionsExpired {
+	return &messages.SessionsExpired{Sessions: slices.DeleteFunc(slices.Clone(m.Sessions), func(id messages.SessionID) bool {
+		s := p.locals.find(id)
+		return s != nil && s.resumed != 0 && nowUs-s.resumed < int64(s.timeout)*1000
+	})}
 }
 
 // Expired ends local sessions whose clients were silent for too long.

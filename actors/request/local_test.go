@@ -217,3 +217,19 @@ func TestReadOnlyServerNeitherServesNorRejectsTheEnsemblesSessions(t *testing.T)
 		t.Errorf("an unknown one: %v", out)
 	}
 }
+
+// The tracker's decision takes time to arrive. A client that has been given its session back meanwhile must get the whole timeout.
+func TestLocalSessionThatWasJustReattachedDoesNotExpire(t *testing.T) {
+	const reattached, timeoutUs = 9_000_000, 4_000_000
+	p, id, locals := newMemberWithLocal(t, false)
+	p.Connect(&messages.Connect{Conn: 2, Session: id, Password: locals.find(id).password, Timeout: timeoutUs / 1000, Received: reattached})
+	expired := &messages.SessionsExpired{Sessions: []messages.SessionID{id}}
+	p.Expired(p.stillExpired(expired, reattached+timeoutUs-1))
+	if locals.find(id) == nil {
+		t.Fatal("the session has expired before its new timeout")
+	}
+	p.Expired(p.stillExpired(expired, reattached+timeoutUs))
+	if locals.find(id) != nil {
+		t.Error("the session has outlasted its new timeout")
+	}
+}
