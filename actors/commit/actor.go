@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/engine/timeline"
 	"github.com/troupekeeper/troupe/actors/internal/failover"
+	"github.com/troupekeeper/troupe/actors/session"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -34,6 +35,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 	case *messages.Committed:
 		began := a.noteArrival(m.Sent)
 		a.core.Committed(m.Items)
+		a.reportTouches(ctx)
 		a.env.Metrics.Timeline.Note(timeline.Committed, m.Items, began)
 		a.env.Metrics.CommitWritesTime.Observe(a.env.Clock.MonoUs()-began, 1)
 		a.measure(m.Items)
@@ -59,6 +61,15 @@ func (a *commitActor) Receive(ctx actor.Context) {
 	default:
 		a.env.Unexpected(ctx, &a.env.Log)
 	}
+}
+
+// reportTouches stands in for the heartbeat of a sync that a commit has completed. A client's lease relies on its activity being on the way
+// to the leader when it gets the reply to a sync (server/client/lease.go).
+func (a *commitActor) reportTouches(ctx actor.Context) {
+	if a.core.overtookSync && (a.env.Role == stage.RoleFollower || a.env.Role == stage.RoleObserver) {
+		ctx.Send(a.env.Sessions, session.TakeTouches{})
+	}
+	a.core.overtookSync = false
 }
 
 // noteArrival records when the current message was sent and when it arrived.

@@ -34,6 +34,8 @@ type Processor struct {
 	lastOut   int                    // size of the last batch, for the capacity of the next one
 	tally     tally
 
+	overtookSync bool // a commit has completed a sync before the leader did; the actor resets it
+
 	// The connections that were given up since the last catch-up, and those of them that the request processor does not know of.
 	abandoned      map[messages.ConnID]bool
 	newlyAbandoned []failover.AbandonedConn
@@ -190,6 +192,7 @@ func (c *Processor) answerOvertaken(q *sessionQueue, request messages.RequestID)
 		}
 		if outcome == nil {
 			outcome = &messages.Completion{After: c.last}
+			c.overtookSync = c.overtookSync || q.First().request.Op == messages.OpSync
 		}
 		c.out.Items = append(c.out.Items, messages.Delivery{Request: q.First().request, Refusal: outcome})
 		c.drop(q)

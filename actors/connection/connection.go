@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/session"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -318,14 +319,22 @@ func (c *Conn) reply(xid int32, code messages.ErrCode) {
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker
 // hears of a busy session once a tick, not once a request. With PromptTouches it reports more often.
+//
+// A learner passes touches on with its reply to the next heartbeat, within a tick. If the session could expire before that, the connection
+// has the touch passed on immediately.
 func (c *Conn) touch(nowUs int64) messages.Outbox {
 	now := nowUs / 1000
 	stale := c.opts.PromptTouches && now-c.touched >= max(int64(c.timeout)/jute.TouchesPerTimeout, 1)
-	if d := (now + int64(c.timeout)) / c.opts.TickMs; d != c.deadline || stale {
-		c.deadline, c.touched = d, now
-		return messages.Outbox{}.To(messages.SlotSessions, &messages.Touch{Session: c.session, Now: now})
+	deadline := (now + int64(c.timeout)) / c.opts.TickMs
+	if deadline == c.deadline && !stale {
+		return nil
 	}
-	return nil
+	out := messages.Outbox{}.To(messages.SlotSessions, &messages.Touch{Session: c.session, Now: now})
+	if c.opts.PromptTouches && c.touched != 0 && now+c.opts.TickMs > c.touched+int64(c.timeout) {
+		out = out.To(messages.SlotSessions, session.TakeTouches{})
+	}
+	c.deadline, c.touched = deadline, now
+	return out
 }
 
 // Relinked repeats the last touch. The session tracker is another one now, and the one before may have had no leader to

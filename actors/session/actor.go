@@ -70,7 +70,11 @@ func (a *trackerActor) Receive(ctx actor.Context) {
 	case *messages.Revalidate:
 		a.revalidate(ctx, m)
 	case *messages.SessionOpened:
-		a.placed(ctx)(a.wheel.Open(m.Session, m.Timeout, a.now()))
+		a.open(ctx, m.Session, m.Timeout, a.now())
+	case TakeTouches:
+		if a.local && (a.env.Role == stage.RoleFollower || a.env.Role == stage.RoleObserver) {
+			ctx.Send(a.env.Sessions, m)
+		}
 	case *messages.SessionClosed:
 		a.wheel.Close(m.Session)
 	case wheelTick:
@@ -104,8 +108,17 @@ func (a *trackerActor) start(ctx actor.Context) {
 	var sessions []messages.SessionInfo
 	a.env.Tree.Read(func(t *tree.Tree) { sessions = t.Sessions() })
 	for _, s := range sessions {
-		a.placed(ctx)(a.wheel.Open(s.Session, s.Timeout, now))
+		a.open(ctx, s.Session, s.Timeout, now)
 	}
+}
+
+// open starts to track a session. On a leader this counts as a report from another member, because the session's last touch may have come
+// before it: to an earlier tracker, or to the local tracker before an upgrade.
+func (a *trackerActor) open(ctx actor.Context, id messages.SessionID, timeout int32, now int64) {
+	if !a.local && a.env.Role == stage.RoleLeader {
+		now += unreported(timeout)
+	}
+	a.placed(ctx)(a.wheel.Open(id, timeout, now))
 }
 
 func (a *trackerActor) touch(ctx actor.Context, m *messages.Touch) {
@@ -155,7 +168,7 @@ func (a *trackerActor) called() (numbers []int64) {
 func (a *trackerActor) touches(ctx actor.Context, m *messages.Touches) {
 	now := a.now()
 	for _, id := range m.Sessions {
-		a.placed(ctx)(a.wheel.Touch(id, now))
+		a.placed(ctx)(a.wheel.touchRemote(id, now))
 	}
 }
 

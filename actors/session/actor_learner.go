@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// TakeTouches asks a learner's session tracker to report its touches to the leader.
+// TakeTouches asks a learner's session tracker to report its touches to the leader. Other trackers have nothing to report.
 type TakeTouches struct{}
 
 // learnerTrackerActor is the session tracker of a follower or observer. Only the leader expires sessions. A learner reports

@@ -8,5 +8,7 @@
 //   - Only the leader or a standalone server expires sessions. Followers and observers report touches to the leader. A local session is
 //     expired by its own server.
 //   - A session never expires before its timeout has passed, and an expired session never comes back.
+//   - The timeout counts from the client's last request, although a connection reports only some requests. The leader adds the interval
+//     between two reports to the timeout of other members' clients.
 //   - After the process has been paused, it expires no session until it has handled the touches from that period.
 package session

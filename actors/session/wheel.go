@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // Wheel decides when sessions expire. Deadlines are multiples of the tick, so the sessions of one tick form one bucket, and
@@ -60,6 +61,17 @@ func (w *Wheel) Touch(id messages.SessionID, now int64) (bucket int64, first boo
 		return w.place(id, s, to)
 	}
 	return 0, false
+}
+
+// unreported returns for how long a client of another member may stay active after a touch without causing another one.
+func unreported(timeout int32) int64 { return int64(timeout) / jute.TouchesPerTimeout }
+
+// touchRemote is Touch for a report from another member, which also stands for the activity that follows it within unreported.
+func (w *Wheel) touchRemote(id messages.SessionID, now int64) (bucket int64, first bool) {
+	if s := w.sessions[id]; s != nil {
+		now += unreported(s.timeout)
+	}
+	return w.Touch(id, now)
 }
 
 func (w *Wheel) place(id messages.SessionID, s *wheelSession, to int64) (bucket int64, first bool) {

@@ -19,7 +19,11 @@ import (
 // directions between follower and leader preserve order. The follower has therefore replied to every heartbeat that precedes the answer to
 // P before it forwards R, and the leader has those replies when it answers R. The answer to R thus confirms all touches up to the last
 // heartbeat before the answer to P. serverKind describes how old that heartbeat and its touches can be. The handshake needs no report,
-// because the leader itself creates or revalidates the session.
+// because the leader itself creates or revalidates the session. If a commit completes P before its heartbeat, the follower reports its
+// touches at that point.
+//
+// A Troupe server reports only one touch in each 1/32 of the timeout. The leader adds that interval to the timeout, but a leader of an
+// earlier release does not, and the handshake does not reveal the leader's release. The client therefore subtracts the interval.
 //
 // A later leader gives every session a full timeout when it starts. It starts after the sending of any request that a quorum has
 // acknowledged for its predecessor. Troupe's sync is such a request. ZooKeeper's leader answers a sync without a quorum, and continues to

@@ -39,7 +39,8 @@ var clientGroup = &keyGroup{
 
 var sessionGroup = &keyGroup{
 	title: "Sessions",
-	intro: "Session expiry is checked once per tick, so a session expires up to one tick after its timeout.",
+	intro: "Session expiry is checked once per tick, so a session expires up to one tick after its timeout. On a follower or " +
+		"observer, it can last another half tick plus 1/32 of the timeout.",
 	keys: []*keyRow{
 		keyMeasure("tickTime", "2000", unitMillis, 1, func(c *Config) any { return &c.Session.Tick },
 			"Length of a tick in milliseconds. The tick is the basic time unit for session timeouts, initLimit and syncLimit.").inFile("3000"),
