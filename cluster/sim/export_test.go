@@ -87,10 +87,12 @@ func WithLargeWrites(o Options) Options {
 }
 
 // WithBusyClients returns the options of a run without faults, in which many clients use the full API and Keeper's operations.
+// The network is fast and the ticks are short, so that no delay hides an expiry that is slightly early.
 func WithBusyClients(o Options) Options {
 	o.tune = func(p *plan) {
 		withFaults()(p)
 		p.fullAPI, p.keeper, p.busy, p.lastCounter = true, true, 8, 0
+		p.tick, p.delay, p.jitter, p.diskDelay = 100*time.Millisecond, 200*time.Microsecond, 0, time.Millisecond
 	}
 	return o
 }

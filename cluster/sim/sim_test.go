@@ -101,6 +101,9 @@ func TestProcedures(t *testing.T) { runSeeds(t, 40, sim.WithProcedures, 1, 2, 3,
 // TestKeeperOperations runs seeds with the full API and Keeper's operations, and takes the same flags.
 func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
 
+// TestDeadlines runs seeds in which requests often meet the expiry of a session or a node, and takes the same flags.
+func TestDeadlines(t *testing.T) { runSeeds(t, 8, sim.WithBusyClients) }
+
 // The load reaches the model with every operation that succeeds, and with every error that depends on the tree.
 func TestModelSeesEveryOperation(t *testing.T) {
 	var missing []string
