@@ -3,10 +3,33 @@ package final
 import (
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/prep"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
+
+// resolveLostOutcomes reconstructs the lost outcomes among the leading deliveries that belong to one connection and have no transaction,
+// and returns the number of those deliveries. If that fails for one write, the connection is closed before the first of them. Otherwise
+// the client would see a state in which that write is valid, and later find that only the writes after it were executed.
+func (f *Processor) resolveLostOutcomes(items []messages.Delivery) (n int) {
+	first := &items[0]
+	for ; n < len(items) && items[n].Proposal == nil && items[n].Request.Conn == first.Request.Conn; n++ {
+		d := &items[n]
+		if d.Refusal == nil || d.Refusal.Err != failover.ErrOutcomeLost {
+			continue
+		}
+		d.Refusal = f.reconstruct(&d.Request)
+		if d.Refusal.Err != messages.ErrSessionMoved {
+			continue
+		}
+		first.Refusal = &messages.Completion{Ticket: first.Request.Ticket, Err: messages.ErrSessionMoved}
+		if f.outcomeLost != nil {
+			f.outcomeLost(&d.Request)
+		}
+	}
+	return n
+}
 
 // reconstruct returns the outcome of a write that a failed leader has rejected with an unknown error. The tree is just before a later
 // write of the same session, at a point where the request was in progress. An error that the request gets at this point is therefore a
@@ -28,10 +51,4 @@ func (f *Processor) reconstruct(r *messages.Request) (outcome *messages.Completi
 		}
 	}
 	return unknown
-}
-
-func (f *Processor) reportLostOutcome(d *messages.Delivery) {
-	if d.Refusal.Err == messages.ErrSessionMoved && f.outcomeLost != nil {
-		f.outcomeLost(&d.Request)
-	}
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -115,6 +114,7 @@ func New(t *tree.Tree, reg *auth.Registry, m *engine.Metrics, alive func(message
 func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err error) {
 	f.now = nowUs
 	var hints tree.Hints
+	resolved := 0 // the items before this index have no lost outcome
 	for i := range items {
 		if i > 0 && f.Full() {
 			return i, nil
@@ -132,9 +132,8 @@ func (f *Processor) Deliver(items []messages.Delivery, nowUs int64) (n int, err 
 				return i, fmt.Errorf("failed to apply transaction %v: %w", d.Proposal.Header.Zxid, err)
 			}
 		case d.Refusal != nil:
-			if d.Refusal.Err == failover.ErrOutcomeLost {
-				d.Refusal = f.reconstruct(&d.Request)
-				f.reportLostOutcome(d)
+			if i >= resolved {
+				resolved = i + f.resolveLostOutcomes(items[i:])
 			}
 			if c := f.conns[d.Request.Conn]; c == nil || cannotBeHeld(d) || !f.holdBack(c, d) {
 				f.completeWithoutTxn(&d.Request, d.Refusal)
