@@ -44,8 +44,10 @@
 //	Member.Pause                   Faults; blocks every actor  always
 //	Partition, Isolate, SlowLink   Faults                      Faults; needs Linux and root, or the test is skipped
 //	DropClients, LimitDisk         not supported               the same
+//	CutPower                       not supported               PowerFailures; needs Linux, root and mkfs.ext4, or the test is skipped
 //	Member.Disk: Hang, Slow        Faults                      not supported
 //	DNS: Set, Hang, Fail, Slow     Options.DNS                 not supported
 //
-// Kill also discards unsynced data if the data is in memory. A [Proxy] injects faults between a client and any server.
+// Kill also discards unsynced data if the data is in memory. For a process, only [Ensemble.CutPower] does. After a failed test, the data of
+// such a process is in the image data.ext4 in its directory. A [Proxy] injects faults between a client and any server.
 package servertest

@@ -24,6 +24,9 @@ type Options struct {
 	Faults    bool              // enables the faults that the package comment lists, and shortens syncLimit to three seconds
 	Panics    bool              // the test causes panics; otherwise a panic in the log of a member fails the test
 
+	// PowerFailures enables CutPower for processes. Each DataDir is then a file system that only the member's process and OnHost can see.
+	PowerFailures bool
+
 	Profile   Profile  // with Production, a nil Program means Troupe
 	InitFlags []string // further flags of troupe init, for Production
 
@@ -48,6 +51,8 @@ type Ensemble struct {
 	clock       *stallClock // of the members in the test's process
 	admin       *admin      // nil with the plain profile
 	releases    []func()    // release the reserved ports
+
+	noPowerFailures error // is why CutPower is not available, or nil
 }
 
 // Start starts an ensemble and returns when all of its members serve clients.
@@ -95,15 +100,21 @@ func New(t testing.TB, o Options) *Ensemble {
 	}
 	if o.Profile == Production {
 		e.provision()
-		return e
+	} else {
+		e.configure()
 	}
+	e.createVolumes()
+	return e
+}
+
+func (e *Ensemble) configure() {
+	e.t.Helper()
 	for _, m := range e.Members {
 		m.Configure(e.Founders()...)
-		if o.DNS != nil {
-			o.DNS.Set(m.HostName(), e.network.ip(m))
+		if e.options.DNS != nil {
+			e.options.DNS.Set(m.HostName(), e.network.ip(m))
 		}
 	}
-	return e
 }
 
 // Founders returns the voters and observers that the initial configuration lists.
@@ -218,6 +229,7 @@ func (e *Ensemble) Connect(change ...func(*client.Options)) *client.Client {
 // close stops the members. After a failure it prints their logs, and keeps their directories if those hold data.
 func (e *Ensemble) close() {
 	e.endAll((*Member).discard)
+	e.closeVolumes()
 	for _, release := range e.releases {
 		release()
 	}

@@ -15,11 +15,11 @@ const (
 
 // separate gives the current thread its own mounts, and its own network in which h.tun is the only way out.
 func (h *host) separate(id int) (err error) {
-	if err := unix.Unshare(unix.CLONE_NEWNET | unix.CLONE_NEWNS); err != nil {
+	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("create a network namespace, which requires root: %w", err)
 	}
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("make the mounts private: %w", err)
+	if err := separateMounts(); err != nil {
+		return err
 	}
 	if h.ns, err = os.Open("/proc/thread-self/ns/net"); err != nil {
 		return err
@@ -55,6 +55,17 @@ func (h *host) separate(id int) (err error) {
 		return fmt.Errorf("set the MTU of the interface %s: %w", tunName, err)
 	}
 	return setUp(socket, tunName)
+}
+
+// separateMounts gives the current thread its own mounts.
+func separateMounts() error {
+	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
+		return fmt.Errorf("create a mount namespace, which requires root: %w", err)
+	}
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		return fmt.Errorf("make the mounts private: %w", err)
+	}
+	return nil
 }
 
 // setUp enables an interface.

@@ -4,8 +4,9 @@ package servertest
 
 import "errors"
 
-var errNotLinux = errors.New("network namespaces exist only on Linux")
+var errNotLinux = errors.New("namespaces and loop devices exist only on Linux")
 
 func (*host) separate(int) error     { return errNotLinux }
 func (*host) inNetwork(func()) error { return errNotLinux }
 func mountTmpfs(string, int64) error { return errNotLinux }
+func separateMounts() error          { return errNotLinux }

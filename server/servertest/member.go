@@ -25,6 +25,8 @@ type Member struct {
 	run      atomic.Pointer[instance] // nil while the member is stopped
 	paused   atomic.Bool
 	isolated bool
+	volume   *volume // holds DataDir if the power can fail
+	mounts   *host   // has mounted the volume if the member has no separate host
 }
 
 type ports struct{ client, quorum, election, admin, metrics int }

@@ -50,7 +50,16 @@ func (e *Ensemble) SeparateHosts() error { return e.notSeparate }
 
 // OnHost calls f on the member's host, where f sees the same files and network as the member's process. The function runs on another
 // goroutine, so it must not end the test.
-func (m *Member) OnHost(f func()) { m.e.network.within(m, f) }
+func (m *Member) OnHost(f func()) { m.e.within(m, f) }
+
+// within is like network.within, but also covers a member that has its own mounts without a separate host.
+func (e *Ensemble) within(m *Member, f func()) {
+	if m != nil && m.mounts != nil {
+		m.mounts.do(f)
+	} else {
+		e.network.within(m, f)
+	}
+}
 
 // LimitDisk gives a member that has not started yet a DataDir with the given capacity, which only its process and OnHost can see. It needs
 // separate hosts. With Production, the default directory of the backups shares that capacity.

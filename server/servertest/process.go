@@ -54,7 +54,7 @@ func (m *Member) StartCommand(cmd *exec.Cmd) error { return m.e.startCommand(m, 
 // startCommand starts a process on the host of a member, or on that of the test's clients if m is nil.
 func (e *Ensemble) startCommand(m *Member, cmd *exec.Cmd) (err error) {
 	cmd.SysProcAttr = processAttributes()
-	e.network.within(m, func() { err = cmd.Start() })
+	e.within(m, func() { err = cmd.Start() })
 	return err
 }
 
