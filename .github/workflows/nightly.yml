@@ -32,13 +32,13 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
-      - if: matrix.step != 'chaos'
+      - if: matrix.step != 'chaos' && matrix.step != 'kill'
         run: .ci/run ${{ matrix.step }}
-      - name: Run chaos as root, because partitions need network namespaces
-        if: matrix.step == 'chaos'
+      - name: Run chaos and kill as root, because partitions and power failures need namespaces
+        if: matrix.step == 'chaos' || matrix.step == 'kill'
         run: |
           trap 'sudo chown -R "$USER" /tmp/troupe-ci.*' EXIT # for the upload
-          sudo --preserve-env --set-home env "PATH=$PATH" .ci/run chaos
+          sudo --preserve-env --set-home env "PATH=$PATH" .ci/run ${{ matrix.step }}
       - name: Upload the logs and the failing inputs
         if: failure()
         uses: actions/upload-artifact@v4

@@ -67,7 +67,7 @@ var (
 		"actors/security/dns", "actors/security/users")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
 		"cluster/guarantees", "persistence/disktest", "persistence/zookeeper/fixturetest", "actors/security/tlsconfig/certtest",
-		"server/client/clienttest", "server/servertest", "server/servertest/buckettest", "cmd/internal/cmdtest")
+		"server/client/clienttest", "server/servertest", "server/servertest/buckettest", "server/internal/modeltest", "cmd/internal/cmdtest")
 )
 
 // filesOf returns globs of the Go files that lie in the packages themselves, not in packages below them.

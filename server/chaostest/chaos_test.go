@@ -9,41 +9,44 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/modeltest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// worker is one client of a run, with a goroutine of its own.
-type worker interface {
-	run(ctx context.Context) // until ctx ends
-	leave()                  // without closing the session
+// clients are the kinds of clients in a run. Each function returns when its context ends, and leaves its session open.
+var clients = []struct {
+	name  string
+	count int
+	run   func(context.Context, actor)
+}{
+	{"loader", 6, runLoader}, {"guest", 3, runGuest}, {"reconnector", 2, runReconnector}, {"watcher", 2, runWatcher}, {"lister", 2, runLister},
 }
 
 // chaos is a run of faults under load.
 type chaos struct {
 	*ensemble
-	rng      *rand.Rand
-	shelf    shelf
-	roll     roll
-	builders []*builder
-	workers  []worker
-	faults   []string // what was done so far
-	phases   []string // when what was over
-	kinds    map[string]int
+	rng    *rand.Rand
+	faults []string // what was done so far
+	phases []string // when each part of the run ended
+	kinds  map[string]int
+	// interrupted counts the bursts of reconnectors of which an unanswered write took effect.
+	interrupted atomic.Int64
 }
 
-// TestChaos lets many clients work while members are killed, stopped, paused, wiped and cut off from each other, and
-// compares what the clients were told with each other and with what is there at the end.
+// TestChaos lets many clients work while members are killed, stopped, paused, wiped, partitioned and lose power. The model checks every
+// reply.
 func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
 
 // TestStandaloneChaos runs the clients of TestChaos against a standalone server that is killed, stopped and paused.
 func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
 
 func runChaos(t *testing.T, voters, observers int) {
-	o := servertest.Options{Voters: voters, Observers: observers, Faults: true, Profile: profileFlag}
+	o := servertest.Options{Voters: voters, Observers: observers, Faults: true, PowerFailures: strict(), Profile: profileFlag}
 	runWithFaults(t, o, func(c *chaos) func(context.Context) {
 		kinds := c.ensemble.kinds(*onlyFlag)
 		return func(ctx context.Context) { c.storm(ctx, kinds) }
@@ -57,156 +60,114 @@ func runWithFaults(t *testing.T, o servertest.Options, prepare func(*chaos) func
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	snapshots := [...]string{"300", "2000", "100000"}[rng.IntN(3)] // few: a member that comes back gets a snapshot
-	o.Keys = servertest.Keys("snapCount=" + snapshots)
+	if !strict() {
+		snapshots = "100000" // ZooKeeper 3.8 may fail to start from a snapshot that it wrote while ACLs changed
+	}
+	features := modeltest.Features{ZooKeeper: !strict(), Keeper: rng.IntN(2) == 0 && strict()}
+	features.LocalSessions = rng.IntN(4) == 0 && strict() && o.Voters > 1 && !o.Panics // a bystander must keep its session
+	o.Keys = features.Keys()
+	o.Keys["snapCount"] = snapshots
 	e := newEnsemble(t, o)
-	e.record = newRecord()
+	e.record(features)
 	c := &chaos{ensemble: e, rng: rng, kinds: map[string]int{}}
 	inject := prepare(c)
 	ctx := testContext(t, faultDuration()+10*servertest.Timeout)
 	e.StartAll()
-	c.furnish(ctx)
+	e.must(e.create(ctx, "", guestDir, watchedDir, counterNode))
 	defer func() { // the violations may explain why the run has ended early
-		counts, unchecked := c.record.checkHistory()
-		c.over("guarantees")
-		t.Log(counts)
-		t.Log(c.summary())
-		t.Log(strings.Join(c.phases, ", "))
-		if err := errors.Join(unchecked, c.record.verdict()); err != nil {
+		report, logErr := e.checkHistory(testContext(t, servertest.Timeout))
+		counts, err := judge(report)
+		c.over("model")
+		t.Logf("%s; %d interrupted bursts\n%s\n%s", counts, c.interrupted.Load(), c.summary(), strings.Join(c.phases, ", "))
+		if err := errors.Join(logErr, err); err != nil {
 			t.Error(err)
 		}
 		if t.Failed() {
-			t.Logf("seed %d, snapCount %s, faults:\n%s", seed, snapshots, strings.Join(c.faults, "\n"))
+			t.Logf("seed %d, snapCount %s, %+v, faults:\n%s", seed, snapshots, features, strings.Join(c.faults, "\n"))
 		}
 	}()
 	c.play(ctx, inject)
-	e.must(c.judge(ctx))
+	c.inspect(ctx)
 }
 
 // play injects faults while the clients work, and returns when the clients have stopped.
 func (c *chaos) play(ctx context.Context, inject func(context.Context)) {
 	working, stop := context.WithCancel(ctx)
 	var busy sync.WaitGroup
-	for _, w := range c.workers {
-		busy.Go(func() { w.run(working) })
+	for _, kind := range clients {
+		for i := range kind.count {
+			a := actor{name: fmt.Sprint(kind.name, i), rng: rand.New(rand.NewPCG(c.rng.Uint64(), 1)), c: c}
+			busy.Go(func() { kind.run(working, a) })
+		}
 	}
 	defer func() {
 		stop()
 		busy.Wait()
 		c.over("load")
-		for _, w := range c.workers {
-			w.leave()
-		}
 	}()
-	c.must(c.record.awaitCoverage(ctx))
+	c.must(c.awaitCoverage(ctx))
 	c.over("warm-up")
 	inject(ctx)
 	c.over("faults")
 	settle(ctx)
 }
 
-// furnish creates the directories and the clients.
-func (c *chaos) furnish(ctx context.Context) {
-	for i := range 4 {
-		c.workers = append(c.workers, newScribe(i, c.rng, c.ensemble, c.record, &c.shelf))
-	}
-	for i := range 3 {
-		b := newBuilder(i, c.rng, c.ensemble, c.record)
-		c.builders = append(c.builders, b)
-		c.workers = append(c.workers, b, newDrawer(i, c.rng, c.ensemble, c.record, &c.roll), newGuest(i, c.rng, c.ensemble, c.record))
-	}
-	for i := range 2 {
-		c.workers = append(c.workers, newReconnector(i, c.rng, c.ensemble, c.record), newWatcher(i, c.rng, c.ensemble, c.record),
-			newLister(i, c.rng, c.ensemble, c.record))
-	}
-	folders := []string{registerFolder, builderFolder, numberFolder, guestFolder, watchedDir, reconnectDir}
-	for _, b := range c.builders {
-		folders = append(folders, b.folder)
-	}
-	c.must(c.create(ctx, "", folders...))
-}
-
 // storm makes one fault after the other until the time is over or a promise is broken. It leaves all members serving.
 func (c *chaos) storm(ctx context.Context, kinds []injury) {
 	until := time.Now().Add(faultDuration())
 	said := time.Now()
-	for time.Now().Before(until) && !c.record.broken() {
+	for time.Now().Before(until) && !c.t.Failed() {
 		f, in := draw(c.rng, kinds)
 		pause(ctx, f.before)
 		leader := c.settledLeader()
-		at := c.record.now()
+		at := c.recorder.Now()
 		c.kinds[f.kind]++
 		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %v leads; %v", at.Seconds(), leader, f))
 		in.do(c.ensemble, &f, leader)
 		pause(ctx, f.hold)
-		held := c.record.now()
+		held := c.recorder.Now()
 		c.mend()
-		c.faults[len(c.faults)-1] += fmt.Sprintf("; mended at %.4f, whole at %.4f", held.Seconds(), c.record.now().Seconds())
+		c.faults[len(c.faults)-1] += fmt.Sprintf("; mended at %.4f, whole at %.4f", held.Seconds(), c.recorder.Now().Seconds())
 		if time.Since(said) > 30*time.Second {
 			said = time.Now()
-			say("chaos, %v: %s", c.record.now().Round(time.Second), c.summary())
+			if err := c.commitLog(ctx); !errors.Is(err, errNoTransaction) {
+				c.must(err)
+			}
+			say("chaos, %v: %s", c.recorder.Now().Round(time.Second), c.summary())
 		}
 	}
 }
 
-// judge compares everything when all members serve and no client writes any more. Violations go into the record.
-func (c *chaos) judge(ctx context.Context) error {
-	inspector := newUser("inspector", c.rng, c.ensemble, c.record)
-	if err := inspector.attach(ctx); err != nil {
-		return err
-	}
-	defer inspector.leave()
-	err := servertest.Poll(ctx, "the ephemerals of all sessions are gone", func() error {
-		names, _, err := inspector.conn.Children(ctx, guestFolder)
+// inspect waits until the sessions of the guests have ended, and reads the whole tree through each member.
+func (c *chaos) inspect(ctx context.Context) {
+	conn, err := c.connect(ctx, client.Options{})
+	c.must(err)
+	defer conn.Abandon()
+	c.must(servertest.Poll(ctx, "the ephemeral nodes of all guests are gone", func() error {
+		names, _, err := conn.Children(ctx, guestDir)
 		if err == nil && len(names) > 0 {
 			err = fmt.Errorf("still there: %v", names)
 		}
 		return err
-	})
-	if err != nil {
-		return err
-	}
+	}))
 	c.over("last sessions")
 	v, err := c.agree(ctx)
-	if err != nil {
-		return err
-	}
+	c.must(err)
+	c.t.Logf("%d nodes are the same on %d servers at %v", len(v.nodes), len(c.Running()), v.zxid)
 	c.over("comparison of members")
-	for _, b := range c.builders {
-		b.audit(v)
-	}
-	c.roll.audit(c.record, v)
-	for _, r := range append(c.shelf.open, c.shelf.closed...) {
-		servertest.Await(c.t, r.path+" is read at the end", func() error {
-			if r.final = inspector.do(ctx, step{op: messages.OpGetData, path: r.path}); r.final.outcome == unknown {
-				return errors.New(r.final.String())
-			}
-			return nil
-		})
-		if r.final.outcome != done {
-			return fmt.Errorf("read at the end: %v", r.final)
-		}
-	}
-	judged, undecided := c.shelf.judge(c.record, strict())
-	c.t.Logf("%d registers in order, %d undecided; %d nodes are the same on %d servers at %v",
-		judged, undecided, len(v.nodes), len(c.Running()), v.zxid)
-	c.over("judgement")
-	return nil
 }
 
 // over notes the end of a part of the run.
 func (c *chaos) over(phase string) {
-	c.phases = append(c.phases, fmt.Sprintf("%s until %.1f s", phase, c.record.now().Seconds()))
+	c.phases = append(c.phases, fmt.Sprintf("%s until %.1f s", phase, c.recorder.Now().Seconds()))
 }
 
 // summary is one line about all that was done.
 func (c *chaos) summary() string {
-	c.record.mu.Lock()
-	defer c.record.mu.Unlock()
 	var kinds []string
 	for _, kind := range slices.Sorted(maps.Keys(c.kinds)) {
 		kinds = append(kinds, fmt.Sprintf("%s %d", kind, c.kinds[kind]))
 	}
-	n := c.record.counts
-	return fmt.Sprintf("%d answers, %d refusals, %d requests without an answer, %d numbers, %d moves; %d faults: %s",
-		n[done], n[refused], n[unknown], len(c.roll.tickets), c.record.moves, len(c.faults), strings.Join(kinds, ", "))
+	return fmt.Sprintf("%d answers, %d refusals; %d faults: %s",
+		c.recorder.Answered.Load(), c.recorder.Rejected.Load(), len(c.faults), strings.Join(kinds, ", "))
 }

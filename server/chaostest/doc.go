@@ -20,10 +20,10 @@
 // TestLockSafety checks the Go client's locks, queue, discovery and watched values instead of the servers, with contenders in processes of
 // their own. It runs only with the flag -lock-rounds, on either target; see server/internal/locktest.
 //
-// A failure reports the violations, the seed and the faults so far. The checks use only what clients can see, and assume that a request
-// without a reply may have taken effect or may do so later. No server outlives the test process.
+// A failure reports the violations, the seed and the faults so far. No server outlives the test process.
 //
 // The servers come from server/servertest. Network faults and small disks need its separate hosts, and are omitted without Linux and root.
+// So are power failures, which discard unsynced data and also need mkfs.ext4. ZooKeeper gets none, because it does not sync all its files.
 // The tests run concurrently, so select a single one with -run to measure its times.
 //
 // # Profiles
@@ -41,31 +41,22 @@
 // TestRollingUpgrade and TestDowngradeAfterKeeperWrites run with the binary of any release, which -released names. The production profile
 // needs 0.2 or later, because 0.1 has no troupe init. TestUpgradePage needs 0.1.
 //
-// # Guarantees
+// # The model
 //
-// The bytes of all client connections of TestChaos go to package cluster/guarantees, which checks G1 to G5 (history_test.go). The test
-// prints the number of checked cases of each guarantee, and fails if one has none. Faults start once each has a case. With -target
-// zookeeper, violations of promises that only Troupe makes are counted and printed, and all others fail the test. That run shows that
-// the checks accept ZooKeeper wherever Troupe promises no more than it does.
+// TestChaos passes the bytes of all client connections and the members' logs to the model in cluster/guarantees, which recomputes every
+// reply and watch event (history_test.go). The test prints the number of checked cases of each guarantee, and fails if one has none. Faults
+// start once each has a case. With -target zookeeper, violations of promises that only Troupe makes are counted and printed, and all others
+// fail the test. That run shows that the model accepts ZooKeeper wherever Troupe promises no more than it does. TestLossNoticed shows that
+// it reports writes that a power failure has destroyed.
 //
-// Three kinds of clients exist only to produce cases for these checks:
+// The clients only produce load. For Troupe, the seed also decides whether the servers have Keeper's operations and local sessions.
 //
-//   - Reconnectors resume their session on the same or another member while a burst of writes is in flight. They read the nodes
-//     immediately, and again after a later write (reconnector_test.go).
-//   - Watchers set data, exists and child watches on nodes that they all change (watcher_test.go).
+//   - Loaders send random requests of the whole API, with ACLs, quotas, TTL and container nodes and all kinds of watches (load_test.go).
+//   - Reconnectors resume their session on the same or another member while a burst of writes is in flight (load_test.go).
+//   - Watchers use the Go client, which restores their watches after a reconnect (watcher_test.go).
+//   - Guests open sessions with several ephemeral nodes, move between members, and close or abandon the sessions (guest_test.go).
 //   - Listers list the ephemeral nodes of the guests while those sessions close and expire (watcher_test.go).
 //
-// # Models
-//
-// The other clients also compare their replies with a small model:
-//
-//   - Scribes write shared registers, with and without a version, and read them after a sync. A linearization must explain all
-//     replies, including the rejections (register_test.go).
-//   - Builders each own a directory, so they can predict every reply and the final nodes. They send creates, deletes, multis, and
-//     bursts of which a prefix takes effect (builder_test.go).
-//   - Drawers create sequential nodes in one directory. The numbers are unique and increase with time and zxid (drawer_test.go).
-//   - Guests open sessions with several ephemeral nodes, move between members, and close or abandon the sessions. The nodes are
-//     deleted with their session and not before (guest_test.go).
-//
-// No session may be lost unless it is abandoned. At the end, all members have the same zxid and the same tree (view_test.go).
+// The test itself checks that no global session is lost unless it is abandoned, and that abandoned sessions expire. At the end, all members
+// must have the same zxid and the same tree (view_test.go), and the model checks those reads too.
 package chaostest

@@ -13,14 +13,15 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/modeltest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // ensemble adds the history of client connections to an ensemble of processes.
 type ensemble struct {
 	*servertest.Ensemble
-	t      *testing.T
-	record *record // if it is not nil, all client connections are added to its history
+	t        *testing.T
+	recorder *modeltest.Recorder // nil unless the client connections are recorded
 }
 
 // newEnsemble configures an ensemble of the target and starts no member. With o.Faults, members give up a silent peer after five ticks.
@@ -38,17 +39,24 @@ func newEnsemble(t *testing.T, o servertest.Options) *ensemble {
 	}
 	maps.Copy(keys, o.Keys)
 	if o.Program == nil {
-		o.Program = target(t)
+		o.Program = target(t, fmt.Sprint("-Dznode.container.checkIntervalMs=", modeltest.SweepInterval.Milliseconds()))
 	}
 	o.Keys, o.Faults = keys, o.Faults && !*loopbackFlag
 	e := &ensemble{Ensemble: servertest.New(t, o), t: t}
-	if err := e.SeparateHosts(); err != nil && o.Faults {
-		if os.Getenv("CHAOS_PARTITIONS") == "required" {
-			t.Fatalf("CHAOS_PARTITIONS=required, but network faults are unavailable: %v", err)
-		}
-		t.Logf("network faults are omitted: %v", err)
-	}
+	e.reportOmitted("network faults", o.Faults, e.SeparateHosts())
+	e.reportOmitted("power failures", o.PowerFailures, e.PowerFailures())
 	return e
+}
+
+// reportOmitted logs why the machine cannot inject a kind of fault that the test wants.
+func (e *ensemble) reportOmitted(faults string, wanted bool, reason error) {
+	if !wanted || reason == nil {
+		return
+	}
+	if os.Getenv("CHAOS_PARTITIONS") == "required" {
+		e.t.Fatalf("CHAOS_PARTITIONS=required, but %s are unavailable: %v", faults, reason)
+	}
+	e.t.Logf("%s are omitted: %v", faults, reason)
 }
 
 // timingKeys returns the keys for the tick that the flag -tick selects.
@@ -101,6 +109,9 @@ func (e *ensemble) connect(ctx context.Context, o client.Options) (*client.Clien
 	}
 	o.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return e.dial(ctx, "test", addr) }
 	o.SASL = e.SASL()
+	if e.recorder != nil { // the load's ACLs must not hide nodes
+		o.Auth = []client.Auth{{Scheme: messages.SchemeDigest, Auth: []byte(modeltest.SuperLogin)}}
+	}
 	o.Wait, o.KeepSession = true, true // the tests check when the servers expire sessions
 	return client.Connect(ctx, o)
 }
@@ -135,11 +146,15 @@ func (e *ensemble) create(ctx context.Context, data string, paths ...string) err
 func (e *ensemble) wipe(m *servertest.Member) {
 	e.t.Helper()
 	m.Kill()
-	entries, err := os.ReadDir(m.DataDir())
-	e.must(err)
-	for _, entry := range entries {
-		if entry.Name() != "myid" || e.Profile() == servertest.Production {
-			e.must(os.RemoveAll(filepath.Join(m.DataDir(), entry.Name())))
+	var err error
+	m.OnHost(func() {
+		var entries []os.DirEntry
+		entries, err = os.ReadDir(m.DataDir())
+		for _, entry := range entries {
+			if entry.Name() != "myid" || e.Profile() == servertest.Production {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(m.DataDir(), entry.Name())))
+			}
 		}
-	}
+	})
+	e.must(err)
 }

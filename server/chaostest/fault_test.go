@@ -35,38 +35,43 @@ func (f fault) String() string {
 type injury struct {
 	kind   string
 	weight int
-	wires  bool // needs separate hosts
+	needs  func(*ensemble) error // returns why the fault is not available; nil if it always is
 	do     func(e *ensemble, f *fault, leader *servertest.Member)
 }
 
+var hosts, power = (*ensemble).SeparateHosts, (*ensemble).PowerFailures
+
 // injuries are all kinds of faults.
 var injuries = []injury{
-	{"kill the leader", 4, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Kill() }},
-	{"kill a follower", 2, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Kill() }},
-	{"kill all", 2, false, killAll},
-	{"kill one after the other", 2, false, killInTurn},
-	{"stop the leader", 1, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Stop() }},
-	{"restart one after the other", 1, false, rollingRestart},
-	{"wipe a follower", 1, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.wipe(e.choose(f, leader)) }},
-	{"pause the leader", 2, false, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Pause() }},
-	{"pause a follower", 1, false, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Pause() }},
-	{"isolate the leader", 3, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, true, f.clients) }},
-	{"isolate a follower", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) {
+	{"kill the leader", 4, nil, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Kill() }},
+	{"kill a follower", 2, nil, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Kill() }},
+	{"kill all", 2, nil, killAll},
+	{"kill one after the other", 2, nil, killInTurn},
+	{"power off the leader", 2, power, func(e *ensemble, _ *fault, leader *servertest.Member) { e.CutPower(leader) }},
+	{"power off a follower", 1, power, func(e *ensemble, f *fault, leader *servertest.Member) { e.CutPower(e.choose(f, leader)) }},
+	{"power off all", 3, power, func(e *ensemble, f *fault, _ *servertest.Member) { e.CutPower(e.allOrMajority(f)...) }},
+	{"stop the leader", 1, nil, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Stop() }},
+	{"restart one after the other", 1, nil, rollingRestart},
+	{"wipe a follower", 1, nil, func(e *ensemble, f *fault, leader *servertest.Member) { e.wipe(e.choose(f, leader)) }},
+	{"pause the leader", 2, nil, func(_ *ensemble, _ *fault, leader *servertest.Member) { leader.Pause() }},
+	{"pause a follower", 1, nil, func(e *ensemble, f *fault, leader *servertest.Member) { e.choose(f, leader).Pause() }},
+	{"isolate the leader", 3, hosts, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, true, f.clients) }},
+	{"isolate a follower", 1, hosts, func(e *ensemble, f *fault, leader *servertest.Member) {
 		e.cutOff(e.choose(f, leader), true, true, f.clients)
 	}},
-	{"mute the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, false, true, f.clients) }},
-	{"deafen the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, false, f.clients) }},
-	{"cut a pair", 2, true, func(e *ensemble, f *fault, _ *servertest.Member) {
+	{"mute the leader", 1, hosts, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, false, true, f.clients) }},
+	{"deafen the leader", 1, hosts, func(e *ensemble, f *fault, leader *servertest.Member) { e.cutOff(leader, true, false, f.clients) }},
+	{"cut a pair", 2, hosts, func(e *ensemble, f *fault, _ *servertest.Member) {
 		one := e.choose(f, nil)
 		e.Partition(one, e.choose(f, one))
 	}},
-	{"split", 2, true, split},
-	{"slow the leader", 1, true, func(e *ensemble, f *fault, leader *servertest.Member) {
+	{"split", 2, hosts, split},
+	{"slow the leader", 1, hosts, func(e *ensemble, f *fault, leader *servertest.Member) {
 		for _, m := range e.Running(leader) {
 			e.SlowLink(leader, m, f.slow)
 		}
 	}},
-	{"slow all", 1, true, func(e *ensemble, f *fault, _ *servertest.Member) {
+	{"slow all", 1, hosts, func(e *ensemble, f *fault, _ *servertest.Member) {
 		for _, m := range e.Running() {
 			for _, other := range e.Running(m) {
 				e.SlowLink(m, other, f.slow/4)
@@ -76,7 +81,7 @@ var injuries = []injury{
 }
 
 // standaloneFaults are the kinds of faults that need no second member.
-var standaloneFaults = []string{"kill the leader", "stop the leader", "pause the leader"}
+var standaloneFaults = []string{"kill the leader", "power off the leader", "stop the leader", "pause the leader"}
 
 // kinds are the injuries that a run may draw from.
 func (e *ensemble) kinds(only string) []injury {
@@ -86,7 +91,7 @@ func (e *ensemble) kinds(only string) []injury {
 		if len(e.Members) == 1 && !slices.Contains(standaloneFaults, in.kind) {
 			continue
 		}
-		if (only == "" || slices.Contains(wanted, in.kind)) && (e.SeparateHosts() == nil || !in.wires) {
+		if (only == "" || slices.Contains(wanted, in.kind)) && (in.needs == nil || in.needs(e) == nil) {
 			list = append(list, in)
 		}
 	}
@@ -151,13 +156,17 @@ func split(e *ensemble, f *fault, _ *servertest.Member) {
 	}
 }
 
-// killAll kills all members at once, or a majority of them.
+// allOrMajority returns the running members, in one of three cases without one of them.
+func (e *ensemble) allOrMajority(f *fault) []*servertest.Member {
+	if f.pick%3 != 0 {
+		return e.Running()
+	}
+	return e.Running(e.Running()[f.pick/3%len(e.Running())])
+}
+
 func killAll(e *ensemble, f *fault, _ *servertest.Member) {
-	list := e.Running()
-	for _, m := range list {
-		if f.pick%3 != 0 || m.ID != 1+f.pick%len(list) {
-			m.Kill()
-		}
+	for _, m := range e.allOrMajority(f) {
+		m.Kill()
 	}
 }
 

@@ -131,7 +131,7 @@ func (c *chaos) panicInEachActor(ctx context.Context) {
 		victim := hosts[c.rng.IntN(len(hosts))]
 		what := fmt.Sprintf("panic in %s on %v (%s)", kind, victim, victim.Mode())
 		c.kinds["panic in "+kind]++
-		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %s", c.record.now().Seconds(), what))
+		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %s", c.recorder.Now().Seconds(), what))
 		var fate servertest.Fate
 		if err := callPanicSocket(ctx, victim, kind, &fate); kind != "peer" {
 			c.must(err)

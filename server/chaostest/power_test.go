@@ -33,13 +33,13 @@ func TestPowerAndDisk(t *testing.T) {
 	})
 }
 
-// testFirstStart kills all members at a random moment of their very first start, or of one of the next two. After that
-// they must come up.
+// testFirstStart cuts the power of all members at a random moment of their very first start, or of one of the next two. After that they
+// must come up. It only kills them if power failures are not available.
 func testFirstStart(t *testing.T) {
 	t.Parallel()
 	seed := startSeed(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	e := newEnsemble(t, servertest.Options{Voters: *serversFlag})
+	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, PowerFailures: strict()})
 	ctx := testContext(t, time.Duration(*cutsFlag+1)*2*servertest.Timeout)
 	for cut := range *cutsFlag {
 		var moments []time.Duration
@@ -53,6 +53,9 @@ func testFirstStart(t *testing.T) {
 			}
 			moments = append(moments, moment)
 			pause(ctx, moment)
+			if e.PowerFailures() == nil {
+				e.CutPower(e.Members...)
+			}
 			for _, m := range e.Members {
 				m.Kill()
 			}
@@ -233,7 +236,7 @@ func (e *ensemble) writeALot(ctx context.Context, untilRefused bool) (a attempts
 	defer conn.Abandon()
 	block := make([]byte, 100<<10)
 	for i := range 60 {
-		waiting, stop := context.WithTimeout(ctx, requestPatience)
+		waiting, stop := context.WithTimeout(ctx, requestTimeout)
 		path := fmt.Sprintf("/lot%d", i)
 		_, err := conn.Create(waiting, path, block, client.Persistent)
 		stop()

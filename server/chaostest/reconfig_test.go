@@ -122,7 +122,7 @@ func (c *changer) ask(ctx context.Context, request client.Reconfig, in, out *ser
 	}
 	defer conn.Close()
 	return servertest.Poll(ctx, "the change of members is done", func() error {
-		trying, cancel := context.WithTimeout(ctx, requestPatience)
+		trying, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		if err := conn.Sync(trying, messages.ConfigPath); err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -44,7 +45,7 @@ func look(ctx context.Context, c *client.Client) (*view, error) {
 	if err := c.Sync(ctx, messages.RootPath); err != nil {
 		return nil, err
 	}
-	v := &view{nodes: map[string]viewNode{}}
+	v := &view{nodes: map[string]viewNode{}, zxid: c.LastZxid()}
 	layer := []string{messages.RootPath}
 	for len(layer) > 0 {
 		next := []string(nil)
@@ -57,7 +58,9 @@ func look(ctx context.Context, c *client.Client) (*view, error) {
 		}
 		layer = next
 	}
-	v.zxid = c.LastZxid()
+	if now := c.LastZxid(); now != v.zxid {
+		return nil, fmt.Errorf("the tree has changed from %v to %v during the reads", v.zxid, now)
+	}
 	return v, nil
 }
 
@@ -131,9 +134,8 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		defer c.Abandon()
 		conns = append(conns, c)
 	}
-	// An abandoned session may expire between the reads of two trees. They are compared once all are of one zxid.
+	// The server may delete nodes during the reads, for example when a session expires. The trees are compared once all are of one zxid.
 	var views []*view
-	var readErr error
 	err := servertest.Poll(ctx, "all servers are at the same zxid", func() error {
 		var zxids []string
 		for _, m := range e.Running() {
@@ -147,8 +149,9 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		if slices.Min(zxids) != slices.Max(zxids) {
 			return fmt.Errorf("they are at %v", zxids)
 		}
-		if views, readErr = e.views(ctx, conns); errors.Is(readErr, client.ErrConnectionLoss) {
-			return readErr // a member whose disk has space again resynchronizes, and drops its clients meanwhile
+		var err error
+		if views, err = e.views(ctx, conns); err != nil {
+			return err // a member whose disk has space again also resynchronizes, and drops its clients meanwhile
 		}
 		for i, v := range views {
 			if v.zxid != views[0].zxid {
@@ -157,7 +160,7 @@ func (e *ensemble) agree(ctx context.Context) (*view, error) {
 		}
 		return nil
 	})
-	if err := errors.Join(err, readErr); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	for i, v := range views {
@@ -184,4 +187,18 @@ func (e *ensemble) views(ctx context.Context, conns []*client.Client) ([]*view, 
 		views = append(views, v)
 	}
 	return views, nil
+}
+
+func TestViewDiffers(t *testing.T) {
+	one := &view{nodes: map[string]viewNode{"/": {}, "/a": {data: "1"}}}
+	for name, other := range map[string]map[string]viewNode{
+		"more": {"/": {}, "/a": {data: "1"}, "/b": {}}, "less": {"/": {}}, "another": {"/": {}, "/a": {data: "2"}},
+	} {
+		if one.differs(&view{nodes: other}) == "" {
+			t.Errorf("%s: no difference", name)
+		}
+	}
+	if text := one.differs(one); text != "" {
+		t.Error(text)
+	}
 }

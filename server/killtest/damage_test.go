@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	dataFolder     = "/troupe-test-data/troupe"
+	dataFolder     = memDataDir + "/troupe"
 	snapshotFolder = dataFolder + "/snapshots"
 	logFolder      = dataFolder + "/log"
 )
@@ -31,7 +31,7 @@ func TestDamageAtRest(t *testing.T) {
 		w.write(t, ctx, 10)
 		return len(snapshotsOn(fsys)) > 2
 	})
-	w.detach()
+	w.Disconnect()
 	m.Stop()
 	snapshots, segments := namesOn(t, fsys, snapshotFolder), namesOn(t, fsys, logFolder)
 	newest, last := snapshots[len(snapshots)-1], segments[len(segments)-1]
@@ -61,8 +61,9 @@ func TestDamageAtRest(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			after := fsys.CrashClone(nil)
 			at := flipByte(t, after, test.file, test.at)
-			server := newMemServer(t)
-			err := server.on(after, more).TryStart()
+			server := newServer(t, nil)
+			server.disk = after
+			err := server.configure(more).TryStart()
 			server.Stop()
 			if !test.refused {
 				if err != nil {

@@ -4,15 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/modeltest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -49,18 +51,14 @@ func TestFailingLog(t *testing.T) {
 
 func testFailingLog(t *testing.T, fault disk.Fault, more settings) {
 	ctx := servertest.Context(t)
-	c := newCampaign(startSeed(), strength{keepers: 3, clerks: 1, tellers: 1})
-	disk := disk.NewMemFS()
-	m := startMemServer(t, disk, more)
-	if err := c.prepare(ctx, m.Address(), 0); err != nil {
-		t.Fatal(err)
-	}
+	c := newCampaign(newServer(t, nil), 5)
+	c.start(more)
+	c.prepare(0)
+	m := c.testServer
 	late := newWriter(t, ctx, m)
 	fault.Err = syscall.EIO
 	c.load(ctx, func(<-chan struct{}) {
-		for _, k := range c.keepers {
-			<-k.begun // the fault strikes under load
-		}
+		c.awaitReplies(100) // the fault strikes under load
 		m.fault.Inject(fault)
 		select {
 		case err := <-m.Server().Failed():
@@ -72,13 +70,11 @@ func testFailingLog(t *testing.T, fault disk.Fault, more settings) {
 		}
 		m.fault.Clear()
 		late.mustNotWrite(ctx, t)
-		m.Stop()
+		m.cutPower(c.rng)
 	})
-	again := startMemServer(t, afterPowerCut(disk, c.rng), more)
-	if err := c.check(ctx, again.Address(), again.started); err != nil {
-		t.Error(err)
-	}
-	c.leave()
+	c.start(more)
+	c.check(ctx)
+	c.finish()
 }
 
 // mustNotWrite sends a write, and fails the test if it is acknowledged.
@@ -132,34 +128,38 @@ func snapshotsOn(disk *disk.MemFS) (names []string) {
 
 // writer is one client that creates nodes one by one and knows which ones it created.
 type writer struct {
-	caller
+	*modeltest.Session
 	created []string
 	names   int
 }
 
-func newWriter(t *testing.T, ctx context.Context, m *memServer) *writer {
-	w := newWriterOf(1)
-	if _, err := w.attach(ctx, m.Address()); err != nil {
+func newWriter(t *testing.T, ctx context.Context, m *testServer) *writer {
+	w := &writer{Session: m.newSession("writer", longTimeout)}
+	if err := w.Connect(ctx, m.Address()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(w.detach)
+	t.Cleanup(w.Disconnect)
 	return w
 }
 
-func newWriterOf(seed uint64) *writer {
-	return &writer{caller: newCaller("w", rand.New(rand.NewPCG(seed, 0)), &tally{})}
-}
-
-// try creates one node.
-func (w *writer) try(ctx context.Context, bytes int) (code messages.ErrCode, ok bool) {
+// try creates one node, and reports whether the request was answered.
+func (w *writer) try(ctx context.Context, bytes int) (code messages.ErrCode, answered bool) {
 	w.names++
 	path := fmt.Sprintf("/w%d", w.names)
-	w.send(step{op: messages.OpCreate, path: path, data: make([]byte, bytes)})
-	_, r, ok := w.await(ctx)
-	if ok && r.code == messages.ErrOK {
+	replies, err := w.Call(ctx, modeltest.Create(path, make([]byte, bytes), client.Persistent))
+	if err != nil {
+		return 0, false
+	}
+	if replies[0].Err == messages.ErrOK {
 		w.created = append(w.created, path)
 	}
-	return r.code, ok || r.code == messages.ErrNotReadOnly
+	return replies[0].Err, true
+}
+
+// list returns the children of the root.
+func (w *writer) list(ctx context.Context) ([]string, error) {
+	r, err := w.Do(ctx, modeltest.Read(messages.OpGetChildren2, messages.RootPath))
+	return jute.DecodeChildrenReply(&r.Body, messages.OpGetChildren2).Children, err
 }
 
 // write creates nodes that must be created.
@@ -177,11 +177,11 @@ func (w *writer) compare(t *testing.T, ctx context.Context, disk *disk.MemFS) {
 	t.Helper()
 	m := startMemServer(t, disk, nil)
 	defer m.Stop()
-	if lost, err := w.attach(ctx, m.Address()); lost || err != nil {
-		t.Fatalf("the session is lost: %v, %v", lost, err)
+	if err := w.Connect(ctx, m.Address()); err != nil {
+		t.Fatal(err)
 	}
-	defer w.detach()
-	names, _, err := w.conn.Children(ctx, "/")
+	defer w.Disconnect()
+	names, err := w.list(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}

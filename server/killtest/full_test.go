@@ -32,7 +32,7 @@ func fill(t *testing.T, disk *disk.MemFS, free int64) {
 }
 
 // untilFull writes until a write is refused; before that all must succeed.
-func (w *writer) untilFull(t *testing.T, ctx context.Context, m *memServer) {
+func (w *writer) untilFull(t *testing.T, ctx context.Context, m *testServer) {
 	t.Helper()
 	servertest.Eventually(t, "writes are refused", func() bool {
 		for range 1000 {
@@ -55,7 +55,7 @@ func (w *writer) untilFull(t *testing.T, ctx context.Context, m *memServer) {
 // readsAll makes sure that reads go on.
 func (w *writer) readsAll(t *testing.T, ctx context.Context) {
 	t.Helper()
-	names, _, err := w.conn.Children(ctx, "/")
+	names, err := w.list(ctx)
 	if err != nil || len(names) != len(w.created)+1 {
 		t.Errorf("reads on a full disk: %d names, %v; should be %d", len(names), err, len(w.created)+1)
 	}
@@ -98,7 +98,7 @@ func TestFullDisk(t *testing.T) {
 				}
 			}
 			stillAlive(t, m)
-			w.detach()
+			w.Disconnect()
 			m.Stop()
 			m = restartFull(t, ctx, w, disk, test.more)
 			if err := disk.Remove(filler); err != nil {
@@ -110,18 +110,18 @@ func TestFullDisk(t *testing.T) {
 			})
 			w.write(t, ctx, 300)
 			stillAlive(t, m)
-			w.detach()
+			w.Disconnect()
 			w.compare(t, ctx, disk.CrashClone(nil))
 		})
 	}
 }
 
 // restartFull starts the server on the disk that is still full: it serves reads and refuses writes.
-func restartFull(t *testing.T, ctx context.Context, w *writer, disk *disk.MemFS, more settings) *memServer {
+func restartFull(t *testing.T, ctx context.Context, w *writer, disk *disk.MemFS, more settings) *testServer {
 	t.Helper()
 	m := startMemServer(t, disk, more)
-	if lost, err := w.attach(ctx, m.Address()); lost || err != nil {
-		t.Fatalf("the session can't be taken up on a full disk: %v, %v", lost, err)
+	if err := w.Connect(ctx, m.Address()); err != nil {
+		t.Fatalf("resume the session on a full disk: %v", err)
 	}
 	w.readsAll(t, ctx)
 	firstWrite(t, ctx, m)
@@ -132,15 +132,15 @@ func restartFull(t *testing.T, ctx context.Context, w *writer, disk *disk.MemFS,
 
 // firstWrite opens a session, which may well fail. A write that comes before the server has looked at the disk isn't
 // refused, it waits for room; when this one is through, or the server has said that it refuses, no other has to wait.
-func firstWrite(t *testing.T, ctx context.Context, m *memServer) {
+func firstWrite(t *testing.T, ctx context.Context, m *testServer) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
 	through := make(chan struct{})
 	go func() {
 		defer close(through)
-		first := newWriterOf(1)
-		if _, err := first.attach(ctx, m.Address()); err == nil {
-			first.detach()
+		first := m.newSession("first", longTimeout)
+		if first.Connect(ctx, m.Address()) == nil {
+			first.Disconnect()
 		}
 	}()
 	servertest.Eventually(t, "the first write is through, or the server refuses", func() bool {
@@ -155,7 +155,7 @@ func firstWrite(t *testing.T, ctx context.Context, m *memServer) {
 	<-through
 }
 
-func stillAlive(t *testing.T, m *memServer) {
+func stillAlive(t *testing.T, m *testServer) {
 	t.Helper()
 	select {
 	case err := <-m.Server().Failed():

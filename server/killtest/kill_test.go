@@ -55,72 +55,50 @@ const (
 	terminated = "term"
 )
 
-// killer runs one server process through its lives.
+// killer runs one server process through its crashes.
 type killer struct {
 	*campaign
-	*servertest.Member
-	t       *testing.T
-	started time.Time // before the last start
-	kills   map[string]int
+	kills map[string]int
 }
 
-// TestKill kills the real program again and again while many clients write, and compares everything after each start.
+// TestKill repeatedly kills the real binary while many clients work.
 func TestKill(t *testing.T) {
 	t.Parallel()
-	c := newCampaign(startSeed(), strength{keepers: 5, clerks: 3, tellers: 3})
-	t.Logf("seed %d, %d rounds", c.seed, killRounds())
-	k := &killer{campaign: c, Member: newServer(t, servertest.Troupe(t)), t: t, kills: map[string]int{}}
-	if err := k.run(); err != nil {
-		t.Fatal(err)
+	k := &killer{campaign: newCampaign(newServer(t, servertest.Troupe(t)), 10), kills: map[string]int{}}
+	if err := k.ensemble.PowerFailures(); err != nil {
+		t.Logf("power failures are omitted: %v", err)
 	}
-	t.Log(k.report())
-}
-
-func (k *killer) report() string {
+	k.start(k.drawSettings())
+	k.prepare(4000)
+	for range killRounds() {
+		k.play(servertest.Context(t))
+	}
+	k.finish()
+	k.must(k.terminate())
 	var kills []string
 	for _, phase := range slices.Sorted(maps.Keys(k.kills)) {
 		kills = append(kills, fmt.Sprintf("%s %d", phase, k.kills[phase]))
 	}
-	return k.summary() + "; ends by phase: " + strings.Join(kills, ", ")
+	t.Logf("%s; ends by phase: %s", k.summary(), strings.Join(kills, ", "))
 }
 
-func (k *killer) run() error {
-	begun := time.Now()
-	k.launch()
-	k.AwaitServing()
-	if err := k.prepare(servertest.Context(k.t), k.Address(), 4000); err != nil {
-		return err
-	}
-	for round := range killRounds() {
-		ctx := servertest.Context(k.t)
-		if err := k.play(ctx); err != nil {
-			return err
-		}
-		if round%10 == 9 {
-			if err := k.awaitGhosts(ctx); err != nil {
-				return err
-			}
-			fmt.Printf("kill, %v: %s\n", time.Since(begun).Round(time.Second), k.report())
-		}
-	}
-	k.leave()
-	return k.terminate()
-}
-
-// launch starts the process with new settings: small numbers make snapshots, new segments and purges come often.
-func (k *killer) launch() {
+// drawSettings returns the settings for a start. Small numbers make snapshots, new segments and purges come often.
+func (k *killer) drawSettings() settings {
 	snapCount := [...]string{"50", "200", "1000", "5000", "100000"}[k.rng.IntN(5)]
 	segmentKB := [...]string{"4", "16", "64", "1024", "65536"}[k.rng.IntN(5)]
-	settings{
+	return settings{
 		"snapCount": snapCount, "preAllocSize": segmentKB, "txnLogSizeLimitInKb": segmentKB,
 		"snapshot.compression.method": [...]string{"zstd", ""}[k.rng.IntN(2)],
-	}.apply(k.Member)
-	k.started = time.Now()
-	k.Start()
+	}
 }
 
-// kill sends SIGKILL, and returns an error if the process has exited for another reason.
+// kill cuts the power or sends SIGKILL. It fails if the process has exited for another reason.
 func (k *killer) kill() error {
+	if k.rng.IntN(3) > 0 && k.ensemble.PowerFailures() == nil {
+		k.kills["with a power failure"]++
+		k.cutPower(nil)
+		return nil
+	}
 	k.Signal(os.Kill)
 	var exit *exec.ExitError
 	if err := k.AwaitExit(); !errors.As(err, &exit) || exit.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
@@ -139,23 +117,18 @@ func (k *killer) terminate() error {
 }
 
 // play is one round: load, an end of some kind, a start, the comparison.
-func (k *killer) play(ctx context.Context) error {
+func (k *killer) play(ctx context.Context) {
 	phase := [...]string{
 		underLoad, underLoad, underLoad, underLoad, inSnapshot, inSnapshot, inRoll, inStart, inStart, twice, terminated,
 	}[k.rng.IntN(11)]
 	var ended error
 	k.load(ctx, func(<-chan struct{}) { ended = k.end(ctx, phase) })
-	if ended != nil {
-		return k.failed(ended)
-	}
+	k.must(ended)
 	if phase == inStart || phase == twice {
-		if err := k.killStarts(ctx, phase); err != nil {
-			return err
-		}
+		k.killStarts(ctx, phase)
 	}
-	k.launch()
-	k.AwaitServing()
-	return k.check(ctx, k.Address(), k.started)
+	k.start(k.drawSettings())
+	k.check(ctx)
 }
 
 // end waits for the moment and ends the server.
@@ -174,26 +147,21 @@ func (k *killer) end(ctx context.Context, phase string) error {
 		pause(ctx, moment)
 	}
 	k.kills[phase]++
-	defer k.ghosts.mark()
 	return k.kill()
 }
 
 // killStarts kills the server while it starts: twice at a random moment, or once just after it has begun to serve.
-func (k *killer) killStarts(ctx context.Context, phase string) error {
+func (k *killer) killStarts(ctx context.Context, phase string) {
 	for range 2 {
-		k.launch()
+		k.configure(k.drawSettings()).Start()
 		if phase == twice {
 			k.AwaitServing()
 		} else {
 			pause(ctx, time.Duration(k.rng.IntN(40_000))*time.Microsecond)
 		}
 		k.kills[phase]++
-		if err := k.kill(); err != nil {
-			return err
-		}
-		k.ghosts.unmark(time.Since(k.started))
+		k.must(k.kill())
 	}
-	return nil
 }
 
 // spot waits for the sign of a phase in the data folder: a snapshot that is being written, or a new segment.
@@ -202,12 +170,12 @@ func (k *killer) spot(ctx context.Context, phase string) bool {
 	defer limit.Stop()
 	look := time.NewTicker(100 * time.Microsecond)
 	defer look.Stop()
-	before := newestName(filepath.Join(k.DataDir(), "troupe", "log"))
+	before := k.newestFile("log/log.*")
 	for {
-		if phase == inRoll && newestName(filepath.Join(k.DataDir(), "troupe", "log")) != before {
+		if phase == inRoll && k.newestFile("log/log.*") != before {
 			return true
 		}
-		if temps, _ := filepath.Glob(filepath.Join(k.DataDir(), "troupe", "snapshots", "*.tmp")); phase == inSnapshot && len(temps) > 0 {
+		if phase == inSnapshot && k.newestFile("snapshots/*.tmp") != "" {
 			pause(ctx, time.Duration(k.rng.IntN(4000))*time.Microsecond)
 			return true
 		}
@@ -221,9 +189,10 @@ func (k *killer) spot(ctx context.Context, phase string) bool {
 	}
 }
 
-// newestName is the last name of a folder that begins with log.
-func newestName(folder string) string {
-	names, _ := filepath.Glob(filepath.Join(folder, "log.*"))
+// newestFile returns the last of the server's files that match a pattern, or "".
+func (k *killer) newestFile(pattern string) string {
+	var names []string
+	k.OnHost(func() { names, _ = filepath.Glob(filepath.Join(k.DataDir(), "troupe", pattern)) })
 	if len(names) == 0 {
 		return ""
 	}
