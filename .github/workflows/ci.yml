@@ -55,6 +55,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
+      - uses: dtolnay/rust-toolchain@stable # for Rust's client libraries
+        if: matrix.step == 'interop'
       - uses: mamba-org/setup-micromamba@v2 # these steps install programs from conda-forge
         if: matrix.step == 'chart' || matrix.step == 'bucket'
         with:

@@ -128,7 +128,7 @@ def run(suite, parallel=4):
     def report(kind, line):
         with lock:
             counts[kind] += 1
-            print(line, flush=True)
+            print(line + "\n", end="", flush=True)  # one write, which other output cannot split
 
     def worker():
         while True:

@@ -1,0 +1,50 @@
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.Op;
+import org.apache.zookeeper.ZooKeeper;
+
+/** The driver for ZooKeeper's Java client. ../libraries.py describes the protocol. */
+public class Driver {
+    private static final Map<String, ZooKeeper> sessions = new ConcurrentHashMap<>();
+
+    private static String execute(String verb, String name, String argument, int number) throws Exception {
+        ZooKeeper zk = sessions.get(name);
+        switch (verb) {
+            case "connect" -> {
+                CountDownLatch connected = new CountDownLatch(1);
+                sessions.put(name, new ZooKeeper(argument, number, event -> connected.countDown()));
+                connected.await();
+            }
+            case "get" -> {
+                return new String(zk.getData(argument, false, null));
+            }
+            case "set" -> zk.setData(argument, new byte[number], -1);
+            case "multi" -> zk.multi(List.of(Op.setData(argument, new byte[number], -1)));
+            case "auth" -> zk.addAuthInfo("digest", argument.getBytes());
+            default -> throw new IllegalArgumentException(verb);
+        }
+        return "";
+    }
+
+    private static void serve(String[] words) {
+        String result;
+        try {
+            result = "ok " + execute(words[1], words[2], words[3], Integer.parseInt(words[4]));
+        } catch (KeeperException e) {
+            result = "error " + e.code().intValue();
+        } catch (Exception e) {
+            result = "error " + e;
+        }
+        System.out.println(words[0] + " " + result);
+    }
+
+    public static void main(String[] args) throws Exception {
+        new BufferedReader(new InputStreamReader(System.in)).lines().forEach(line -> new Thread(() -> serve(line.split(" "))).start());
+        System.exit(0);
+    }
+}
