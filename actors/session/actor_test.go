@@ -20,32 +20,37 @@ import (
 const (
 	tick    = 2 * time.Second
 	timeout = 20 * tick
-	id      = messages.SessionID(9)
 )
 
-// reporting is the path of a client's activity: its connection, the trackers of a learner, and the leader's tracker.
+// reporting is the path of clients' activity: from their connections through the trackers of a learner to the leader's tracker.
 type reporting struct {
+	t                    *testing.T
 	clock                *actortest.Clock
 	steps                *actortest.Steps
 	root                 *actor.RootContext
-	conn                 *connection.Conn
+	options              stage.ConnOptions
 	entry, learner, lead *actor.PID
-	expired              time.Duration // when the leader asked prep to close the session; 0 until then
+	expired              map[messages.SessionID]time.Duration // when the leader asked prep to close each session
 	reports              int
 }
 
-// newReporting returns a session that has just been opened. The leader's heartbeats start after the given delay.
+// newReporting starts the trackers. The leader's heartbeats start after the given delay.
 func newReporting(t *testing.T, role stage.Role, localSessions bool, firstHeartbeat time.Duration) *reporting {
-	r := &reporting{clock: actortest.NewClock(), steps: actortest.NewSteps()}
+	r := &reporting{t: t, clock: actortest.NewClock(), steps: actortest.NewSteps(), expired: map[messages.SessionID]time.Duration{}}
 	rt := engine.NewRuntime(engine.World{Clock: r.clock, Dispatchers: r.steps, Fatal: func(err error) { t.Error(err) }})
 	r.root = rt.System.Root
 	options := stage.DefaultOptions()
 	options.Conn.TickMs, options.Conn.PromptTouches = tick.Milliseconds(), true
+	r.options = options.Conn
 	spawn := func(newTracker func(*stage.Env) actor.Actor, role stage.Role, links stage.Links) *actor.PID {
 		env := &stage.Env{Runtime: rt, Links: links, Options: &options, Role: role, Tree: tree.NewShared(tree.New())}
 		return r.root.Spawn(rt.SharedProps("sessions", func() actor.Actor { return newTracker(env) }))
 	}
-	prep := actortest.Hearer(func(any) { r.expired = r.now() }).At(rt.System, "prep")
+	prep := actortest.Hearer(func(msg any) {
+		for _, request := range msg.(*messages.Requests).Items {
+			r.expired[request.Session] = r.now()
+		}
+	}).At(rt.System, "prep")
 	r.lead = spawn(session.NewTracker, stage.RoleLeader, stage.Links{Writes: prep})
 	link := actortest.Hearer(func(msg any) {
 		r.reports++
@@ -58,12 +63,6 @@ func newReporting(t *testing.T, role stage.Role, localSessions bool, firstHeartb
 		r.entry = spawn(session.NewLocalTracker, role, stage.Links{Sessions: r.learner, Request: request})
 	}
 	r.clock.After(firstHeartbeat, r.heartbeat)
-
-	ms := int32(timeout.Milliseconds())
-	r.root.Send(r.lead, &messages.SessionOpened{Session: id, Timeout: ms})
-	r.conn = connection.NewConn(1, "127.0.0.1:4000", options.Conn, actortest.Auth(t), func() messages.Zxid { return 0 })
-	r.receive((&jute.ConnectRequest{Timeout: ms, Password: make([]byte, messages.PasswordLength)}).Append(nil))
-	r.send(r.conn.SessionReady(&messages.SessionReady{Conn: 1, Session: id, Timeout: ms}, r.clock.MonoUs()))
 	return r
 }
 
@@ -76,42 +75,55 @@ func (r *reporting) heartbeat() {
 	r.clock.After(tick/2, r.heartbeat)
 }
 
-func (r *reporting) receive(frame []byte) {
-	r.send(r.conn.Bytes(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...), r.clock.MonoUs()))
-}
-
-func (r *reporting) send(out messages.Outbox) {
-	for _, s := range out {
-		if s.Slot == messages.SlotSessions {
-			r.root.Send(r.entry, s.Msg)
-		}
-	}
+func (r *reporting) open(id messages.SessionID) {
+	r.root.Send(r.lead, &messages.SessionOpened{Session: id, Timeout: int32(timeout.Milliseconds())})
 	r.settle()
 }
 
-func (r *reporting) pingAfter(silence time.Duration) {
-	r.clock.Advance(silence, r.settle)
-	r.receive(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}))
+// client opens a session that pings after each of the silences, and returns the time of its last ping. The clock of its connection is ahead
+// of the leader's by skew.
+func (r *reporting) client(id messages.SessionID, skew time.Duration, silences ...time.Duration) (last time.Duration) {
+	conn := connection.NewConn(1, "127.0.0.1:4000", r.options, actortest.Auth(r.t), func() messages.Zxid { return 0 })
+	nowUs := func() int64 { return (r.now() + skew).Microseconds() }
+	send := func(out messages.Outbox) {
+		for _, s := range out {
+			if s.Slot == messages.SlotSessions {
+				r.root.Send(r.entry, s.Msg)
+			}
+		}
+	}
+	receive := func(frame []byte) {
+		send(conn.Bytes(append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...), nowUs()))
+	}
+	ms := int32(timeout.Milliseconds())
+	r.open(id)
+	receive((&jute.ConnectRequest{Timeout: ms, Password: make([]byte, messages.PasswordLength)}).Append(nil))
+	send(conn.SessionReady(&messages.SessionReady{Conn: 1, Session: id, Timeout: ms}, nowUs()))
+	ping := jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing})
+	for _, silence := range silences {
+		last += silence
+		r.clock.After(last, func() { receive(ping) })
+	}
+	return r.now() + last
 }
 
 func TestSessionOnALearnerLastsForItsWholeTimeout(t *testing.T) {
 	const interval = timeout / jute.TouchesPerTimeout
-	for name, silences := range map[string][]time.Duration{
-		"a ping that causes no report": {interval - time.Millisecond},
-		"a ping at the last moment":    {timeout - time.Millisecond},
-		"one after the other":          {interval - time.Millisecond, timeout - time.Millisecond},
-	} {
-		for i := range 80 { // the client, the heartbeats and the leader's ticks are in various phases
-			offset, firstHeartbeat := time.Duration(i%20)*tick/20, time.Duration(i/20)*tick/8+time.Millisecond
-			r := newReporting(t, []stage.Role{stage.RoleFollower, stage.RoleObserver}[i%2], i%3 == 0, firstHeartbeat)
-			r.pingAfter(2*tick + offset)
-			for _, silence := range silences {
-				r.pingAfter(silence)
+	const unreported, lastMoment = interval - time.Millisecond, timeout - time.Millisecond
+	for i := range 4 { // the heartbeats, the clients and the ticks of both servers are in various phases
+		r := newReporting(t, []stage.Role{stage.RoleFollower, stage.RoleObserver}[i/2], i%2 == 0, time.Duration(1+2*i)*tick/20)
+		var lastPings []time.Duration
+		for offset := 2 * tick; offset < 3*tick; offset += tick / 10 {
+			for skew := tick / 8; skew < tick; skew += tick / 4 {
+				for _, silences := range [][]time.Duration{{offset, unreported}, {offset, lastMoment}, {offset, unreported, lastMoment}} {
+					lastPings = append(lastPings, r.client(messages.SessionID(len(lastPings)+1), skew, silences...))
+				}
 			}
-			last := r.now()
-			r.clock.Advance(2*timeout, r.settle)
-			if lasted := r.expired - last; lasted < timeout || lasted > timeout+tick+tick/2+interval {
-				t.Fatalf("%s, phase %d: a session with a timeout of %v expires %v after its last ping", name, i, timeout, lasted)
+		}
+		r.clock.Advance(3*timeout, r.settle)
+		for n, last := range lastPings {
+			if lasted := r.expired[messages.SessionID(n+1)] - last; lasted < timeout || lasted > timeout+tick+tick/2+interval {
+				t.Fatalf("phase %d: session %d has a timeout of %v and expires %v after its last ping", i, n+1, timeout, lasted)
 			}
 		}
 	}
@@ -121,19 +133,17 @@ func TestSessionOnALearnerLastsForItsWholeTimeout(t *testing.T) {
 func TestLeaderAllowsForUnreportedActivityOfANewSession(t *testing.T) {
 	r := newReporting(t, stage.RoleFollower, false, time.Hour)
 	r.clock.Advance(tick-time.Millisecond, r.settle)
-	r.root.Send(r.lead, &messages.SessionOpened{Session: id, Timeout: int32(timeout.Milliseconds())})
-	r.settle()
+	r.open(1)
 	earliest := r.now() + timeout + timeout/jute.TouchesPerTimeout
 	r.clock.Advance(2*timeout, r.settle)
-	if r.expired < earliest {
-		t.Errorf("the session expires at %v, want %v or later", r.expired, earliest)
+	if r.expired[1] < earliest {
+		t.Errorf("the session expires at %v, want %v or later", r.expired[1], earliest)
 	}
 }
 
 func TestRegularPingsAreReportedOnlyWithHeartbeats(t *testing.T) {
 	r := newReporting(t, stage.RoleFollower, false, time.Hour)
-	r.pingAfter(timeout / 3)
-	r.pingAfter(timeout / 2)
+	r.clock.Advance(r.client(1, 0, timeout/3, timeout/2)+tick, r.settle)
 	if r.reports != 0 {
 		t.Errorf("the learner has sent %d reports without a heartbeat", r.reports)
 	}
