@@ -11,6 +11,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from kazoo.client import KazooClient
+from kazoo.exceptions import NotReadOnlyCallError
 
 from harness import Skip, eventually
 from libraries import NAMES, TMP
@@ -51,8 +52,10 @@ class Server:
         config = os.path.join(self.directory, "zoo.cfg")
         with open(config, "w") as out:
             out.writelines("%s=%s\n" % pair for pair in {**self._keys, "clientPort": self.port}.items())
+        # The harness leaves a row behind if it takes too long, so the server must end with its parent.
+        command = self._prefix + ["setpriv", "--pdeathsig", "KILL", BINARY, "serve", config]
         with open(os.path.join(self.directory, "server.log"), "w") as log:
-            self._process = subprocess.Popen(self._prefix + [BINARY, "serve", config], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         stack.callback(self._process.wait)
         stack.callback(self._process.kill)
         eventually(self._serves, "the start of the server in " + self.directory, 60)
@@ -73,10 +76,16 @@ class Server:
             return b"Mode:" in probe.makefile("rb").read()
 
     def fill_disk(self):
-        """Takes the free space of the small disk with a file that the server cannot purge."""
+        """Takes the free space of the small disk with a file that the server cannot purge, and writes until the server refuses.
+
+        The writes are small and sequential, because one that is accepted and does not fit into the log would wait for space.
+        """
         with open("/proc/%d/root%s/filler" % (self._process.pid, self._data), "wb", buffering=0) as filler, contextlib.suppress(OSError):
             for _ in range(DISK_MB + 1):
                 filler.write(bytes(1 << 20))
+        with contextlib.suppress(NotReadOnlyCallError):
+            for _ in range(DISK_MB * 50):
+                self.admin.set("/test", bytes(20_000))
 
     def limit(self, *arguments):
         command = [BINARY, "limit", *arguments, "--server", "127.0.0.1:%d" % self.port]

@@ -163,14 +163,14 @@ def refused(sessions, verb, node, size, *, attempts=1, readable=True):
 @row("-119", {LEGACY: "-8"}, small_disk=True)
 def full_disk(server, sessions):
     server.fill_disk()
-    return refused(sessions, "set", "a", 500_000, attempts=100)
+    return refused(sessions, "set", "a", 1)
 
 
 # The C client's zoo_multi fails an assertion on an error in the reply header, which would end its driver for all rows.
 @row("-119", {LEGACY: "-8", C: None, **NO_MULTI}, small_disk=True)
 def full_disk_in_multi(server, sessions):
     server.fill_disk()
-    return refused(sessions, "multi", "a", 500_000, attempts=100)
+    return refused(sessions, "multi", "a", 1)
 
 
 @row("-8", keys={"maxTreeMemory": "16MiB"})
