@@ -49,4 +49,3 @@ func (v *visit) sendLoad() {
 		v.ask(q, r.Body)
 	}
 }
-
