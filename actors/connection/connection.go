@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/session"
@@ -261,7 +262,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return c.credentials(h, &d)
 	}
 	if !c.allowed() {
-		c.reply(h.Xid, c.needsAuthCode(h.Op, d.Rest()))
+		c.fail(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()}, c.needsAuthCode(h.Op, d.Rest()))
 		c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
 		return nil
 	}
@@ -315,6 +316,16 @@ func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
 func (c *Conn) reply(xid int32, code messages.ErrCode) {
 	start := c.replyHeader(xid, code)
 	c.out = jute.EndFrame(c.out, start)
+}
+
+// fail answers a request or its placeholder with an error.
+func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
+	if r.Op == messages.OpRejected {
+		_, was := stage.RejectedAs(r)
+		r = &was
+	}
+	start := c.replyHeader(r.Xid, code)
+	c.out = jute.EndFrame(clientcode.Client{Own: c.reasons}.AppendFailure(c.out, r.Op, r.Body, code), start)
 }
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker

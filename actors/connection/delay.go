@@ -227,7 +227,7 @@ func (c *Conn) failAbandoned(nowUs int64) {
 			return
 		}
 		if r := c.takeFirst(); r.Op != messages.OpAuth {
-			c.reply(r.Xid, errAbandoned)
+			c.fail(&r.Request, errAbandoned)
 		}
 	}
 	c.close("the client closed the connection", true)

@@ -22,6 +22,13 @@ func (f *Processor) clientCode(c *connState, r *messages.Request, code messages.
 	return client.For(r.Op, code)
 }
 
+// appendFailure completes the reply to a multi whose header has an error code.
+func (f *Processor) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
+	if r.Op == messages.OpMulti {
+		c.pending.Frames = clientcode.Client{Own: f.isOwnClient(c)}.AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
+	}
+}
+
 // clickHouseResults returns the results for a multi of ClickHouse that a limit or a rule has rejected as a whole, and nil for any other
 // request. ClickHouse raises a logical error if such a multi has no failed operation, so the first one gets the code. Codes that describe a
 // node are not attributed to it, because ClickHouse would draw conclusions about that node.

@@ -228,6 +228,9 @@ func (f *Processor) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 		header.Err = f.clientCode(c, r, code)
 	}
 	o.Frames = jute.AppendReplyHeader(o.Frames, header)
+	if code != messages.ErrOK {
+		f.appendFailure(c, r, header.Err)
+	}
 	if code == messages.ErrMarshalling {
 		f.metrics.BadRecords.Inc()
 	}

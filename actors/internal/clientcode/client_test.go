@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // nodeCodes are the codes that node-zookeeper-client 1.1.3 accepts. It throws outside any callback on all others.
@@ -50,5 +51,30 @@ func TestNeedsAuth(t *testing.T) {
 		if got := c.NeedsAuth(); got != want {
 			t.Errorf("%+v gets %d, want %d", c, got, want)
 		}
+	}
+}
+
+func TestRefusedMultiHasResults(t *testing.T) {
+	remove := jute.MultiOp{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/a", Version: -1}}
+	const code = messages.ErrNotReadOnly
+	for name, c := range map[string]struct {
+		record []byte
+		want   []messages.ErrCode
+	}{
+		"two operations": {jute.AppendMulti(nil, []jute.MultiOp{remove, remove}), []messages.ErrCode{code, messages.ErrRuntimeInconsistency}},
+		"empty":          {jute.AppendMulti(nil, nil), nil},
+		"discarded":      {nil, []messages.ErrCode{code}},
+	} {
+		d := jute.NewDecoder(Client{}.AppendFailure(nil, messages.OpMulti, c.record, code))
+		var got []messages.ErrCode
+		for _, result := range jute.DecodeMultiResults(&d) {
+			got = append(got, result.Err)
+		}
+		if d.Err() != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %d, want %d: %v", name, got, c.want, d.Err())
+		}
+	}
+	if got := (Client{Own: true}).AppendFailure(nil, messages.OpMulti, nil, code); got != nil {
+		t.Errorf("Troupe's client gets %x", got)
 	}
 }

@@ -19,7 +19,7 @@ def register(name, function):
 def run_row(function, want, keys, small_disk, unrequested):
     with Server(keys, small_disk) as server, contextlib.ExitStack() as stack:
         sessions = []
-        for driver in (driver for driver in drivers if want[driver.name]):
+        for driver in drivers:
             sessions.append(driver.connect(server.port))
             stack.callback(sessions[-1].spy.retire)
         outcomes = function(server, sessions)

@@ -166,8 +166,7 @@ def full_disk(server, sessions):
     return refused(sessions, "set", "a", 1)
 
 
-# The C client's zoo_multi fails an assertion on an error in the reply header, which would end its driver for all rows.
-@row("-119", {LEGACY: "-8", C: None, **NO_MULTI}, small_disk=True)
+@row("-119", {LEGACY: "-8", **NO_MULTI}, small_disk=True)
 def full_disk_in_multi(server, sessions):
     server.fill_disk()
     return refused(sessions, "multi", "a", 1)
@@ -206,6 +205,11 @@ def ratelimit_stage(server, sessions):
     return refused(sessions, "set", "a", 1, attempts=100)
 
 
+@row("-127", {LEGACY: "-8", **NO_MULTI}, keys=RATELIMIT)
+def ratelimit_stage_in_multi(server, sessions):
+    return refused(sessions, "multi", "a", 1, attempts=100)
+
+
 @row("-8", keys=admission.keys)
 def denied_by_stage(server, sessions):
     return refused(sessions, "set", "b", 1)
@@ -224,6 +228,11 @@ def oversized(server, sessions):
 @row("-8", keys={"jute.maxbuffer": 10_000, "oversizedRequests": "error"})
 def oversized_with_error(server, sessions):
     return refused(sessions, "set", "a", 20_000)
+
+
+@row("-8", NO_MULTI, keys={"jute.maxbuffer": 10_000, "oversizedRequests": "error"})
+def oversized_multi_with_error(server, sessions):
+    return refused(sessions, "multi", "a", 20_000)
 
 
 @row("-124", {(*LEGACY, RUST_CLIENT): "-115", RUST: "unknown"}, keys={"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
