@@ -45,7 +45,8 @@ func (f Features) modelOptions() guarantees.Options {
 // NewLoad returns the requests for one connection of the named client. They concern the nodes below root, whose parent must exist.
 func (f Features) NewLoad(rng *rand.Rand, client, root string) *guarantees.Load {
 	return guarantees.NewLoad(rng, guarantees.LoadOptions{
-		Root: root, Name: client, TTL: 2 * SweepInterval, Quotas: true, Keeper: f.Keeper, ZooKeeper: f.ZooKeeper,
+		Root: root, Name: client, TTL: 2 * SweepInterval, Keeper: f.Keeper, ZooKeeper: f.ZooKeeper,
+		Quotas: !f.ZooKeeper, // its check of a quota can disagree with the state in which the write is rejected
 	})
 }
 

@@ -215,8 +215,9 @@ func readZooKeeperLog(fsys disk.FS, file string, last *messages.Zxid, add func(m
 			Checksum uint64
 			Size     uint32
 		}
-		if binary.Read(in, binary.BigEndian, &header) != nil || header.Size < zxidOffset+8 || header.Size > maxRecord {
-			return nil
+		err = binary.Read(in, binary.BigEndian, &header)
+		if err != nil || header.Size < zxidOffset+8 || header.Size > maxRecord {
+			break
 		}
 		record := make([]byte, header.Size+1) // one byte marks the end
 		_, err = io.ReadFull(in, record)
