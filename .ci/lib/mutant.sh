@@ -7,7 +7,9 @@
 # - each copy of the module compiles all of the module's packages again.
 #
 # Gremlins reads the exit code: 0 for a survivor, 1 for a killed mutant and 2 for one that does not compile.
-# The step mutation sets MUTANT_ROOT (the checkout), MUTANT_PACKAGE, MUTANT_STATE (a directory) and MUTANT_PATH (PATH without this script).
+#
+# The step mutation also calls this script itself, for the mutants of cmd/internal/operands, which share one test binary.
+# That step sets MUTANT_ROOT (the checkout), MUTANT_PACKAGE, MUTANT_STATE (a directory) and MUTANT_PATH (PATH without this script).
 set -uo pipefail
 PATH=$MUTANT_PATH
 
@@ -22,7 +24,7 @@ build() {
 	local file pairs=()
 	for file in *.go; do pairs+=("\"$MUTANT_ROOT/$MUTANT_PACKAGE/$file\": \"$PWD/$file\""); done
 	(IFS=,; echo "{\"Replace\": {${pairs[*]}}}") >"$temp/overlay.json"
-	go test -C "$MUTANT_ROOT" -c -o "$temp/test" -overlay "$temp/overlay.json" -vet=off -ldflags='-s -w' "./$MUTANT_PACKAGE" >"$temp/out" 2>&1
+	go test -C "$MUTANT_ROOT" -c -o "$binary" -overlay "$temp/overlay.json" -vet=off -ldflags='-s -w' "./$MUTANT_PACKAGE" >"$temp/out" 2>&1
 }
 
 # run_tests runs the tests of the actors (selection "run") or all others ("skip"). It returns 0 if they pass, and 124 after five minutes.
@@ -30,22 +32,26 @@ build() {
 run_tests() ( # selection seconds
 	cd "$MUTANT_ROOT/$MUTANT_PACKAGE" && ulimit -t "$2" -d 2097152 -c 0 || exit 125
 	actors=$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(.*/\1/p' actor*_test.go 2>/dev/null | paste -sd '|')
-	timeout 300 "$temp/test" -test.failfast "-test.$1" "^($actors)\$"
+	timeout 300 "$binary" -test.failfast "-test.$1" "^($actors)\$"
 ) >"$temp/out" 2>&1
 
-# baseline checks that the unchanged package passes, and derives the CPU limits from that run. It writes a coverage profile that includes
-# every line, so that every mutant is tested; a mutant in code that no test runs then survives.
-baseline() { # profile
-	local file selection user system TIMEFORMAT='%0U %0S'
-	cd "$MUTANT_ROOT/$MUTANT_PACKAGE" || exit 3
+# baseline checks that the unchanged package passes, and derives the CPU limits from that run.
+baseline() { # directory of the Go files
+	local selection user system TIMEFORMAT='%0U %0S'
+	cd "$1" || exit 3
 	build || abort "the tests do not compile: $(<"$temp/out")"
 	for selection in skip run; do
 		{ time run_tests "$selection" 300; } 2>"$temp/time" || abort "the tests fail without a mutation: $(<"$temp/out")"
 		read -r user system <"$temp/time"
 		echo $((5 + 4 * (user + system))) >"$MUTANT_STATE/$selection.seconds"
 	done
-	echo 'mode: set' >"$1"
-	for file in *.go; do echo "$MUTANT_PACKAGE/$file:1.1,$(($(wc -l <"$file") + 1)).1 1 1"; done >>"$1"
+}
+
+# cover prints a coverage profile with every line, so that every mutant is tested; a mutant in code that no test runs then survives.
+cover() {
+	local file
+	echo 'mode: set'
+	for file in *.go; do echo "$MUTANT_PACKAGE/$file:1.1,$(($(wc -l <"$file") + 1)).1 1 1"; done
 }
 
 # fails reports whether tests fail. Tests that neither finish nor fail do not count, because the machine may only be busy.
@@ -57,24 +63,38 @@ fails() { # selection
 	esac
 }
 
-# test_mutant counts a mutant as killed only if the tests fail twice, because a test's deadline can also expire on a busy machine. The
-# tests of the actors run last, because they are the slowest.
-test_mutant() {
+# killed counts a mutant as killed only if the tests fail twice, because a test's deadline can also expire on a busy machine. The tests of
+# the actors run last, because they are the slowest.
+killed() {
 	local selection
+	for selection in skip run; do
+		if fails "$selection" && fails "$selection"; then return 0; fi
+	done
+	return 1
+}
+
+# test_mutant tests the mutant that gremlins has written into the current directory.
+test_mutant() {
 	if ! build; then
 		grep -q '\.go:[0-9]*:[0-9]*: ' "$temp/out" || abort "the build failed without a compiler error: $(<"$temp/out")"
 		exit 2
 	fi
-	for selection in skip run; do
-		if fails "$selection" && fails "$selection"; then exit 1; fi
-	done
+	! killed
+}
+
+# test_operand tests one mutant in the shared binary, and prints the result as gremlins does.
+test_operand() { # number position
+	if MUTANT=$1 killed; then echo "KILLED DROP_OPERAND at $2"; else echo "LIVED DROP_OPERAND at $2"; fi
 }
 
 temp=$(mktemp -d "$MUTANT_STATE/mutant.XXXXXX") || abort "cannot create a temporary directory"
 trap 'rm -rf "$temp"' EXIT
+binary=$temp/test
 case $* in
 'mod download') ;;
-'test -cover -coverprofile '*) baseline "$4" ;;
+'test -cover -coverprofile '*) baseline "$MUTANT_ROOT/$MUTANT_PACKAGE" && cover >"$4" ;;
 'test -timeout '*) test_mutant ;;
+'build-operands '*) binary=$MUTANT_STATE/test baseline "$2" ;;
+'test-operand '*) binary=$MUTANT_STATE/test test_operand "$2" "$3" ;;
 *) abort "unexpected command from gremlins: go $*" ;;
 esac
