@@ -80,8 +80,8 @@ func (h *hierarchical) Quorum(has func(messages.ServerID) bool) bool {
 	for i := range h.groups {
 		sum := 0
 		for _, id := range h.groups[i].voters {
-			if weight := h.weights[id]; weight > 0 && has(id) {
-				sum += weight
+			if has(id) {
+				sum += h.weights[id]
 			}
 		}
 		if sum > h.groups[i].weight/2 {

@@ -107,3 +107,23 @@ func TestClaims(t *testing.T) {
 		}
 	}
 }
+
+// Server 1 returns with the directory 11, which was admitted once. It is barred only if another directory has replaced it.
+func TestStandingAfterARollCall(t *testing.T) {
+	entry := func(server messages.ServerID, d messages.DirectoryID, admitted bool) messages.RosterEntry {
+		return messages.RosterEntry{Server: server, Directory: d, Admitted: admitted}
+	}
+	before := ensemble(7, 1, "a", 11, 12, 13)
+	for name, c := range map[string]struct {
+		roster messages.Roster
+		want   Standing
+	}{
+		"the directories were swapped":        {Write(Write(before, entry(1, 12, true), 2), entry(2, 11, true), 2), New},
+		"it was replaced, and later moved":    {Write(Write(before, entry(1, 99, true), 2), entry(2, 11, true), 3), Replaced},
+		"it and its copy await the admission": {Write(Write(before, entry(1, 11, false), 2), entry(2, 11, false), 2), New},
+	} {
+		if got := StandingOf(&messages.Credentials{Server: 1, Directory: 11, Admitted: true, Member: true}, c.roster); got != c.want {
+			t.Errorf("%s: standing %d, want %d", name, got, c.want)
+		}
+	}
+}
