@@ -63,7 +63,7 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	c.forgetOutcomes(func(after messages.Zxid) bool { return after != 0 })
 	if m.SameLeader {
 		c.eachWaiting(func(item *queuedRequest) {
-			if r := &item.request; r.Op.IsWrite() && r.Conn != 0 {
+			if r := &item.request; r.Op.IsWrite() {
 				c.abandon(r, "the link to the leader broke while a write was in flight")
 			}
 		})

@@ -47,3 +47,18 @@ func TestKeeperWritesInReadOnlyMode(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherWritesAreForwardedWhileAMemberLacksKeepersOperations(t *testing.T) {
+	multi := func(op messages.OpCode) []byte {
+		return jute.AppendMulti(nil, []jute.MultiOp{{Op: op, Record: jute.CreateRequest{Path: "/n", ACL: actortest.OpenACL()}}})
+	}
+	for op, body := range map[messages.OpCode][]byte{messages.OpMulti: multi(messages.OpCreate), set: multi(messages.OpCreateIfNotExists)} {
+		p := newMember()
+		p.keeper = stage.NewKeeper(true)
+		p.keeper.SetMembers(false, false)
+		p.Requests(ofConn1(7, op, body))
+		if _, preps, _ := sent(t, p); len(preps) != 1 {
+			t.Errorf("%v: prep got %v", op, preps)
+		}
+	}
+}
