@@ -101,10 +101,6 @@ func (s *transferJoining) leave(ctx actor.Context, reason string, failed bool) {
 
 // catchUp lets the pipeline apply the end of the established leader's history.
 func (s *transferJoining) catchUp(ctx actor.Context, epoch uint32, links stage.Links, items []messages.Proposal) {
-	if err := zab.CheckContinuity(s.base.Epoch, epoch); err != nil {
-		s.leave(ctx, err.Error(), false)
-		return
-	}
 	consecutive := zab.CheckSuccession(s.base.Epoch, epoch) == nil
 	if !consecutive {
 		s.owners = nil

@@ -42,8 +42,8 @@ func (l *Leader) TransferOver() {
 	}
 }
 
-// CheckContinuity returns an error if a pipeline cannot keep running when the epoch changes from the first argument to the second. A roll
-// call and a recovery skip many epochs, and may discard history.
+// CheckContinuity returns an error if a learner's pipeline cannot keep running when the epoch changes from the first argument to the
+// second. A roll call and a recovery skip many epochs, and may discard history that the learner has applied.
 func CheckContinuity(was, is uint32) error {
 	if is < was+rollCallGap/2 { // a roll call counts from the last transaction, which may be several epochs old
 		return nil
