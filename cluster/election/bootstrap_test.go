@@ -37,12 +37,7 @@ func TestEmptyFirstLeaderWaitsForVoters(t *testing.T) {
 			}
 			vote := messages.Vote{Leader: 3, Zxid: c.last}
 			out := e.Notified(&messages.Notification{From: 2, State: messages.Looking, Round: e.Round(), Vote: vote}, 0)
-			var now int64
-			for out.Elected == nil && now <= dataWaitMs {
-				now = out.WakeAt
-				out = e.Tick(now)
-			}
-			if now != c.waitMs {
+			if now := decidesAt(e, out); now != c.waitMs {
 				t.Errorf("elected after %d ms of simulated time, want %d", now, c.waitMs)
 			}
 		})
@@ -67,5 +62,54 @@ func TestServerWithDataJoinsOnlyAnEstablishedFirstLeader(t *testing.T) {
 				t.Errorf("joins: %v, want %v", joins, c.joins)
 			}
 		})
+	}
+}
+
+// Servers 1 and 3 vote for server 3. They wait for server 2 only while it may still cast a vote with data.
+func TestEmptyFirstLeaderWaitsOnlyForAPossibleVote(t *testing.T) {
+	for name, c := range map[string]struct {
+		epoch           uint32
+		second          *messages.Notification
+		disputed, leads bool
+		waits           bool
+	}{
+		"it is loading its data":      {second: withMembers(abstention(2), 10, ""), waits: true},
+		"it has not seen this round":  {second: notification(2, messages.Looking, 0, 2, 0, 0), waits: true},
+		"it is disputed":              {disputed: true},
+		"the candidate has an epoch":  {epoch: 1},
+		"the candidate leads already": {leads: true},
+	} {
+		e := linked(majorityOf(1, 2, 3))
+		e.bootstrap = true
+		e.Start(messages.Vote{}, 0)
+		e.Dispute(2, c.disputed, 0)
+		if c.second != nil {
+			e.Notified(c.second, 0)
+		}
+		out := e.Notified(notification(3, messages.Looking, 1, 3, c.epoch, 0), 0)
+		if c.leads {
+			out = e.Notified(notification(3, messages.Leading, 1, 3, 0, 0), 0)
+		}
+		if got := decidesAt(e, out); (got == dataWaitMs) != c.waits {
+			t.Errorf("%s: elected after %d ms of simulated time", name, got)
+		}
+	}
+}
+
+// A server with data stays away from a first leader only if it could outvote that leader.
+func TestServerThatCannotOutvoteAFirstLeaderJoinsIt(t *testing.T) {
+	for name, prepare := range map[string]func(e *Election){
+		"it has been a member": func(e *Election) { e.bootstrap = false },
+		"it abstains":          func(e *Election) { e.Abstain(true) },
+		"it has voted for it":  func(e *Election) { e.Notified(notification(3, messages.Looking, 1, 3, 0, 8), 0) },
+	} {
+		e := linked(majorityOf(1, 2, 3))
+		e.bootstrap = true
+		e.Start(messages.Vote{Zxid: 7}, 0)
+		prepare(e)
+		e.Notified(notification(2, messages.Following, 9, 3, 0, 8), 0)
+		if out := e.Notified(notification(3, messages.Leading, 9, 3, 0, 8), 0); out.Elected == nil {
+			t.Errorf("%s, but does not join", name)
+		}
 	}
 }

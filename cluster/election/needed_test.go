@@ -3,6 +3,7 @@ package election
 import (
 	"testing"
 
+	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -66,15 +67,71 @@ func TestDelayBeforeJoiningTheSameLeaderDoubles(t *testing.T) {
 	e.o.MinNotificationMs, e.o.MaxNotificationMs = 10_000, 10_000
 	now := int64(0)
 	for _, c := range []struct {
-		round uint64
-		delay int64
-	}{{7, 200}, {7, 400}, {7, 800}, {20, 200}} {
+		leader messages.ServerID
+		round  uint64
+		delay  int64
+	}{{3, 7, 200}, {3, 7, 400}, {3, 7, 800}, {3, 20, 200}, {2, 20, 200}} {
 		e.Start(ownHistory, now)
-		if out := e.Notified(notification(3, messages.Leading, c.round, 3, 3, ownZxid), now); out.WakeAt != now+c.delay {
+		if out := e.Notified(notification(c.leader, messages.Leading, c.round, c.leader, 3, ownZxid), now); out.WakeAt != now+c.delay {
 			t.Fatalf("the timer expires after %d ms, want %d", out.WakeAt-now, c.delay)
 		}
 		now += c.delay
 		wantNobody(t, e.Tick(now-1))
-		wantElected(t, e.Tick(now), messages.Elected{State: messages.Following, Leader: 3, Round: c.round})
+		wantElected(t, e.Tick(now), messages.Elected{State: messages.Following, Leader: c.leader, Round: c.round})
 	}
+}
+
+// Server 5 is an ensemble's first leader, and only server 4 follows it. Server 1 completes its quorum only if neither itself nor server 2
+// may have data that would win the next election.
+func TestFirstLeaderThatNeedsThisServer(t *testing.T) {
+	looking := func(candidate messages.ServerID, epoch uint32, zxid messages.Zxid) *messages.Notification {
+		return notification(2, messages.Looking, 1, candidate, epoch, zxid)
+	}
+	for name, c := range map[string]struct {
+		own    messages.Vote
+		second *messages.Notification
+		joins  bool
+	}{
+		"both are empty":               {second: looking(2, 0, 0), joins: true},
+		"this server has an epoch":     {own: messages.Vote{Epoch: 1}, second: looking(2, 0, 0)},
+		"this server has transactions": {own: messages.Vote{Zxid: 1}, second: looking(2, 0, 0)},
+		"the other has an epoch":       {second: looking(2, 1, 0)},
+		"the other has transactions":   {second: looking(2, 0, 1)},
+		"the other has not voted":      {second: looking(0, 0, 0)},
+		"the other is silent":          {},
+		"the other has another leader": {second: notification(2, messages.Following, 1, 3, 0, 0)},
+	} {
+		e := linked(majorityOf(1, 2, 3, 4, 5))
+		e.bootstrap = true
+		e.LinkDown(3, 0)
+		e.Start(c.own, 0)
+		if c.second != nil {
+			e.Notified(c.second, 0)
+		}
+		e.Notified(notification(4, messages.Following, 7, 5, 0, 0), 0)
+		e.Notified(notification(5, messages.Leading, 7, 5, 0, 0), 0)
+		if joins := e.Tick(minNeededDelayMs).Elected != nil; joins != c.joins {
+			t.Errorf("%s: this server joins: %v", name, joins)
+		}
+	}
+}
+
+func TestFollowerOfAnotherLeaderCompletesNoQuorum(t *testing.T) {
+	e := linked(majorityOf(1, 2, 3, 4, 5))
+	e.Start(ownHistory, 0)
+	e.Notified(notification(4, messages.Following, 7, 3, 3, ownZxid), 0)
+	e.Notified(notification(5, messages.Leading, 7, 5, 3, ownZxid), 0)
+	wantNobody(t, e.Tick(minNeededDelayMs))
+}
+
+func TestLeaderWithoutWeightIsNotJoined(t *testing.T) {
+	rule, err := quorum.NewHierarchical([][]messages.ServerID{{1, 2, 3, 4}}, map[messages.ServerID]int{4: 0})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := linked(rule)
+	e.Start(ownHistory, 0)
+	e.Notified(notification(3, messages.Following, 7, 4, 3, ownZxid), 0)
+	e.Notified(notification(4, messages.Leading, 7, 4, 3, ownZxid), 0)
+	wantNobody(t, e.Tick(minNeededDelayMs))
 }
