@@ -20,6 +20,21 @@ func TestLastQuorumContactOutlastsTheLearners(t *testing.T) {
 	}
 }
 
+// The last contact with a quorum is that of its slowest member, and only learners that are up to date count.
+func TestLastQuorumContact(t *testing.T) {
+	r := newTermOf(t, testLimits, leaderMembers(t, membership(0, 1, 2, 3, 4, 5), messages.Membership{}), 0, 0, 0)
+	r.establish(2, 3)
+	r.join(false, testLearner{LearnerInfo: messages.LearnerInfo{Server: 4}})
+	want := r.now + 100
+	for i, id := range []messages.ServerID{2, 3, 4} {
+		r.l.Heard(id, want+int64(100*i))
+	}
+	r.tick(500)
+	if got := r.l.lastQuorumContact(); got != want {
+		t.Errorf("the last contact is at %d, want %d", got, want)
+	}
+}
+
 // A leader that has kept its clients and loses its learners during the synchronization keeps the clients for the next election.
 func TestLeaderInPlaceWithoutLearnersKeepsItsPipeline(t *testing.T) {
 	r := newTerm(t)

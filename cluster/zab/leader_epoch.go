@@ -139,7 +139,7 @@ func (l *Leader) EpochAck(server messages.ServerID, m *messages.EpochAck, now in
 // beginEpoch makes the new epoch this server's own once a quorum has promised to follow it. A bootstrap and a roll call need more
 // promises.
 func (l *Leader) beginEpoch() {
-	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
+	promised := func(s *learnerState) bool { return s.fresh }
 	if l.roll.open && l.rollPromised() || !l.roll.open && l.quorum(promised) && !l.awaitsPromises() && !l.awaitsMoves() {
 		l.phase = leaderBeginsEpoch
 		l.inheritMoves()
@@ -150,7 +150,7 @@ func (l *Leader) beginEpoch() {
 // endIfPromisesRepeat ends the term if the connected servers are a quorum only with those that had accepted this epoch before they
 // connected. Their promises never count, because they may have been made to another leader. The next election chooses a higher epoch.
 func (l *Leader) endIfPromisesRepeat() {
-	promised := func(s *learnerState) bool { return s.phase >= learnerPromised && s.fresh }
+	promised := func(s *learnerState) bool { return s.fresh }
 	replied := func(s *learnerState) bool { return promised(s) || s.phase >= learnerPromised && s.accepted == l.epoch }
 	mayPromise := func(s *learnerState) bool { return promised(s) || s.phase < learnerPromised && s.accepted < l.epoch }
 	if !l.quorum(mayPromise) && l.quorum(replied) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -27,7 +28,7 @@ func (r *leaderScene) printSent(s *step) {
 func printSends(s *step, sends []LeaderSend) {
 	for i := 0; i < len(sends); {
 		first := sends[i]
-		to, text := [...]string{fmt.Sprint(first.Server), "commit", "peer", "prep"}[first.To], describe(first.Msg)
+		to, text := [...]string{fmt.Sprint(first.Server), "commit", "peer", "prep", "request"}[first.To], describe(first.Msg)
 		for i++; i < len(sends) && first.To == ToLearner && sends[i].To == ToLearner && describe(sends[i].Msg) == text; i++ {
 			to += fmt.Sprint(", ", sends[i].Server)
 		}
@@ -50,7 +51,14 @@ func describeSync(msg any) string {
 			when(len(m.Window) > 0 || m.Base != m.Committed, ", in memory %s after %s", proposalsText(m.Window), zxidText(m.Base)) +
 			when(len(m.Outstanding) > 0, ", outstanding %s", proposalsText(m.Outstanding)) +
 			when(m.Config != 0, ", version %s has %s", zxidText(m.Config), parsedMembersText(m.Members)) +
-			when(m.Proposed != "", ", proposed %s", parsedMembersText(m.Proposed)) + when(m.observer, ", as an observer")
+			when(m.Proposed != "", ", proposed %s", parsedMembersText(m.Proposed)) + when(m.observer, ", as an observer") +
+			when(m.ownData, ", with data of its own")
+	case movesForLearner:
+		return fmt.Sprintf("from %s to %s ", zxidText(m.After), zxidText(m.Last)) + listText(m.Items, func(move messages.SessionMove) string {
+			return fmt.Sprintf("session %d to %d", int64(move.Session), move.Server)
+		})
+	case stage.SessionsMoved:
+		return when(m.All, "all") + when(!m.All, "%d", m.Sessions)
 	case *SyncSlot:
 		return when(m.Granted, "granted") + when(!m.Granted, "denied")
 	case *LeaderActive:
@@ -114,7 +122,7 @@ func describeIdentity(msg any) string {
 func describeEnd(msg any) string {
 	switch m := msg.(type) {
 	case *RoleEnded:
-		return "(" + m.Reason + ")"
+		return when(m.Stalled, "stalled ") + when(m.Resumable, "resumable ") + "(" + m.Reason + ")"
 	case prepOrder:
 		return when(m.hold, "pause") + when(!m.hold, "resume (%s)", m.reason)
 	case *messages.TransferLeadership:

@@ -125,7 +125,7 @@ func (l *Leader) maintainRoster() {
 	if !r.proposed && !l.proposeID() || l.roll.open && !l.continueRollCall() {
 		return
 	}
-	if r.saved == r.published.Serial && r.saved != 0 && roster.Equal(r.current, r.published.Roster) {
+	if r.saved == r.published.Serial && roster.Equal(r.current, r.published.Roster) {
 		l.completeChanges()
 	}
 	l.enterMembers()
@@ -136,7 +136,7 @@ func (l *Leader) maintainRoster() {
 func (l *Leader) publishRoster() {
 	r := &l.roster
 	l.updateStandings()
-	if r.published.Serial == 0 || !roster.Equal(r.current, r.published.Roster) {
+	if !roster.Equal(r.current, r.published.Roster) {
 		r.published = messages.RosterUpdate{Serial: r.published.Serial + 1, Roster: r.current}
 		l.send(ToPeer, 0, &SaveRoster{Update: r.published})
 	}
@@ -191,7 +191,7 @@ func (l *Leader) completeChanges() {
 		return
 	}
 	l.each(func(s *learnerState) {
-		if e, _ := roster.Entry(r.current, s.id); s.isNew && s.entered && stored(s) && e.Directory == s.credentials.Directory {
+		if e, _ := roster.Entry(r.current, s.id); s.entered && stored(s) && e.Directory == s.credentials.Directory {
 			l.admit(s.id, e.Directory)
 		}
 	})

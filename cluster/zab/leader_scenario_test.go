@@ -10,7 +10,7 @@ import (
 )
 
 // TestLeaderScenarios runs testdata/leader. The leader is server 1, and the commands play all other parties. The output lists the
-// messages that the leader sends, each after its receivers: learners by id, or this server's peer, prep stage or commit stage.
+// messages that the leader sends, each after its receivers: learners by id, or this server's peer or one of its stages.
 func TestLeaderScenarios(t *testing.T) {
 	runScenarios(t, "testdata/leader", leaderCommands, (*leaderScene).printSent)
 }
@@ -46,6 +46,14 @@ var leaderCommands = commands[leaderScene]{
 	"promise": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
 		r.l.EpochAck(id, &messages.EpochAck{Fresh: !s.flag("repeated"), CurrentEpoch: s.epoch("current", 0), Last: s.zxid("last", 0)}, r.now)
 	}),
+	// report IDS moves=Z [session=N] [in-place]: the list of session moves ends at Z. With N, that session has last moved to the learner.
+	"report": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
+		m := &messages.SessionMoves{Last: s.zxid("moves", 0), InPlace: s.flag("in-place")}
+		if s.has("session") {
+			m.Items = []messages.SessionMove{{Position: m.Last, Session: messages.SessionID(s.number("session", 0)), Server: id}}
+		}
+		r.l.movesReported(id, m)
+	}),
 	// synced IDS [epoch=E]: NewLeaderAck.
 	"synced": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
 		r.l.dropIfOutdated(id)
@@ -75,6 +83,10 @@ var leaderCommands = commands[leaderScene]{
 	// ack IDS zxid=Z: the logs of these servers, which may include the leader, are durable up to Z.
 	"ack": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
 		r.l.Ack(&messages.Ack{Server: id, Zxid: s.zxid("zxid", 0)}, r.now)
+	}),
+	// reattach ID session=N: a client continues its session at this server.
+	"reattach": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
+		r.l.sessionMoved(messages.SessionID(s.number("session", 0)), id)
 	}),
 	// reply IDS: the prep stage completes a request from each of these servers without a transaction.
 	"reply": forServers(func(r *leaderScene, _ *step, id messages.ServerID) {
@@ -177,6 +189,8 @@ func forServers(f func(*leaderScene, *step, messages.ServerID)) func(*leaderScen
 //	  [roll-call]                           the term starts with a roll call
 //	  [standalone-after=Z]                  the leader has committed the transactions after Z standalone
 //	  [features=N] [list=(…)]               the leader maintains a list of features
+//	  [moves=Z]                             the leader replicates session moves, and its list ends at Z; 0.0 means that it has restarted
+//	  [applied=Z]                           the pipeline has kept running, and its tree is at Z
 //	  [recovered]                           the tree has the mark that the command recovery has defined
 //	  [window=N] [window-bytes=N] [snap-syncs=N] [diff-syncs=N] [last-counter=N] [init-limit=MS]      these override testLimits
 func (r *leaderScene) elect(s *step) {
@@ -204,6 +218,13 @@ func (r *leaderScene) elect(s *step) {
 	limits.LastCounter, limits.InitLimit = uint32(s.number("last-counter", 0)), s.number("init-limit", limits.InitLimit)
 	current := s.epoch("current", last.Epoch())
 	r.term, r.requests = newTermOf(s.t, limits, m, s.epoch("accepted", current), current, last), 0
+	if s.has("moves") {
+		end := s.zxid("moves", 0)
+		r.l.moves = &moveList{floor: end, last: end}
+	}
+	if s.has("applied") {
+		r.l.startBehind(s.zxid("applied", 0))
+	}
 }
 
 // scanMembers reads MEMBERS: voters=(IDS) [observers=(IDS)] [moved=(IDS)] [no-address=(IDS)]. The last two lists add voters with
