@@ -47,22 +47,22 @@ type Conn struct {
 	operatorOnly    bool // the port accepts no other connections, because the server has no pipeline
 	operator        bool // this is an operator connection
 
-	phase      connPhase
-	first      []byte
-	split      jute.Splitter
-	intake     intake
-	stream     *keeperwire.Stream // nil unless the handshake has requested one of ClickHouse's formats
-	legacy     bool               // the client doesn't know the readOnly field
-	reasons    bool               // the client has asked for the reasons of rejections
-	session    messages.SessionID
-	timeout    int32
-	deadline   int64 // session deadline that the last reported touch led to, in ticks
-	touched    int64 // time of that touch, monotonic milliseconds
-	lastInput  int64 // when bytes last arrived, monotonic microseconds
-	wasIdle    bool  // the client has been idle since its last ping; see noteInput
-	identities []messages.Identity
-	exchange   sasl.Exchange // nil: the client hasn't begun one
-	saslTokens int           // taken so far
+	phase          connPhase
+	first          []byte
+	split          jute.Splitter
+	intake         intake
+	stream         *keeperwire.Stream // nil unless the handshake has requested one of ClickHouse's formats
+	legacy         bool               // the client doesn't know the readOnly field
+	reasons        bool               // the client has asked for the reasons of rejections
+	session        messages.SessionID
+	timeout        int32
+	deadline       int64 // session deadline that the last reported touch led to, in ticks
+	touched        int64 // time of that touch, monotonic milliseconds
+	lastInput      int64 // when bytes last arrived, monotonic microseconds
+	orderPingUntil int64 // until when a ping waits for earlier requests, in monotonic microseconds; see noteInput
+	identities     []messages.Identity
+	exchange       sasl.Exchange // nil: the client hasn't begun one
+	saslTokens     int           // taken so far
 
 	batch          *messages.Requests // nil: nothing has been read
 	lastBatch      int                // size of the last batch, for the capacity of the next one
@@ -324,8 +324,9 @@ func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
 		_, was := stage.RejectedAs(r)
 		r = &was
 	}
+	client := clientcode.Client{Own: c.reasons, Legacy: c.legacy, ClickHouse: c.stream != nil, Keeper: r.Keeper || c.keeper}
 	start := c.replyHeader(r.Xid, code)
-	c.out = jute.EndFrame(clientcode.Client{Own: c.reasons}.AppendFailure(c.out, r.Op, r.Body, code), start)
+	c.out = jute.EndFrame(client.AppendFailure(c.out, r.Op, r.Body, code), start)
 }
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker

@@ -254,6 +254,9 @@ func (c *Conn) delaysFull(total int64) bool {
 // it gets the reply to a ping that it has not sent. An idle client pings after a third of the timeout, and needs none. If the connection
 // is not reading, it answers sooner, because a ping may be stuck in the socket.
 //
+// A connection that neither reads nor writes cannot notice that its client has exited, so it closes after a session timeout. A client
+// that is alive has given up on it by then.
+//
 // The C client sends no ping while a request is outstanding, and Kazoo none while replies arrive. Silence therefore lets a session expire
 // only if the connection is reading, and the client is server/client or has pinged since the queue last changed.
 func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
@@ -268,8 +271,13 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 		d.abandoned = d.abandoned || d.closeAge >= closeAfterKeepAlives
 	}
 	due := silentMs >= int64(c.timeout)*2/5 || (stalled && (c.reasons || silentMs >= int64(c.timeout)/5))
-	if due && !d.abandoned && d.head != nil && d.head.KeepAlive {
+	switch {
+	case d.abandoned:
+	case due && d.head != nil && d.head.KeepAlive:
 		c.pass(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
+	case stalled && !d.closing && silentMs >= int64(c.timeout):
+		c.close("a limit has stopped the server from reading and replying for a session timeout", false)
+		return nil
 	}
 	if stalled || !c.reasons && !d.pinged {
 		return c.touch(nowUs)

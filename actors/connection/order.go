@@ -7,7 +7,7 @@ import (
 )
 
 // Replies to pings and to authentication normally overtake earlier requests. A library that pairs them with requests by their order would
-// then give one request the value of another, so they keep their place in the two situations in which that could happen.
+// then give one request the value of another, so they keep their order in the two situations in which that could happen.
 
 // noteInput records that bytes have arrived, and whether they end an idle period of half the session timeout.
 //
@@ -15,8 +15,8 @@ import (
 // the timeout, but requests that are issued at that moment can precede the ping. Libraries that depend on early ping replies ping after a
 // third of the timeout at the latest, so they are never idle for that long.
 func (c *Conn) noteInput(nowUs int64) {
-	if c.session != 0 && nowUs-c.lastInput >= int64(c.timeout)*1000/2 && !c.unanswered() {
-		c.wasIdle = true
+	if c.session != 0 && nowUs-c.lastInput >= int64(c.timeout)*1000/2 && !c.unanswered() && !c.reasons && !c.legacy {
+		c.orderPingUntil = nowUs + int64(c.timeout)*1000/8
 	}
 	c.lastInput = nowUs
 }
@@ -26,10 +26,10 @@ func (c *Conn) unanswered() bool {
 	return c.batch != nil || c.outstanding > 0 || c.delays.hasRequests()
 }
 
-// ping handles a ping. Only the first one after an idle period waits for earlier requests.
+// ping handles a ping. Only the first one, shortly after an idle period, waits for earlier requests.
 func (c *Conn) ping(h jute.RequestHeader, size int, nowUs int64) {
-	inOrder := c.wasIdle && c.unanswered()
-	c.wasIdle = false
+	inOrder := nowUs < c.orderPingUntil && c.unanswered()
+	c.orderPingUntil = 0
 	if inOrder {
 		c.replyInOrder(h, messages.ErrOK, nowUs)
 		return
@@ -58,7 +58,7 @@ func (c *Conn) replyInOrder(h jute.RequestHeader, code messages.ErrCode, nowUs i
 	c.pass(h, body, 0, nowUs)
 }
 
-// placeholder returns a request that keeps the place of another one in all stages, and is answered with a code.
+// placeholder returns a request that keeps the position of another one in all stages, and is answered with a code.
 func placeholder(h jute.RequestHeader, code messages.ErrCode) (jute.RequestHeader, []byte) {
 	r := stage.Rejected(&messages.Request{Op: h.Op}, code)
 	return jute.RequestHeader{Xid: h.Xid, Op: r.Op}, r.Body

@@ -44,6 +44,11 @@ func TestFirstPingAfterAnIdlePeriodKeepsItsPlace(t *testing.T) {
 	wantOps(t, c, "ping")
 
 	c = serving(t)
+	c.Bytes(get, twoThirds)
+	c.Bytes(ping, twoThirds+third) // the idle period ended long ago
+	wantOps(t, c, "getData", "ping")
+
+	c = serving(t)
 	c.Bytes(slices.Concat(get, ping), third)
 	wantOps(t, c, "getData", "ping")
 
@@ -59,6 +64,17 @@ func TestFirstPingAfterAnIdlePeriodKeepsItsPlace(t *testing.T) {
 	}
 	c.resume(true, 2*twoThirds)
 	wantOps(t, c, "getData", "ping=0")
+}
+
+func TestConnectionThatNeitherReadsNorWritesIsClosed(t *testing.T) {
+	c := limitedConn(t, &fakeLimits{}, 1)
+	for _, silentMs := range []int64{int64(c.timeout) - 1, int64(c.timeout)} {
+		c.delays.stalled = true
+		touches := len(c.keepAlive(silentMs, silentMs*1000))
+		if closed := c.closeReason != ""; closed != (silentMs == int64(c.timeout)) || (closed && touches > 0) {
+			t.Errorf("after %d ms the connection is closed: %v, with %d touches", silentMs, closed, touches)
+		}
+	}
 }
 
 func TestAuthReplyDoesNotOvertakeDelayedRequests(t *testing.T) {

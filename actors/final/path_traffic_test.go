@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -64,8 +63,7 @@ func TestPathTrafficOfEveryOperation(t *testing.T) {
 		for _, one := range *seen {
 			paths, in, out = append(paths, one.Path), in+one.In, out+one.Out
 		}
-		size := 20 + len(clientcode.Client{}.AppendFailure(nil, op, body, messages.ErrNoNode))
-		if strings.Join(paths, " ") != want || (want != "" && (in != 12+len(body) || out != size)) {
+		if strings.Join(paths, " ") != want || want != "" && (in != 12+len(body) || out != 20) {
 			t.Errorf("%v with a record of %d bytes: got %+v, want %s", op, len(body), *seen, want)
 		}
 	}
