@@ -22,7 +22,8 @@ const maxChanges = 256 << 10
 
 // Crowded reports whether requests must wait until more of the proposed transactions have been applied.
 func (p *Processor) Crowded() bool {
-	return p.inFlight.bytes >= maxUnapplied || p.Outstanding() >= maxChanges || p.overlayIncomplete() || p.quotasOutdated()
+	return p.inFlight.bytes >= maxUnapplied || p.Outstanding() >= maxChanges || p.overlayIncomplete() ||
+		(p.quotaChanges.blocked && p.quotasOutdated())
 }
 
 // inFlight tracks the size of the transactions that are proposed but not applied.

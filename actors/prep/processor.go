@@ -50,8 +50,8 @@ type Processor struct {
 	ensemble       *ensembleState                             // nil on a standalone server
 	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
-	quotaChange    messages.Zxid                              // of the last request that wrote a node of an enforced quota
-	overLimit      func(r *messages.Request, err error)       // called when a request exceeds a limit; may be nil
+	quotaChanges   quotaChanges
+	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
 	memory         memoryLedger
 	endings        []ending
@@ -79,7 +79,7 @@ func (p *Processor) Validate(t *tree.Tree, items []messages.Request, nowMs int64
 	p.now = nowMs
 	p.pending.settleUsage()
 	var hints tree.Hints
-	for taken < len(items) && !p.Crowded() {
+	for taken < len(items) && !p.Crowded() && !p.waitsForQuota(&items[taken]) {
 		if next := items[taken:]; taken%tree.PrefetchGroup == 0 {
 			hints = t.Prefetch(len(next), func(i int) string { return jute.PeekPath(next[i].Body) })
 		}

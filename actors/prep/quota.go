@@ -1,6 +1,11 @@
 package prep
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
 
 // checkQuota checks whether the subtree of the deepest quota above path may grow by count nodes and bytes of data. It
 // belongs to prep and to no stage before or behind it: only prep knows what is in flight and the size that a set replaces,
@@ -29,10 +34,6 @@ func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode
 	return messages.ErrOK
 }
 
-// quotasOutdated reports whether a proposal may change a quota. Limits and usage come from the tree, so later requests must wait until the
-// tree has applied it. If the request with that zxid has failed, the wait ends with the last proposal.
-func (p *Processor) quotasOutdated() bool { return min(p.quotaChange, p.last) > p.applied }
-
 func over(used, limit int64) bool { return limit >= 0 && used > limit }
 
 func (p *Processor) warnQuota(root, what string, used, limit int64) {
@@ -45,8 +46,8 @@ func (p *Processor) warnQuota(root, what string, used, limit int64) {
 // once, because every later proposal happens only if this one does, and because a follower may have told a client of a
 // delete that this server's own tree doesn't have yet. Within a multi it makes no room, as in ZooKeeper.
 func (p *Processor) chargeQuota(path string, count, bytes int64) {
-	if p.opts.EnforceQuota && messages.HasPathPrefix(path, messages.QuotaPath) {
-		p.quotaChange = p.zxid
+	if p.opts.EnforceQuota {
+		p.noteQuotaChange(path)
 	}
 	if count == 0 && bytes == 0 {
 		return
@@ -54,4 +55,41 @@ func (p *Processor) chargeQuota(path string, count, bytes int64) {
 	if q, ok := p.pending.tree.Quota(path); ok {
 		p.pending.account(q.Root, usage{count: count, bytes: bytes}, p.zxid)
 	}
+}
+
+// quotaChanges describes the changes of enforced quotas that the tree may not have applied. Limits and usage come from the tree, so a write
+// that such a quota may count has to wait for them.
+type quotaChanges struct {
+	last    messages.Zxid
+	prefix  string // that the paths with these quotas have in common
+	blocked bool   // a request waits
+}
+
+// quotasOutdated reports whether a change of a quota is pending. If its request has failed, that ends with the last proposal.
+func (p *Processor) quotasOutdated() bool { return min(p.quotaChanges.last, p.last) > p.applied }
+
+func (p *Processor) noteQuotaChange(path string) {
+	name, q := messages.BaseName(path), &p.quotaChanges
+	root, inside := strings.CutPrefix(messages.ParentPath(path), messages.QuotaPath)
+	if !inside || (name != messages.QuotaLimitNode && name != messages.QuotaStatNode) {
+		return
+	}
+	if q.last <= p.applied {
+		q.prefix = strings.Clone(root)
+	}
+	for !strings.HasPrefix(root, q.prefix) {
+		q.prefix = q.prefix[:len(q.prefix)-1]
+	}
+	q.last = p.zxid
+}
+
+// waitsForQuota reports whether a request must wait for the pending changes of quotas, and makes the processor Crowded if so.
+func (p *Processor) waitsForQuota(r *messages.Request) bool {
+	q := &p.quotaChanges
+	q.blocked = p.quotasOutdated() && r.Op.IsWrite() && r.Op != messages.OpCreateSession
+	if op := r.Op.Base(); q.blocked && (op == messages.OpCreate || op == messages.OpSetData || op == messages.OpDelete) {
+		path := jute.PeekPath(r.Body)
+		q.blocked = strings.HasPrefix(path, q.prefix) && !messages.HasPathPrefix(path, messages.SystemPath)
+	}
+	return q.blocked
 }

@@ -56,8 +56,11 @@ func TestWriteWaitsForAChangeOfItsQuota(t *testing.T) {
 	if code := d.set(limits, "count=-1,bytes=-1=;countHardLimit=1", -1); code != messages.ErrOK {
 		t.Fatal(code)
 	}
-	if !d.prep.Crowded() {
-		t.Fatal("requests are validated against the old limit")
+	d.mustCreate("/unrelated", messages.QuotaPath+"/unrelated") // they do not wait
+	body := actortest.CreateRequest("/a/x", actortest.OpenACL(), 0)
+	write := []messages.Request{{Conn: 1, Session: kitSession, Op: messages.OpCreate, Body: body}}
+	if d.prep.Validate(d.tree, write, d.now) != 0 || !d.prep.Crowded() {
+		t.Fatal("a write is validated against the old limit")
 	}
 	d.apply()
 	if code := d.create("/a/x", 0); code != messages.ErrQuotaExceeded {
@@ -68,8 +71,8 @@ func TestWriteWaitsForAChangeOfItsQuota(t *testing.T) {
 		{Op: messages.OpCheck, Record: jute.PathVersion{Path: "/missing", Version: -1}},
 	})
 	d.code(messages.OpMulti, failing)
-	if d.prep.Crowded() {
-		t.Error("requests wait for a change that has failed")
+	if d.prep.Validate(d.tree, write, d.now) != 1 {
+		t.Error("a write waits for a change that has failed")
 	}
 }
 
