@@ -63,7 +63,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 	}
 }
 
-// reportTouches stands in for the heartbeat of a sync that a commit has completed. A client's lease relies on its activity being on the way
+// reportTouches replaces the heartbeat of a sync that a commit has completed. A client's lease requires that its activity has been sent
 // to the leader when it gets the reply to a sync (server/client/lease.go).
 func (a *commitActor) reportTouches(ctx actor.Context) {
 	if a.core.overtookSync && (a.env.Role == stage.RoleFollower || a.env.Role == stage.RoleObserver) {

@@ -28,7 +28,7 @@ type Processor struct {
 	sessions  map[messages.SessionID]*sessionQueue
 	byRequest requestIndex           // the queues that hold requests with an id
 	early     []*messages.Completion // outcomes that came before the transactions they have to follow, by zxid
-	due       []messages.RequestID   // rejections of the state at last that wait behind a sync or a linearizable read
+	due       []messages.RequestID   // rejections of the state at last that wait for an earlier sync or a linearizable read
 	idle      []*sessionQueue        // empty queues, to be used by the next sessions
 	out       *messages.Deliveries   // nil: no batch has been begun
 	lastOut   int                    // size of the last batch, for the capacity of the next one

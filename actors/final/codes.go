@@ -17,15 +17,19 @@ func (f *Processor) clientCode(c *connState, r *messages.Request, code messages.
 	if clientcode.Common(code) {
 		return code
 	}
+	return f.library(c, r).For(r.Op, code)
+}
+
+// library returns what a connection has shown about its client's library.
+func (f *Processor) library(c *connState, r *messages.Request) clientcode.Client {
 	legacy := f.isLegacy != nil && f.isLegacy(c.id)
-	client := clientcode.Client{Own: f.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
-	return client.For(r.Op, code)
+	return clientcode.Client{Own: f.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
 }
 
 // appendFailure completes the reply to a multi whose header has an error code.
 func (f *Processor) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
 	if r.Op == messages.OpMulti {
-		c.pending.Frames = clientcode.Client{Own: f.isOwnClient(c)}.AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
+		c.pending.Frames = f.library(c, r).AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
 	}
 }
 

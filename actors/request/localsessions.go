@@ -21,7 +21,7 @@ type localSessions struct {
 type localSession struct {
 	timeout  int32 // milliseconds, as granted last
 	password []byte
-	resumed  int64 // when a client last asked to reattach it, in monotonic microseconds; 0 if never
+	resumed  int64 // when a client last tried to reattach it, in monotonic microseconds; 0 if never
 }
 
 // newLocalSessions makes an empty table.

@@ -66,7 +66,7 @@ func (w *Wheel) Touch(id messages.SessionID, now int64) (bucket int64, first boo
 // unreported returns for how long a client of another member may stay active after a touch without causing another one.
 func unreported(timeout int32) int64 { return int64(timeout) / jute.TouchesPerTimeout }
 
-// touchRemote is Touch for a report from another member, which also stands for the activity that follows it within unreported.
+// touchRemote is Touch for a report from another member, which also covers the activity that follows it within unreported.
 func (w *Wheel) touchRemote(id messages.SessionID, now int64) (bucket int64, first bool) {
 	if s := w.sessions[id]; s != nil {
 		now += unreported(s.timeout)

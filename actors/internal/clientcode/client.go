@@ -2,9 +2,9 @@ package clientcode
 
 import "github.com/troupekeeper/troupe/messages"
 
-// Client is what a connection has shown about its library. The zero value is a library of ZooKeeper 3.4 or later.
+// Client describes the library of a connection, as far as its requests reveal it. The zero value is a library of ZooKeeper 3.4 or later.
 type Client struct {
-	Own        bool // it has asked for the reasons of rejections, which only Troupe's client does
+	Own        bool // it has requested the reasons of rejections, which only Troupe's client does
 	Legacy     bool // its handshake lacks the read-only field, like those of node-zookeeper-client and go-zookeeper
 	ClickHouse bool // it has looked for Keeper's features
 	Keeper     bool // it knows Keeper's protocol, and the server offers it

@@ -74,7 +74,9 @@ func TestRefusedMultiHasResults(t *testing.T) {
 			t.Errorf("%s: got %d, want %d: %v", name, got, c.want, d.Err())
 		}
 	}
-	if got := (Client{Own: true}).AppendFailure(nil, messages.OpMulti, nil, code); got != nil {
-		t.Errorf("Troupe's client gets %x", got)
+	for _, c := range []Client{{Own: true}, {Legacy: true}, {ClickHouse: true}, {Keeper: true}} {
+		if got := c.AppendFailure(nil, messages.OpMulti, nil, code); got != nil {
+			t.Errorf("%+v gets %x", c, got)
+		}
 	}
 }

@@ -9,10 +9,11 @@ import (
 // incomplete.
 //
 // That is nothing, except for a multi: the C client's zoo_multi ignores the header's code and decodes results, and ends the process if
-// there are none. The first operation gets the code. Other libraries read only the header, so Kazoo still raises the error. Troupe's own
-// client expects the reason of a rejection in this place, and a malformed request gets the same reply as from ZooKeeper.
+// there are none. The first operation gets the code. Other libraries read only the header, so Kazoo still raises the error. A connection
+// that cannot be the C client's gets nothing: Troupe's own client expects the reason of a rejection here, and ClickHouse ends its session
+// if a reply has further bytes. A malformed request gets the same reply as from ZooKeeper.
 func (c Client) AppendFailure(dst []byte, op messages.OpCode, record []byte, code messages.ErrCode) []byte {
-	if op != messages.OpMulti || code == messages.ErrOK || code == messages.ErrMarshalling || c.Own {
+	if op != messages.OpMulti || code == messages.ErrOK || code == messages.ErrMarshalling || c != (Client{}) {
 		return dst
 	}
 	result := jute.MultiResult{Op: messages.OpError, Err: code}
