@@ -53,6 +53,7 @@ type History struct {
 	leaderless  []*leaderlessPeriod
 	log         []*transaction
 	refusals    []messages.ErrCode
+	refusing    moment // since when there are refusals
 }
 
 // moment is a point in a history. The zero value means never.
@@ -100,14 +101,17 @@ func NewHistory(o Options) *History {
 	}}
 }
 
-// MayRefuse records that a fault or a custom stage may fail requests with these codes from now on, whatever the state of the tree. Such a
-// request must have no effect.
+// MayRefuse records that a fault or a custom stage may fail writes with these codes from now on, whatever the state of the tree. Such a
+// write must have no effect.
 func (h *History) MayRefuse(codes ...messages.ErrCode) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, code := range codes {
 		if !slices.Contains(h.refusals, code) {
 			h.refusals = append(h.refusals, code)
+		}
+		if !h.refusing.happened() {
+			h.refusing = h.now()
 		}
 	}
 }

@@ -290,6 +290,17 @@ func TestSessions(t *testing.T) {
 			expiresAt(s, broken, 5*time.Second)
 			c.sync().reply(10, messages.ErrSessionExpired, nil)
 		}},
+		{"another client's syncs prove a ping", "was active at 5s", false, func(s *script, c *connection, broken bool) {
+			other := s.open(2)
+			s.now = 5 * time.Second
+			c.ping().ok(10)
+			s.now = 6 * time.Second
+			other.sync().ok(10)
+			other.sync().ok(10)
+			c.ping().ok(10) // the server may have lost its leader by now
+			expiresAt(s, broken, 5*time.Second)
+			c.expire()
+		}},
 		{"a reply shows the end before the test has read the log", "which precedes", false, func(s *script, c *connection, broken bool) {
 			expiresAt(s, broken, 0)
 			s.open(2).get("/e").noNode(11)

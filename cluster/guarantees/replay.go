@@ -38,7 +38,9 @@ func (c *checker) checkWithModel() {
 		for ; len(replies) > 0 && replies[0].zxid < t.header.Zxid; replies = replies[1:] {
 			p.checkReply(replies[0])
 		}
-		p.checkSkipped(t.header.Zxid)
+		if !c.refusing.before(t.known) { // otherwise a skipped write may have been refused
+			p.checkSkipped(t.header.Zxid)
+		}
 		if !p.apply(t) {
 			return // the model has no valid state from here on
 		}
@@ -136,11 +138,8 @@ func (p *replay) compare(r *request, want model.Result) {
 	p.Recomputed[Outcome{r.op, r.code}]++
 }
 
-// skippedWrites returns the skipped writes, by their first state. It ignores those that the service may have refused.
+// skippedWrites returns the skipped writes, by their first state.
 func (c *checker) skippedWrites() (all []skippedWrite) {
-	if len(c.refusals) > 0 {
-		return nil
-	}
 	for _, conn := range c.connections {
 		var reached messages.Zxid
 		var open []skippedWrite

@@ -120,7 +120,7 @@ func (r *request) recordReply(header jute.ReplyHeader, body []byte) {
 	switch {
 	case r.code == messages.ErrOK:
 		r.outcome, r.zxid = succeeded, header.Zxid
-	case r.code == messages.ErrSessionExpired || r.code == messages.ErrSessionMoved || slices.Contains(h.refusals, r.code):
+	case r.code == messages.ErrSessionExpired || r.code == messages.ErrSessionMoved, r.op.IsWrite() && slices.Contains(h.refusals, r.code):
 		r.outcome = refused
 	case r.code == messages.ErrUnimplemented && r.needsKeeper():
 		r.outcome = refused

@@ -1,7 +1,9 @@
 package guarantees
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -93,6 +95,9 @@ func (c *checker) checkSessions() {
 func (c *checker) checkTimeout(s *session) {
 	for _, conn := range s.connections {
 		active, ok := provenActivity(conn)
+		if reported, found := c.reportedActivity(s, conn); found {
+			active, ok = max(active, reported), true
+		}
 		if !ok {
 			continue
 		}
@@ -108,21 +113,59 @@ func (c *checker) checkTimeout(s *session) {
 	}
 }
 
-// provenActivity returns the latest time from which every leader must count the session's timeout, as far as a connection shows that.
-func provenActivity(conn *Connection) (active time.Duration, ok bool) {
-	active, ok = conn.sent.time, conn.timeout > 0 && !conn.resumes
+// proof is a pair of successful syncs, of which the second was sent after the first was answered. When the second is answered, the leader
+// knows of all activity on that server before the first.
+type proof struct{ first, second *request }
+
+func proofs(conn *Connection) (all []proof) {
 	var syncs []*request // that have not been followed by another yet
 	for _, r := range conn.requests {
-		if r.committed != 0 && r.outcome == succeeded {
-			ok = true // the leader that accepted the handshake had not been replaced
-		}
 		if r.op != messages.OpSync || r.outcome != succeeded || !conn.provesSessions {
 			continue
 		}
 		for ; len(syncs) > 0 && syncs[0].answered.before(r.sent); syncs = syncs[1:] {
-			active, ok = max(active, syncs[0].sent.time), true
+			all = append(all, proof{syncs[0], r})
 		}
 		syncs = append(syncs, r)
+	}
+	return all
+}
+
+// provenActivity returns the latest time from which every leader must count the session's timeout, as far as a connection shows that.
+func provenActivity(conn *Connection) (active time.Duration, ok bool) {
+	if all := proofs(conn); len(all) > 0 {
+		return all[len(all)-1].first.sent.time, true
+	}
+	// A committed write shows that the leader that accepted the handshake had not been replaced.
+	wrote := slices.ContainsFunc(conn.requests, func(r *request) bool { return r.committed != 0 && r.outcome == succeeded })
+	return conn.sent.time, wrote || (conn.timeout > 0 && !conn.resumes)
+}
+
+// reportedActivity is like provenActivity for any request or ping, with the proofs of the server's other connections. A proof counts if the
+// session was still open in its state, and if both connections lasted from the activity until the proof.
+func (c *checker) reportedActivity(s *session, conn *Connection) (active time.Duration, ok bool) {
+	answered := slices.Clone(conn.pings[:conn.pongs])
+	for _, r := range conn.requests {
+		if r.placed() {
+			answered = append(answered, ping{r.sent, r.answered})
+		}
+	}
+	if s.end == nil || len(answered) == 0 {
+		return 0, false
+	}
+	last := slices.MaxFunc(answered, func(a, b ping) int { return cmp.Compare(a.sent.order, b.sent.order) })
+	for _, other := range c.connections {
+		if other.server != conn.server || !other.answered.before(last.sent) {
+			continue
+		}
+		valid := slices.DeleteFunc(proofs(other), func(p proof) bool {
+			return p.second.zxid >= s.end.header.Zxid || !p.second.answered.before(last.sent)
+		})
+		for _, a := range answered {
+			if len(valid) > 0 && other.answered.before(a.sent) && a.answered.before(valid[len(valid)-1].first.sent) {
+				active, ok = max(active, a.sent.time), true
+			}
+		}
 	}
 	return active, ok
 }

@@ -31,6 +31,12 @@ func newTrio(t *testing.T, localSessions bool, stages ...stage.Custom) *trio {
 			segmentBytes: 16 << 10, buffer: 1 << 20, delay: 100 * time.Microsecond, localSessions: localSessions,
 		}
 	}})
+	t.Cleanup(func() {
+		e.checkGuarantees()
+		if e.failed() {
+			t.Errorf("%s: %s", e.property, e.reason)
+		}
+	})
 	e.mayRefuse(messages.ErrNotReadOnly) // many of its tests fill a disk
 	for _, s := range e.servers {
 		s.start()

@@ -26,6 +26,7 @@ var brokenGuarantees = []struct {
 	{"a follower answers a sync by itself", "G3", "lacks the state of", 1, withFaults("a server is isolated"), syncLocally},
 	{"exists sets no watch", "G4", "had not fired", 1, withFaults(), forgetWatches},
 	{"the leader ignores the activity on followers", "G5", "has a timeout of", 1, withFaults(), dropTouches},
+	{"only clients that can prove their activity stay alive", "G5", "has a timeout of", 1, withFullAPI, dropForeignTouches},
 }
 
 // Each guarantee's checker finds a bug from what clients see, in a run that passes without the bug. Any change to the protocol's
@@ -66,6 +67,11 @@ func withLinklessLeaders(p *plan) {
 	withFaults()(p)
 	p.clients, p.delay, p.jitter, p.diskDelay, p.busy = 12, 0, 0, 0, 8
 	p.triggerEvery, p.triggerMoments, p.triggerFaults = 30, []moment{writeTold}, []string{"the leader's links break"}
+}
+
+func withFullAPI(p *plan) {
+	withFaults()(p)
+	p.fullAPI, p.lastCounter = true, 0
 }
 
 func forgeAcks(a *recorder, ctx actor.Context) bool {
@@ -125,4 +131,9 @@ func forgetWatches(a *recorder, ctx actor.Context) bool {
 func dropTouches(a *recorder, ctx actor.Context) bool {
 	_, ok := ctx.Message().(*messages.Touches)
 	return ok && a.kind == stage.NameSessions
+}
+
+func dropForeignTouches(a *recorder, ctx actor.Context) bool {
+	m, ok := ctx.Message().(*messages.Touch)
+	return ok && slices.ContainsFunc(a.s.w.clients, func(c *client) bool { return c.session == m.Session && c.foreign })
 }

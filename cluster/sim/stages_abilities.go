@@ -216,4 +216,7 @@ func (a *abilities) checkRejection(v *visit, q question, h jute.ReplyHeader) {
 	if h.Err == messages.ErrQuotaExceeded && q.op.Base() == messages.OpCreate && !full {
 		v.errorf("stage rule", "%v#%d of %s was rejected at %v, when its parent was not full", q.op, q.xid, q.path, h.Zxid)
 	}
+	if h.Err == messages.ErrNoAuth && !a.w.checksACLs() && q.op != messages.OpMulti && !forbidden(q.path, []byte("7")) {
+		v.errorf("stage rule", "%v#%d of %s was forbidden, although the pool has no rule for that path", q.op, q.xid, q.path)
+	}
 }

@@ -260,7 +260,7 @@ func (w *World) await(what string, timeout time.Duration, done func() bool) {
 	}
 	w.stats.longest("ms until "+what, (w.clock.us-began)/1000)
 	if !w.checksAtEnd && w.bug == nil {
-		w.judgeClients(w.witnessed.CheckSoFar())
+		w.judgeClients(w.witnessed.Check())
 	}
 }
 
