@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
@@ -288,4 +289,46 @@ func TestGuardStageThatFailsDuringAFailover(t *testing.T) {
 	e.rejoin(s[0])
 	e.awaitLeader(s[2], s[0])
 	e.expectOnce(c.moveTo(s[0]).set("/", ""))
+}
+
+// busyStage counts the intervals in which it runs.
+type busyStage struct {
+	env       *custom.Env
+	intervals *int
+}
+
+func (s busyStage) Handle(batch []custom.Item) []custom.Item { return batch }
+
+func (s busyStage) work() []custom.Item {
+	*s.intervals++
+	s.env.After(sceneTick/10, s.work)
+	return nil
+}
+
+// A leader that has lost its quorum keeps its clients, but stops the stages that must run on only one server.
+func TestGuardDeposedLeaderStopsItsStages(t *testing.T) {
+	intervals := 0
+	busy, err := custom.Spec{
+		ID: "busy", Place: custom.AfterCommit, Roles: []stage.Role{stage.RoleLeader},
+		New: func(env *custom.Env) (custom.Stage, error) {
+			s := busyStage{env, &intervals}
+			s.work()
+			return s, nil
+		},
+	}.Configure(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := newScene(t, 3)
+	e.stages = []stage.Custom{busy}
+	s := e.begin()
+	c := e.openAt(s[2])[0]
+	e.kill(s[0], s[1])
+	e.awaitLooking(s[2])
+	e.pass(sceneTick)
+	before := intervals
+	e.pass(sceneTick)
+	if before == 0 || intervals != before || c.closed {
+		t.Errorf("the stage has worked %d times, and %d times without a quorum; client disconnected: %v", before, intervals-before, c.closed)
+	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -35,7 +36,8 @@ func TestGuardRoleThatEndsBeforeItServes(t *testing.T) {
 
 // delayTo changes the delay from the leader to a member so gradually that the member never finds its leader silent.
 func (e *scene) delayTo(member *server, from, to time.Duration) {
-	delay := from
+	e.t.Helper()
+	delay, links := from, strings.Count(e.log.String(), "link down")
 	e.net.Delay = func(_, receiver string) time.Duration {
 		if receiver == member.name {
 			return delay
@@ -47,11 +49,17 @@ func (e *scene) delayTo(member *server, from, to time.Duration) {
 		e.pass(sceneTick / 2)
 	}
 	e.pass(sceneSync)
+	if strings.Count(e.log.String(), "link down") > links {
+		e.t.Fatal("the delay has broken a link")
+	}
 }
+
+// withPatientLeader keeps the leader from dropping a lagging member.
+func withPatientLeader(p *plan) { p.initLimit = 200 }
 
 // A member disconnects its clients when it lags, even if its peer is busy, and accepts clients again when it has caught up.
 func TestGuardLaggingMember(t *testing.T) {
-	e := newScene(t, 3)
+	e := newScene(t, 3, withPatientLeader)
 	member := e.begin()[0]
 	c, peer := e.open(member), e.slowDown(member)
 	e.delayTo(member, 0, sceneSync+sceneTick)
@@ -65,7 +73,7 @@ func TestGuardLaggingMember(t *testing.T) {
 
 // A member catches up and then lags again before its peer has noticed either. The peer's outdated news must not admit clients.
 func TestGuardMemberThatLagsAgain(t *testing.T) {
-	e := newScene(t, 3)
+	e := newScene(t, 3, withPatientLeader)
 	member := e.begin()[0]
 	peer := e.slowDown(member)
 	e.delayTo(member, 0, sceneSync+sceneTick)
@@ -80,7 +88,7 @@ func TestGuardMemberThatLagsAgain(t *testing.T) {
 
 // A member without clients fails over too, and accepts clients under the next leader.
 func TestGuardLaggingMemberLosesItsLeader(t *testing.T) {
-	e := newScene(t, 3)
+	e := newScene(t, 3, withPatientLeader)
 	s := e.begin()
 	e.delayTo(s[0], 0, sceneSync+sceneTick)
 	e.net.Delay = e.delay
@@ -138,7 +146,7 @@ func TestGuardHowLongClientsWait(t *testing.T) {
 			e := newScene(t, 3, func(p *plan) { p.holdClients = c.hold })
 			member := e.begin()[0]
 			conn := e.dial(member, c.timeout, nil).granted()
-			e.slowDown(member)
+			peer := e.slowDown(member)
 			e.isolate(member)
 			began := e.now()
 			e.pass(time.Millisecond)
@@ -149,6 +157,10 @@ func TestGuardHowLongClientsWait(t *testing.T) {
 			if waited := e.now() - began; answered || waited < c.want-sceneTick || waited > c.want+20*time.Millisecond {
 				t.Errorf("the client has waited for %v, want %v; its read was answered: %v", waited, c.want, answered)
 			}
+			peer.finish()
+			e.rejoin(member)
+			e.awaitLeader(e.servers[2], member)
+			e.open(member)
 		})
 	}
 }

@@ -151,3 +151,16 @@ func TestGuardSyncAcrossABrokenLinkExtendsTheSession(t *testing.T) {
 		t.Error("the session has expired during its lease")
 	}
 }
+
+// A leader of 0.1 replicates no moves, so its followers disconnect their clients as soon as they lose it, and then find the next leader.
+func TestGuardLeaderThatReplicatesNoMoves(t *testing.T) {
+	e := newScene(t, 3)
+	moves := lose[*messages.SessionMoves](e)
+	s := e.begin()
+	old := e.open(s[0])
+	e.abandon(old, s[1])
+	moves.end()
+	e.kill(s[2])
+	e.awaitLeader(s[1], s[0])
+	e.expectOrder(old)
+}
