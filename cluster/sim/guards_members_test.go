@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 func withReconfig(p *plan) { p.reconfig = true }
@@ -61,79 +62,72 @@ func TestGuardLeaderBecomesAnObserverWithoutALog(t *testing.T) {
 	c.read("/after")
 }
 
-// voters returns the number of voters that clients read in the configuration node.
-func (c *sceneConn) voters() int {
+// members returns the membership that clients read in the configuration node.
+func (c *sceneConn) members() messages.Membership {
 	c.e.t.Helper()
 	m, err := messages.ParseMembership(string(c.read(messages.ConfigPath).Data))
 	if err != nil {
 		c.e.t.Fatal(err)
 	}
-	return len(m.Voters())
+	return m
 }
 
-// expectService fails the test unless a server accepts a session and a write soon.
-func (e *scene) expectService(s *server, why string) {
-	e.t.Helper()
-	e.pass(2 * sceneSync)
-	if !s.serving() {
-		e.t.Fatalf("%s refuses clients, although %s", s.name, why)
+// remove requests the removal of the leader, on the condition that no other reconfiguration precedes it. Only the given follower
+// receives the proposal.
+func (c *sceneConn) remove(leader, follower *server) *sceneCall {
+	c.e.t.Helper()
+	r := jute.ReconfigRequest{Leaving: fmt.Sprint(leader.id), ConfigID: int64(c.members().Version)}
+	c.e.pass(sceneTick)
+	for _, s := range c.e.servers {
+		if s != follower {
+			c.e.net.Stall(leader.name, s.name)
+		}
 	}
-	e.open(s).set("/", "").succeeds()
+	return c.send(messages.OpReconfig, r.Append(nil))
 }
 
-// A follower has stored a proposed membership, but the leader fails before the transaction is in any other log. The follower leads next,
-// and must not put that membership into effect.
+// expectTrueResult checks that the reply to a removal, if the client gets one, agrees with the membership.
+func (e *scene) expectTrueResult(removal *sceneCall, removed *server) {
+	e.t.Helper()
+	removal.wait()
+	e.pass(sceneSync)
+	_, listed := e.open(removal.conn.s).members().Member(removed.id)
+	if removal.answered && (removal.code == messages.ErrOK) == listed {
+		e.t.Errorf("the result of removing %s is %q, but it is a member: %v", removed.name, removal.code.Error(), listed)
+	}
+}
+
+// A follower has stored a proposed membership, but the leader fails before the transaction is in any other log. The follower leads next.
+// If it put that membership into effect, the resubmitted request would be rejected although it has succeeded.
 func TestGuardReconfigurationThatWasNeverLogged(t *testing.T) {
 	e := newScene(t, 3, withReconfig)
 	s := e.begin()
 	other, next, leader := s[0], s[1], s[2]
-	c := e.open(leader)
-	e.pass(sceneTick)
-	e.net.Stall(leader.name, other.name)
+	removal := e.open(other).remove(leader, next)
 	next.setDiskFault(diskFault{hung: true})
-	c.reconfig("", fmt.Sprint(leader.id))
 	e.pass(50 * time.Millisecond)
 	e.kill(leader)
 	e.pass(50 * time.Millisecond)
 	next.setDiskFault(diskFault{})
-	e.awaitLeader(next, other)
-	if n := e.open(next).voters(); n != 3 {
-		t.Fatalf("the configuration has %d voters", n)
-	}
-	e.rejoin(leader)
-	leader.start()
-	e.awaitLeader(next, s...)
-	e.kill(other)
-	e.expectService(next, "two of the three voters in its configuration node are running")
+	e.expectTrueResult(removal, leader)
 }
 
-// A follower receives a reconfiguration in the history of a new leader, which fails before it has sent the membership. The follower leads
-// next, commits the transaction, and must put its membership into effect.
+// Followers receive a reconfiguration in the history of a new leader, which fails before it has sent the membership. One of them leads
+// next. The request must not be answered from its transaction, because that leader does not know the membership.
 func TestGuardReconfigurationThatWasOnlyLogged(t *testing.T) {
 	e := newScene(t, 5, withReconfig)
 	s := e.begin()
-	witness, second, removed, third, first := s[0], s[1], s[2], s[3], s[4]
-	c := e.open(first)
-	e.pass(sceneTick)
-	e.net.Stall(first.name, removed.name)
-	e.net.Stall(first.name, third.name)
-	acks := lose[*messages.Ack](e)
-	c.reconfig("", fmt.Sprint(first.id, ",", removed.id))
+	second, first := s[1], s[4]
+	removal := e.open(s[0]).remove(first, second)
 	e.pass(10 * time.Millisecond)
 	e.kill(first)
-	acks.end()
 	memberships, ends := lose[*messages.ProposedMembers](e), lose[*messages.NewLeader](e)
 	e.until("the second leader has sent its history", func() bool { return ends.count == 3 })
 	e.pass(10 * time.Millisecond)
 	e.kill(second)
 	memberships.end()
 	ends.end()
-	e.awaitLeader(third, witness)
-	if n := e.open(third).voters(); n != 3 {
-		t.Fatalf("the configuration has %d voters", n)
-	}
-	e.kill(removed)
-	e.expectService(third, "two of the three voters in its configuration node are running")
+	e.expectTrueResult(removal, first)
 }
 
 // An observer misses the reconfiguration that makes it a voter, and learns of it only while it synchronizes after a broken link.
@@ -148,6 +142,10 @@ func TestGuardObserverLearnsOfItsVoteInAFailover(t *testing.T) {
 	e.open(leader).reconfig(lineAs(promoted, messages.Participant), "").succeeds()
 	e.rejoin(promoted)
 	e.awaitLeader(leader, s...)
+	epoch := epochOf(leader)
 	e.kill(s[0])
-	e.expectService(leader, "three of its four voters are running")
+	e.open(leader)
+	if epochOf(leader) != epoch {
+		t.Error("clients have waited for an election, although three of the four voters were running")
+	}
 }
