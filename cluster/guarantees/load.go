@@ -58,7 +58,7 @@ func (l *Load) Next() []Request {
 		return l.start()
 	}
 	switch n := l.rand.IntN(100); {
-	case n < 1:
+	case n < 1 && !l.options.ZooKeeper: // its events have no zxid, so the model cannot tell whether one precedes the login
 		return []Request{l.login()}
 	case n < 30:
 		return []Request{l.read()}
@@ -74,7 +74,7 @@ func (l *Load) Next() []Request {
 		return l.lookThenCreate()
 	case n < 61 && l.options.Quotas:
 		return l.quotaRequests()
-	case n < 66:
+	case n < 66 && !l.options.ZooKeeper: // it checks writes against the old ACL while other changes of the node are pending
 		return []Request{l.setACL()}
 	case n < 70:
 		return l.replace()
@@ -208,6 +208,7 @@ func (l *Load) watchRequest() Request {
 	r.Mode = 1 + l.rand.Int32N(5)
 	if l.options.ZooKeeper {
 		r.Mode = int32(messages.WatcherAny)
+		return Request{messages.OpRemoveWatches, r.Append(nil)} // its checkWatches also finds the watches of other connections
 	}
 	return Request{choose(l, messages.OpCheckWatches, messages.OpRemoveWatches, messages.OpRemoveWatches), r.Append(nil)}
 }

@@ -82,6 +82,11 @@ func (l *Load) multi() Request {
 		set := jute.MultiOp{Op: messages.OpSetData, Record: jute.SetDataRequest{Path: path, Data: l.value()}}
 		ops = append(ops[:len(ops)/2], l.create(path), set, deletion(path, 1))
 	}
+	for i := range ops {
+		if l.options.ZooKeeper && ops[i].Op == messages.OpCreate2 { // in a multi, it returns no Stat
+			ops[i].Op = messages.OpCreate
+		}
+	}
 	return Request{messages.OpMulti, jute.AppendMulti(nil, ops)}
 }
 

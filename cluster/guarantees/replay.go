@@ -171,7 +171,8 @@ func (p *replay) checkSkipped(next messages.Zxid) {
 		if !fails && next < s.later.committed {
 			return false
 		}
-		p.expect(fails, "G2", "%v is valid and was not executed, but the later request %v was", s.request, s.later)
+		// ZooKeeper can skip writes of a connection whose session has been resumed on another.
+		p.expectBeyond(fails, p.options.ZooKeeper, "G2", "%v is valid and was not executed, but the later request %v was", s.request, s.later)
 		return true
 	})
 }
