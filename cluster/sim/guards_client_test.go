@@ -20,6 +20,7 @@ type sceneConn struct {
 	password []byte
 	xid      int32
 	pending  []*sceneCall
+	events   int
 	ready    bool
 	closed   bool
 }
@@ -30,6 +31,8 @@ type sceneCall struct {
 	answered bool
 	code     messages.ErrCode
 	body     []byte
+	zxid     messages.Zxid
+	events   int // that have arrived before the reply
 }
 
 // dial starts to connect to a server. The connection continues the session of former, unless that is nil.
@@ -92,10 +95,13 @@ func (c *sceneConn) received(chunk []byte, _ error) {
 			continue
 		}
 		d := jute.NewDecoder(frame)
-		if h := jute.DecodeReplyHeader(&d); h.Xid > 0 {
-			call := c.pending[0]
-			call.answered, call.code, call.body, c.pending = true, h.Err, append([]byte(nil), d.Rest()...), c.pending[1:]
+		h := jute.DecodeReplyHeader(&d)
+		if h.Xid == messages.XidWatchEvent {
+			c.events++
+			continue
 		}
+		*c.pending[0] = sceneCall{conn: c, answered: true, code: h.Err, body: append([]byte(nil), d.Rest()...), zxid: h.Zxid, events: c.events}
+		c.pending = c.pending[1:]
 	}
 }
 

@@ -257,7 +257,7 @@ func (p *slowPeer) finish() {
 	p.over = true
 }
 
-// atEachMessage plays a test for n = 0, 1, 2 and so on, until the test returns false because a slow peer has fewer than n messages.
+// atEachMessage plays a test for n = 0, 1, 2 and so on, until the test returns false because there are fewer than n messages.
 func atEachMessage(t *testing.T, play func(t *testing.T, n int) (more bool)) {
 	for n, more := 0, true; more && !t.Failed(); n++ {
 		more = false
