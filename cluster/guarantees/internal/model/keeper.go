@@ -11,11 +11,11 @@ import (
 // This file has ClickHouse Keeper's operations, except createIfNotExists, which is a variant of create.
 
 func (w *write) tryRemove(r jute.PathVersion) messages.ErrCode {
-	if !validPath(r.Path) {
-		return messages.ErrBadArguments
-	}
 	if code := w.delete(r); code == messages.ErrBadArguments || code == messages.ErrNoAuth {
 		return code
+	}
+	if !validPath(r.Path) {
+		return messages.ErrBadArguments
 	}
 	return messages.ErrOK
 }
