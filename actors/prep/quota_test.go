@@ -70,7 +70,9 @@ func TestWriteWaitsForAChangeOfItsQuota(t *testing.T) {
 		{Op: messages.OpDelete, Record: jute.PathVersion{Path: limits, Version: -1}},
 		{Op: messages.OpCheck, Record: jute.PathVersion{Path: "/missing", Version: -1}},
 	})
-	d.code(messages.OpMulti, failing)
+	if proposal, _ := d.validate(messages.Request{Conn: 1, Op: messages.OpMulti, Body: failing}); proposal != nil {
+		t.Fatal("the multi succeeded")
+	}
 	if d.prep.Validate(d.tree, write, d.now) != 1 {
 		t.Error("a write waits for a change that has failed")
 	}

@@ -100,7 +100,7 @@ func (r *request) result() (model.Result, error) {
 	result := model.Decode(r.op, r.header.Err, &d, r.keeper)
 	if r.op == messages.OpMulti && r.header.Err != messages.ErrOK && !r.conn.givesReasons && len(r.reply) > 0 {
 		if parts := jute.DecodeMultiResults(&d); len(parts) > 0 && parts[0].Err != r.header.Err {
-			return result, fmt.Errorf("the first result after %v has the code %d", result, parts[0].Err)
+			return result, fmt.Errorf("the first result after %v has the code %d", result, int32(parts[0].Err))
 		}
 	}
 	if rest := d.Rest(); d.Err() == nil && len(rest) > 0 && (!r.conn.givesReasons || jute.DecodeRejection(rest) == nil) {
