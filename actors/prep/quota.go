@@ -86,7 +86,7 @@ func (p *Processor) noteQuotaChange(path string) {
 // waitsForQuota reports whether a request must wait for the pending changes of quotas, and makes the processor Crowded if so.
 func (p *Processor) waitsForQuota(r *messages.Request) bool {
 	q := &p.quotaChanges
-	q.blocked = p.quotasOutdated() && r.Op.IsWrite() && r.Op != messages.OpCreateSession
+	q.blocked = p.quotasOutdated() && r.Op.IsWrite() && r.Op != messages.OpCreateSession && r.Op != messages.OpReconfig
 	if op := r.Op.Base(); q.blocked && (op == messages.OpCreate || op == messages.OpSetData || op == messages.OpDelete) {
 		path := jute.PeekPath(r.Body)
 		q.blocked = strings.HasPrefix(path, q.prefix) && !messages.HasPathPrefix(path, messages.SystemPath)
