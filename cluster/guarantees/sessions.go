@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -95,9 +96,6 @@ func (c *checker) checkSessions() {
 func (c *checker) checkTimeout(s *session) {
 	for _, conn := range s.connections {
 		active, ok := provenActivity(conn)
-		if reported, found := c.reportedActivity(s, conn); found {
-			active, ok = max(active, reported), true
-		}
 		if !ok {
 			continue
 		}
@@ -107,8 +105,9 @@ func (c *checker) checkTimeout(s *session) {
 				timeout = min(timeout, other.timeout)
 			}
 		}
-		earliest := active + time.Duration(float64(timeout)/(1+c.options.ClockDrift))
-		c.expect(s.ended.time >= earliest, "G5", "session %v of %s has a timeout of %v and was active at %v through %s, but at %v %s",
+		lifetime := time.Duration(float64(timeout) / (1 + c.options.ClockDrift))
+		active = c.reportedActivity(conn, active, lifetime)
+		c.expect(s.ended.time >= active+lifetime, "G5", "session %v of %s has a timeout of %v and was active at %v through %s, but at %v %s",
 			s.id, conn.client, timeout, active, conn.server, s.ended.time, s.evidence)
 	}
 }
@@ -141,31 +140,31 @@ func provenActivity(conn *Connection) (active time.Duration, ok bool) {
 	return conn.sent.time, wrote || (conn.timeout > 0 && !conn.resumes)
 }
 
-// reportedActivity is like provenActivity for any request or ping, with the proofs of the server's other connections. A proof counts if the
-// session was still open in its state, and if both connections lasted from the activity until the proof.
-func (c *checker) reportedActivity(s *session, conn *Connection) (active time.Duration, ok bool) {
+// reportedActivity extends the proven activity of a connection to its later requests and pings, with the proofs of the server's other
+// connections. A proof counts if it was complete before the session could expire, and both connections existed since the activity.
+func (c *checker) reportedActivity(conn *Connection, active, lifetime time.Duration) time.Duration {
 	answered := slices.Clone(conn.pings[:conn.pongs])
 	for _, r := range conn.requests {
 		if r.placed() {
 			answered = append(answered, ping{r.sent, r.answered})
 		}
 	}
-	if s.end == nil || len(answered) == 0 {
-		return 0, false
-	}
-	last := slices.MaxFunc(answered, func(a, b ping) int { return cmp.Compare(a.sent.order, b.sent.order) })
+	slices.SortFunc(answered, func(a, b ping) int { return cmp.Compare(a.answered.order, b.answered.order) })
+	var all []proof
 	for _, other := range c.connections {
-		if other.server != conn.server || !other.answered.before(last.sent) {
-			continue
-		}
-		valid := slices.DeleteFunc(proofs(other), func(p proof) bool {
-			return p.second.zxid >= s.end.header.Zxid || !p.second.answered.before(last.sent)
-		})
-		for _, a := range answered {
-			if len(valid) > 0 && other.answered.before(a.sent) && a.answered.before(valid[len(valid)-1].first.sent) {
-				active, ok = max(active, a.sent.time), true
-			}
+		if other.server == conn.server && len(answered) > 0 {
+			all = append(all, proofs(other)...)
 		}
 	}
-	return active, ok
+	slices.SortStableFunc(all, func(a, b proof) int { return cmp.Compare(a.second.answered.order, b.second.answered.order) })
+	for _, p := range all {
+		if done := p.second.answered; done.time >= active+lifetime || !done.before(answered[len(answered)-1].sent) {
+			break
+		}
+		i := sort.Search(len(answered), func(i int) bool { return !answered[i].answered.before(p.first.sent) })
+		if i > 0 && p.first.conn.answered.before(answered[i-1].sent) {
+			active = max(active, answered[i-1].sent.time)
+		}
+	}
+	return active
 }
