@@ -324,7 +324,7 @@ func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
 		_, was := stage.RejectedAs(r)
 		r = &was
 	}
-	client := clientcode.Client{Own: c.reasons, Legacy: c.legacy, ClickHouse: c.stream != nil, Keeper: r.Keeper || c.keeper}
+	client := clientcode.Client{Own: c.reasons, ClickHouse: c.stream != nil, Keeper: r.Keeper || c.keeper}
 	start := c.replyHeader(r.Xid, code)
 	c.out = jute.EndFrame(client.AppendFailure(c.out, r.Op, r.Body, code), start)
 }

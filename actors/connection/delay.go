@@ -254,8 +254,8 @@ func (c *Conn) delaysFull(total int64) bool {
 // it gets the reply to a ping that it has not sent. An idle client pings after a third of the timeout, and needs none. If the connection
 // is not reading, it answers sooner, because a ping may be stuck in the socket.
 //
-// A connection that neither reads nor writes cannot notice that its client has exited, so it closes after a session timeout. A client
-// that is alive has given up on it by then.
+// A connection that neither reads nor writes cannot notice that its client has exited, so it closes after a session timeout. Most
+// libraries have given up on it by then.
 //
 // The C client sends no ping while a request is outstanding, and Kazoo none while replies arrive. Silence therefore lets a session expire
 // only if the connection is reading, and the client is server/client or has pinged since the queue last changed.

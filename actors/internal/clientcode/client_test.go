@@ -74,7 +74,7 @@ func TestRefusedMultiHasResults(t *testing.T) {
 			t.Errorf("%s: got %d, want %d: %v", name, got, c.want, d.Err())
 		}
 	}
-	for _, c := range []Client{{Own: true}, {Legacy: true}, {ClickHouse: true}, {Keeper: true}} {
+	for _, c := range []Client{{Own: true}, {ClickHouse: true}, {Keeper: true}} {
 		if got := c.AppendFailure(nil, messages.OpMulti, nil, code); got != nil {
 			t.Errorf("%+v gets %x", c, got)
 		}

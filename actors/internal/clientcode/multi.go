@@ -13,7 +13,7 @@ import (
 // that cannot be the C client's gets nothing: Troupe's own client expects the reason of a rejection here, and ClickHouse ends its session
 // if a reply has further bytes. A malformed request gets the same reply as from ZooKeeper.
 func (c Client) AppendFailure(dst []byte, op messages.OpCode, record []byte, code messages.ErrCode) []byte {
-	if op != messages.OpMulti || code == messages.ErrOK || code == messages.ErrMarshalling || c != (Client{}) {
+	if op != messages.OpMulti || code == messages.ErrOK || code == messages.ErrMarshalling || c.Own || c.ClickHouse || c.Keeper {
 		return dst
 	}
 	result := jute.MultiResult{Op: messages.OpError, Err: code}
