@@ -30,6 +30,7 @@ type client struct {
 	retryAt  int64
 	always   *server
 	gone     bool // it does nothing more
+	leaving  bool // it does not reconnect
 	idle     bool // it asks nothing of its own accord
 	reads    bool // it only reads: a write that waits would hold up what is behind it, and no read or sync would be seen to be old
 
@@ -105,7 +106,7 @@ func (c *client) look() {
 	limit := int64(c.timeout) * 1000
 	switch {
 	case v == nil:
-		if now >= c.retryAt {
+		if now >= c.retryAt && !c.leaving {
 			c.connect(c.choose())
 		}
 	case !v.ready:

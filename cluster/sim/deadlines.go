@@ -24,7 +24,7 @@ func (w *World) fallSilent(c *client) {
 		}
 	}
 	w.trace.say(c.name, "proves that its session is alive, and falls silent")
-	c.idle = true
+	c.idle, c.leaving = true, true
 	w.later(2*resolution, func() {
 		sent := w.clock.us
 		sync(func() {

@@ -244,6 +244,7 @@ func (w *World) failDisk() bool {
 	w.trace.say(s.name, "an upcoming %s will fail", op)
 	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(20), Err: errDisk})
 	s.life.excused = true
+	w.mayRefuse(messages.ErrNotReadOnly) // a log that has failed is treated like one without space
 	return true
 }
 

@@ -50,6 +50,7 @@ func (w *World) loseSync() bool {
 	op := pick(w.rand, disk.OpSync, disk.OpSync, disk.OpSyncDir)
 	w.trace.say(s.name, "an upcoming %s will fail and lose its data", op)
 	s.life.fs.Inject(disk.Fault{Op: op, Nth: 1 + w.rand.IntN(10), Err: errDisk, Lose: true})
+	w.mayRefuse(messages.ErrNotReadOnly)
 	s.life.excused = true
 	return true
 }
