@@ -26,9 +26,9 @@ func (f *Processor) library(c *connState, r *messages.Request) clientcode.Client
 	return clientcode.Client{Own: f.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
 }
 
-// appendFailure completes the reply to a multi whose header has an error code.
+// appendFailure completes the reply to a multi whose header has an error code. A read-only server replies exactly as ZooKeeper does.
 func (f *Processor) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
-	if r.Op == messages.OpMulti {
+	if r.Op == messages.OpMulti && !f.readOnly {
 		c.pending.Frames = f.library(c, r).AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
 	}
 }
