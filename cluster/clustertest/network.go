@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
@@ -185,7 +186,7 @@ func split(address string) (name string, err error) {
 // Errors of Dial, as the kernel's.
 var (
 	errTimeout = errors.New("i/o timeout")
-	errRefused = errors.New("connection refused")
+	errRefused = syscall.ECONNREFUSED
 	errNoHost  = errors.New("no such host")
 )
 

@@ -54,15 +54,16 @@ type linkActor struct {
 	log             zerolog.Logger
 
 	deadline, ticks engine.Timer
-	inHand          []byte // what WriteRest writes
-	below           int    // AskRoom + 1; 0: nobody asks
-	queue           *Queue // nil: nobody measures
-	queued          int64  // messages since the last write, …
-	since           int64  // … of which the first came then, monotonic microseconds
-	busy            bool   // a message is being handled: in a farewell it is the one that the actor failed on
-	stopped         bool   // see Down.Stopped
-	broken          string // why it is down; an accepted link that was offered waits then for whom to tell
-	done            bool   // everybody was told
+	inHand          []byte    // what WriteRest writes
+	below           int       // AskRoom + 1; 0: nobody asks
+	queue           *Queue    // nil: nobody measures
+	queued          int64     // messages since the last write, …
+	since           int64     // … of which the first came then, monotonic microseconds
+	busy            bool      // a message is being handled: in a farewell it is the one that the actor failed on
+	stopped         bool      // see Down.Stopped
+	broken          string    // why it is down; an accepted link that was offered waits then for whom to tell
+	done            bool      // everybody was told
+	cause           DownCause // set together with broken
 
 	// What the transport has read and this actor has not taken yet; the transport's goroutine waits when it is too far ahead.
 	ahead  atomic.Int64 // bytes
@@ -109,7 +110,7 @@ func (a *linkActor) Receive(ctx actor.Context) {
 	case engine.Drained:
 		a.flush(ctx)
 	case *actor.Terminated:
-		a.fail(ctx, zerolog.DebugLevel, "the link's owner has stopped")
+		a.fail(ctx, zerolog.DebugLevel, DownOther, "the link's owner has stopped")
 	default:
 		a.other(ctx, m)
 	}
@@ -137,7 +138,7 @@ func (a *linkActor) put(ctx actor.Context, err error) {
 	switch {
 	case a.broken != "":
 	case err != nil:
-		a.fail(ctx, zerolog.WarnLevel, err.Error())
+		a.fail(ctx, zerolog.WarnLevel, causeOf(err), err.Error())
 	case a.core.writing == 0 && a.core.Waiting() >= min(linkPiece, a.core.opts.OutputLimit/4):
 		// Under load the mailbox may never run empty.
 		a.flush(ctx)
@@ -180,7 +181,7 @@ func (o *linkOnce) dispose() {
 
 func (a *linkActor) dialed(ctx actor.Context, err error) {
 	if err != nil {
-		a.fail(ctx, zerolog.DebugLevel, err.Error())
+		a.fail(ctx, zerolog.DebugLevel, causeOf(err), err.Error())
 		return
 	}
 	a.transport = *a.once.dialed.Swap(nil)
@@ -218,7 +219,7 @@ func (a *linkActor) input(ctx actor.Context, msg any) {
 	case linkRead:
 		a.read(ctx, m.bytes)
 	case linkEnded:
-		a.fail(ctx, zerolog.InfoLevel, a.core.Ended(m.err))
+		a.fail(ctx, zerolog.InfoLevel, causeOf(m.err), a.core.Ended(m.err))
 	}
 }
 
@@ -263,7 +264,7 @@ func (a *linkActor) deliver(ctx actor.Context, msgs []any, err error) {
 	} else if errors.Is(err, ErrRejected) {
 		a.flush(ctx) // this side's credentials let the other side log the reason too
 	}
-	a.fail(ctx, zerolog.WarnLevel, err.Error())
+	a.fail(ctx, zerolog.WarnLevel, causeOf(err), err.Error())
 }
 
 // greeted goes on when the other side's Hello has come.
@@ -293,7 +294,7 @@ func (a *linkActor) verdict(ctx actor.Context, v linkVerdict) {
 	case v.rejected != "":
 		a.core.Reject(v.rejected)
 		a.flush(ctx)
-		a.fail(ctx, zerolog.DebugLevel, v.rejected)
+		a.fail(ctx, zerolog.DebugLevel, DownOther, v.rejected)
 	default:
 		a.core.Offer(v.opts)
 	}
@@ -301,7 +302,7 @@ func (a *linkActor) verdict(ctx actor.Context, v linkVerdict) {
 
 func (a *linkActor) adopt(ctx actor.Context, owner *actor.PID) {
 	if a.owner != nil {
-		a.fail(ctx, zerolog.WarnLevel, "the link already has the owner "+a.owner.Id+" and cannot be adopted by "+owner.Id)
+		a.fail(ctx, zerolog.WarnLevel, DownOther, "the link already has the owner "+a.owner.Id+" and cannot be adopted by "+owner.Id)
 		return
 	}
 	a.owner = owner
@@ -327,7 +328,7 @@ func (a *linkActor) flush(ctx actor.Context) {
 	}
 	for {
 		if err := a.core.Refill(); err != nil {
-			a.fail(ctx, zerolog.WarnLevel, err.Error())
+			a.fail(ctx, zerolog.WarnLevel, causeOf(err), err.Error())
 			return
 		}
 		out := a.core.Take()
@@ -338,7 +339,7 @@ func (a *linkActor) flush(ctx actor.Context) {
 		n, err := a.transport.TryWrite(out)
 		switch {
 		case err != nil:
-			a.fail(ctx, zerolog.InfoLevel, a.core.Ended(err))
+			a.fail(ctx, zerolog.InfoLevel, causeOf(err), a.core.Ended(err))
 			return
 		case n == len(out):
 			a.core.Wrote(out)
@@ -368,7 +369,7 @@ func (a *linkActor) measure() {
 
 func (a *linkActor) wrote(ctx actor.Context, err error) {
 	if err != nil {
-		a.fail(ctx, zerolog.InfoLevel, a.core.Ended(err))
+		a.fail(ctx, zerolog.InfoLevel, causeOf(err), a.core.Ended(err))
 		return
 	}
 	a.core.Wrote(a.inHand)

@@ -22,12 +22,12 @@ func (a *linkActor) late(ctx actor.Context, phase linkPhase) {
 	case a.broken != "":
 		a.end(ctx) // nobody has adopted it, so nobody is to be told
 	case phase == linkGreets && a.core.phase == linkGreets:
-		a.fail(ctx, zerolog.InfoLevel, "no Hello received within "+a.core.opts.HelloTimeout.String())
+		a.fail(ctx, zerolog.InfoLevel, DownOther, "no Hello received within "+a.core.opts.HelloTimeout.String())
 	case phase == linkAsks && (a.core.phase == linkAsks || a.core.phase == linkWaits):
 		reason := "the link was not adopted within " + a.core.opts.AdoptTimeout.String()
 		a.core.Reject(reason)
 		a.flush(ctx)
-		a.fail(ctx, zerolog.WarnLevel, reason)
+		a.fail(ctx, zerolog.WarnLevel, DownOther, reason)
 	}
 }
 
@@ -37,7 +37,7 @@ func (a *linkActor) close(ctx actor.Context, reason string) {
 		a.core.Reject(reason)
 	}
 	a.flush(ctx)
-	a.fail(ctx, zerolog.DebugLevel, reason)
+	a.fail(ctx, zerolog.DebugLevel, DownOther, reason)
 	a.end(ctx)
 }
 
@@ -59,7 +59,7 @@ func (a *linkActor) tick(ctx actor.Context) {
 		return
 	}
 	if err := a.core.Tick(a.rt.Clock.MonoUs()); err != nil {
-		a.fail(ctx, zerolog.InfoLevel, err.Error())
+		a.fail(ctx, zerolog.InfoLevel, causeOf(err), err.Error())
 		return
 	}
 	a.nextTick(ctx, a.core.Interval())
@@ -67,7 +67,7 @@ func (a *linkActor) tick(ctx actor.Context) {
 
 // fail closes the connection. The link stops, unless it has been offered to somebody who may just be adopting it and
 // must then be told that it is down.
-func (a *linkActor) fail(ctx actor.Context, level zerolog.Level, reason string) {
+func (a *linkActor) fail(ctx actor.Context, level zerolog.Level, cause DownCause, reason string) {
 	if a.broken != "" {
 		return
 	}
@@ -75,15 +75,15 @@ func (a *linkActor) fail(ctx actor.Context, level zerolog.Level, reason string) 
 	if a.core.phase != linkRuns && a.dial != nil || a.core.peer.Purpose == messages.ForCalls {
 		level = zerolog.DebugLevel // the owner tells it; each call ends with its link
 	}
-	a.shut(reason)
+	a.shut(cause, reason)
 	engine.Limited(a.rt).On(&a.log, level, reason).Uint8("server", uint8(a.core.peer.From)).Msg("link down: " + reason)
 	if !offered {
 		a.end(ctx)
 	}
 }
 
-func (a *linkActor) shut(reason string) {
-	a.broken, a.core.phase = reason, linkOver
+func (a *linkActor) shut(cause DownCause, reason string) {
+	a.broken, a.cause, a.core.phase = reason, cause, linkOver
 	if a.ticks != nil {
 		a.ticks.Stop()
 	}
@@ -103,7 +103,7 @@ func (a *linkActor) end(ctx actor.Context) {
 		a.deadline.Stop()
 	}
 	if a.owner != nil {
-		ctx.Send(a.owner, Down{Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Stopped: a.stopped})
+		ctx.Send(a.owner, Down{Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Cause: a.cause, Stopped: a.stopped})
 	}
 	ctx.Stop(ctx.Self())
 }
@@ -122,7 +122,7 @@ func (a *linkActor) leave(ctx actor.Context) bool {
 				reason = "the link actor failed; see this server's log for the cause"
 			}
 			a.stopped = true
-			a.shut(reason)
+			a.shut(DownOther, reason)
 			a.log.Info().Uint8("server", uint8(a.core.peer.From)).Msg("link down: " + reason)
 		}
 		a.end(ctx)

@@ -30,6 +30,7 @@ type (
 		Link   *actor.PID
 		Peer   messages.Hello
 		Reason string
+		Cause  DownCause
 		// Stopped means that the connection was intact, and the link actor was stopped after a panic or together with its parent.
 		Stopped bool
 	}

@@ -1,7 +1,7 @@
 package link
 
 import (
-	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -64,7 +64,7 @@ type dialRace struct {
 	mu     sync.Mutex
 	left   int // attempts that have not finished
 	won    bool
-	failed []string
+	failed error // wraps the errors of all failed attempts
 	done   func(engine.Transport, error)
 }
 
@@ -73,8 +73,10 @@ func (r *dialRace) finished(t engine.Transport, err error) {
 	r.left--
 	won := err == nil && !r.won
 	r.won = r.won || won
-	if err != nil {
-		r.failed = append(r.failed, err.Error())
+	if r.failed == nil {
+		r.failed = err
+	} else if err != nil {
+		r.failed = fmt.Errorf("%w; %w", r.failed, err)
 	}
 	lost := r.left == 0 && !r.won
 	r.mu.Unlock()
@@ -84,6 +86,6 @@ func (r *dialRace) finished(t engine.Transport, err error) {
 	case err == nil:
 		t.Close()
 	case lost:
-		r.done(nil, errors.New(strings.Join(r.failed, "; ")))
+		r.done(nil, r.failed)
 	}
 }

@@ -327,7 +327,7 @@ func (l *Stream) Tick(now int64) error {
 	}
 	l.ticked = now
 	if limit := l.opts.SilenceLimit; limit > 0 && now-l.heard > limit.Microseconds() {
-		return fmt.Errorf("server %d has been silent for %d ms (limit %d ms)", l.peer.From, (now-l.heard)/1000, limit.Milliseconds())
+		return fmt.Errorf("server %d %w for %d ms (limit %d ms)", l.peer.From, errSilent, (now-l.heard)/1000, limit.Milliseconds())
 	}
 	if every := l.opts.KeepAliveEvery; every > 0 && l.Waiting() == 0 && now-l.said >= every.Microseconds() && l.phase == linkRuns {
 		return l.Put(&messages.KeepAlive{})
