@@ -143,7 +143,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		*messages.ProposedMembers, *messages.NewLeader, *messages.UpToDate:
 		a.heard = a.env.now()
 		if err := a.synchronise(ctx, m); err != nil {
-			a.endRole(ctx, &RoleEnded{Reason: err.Error(), Rejoin: errors.Is(err, errNotInPlace)})
+			a.fail(ctx, err)
 		}
 		a.heard = a.env.now() // with a large tree a step may outlast initLimit, while the leader's messages wait in the mailbox
 	case PipelineReady:
@@ -246,7 +246,7 @@ func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 	}
 	accepted, err := a.env.Store.TellsEpoch(a.start.Accepted, a.last())
 	if err != nil {
-		a.end(ctx, err.Error())
+		a.fail(ctx, err)
 		return
 	}
 	ctx.Send(a.link, &messages.LearnerInfo{
@@ -254,10 +254,11 @@ func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 	})
 }
 
-// linkDown tries again while the leader may not listen for learners yet; a link that was up and broke ends the role.
+// linkDown tries again while the leader may not listen for learners yet; a link that was up and broke ends the role. Links to a leader
+// have no silence limit, so only look detects that this server is cut off.
 func (a *learnerActor) linkDown(ctx actor.Context, m link.Down) {
 	if a.link != nil || a.env.now()-a.began > a.env.LeaderDial.Milliseconds() {
-		a.loseLeader(ctx, "the link to the leader is down: "+m.Reason)
+		a.loseLeader(ctx, EndedOther, "the link to the leader is down: "+m.Reason)
 		return
 	}
 	self, root := ctx.Self(), a.env.Runtime.System.Root
@@ -275,12 +276,12 @@ func (a *learnerActor) look(ctx actor.Context) {
 	switch {
 	case a.link == nil, a.start.ZooKeeper != nil: // that actor looks for the next leader by itself
 	case now-a.heard > limit:
-		a.loseLeader(ctx, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
+		a.loseLeader(ctx, EndedCutOff, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
 	case a.links == nil && a.syncedInMemory && a.start.State.Full.Over(now*1000):
 		// A new directory is not admitted from memory, so it gets no sync stage that would notice the free space.
 		a.end(ctx, "disk space may be available again; resynchronizing with the leader")
 	case a.links != nil && now-a.pongMoved > limit:
-		a.loseLeader(ctx, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
+		a.loseLeader(ctx, EndedCutOff, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
 	case a.links != nil:
 		a.checkAge(ctx, now)
 	}
@@ -330,9 +331,15 @@ func (a *learnerActor) end(ctx actor.Context, reason string) {
 	a.endRole(ctx, &RoleEnded{Reason: reason})
 }
 
+// fail ends the role and its pipeline because of an error.
+func (a *learnerActor) fail(ctx actor.Context, err error) {
+	a.endRole(ctx, &RoleEnded{Reason: err.Error(), Cause: causeOf(err), Rejoin: errors.Is(err, errNotInPlace)})
+}
+
 // loseLeader ends the role. Clients can wait for the next leader, unless this one has not reported where sessions have moved.
-func (a *learnerActor) loseLeader(ctx actor.Context, reason string) {
-	a.endRole(ctx, &RoleEnded{Reason: reason, Resumable: a.env.moves().last != 0 && a.start.ZooKeeper == nil && !a.start.inMemory()})
+func (a *learnerActor) loseLeader(ctx actor.Context, cause EndCause, reason string) {
+	resumable := a.env.moves().last != 0 && a.start.ZooKeeper == nil && !a.start.inMemory()
+	a.endRole(ctx, &RoleEnded{Reason: reason, Cause: cause, Resumable: resumable})
 }
 
 func (a *learnerActor) endRole(ctx actor.Context, m *RoleEnded) {

@@ -53,7 +53,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 		a.beginEpoch(ctx, m)
 	}
 	if err != nil {
-		a.end(ctx, err.Error())
+		a.fail(ctx, err)
 	}
 }
 

@@ -42,7 +42,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 		a.digests.leader = m
 	}
 	if err := a.compareDigests(ctx); err != nil {
-		a.end(ctx, err.Error())
+		a.fail(ctx, err)
 	}
 }
 

@@ -48,7 +48,7 @@ func (a *learnerActor) tailReported(ctx actor.Context, m stage.Tail) {
 		a.truncatedInPlace(ctx, m)
 	}
 	if err != nil {
-		a.end(ctx, err.Error())
+		a.fail(ctx, err)
 	}
 }
 

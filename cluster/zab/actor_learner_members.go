@@ -48,7 +48,7 @@ func (a *learnerActor) membersSaved(ctx actor.Context) {
 		}
 	}
 	if err != nil {
-		a.end(ctx, err.Error())
+		a.fail(ctx, err)
 	}
 }
 

@@ -35,9 +35,13 @@ func TestLearnerActorScenarios(t *testing.T) {
 	}
 	known := commands[diskScene]{
 		"learner": func(r *diskScene, s *step) { r.start(s, *env) },
-		// fail file=PATTERN: every later write to a matching file fails.
+		// fail file=PATTERN [full]: every later write to a matching file fails, with an I/O error or because the disk is full.
 		"fail": func(r *diskScene, s *step) {
-			r.faults.Inject(disk.Fault{Op: disk.OpWrite, Pattern: s.text("file"), Err: disktest.ErrIO})
+			err := disktest.ErrIO
+			if s.flag("full") {
+				err = disk.ErrFull
+			}
+			r.faults.Inject(disk.Fault{Op: disk.OpWrite, Pattern: s.text("file"), Err: err})
 		},
 		// fail-directory-sync: every later fsync of a directory fails.
 		"fail-directory-sync": func(r *diskScene, _ *step) { r.faults.Inject(disk.Fault{Op: disk.OpSyncDir, Err: disktest.ErrIO}) },
@@ -101,6 +105,12 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 	"ping": func(_ *diskScene, s *step) any {
 		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
 	},
+	// link-down: the link ends with a reason that quotes another server's problems.
+	"link-down": func(*diskScene, *step) any {
+		return link.Down{Reason: disk.ErrFull.Error() + " of server 1, and server 3 has been silent", Cause: link.DownRejected}
+	},
+	// log-full: the log of the running pipeline reports that the disk is full.
+	"log-full":      func(*diskScene, *step) any { return stage.Tail{Err: fmt.Errorf("truncate the log: %w", disk.ErrFull)} },
 	"members-saved": func(*diskScene, *step) any { return &MembersSaved{} },
 	"disk-space":    func(_ *diskScene, s *step) any { return &messages.DiskSpace{Full: s.flag("full")} },
 }
@@ -240,8 +250,9 @@ func (r *diskScene) deliver(s *step, msg any) {
 		case *LearnerLags:
 			text += fmt.Sprintf(" %v", m.Lagging)
 		case *RoleEnded:
-			if strings.Contains(m.Reason, disktest.ErrIO.Error()) { // the details belong to package persistence
-				text = "RoleEnded (a write has failed)"
+			// The details of disk errors belong to package persistence.
+			if strings.Contains(m.Reason, disktest.ErrIO.Error()) || strings.HasSuffix(m.Reason, disk.ErrFull.Error()) {
+				text = "RoleEnded " + causeTexts[m.Cause] + "(a write has failed)"
 			}
 		case *SaveRoster:
 			text = typeName(m)

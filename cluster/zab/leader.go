@@ -176,6 +176,7 @@ type (
 	RoleEnded struct {
 		Generation int
 		Reason     string
+		Cause      EndCause
 		// Stalled is true if an established leader could not commit its proposals, or a learner was no longer exchanging heartbeats.
 		Stalled bool
 		// Resumable is true if the role has only lost the other servers, so that its pipeline can continue under the next leader.
@@ -259,14 +260,19 @@ func (l *Leader) Epoch() uint32 { return l.epoch }
 // Active tells whether the leader is established.
 func (l *Leader) Active() bool { return l.phase == leaderBroadcasts }
 
+// end ends the term for a reason that the peer does not need to distinguish.
 func (l *Leader) end(format string, args ...any) {
+	l.endWith(EndedOther, format, args...)
+}
+
+func (l *Leader) endWith(cause EndCause, format string, args ...any) {
 	if l.phase == leaderEnded {
 		return
 	}
 	stalled := l.phase == leaderBroadcasts && l.committed < l.proposed
 	l.phase = leaderEnded
 	l.reason = fmt.Sprintf(format, args...)
-	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Stalled: stalled, Resumable: l.moves != nil && !l.needsRestart})
+	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Cause: cause, Stalled: stalled, Resumable: l.moves != nil && !l.needsRestart})
 }
 
 func (l *Leader) send(to LeaderTarget, server messages.ServerID, msg any) {

@@ -145,7 +145,8 @@ func (l *Leader) Tick(now int64) {
 		return
 	case leaderBroadcasts:
 		if now-l.ticked > l.limits.SyncLimit {
-			l.end("this server was stalled for %d ms, longer than syncLimit: another server is probably the leader by now", now-l.ticked)
+			l.endWith(EndedCutOff, "this server was stalled for %d ms, longer than syncLimit: another server is probably the leader by now",
+				now-l.ticked)
 			return
 		}
 		l.checkQuorum(now)
@@ -188,7 +189,7 @@ func (l *Leader) checkQuorum(now int64) {
 		l.lost = now
 	}
 	if l.quorum(func(s *learnerState) bool { return s.phase == learnerUp }) {
-		l.end("no response from a quorum for %d ms (syncLimit)", l.limits.SyncLimit)
+		l.endWith(EndedCutOff, "no response from a quorum for %d ms (syncLimit)", l.limits.SyncLimit)
 		return
 	}
 	if now-l.lost >= quorumGrace {

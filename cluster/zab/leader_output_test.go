@@ -119,10 +119,12 @@ func describeIdentity(msg any) string {
 	return ""
 }
 
+var causeTexts = map[EndCause]string{EndedCutOff: "cut-off ", EndedDiskFull: "disk-full ", EndedLeftBehind: "left-behind "}
+
 func describeEnd(msg any) string {
 	switch m := msg.(type) {
 	case *RoleEnded:
-		return when(m.Stalled, "stalled ") + when(m.Resumable, "resumable ") + "(" + m.Reason + ")"
+		return when(m.Stalled, "stalled ") + when(m.Resumable, "resumable ") + causeTexts[m.Cause] + "(" + m.Reason + ")"
 	case prepOrder:
 		return when(m.hold, "pause") + when(!m.hold, "resume (%s)", m.reason)
 	case *messages.TransferLeadership:

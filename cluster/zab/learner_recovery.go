@@ -6,12 +6,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
+var errLeftBehind = errors.New(LeftBehind + ", whose data predates the recovery: " + leftBehindRemedy)
+
 // handleLeftBehind returns the error for a learner that the leader has rejected because of a recovery. Servers whose data directories
 // were emptied may find each other before they find the leader, and bootstrap a new ensemble. If that new ensemble holds no nodes yet,
 // this server discards its data, so that the next attempt starts with an empty directory.
 func (a *learnerActor) handleLeftBehind() error {
 	if a.start.InPlace != nil || !a.state.Disposable() {
-		return errors.New(LeftBehind + ", whose data predates the recovery: " + leftBehindRemedy)
+		return errLeftBehind
 	}
 	old := a.state
 	a.state = nil
