@@ -57,6 +57,7 @@ type peerActor struct {
 	failures  failures
 	restore   *restore // the restore in progress, or nil
 	follower  follower
+	moves     zab.MoveList // lent to the leader or learner actor of the current role
 
 	diskMonitor, stallGuard, epochPreparer *actor.PID
 }

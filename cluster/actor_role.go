@@ -82,7 +82,7 @@ func (r *role) lead(ctx actor.Context, from zab.LearnerStart) error {
 	}
 	props := zab.NewLeaderActor(r.env, ctx.Self(), r.generation, zab.LeaderStart{
 		Members: members, Accepted: r.epochs.accepted, Current: r.epochs.current, Last: from.Last, PassedOver: r.lastTerm.passedOver,
-		InPlace: from.InPlace,
+		InPlace: from.InPlace, Moves: &r.moves,
 	})
 	if r.pid, err = ctx.SpawnNamed(props, "leader-"+strconv.Itoa(r.generation)); err != nil {
 		return err
@@ -104,7 +104,7 @@ func (r *role) learn(ctx actor.Context, from zab.LearnerStart) (err error) {
 		}
 		from.Config, from.Proposed = r.members.Current().Version, r.members.Proposed().Version
 	}
-	from.Linked = r.linked
+	from.Linked, from.Moves = r.linked, &r.moves
 	props := zab.NewLearnerActor(r.env, ctx.Self(), r.generation, r.status.State == messages.Observing, from)
 	r.pid, err = ctx.SpawnNamed(props, "learner-"+strconv.Itoa(r.generation))
 	return err

@@ -71,10 +71,15 @@ type LeaderStart struct {
 	PassedOver []messages.ServerID
 	// InPlace is the pipeline if it has kept running since the last role, and otherwise nil. Its tree may end before Last.
 	InPlace *stage.Links
+	// Moves belongs to the leader actor until it has terminated. If it is nil, the actor starts with an empty list, as after a restart.
+	Moves *MoveList
 }
 
 // NewLeaderActor makes the props of the leader. generation is that of the role: it stands in all that the peer is told.
 func NewLeaderActor(env *Environment, peer *actor.PID, generation int, s LeaderStart) *actor.Props {
+	if s.Moves == nil {
+		s.Moves = &MoveList{}
+	}
 	return env.Runtime.SharedProps("leader", func() actor.Actor {
 		return &leaderActor{
 			PrivateChildren: engine.PrivateChildren{Runtime: env.Runtime}, env: env, peer: peer, generation: generation, start: s,
@@ -163,7 +168,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
-	a.core.passedOver, a.core.moves = s.PassedOver, a.env.moves()
+	a.core.passedOver, a.core.moves = s.PassedOver, s.Moves
 	if s.InPlace != nil {
 		a.core.startBehind(s.InPlace.LastZxid())
 	}

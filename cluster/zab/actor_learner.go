@@ -110,10 +110,15 @@ type LearnerStart struct {
 	ZooKeeper func(owner *actor.PID) *actor.Props
 	// Linked, if not nil, is called with the link to the leader, so that the link can be closed while the learner is blocked on the disk.
 	Linked func(link *actor.PID)
+	// Moves belongs to the learner actor until it has terminated. If it is nil, the actor starts with an empty list, as after a restart.
+	Moves *MoveList
 }
 
 // NewLearnerActor makes the props of the learner. generation is that of the role: it stands in all that the peer is told.
 func NewLearnerActor(env *Environment, peer *actor.PID, generation int, observer bool, s LearnerStart) *actor.Props {
+	if s.Moves == nil {
+		s.Moves = &MoveList{}
+	}
 	return env.Runtime.MovingProps("learner", func(d *engine.MovingDispatcher) actor.Actor {
 		return &learnerActor{
 			turns:           d,
@@ -175,7 +180,7 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 		*messages.MemberFeatures:
 		a.identity(ctx, m)
 	case *messages.SessionMoves:
-		a.sessionsMoved(ctx, a.env.moves().merge(m, a.env.Self.ID))
+		a.sessionsMoved(ctx, a.start.Moves.merge(m, a.env.Self.ID))
 	case stage.Tail:
 		a.tailReported(ctx, m)
 	case link.Up:
@@ -338,7 +343,7 @@ func (a *learnerActor) fail(ctx actor.Context, err error) {
 
 // loseLeader ends the role. Clients can wait for the next leader, unless this one has not reported where sessions have moved.
 func (a *learnerActor) loseLeader(ctx actor.Context, cause EndCause, reason string) {
-	resumable := a.env.moves().last != 0 && a.start.ZooKeeper == nil && !a.start.inMemory()
+	resumable := a.start.Moves.last != 0 && a.start.ZooKeeper == nil && !a.start.inMemory()
 	a.endRole(ctx, &RoleEnded{Reason: reason, Cause: cause, Resumable: resumable})
 }
 

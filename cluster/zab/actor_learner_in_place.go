@@ -81,7 +81,7 @@ func (a *learnerActor) historyInPlace(ctx actor.Context, m *messages.History) er
 // reportMoves sends this server's latest session moves to a leader that supports them.
 func (a *learnerActor) reportMoves(ctx actor.Context) {
 	if a.leaderKeepsMoves {
-		report := a.env.moves().report()
+		report := a.start.Moves.report()
 		report.InPlace = a.start.InPlace != nil
 		ctx.Send(a.link, report)
 	}

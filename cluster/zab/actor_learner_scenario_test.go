@@ -146,7 +146,7 @@ func (r *diskScene) start(s *step, env Environment) {
 	store, state := openStore(s, r.faults)
 	s.must(state.ApplyHistory(transactions(s, "log", s.flag("nodes"))))
 	last := state.Tree.LastZxid()
-	start := LearnerStart{Last: last, Current: last.Epoch(), Accepted: s.epoch("accepted", last.Epoch()), State: state}
+	start := LearnerStart{Last: last, Current: last.Epoch(), Accepted: s.epoch("accepted", last.Epoch()), State: state, Moves: &MoveList{}}
 	s.must(errors.Join(state.Log.Sync(), store.SetEpoch(persistence.AcceptedEpochFile, start.Accepted),
 		store.SetEpoch(persistence.CurrentEpochFile, start.Current)))
 	if epoch := s.epoch("prepared", 0); epoch != 0 {

@@ -207,7 +207,7 @@ func (a *learnerActor) upToDate(ctx actor.Context, m *messages.UpToDate) error {
 		return err
 	}
 	if !a.leaderKeepsMoves {
-		*a.env.moves() = moveList{}
+		*a.start.Moves = MoveList{}
 		a.sessionsMoved(ctx, stage.SessionsMoved{All: true})
 	}
 	a.active(ctx, m)

@@ -54,7 +54,7 @@ type Leader struct {
 	digests  leaderDigests
 	features leaderFeatures
 
-	moves         *moveList // nil: the leader replicates no session moves
+	moves         *MoveList // nil: the leader replicates no session moves
 	treeBehind    bool      // see leader_in_place.go
 	inPlace       bool
 	desertedAt    int64

@@ -220,7 +220,7 @@ func (r *leaderScene) elect(s *step) {
 	r.term, r.requests = newTermOf(s.t, limits, m, s.epoch("accepted", current), current, last), 0
 	if s.has("moves") {
 		end := s.zxid("moves", 0)
-		r.l.moves = &moveList{floor: end, last: end}
+		r.l.moves = &MoveList{floor: end, last: end}
 	}
 	if s.has("applied") {
 		r.l.startBehind(s.zxid("applied", 0))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
@@ -32,19 +31,17 @@ const (
 	movesWaitMs = 150
 )
 
-// moveList has all moves after floor and up to last. Its items are shared with messages, so they are never modified.
-type moveList struct {
-	floor, last messages.Zxid
-	items       []messages.SessionMove
-}
-
-// moves returns this process's list. Only the current leader or learner actor uses it.
-func (e *Environment) moves() *moveList {
-	return engine.Shared(e.Runtime, func() *moveList { return &moveList{} })
+// MoveList is a server's list of recent session moves. The zero value is the empty list of a server that has just started.
+//
+// The peer owns one list and lends it to one leader or learner actor at a time. It must not use the list or lend it again until that
+// actor has terminated. Learner handlers only forward messages with moves, and never receive the list.
+type MoveList struct {
+	floor, last messages.Zxid          // the list has all moves after floor and up to last
+	items       []messages.SessionMove // shared with messages, so the elements are never modified
 }
 
 // since returns the moves after a position, as far as the list has them.
-func (l *moveList) since(position messages.Zxid) *messages.SessionMoves {
+func (l *MoveList) since(position messages.Zxid) *messages.SessionMoves {
 	return &messages.SessionMoves{After: min(max(position, l.floor), l.last), Last: l.last, Items: movesAfter(l.items, position)}
 }
 
@@ -54,7 +51,7 @@ func movesAfter(items []messages.SessionMove, position messages.Zxid) []messages
 }
 
 // report returns what a learner sends to a new leader.
-func (l *moveList) report() *messages.SessionMoves {
+func (l *MoveList) report() *messages.SessionMoves {
 	if n := len(l.items) - reportedMoves; n > 0 {
 		return l.since(l.items[n-1].Position)
 	}
@@ -62,12 +59,12 @@ func (l *moveList) report() *messages.SessionMoves {
 }
 
 // merge appends the moves that the list lacks, and returns those that concern the connections of the server self.
-func (l *moveList) merge(m *messages.SessionMoves, self messages.ServerID) (moved stage.SessionsMoved) {
+func (l *MoveList) merge(m *messages.SessionMoves, self messages.ServerID) (moved stage.SessionsMoved) {
 	if m.Last <= l.last {
 		return moved
 	}
 	if m.After > l.last {
-		*l, moved.All = moveList{floor: m.After, last: m.After}, true
+		*l, moved.All = MoveList{floor: m.After, last: m.After}, true
 	}
 	for _, move := range movesAfter(m.Items, l.last) {
 		l.items = append(l.items, move)

@@ -8,9 +8,9 @@ import (
 )
 
 // listOf returns a list of epoch 3 in which the sessions 1 to n have moved, alternately to the servers 1 and 2.
-func listOf(n int) *moveList {
+func listOf(n int) *MoveList {
 	start := messages.MakeZxid(3, 0)
-	l := &moveList{floor: start, last: start}
+	l := &MoveList{floor: start, last: start}
 	for i := 1; i <= n; i++ {
 		move := messages.SessionMove{Position: l.last + 1, Session: messages.SessionID(i), Server: messages.ServerID(2 - i%2)}
 		l.merge(&messages.SessionMoves{After: l.last, Last: move.Position, Items: []messages.SessionMove{move}}, 0)
