@@ -224,8 +224,13 @@ func TestOtherUsersOfTheTreeSeeNoPartOfALargeWrite(t *testing.T) {
 				shared := s.view.Load().Tree
 				before := shared.Own().Digest()
 				begin()
-				seen, applying := digest(s, shared), shared.Applying()
-				if s.finish(); applying || seen != before && seen != shared.Own().Digest() {
+				last := shared.LastZxid()
+				seen := digest(s, shared)
+				if name != "stop" && shared.LastZxid() != last {
+					t.Fatal("the reader finished the write")
+				}
+				s.finish()
+				if shared.Applying() || (seen != before && seen != shared.Own().Digest()) {
 					t.Fatal("the tree showed a part of the write")
 				}
 			})
@@ -299,11 +304,35 @@ func TestSystemNodesAreReadDuringALargeWrite(t *testing.T) {
 			_, begun = shared.Own().LookupString(parent + "/n0")
 		}
 		shared.ReadSystem(func(read *tree.Tree) {
-			if _, finished := read.LookupString(parent + "/n9"); finished != (parent != "/w") {
-				t.Errorf("a write to %s was finished: %v", parent, finished)
+			if own, _ := read.LookupString(messages.SystemPath + "/own"); own.NumChildren() > 0 || !shared.Applying() {
+				t.Errorf("the read showed or finished a write to %s", parent)
 			}
 		})
 		s.finish()
+	}
+}
+
+// Prep waits while the final stage applies a transaction. It stops first in a change of leader, and in any order otherwise.
+func TestPrepTakesNoStepOfTheFinalStage(t *testing.T) {
+	for lead := range 30 { // the steps by which the first write precedes the second
+		for n, more := 0, true; more; n += 5 {
+			s := newStepped(t)
+			first, second, view := s.writer(), s.connect(nil), s.view.Load()
+			s.manual = true
+			first.ask(messages.OpMulti, jute.AppendMulti(nil, createsBelow("/w/a", 10, 0)))
+			s.advance(lead)
+			second.ask(messages.OpMulti, jute.AppendMulti(nil, createsBelow("/w/b", 10, 0)))
+			more = s.advance(n)
+			digest := view.Tree.Own().Digest()
+			if view.Tree.Applying() {
+				s.rt.System.Root.Stop(view.Writes)
+				s.settle()
+				if view.Tree.Own().Digest() != digest || s.rt.Metrics.Panics.Load() > 0 {
+					t.Fatalf("after %d and %d steps, prep changed the tree or panicked while it stopped", lead, n)
+				}
+			}
+			s.finish()
+		}
 	}
 }
 

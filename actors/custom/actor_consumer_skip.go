@@ -21,7 +21,7 @@ type skipRequest struct {
 
 // Timelines returns the timelines that lead to this server's tree. They change only when a new epoch starts.
 func (e *Env) Timelines() (all Timelines) {
-	e.env.Tree.Read(func(t *tree.Tree) { all = timelinesOf(t) })
+	e.env.Tree.ReadSystem(func(t *tree.Tree) { all = timelinesOf(t) })
 	return all
 }
 

@@ -48,6 +48,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	}
 	r.rt, r.load = a.env.Runtime, &a.stats.load
 	r.loop, _ = a.env.Dispatchers.Shared().(*engine.Loop)
+	r.applying = a.env.Tree.Applying
 	a.runner, r.life = r, a.beginSessions(self)
 	a.core.start(a.env.Clock.MonoUs())
 	env := a.customEnv(r)

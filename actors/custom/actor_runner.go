@@ -37,6 +37,7 @@ type runner struct {
 	cancel   context.CancelFunc
 
 	loop          *engine.Loop // the pipeline's; nil: every call has the stage's own goroutine
+	applying      func() bool  // reports whether the final stage is applying a transaction in steps; set if loop is
 	clock         engine.Clock
 	slow          int   // rises with slow calls on the loop and falls with quick ones
 	separateUntil int64 // monotonic microseconds; until then every call has the stage's own goroutine
@@ -123,6 +124,13 @@ func (r *runner) onLoop(f func() ([]Item, error)) bool {
 		return false
 	}
 	lent := r.loop.Lend(func() {
+		if r.applying() { // Env.Read would wait for the final stage, which needs the loop
+			r.dispatcher.Schedule(func() {
+				r.call(callHandle, f)
+				r.run()
+			})
+			return
+		}
 		began := r.clock.MonoUs()
 		r.call(callHandle, f)
 		r.returned(began, r.clock.MonoUs())

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -63,7 +64,10 @@ func (a *finalActor) applyLarge(ctx actor.Context, d *messages.Delivery, rest []
 	l.Partial = tree.NewPartial(&p.Header, p.Body, f.stepSize)
 	f.large = l
 	a.overtake(ctx, rest)
-	l.aside(l.Allocate)
+	if _, parallel := a.env.Dispatchers.Shared().(*engine.Loop); !parallel {
+		l.SingleThreaded()
+	}
+	l.aside(func() { shared.Prepare(l.Partial) })
 	shared.Begin(l.Partial)
 	for shared.Advance() {
 		l.pause()

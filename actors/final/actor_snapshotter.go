@@ -164,7 +164,7 @@ func (a *snapshotterActor) due() bool {
 	o := a.env.Options
 	due := a.count >= a.limit
 	if due && o.SnapByTreeSize {
-		a.env.Tree.Read(func(t *tree.Tree) { due = t.Turnover() >= baseTurnover+float64(a.limit)/float64(o.SnapCount) })
+		a.env.Tree.Peek(func(t *tree.Tree) { due = t.Turnover() >= baseTurnover+float64(a.limit)/float64(o.SnapCount) })
 	}
 	return due || a.bytes >= o.SnapSizeLimit
 }
@@ -215,8 +215,9 @@ func (a *snapshotterActor) portion(ctx actor.Context) {
 	}
 }
 
+// copyPortion need not wait for a large transaction, because the image keeps the previous state of the nodes that each step changes.
 func (a *snapshotterActor) copyPortion() (done bool, err error) {
-	a.env.Tree.Read(func(*tree.Tree) {
+	a.env.Tree.Peek(func(*tree.Tree) {
 		for n := 0; n < snapshotPortion && len(a.copied.bytes) < portionBytes && !done && err == nil; n++ {
 			done, err = a.image.Next(a.copied.add, 1)
 		}

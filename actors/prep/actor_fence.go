@@ -31,7 +31,7 @@ type fenceExpired struct{}
 // newFence returns nil if clients do not have to wait.
 func newFence(env *stage.Env, next func(actor.Context, any)) *fence {
 	var delay int32
-	env.Tree.Read(func(t *tree.Tree) { delay = t.SessionDelay() })
+	env.Tree.Peek(func(t *tree.Tree) { delay = t.SessionDelay() })
 	if delay == 0 || env.Role != stage.RoleLeader {
 		return nil
 	}

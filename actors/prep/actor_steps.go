@@ -17,11 +17,16 @@ type steppingActor struct {
 	prep        *prepActor
 	speculating *speculatingActor // nil without custom stages at BeforeProposal
 	holdsLong   bool              // a request that may take long has arrived, and may still be waiting
+	stopping    bool
 }
 
 // Receive implements actor.Actor.
 func (a *steppingActor) Receive(ctx actor.Context) {
-	if msg := ctx.Message(); a.mayTakeLong(msg) {
+	msg := ctx.Message()
+	if _, stopping := msg.(*actor.Stopping); stopping {
+		a.stopping = true
+	}
+	if a.mayTakeLong(msg) {
 		a.prep.steps.Receive(ctx, a.handle)
 	} else {
 		a.handle(ctx)
@@ -32,10 +37,21 @@ func (a *steppingActor) Receive(ctx actor.Context) {
 }
 
 func (a *steppingActor) handle(ctx actor.Context) {
+	defer a.ignoreAbandoned()
 	if _, drained := ctx.Message().(engine.Drained); drained {
 		a.prep.core.pending.pace.done = 0
 	}
 	a.inner.Receive(ctx)
+}
+
+// ignoreAbandoned is deferred by the handler. It ends the panic with which a stopping actor abandons its message.
+func (a *steppingActor) ignoreAbandoned() {
+	if !a.stopping {
+		return
+	}
+	if reason := recover(); reason != nil && reason != (abandoned{}) {
+		panic(reason)
+	}
 }
 
 func (a *steppingActor) mayTakeLong(msg any) bool {
@@ -68,10 +84,13 @@ func (a *prepActor) read(f func(*tree.Tree)) {
 	a.env.Tree.Read(f)
 }
 
-// awaitTree waits until no transaction is being applied in steps.
+// awaitTree pauses until the final stage has finished the transaction that it is applying in steps, if any. An actor that is stopping
+// cannot pause, so it abandons its message. The requests in it are lost like those that are still in the mailbox.
 func (a *prepActor) awaitTree() {
-	for a.env.Tree.Advance() {
-		a.steps.Pause()
+	for a.env.Tree.Applying() {
+		if !a.steps.Await(a.env.Tree.AfterSteps) {
+			panic(abandoned{})
+		}
 	}
 }
 

@@ -16,6 +16,9 @@ var panicRejection = messages.Rejection{
 	Stage: "prep (internal error)", Reason: "the server failed to validate the request; the leader's log has the details",
 }
 
+// abandoned is the panic that unwinds a validation which cannot be finished because prep is stopping. It rejects no request.
+type abandoned struct{}
+
 // checkpoint is the state outside the overlay that validating a request can change before the request has an outcome.
 type checkpoint struct {
 	last               messages.Zxid
@@ -35,6 +38,9 @@ func (p *Processor) validateContained(r *messages.Request) {
 			return
 		}
 		if reason := recover(); reason != nil {
+			if reason == (abandoned{}) {
+				panic(reason)
+			}
 			p.restore(before)
 			p.panicked(r, reason)
 			p.complete(messages.Completion{

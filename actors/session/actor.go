@@ -106,7 +106,7 @@ func (a *trackerActor) start(ctx actor.Context) {
 		return
 	}
 	var sessions []messages.SessionInfo
-	a.env.Tree.Read(func(t *tree.Tree) { sessions = t.Sessions() })
+	a.env.Tree.Peek(func(t *tree.Tree) { sessions = t.Sessions() })
 	for _, s := range sessions {
 		a.open(ctx, s.Session, s.Timeout, now)
 	}

@@ -49,8 +49,8 @@ func (w *World) applied(s *server, given []messages.Delivery) (rest []messages.D
 	return rest
 }
 
-// checkTree checks the contents of a tree at its last zxid. During a large transaction it does nothing, because reading the tree would
-// finish that transaction. The check then follows the last step.
+// checkTree checks the contents of a tree at its last zxid. During a large transaction it does nothing, because a read would show
+// that transaction before the history has it. The check then follows the last step.
 func (w *World) checkTree(s *server, shared *tree.Shared) {
 	if shared.Applying() {
 		w.stats.add("message during a large transaction")

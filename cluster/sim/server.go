@@ -83,7 +83,6 @@ type life struct {
 	stopping bool
 	armed    *armedPanic
 	newest   map[string]*actor.PID // the actor of each kind that has started last
-	applying *recorder             // the final processor, while it applies a transaction in steps
 	cutSync  int                   // messages of a synchronisation until the power is cut; 0: it isn't
 	change   loggedChange
 

@@ -86,9 +86,6 @@ func (a *recorder) check(msg any) {
 	case *messages.TransferLeadership, *zab.LeadershipTransferred: // the first one, because the peer may be waiting for the disk
 		a.l.transferring = true
 	}
-	if final := a.l.applying; final != nil && !a.l.tree.Applying() { // any reader of the tree may have run the remaining steps
-		final.checkApplied()
-	}
 	switch a.kind {
 	case "final":
 		a.checkApplied()
@@ -114,10 +111,7 @@ func (a *recorder) checkApplied() {
 	if len(a.given) == 0 {
 		return
 	}
-	a.given, a.l.applying = a.s.w.applied(a.s, a.given), nil
-	if len(a.given) > 0 && a.l.tree.Applying() {
-		a.l.applying = a
-	}
+	a.given = a.s.w.applied(a.s, a.given)
 }
 
 // maybeCut cuts the power within what the learner writes because of a message.

@@ -133,6 +133,7 @@ func DefaultPolicy() *Policy {
 			{"mutex", "actors/connection/ledger.go", "connections on several loops share one budget and the buffers that it counts"},
 			{"mutex", "cluster/client_gate.go", "the learner must stop clients while the peer, which admits them, is blocked on the disk"},
 			{"clock", "persistence/tree/borrow.go", "the writer waits only for another goroutine, which a simulation does not have"},
+			{"clock", "persistence/tree/apply_steps_readers.go", "a reader waits only for another goroutine, which a simulation does not have"},
 			{"wording", "cmd/tidy/wording.go", "it lists the terms"},
 			{"wording", "server/config/types_join.go", "the header of the file joined is stored on disk"},
 		},

@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A large transaction is applied in steps, and the lock is released between them. Only Peek and ReadSystem run then. Every other
-// access first runs the remaining steps itself. It cannot wait for the writer instead, because the two may share a goroutine.
+// The writer applies a large transaction in steps, and releases the lock between them. Only Peek shows the tree in that state.
+// apply_steps_readers.go has the other kinds of reads.
 
 // Partial is a transaction that is applied in steps.
 type Partial struct {
@@ -24,8 +23,9 @@ type Partial struct {
 	checked, applied int  // operations so far
 	singleUntil      int  // earlier operations are not applied in groups, because each is likely to compact a block
 	setsACL          bool // a changed ACL leaves no zxid in its node
-	system           bool // it has changed a node below /zookeeper
 	err              error
+
+	readers stepReaders
 }
 
 // Operations returns the number of operations of a transaction that Shared.Begin accepts, and 0 for any other.
@@ -44,7 +44,7 @@ func NewPartial(h *messages.TxnHeader, body messages.TxnBody, size int) *Partial
 	if size < 1 || Operations(body) <= size {
 		panic("tree: the transaction cannot be divided into steps")
 	}
-	return &Partial{header: h, body: body, size: size}
+	return &Partial{header: h, body: body, size: size, readers: stepReaders{finished: make(chan struct{})}}
 }
 
 // Allocate obtains the memory for the steps, which takes long for a large transaction. It may run in parallel with Unchanged.
@@ -57,11 +57,20 @@ func (p *Partial) Allocate() {
 	}
 }
 
-// Begin starts to apply a transaction in steps, after Allocate. Only the writer may call it. Until Advance has returned false, the writer
-// must read the tree only with Peek.
+// Prepare is like Partial.Allocate, and also does the slow part of Begin. Only the writer may call it, and no write may follow before
+// Begin. It may run in parallel with reads.
+func (s *Shared) Prepare(p *Partial) {
+	p.Allocate()
+	p.saveSystem(s.tree)
+}
+
+// Begin starts to apply a transaction in steps, after Prepare or Allocate. Only the writer may call it. Until Advance has returned false,
+// the writer must read the tree only with Peek.
 func (s *Shared) Begin(p *Partial) {
 	s.Write(func(t *Tree) {
-		if p.err = t.checkZxid(p.header); p.err == nil {
+		p.err = t.checkZxid(p.header)
+		if p.err == nil {
+			p.saveSystem(t)
 			s.partial.Store(p)
 		}
 	})
@@ -70,22 +79,27 @@ func (s *Shared) Begin(p *Partial) {
 // Applying reports whether a transaction is being applied in steps. Read may then take long.
 func (s *Shared) Applying() bool { return s.partial.Load() != nil }
 
-// Advance runs the next step of the transaction that is being applied, if any, and reports whether steps remain.
+// Advance runs the next step of the transaction that is being applied, if any, and reports whether steps remain. Only the writer may call
+// it.
 func (s *Shared) Advance() (more bool) {
-	if !s.Applying() {
-		return false
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	p := s.partial.Load()
 	if p == nil {
 		return false
 	}
-	more, err := p.step(s.tree)
-	if more && err == nil {
+	more = s.step(p)
+	p.readers.steps.Add(1)
+	if !more {
+		p.readers.release()
+	}
+	return more
+}
+
+func (s *Shared) step(p *Partial) (more bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.advance(s.tree) {
 		return true
 	}
-	p.err = s.tree.endApply(p.header, p.body, &p.out, err)
 	s.zxid.Store(uint64(s.tree.zxid))
 	s.partial.Store(nil)
 	return false
@@ -105,26 +119,22 @@ func (s *Shared) Peek(f func(*Tree)) {
 	f(s.tree)
 }
 
-// ReadSystem is like Read for a caller that uses only sessions and the nodes at /zookeeper, except quotas. It waits for a transaction that
-// is being applied in steps only if that has changed one of those nodes.
-func (s *Shared) ReadSystem(f func(*Tree)) {
-	s.mu.RLock()
-	if p := s.partial.Load(); p != nil && p.system {
-		s.mu.RUnlock()
-		s.readLock()
-	}
-	defer s.mu.RUnlock()
-	f(s.tree)
-}
-
-func isSystem(path string) bool { return messages.HasPathPrefix(path, messages.SystemPath) }
-
 // Result returns the outcome that Tree.Apply would have. It is valid once Advance has returned false.
 func (p *Partial) Result() (Result, error) { return p.out, p.err }
 
+// advance runs one step and reports whether more remain. The last step completes the transaction.
+func (p *Partial) advance(t *Tree) (more bool) {
+	more, err := p.step(t)
+	if more && err == nil {
+		return true
+	}
+	p.err = t.endApply(p.header, p.body, &p.out, err)
+	return false
+}
+
 func (p *Partial) step(t *Tree) (more bool, err error) {
 	defer func() {
-		if reason := recover(); reason != nil { // the caller may be any reader, but the writer must learn of it
+		if reason := recover(); reason != nil { // the transaction must end, because readers are waiting for it
 			err = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
 		}
 	}()
@@ -155,11 +165,9 @@ func (p *Partial) apply(t *Tree, from, to int) (err error) {
 			if _, sets := op.Body.(*messages.SetACLTxn); sets {
 				p.setsACL = true
 			}
-			p.system = p.system || isSystem(messages.TxnPath(op.Body))
 		}
 		err = t.applyOps(p.header, b, from, to, &p.out)
 	case *messages.CloseSessionTxn:
-		p.system = p.system || slices.ContainsFunc(b.Paths[from:to], isSystem)
 		t.closeSession(p.header, b, from, to, &p.out)
 	}
 	p.applied = to

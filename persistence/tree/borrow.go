@@ -77,13 +77,17 @@ func (s *Shared) Borrower(name string, overdue func(waited time.Duration)) *Borr
 // Read calls f with a view of the tree, which does not change during the call. f must not keep anything that it gets from the view, except
 // ACLs. Read waits while the borrower's overdue reads keep too much memory alive. After Reclaim, it returns without calling f.
 func (b *Borrower) Read(f func(*Tree)) {
-	if l := b.borrow(); l != nil {
+	switch l, private := b.borrow(); {
+	case private != nil:
+		f(private)
+	case l != nil:
 		defer b.giveBack(l)
 		f(&l.view)
 	}
 }
 
-func (b *Borrower) borrow() *loan {
+// borrow returns a loan, or a copy of the tree that the writer does not change. Both are nil after Reclaim.
+func (b *Borrower) borrow() (_ *loan, private *Tree) {
 	s, l := b.shared, b.shared.lending
 	l.mu.Lock()
 	b.awaitBudget()
@@ -91,12 +95,15 @@ func (b *Borrower) borrow() *loan {
 	if barrier := l.barrier.Load(); barrier != nil {
 		<-*barrier
 	}
-	s.readLock()
+	t := s.readLock()
 	defer s.mu.RUnlock()
+	if t != s.tree {
+		return nil, t
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.reclaimed {
-		return nil
+		return nil, nil
 	}
 	if l.current == nil {
 		l.current, l.stale = &loan{reads: map[*Borrower]int{}}, true
@@ -107,7 +114,7 @@ func (b *Borrower) borrow() *loan {
 	}
 	l.current.reads[b]++
 	l.reads.Add(1)
-	return l.current
+	return l.current, nil
 }
 
 // awaitBudget waits while the borrower's abandoned views are too large. The caller holds lending.mu.
@@ -157,7 +164,7 @@ func (s *Shared) recall() {
 	l.barrier.Store(&barrier)
 	open := sync.OnceFunc(func() { l.barrier.Store(nil); close(barrier) })
 	defer open()
-	timeout := min(minWait+time.Duration(s.tree.copySize()/(bytesPerSecond/1000))*time.Millisecond, maxWait)
+	timeout := s.tree.waitBeforeCopy()
 	opening, deadline := time.After(drainTime), time.After(timeout)
 	for late := false; l.reads.Load() > 0; {
 		if late {
@@ -174,6 +181,11 @@ func (s *Shared) recall() {
 		}
 		s.mu.Lock()
 	}
+}
+
+// waitBeforeCopy returns how long to wait for another goroutine before the tree is copied instead.
+func (t *Tree) waitBeforeCopy() time.Duration {
+	return min(minWait+time.Duration(t.copySize()/(bytesPerSecond/1000))*time.Millisecond, maxWait)
 }
 
 // abandonView leaves the tree's memory to the reads in progress.

@@ -28,28 +28,31 @@ func NewShared(t *Tree) *Shared {
 
 // Read calls f while no write runs. f must not keep a Node, nor the bytes that Data returns or that EachChild yields: a
 // later write changes them. What ACL returns may be kept. f must be short, the writer waits for it.
+//
+// Read waits for a transaction that is being applied in steps. A caller that shares the writer's goroutine should use Peek, ReadSystem or
+// AfterSteps instead, because it stalls the writer and then pays for a copy of the tree.
 func (s *Shared) Read(f func(*Tree)) {
-	s.readLock()
+	t := s.readLock()
 	defer s.mu.RUnlock()
-	f(s.tree)
+	f(t)
 }
 
-// readLock takes the read lock between two transactions.
-func (s *Shared) readLock() {
-	for s.mu.RLock(); s.Applying(); s.mu.RLock() {
+// Unlocked calls f without the lock of the Read in which it is called. The tree may change meanwhile, which invalidates all nodes. If f
+// returns while a transaction is being applied in steps, Unlocked waits until the writer has finished it.
+func (s *Shared) Unlocked(f func()) {
+	s.mu.RUnlock()
+	func() {
+		defer s.mu.RLock() // Read releases the lock even if f panics
+		f()
+	}()
+	for p := s.partial.Load(); p != nil; p = s.partial.Load() {
 		s.mu.RUnlock()
-		s.finishSteps()
+		<-p.readers.finished
+		s.mu.RLock()
 	}
 }
 
-// Unlocked calls f without the lock of the Read in which it is called. The tree may change meanwhile, which invalidates all nodes.
-func (s *Shared) Unlocked(f func()) {
-	s.mu.RUnlock()
-	defer s.readLock()
-	f()
-}
-
-// Write calls f alone with the tree. Only the one writer may call it.
+// Write calls f alone with the tree. Only the one writer may call it. It first finishes a transaction that is being applied in steps.
 func (s *Shared) Write(f func(*Tree)) {
 	s.finishSteps()
 	s.mu.Lock()

@@ -135,6 +135,15 @@ func (r *Runner) Aside(d actor.Dispatcher, f func()) {
 	once() // if the actor could not pause, this runs f or waits for it
 }
 
+// Await is like Pause, but the actor takes no turn for the handler until it is notified. Await passes the function that notifies it to
+// subscribe. The result is false if the handler could not pause.
+func (r *Runner) Await(subscribe func(notify func())) bool {
+	r.aside = subscribe
+	r.Pause()
+	r.aside = nil
+	return r.yield != nil
+}
+
 // Offer calls take for the postponed messages that it has not offered yet, in order, and removes those for which it returns true.
 func (r *Runner) Offer(take func(msg any) bool) {
 	if r.offered < len(r.backlog) {

@@ -6,5 +6,5 @@
 // Invariants:
 //
 //   - Messages are handled one at a time and in order, except those that the handler takes with Runner.Offer.
-//   - A message whose handling has begun is finished before the actor stops.
+//   - A message whose handling has begun is finished before the actor stops, unless the handler itself abandons it.
 package steps
