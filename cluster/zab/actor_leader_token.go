@@ -29,7 +29,7 @@ func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) boo
 	}
 	what := "is not a member"
 	if listed {
-		if l.phase != leaderBroadcasts || a.hasListedDirectory(m) || a.dialsFrom(line, m.Remote) {
+		if !l.Active() || a.hasListedDirectory(m) || a.dialsFrom(line, m.Remote) {
 			return false
 		}
 		what = "has neither the data directory nor the address of the member with that id"

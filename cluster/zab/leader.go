@@ -23,113 +23,64 @@ type Limits struct {
 	LastCounter uint32 // of an epoch, at which the next one begins; 0: shortly before there are no more
 }
 
-// leaderPhase is how far a leader has come.
-type leaderPhase uint8
-
-const (
-	leaderDiscovers   leaderPhase = iota // waits for the epochs of a quorum
-	leaderPromises                       // its own acceptedEpoch is being written
-	leaderAsks                           // waits for a quorum's EpochAck
-	leaderBeginsEpoch                    // its own currentEpoch is being written
-	leaderSynchronise                    // waits for a quorum's NewLeaderAck
-	leaderBroadcasts                     // established
-	leaderEnded
-)
-
-// Leader is the leader's side of Zab (Junqueira, Reed, Serafini, DSN 2011, section IV): it finds the epoch, has learners
-// synchronised, and puts proposals, acknowledgements and commits in order. It decides; leaderActor sends.
+// Leader is the leader's side of Zab (Junqueira, Reed, Serafini, DSN 2011, section IV). It establishes an epoch, synchronizes the learners,
+// and orders proposals, acknowledgments and commits. It only decides, and leaderActor sends its messages. Times are in milliseconds.
 type Leader struct {
-	self    messages.ServerID
-	limits  Limits
-	rules   []quorum.Rule       // all of which a quorum must satisfy: the members' and, behind it, the change's
-	members messages.Membership // in effect
-	text    string              // of them
-	change  *memberChange       // that isn't committed yet
-	leaving leaving
-	remotes [256]string // by server id: where the learner's newest link comes from
+	self   messages.ServerID
+	limits Limits
+	out    []LeaderSend // see Flush
 
-	recovery *messages.RecoveryMark // nil: the ensemble never lost its majority
-	roster   leaderRoster
-	roll     rollCall
-	digests  leaderDigests
-	features leaderFeatures
+	// The term.
+	establishing *establishment // nil once the leader is established or the term has ended
+	ended        bool
+	reason       string        // why the term has ended
+	epoch        uint32        // 0 until it is chosen
+	current      uint32        // this server's currentEpoch
+	last         messages.Zxid // the end of this server's history at the election
+	began        int64         // the time of the election
+	ticked       int64         // the time of the last Tick
 
-	moves         *MoveList // nil: the leader replicates no session moves
-	treeBehind    bool      // see leader_in_place.go
-	inPlace       bool
-	desertedAt    int64
-	needsRestart  bool
-	movesDeadline int64 // see awaitsMoves
-	quorumHeard   int64 // see lastQuorumContact
+	// The membership.
+	members  messages.Membership    // the one in effect
+	text     string                 // members, encoded
+	change   *memberChange          // nil unless a reconfiguration is uncommitted
+	rules    []quorum.Rule          // a quorum must satisfy all: the rule of members, followed by that of change
+	recovery *messages.RecoveryMark // nil if the ensemble never lost its majority
 
-	confirmations []confirmation // oldest first
-
-	progressLog progressLog
-	stall       leaderStall
-	lagged      map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
-
-	phase    leaderPhase
-	began    int64
-	accepted uint32 // this server's own
-	current  uint32
-	epoch    uint32 // that this leader begins; 0 until it is known
-	last     messages.Zxid
-
+	// The learners.
 	learners   map[messages.ServerID]*learnerState
+	remotes    [256]string         // by server id: the remote address of the learner's newest link
 	passedOver []messages.ServerID // see LeaderStart
+	slots      syncSlots
 
+	// The broadcast.
 	outstanding []messages.Proposal // proposed and not committed, consecutive
 	proposed    messages.Zxid
 	committed   messages.Zxid
 	durable     messages.Zxid // on this server
 	window      history
+	moves       *MoveList // nil if the leader replicates no session moves
+	noSpace     bool      // too many followers have a full disk, and prep rejects writes
 
-	syncs    syncQueue
-	slots    syncSlots
+	// The heartbeats.
+	syncs         syncQueue
+	confirmations []confirmation // oldest first
+	took          uint64         // the first heartbeat after UpToDate; a learner that has replied to it follows this leader
+	pinged        int64          // when the last heartbeat was sent
+	lost          int64          // when the quorum was lost; 0 while there is one
+	quorumHeard   int64          // see lastQuorumContact
+
+	// The planned end of the term.
 	transfer transfer
-	noSpace  bool   // too many followers have a full disk, and prep rejects writes
-	took     uint64 // the first heartbeat behind UpToDate: who has answered it follows this leader
-	pinged   int64  // when the last heartbeat went out
-	lost     int64  // since when there is no quorum, 0: there is
-	ticked   int64
-	out      []LeaderSend
-	reason   string // why it has ended
+	leaving  leaving
+
+	roster      leaderRoster
+	digests     leaderDigests
+	features    leaderFeatures
+	progressLog progressLog
+	stall       leaderStall
+	lagged      map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
 }
-
-// learnerPhase is how far the leader has come with one learner.
-type learnerPhase uint8
-
-const (
-	learnerKnown    learnerPhase = iota // has said its epoch
-	learnerAsked                        // has got LeaderInfo
-	learnerPromised                     // has answered EpochAck
-	learnerSyncs                        // gets what it lacks; the broadcast is collected for it
-	learnerSynced                       // has answered NewLeaderAck
-	learnerUp                           // is up to date
-)
-
-type learnerState struct {
-	learnerRoster
-	learnerFeatures
-	learnerMoves
-	id       messages.ServerID
-	observer bool
-	phase    learnerPhase
-	accepted uint32
-	lastZxid messages.Zxid // when it came
-	fresh    bool          // its promise counts
-	acked    messages.Zxid
-	since    int64 // when it came
-	heard    int64 // when the last message of it came
-	moved    int64 // when it last acknowledged something new, or had nothing to acknowledge
-	beat     uint64
-	full     bool // its disk is
-	sync     syncProgress
-	lag      learnerLag
-}
-
-// follows tells whether the broadcast reaches it, at once or collected for later.
-func (l *learnerState) follows() bool { return l.phase >= learnerSyncs }
 
 // Where a leader's messages go.
 type (
@@ -224,23 +175,26 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 	o.LastCounter = cmp.Or(o.LastCounter, lastCounter)
 	l := &Leader{
 		self: self, limits: o, rules: m.Rules, members: m.Current, text: m.Current.String(),
-		recovery: m.Recovery, accepted: accepted, current: current, last: last, began: now, ticked: now, pinged: now,
+		recovery: m.Recovery, current: current, last: last, began: now, ticked: now, pinged: now,
 		learners: map[messages.ServerID]*learnerState{}, slots: syncSlots{kinds: map[messages.ServerID]syncKind{}},
 		proposed: last, committed: last, durable: last, window: history{base: last}, lagged: map[messages.ServerID]bool{},
 	}
+	l.establishing = &establishment{leader: l, accepted: accepted}
 	if m.Proposed.Version != 0 {
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
 	if id := m.Identity; id != nil {
 		l.roster = leaderRoster{LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{}}
-		l.roll.open = id.RollCall
+		if id.RollCall {
+			l.establishing.roll = &rollCall{leader: l}
+		}
 		l.features = leaderFeatures{own: id.Features.Own, current: id.Features.Entries}
 		l.digests = leaderDigests{
 			own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
 			awaited: map[messages.ServerID]messages.Zxid{}, differing: map[messages.ServerID]messages.TreeDigest{},
 		}
 	}
-	l.discover()
+	l.establishing.chooseEpoch()
 	return l
 }
 
@@ -252,13 +206,21 @@ func (l *Leader) Flush() []LeaderSend {
 }
 
 // Ended tells whether this leader has ended, and why.
-func (l *Leader) Ended() (reason string, ended bool) { return l.reason, l.phase == leaderEnded }
+func (l *Leader) Ended() (reason string, ended bool) { return l.reason, l.ended }
 
 // Epoch is the one that this leader has begun, 0 until it is known.
 func (l *Leader) Epoch() uint32 { return l.epoch }
 
 // Active tells whether the leader is established.
-func (l *Leader) Active() bool { return l.phase == leaderBroadcasts }
+func (l *Leader) Active() bool { return l.establishing == nil && !l.ended }
+
+// inDiscovery reports whether the leader is still in Zab's first phase, which ends when the new epoch is its durable currentEpoch.
+func (l *Leader) inDiscovery() bool {
+	return l.establishing != nil && l.establishing.step < awaitingHistories
+}
+
+// inRollCall reports whether a roll call is in progress.
+func (l *Leader) inRollCall() bool { return l.establishing != nil && l.establishing.roll != nil }
 
 // end ends the term for a reason that the peer does not need to distinguish.
 func (l *Leader) end(format string, args ...any) {
@@ -266,13 +228,18 @@ func (l *Leader) end(format string, args ...any) {
 }
 
 func (l *Leader) endWith(cause EndCause, format string, args ...any) {
-	if l.phase == leaderEnded {
+	reason := fmt.Sprintf(format, args...)
+	stalled := l.Active() && l.committed < l.proposed
+	l.endTerm(reason, &RoleEnded{Reason: reason, Cause: cause, Stalled: stalled, Resumable: l.moves != nil})
+}
+
+// endTerm ends the term and sends a report to the peer, unless the term has already ended.
+func (l *Leader) endTerm(reason string, report any) {
+	if l.ended {
 		return
 	}
-	stalled := l.phase == leaderBroadcasts && l.committed < l.proposed
-	l.phase = leaderEnded
-	l.reason = fmt.Sprintf(format, args...)
-	l.send(ToPeer, 0, &RoleEnded{Reason: l.reason, Cause: cause, Stalled: stalled, Resumable: l.moves != nil && !l.needsRestart})
+	l.establishing, l.ended, l.reason = nil, true, reason
+	l.send(ToPeer, 0, report)
 }
 
 func (l *Leader) send(to LeaderTarget, server messages.ServerID, msg any) {
@@ -289,7 +256,7 @@ func (l *Leader) each(f func(*learnerState)) {
 // quorum tells whether the servers for which has holds are a quorum under all rules. This server is always one of them,
 // if it votes. During a roll call only all voters together are a quorum.
 func (l *Leader) quorum(has func(*learnerState) bool) bool {
-	if l.roll.open {
+	if l.inRollCall() {
 		return l.everyVoter(has)
 	}
 	for _, rule := range l.rules {
@@ -302,6 +269,18 @@ func (l *Leader) quorum(has func(*learnerState) bool) bool {
 		})
 		if !ok {
 			return false
+		}
+	}
+	return true
+}
+
+// everyVoter reports whether every other voter is connected and has a property.
+func (l *Leader) everyVoter(has func(*learnerState) bool) bool {
+	for _, rule := range l.rules {
+		for _, id := range rule.Voters() {
+			if s := l.learners[id]; id != l.self && (s == nil || s.observer || !has(s)) {
+				return false
+			}
 		}
 	}
 	return true

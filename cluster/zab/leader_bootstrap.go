@@ -33,7 +33,8 @@ func (l *Leader) neverMember() bool {
 
 // awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few of the expected servers have reached a
 // phase. Observers and servers outside the membership do not stand in for voters.
-func (l *Leader) awaitsBootstrap(phase learnerPhase) bool {
+func (e *establishment) awaitsBootstrap(phase learnerPhase) bool {
+	l := e.leader
 	if !l.bootstraps() {
 		return false
 	}
@@ -43,18 +44,21 @@ func (l *Leader) awaitsBootstrap(phase learnerPhase) bool {
 		if s.phase < phase {
 			continue
 		}
-		if _, member := l.members.Member(id); l.voter(id) {
-			voters, members = voters+1, members+1
-		} else if member {
+		_, member := l.members.Member(id)
+		if l.voter(id) {
+			voters++
+		}
+		if l.voter(id) || member {
 			members++
 		}
 	}
 	return members < l.roster.Expect || voters < min(l.roster.Expect, len(all))
 }
 
-// awaitsPromises reports whether a leader that has never been a member lacks the promise of an expected server, or of a connected server
-// that has data.
-func (l *Leader) awaitsPromises() bool {
+// awaitsBootstrapPromises reports whether a leader that has never been a member lacks the promise of an expected server, or of a connected
+// server that has data.
+func (e *establishment) awaitsBootstrapPromises() bool {
+	l := e.leader
 	if !l.neverMember() {
 		return false
 	}
@@ -63,7 +67,7 @@ func (l *Leader) awaitsPromises() bool {
 			return true
 		}
 	}
-	return l.awaitsBootstrap(learnerPromised)
+	return e.awaitsBootstrap(learnerPromised)
 }
 
 // awaitsCopies reports whether the first leader has data that a quorum does not have yet.
@@ -84,10 +88,15 @@ func (l *Leader) addedWithoutData() bool {
 
 // endIfForked ends the term of a former member that has run standalone, if a learner shows that the ensemble continued in the meantime.
 // Both histories then use the same zxids, and the learner's transactions may be committed. It reports whether the term has ended.
-func (l *Leader) endIfForked(s *learnerState, m *messages.EpochAck) bool {
-	r := &l.roster
-	if r.LeaderIdentity == nil || r.Standalone == nil || r.Standalone.After == 0 || l.phase > leaderAsks ||
-		m.CurrentEpoch > r.Standalone.Epoch || m.Last <= r.Standalone.After {
+func (e *establishment) endIfForked(s *learnerState, m *messages.EpochAck) bool {
+	l, r := e.leader, &e.leader.roster
+	if e.step > awaitingPromises || r.LeaderIdentity == nil {
+		return false
+	}
+	if r.Standalone == nil || r.Standalone.After == 0 {
+		return false // this server has not left the ensemble to run standalone
+	}
+	if m.CurrentEpoch > r.Standalone.Epoch || m.Last <= r.Standalone.After {
 		return false
 	}
 	conflict := fmt.Sprintf("it left the ensemble at %v, and server %d has continued to %v", r.Standalone.After, s.id, m.Last)

@@ -16,7 +16,7 @@ const (
 
 // Propose takes transactions of this server's own prep. One that doesn't follow the last is a broken invariant.
 func (l *Leader) Propose(items []messages.Proposal, now int64) {
-	if l.phase == leaderEnded {
+	if l.ended {
 		return
 	}
 	for i := range items {
@@ -57,7 +57,7 @@ func enqueue(queue, items []messages.Proposal) []messages.Proposal {
 
 // Ack notes that a server's log is durable up to a zxid.
 func (l *Leader) Ack(m *messages.Ack, now int64) {
-	if l.phase == leaderEnded {
+	if l.ended {
 		return // it may be about a proposal that came when this leader had ended
 	}
 	if m.Zxid > l.proposed {
@@ -84,7 +84,7 @@ func (l *Leader) Ack(m *messages.Ack, now int64) {
 // advance commits what a quorum has on disk, in zxid order. Where a change of members is committed, what comes behind it
 // is counted anew.
 func (l *Leader) advance(now int64) {
-	for l.phase == leaderBroadcasts {
+	for l.Active() {
 		n := l.committable()
 		if n == 0 {
 			return

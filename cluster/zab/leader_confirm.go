@@ -27,7 +27,7 @@ var errNotEstablished = errors.New("this server is not an established leader")
 
 // confirm starts a heartbeat round for m.
 func (l *Leader) confirm(m ConfirmLeadership, now int64) {
-	if l.phase != leaderBroadcasts {
+	if !l.Active() {
 		m.Done(0, errNotEstablished)
 		return
 	}

@@ -40,11 +40,12 @@ func TestLeaderInPlaceWithoutLearnersKeepsItsPipeline(t *testing.T) {
 	r := newTerm(t)
 	r.l.startBehind(1)
 	r.join(false, testLearner{LearnerInfo: messages.LearnerInfo{Server: 2}})
-	if r.l.phase != leaderSynchronise {
-		t.Fatalf("the leader is in phase %v", r.l.phase)
+	if step := r.l.establishing.step; step != awaitingHistories {
+		t.Fatalf("the leader is at step %v", step)
 	}
 	r.l.LearnerGone(2)
-	if r.tick(inPlaceWaitMs); r.l.needsRestart {
+	r.tick(inPlaceWaitMs)
+	if r.l.ended {
 		t.Errorf("the leader gives up its pipeline: %s", r.l.reason)
 	}
 }

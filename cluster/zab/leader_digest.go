@@ -53,7 +53,7 @@ func (l *Leader) sendDigest(s *learnerState) {
 
 // compareDigests starts the periodic comparison when it is due.
 func (l *Leader) compareDigests(now int64) {
-	if l.phase != leaderBroadcasts || now-l.digests.compared < digestInterval {
+	if !l.Active() || now-l.digests.compared < digestInterval {
 		return
 	}
 	l.digests.compared = now
@@ -82,7 +82,7 @@ func (l *Leader) ownDigest(d messages.TreeDigest) {
 // learnerDiffers handles the digest of a learner whose tree differs from the leader's.
 func (l *Leader) learnerDiffers(server messages.ServerID, d messages.TreeDigest) {
 	s := l.learners[server]
-	if s == nil || l.phase == leaderEnded {
+	if s == nil || l.ended {
 		return
 	}
 	if l.counts(s) {

@@ -68,7 +68,7 @@ func (l *Leader) featuresReported(server messages.ServerID, m *messages.MemberFe
 // maintainFeatures brings the list up to date with the learners and the membership, and distributes it if it has changed.
 func (l *Leader) maintainFeatures() {
 	f := &l.features
-	if f.own == 0 || l.phase < leaderSynchronise || l.phase == leaderEnded {
+	if f.own == 0 || l.inDiscovery() || l.ended {
 		return
 	}
 	l.enterFeatures(l.self, f.own)

@@ -24,7 +24,7 @@ type syncQueue struct {
 
 // Syncs takes syncs in their place among the proposals.
 func (l *Leader) Syncs(m *messages.SyncRequests, now int64) {
-	if l.phase != leaderBroadcasts {
+	if !l.Active() {
 		return
 	}
 	q := &l.syncs
@@ -81,7 +81,7 @@ func (l *Leader) countReplies(now int64) {
 // checkSpace has prep reject writes while the followers with free space are no quorum. Otherwise those writes would wait indefinitely.
 // The message is repeated, because this server's own log also reports to prep, and the latest report counts.
 func (l *Leader) checkSpace() {
-	noSpace := l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && !s.full }) &&
+	noSpace := l.Active() && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && !s.full }) &&
 		l.quorum(func(s *learnerState) bool { return s.phase == learnerUp })
 	if noSpace || l.noSpace {
 		l.send(ToPrep, 0, &messages.DiskSpace{Full: noSpace})
@@ -138,41 +138,30 @@ func (l *Leader) HeardWithin(server messages.ServerID, now, within int64) bool {
 // quorumGrace is how long a leader whose learners' links have broken waits for them to come back, in milliseconds.
 const quorumGrace = 200
 
-// Tick looks at all limits of time. It is called a few times a tick.
+// Tick checks all timeouts. It must be called several times per tickTime.
 func (l *Leader) Tick(now int64) {
-	switch l.phase {
-	case leaderEnded:
+	if l.ended {
 		return
-	case leaderBroadcasts:
-		if now-l.ticked > l.limits.SyncLimit {
-			l.endWith(EndedCutOff, "this server was stalled for %d ms, longer than syncLimit: another server is probably the leader by now",
-				now-l.ticked)
+	}
+	elapsed := now - l.ticked
+	if l.Active() {
+		if elapsed > l.limits.SyncLimit {
+			l.endWith(EndedCutOff, "this server was stalled for %d ms, longer than syncLimit: another server is probably the leader by now", elapsed)
 			return
 		}
 		l.checkQuorum(now)
 		l.left(now)
 		l.checkTransfer(now)
-	case leaderDiscovers:
-		if now-l.began > l.limits.EpochWait {
-			l.end("no quorum of followers connected within %d ms", now-l.began)
-		}
-	default:
-		l.endIfDigestNeeded(now)
-		l.endIfDeserted(now)
-		if now > l.syncDeadline() {
-			l.end("no quorum of followers synchronized within %d ms (initLimit)", now-l.began)
-		}
 	}
-	elapsed := now - l.ticked
 	l.ticked = now
 	l.quorumHeard = l.lastQuorumContact()
-	if l.phase == leaderAsks && l.movesDeadline != 0 {
-		l.beginEpoch()
+	if l.establishing != nil {
+		l.establishing.tick(now)
 	}
 	l.checkLearners(now)
 	l.checkProgress(elapsed, now)
 	l.finishTransfer()
-	if now-l.pinged >= l.limits.Tick/2 && l.phase != leaderEnded {
+	if now-l.pinged >= l.limits.Tick/2 && !l.ended {
 		l.beat(now)
 	}
 }
@@ -197,6 +186,21 @@ func (l *Leader) checkQuorum(now int64) {
 	}
 }
 
+// lastQuorumContact returns the latest time at which a quorum is known to have followed this leader.
+// Each tick records the result, because silent learners are dropped before the term ends.
+func (l *Leader) lastQuorumContact() int64 {
+	latest := max(l.began, l.quorumHeard)
+	if l.quorum(func(*learnerState) bool { return false }) {
+		return max(latest, l.ticked)
+	}
+	for _, candidate := range l.learners {
+		if candidate.heard > latest && l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.heard >= candidate.heard }) {
+			latest = candidate.heard
+		}
+	}
+	return min(latest, l.ticked) // after a stall, the messages that were just read are old
+}
+
 // checkLearners drops learners that are silent, don't get synchronised, or don't acknowledge. A follower with a full disk only has to
 // keep up with the commits.
 func (l *Leader) checkLearners(now int64) {
@@ -215,8 +219,7 @@ func (l *Leader) checkLearners(now int64) {
 		default:
 			return
 		}
-		l.send(ToLearner, s.id, &DropLearner{Reason: reason})
-		l.LearnerGone(s.id)
+		l.drop(s, reason)
 	})
 }
 

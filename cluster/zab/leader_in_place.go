@@ -9,47 +9,45 @@ import "github.com/troupekeeper/troupe/messages"
 // and may promise before them.
 const inPlaceWaitMs = 200
 
-// endIfDigestNeeded ends the term if it cannot be established without such a learner. The next term starts from disk.
-func (l *Leader) endIfDigestNeeded(now int64) {
-	if now-l.began < inPlaceWaitMs || !l.treeBehind || l.phase != leaderBeginsEpoch && l.phase != leaderSynchronise {
+// keptPipeline is the state of a leader that is not established yet, and whose clients have stayed connected since the last role.
+type keptPipeline struct {
+	treeBehind bool  // the tree lacks the end of the log
+	desertedAt int64 // since when the connected servers are not a quorum; 0 while they are
+}
+
+// startBehind records that the pipeline is running, with a tree that may be at an earlier zxid than the log. It must be called directly
+// after NewLeader.
+func (l *Leader) startBehind(applied messages.Zxid) {
+	l.establishing.pipeline = &keptPipeline{treeBehind: applied != l.last}
+	l.digests.own.Zxid = applied
+}
+
+// endIfDigestNeeded ends the term if it cannot be established without a learner that waits for the digest. The next term starts from disk.
+func (e *establishment) endIfDigestNeeded(now int64) {
+	l := e.leader
+	if !e.pipeline.treeBehind || e.step < savingCurrentEpoch || now-l.began < inPlaceWaitMs {
 		return
 	}
-	inPlace := func(s *learnerState) bool { return s.credentials == nil || s.moves != nil && s.moves.InPlace }
-	if l.quorum(func(*learnerState) bool { return true }) && !l.quorum(inPlace) { // without any quorum, a restart would not help
-		l.needsRestart = true
-		l.end("a server that is needed for a quorum has reloaded its data or runs an earlier release, so clients must reconnect")
+	if !l.quorum(anyLearner) {
+		return // without any quorum, a restart would not help
+	}
+	needsNoDigest := func(s *learnerState) bool { return s.credentials == nil || (s.moves != nil && s.moves.InPlace) }
+	if !l.quorum(needsNoDigest) {
+		const reason = "a server that is needed for a quorum has reloaded its data or runs an earlier release, so clients must reconnect"
+		l.endTerm(reason, &RoleEnded{Reason: reason, Resumable: false})
 	}
 }
 
 // endIfDeserted ends the term if the servers that have connected to a leader with waiting clients have left again. Otherwise this server
 // would report that it leads until initLimit has passed.
-func (l *Leader) endIfDeserted(now int64) {
+func (e *establishment) endIfDeserted(now int64) {
+	l, p := e.leader, e.pipeline
 	switch {
-	case !l.inPlace || l.quorum(func(*learnerState) bool { return true }):
-		l.desertedAt = 0
-	case l.desertedAt == 0:
-		l.desertedAt = now
-	case now-l.desertedAt > l.limits.EpochWait:
+	case l.quorum(anyLearner):
+		p.desertedAt = 0
+	case p.desertedAt == 0:
+		p.desertedAt = now
+	case now-p.desertedAt > l.limits.EpochWait:
 		l.end("lost the connections to a quorum during the synchronization")
 	}
-}
-
-// lastQuorumContact returns the latest time at which a quorum is known to have followed this leader.
-// Each tick records the result, because silent learners are dropped before the term ends.
-func (l *Leader) lastQuorumContact() int64 {
-	latest := max(l.began, l.quorumHeard)
-	if l.quorum(func(*learnerState) bool { return false }) {
-		return max(latest, l.ticked)
-	}
-	for _, candidate := range l.learners {
-		if candidate.heard > latest && l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.heard >= candidate.heard }) {
-			latest = candidate.heard
-		}
-	}
-	return min(latest, l.ticked) // after a stall, the messages that were just read are old
-}
-
-// startBehind records that the pipeline is running, with a tree that may be at an earlier zxid than the log.
-func (l *Leader) startBehind(applied messages.Zxid) {
-	l.inPlace, l.treeBehind, l.digests.own.Zxid = true, applied != l.last, applied
 }

@@ -119,6 +119,5 @@ func (l *Leader) dropUnlessNeeded(s *learnerState, reason string) {
 		return
 	}
 	l.lagged[s.id] = true
-	l.send(ToLearner, s.id, &DropLearner{Reason: reason})
-	l.LearnerGone(s.id)
+	l.drop(s, reason)
 }

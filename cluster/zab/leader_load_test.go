@@ -42,7 +42,7 @@ func (r *leaderScene) load(s *step) {
 			s.printf("after %d ms:", step*100)
 			printSends(s, events)
 		}
-		if r.l.phase == leaderEnded || r.l.transfer.to != 0 {
+		if r.l.ended || r.l.transfer.to != 0 {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -141,7 +142,7 @@ func (l *Leader) leave(now int64) {
 // left ends a leader that has lost its place: when all learners that are there have answered a heartbeat behind
 // the commit, or after a tick a quorum of them has. One that hasn't heard of the commit may not know where the next leader is.
 func (l *Leader) left(now int64) {
-	if l.leaving.beat == 0 || l.phase != leaderBroadcasts {
+	if l.leaving.beat == 0 || !l.Active() {
 		return
 	}
 	told := func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.leaving.beat }
@@ -154,9 +155,12 @@ func (l *Leader) left(now int64) {
 	}
 }
 
-// counts tells whether a learner is counted in decisions.
+// counts reports whether a learner is counted in decisions. A roll call also counts a directory that is not admitted if it has a history.
 func (l *Leader) counts(s *learnerState) bool {
-	return !s.observer && (!s.isNew || l.standsIn(s)) && l.voter(s.id)
+	if s.observer || !l.voter(s.id) {
+		return false
+	}
+	return !s.isNew || (l.inRollCall() && roster.HasHistory(s.credentials, l.roster.current))
 }
 
 // missedBootstrap reports whether a learner is a voter whose directory has no data and is not admitted yet. It may have promised epochs
@@ -167,7 +171,7 @@ func (l *Leader) missedBootstrap(s *learnerState) bool {
 
 // tellFollowers tells prep who acknowledges proposals: without a quorum of them no change of members is begun.
 func (l *Leader) tellFollowers() {
-	if l.phase != leaderBroadcasts {
+	if !l.Active() {
 		return
 	}
 	servers := []messages.ServerID{l.self}

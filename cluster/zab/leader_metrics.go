@@ -10,12 +10,12 @@ import (
 
 // publishStatus publishes the status that only a leader has.
 func (a *leaderActor) publishStatus() {
-	phase := PhaseDiscovery
+	phase := PhaseSynchronization
 	switch {
 	case a.core.Active():
 		phase = PhaseBroadcast
-	case a.core.phase >= leaderSynchronise:
-		phase = PhaseSynchronization
+	case a.core.inDiscovery():
+		phase = PhaseDiscovery
 	}
 	a.env.Status.PutPhase(phase)
 	s := a.core.Status()

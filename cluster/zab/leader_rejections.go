@@ -16,7 +16,7 @@ import (
 
 // rejected holds back the results of writes that prep has rejected.
 func (l *Leader) rejected(m *messages.RemoteCompletions, now int64) {
-	if l.phase != leaderBroadcasts {
+	if !l.Active() {
 		return
 	}
 	q := &l.syncs

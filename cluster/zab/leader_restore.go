@@ -24,7 +24,5 @@ func (l *Leader) Finish(now int64) error {
 }
 
 func (l *Leader) finish() {
-	l.phase = leaderEnded
-	l.reason = "this server's state is being replaced by a backup"
-	l.send(ToPeer, 0, &Finished{Zxid: l.committed})
+	l.endTerm("this server's state is being replaced by a backup", &Finished{Zxid: l.committed})
 }

@@ -1,8 +1,6 @@
 package zab
 
 import (
-	"slices"
-
 	"github.com/troupekeeper/troupe/cluster/internal/roster"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -21,31 +19,15 @@ import (
 // later epochs, and clients may have seen their zxids.
 const rollCallGap = 100
 
-// rollCall is the progress of a roll call.
+// rollCall is a roll call in progress.
 type rollCall struct {
-	open    bool
+	leader  *Leader
 	entered bool // the roster has an entry for each voter's directory
 }
 
-// everyVoter reports whether every other voter is connected and has a property.
-func (l *Leader) everyVoter(has func(*learnerState) bool) bool {
-	for _, rule := range l.rules {
-		for _, id := range rule.Voters() {
-			if s := l.learners[id]; id != l.self && (s == nil || s.observer || !has(s)) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// standsIn reports whether a roll call counts the history of a learner whose directory is not admitted.
-func (l *Leader) standsIn(s *learnerState) bool {
-	return l.roll.open && roster.HasHistory(s.credentials, l.roster.current)
-}
-
-// rollPromised reports whether all voters have promised the epoch and may be admitted. It ends the term if they may not.
-func (l *Leader) rollPromised() bool {
+// checkPromises reports whether all voters have promised the epoch and may be admitted. It ends the term if they may not.
+func (c *rollCall) checkPromises() bool {
+	l := c.leader
 	if !l.everyVoter(func(s *learnerState) bool { return s.phase >= learnerPromised }) {
 		return false
 	}
@@ -54,52 +36,67 @@ func (l *Leader) rollPromised() bool {
 		Present: map[messages.ServerID]*messages.Credentials{l.self: &l.roster.Credentials},
 	}
 	l.each(func(s *learnerState) {
+		roll.Present[s.id] = s.credentials
 		// No voter had accepted this epoch before, so a promise that does not count indicates lost data.
-		if roll.Present[s.id] = s.credentials; !s.fresh {
+		if !s.fresh {
 			roll.Incomplete = append(roll.Incomplete, s.id)
 		}
 	})
-	obstacle := roll.Obstacle()
-	if obstacle != "" {
+	if obstacle := roll.Obstacle(); obstacle != "" {
 		l.end("%s; see troupe recover", obstacle)
+		return false
 	}
-	return obstacle == ""
+	return true
 }
 
-// continueRollCall takes the next step after the promises, and reports whether the roll call is complete.
-func (l *Leader) continueRollCall() bool {
-	r := &l.roster
+// admitVoters takes the next of the steps 2 and 3, and reports whether the roll call is complete.
+func (c *rollCall) admitVoters() bool {
+	l, r := c.leader, &c.leader.roster
 	if !l.everyVoter(func(s *learnerState) bool { return s.phase >= learnerSynced }) {
 		return false
 	}
-	if !l.roll.entered {
-		l.roll.entered = true
-		l.eachVotersDirectory(l.enter)
+	if !c.entered {
+		c.entered = true
+		c.eachNewDirectory(l.enter)
 	}
 	l.publishRoster()
 	stored := func(s *learnerState) bool { return s.credentials == nil || s.saved == r.published.Serial }
 	if r.saved != r.published.Serial || !l.everyVoter(stored) {
 		return false
 	}
-	l.eachVotersDirectory(l.admit)
-	l.roll.open = false
+	c.eachNewDirectory(l.admit)
 	return true
 }
 
-// eachVotersDirectory calls f for each voter whose present directory is not admitted in the roster.
-func (l *Leader) eachVotersDirectory(f func(messages.ServerID, messages.DirectoryID)) {
+// eachNewDirectory calls f for each voter whose present directory is not admitted in the roster.
+func (c *rollCall) eachNewDirectory(f func(messages.ServerID, messages.DirectoryID)) {
+	l := c.leader
 	all := []*messages.Credentials{&l.roster.Credentials}
 	l.each(func(s *learnerState) { all = append(all, s.credentials) })
-	for _, c := range slices.DeleteFunc(all, func(c *messages.Credentials) bool { return c == nil || !l.voter(c.Server) }) {
-		if e, _ := roster.Entry(l.roster.current, c.Server); e.Directory != c.Directory || !e.Admitted {
-			f(c.Server, c.Directory)
+	for _, present := range all {
+		if present == nil || !l.voter(present.Server) {
+			continue
+		}
+		entry, _ := roster.Entry(l.roster.current, present.Server)
+		if entry.Directory != present.Directory || !entry.Admitted {
+			f(present.Server, present.Directory)
 		}
 	}
 }
 
+// continueRollCall takes the roll call's next step after the promises, and reports whether the roll call is complete.
+func (e *establishment) continueRollCall() bool {
+	if !e.roll.admitVoters() {
+		return false
+	}
+	e.roll = nil
+	return true
+}
+
 // endIfVoterLeft ends a roll call that has chosen its epoch if a voter disconnects. That voter could return with another directory.
-func (l *Leader) endIfVoterLeft(server messages.ServerID) {
-	if l.roll.open && l.phase > leaderDiscovers && l.voter(server) && l.learners[server] != nil {
+func (e *establishment) endIfVoterLeft(server messages.ServerID) {
+	l := e.leader
+	if e.step > awaitingEpochs && l.voter(server) && l.learners[server] != nil {
 		l.end("server %d has disconnected, and the new data directories can be admitted only while every voter is present", server)
 	}
 }

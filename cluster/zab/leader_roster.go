@@ -75,7 +75,7 @@ func (l *Leader) identify(s *learnerState) bool {
 		return false
 	}
 	r.current = roster.Merge(r.current, s.credentials.Roster)
-	if own := roster.StandingOf(&r.Credentials, r.current); own == roster.Replaced || own == roster.New && !l.roll.open {
+	if own := roster.StandingOf(&r.Credentials, r.current); own == roster.Replaced || (own == roster.New && !l.inRollCall()) {
 		l.end("this server's data directory has not been admitted to ensemble %v", r.current.Ensemble)
 		return false
 	}
@@ -101,11 +101,6 @@ func (l *Leader) updateStandings() {
 	})
 }
 
-func (l *Leader) drop(s *learnerState, reason string) {
-	l.send(ToLearner, s.id, &DropLearner{Reason: reason})
-	l.LearnerGone(s.id)
-}
-
 // rosterSaved records that an update is durable on a server, which may be this one.
 func (l *Leader) rosterSaved(server messages.ServerID, m *messages.RosterAck, now int64) {
 	if server == l.self {
@@ -119,10 +114,13 @@ func (l *Leader) rosterSaved(server messages.ServerID, m *messages.RosterAck, no
 // maintainRoster takes the next step that the learners' state allows, and publishes the result.
 func (l *Leader) maintainRoster() {
 	r := &l.roster
-	if r.LeaderIdentity == nil || l.phase < leaderSynchronise || l.phase == leaderEnded {
+	if r.LeaderIdentity == nil || l.inDiscovery() || l.ended {
 		return
 	}
-	if !r.proposed && !l.proposeID() || l.roll.open && !l.continueRollCall() {
+	if !r.proposed && !l.proposeID() {
+		return
+	}
+	if l.inRollCall() && !l.establishing.continueRollCall() {
 		return
 	}
 	if r.saved == r.published.Serial && roster.Equal(r.current, r.published.Roster) {
@@ -219,7 +217,7 @@ func (l *Leader) enterMembers() {
 		case s.credentials == nil, s.phase < learnerPromised && !admitAll:
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
 			l.admit(s.id, s.credentials.Directory)
-		case s.phase == learnerSynced && l.phase == leaderBroadcasts && !s.entered:
+		case s.phase == learnerSynced && l.Active() && !s.entered:
 			// The entry is written even if an earlier leader wrote an identical entry, because a quorum must store it after this
 			// synchronization.
 			s.entered = true
@@ -246,7 +244,7 @@ func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID)
 // must be durable before any write is acknowledged.
 func (l *Leader) rosterSettled() bool {
 	r := &l.roster
-	return !l.roll.open && r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
+	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
 }
 
 // admitted reports whether a synchronized learner may start to serve. It ensures that a follower that serves clients also counts toward

@@ -60,7 +60,7 @@ func (l *Leader) WantSlot(server messages.ServerID, kind syncKind, last messages
 		l.SyncEnded(server) // much has been written while it waited, or a snapshot
 	}
 	_, has := l.slots.kinds[server]
-	needed := l.phase != leaderBroadcasts && !s.observer
+	needed := !l.Active() && !s.observer
 	if !has && l.slotsFull(kind) && !needed {
 		l.slots.waiting = append(l.slots.waiting, slotRequest{server, kind, last})
 		l.send(ToLearner, server, &SyncSlot{})

@@ -40,14 +40,15 @@ type leaderStall struct {
 
 // diskStalled records the age of a stalled disk operation, or 0 when the stall has ended.
 func (l *Leader) diskStalled(ms int64) {
-	if l.stall.diskMs = ms; ms > 0 && l.phase != leaderBroadcasts && !l.quorum(func(*learnerState) bool { return false }) {
+	l.stall.diskMs = ms
+	if ms > 0 && !l.Active() && !l.quorum(func(*learnerState) bool { return false }) {
 		l.stepDown("a disk operation has not returned within syncLimit")
 	}
 }
 
 // checkProgress applies the limits on lag to this server and to its learners. The argument elapsed is the time since the last call.
 func (l *Leader) checkProgress(elapsed, now int64) {
-	if l.phase != leaderBroadcasts {
+	if !l.Active() {
 		return
 	}
 	before := l.progressLog.now
@@ -131,7 +132,7 @@ func (l *Leader) othersAreQuorum(has func(*learnerState) bool) bool {
 
 // stepDown ends the term and closes the links itself, because the peer may be blocked on the disk.
 func (l *Leader) stepDown(reason string) {
-	if l.phase == leaderEnded {
+	if l.ended {
 		return
 	}
 	l.each(func(s *learnerState) {

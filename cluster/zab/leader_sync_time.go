@@ -31,7 +31,8 @@ func (l *Leader) syncAdvanced(server messages.ServerID, now int64) {
 }
 
 // syncDeadline returns the time at which a leader that is not established gives up. Only followers can postpone it.
-func (l *Leader) syncDeadline() int64 {
+func (e *establishment) syncDeadline() int64 {
+	l := e.leader
 	start := l.began + l.limits.EpochWait
 	latest := start
 	l.each(func(s *learnerState) {

@@ -77,7 +77,7 @@ func (r *term) connect(learners ...testLearner) {
 // stored. The learners acknowledge the leader's history only if complete is true.
 func (r *term) join(complete bool, learners ...testLearner) {
 	r.connect(learners...)
-	if r.l.phase == leaderPromises { // the request may have been flushed already
+	if e := r.l.establishing; e != nil && e.step == savingAcceptedEpoch { // the request may have been flushed already
 		r.l.EpochSaved(&EpochSaved{File: persistence.AcceptedEpochFile, Epoch: r.l.Epoch()}, r.now)
 	}
 	for round, sends := 0, r.l.Flush(); len(sends) > 0; round, sends = round+1, r.l.Flush() {

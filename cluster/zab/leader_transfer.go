@@ -37,7 +37,7 @@ func (l *Leader) Serves(now int64) { l.took = l.beat(now) }
 // elect a new leader long before this leader times out (syncLimit), and could expire sessions that this server still reports to clients
 // as alive.
 func (l *Leader) TransferOver() {
-	if l.phase == leaderBroadcasts && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
+	if l.Active() && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
 		l.end("leadership was transferred to this server, but no quorum confirmed it within %v", TransferLimit)
 	}
 }
@@ -96,7 +96,7 @@ const drainTimeoutMs = 2000
 // transfer cannot start.
 func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 	switch {
-	case l.phase != leaderBroadcasts:
+	case !l.Active():
 		return fmt.Errorf("server %d is not the leader", l.self)
 	case l.transfer.to != 0:
 		return fmt.Errorf("a leadership transfer to server %d is already in progress", l.transfer.to)
@@ -154,7 +154,7 @@ func (l *Leader) PrepHeld(owners []messages.SessionOwnership) {
 
 // finishTransfer ends the term once everything is committed and durable on the successor and, if possible, on this server.
 func (l *Leader) finishTransfer() {
-	if !l.transfer.held || l.phase != leaderBroadcasts || l.committed != l.proposed || l.awaitsOwnLog() {
+	if !l.transfer.held || !l.Active() || l.committed != l.proposed || l.awaitsOwnLog() {
 		return
 	}
 	if to := l.transfer.to; to != l.self && (!l.maySucceed(to) || l.learners[to].acked != l.proposed) {
@@ -174,9 +174,8 @@ func (l *Leader) finishTransfer() {
 			l.send(ToLearner, s.id, &msg)
 		}
 	})
-	l.phase = leaderEnded
-	l.reason = fmt.Sprintf("leadership transferred to server %d", l.transfer.to)
-	l.send(ToPeer, 0, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners})
+	reason := fmt.Sprintf("leadership transferred to server %d", l.transfer.to)
+	l.endTerm(reason, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners})
 }
 
 // checkTransfer cancels a transfer that takes too long. If the cause is that proposals are waiting for space in this server's own log,

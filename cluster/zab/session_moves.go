@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/actors/stage"
-	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -100,7 +99,8 @@ func (l *Leader) movesReported(server messages.ServerID, m *messages.SessionMove
 }
 
 // keptMoves reports whether a server has promised to follow this leader with a list that counts.
-func (l *Leader) keptMoves(id messages.ServerID) bool {
+func (e *establishment) keptMoves(id messages.ServerID) bool {
+	l := e.leader
 	if id == l.self {
 		return keptSince(l.moves.last, l.current)
 	}
@@ -108,14 +108,26 @@ func (l *Leader) keptMoves(id messages.ServerID) bool {
 	return s != nil && s.phase >= learnerPromised && s.keptMoves && !s.observer && !s.isNew
 }
 
-func (l *Leader) quorumKeptMoves() bool {
-	return !slices.ContainsFunc(l.rules, func(rule quorum.Rule) bool { return !rule.Quorum(l.keptMoves) })
+func (e *establishment) quorumKeptMoves() bool {
+	for _, rule := range e.leader.rules {
+		if !rule.Quorum(e.keptMoves) {
+			return false
+		}
+	}
+	return true
 }
 
 // awaitsMoves reports whether the epoch waits for further promises although it has a quorum. A server that has just restarted may have
-// promised before one that has kept its list.
-func (l *Leader) awaitsMoves() bool {
-	if l.moves == nil || l.quorumKeptMoves() {
+// promised before one that has kept its list. The first call without enough lists starts the wait.
+func (e *establishment) awaitsMoves() bool {
+	l := e.leader
+	if l.moves == nil || e.quorumKeptMoves() {
+		return false
+	}
+	if e.movesDeadline == 0 {
+		e.movesDeadline = l.ticked + movesWaitMs
+	}
+	if l.ticked >= e.movesDeadline {
 		return false
 	}
 	voters := l.rules[0].Voters()
@@ -123,22 +135,20 @@ func (l *Leader) awaitsMoves() bool {
 		s := l.learners[id]
 		return id != l.self && (s == nil || s.phase < learnerPromised)
 	}
-	if l.movesDeadline == 0 {
-		l.movesDeadline = l.ticked + movesWaitMs
-	}
-	return l.ticked < l.movesDeadline && slices.ContainsFunc(voters, l.keptMoves) && slices.ContainsFunc(voters, missing)
+	return slices.ContainsFunc(voters, e.keptMoves) && slices.ContainsFunc(voters, missing)
 }
 
 // inheritMoves starts the list of the new epoch. A quorum has promised to follow it, so no earlier leader can answer another move.
-func (l *Leader) inheritMoves() {
+func (e *establishment) inheritMoves() {
+	l := e.leader
 	if l.moves == nil {
 		return
 	}
 	start := messages.MakeZxid(l.epoch, 0)
 	after := start
-	if l.quorumKeptMoves() {
+	if e.quorumKeptMoves() {
 		l.each(func(s *learnerState) {
-			if l.keptMoves(s.id) {
+			if e.keptMoves(s.id) {
 				l.mergeMoves(s.moves)
 			}
 		})
@@ -162,7 +172,7 @@ func (l *Leader) sendMoves(s *learnerState) {
 
 // sessionMoved replicates a move. The message is not held back during a synchronization, because heartbeats are not either.
 func (l *Leader) sessionMoved(session messages.SessionID, to messages.ServerID) {
-	if l.moves == nil || l.phase != leaderBroadcasts {
+	if l.moves == nil || !l.Active() {
 		return
 	}
 	if l.moves.last.Counter() >= lastCounter {
