@@ -129,7 +129,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case link.Accepted:
 		a.accepted(ctx, m, now)
 	case stage.Digest:
-		a.core.ownDigest(messages.TreeDigest{Zxid: m.Zxid, Sum: m.Sum})
+		a.core.digests.ownReported(messages.TreeDigest{Zxid: m.Zxid, Sum: m.Sum})
 	case *EpochSaved, *MembersSaved, *messages.RosterAck:
 		a.saved(ctx, m, now)
 	case PipelineReady:
@@ -138,7 +138,8 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case TransferOver:
 		a.core.TransferOver()
 	case *messages.DiskSpace:
-		if a.core.stall.full = m.Full; m.Full {
+		a.core.health.full = m.Full
+		if m.Full {
 			a.core.DiskFull(now)
 		}
 	case DiskStalled:
@@ -172,14 +173,14 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	if s.InPlace != nil {
 		a.core.startBehind(s.InPlace.LastZxid())
 	}
-	a.core.stall.resignations = a.recentResignations(now).count
+	a.core.health.resignations = a.recentResignations(now).count
 	a.look(ctx, now)
 }
 
 func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.tick(now)
-	a.core.compareDigests(now)
-	a.core.maintainFeatures()
+	a.core.digests.compare(now)
+	a.core.features.maintain()
 	a.publishStatus()
 	self, root := ctx.Self(), a.env.Runtime.System.Root
 	a.timer = a.env.Runtime.Clock.After(checkInterval, func() { root.Send(self, leaderLook{}) })
@@ -203,16 +204,16 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 	case *messages.EpochAck:
 		a.core.EpochAck(w.server, m, now)
 	case *messages.NewLeaderAck:
-		a.core.dropIfOutdated(w.server)
+		a.core.health.dropIfOutdated(w.server)
 		a.core.NewLeaderAck(w.server, m, now)
 	case *messages.RosterAck:
-		a.core.rosterSaved(w.server, m, now)
+		a.core.roster.stored(w.server, m, now)
 	case *messages.MemberFeatures:
-		a.core.featuresReported(w.server, m)
+		a.core.features.reported(w.server, m)
 	case *messages.SessionMoves:
 		a.core.movesReported(w.server, m)
 	case *messages.DigestMismatch:
-		a.core.learnerDiffers(w.server, m.Own)
+		a.core.digests.learnerDiffers(w.server, m.Own)
 	case syncPlanned:
 		a.core.syncPlanned(w.server, m.snapshotBytes)
 	case *messages.SnapCredit:
@@ -228,7 +229,7 @@ func (a *leaderActor) saved(ctx actor.Context, msg any, now int64) {
 	case *EpochSaved:
 		a.core.EpochSaved(m, now)
 	case *messages.RosterAck:
-		a.core.rosterSaved(a.env.Self.ID, m, now)
+		a.core.roster.stored(a.env.Self.ID, m, now)
 	case *MembersSaved:
 		a.core.MembersSaved(m, now)
 		if a.links != nil { // a change that waits has come through the pipeline
@@ -266,7 +267,7 @@ func (a *leaderActor) accepted(ctx actor.Context, m link.Accepted, now int64) {
 		return
 	}
 	a.handlers[server], a.runs[server] = pid, m.Peer.Incarnation
-	a.core.introduce(server, m.Credentials)
+	a.core.roster.introduce(server, m.Credentials)
 	a.core.remotes[server] = m.Remote
 	a.core.features.announced[server] = m.Peer.Incarnation&featuresFlag != 0
 	if _, listed := a.core.members.Member(server); !listed {

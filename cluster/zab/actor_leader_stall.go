@@ -22,7 +22,7 @@ type (
 // resignationMemoryMs is the time after its last resignation at which a server returns to the normal limit for commits.
 const resignationMemoryMs = 10 * 60_000
 
-// resignations holds leaderStall.resignations between the terms of one process. Only the current leader actor uses it.
+// resignations holds leaderHealth.resignations between the terms of one process. Only the current leader actor uses it.
 type resignations struct {
 	count int
 	at    int64
@@ -38,23 +38,23 @@ func (a *leaderActor) recentResignations(now int64) *resignations {
 
 // tick gives the core its measurements, and lets it check its limits.
 func (a *leaderActor) tick(now int64) {
-	stall := &a.core.stall
+	health := &a.core.health
 	if a.links != nil && a.links.LastZxid != nil {
-		stall.serves, stall.applied = true, a.links.LastZxid()
+		health.serves, health.applied = true, a.links.LastZxid()
 	}
-	was := stall.reason
+	was := health.reason
 	a.core.Tick(now)
-	if stall.reason != was {
-		a.log.Warn().Msg("giving up the leadership: " + stall.reason)
+	if health.reason != was {
+		a.log.Warn().Msg("giving up the leadership: " + health.reason)
 	}
-	if stall.slowCommits {
-		stall.slowCommits = false
-		*a.recentResignations(now) = resignations{count: min(stall.resignations+1, maxResignations), at: now}
+	if health.slowCommits {
+		health.slowCommits = false
+		*a.recentResignations(now) = resignations{count: min(health.resignations+1, maxResignations), at: now}
 	}
 }
 
 func (a *leaderActor) diskStalled(ctx actor.Context, m DiskStalled) {
-	a.core.diskStalled(m.Age.Milliseconds())
+	a.core.health.diskStalled(m.Age.Milliseconds())
 	if _, ended := a.core.Ended(); ended && m.Age > 0 {
 		a.flush(ctx)
 		a.tellHandlers(ctx, Drain{})

@@ -74,12 +74,11 @@ type Leader struct {
 	transfer transfer
 	leaving  leaving
 
-	roster      leaderRoster
-	digests     leaderDigests
-	features    leaderFeatures
-	progressLog progressLog
-	stall       leaderStall
-	lagged      map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
+	// The protocols that run alongside Zab. Each has its own state and methods, and refers to the leader for the learners and the quorum.
+	roster   leaderRoster
+	digests  leaderDigests
+	features leaderFeatures
+	health   leaderHealth
 }
 
 // Where a leader's messages go.
@@ -177,20 +176,24 @@ func NewLeader(self messages.ServerID, o Limits, m LeaderMembers, accepted, curr
 		self: self, limits: o, rules: m.Rules, members: m.Current, text: m.Current.String(),
 		recovery: m.Recovery, current: current, last: last, began: now, ticked: now, pinged: now,
 		learners: map[messages.ServerID]*learnerState{}, slots: syncSlots{kinds: map[messages.ServerID]syncKind{}},
-		proposed: last, committed: last, durable: last, window: history{base: last}, lagged: map[messages.ServerID]bool{},
+		proposed: last, committed: last, durable: last, window: history{base: last},
 	}
 	l.establishing = &establishment{leader: l, accepted: accepted}
 	if m.Proposed.Version != 0 {
 		l.change = &memberChange{zxid: m.Proposed.Version, members: m.Proposed, saved: true}
 	}
+	l.roster.leader, l.digests.leader, l.features.leader = l, l, l
+	l.health = leaderHealth{leader: l, lagged: map[messages.ServerID]bool{}}
 	if id := m.Identity; id != nil {
-		l.roster = leaderRoster{LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{}}
+		l.roster = leaderRoster{
+			leader: l, LeaderIdentity: id, current: id.Credentials.Roster, presented: map[messages.ServerID]*messages.Credentials{},
+		}
 		if id.RollCall {
 			l.establishing.roll = &rollCall{leader: l}
 		}
-		l.features = leaderFeatures{own: id.Features.Own, current: id.Features.Entries}
+		l.features = leaderFeatures{leader: l, own: id.Features.Own, current: id.Features.Entries}
 		l.digests = leaderDigests{
-			own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
+			leader: l, own: messages.TreeDigest{Zxid: last, Sum: id.Digest}, compared: now,
 			awaited: map[messages.ServerID]messages.Zxid{}, differing: map[messages.ServerID]messages.TreeDigest{},
 		}
 	}
@@ -272,6 +275,11 @@ func (l *Leader) quorum(has func(*learnerState) bool) bool {
 		}
 	}
 	return true
+}
+
+// isQuorumAlone reports whether this server is a quorum without any learner.
+func (l *Leader) isQuorumAlone() bool {
+	return l.quorum(func(*learnerState) bool { return false })
 }
 
 // everyVoter reports whether every other voter is connected and has a property.

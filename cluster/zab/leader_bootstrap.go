@@ -13,12 +13,12 @@ import (
 // servers with a roster elect later leaders without waiting.
 
 // bootstraps reports whether this term creates a new ensemble: there is no confirmed id, and no connected server has been a member.
-func (l *Leader) bootstraps() bool {
-	if !l.neverMember() {
+func (r *leaderRoster) bootstraps() bool {
+	if !r.neverMember() {
 		return false
 	}
-	for _, s := range l.learners { // iteration order does not matter
-		if s.credentials != nil && s.credentials.Member || s.credentials == nil && s.accepted > 0 {
+	for _, s := range r.leader.learners { // iteration order does not matter
+		if (s.credentials != nil && s.credentials.Member) || (s.credentials == nil && s.accepted > 0) {
 			return false
 		}
 	}
@@ -26,8 +26,7 @@ func (l *Leader) bootstraps() bool {
 }
 
 // neverMember reports whether this server has never been a member and knows of no confirmed ensemble id.
-func (l *Leader) neverMember() bool {
-	r := &l.roster
+func (r *leaderRoster) neverMember() bool {
 	return r.LeaderIdentity != nil && !r.Credentials.Member && !r.current.Confirmed
 }
 
@@ -35,7 +34,7 @@ func (l *Leader) neverMember() bool {
 // phase. Observers and servers outside the membership do not stand in for voters.
 func (e *establishment) awaitsBootstrap(phase learnerPhase) bool {
 	l := e.leader
-	if !l.bootstraps() {
+	if !l.roster.bootstraps() {
 		return false
 	}
 	all := l.rules[0].Voters()
@@ -59,7 +58,7 @@ func (e *establishment) awaitsBootstrap(phase learnerPhase) bool {
 // server that has data.
 func (e *establishment) awaitsBootstrapPromises() bool {
 	l := e.leader
-	if !l.neverMember() {
+	if !l.roster.neverMember() {
 		return false
 	}
 	for _, s := range l.learners { // iteration order does not matter
@@ -71,14 +70,15 @@ func (e *establishment) awaitsBootstrapPromises() bool {
 }
 
 // awaitsCopies reports whether the first leader has data that a quorum does not have yet.
-func (l *Leader) awaitsCopies() bool {
-	return l.neverMember() && l.last != 0 && !l.quorum(func(s *learnerState) bool { return s.phase >= learnerSynced })
+func (r *leaderRoster) awaitsCopies() bool {
+	l := r.leader
+	return r.neverMember() && l.last != 0 && !l.quorum(func(s *learnerState) bool { return s.phase >= learnerSynced })
 }
 
 // addedWithoutData reports whether this server was added to an existing ensemble and has never had its history. It may vote, but must not
 // lead: after configurations were edited, such servers can be a quorum without any of the former members.
-func (l *Leader) addedWithoutData() bool {
-	r := &l.roster
+func (r *leaderRoster) addedWithoutData() bool {
+	l := r.leader
 	e, listed := roster.Entry(r.current, l.self)
 	if !listed {
 		return r.current.Confirmed && (l.current == 0 || r.Credentials.Empty)

@@ -26,8 +26,9 @@ type (
 	// digestQuery asks this server's pipeline for the tree digest after all committed transactions.
 	digestQuery struct{}
 
-	// leaderDigests is the state of the comparisons.
+	// leaderDigests is the leader's side of the comparisons.
 	leaderDigests struct {
+		leader    *Leader
 		own       messages.TreeDigest
 		compared  int64                                     // when the last periodic comparison started
 		awaited   map[messages.ServerID]messages.Zxid       // the zxid at which each learner awaits the leader's digest
@@ -38,60 +39,64 @@ type (
 const digestRemedy = "compare the output of the hash command on all members; on the member with the wrong data, stop the server, move " +
 	"the troupe directory out of its dataDir and dataLogDir, and restart it"
 
-// sendDigest arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
-func (l *Leader) sendDigest(s *learnerState) {
+// sendTo arranges for a learner that starts to synchronize to receive the leader's digest at the last zxid of the synchronization.
+func (d *leaderDigests) sendTo(s *learnerState) {
+	l := d.leader
 	if s.credentials == nil {
 		return
 	}
-	l.digests.awaited[s.id] = l.committed
-	if own := l.digests.own; own.Zxid == l.committed {
-		l.ownDigest(own)
+	d.awaited[s.id] = l.committed
+	if d.own.Zxid == l.committed {
+		d.ownReported(d.own)
 	} else {
 		l.send(ToCommit, 0, digestQuery{})
 	}
 }
 
-// compareDigests starts the periodic comparison when it is due.
-func (l *Leader) compareDigests(now int64) {
-	if !l.Active() || now-l.digests.compared < digestInterval {
+// compare starts the periodic comparison when it is due.
+func (d *leaderDigests) compare(now int64) {
+	l := d.leader
+	if !l.Active() || now-d.compared < digestInterval {
 		return
 	}
-	l.digests.compared = now
+	d.compared = now
 	l.each(func(s *learnerState) {
 		if s.credentials != nil && s.phase == learnerUp {
-			l.digests.awaited[s.id] = l.committed
+			d.awaited[s.id] = l.committed
 			l.send(ToLearner, s.id, &messages.DigestQuery{})
 		}
 	})
-	if len(l.digests.awaited) > 0 {
+	if len(d.awaited) > 0 {
 		l.send(ToCommit, 0, digestQuery{})
 	}
 }
 
-// ownDigest forwards this server's digest to the learners that are waiting for it.
-func (l *Leader) ownDigest(d messages.TreeDigest) {
-	l.digests.own = d
+// ownReported forwards this server's digest to the learners that are waiting for it.
+func (d *leaderDigests) ownReported(digest messages.TreeDigest) {
+	l := d.leader
+	d.own = digest
 	l.each(func(s *learnerState) {
-		if at, waits := l.digests.awaited[s.id]; waits && at == d.Zxid {
-			delete(l.digests.awaited, s.id)
-			l.send(ToLearner, s.id, &d)
+		if at, waits := d.awaited[s.id]; waits && at == digest.Zxid {
+			delete(d.awaited, s.id)
+			l.send(ToLearner, s.id, &digest)
 		}
 	})
 }
 
 // learnerDiffers handles the digest of a learner whose tree differs from the leader's.
-func (l *Leader) learnerDiffers(server messages.ServerID, d messages.TreeDigest) {
+func (d *leaderDigests) learnerDiffers(server messages.ServerID, digest messages.TreeDigest) {
+	l := d.leader
 	s := l.learners[server]
 	if s == nil || l.ended {
 		return
 	}
 	if l.counts(s) {
-		l.digests.differing[server] = d
+		d.differing[server] = digest
 	}
-	l.drop(s, fmt.Sprintf("tree digest mismatch: server %d has %016x at %v, which differs from the leader's", server, d.Sum, d.Zxid))
-	if l.rules[0].Quorum(func(id messages.ServerID) bool { return l.digests.differing[id] == d }) {
+	l.drop(s, fmt.Sprintf("tree digest mismatch: server %d has %016x at %v, which differs from the leader's", server, digest.Sum, digest.Zxid))
+	if l.rules[0].Quorum(func(id messages.ServerID) bool { return d.differing[id] == digest }) {
 		reason := fmt.Sprintf("tree digest mismatch: a quorum has %016x at %v, but server %d has a different tree; %s",
-			d.Sum, d.Zxid, l.self, digestRemedy)
+			digest.Sum, digest.Zxid, l.self, digestRemedy)
 		l.send(ToPeer, 0, &TreeDiffers{Reason: reason, Outvoted: true})
 		l.end("%s", reason)
 	}

@@ -130,7 +130,7 @@ func (e *establishment) synchronizeLearners(now int64) {
 // reconfiguration in it.
 func (e *establishment) complete(now int64) {
 	l := e.leader
-	if e.step != awaitingHistories || e.roll != nil || !l.rosterSettled() || !l.quorum(l.admitted) {
+	if e.step != awaitingHistories || e.roll != nil || !l.roster.settled() || !l.quorum(l.roster.admitted) {
 		return
 	}
 	l.establishing = nil
@@ -144,7 +144,7 @@ func (e *establishment) complete(now int64) {
 	l.upToDate(ready)
 	l.tellFollowers()
 	l.considerLeaving(was, now)
-	l.maintainRoster() // new directories are admitted by an established leader only
+	l.roster.maintain() // new directories are admitted by an established leader only
 }
 
 // tick ends the term if the current step takes too long, and stops waiting for session moves at their deadline.

@@ -37,8 +37,9 @@ type SaveFeatures struct {
 // featureList asks a learner handler to send the leader's list to its learner.
 type featureList []messages.FeatureEntry
 
-// leaderFeatures is the leader's list of features and the progress of distributing it.
+// leaderFeatures maintains and distributes the leader's list of features.
 type leaderFeatures struct {
+	leader             *Leader
 	own                messages.Features // 0 if this leader maintains no list
 	current, published roster.Features
 	announced          [256]bool // by server id: the learner's newest link has featuresFlag
@@ -50,40 +51,40 @@ type learnerFeatures struct {
 	listSent roster.Features
 }
 
-// requestFeatures sends the list to a learner that has just connected, which replies with its own.
-func (l *Leader) requestFeatures(s *learnerState) {
-	if f := &l.features; f.own != 0 && f.announced[s.id] {
+// request sends the list to a learner that has just connected, which replies with its own.
+func (f *leaderFeatures) request(s *learnerState) {
+	if f.own != 0 && f.announced[s.id] {
 		s.listSent = f.current
-		l.send(ToLearner, s.id, featureList(f.current))
+		f.leader.send(ToLearner, s.id, featureList(f.current))
 	}
 }
 
-// featuresReported merges a learner's reply.
-func (l *Leader) featuresReported(server messages.ServerID, m *messages.MemberFeatures) {
-	if s := l.learners[server]; s != nil {
-		s.reported, l.features.current = m.Own, l.features.current.Merge(m.Entries)
+// reported merges a learner's reply.
+func (f *leaderFeatures) reported(server messages.ServerID, m *messages.MemberFeatures) {
+	if s := f.leader.learners[server]; s != nil {
+		s.reported, f.current = m.Own, f.current.Merge(m.Entries)
 	}
 }
 
-// maintainFeatures brings the list up to date with the learners and the membership, and distributes it if it has changed.
-func (l *Leader) maintainFeatures() {
-	f := &l.features
+// maintain brings the list up to date with the learners and the membership, and distributes it if it has changed.
+func (f *leaderFeatures) maintain() {
+	l := f.leader
 	if f.own == 0 || l.inDiscovery() || l.ended {
 		return
 	}
-	l.enterFeatures(l.self, f.own)
+	f.enter(l.self, f.own)
 	l.each(func(s *learnerState) {
 		if s.phase >= learnerPromised {
-			l.enterFeatures(s.id, s.reported|messages.FeatureSeen)
+			f.enter(s.id, s.reported|messages.FeatureSeen)
 		}
 	})
 	for _, e := range f.current { // the id of a former member may be given to a server with other features
 		_, member := l.members.Member(e.Server)
 		if !member && l.change == nil && e.Server != l.self && e.Server != roster.NewMembers && l.learners[e.Server] == nil {
-			l.enterFeatures(e.Server, 0)
+			f.enter(e.Server, 0)
 		}
 	}
-	l.enterFeatures(roster.NewMembers, l.featuresOfNewMembers())
+	f.enter(roster.NewMembers, f.ofNewMembers())
 	if !slices.Equal(f.current, f.published) {
 		f.published = f.current
 		l.send(ToPeer, 0, &SaveFeatures{Entries: f.current})
@@ -96,18 +97,18 @@ func (l *Leader) maintainFeatures() {
 	})
 }
 
-// featuresOfNewMembers returns Keeper's features if all members have them, and otherwise 0.
-func (l *Leader) featuresOfNewMembers() messages.Features {
+// ofNewMembers returns Keeper's features if all members have them, and otherwise 0.
+func (f *leaderFeatures) ofNewMembers() messages.Features {
 	const keeper = messages.FeatureKeeperRelease | messages.FeatureKeeperEnabled
-	lacks := func(m messages.Member) bool { return l.features.current.Assumed(m.ID)&keeper != keeper }
-	if l.features.own&keeper != keeper || slices.ContainsFunc(l.members.Members, lacks) {
+	lacks := func(m messages.Member) bool { return f.current.Assumed(m.ID)&keeper != keeper }
+	if f.own&keeper != keeper || slices.ContainsFunc(f.leader.members.Members, lacks) {
 		return 0
 	}
 	return keeper
 }
 
-func (l *Leader) enterFeatures(server messages.ServerID, features messages.Features) {
-	if f := &l.features; f.current.Of(server) != features {
-		f.current = f.current.Write(server, features, l.epoch)
+func (f *leaderFeatures) enter(server messages.ServerID, features messages.Features) {
+	if f.current.Of(server) != features {
+		f.current = f.current.Write(server, features, f.leader.epoch)
 	}
 }

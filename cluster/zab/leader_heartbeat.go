@@ -159,7 +159,7 @@ func (l *Leader) Tick(now int64) {
 		l.establishing.tick(now)
 	}
 	l.checkLearners(now)
-	l.checkProgress(elapsed, now)
+	l.health.check(elapsed, now)
 	l.finishTransfer()
 	if now-l.pinged >= l.limits.Tick/2 && !l.ended {
 		l.beat(now)
@@ -190,7 +190,7 @@ func (l *Leader) checkQuorum(now int64) {
 // Each tick records the result, because silent learners are dropped before the term ends.
 func (l *Leader) lastQuorumContact() int64 {
 	latest := max(l.began, l.quorumHeard)
-	if l.quorum(func(*learnerState) bool { return false }) {
+	if l.isQuorumAlone() {
 		return max(latest, l.ticked)
 	}
 	for _, candidate := range l.learners {

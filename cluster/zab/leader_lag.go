@@ -37,14 +37,15 @@ func (p *progressLog) last(earlier func(position) bool) position {
 }
 
 // recordPosition advances the progress log by the time since the last tick.
-func (l *Leader) recordPosition(elapsed int64) {
-	p := &l.progressLog
+func (h *leaderHealth) recordPosition(elapsed int64) {
+	l := h.leader
+	p := &h.progress
 	p.now += min(elapsed, max(l.limits.Tick/2, 4*checkInterval.Milliseconds()))
 	next, n := position{p.now, l.proposed, l.committed, l.syncs.beat}, len(p.positions)
 	if n == 0 || next != (position{p.now, p.positions[n-1].proposed, p.positions[n-1].committed, p.positions[n-1].beat}) {
 		p.positions = append(p.positions, next)
 	}
-	keep := max(hardStallFactor, int64(1)<<l.stall.resignations) * l.limits.lagLimit()
+	keep := max(hardStallFactor, int64(1)<<h.resignations) * l.limits.lagLimit()
 	for len(p.positions) > 1 && p.positions[1].at < p.now-keep {
 		p.positions = p.positions[1:]
 	}
@@ -60,8 +61,9 @@ type learnerLag struct {
 }
 
 // measureLearner updates the measurement of a learner.
-func (l *Leader) measureLearner(s *learnerState, elapsed int64) {
-	lag, p := &s.lag, &l.progressLog
+func (h *leaderHealth) measureLearner(s *learnerState, elapsed int64) {
+	l := h.leader
+	lag, p := &s.lag, &h.progress
 	if s.phase != learnerUp {
 		lag.syncedFor += elapsed
 		return
@@ -78,46 +80,49 @@ func (l *Leader) measureLearner(s *learnerState, elapsed int64) {
 
 // lags returns why a learner that is up to date lags, or "" if it does not. A proposal may wait for two fsyncs, so the limit for the log
 // is twice as long.
-func (l *Leader) lags(s *learnerState) string {
-	limit := l.limits.lagLimit()
+func (h *leaderHealth) lags(s *learnerState) string {
+	limit := h.leader.limits.lagLimit()
 	switch {
-	case s.beat < l.progressLog.before(limit).beat:
+	case s.beat < h.progress.before(limit).beat:
 		return "it receives the leader's messages more than syncLimit late"
-	case !s.observer && s.acked < l.progressLog.before(2*limit).committed:
+	case !s.observer && s.acked < h.progress.before(2*limit).committed:
 		return "its transaction log is more than twice syncLimit behind the commits"
 	}
 	return ""
 }
 
 // dropLagging drops the learners that lag, which frees their queues, and stops a learner of an earlier release from serving old data.
-func (l *Leader) dropLagging() {
+func (h *leaderHealth) dropLagging() {
+	l := h.leader
 	l.each(func(s *learnerState) {
 		settled := s.lag.upFor > l.limits.lagLimit()+l.limits.InitLimit+s.lag.syncedFor
 		// A learner that measures its own lag gets time for the transactions that were buffered during its synchronization.
-		if s.phase != learnerUp || s.lag.upFor <= l.limits.lagLimit() || l.features.announced[s.id] && !settled {
+		if s.phase != learnerUp || s.lag.upFor <= l.limits.lagLimit() || (l.features.announced[s.id] && !settled) {
 			return
 		}
-		if reason := l.lags(s); reason != "" {
-			l.dropUnlessNeeded(s, reason)
+		if reason := h.lags(s); reason != "" {
+			h.dropUnlessNeeded(s, reason)
 		} else if settled {
-			delete(l.lagged, s.id)
+			delete(h.lagged, s.id)
 		}
 	})
 }
 
 // dropIfOutdated is called when a learner has stored the history. A learner of an earlier release serves as soon as it is up to date. If it
 // has lagged before and that history is already too old, it must therefore synchronize again.
-func (l *Leader) dropIfOutdated(server messages.ServerID) {
+func (h *leaderHealth) dropIfOutdated(server messages.ServerID) {
+	l := h.leader
 	s := l.learners[server]
-	if s != nil && l.lagged[server] && !l.features.announced[server] && s.acked < l.progressLog.before(l.limits.lagLimit()).committed {
-		l.dropUnlessNeeded(s, "its synchronization took longer than syncLimit, so its data is outdated again")
+	if s != nil && h.lagged[server] && !l.features.announced[server] && s.acked < h.progress.before(l.limits.lagLimit()).committed {
+		h.dropUnlessNeeded(s, "its synchronization took longer than syncLimit, so its data is outdated again")
 	}
 }
 
-func (l *Leader) dropUnlessNeeded(s *learnerState, reason string) {
-	if !l.quorum(func(o *learnerState) bool { return o != s && o.phase == learnerUp && !o.full && l.lags(o) == "" }) {
+func (h *leaderHealth) dropUnlessNeeded(s *learnerState, reason string) {
+	l := h.leader
+	if !l.quorum(func(o *learnerState) bool { return o != s && o.phase == learnerUp && !o.full && h.lags(o) == "" }) {
 		return
 	}
-	l.lagged[s.id] = true
+	h.lagged[s.id] = true
 	l.drop(s, reason)
 }

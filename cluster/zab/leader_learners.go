@@ -66,7 +66,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 	s := &learnerState{id: m.Server, observer: m.Observer, accepted: m.AcceptedEpoch, heard: now, moved: now}
 	l.forget(m.Server)
 	l.learners[m.Server] = s
-	if !l.identify(s) {
+	if !l.roster.identify(s) {
 		return
 	}
 	e := l.establishing
@@ -87,7 +87,7 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 
 func (l *Leader) requestPromise(s *learnerState) {
 	s.phase = learnerAsked
-	l.requestFeatures(s)
+	l.features.request(s)
 	l.send(ToLearner, s.id, &messages.LeaderInfo{Epoch: l.epoch})
 }
 
@@ -169,7 +169,7 @@ func (l *Leader) beginSync(s *learnerState) {
 	}
 	l.sendMoves(s)
 	l.send(ToLearner, s.id, m)
-	l.sendDigest(s)
+	l.digests.sendTo(s)
 }
 
 // NewLeaderAck records that a learner has this leader's history on disk.
@@ -185,8 +185,8 @@ func (l *Leader) NewLeaderAck(server messages.ServerID, m *messages.NewLeaderAck
 
 // progress establishes the leader and lets learners serve, as far as their histories and the roster are durable.
 func (l *Leader) progress(now int64) {
-	l.maintainRoster()
-	l.maintainFeatures()
+	l.roster.maintain()
+	l.features.maintain()
 	if l.ended {
 		return
 	}
@@ -204,7 +204,7 @@ func (l *Leader) progress(now int64) {
 // readyLearners returns the learners that wait for UpToDate and may receive it.
 func (l *Leader) readyLearners() (ready []*learnerState) {
 	l.each(func(s *learnerState) {
-		if s.phase == learnerSynced && l.admitted(s) {
+		if s.phase == learnerSynced && l.roster.admitted(s) {
 			ready = append(ready, s)
 		}
 	})

@@ -104,7 +104,7 @@ func (l *Leader) takeEffect() {
 	l.members, l.text = l.change.members, l.change.members.String()
 	l.rules = l.rules[len(l.rules)-1:]
 	l.change = nil
-	l.maintainRoster()
+	l.roster.maintain()
 }
 
 // newestMembers is the version that a learner may know to be in effect at most.

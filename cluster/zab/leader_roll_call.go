@@ -57,14 +57,14 @@ func (c *rollCall) admitVoters() bool {
 	}
 	if !c.entered {
 		c.entered = true
-		c.eachNewDirectory(l.enter)
+		c.eachNewDirectory(r.enter)
 	}
-	l.publishRoster()
+	r.publish()
 	stored := func(s *learnerState) bool { return s.credentials == nil || s.saved == r.published.Serial }
 	if r.saved != r.published.Serial || !l.everyVoter(stored) {
 		return false
 	}
-	c.eachNewDirectory(l.admit)
+	c.eachNewDirectory(r.admit)
 	return true
 }
 

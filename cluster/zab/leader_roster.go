@@ -37,9 +37,10 @@ type (
 		Update     messages.RosterUpdate
 	}
 
-	// leaderRoster is the leader's roster and the progress of storing it.
+	// leaderRoster maintains the leader's roster, and tracks the progress of storing it.
 	leaderRoster struct {
 		*LeaderIdentity // nil if this leader maintains no roster
+		leader          *Leader
 		current         messages.Roster
 		presented       map[messages.ServerID]*messages.Credentials // the credentials from each learner's newest link
 		proposed        bool                                        // the ensemble id was proposed in this term, or is confirmed
@@ -58,16 +59,17 @@ type (
 )
 
 // introduce records the credentials of a learner's new link, before its LearnerInfo.
-func (l *Leader) introduce(server messages.ServerID, c *messages.Credentials) {
-	if l.roster.LeaderIdentity != nil {
-		l.roster.presented[server] = c
+func (r *leaderRoster) introduce(server messages.ServerID, c *messages.Credentials) {
+	if r.LeaderIdentity != nil {
+		r.presented[server] = c
 	}
 }
 
 // identify merges the roster of a learner that has just connected. It reports whether the leader may continue with that learner.
-func (l *Leader) identify(s *learnerState) bool {
-	r := &l.roster
-	if s.credentials = r.presented[s.id]; s.credentials == nil {
+func (r *leaderRoster) identify(s *learnerState) bool {
+	l := r.leader
+	s.credentials = r.presented[s.id]
+	if s.credentials == nil {
 		return true
 	}
 	if roster.Conflict(r.current, s.credentials.Roster) {
@@ -75,65 +77,68 @@ func (l *Leader) identify(s *learnerState) bool {
 		return false
 	}
 	r.current = roster.Merge(r.current, s.credentials.Roster)
-	if own := roster.StandingOf(&r.Credentials, r.current); own == roster.Replaced || (own == roster.New && !l.inRollCall()) {
+	own := roster.StandingOf(&r.Credentials, r.current)
+	if own == roster.Replaced || (own == roster.New && !l.inRollCall()) {
 		l.end("this server's data directory has not been admitted to ensemble %v", r.current.Ensemble)
 		return false
 	}
-	if l.addedWithoutData() {
+	if r.addedWithoutData() {
 		l.end("this server was added to ensemble %v and has none of its data, so a member that has the data must lead", r.current.Ensemble)
 		return false
 	}
-	l.updateStandings()
+	r.updateStandings()
 	return l.learners[s.id] == s
 }
 
 // updateStandings applies the roster to the learners. It drops a learner that has lost its vote.
-func (l *Leader) updateStandings() {
+func (r *leaderRoster) updateStandings() {
+	l := r.leader
 	l.each(func(s *learnerState) {
 		if s.credentials == nil {
 			return
 		}
-		standing := roster.StandingOf(s.credentials, l.roster.current)
+		standing := roster.StandingOf(s.credentials, r.current)
 		s.isNew = standing != roster.Voting
-		if standing == roster.Replaced || s.isNew && s.phase == learnerUp {
+		if standing == roster.Replaced || (s.isNew && s.phase == learnerUp) {
 			l.drop(s, "its data directory was replaced")
 		}
 	})
 }
 
-// rosterSaved records that an update is durable on a server, which may be this one.
-func (l *Leader) rosterSaved(server messages.ServerID, m *messages.RosterAck, now int64) {
+// stored records that an update is durable on a server, which may be this one.
+func (r *leaderRoster) stored(server messages.ServerID, m *messages.RosterAck, now int64) {
+	l := r.leader
 	if server == l.self {
-		l.roster.saved = m.Serial
+		r.saved = m.Serial
 	} else if s := l.learners[server]; s != nil {
 		s.saved = m.Serial
 	}
 	l.progress(now)
 }
 
-// maintainRoster takes the next step that the learners' state allows, and publishes the result.
-func (l *Leader) maintainRoster() {
-	r := &l.roster
+// maintain takes the next step that the learners' state allows, and publishes the result.
+func (r *leaderRoster) maintain() {
+	l := r.leader
 	if r.LeaderIdentity == nil || l.inDiscovery() || l.ended {
 		return
 	}
-	if !r.proposed && !l.proposeID() {
+	if !r.proposed && !r.proposeID() {
 		return
 	}
 	if l.inRollCall() && !l.establishing.continueRollCall() {
 		return
 	}
 	if r.saved == r.published.Serial && roster.Equal(r.current, r.published.Roster) {
-		l.completeChanges()
+		r.completeChanges()
 	}
-	l.enterMembers()
-	l.publishRoster()
+	r.enterMembers()
+	r.publish()
 }
 
-// publishRoster has the current roster stored on this server and on the learners.
-func (l *Leader) publishRoster() {
-	r := &l.roster
-	l.updateStandings()
+// publish has the current roster stored on this server and on the learners.
+func (r *leaderRoster) publish() {
+	l := r.leader
+	r.updateStandings()
 	if !roster.Equal(r.current, r.published.Roster) {
 		r.published = messages.RosterUpdate{Serial: r.published.Serial + 1, Roster: r.current}
 		l.send(ToPeer, 0, &SaveRoster{Update: r.published})
@@ -154,10 +159,10 @@ func promisedWithCredentials(s *learnerState) bool {
 
 // proposeID chooses the ensemble id and reports whether it succeeded. It fails if too few learners run a release that supports
 // identities.
-func (l *Leader) proposeID() bool {
-	r := &l.roster
+func (r *leaderRoster) proposeID() bool {
+	l := r.leader
 	if !r.current.Confirmed {
-		if !l.quorum(promisedWithCredentials) || l.awaitsCopies() {
+		if !l.quorum(promisedWithCredentials) || r.awaitsCopies() {
 			return false
 		}
 		latest := r.current
@@ -176,8 +181,8 @@ func (l *Leader) proposeID() bool {
 }
 
 // completeChanges completes the changes that a quorum has stored: the ensemble id, and the admission of new directories.
-func (l *Leader) completeChanges() {
-	r := &l.roster
+func (r *leaderRoster) completeChanges() {
+	l := r.leader
 	stored := func(s *learnerState) bool { return s.saved == r.published.Serial }
 	if !r.current.Confirmed {
 		r.current.Confirmed = l.quorum(stored)
@@ -185,19 +190,19 @@ func (l *Leader) completeChanges() {
 	}
 	// A learner from a release that predates identities cannot refuse a replaced directory. It is counted anyway, so that it does not
 	// block the admission of the new directory.
-	if !l.quorum(func(s *learnerState) bool { return stored(s) || s.credentials == nil && s.phase == learnerUp }) {
+	if !l.quorum(func(s *learnerState) bool { return stored(s) || (s.credentials == nil && s.phase == learnerUp) }) {
 		return
 	}
 	l.each(func(s *learnerState) {
 		if e, _ := roster.Entry(r.current, s.id); s.entered && stored(s) && e.Directory == s.credentials.Directory {
-			l.admit(s.id, e.Directory)
+			r.admit(s.id, e.Directory)
 		}
 	})
 }
 
 // enterMembers brings the roster entries up to date with the membership and the learners.
-func (l *Leader) enterMembers() {
-	r := &l.roster
+func (r *leaderRoster) enterMembers() {
+	l := r.leader
 	for _, m := range l.members.Members {
 		if len(m.Addresses) == 0 {
 			continue
@@ -208,47 +213,46 @@ func (l *Leader) enterMembers() {
 			r.current = roster.Write(r.current, e, l.epoch)
 		}
 	}
-	l.admit(l.self, r.Credentials.Directory)
+	r.admit(l.self, r.Credentials.Directory)
 	// Every server that the bootstrap waited for is admitted, even if it has reconnected since its promise. Otherwise it could be admitted
 	// only by a quorum of the other servers, and the ensemble could not start if one of those failed or had a different tree.
-	admitAll := r.Expect > 1 && l.bootstraps()
+	admitAll := r.Expect > 1 && r.bootstraps()
 	l.each(func(s *learnerState) {
 		switch {
 		case s.credentials == nil, s.phase < learnerPromised && !admitAll:
 		case roster.StandingOf(s.credentials, r.current) == roster.Voting:
-			l.admit(s.id, s.credentials.Directory)
+			r.admit(s.id, s.credentials.Directory)
 		case s.phase == learnerSynced && l.Active() && !s.entered:
 			// The entry is written even if an earlier leader wrote an identical entry, because a quorum must store it after this
 			// synchronization.
 			s.entered = true
-			l.enter(s.id, s.credentials.Directory)
+			r.enter(s.id, s.credentials.Directory)
 		}
 	})
 }
 
 // enter starts the admission of a directory. From then on the previous directory counts as replaced.
-func (l *Leader) enter(server messages.ServerID, directory messages.DirectoryID) {
-	e, _ := roster.Entry(l.roster.current, server)
+func (r *leaderRoster) enter(server messages.ServerID, directory messages.DirectoryID) {
+	e, _ := roster.Entry(r.current, server)
 	e.Directory, e.Admitted = directory, false
-	l.roster.current = roster.Write(l.roster.current, e, l.epoch)
+	r.current = roster.Write(r.current, e, r.leader.epoch)
 }
 
-func (l *Leader) admit(server messages.ServerID, directory messages.DirectoryID) {
-	if e, _ := roster.Entry(l.roster.current, server); e.Directory != directory || !e.Admitted {
+func (r *leaderRoster) admit(server messages.ServerID, directory messages.DirectoryID) {
+	if e, _ := roster.Entry(r.current, server); e.Directory != directory || !e.Admitted {
 		e.Directory, e.Admitted = directory, true
-		l.roster.current = roster.Write(l.roster.current, e, l.epoch)
+		r.current = roster.Write(r.current, e, r.leader.epoch)
 	}
 }
 
-// rosterSettled reports whether the leader may start to serve. If enough learners support identities to confirm the ensemble id, the id
+// settled reports whether the leader may start to serve. If enough learners support identities to confirm the ensemble id, the id
 // must be durable before any write is acknowledged.
-func (l *Leader) rosterSettled() bool {
-	r := &l.roster
-	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !l.quorum(promisedWithCredentials))
+func (r *leaderRoster) settled() bool {
+	return r.saved == r.published.Serial && (!r.proposed || r.current.Confirmed || !r.leader.quorum(promisedWithCredentials))
 }
 
 // admitted reports whether a synchronized learner may start to serve. It ensures that a follower that serves clients also counts toward
 // quorums.
-func (l *Leader) admitted(s *learnerState) bool {
-	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.observer || s.saved == l.roster.published.Serial)
+func (r *leaderRoster) admitted(s *learnerState) bool {
+	return s.phase >= learnerSynced && !s.isNew && (s.credentials == nil || s.observer || s.saved == r.published.Serial)
 }

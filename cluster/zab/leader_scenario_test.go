@@ -56,7 +56,7 @@ var leaderCommands = commands[leaderScene]{
 	}),
 	// synced IDS [epoch=E]: NewLeaderAck.
 	"synced": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
-		r.l.dropIfOutdated(id)
+		r.l.health.dropIfOutdated(id)
 		r.l.NewLeaderAck(id, &messages.NewLeaderAck{Epoch: s.epoch("epoch", r.l.Epoch())}, r.now)
 	}),
 	"disconnect": forServers(func(r *leaderScene, _ *step, id messages.ServerID) { r.l.LearnerGone(id) }),
@@ -129,15 +129,15 @@ var leaderCommands = commands[leaderScene]{
 	// Roster, digests and features.
 	// stored IDS [serial=N]: a roster update, by default the latest, is durable on these servers, which may include the leader.
 	"stored": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
-		r.l.rosterSaved(id, &messages.RosterAck{Serial: uint64(s.number("serial", int64(r.l.roster.published.Serial)))}, r.now)
+		r.l.roster.stored(id, &messages.RosterAck{Serial: uint64(s.number("serial", int64(r.l.roster.published.Serial)))}, r.now)
 	}),
 	// digest zxid=Z sum=N: the leader's pipeline reports its digest.
-	"digest": func(r *leaderScene, s *step) { r.l.ownDigest(scanDigest(s)) },
+	"digest": func(r *leaderScene, s *step) { r.l.digests.ownReported(scanDigest(s)) },
 	// mismatch IDS zxid=Z sum=N: learners report that their digest differs from the leader's.
-	"mismatch": forServers(func(r *leaderScene, s *step, id messages.ServerID) { r.l.learnerDiffers(id, scanDigest(s)) }),
+	"mismatch": forServers(func(r *leaderScene, s *step, id messages.ServerID) { r.l.digests.learnerDiffers(id, scanDigest(s)) }),
 	// features IDS own=N [list=(ID:FEATURES@VERSION,…)]: learners reply to the leader's list of features.
 	"features": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
-		r.l.featuresReported(id, &messages.MemberFeatures{Own: messages.Features(s.number("own", 0)), Entries: scanFeatures(s)})
+		r.l.features.reported(id, &messages.MemberFeatures{Own: messages.Features(s.number("own", 0)), Entries: scanFeatures(s)})
 	}),
 
 	// The end of a term.
@@ -156,10 +156,10 @@ var leaderCommands = commands[leaderScene]{
 	"transfer-over": func(r *leaderScene, _ *step) { r.l.TransferOver() },
 	"disk-full":     func(r *leaderScene, _ *step) { r.l.DiskFull(r.now) },
 	// disk-stalled ms=N: the oldest disk operation has this age; 0 ends the stall.
-	"disk-stalled": func(r *leaderScene, s *step) { r.l.diskStalled(s.number("ms", 0)) },
+	"disk-stalled": func(r *leaderScene, s *step) { r.l.health.diskStalled(s.number("ms", 0)) },
 	// own [applied=Z] [full] [resignations=N]: the leader's actor reports the state of its own server.
 	"own": func(r *leaderScene, s *step) {
-		own := &r.l.stall
+		own := &r.l.health
 		own.serves, own.applied = s.has("applied"), s.zxid("applied", 0)
 		own.full, own.resignations = s.flag("full"), int(s.number("resignations", 0))
 	},

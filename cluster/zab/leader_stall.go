@@ -21,8 +21,14 @@ const (
 	ownLogWaitMs = 500
 )
 
-// leaderStall is the leader's view of its own health.
-type leaderStall struct {
+// leaderHealth detects that the leader stalls or that a learner lags (leader_lag.go), and then gives up the leadership or drops the
+// learner.
+type leaderHealth struct {
+	leader   *Leader
+	progress progressLog
+	lagged   map[messages.ServerID]bool // learners that were dropped for lag and have not kept up since
+
+	// The state of this server.
 	diskMs  int64         // age of the oldest disk operation if the disk is stalled, otherwise 0
 	applied messages.Zxid // the last transaction in this server's tree
 	serves  bool          // applied is valid
@@ -39,61 +45,66 @@ type leaderStall struct {
 }
 
 // diskStalled records the age of a stalled disk operation, or 0 when the stall has ended.
-func (l *Leader) diskStalled(ms int64) {
-	l.stall.diskMs = ms
-	if ms > 0 && !l.Active() && !l.quorum(func(*learnerState) bool { return false }) {
-		l.stepDown("a disk operation has not returned within syncLimit")
+func (h *leaderHealth) diskStalled(ms int64) {
+	l := h.leader
+	h.diskMs = ms
+	if ms > 0 && !l.Active() && !l.isQuorumAlone() {
+		h.stepDown("a disk operation has not returned within syncLimit")
 	}
 }
 
-// checkProgress applies the limits on lag to this server and to its learners. The argument elapsed is the time since the last call.
-func (l *Leader) checkProgress(elapsed, now int64) {
+// check applies the limits on lag to this server and to its learners. The argument elapsed is the time since the last call.
+func (h *leaderHealth) check(elapsed, now int64) {
+	l := h.leader
 	if !l.Active() {
 		return
 	}
-	before := l.progressLog.now
-	l.recordPosition(elapsed)
-	l.each(func(s *learnerState) { l.measureLearner(s, l.progressLog.now-before) })
-	if l.stall.full || l.noSpace {
-		l.stall.fullAt = l.progressLog.now
+	before := h.progress.now
+	h.recordPosition(elapsed)
+	l.each(func(s *learnerState) { h.measureLearner(s, h.progress.now-before) })
+	if h.full || l.noSpace {
+		h.fullAt = h.progress.now
 	}
-	if l.othersAreQuorum(func(s *learnerState) bool { return s.phase == learnerUp }) {
-		l.stall.quorumAt = l.progressLog.now
-	} else if l.stall.quorumAt == 0 || l.progressLog.now-l.stall.quorumAt > l.limits.SyncLimit {
-		l.stall.aloneAt = l.progressLog.now
+	if h.othersAreQuorum(func(s *learnerState) bool { return s.phase == learnerUp }) {
+		h.quorumAt = h.progress.now
+	} else if h.quorumAt == 0 || h.progress.now-h.quorumAt > l.limits.SyncLimit {
+		h.aloneAt = h.progress.now
 	}
-	switch reason := l.stalled(1); {
-	case l.quorum(func(*learnerState) bool { return false }):
-		l.dropLagging()
-	case l.stall.reason != "":
+	reason := h.stalled(1)
+	switch {
+	case l.isQuorumAlone():
+		h.dropLagging()
+	case h.reason != "":
 		if l.transfer.to == 0 { // the transfer was canceled
-			l.stepDown(l.stall.reason)
+			h.stepDown(h.reason)
 		}
-	case reason != "" && l.othersAreQuorum(l.canTakeOver):
-		if l.stall.reason = reason; l.transfer.to == 0 && l.TransferLeadership(0, now) != nil {
-			l.stepDown(reason)
+	case reason != "" && h.othersAreQuorum(h.canTakeOver):
+		h.reason = reason
+		if l.transfer.to == 0 && l.TransferLeadership(0, now) != nil {
+			h.stepDown(reason)
 		}
-	case l.stalled(hardStallFactor) != "":
-		l.stepDown(l.stalled(hardStallFactor))
+	case h.stalled(hardStallFactor) != "":
+		h.stepDown(h.stalled(hardStallFactor))
 	case reason == "":
-		l.checkCommits()
+		h.checkCommits()
 	}
 }
 
 // stalled returns which part of this server has stalled for longer than the given multiple of syncLimit, or "" if none has.
-func (l *Leader) stalled(factor int64) string {
-	limit, p := factor*l.limits.SyncLimit, &l.progressLog
+func (h *leaderHealth) stalled(factor int64) string {
+	l := h.leader
+	limit, p := factor*l.limits.SyncLimit, &h.progress
 	backlog := max(factor, 2) * l.limits.SyncLimit // a proposal may wait for two fsyncs
 	switch {
-	case l.stall.diskMs >= limit:
+	case h.diskMs >= limit:
 		return "a disk operation has not returned within syncLimit"
-	case l.durable < p.before(backlog).committed && p.now-l.stall.fullAt > backlog:
+	case l.durable < p.before(backlog).committed && p.now-h.fullAt > backlog:
 		return "the transaction log is more than twice syncLimit behind the commits"
-	case factor == hardStallFactor && l.durable < p.before(limit).proposed && p.now-l.stall.fullAt > limit &&
+	case factor == hardStallFactor && l.durable < p.before(limit).proposed && p.now-h.fullAt > limit &&
 		!l.everyVoter(func(s *learnerState) bool { return s.phase == learnerUp }):
 		// The commits never get ahead of a log that the quorum needs. The missing voters may be able to form a faster quorum.
 		return "a proposal has not been logged within three times syncLimit"
-	case l.stall.serves && l.stall.applied < p.before(limit).committed:
+	case h.serves && h.applied < p.before(limit).committed:
 		return "committed transactions have not been applied within syncLimit"
 	}
 	return ""
@@ -101,24 +112,26 @@ func (l *Leader) stalled(factor int64) string {
 
 // checkCommits steps down if a proposal has waited too long for followers whose disks are fast. The cause is then probably this server's
 // network, so a transfer could not finish either.
-func (l *Leader) checkCommits() {
-	limit, p := l.limits.lagLimit()<<l.stall.resignations, &l.progressLog
-	if l.committed < p.before(limit).proposed && p.now-l.stall.fullAt > limit &&
-		p.now-l.stall.aloneAt > limit && l.othersAreQuorum(l.canTakeOver) {
-		l.stall.slowCommits = true
-		l.stepDown(fmt.Sprintf("a proposal has not been committed within %d ms (syncLimit)", limit))
+func (h *leaderHealth) checkCommits() {
+	l := h.leader
+	limit, p := l.limits.lagLimit()<<h.resignations, &h.progress
+	if l.committed < p.before(limit).proposed && p.now-h.fullAt > limit &&
+		p.now-h.aloneAt > limit && h.othersAreQuorum(h.canTakeOver) {
+		h.slowCommits = true
+		h.stepDown(fmt.Sprintf("a proposal has not been committed within %d ms (syncLimit)", limit))
 		return
 	}
-	l.dropLagging()
+	h.dropLagging()
 }
 
 // canTakeOver reports whether a learner's disk is fit for a new term.
-func (l *Leader) canTakeOver(s *learnerState) bool {
-	return !s.full && s.lag.slowUntil <= l.progressLog.now
+func (h *leaderHealth) canTakeOver(s *learnerState) bool {
+	return !s.full && s.lag.slowUntil <= h.progress.now
 }
 
 // othersAreQuorum is like quorum, but does not count this server.
-func (l *Leader) othersAreQuorum(has func(*learnerState) bool) bool {
+func (h *leaderHealth) othersAreQuorum(has func(*learnerState) bool) bool {
+	l := h.leader
 	for _, rule := range l.rules {
 		if !rule.Quorum(func(id messages.ServerID) bool {
 			s := l.learners[id]
@@ -131,7 +144,8 @@ func (l *Leader) othersAreQuorum(has func(*learnerState) bool) bool {
 }
 
 // stepDown ends the term and closes the links itself, because the peer may be blocked on the disk.
-func (l *Leader) stepDown(reason string) {
+func (h *leaderHealth) stepDown(reason string) {
+	l := h.leader
 	if l.ended {
 		return
 	}
@@ -139,11 +153,4 @@ func (l *Leader) stepDown(reason string) {
 		l.send(ToLearner, s.id, &DropLearner{Reason: "the leader is stepping down: " + reason})
 	})
 	l.end("%s: stepping down", reason)
-}
-
-// awaitsOwnLog reports whether a transfer must still wait for this server's log.
-func (l *Leader) awaitsOwnLog() bool {
-	t := &l.transfer
-	optional := t.to != l.self && !t.silent && !t.full && (l.stall.reason != "" || l.ticked-t.began >= ownLogWaitMs)
-	return l.durable != l.proposed && !optional
 }

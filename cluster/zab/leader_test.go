@@ -67,7 +67,7 @@ type testLearner struct {
 // connect makes the calls that leaderActor makes for a new link and its first message.
 func (r *term) connect(learners ...testLearner) {
 	for _, x := range learners {
-		r.l.introduce(x.Server, x.credentials)
+		r.l.roster.introduce(x.Server, x.credentials)
 		r.l.features.announced[x.Server] = x.features != 0
 		r.l.LearnerInfo(&x.LearnerInfo, r.now)
 	}
@@ -90,12 +90,12 @@ func (r *term) join(complete bool, learners ...testLearner) {
 			case *SaveEpoch:
 				r.l.EpochSaved(&EpochSaved{File: m.File, Epoch: m.Epoch}, r.now)
 			case *SaveRoster:
-				r.l.rosterSaved(r.l.self, &messages.RosterAck{Serial: m.Update.Serial}, r.now)
+				r.l.roster.stored(r.l.self, &messages.RosterAck{Serial: m.Update.Serial}, r.now)
 			case *messages.RosterUpdate:
-				r.l.rosterSaved(s.Server, &messages.RosterAck{Serial: m.Serial}, r.now)
+				r.l.roster.stored(s.Server, &messages.RosterAck{Serial: m.Serial}, r.now)
 			case *messages.LeaderInfo:
 				if i >= 0 {
-					r.l.featuresReported(s.Server, &messages.MemberFeatures{Own: learners[i].features})
+					r.l.features.reported(s.Server, &messages.MemberFeatures{Own: learners[i].features})
 					r.l.EpochAck(s.Server, &messages.EpochAck{Fresh: true}, r.now)
 				}
 			case *BeginSync:
@@ -123,8 +123,8 @@ func (r *term) establish(followers ...messages.ServerID) {
 func (r *term) tick(ms int64) {
 	r.now += ms
 	r.l.Tick(r.now)
-	r.l.compareDigests(r.now)
-	r.l.maintainFeatures()
+	r.l.digests.compare(r.now)
+	r.l.features.maintain()
 }
 
 func (r *term) nextZxid() messages.Zxid {

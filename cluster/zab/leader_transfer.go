@@ -178,6 +178,13 @@ func (l *Leader) finishTransfer() {
 	l.endTerm(reason, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners})
 }
 
+// awaitsOwnLog reports whether a transfer must still wait for this server's log.
+func (l *Leader) awaitsOwnLog() bool {
+	t := &l.transfer
+	optional := t.to != l.self && !t.silent && !t.full && (l.health.reason != "" || l.ticked-t.began >= ownLogWaitMs)
+	return l.durable != l.proposed && !optional
+}
+
 // checkTransfer cancels a transfer that takes too long. If the cause is that proposals are waiting for space in this server's own log,
 // no transfer could ever complete. The leader then steps down as if the server had failed, which is safe because other servers have
 // every committed transaction.
