@@ -25,9 +25,9 @@ type ActorOptions struct {
 	Contact func(id messages.ServerID, up bool)
 	// TimedOut, if not nil, is called instead of Contact for a link that is lost although neither side closed it.
 	TimedOut func(id messages.ServerID)
-	// Elsewhere, if not nil, is called for each LeaderElsewhere, which a blocked peer actor cannot publish.
+	// Elsewhere, if not nil, is called immediately before each LeaderElsewhere is sent to the peer actor.
 	Elsewhere func(leader messages.ServerID)
-	// Withdrawing, if not nil, is called before each Withdrawn, for the same reason.
+	// Withdrawing, if not nil, is called immediately before each Withdrawn is sent to the peer actor.
 	Withdrawing func()
 	// Present is called when a server starts to take part in elections or changes its membership, and with "" when it stops. It may be nil.
 	Present func(id messages.ServerID, members string)
@@ -99,7 +99,7 @@ func (a *electionActor) Receive(ctx actor.Context) {
 			a.heard(ctx, m)
 		}
 	case Start:
-		a.start(ctx, m)
+		a.do(ctx, a.core.start(m, a.now()))
 	case RoleSettled:
 		if m.Established {
 			a.core.established()
@@ -131,15 +131,6 @@ func (a *electionActor) Receive(ctx actor.Context) {
 	default:
 		a.rt.Unexpected(ctx, &a.log)
 	}
-}
-
-func (a *electionActor) start(ctx actor.Context, m Start) {
-	a.core.Over(m.Over, m.Vote.Epoch)
-	a.core.Abstain(m.Abstain)
-	a.core.Patience(m.PatienceMs)
-	a.core.awaited, a.core.bootstrap, a.core.rollCall = m.AwaitFollower, m.Bootstrap, m.RollCall
-	a.core.term.stalled = m.Stalled
-	a.do(ctx, a.core.Start(m.Vote, a.now()))
 }
 
 func (a *electionActor) now() int64 { return a.rt.Clock.MonoUs() / 1000 }

@@ -14,23 +14,29 @@ const dataWaitMs = 30_000
 
 // awaitsData reports whether the proposal is an empty server, and a voter that is connected or still connecting may cast a better vote.
 // A server needs time to load its data, so the voter that is silent is the one most likely to have some.
-func (e *Election) awaitsData(now int64) bool {
-	if !e.bootstrap || e.proposal.Epoch != 0 || e.proposal.Zxid != 0 || e.leads(e.proposal.Leader) {
+func (s *search) awaitsData(now int64) bool {
+	servers := s.servers
+	if !s.settings.bootstrap || s.proposal.Epoch != 0 || s.proposal.Zxid != 0 || servers.leads(s.proposal.Leader) {
 		return false
 	}
-	return slices.ContainsFunc(e.rules[0].Voters(), func(id messages.ServerID) bool {
-		n := e.heard[id] // a server that is still loading its data names no candidate either, but it knows no members yet
-		abstains := n != nil && n.State == messages.Looking && n.Vote.Leader == 0 && n.Members != ""
-		if e.supports(id) || e.disputed[id] || abstains {
+	waited := now - max(servers.since, servers.linkChangedAt)
+	return slices.ContainsFunc(servers.rules[0].Voters(), func(id messages.ServerID) bool {
+		// A server that is still loading its data names no candidate either, but it knows no members yet.
+		abstains := servers.abstains(id) && servers.heard[id].Members != ""
+		if s.supports(id) || servers.disputed[id] || abstains {
 			return false
 		}
-		waited := now - max(e.since, e.linkChangedAt)
-		return waited < firstContactMs || e.up[id] && waited < dataWaitMs
+		return waited < firstContactMs || (servers.up[id] && waited < dataWaitMs)
 	})
+}
+
+// hasFirstData reports whether this server is a voter that brings data into a new ensemble.
+func (s *search) hasFirstData() bool {
+	return s.settings.bootstrap && s.votes() && s.settings.own.Zxid != 0
 }
 
 // mayOutvote reports whether this server has data and has not voted for a leader that has never been established. That leader may be
 // empty, and wait for this server. If this server keeps looking, it takes part in the next election.
-func (e *Election) mayOutvote(leader *messages.Notification) bool {
-	return e.bootstrap && e.looking && e.votes() && e.own.Zxid != 0 && leader.Vote.Epoch == 0 && e.proposal.Leader != leader.From
+func (own stance) mayOutvote(leader *messages.Notification) bool {
+	return own.hasFirstData && leader.Vote.Epoch == 0 && own.candidate != leader.From
 }

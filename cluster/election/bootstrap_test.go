@@ -11,7 +11,7 @@ import (
 func bootstrapping(last messages.Zxid) *Election {
 	e := New(DefaultOptions(3))
 	e.SetRules([]quorum.Rule{quorum.NewMajority([]messages.ServerID{1, 2, 3})}, 0, "", 0)
-	e.bootstrap = true
+	e.settings.bootstrap = true
 	e.Start(messages.Vote{Zxid: last}, 0)
 	return e
 }
@@ -80,7 +80,7 @@ func TestEmptyFirstLeaderWaitsOnlyForAPossibleVote(t *testing.T) {
 		"the candidate leads already": {leads: true},
 	} {
 		e := linked(majorityOf(1, 2, 3))
-		e.bootstrap = true
+		e.settings.bootstrap = true
 		e.Start(messages.Vote{}, 0)
 		e.Dispute(2, c.disputed, 0)
 		if c.second != nil {
@@ -99,12 +99,12 @@ func TestEmptyFirstLeaderWaitsOnlyForAPossibleVote(t *testing.T) {
 // A server with data stays away from a first leader only if it could outvote that leader.
 func TestServerThatCannotOutvoteAFirstLeaderJoinsIt(t *testing.T) {
 	for name, prepare := range map[string]func(e *Election){
-		"it has been a member": func(e *Election) { e.bootstrap = false },
+		"it has been a member": func(e *Election) { e.settings.bootstrap = false },
 		"it abstains":          func(e *Election) { e.Abstain(true) },
 		"it has voted for it":  func(e *Election) { e.Notified(notification(3, messages.Looking, 1, 3, 0, 8), 0) },
 	} {
 		e := linked(majorityOf(1, 2, 3))
-		e.bootstrap = true
+		e.settings.bootstrap = true
 		e.Start(messages.Vote{Zxid: 7}, 0)
 		prepare(e)
 		e.Notified(notification(2, messages.Following, 9, 3, 0, 8), 0)

@@ -61,8 +61,8 @@ func TestZookeeper975FormerFollowersDontElect(t *testing.T) {
 func TestZookeeper1154ReturningServerTellsItsTrueLog(t *testing.T) {
 	e := looker(t)
 	own := messages.Vote{Leader: 1, Epoch: 3, Zxid: messages.MakeZxid(3, 5)}
-	if e.notification.Vote != own {
-		t.Fatalf("votes %+v", e.notification.Vote)
+	if e.outbox.notification.Vote != own {
+		t.Fatalf("votes %+v", e.outbox.notification.Vote)
 	}
 	wantNobody(t, e.Notified(notification(2, messages.Leading, 7, 2, 4, messages.MakeZxid(3, 2)), 1))
 	wantElected(t, e.Notified(notification(3, messages.Following, 7, 2, 4, messages.MakeZxid(3, 2)), 2),
@@ -72,14 +72,14 @@ func TestZookeeper1154ReturningServerTellsItsTrueLog(t *testing.T) {
 	cut := messages.Vote{Epoch: 4, Zxid: messages.MakeZxid(4, 1)}
 	e.Start(cut, 10)
 	cut.Leader = 1
-	if e.notification.Vote != cut || e.notification.Round != 8 {
-		t.Fatalf("round %d, votes %+v", e.notification.Round, e.notification.Vote)
+	if e.outbox.notification.Vote != cut || e.outbox.notification.Round != 8 {
+		t.Fatalf("round %d, votes %+v", e.outbox.notification.Round, e.outbox.notification.Vote)
 	}
 	// Nor is it elected with a log that somebody else says it has.
 	out := e.Notified(notification(2, messages.Looking, 8, 1, 4, messages.MakeZxid(4, 9)), 11)
 	wantNobody(t, out)
-	if e.notification.Vote != cut {
-		t.Fatalf("votes %+v", e.notification.Vote)
+	if e.outbox.notification.Vote != cut {
+		t.Fatalf("votes %+v", e.outbox.notification.Vote)
 	}
 	wantNobody(t, e.Notified(notification(3, messages.Looking, 8, 1, 4, messages.MakeZxid(4, 9)), 12))
 	wantNobody(t, e.Tick(1000))
@@ -149,8 +149,8 @@ func TestLeaderCheckNeedsTheLeadersOwnNotification(t *testing.T) {
 func TestCandidateMustStandForItself(t *testing.T) {
 	e := looker(t)
 	wantNobody(t, e.Notified(notification(2, messages.Looking, 1, 3, 3, messages.MakeZxid(3, 9)), 1))
-	if e.notification.Vote.Leader != 3 {
-		t.Fatalf("votes %+v", e.notification.Vote)
+	if e.outbox.notification.Vote.Leader != 3 {
+		t.Fatalf("votes %+v", e.outbox.notification.Vote)
 	}
 	wantNobody(t, e.Tick(2*splitVoteMs))
 	wantElected(t, e.Notified(notification(3, messages.Looking, 1, 3, 3, messages.MakeZxid(3, 9)), 2*splitVoteMs),
@@ -249,8 +249,8 @@ func TestADisputedServerElectsNobody(t *testing.T) {
 	wantNobody(t, e.Dispute(2, true, 1))
 	longer := messages.MakeZxid(3, 9)
 	wantNobody(t, e.Notified(notification(2, messages.Looking, 1, 2, 3, longer), 2))
-	if e.notification.Vote.Leader != 1 {
-		t.Fatalf("it votes for a disputed server: %+v", e.notification.Vote)
+	if e.outbox.notification.Vote.Leader != 1 {
+		t.Fatalf("it votes for a disputed server: %+v", e.outbox.notification.Vote)
 	}
 	wantNobody(t, e.Notified(notification(2, messages.Looking, 1, 1, 3, messages.MakeZxid(3, 5)), 3))
 	wantNobody(t, e.Tick(1000))

@@ -1,61 +1,66 @@
 package election
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // This file decides which leader a looking server may join: one that is already leading and has a quorum.
 
+// stance is this server's own part in the decision. A server that is not searching has only a round.
+type stance struct {
+	round        uint64
+	candidate    messages.ServerID // the server that it votes for, or 0
+	hasFirstData bool              // see search.hasFirstData
+}
+
 // leaderToJoin returns the notification of a leader that this server may follow, or nil. A server is disputed if two processes claim
 // its id. Following a leader is never unsafe, so a disputed server is counted as a follower of any leader, and a disputed leader is
 // joined if there is no other leader.
-func (e *Election) leaderToJoin() *messages.Notification {
-	if l := e.establishedLeader(func(id messages.ServerID) bool { return e.disputed[id] }); l != nil {
+func (c *electorate) leaderToJoin(own stance) *messages.Notification {
+	if l := c.establishedLeader(own, c.disputed); l != nil {
 		return l
 	}
-	if len(e.disputed) > 0 {
-		disputed := e.disputed
-		e.disputed = nil
-		defer func() { e.disputed = disputed }()
-		if l := e.establishedLeader(func(messages.ServerID) bool { return false }); l != nil {
+	if len(c.disputed) > 0 {
+		undisputed := *c
+		undisputed.disputed = nil
+		if l := undisputed.establishedLeader(own, nil); l != nil {
 			return l
 		}
 	}
-	return e.leaderOfOthers()
+	return c.leaderOfOthers()
 }
 
 // establishedLeader returns the notification of a server that reports itself as the leader and that a quorum follows, or nil. Reports
-// from its followers alone are not enough, because the followers may not have noticed that their leader has stopped. The supposed
-// function selects the servers that are counted as followers without such a report.
-func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *messages.Notification {
-	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
-		l := e.heard[leader]
-		if l.State != messages.Leading || l.Vote.Leader != leader || !e.mayLead(leader) || !e.counts(leader, l) || e.mayOutvote(l) {
+// from its followers alone are not enough, because the followers may not have noticed that their leader has stopped. The servers in
+// supposed are counted as followers without such a report.
+func (c *electorate) establishedLeader(own stance, supposed map[messages.ServerID]bool) *messages.Notification {
+	for _, l := range c.notifications() {
+		leader := l.From
+		if l.State != messages.Leading || l.Vote.Leader != leader || !c.mayLead(leader) || !c.counts(l) || own.mayOutvote(l) {
 			continue
 		}
 		// Followers of one leader may report different rounds and zxids, because they joined at different times.
-		epoch := func(id messages.ServerID) bool {
-			n := e.heard[id]
-			return n != nil && n.State != messages.Looking && e.counts(id, n) &&
-				n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
+		followsInEpoch := func(id messages.ServerID) bool {
+			if supposed[id] {
+				return true
+			}
+			n := c.heard[id]
+			return n != nil && n.State != messages.Looking && c.counts(n) && n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
 		}
 		// If the leader is in the same election round as this server, the votes of servers that are still looking count too, including this
 		// server's own vote.
-		round := func(id messages.ServerID) bool {
-			if id == e.o.Self {
-				return e.looking && e.proposal.Leader == leader
+		votesInRound := func(id messages.ServerID) bool {
+			if supposed[id] {
+				return true
 			}
-			n := e.heard[id]
-			return n != nil && n.Round == e.round && e.counts(id, n) && n.Vote.Leader == leader
+			if id == c.self {
+				return own.candidate == leader
+			}
+			n := c.heard[id]
+			return n != nil && n.Round == own.round && c.counts(n) && n.Vote.Leader == leader
 		}
-		or := func(follows func(messages.ServerID) bool) func(messages.ServerID) bool {
-			return func(id messages.ServerID) bool { return supposed(id) || follows(id) }
-		}
-		if e.followed(or(epoch)) || (l.Round == e.round && e.followed(or(round))) {
+		if c.followed(followsInEpoch) || (l.Round == own.round && c.followed(votesInRound)) {
 			return l
 		}
 	}
@@ -64,18 +69,18 @@ func (e *Election) establishedLeader(supposed func(messages.ServerID) bool) *mes
 
 // followed reports whether a leader has enough followers for this server to join it: a quorum of the current membership. A proposed
 // membership is ignored, because an abandoned reconfiguration must not keep this server from joining, and following is never unsafe.
-func (e *Election) followed(follows func(messages.ServerID) bool) bool {
-	return len(e.rules) > 0 && e.rules[0].Quorum(follows)
+func (c *electorate) followed(follows func(messages.ServerID) bool) bool {
+	return len(c.rules) > 0 && c.rules[0].Quorum(follows)
 }
 
 // leaderOfOthers returns the notification of a leader whose configuration lists different members than this server's and that has a
 // quorum of those members, or nil. This happens while an operator changes the configured members in a rolling restart. Joining is safe
 // because the leader counts acknowledgments by its own membership, and one more learner cannot weaken its quorum. Joining also keeps
 // this server, and others with the same configuration, from electing a second leader.
-func (e *Election) leaderOfOthers() *messages.Notification {
-	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
-		l := e.heard[leader]
-		if l.State != messages.Leading || l.Vote.Leader != leader || l.Config != e.config || l.Members == e.members {
+func (c *electorate) leaderOfOthers() *messages.Notification {
+	for _, l := range c.notifications() {
+		leader := l.From
+		if l.State != messages.Leading || l.Vote.Leader != leader || l.Config != c.version || l.Members == c.text {
 			continue
 		}
 		members, err := messages.ParseMembership(l.Members)
@@ -84,10 +89,10 @@ func (e *Election) leaderOfOthers() *messages.Notification {
 		}
 		rule, err := quorum.RuleOf(members)
 		follows := func(id messages.ServerID) bool {
-			n := e.heard[id]
+			n := c.heard[id]
 			return n != nil && n.State != messages.Looking && n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
 		}
-		if err == nil && rule.MayLead(leader) && rule.Quorum(follows) && e.sameEnsemble(leader, members, follows) {
+		if err == nil && rule.MayLead(leader) && rule.Quorum(follows) && c.sameEnsemble(leader, members, follows) {
 			return l
 		}
 	}
@@ -101,29 +106,29 @@ func (e *Election) leaderOfOthers() *messages.Notification {
 //     knows.
 //   - This server does not know the leader. The leader's membership must include a majority of the voters that this server knows, and
 //     one of those voters must be following the leader.
-func (e *Election) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
-	if len(e.rules) == 0 {
+func (c *electorate) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
+	if len(c.rules) == 0 {
 		return false
 	}
 	shared, followed := 0, false
-	known := e.rules[0].Voters()
+	known := c.rules[0].Voters()
 	for _, id := range known {
 		if _, found := theirs.Member(id); found {
 			shared++
-			followed = followed || id != e.o.Self && follows(id)
+			followed = followed || (id != c.self && follows(id))
 		}
 	}
 	majority := 2*shared > len(known)
-	if e.mayLead(leader) {
-		_, self := theirs.Member(e.o.Self)
+	if c.mayLead(leader) {
+		_, self := theirs.Member(c.self)
 		return self || majority
 	}
 	return majority && followed
 }
 
 // unlistedLeader returns a leader's server line from its own membership, if this server's membership has no line for it.
-func (e *Election) unlistedLeader(l *messages.Notification) *LeaderPlace {
-	if l.Members == e.members || e.mayLead(l.From) {
+func (c *electorate) unlistedLeader(l *messages.Notification) *LeaderPlace {
+	if l.Members == c.text || c.mayLead(l.From) {
 		return nil
 	}
 	members, err := messages.ParseMembership(l.Members)

@@ -1,7 +1,6 @@
 package election
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -24,48 +23,57 @@ type neededJoin struct {
 	delayMs int64
 }
 
-// joinIfNeeded joins a leader that has needed this server for long enough, and reports whether it did. dueAt is the value that neededAt
-// had before the current input.
-func (e *Election) joinIfNeeded(dueAt, now int64) bool {
-	l := e.leaderInNeed()
-	if l == nil || e.avoids(l, now) {
-		return false
+// joinIfNeeded decides for a leader that has needed this server for long enough, or returns nil. dueAt is the value that neededAt had
+// before the current input.
+func (s *search) joinIfNeeded(dueAt, now int64) *outcome {
+	l := s.leaderInNeed()
+	if l == nil || s.avoids(l, now) {
+		return nil
 	}
 	attempt := neededJoin{leader: l.From, round: l.Round, delayMs: minNeededDelayMs}
-	if last := e.lastNeeded; last.leader == l.From && last.round == l.Round {
+	if last := s.suspicion.lastNeeded; last.leader == l.From && last.round == l.Round {
 		attempt.delayMs = min(2*last.delayMs, maxNeededDelayMs)
 	}
 	if dueAt == 0 {
 		dueAt = now + attempt.delayMs
 	}
 	if now < dueAt {
-		e.neededAt = dueAt
-		return false
+		s.neededAt = dueAt
+		return nil
 	}
-	e.lastNeeded = attempt
-	e.decide(l.Vote, l.Round, now)
-	return true
+	s.suspicion.lastNeeded = attempt
+	return &outcome{vote: l.Vote, round: l.Round}
 }
 
 // leaderInNeed returns the notification of a leader that needs this server for a quorum, or nil. It ignores a leader with other
 // members, which may have split off.
-func (e *Election) leaderInNeed() *messages.Notification {
+func (s *search) leaderInNeed() *messages.Notification {
+	servers := s.servers
 	looks := func(id messages.ServerID) bool {
-		n := e.heard[id]
-		return id == e.o.Self || n != nil && n.State == messages.Looking && n.Vote.Leader != 0 && e.counts(id, n)
+		if id == s.o.Self {
+			return true
+		}
+		n := servers.heard[id]
+		return n != nil && n.State == messages.Looking && n.Vote.Leader != 0 && servers.counts(n)
 	}
-	if !e.casts() || e.quorum(looks) {
+	if !s.casts() || servers.quorum(looks) {
 		return nil
 	}
-	for _, leader := range slices.Sorted(maps.Keys(e.heard)) {
+	for _, l := range servers.notifications() {
+		leader := l.From
 		// Epochs are not compared, because a follower may announce the new epoch before its leader does.
 		follows := func(id messages.ServerID) bool {
-			n := e.heard[id]
-			return n != nil && n.State != messages.Looking && n.Vote.Leader == leader && n.Members == e.members && e.counts(id, n)
+			n := servers.heard[id]
+			return n != nil && n.State != messages.Looking && n.Vote.Leader == leader && n.Members == servers.text && servers.counts(n)
 		}
-		l := e.heard[leader]
-		if l.State == messages.Leading && (l.Vote.Epoch != 0 && !e.bootstrap || !e.dataMayWait(leader)) && follows(leader) && e.mayLead(leader) &&
-			e.followed(func(id messages.ServerID) bool { return follows(id) || looks(id) }) {
+		if l.State != messages.Leading || !follows(leader) || !servers.mayLead(leader) {
+			continue
+		}
+		first := l.Vote.Epoch == 0 || s.settings.bootstrap
+		if first && s.dataMayWait(leader) {
+			continue
+		}
+		if servers.followed(func(id messages.ServerID) bool { return follows(id) || looks(id) }) {
 			return l
 		}
 	}
@@ -74,11 +82,14 @@ func (e *Election) leaderInNeed() *messages.Notification {
 
 // dataMayWait reports whether a connected voter that has not joined a first leader may have data. That voter must be able to outvote an
 // empty leader in the next election, so this server does not help to establish the leader.
-func (e *Election) dataMayWait(leader messages.ServerID) bool {
-	return e.own.Epoch != 0 || e.own.Zxid != 0 || slices.ContainsFunc(e.rules[0].Voters(), func(id messages.ServerID) bool {
-		n := e.heard[id]
+func (s *search) dataMayWait(leader messages.ServerID) bool {
+	if s.settings.own.Epoch != 0 || s.settings.own.Zxid != 0 {
+		return true
+	}
+	return slices.ContainsFunc(s.servers.rules[0].Voters(), func(id messages.ServerID) bool {
+		n := s.servers.heard[id]
 		if n == nil || n.State != messages.Looking {
-			return e.up[id] && (n == nil || n.Vote.Leader != leader)
+			return s.servers.up[id] && (n == nil || n.Vote.Leader != leader)
 		}
 		return n.Vote.Leader == 0 || n.Vote.Epoch != 0 || n.Vote.Zxid != 0
 	})

@@ -14,6 +14,7 @@ func TestLeaderThatNeedsThisServer(t *testing.T) {
 	dispute := func(id messages.ServerID) change {
 		return func(e *Election, _ *messages.Notification) { e.Dispute(id, true, 0) }
 	}
+	bootstrap := func(e *Election, _ *messages.Notification) { e.settings.bootstrap = true }
 	for name, c := range map[string]struct {
 		following, looking, abstaining ids
 		change                         change
@@ -28,7 +29,7 @@ func TestLeaderThatNeedsThisServer(t *testing.T) {
 		"the looking servers can elect a leader": {following: ids{4}, looking: ids{2, 3}},
 		"the leader is disputed":                 {following: ids{4}, looking: ids{2}, change: dispute(5)},
 		"this server abstains":                   {following: ids{4}, change: func(e *Election, _ *messages.Notification) { e.Abstain(true) }},
-		"this server bootstraps":                 {following: ids{4}, change: func(e *Election, _ *messages.Notification) { e.bootstrap = true }},
+		"this server bootstraps":                 {following: ids{4}, change: bootstrap},
 		"the leader bootstraps":                  {following: ids{4}, change: func(_ *Election, l *messages.Notification) { l.Vote.Epoch = 0 }},
 		"the leader has other members": {
 			following: ids{4}, looking: ids{2}, change: func(_ *Election, l *messages.Notification) { l.Members = listOf(5, 6, 7) },
@@ -102,7 +103,7 @@ func TestFirstLeaderThatNeedsThisServer(t *testing.T) {
 		"the other has another leader": {second: notification(2, messages.Following, 1, 3, 0, 0)},
 	} {
 		e := linked(majorityOf(1, 2, 3, 4, 5))
-		e.bootstrap = true
+		e.settings.bootstrap = true
 		e.LinkDown(3, 0)
 		e.Start(c.own, 0)
 		if c.second != nil {

@@ -61,10 +61,10 @@ func TestThoseWhoKnowProposedMembersPreferNobodyElse(t *testing.T) {
 	for a := range messages.ServerID(6) {
 		for b := range messages.ServerID(6) {
 			v, w := messages.Vote{Leader: a, Epoch: 1, Zxid: 7}, messages.Vote{Leader: b, Epoch: 1, Zxid: 7}
-			want := informed.better(v, w)
-			if uninformed.better(v, w) != want || told.better(v, w) != want {
-				t.Errorf("of %d and %d the first one is better for who knows: %v; for others: %v, %v", a, b, want, uninformed.better(v, w),
-					told.better(v, w))
+			want := informed.servers.better(v, w)
+			if uninformed.servers.better(v, w) != want || told.servers.better(v, w) != want {
+				t.Errorf("of %d and %d the first one is better for who knows: %v; for others: %v, %v", a, b, want, uninformed.servers.better(v, w),
+					told.servers.better(v, w))
 			}
 		}
 	}

@@ -39,7 +39,7 @@ func newElectionChaos(t *rapid.T) *electionChaos {
 	c.tell = func(format string, args ...any) {
 		c.log = append(c.log, fmt.Sprintf("%d ms  %s", c.now, fmt.Sprintf(format, args...)))
 	}
-	c.saw = func(n *electionNode) { c.history[votedIn{n.id, n.core.round}] = n.core.own }
+	c.saw = func(n *electionNode) { c.history[votedIn{n.id, n.core.Round()}] = n.core.settings.own }
 	ids := []messages.ServerID{1, 2, 3, 4, 5}[:rapid.IntRange(1, 5).Draw(t, "voters")]
 	switch rapid.SampledFrom([]string{"majority", "majority", "joint", "weights"}).Draw(t, "rules") {
 	case "joint":
@@ -93,7 +93,7 @@ func (c *electionChaos) check(n *electionNode, e *messages.Elected) {
 	if !slices.ContainsFunc(c.rules, func(rule quorum.Rule) bool { return rule.MayLead(e.Leader) }) {
 		c.fail("%d has elected %d, who may not lead", n.id, e.Leader)
 	}
-	if voter := n.core.isVoter(n.id); voter == (e.State == messages.Observing) {
+	if voter := n.core.servers.isVoter(n.id); voter == (e.State == messages.Observing) {
 		c.fail("%d, voter %v, is %v", n.id, voter, e.State)
 	}
 	if (e.State == messages.Leading) != (e.Leader == n.id) {
@@ -120,15 +120,17 @@ func (c *electionChaos) check(n *electionNode, e *messages.Elected) {
 	if e.State != messages.Leading {
 		return
 	}
-	if !c.quorum(n.core.supports) {
+	ended := n.core.newSearch(0) // the search as it was at the decision
+	ended.proposal = n.core.outbox.notification.Vote
+	if !c.quorum(ended.supports) {
 		c.fail("%d leads without a quorum", n.id)
 	}
 	for _, rule := range c.rules {
 		for _, id := range rule.Voters() {
 			h, known := c.history[votedIn{id, e.Round}]
 			h.Leader = n.id // histories are compared, not ids
-			if id != n.id && rule.MayLead(id) && n.core.supports(id) && (!known || h.Beats(n.core.own)) {
-				c.fail("%d leads with %+v, but %d of its quorum had %+v", n.id, n.core.own, id, h)
+			if id != n.id && rule.MayLead(id) && ended.supports(id) && (!known || h.Beats(n.core.settings.own)) {
+				c.fail("%d leads with %+v, but %d of its quorum had %+v", n.id, n.core.settings.own, id, h)
 			}
 		}
 	}
@@ -146,8 +148,11 @@ func (c *electionChaos) advise(n *electionNode, w *LeaderElsewhere) {
 // sameEpoch tells whether a server has settled with the leader of n, and in the same epoch.
 func (c *electionChaos) sameEpoch(id messages.ServerID, n *electionNode) bool {
 	other := c.nodes[id]
-	return other != nil && other.core != nil && !other.core.looking &&
-		other.core.notification.Vote.Leader == n.core.notification.Vote.Leader && other.core.notification.Round == n.core.notification.Round
+	if other == nil || other.core == nil || other.core.Looking() {
+		return false
+	}
+	theirs, ours := other.core.outbox.notification, n.core.outbox.notification
+	return theirs.Vote.Leader == ours.Vote.Leader && theirs.Round == ours.Round
 }
 
 func (c *electionChaos) fail(format string, args ...any) {
@@ -184,7 +189,7 @@ func (c *electionChaos) step() {
 		}
 	case what < 97:
 		if n := c.nodes[one.Draw(c.t, "id")]; n.core != nil {
-			if !n.core.looking {
+			if !n.core.Looking() {
 				c.grow(n.id)
 			}
 			c.look(n.id)
@@ -215,12 +220,12 @@ func (c *electionChaos) passToWake() {
 func (c *electionChaos) roles() {
 	for _, id := range c.ids() {
 		n := c.nodes[id]
-		if n.core.looking {
+		if n.core.Looking() {
 			continue
 		}
-		leader := c.nodes[n.core.notification.Vote.Leader]
+		leader := c.nodes[n.core.outbox.notification.Vote.Leader]
 		follows := func(id messages.ServerID) bool { return c.sameEpoch(id, leader) }
-		if leader.core.looking || leader.core.notification.State != messages.Leading || !follows(id) || !c.quorum(follows) {
+		if leader.core.Looking() || leader.core.outbox.notification.State != messages.Leading || !follows(id) || !c.quorum(follows) {
 			c.look(id)
 		}
 	}
@@ -230,12 +235,12 @@ func (c *electionChaos) roles() {
 func (c *electionChaos) agreed() (leader messages.ServerID) {
 	for _, id := range c.ids() {
 		n := c.nodes[id]
-		if n.core.looking || (leader != 0 && n.core.notification.Vote.Leader != leader) {
+		if n.core.Looking() || (leader != 0 && n.core.outbox.notification.Vote.Leader != leader) {
 			return 0
 		}
-		leader = n.core.notification.Vote.Leader
+		leader = n.core.outbox.notification.Vote.Leader
 	}
-	if c.nodes[leader].core.notification.State != messages.Leading {
+	if c.nodes[leader].core.outbox.notification.State != messages.Leading {
 		return 0
 	}
 	return leader

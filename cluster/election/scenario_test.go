@@ -170,7 +170,10 @@ func (s *electionScene) start(t *testing.T, d *datadriven.TestData) {
 			s.boot(id, o)
 		}
 		n.core.Abstain(d.HasArg("abstain"))
-		n.core.term.stalled, n.core.bootstrap = d.HasArg("stalled"), d.HasArg("bootstrap")
+		n.core.settings.bootstrap = d.HasArg("bootstrap")
+		if n.core.term != nil {
+			n.core.term.stalled = d.HasArg("stalled")
+		}
 		s.look(id)
 	}
 }
@@ -186,7 +189,7 @@ func (s *electionScene) establish(t *testing.T, d *datadriven.TestData) {
 			continue
 		}
 		n.history.Epoch = uint32(epoch)
-		last := n.core.notification
+		last := n.core.outbox.notification
 		n.core.established()
 		s.apply(n, n.core.Settled(last.State, last.Vote.Leader, uint32(epoch), n.history.Zxid))
 	}

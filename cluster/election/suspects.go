@@ -36,12 +36,11 @@ type suspect struct {
 	avoidUntil int64
 }
 
-// suspicion is the election's knowledge of candidates that cannot lead.
+// suspicion is the election's knowledge of candidates that cannot lead. It outlives searches and terms.
 type suspicion struct {
 	suspects   map[messages.ServerID]suspect
 	passedOver []messages.ServerID // the highest score first; may include this server
-	// These are the times at which a condition that has held since the previous input takes effect; 0: it does not hold.
-	splitAt, pardonAt, avoidAt int64
+	lastNeeded neededJoin          // forgotten when a role is established
 }
 
 // PassedOver precedes *messages.Elected if this server leads although it suspects connected candidates. Their histories may be newer,
@@ -54,52 +53,77 @@ func (s *suspicion) raise(id messages.ServerID, score int) {
 	s.suspects[id] = record
 }
 
-func (s *suspicion) passesOver(id messages.ServerID) bool { return slices.Contains(s.passedOver, id) }
-
-// quorumWithout reports whether the connected voters that are not listed, and are not known to abstain, are a quorum. Voters that still
-// follow a leader count, because they notice its failure a little later.
-func (e *Election) quorumWithout(ids ...messages.ServerID) bool {
-	return e.quorum(func(id messages.ServerID) bool {
-		n := e.heard[id]
-		abstains := n != nil && n.State == messages.Looking && n.Vote.Leader == 0
-		return !slices.Contains(ids, id) && (id == e.o.Self || e.up[id] && !e.disputed[id] && !abstains)
-	})
+// timedOut records a term that has failed slowly. From the leader's second such failure on, this server avoids the term until avoidUntil.
+func (s *suspicion) timedOut(t *term, avoidUntil int64) {
+	record := s.suspects[t.leader]
+	record.score += suspectScore
+	record.timeouts++
+	record.round = t.round
+	if record.timeouts > 1 {
+		record.avoidUntil = avoidUntil
+	}
+	s.suspects[t.leader] = record
 }
 
-// chooseSuspects decides which candidates are passed over: those with the highest scores, as long as a quorum remains. It reports whether
-// this server has started or stopped abstaining.
-func (e *Election) chooseSuspects() bool {
-	s := &e.suspicion
-	resigned := s.passesOver(e.o.Self)
+func (s *suspicion) passesOver(id messages.ServerID) bool { return slices.Contains(s.passedOver, id) }
+
+// choose passes over the suspects with the highest scores, as long as a quorum remains.
+func (s *suspicion) choose(servers *electorate) {
 	s.passedOver = nil
-	if e.bootstrap || e.rollCall || !e.votes() {
-		return resigned
-	}
 	ids := slices.Sorted(maps.Keys(s.suspects))
 	slices.SortStableFunc(ids, func(a, b messages.ServerID) int { return cmp.Compare(s.suspects[b].score, s.suspects[a].score) })
 	for _, id := range ids {
-		if with := append(slices.Clone(s.passedOver), id); s.suspects[id].score >= suspectScore && e.quorumWithout(with...) {
+		with := append(slices.Clone(s.passedOver), id)
+		if s.suspects[id].score >= suspectScore && servers.quorumWithout(with) {
 			s.passedOver = with
 		}
 	}
-	if !s.passesOver(e.o.Self) {
-		delete(s.suspects, e.o.Self) // otherwise two servers could take turns abstaining, each because the other one votes
+	if !s.passesOver(servers.self) {
+		delete(s.suspects, servers.self) // otherwise two servers could take turns abstaining, each because the other one votes
 	}
-	return resigned != s.passesOver(e.o.Self)
+}
+
+// withheld returns the passed-over candidates that are looking, and so could be elected instead.
+func (s *suspicion) withheld(servers *electorate) []messages.ServerID {
+	return slices.DeleteFunc(slices.Clone(s.passedOver), func(id messages.ServerID) bool {
+		n := servers.heard[id]
+		return id != servers.self && (n == nil || n.State != messages.Looking)
+	})
+}
+
+// quorumWithout reports whether the connected voters that are not listed, and are not known to abstain, are a quorum. Voters that still
+// follow a leader count, because they notice its failure a little later.
+func (c *electorate) quorumWithout(ids []messages.ServerID) bool {
+	return c.quorum(func(id messages.ServerID) bool {
+		if slices.Contains(ids, id) {
+			return false
+		}
+		return id == c.self || (c.reachable(id) && !c.abstains(id))
+	})
+}
+
+// chooseSuspects decides which candidates are passed over. It reports whether this server has started or stopped passing over itself.
+func (s *search) chooseSuspects() bool {
+	resigned := s.suspicion.passesOver(s.o.Self)
+	if s.settings.bootstrap || s.settings.rollCall || !s.votes() {
+		s.suspicion.passedOver = nil
+	} else {
+		s.suspicion.choose(s.servers)
+	}
+	return resigned != s.suspicion.passesOver(s.o.Self)
 }
 
 // expireSuspicion acts on the conditions whose time has come, and clears the timers. It returns their previous values.
-func (e *Election) expireSuspicion(now int64) (splitAt, pardonAt int64) {
-	s := &e.suspicion
+func (s *search) expireSuspicion(now int64) (splitAt, pardonAt int64) {
 	splitAt, pardonAt = s.splitAt, s.pardonAt
 	s.splitAt, s.pardonAt, s.avoidAt = 0, 0, 0
 	switch {
-	case splitAt != 0 && now >= splitAt && e.splitsVote() && e.up[e.proposal.Leader]:
-		s.raise(e.proposal.Leader, suspectScore)
+	case splitAt != 0 && now >= splitAt && s.splitsVote() && s.servers.up[s.proposal.Leader]:
+		s.suspicion.raise(s.proposal.Leader, suspectScore)
 		return 0, 0
 	case pardonAt != 0 && now >= pardonAt:
-		if withheld := e.withheld(); len(withheld) > 0 {
-			delete(s.suspects, withheld[len(withheld)-1])
+		if withheld := s.suspicion.withheld(s.servers); len(withheld) > 0 {
+			delete(s.suspicion.suspects, withheld[len(withheld)-1])
 		}
 		return 0, 0
 	}
@@ -107,56 +131,52 @@ func (e *Election) expireSuspicion(now int64) (splitAt, pardonAt int64) {
 }
 
 // watchSuspicion starts or continues the timers of a search that has no result yet.
-func (e *Election) watchSuspicion(splitAt, pardonAt, now int64) {
-	if !e.looking || e.finalizeAt != 0 || e.bootstrap {
+func (s *search) watchSuspicion(splitAt, pardonAt, now int64) {
+	if s.finalizeAt != 0 || s.settings.bootstrap {
 		return
 	}
-	if len(e.withheld()) > 0 {
-		e.suspicion.pardonAt = cmp.Or(pardonAt, now+pardonMs)
+	if len(s.suspicion.withheld(s.servers)) > 0 {
+		s.pardonAt = cmp.Or(pardonAt, now+pardonMs)
 	}
-	if !e.splitsVote() {
+	if !s.splitsVote() {
 		return
 	}
 	wait := int64(splitVoteMs)
-	if !e.supports(e.proposal.Leader) {
+	if !s.supports(s.proposal.Leader) {
 		wait *= 2 // the candidate may be healthy, and about to give up a vote of its own
 	}
-	e.suspicion.splitAt = cmp.Or(splitAt, now+wait)
-}
-
-// withheld returns the passed-over candidates that are looking, and so could be elected instead.
-func (e *Election) withheld() []messages.ServerID {
-	return slices.DeleteFunc(slices.Clone(e.suspicion.passedOver), func(id messages.ServerID) bool {
-		n := e.heard[id]
-		return id != e.o.Self && (n == nil || n.State != messages.Looking)
-	})
+	s.splitAt = cmp.Or(splitAt, now+wait)
 }
 
 // splitsVote reports whether a quorum without this server's candidate is looking, and has no better candidate. If they still elect no
 // leader, some of them cannot reach the candidate. A voter that elected this server before it changed its vote counts as looking.
-func (e *Election) splitsVote() bool {
-	candidate := e.proposal.Leader
-	return candidate != 0 && candidate != e.o.Self && e.quorum(func(id messages.ServerID) bool {
-		n := e.heard[id]
-		if id == e.o.Self || id == candidate || n == nil || !e.counts(id, n) {
-			return id == e.o.Self
+func (s *search) splitsVote() bool {
+	candidate := s.proposal.Leader
+	if candidate == 0 || candidate == s.o.Self {
+		return false
+	}
+	return s.servers.quorum(func(id messages.ServerID) bool {
+		n := s.servers.heard[id]
+		switch {
+		case id == s.o.Self:
+			return true
+		case id == candidate || n == nil || !s.servers.counts(n):
+			return false
+		case n.State != messages.Looking:
+			return n.Round == s.outbox.round && n.Vote.Leader == s.o.Self
 		}
-		if n.State != messages.Looking {
-			return n.Round == e.round && n.Vote.Leader == e.o.Self
-		}
-		return n.Vote.Leader != 0 && !e.better(n.Vote, e.proposal)
+		return n.Vote.Leader != 0 && !s.servers.better(n.Vote, s.proposal)
 	})
 }
 
 // avoids reports whether this server keeps looking for now, although it could join a leader. Followers that lose a faulty leader at
 // different times would otherwise keep rejoining it, and never look at the same time.
-func (e *Election) avoids(leader *messages.Notification, now int64) bool {
-	s := &e.suspicion
-	if s.passesOver(e.o.Self) && leader.Vote.Epoch <= e.own.Epoch {
+func (s *search) avoids(leader *messages.Notification, now int64) bool {
+	if s.suspicion.passesOver(s.o.Self) && leader.Vote.Epoch <= s.settings.own.Epoch {
 		return true // this server's newer history would end the term of a leader that is not established
 	}
-	record := s.suspects[leader.From]
-	if !s.passesOver(leader.From) || record.round != leader.Round || now >= record.avoidUntil {
+	record := s.suspicion.suspects[leader.From]
+	if !s.suspicion.passesOver(leader.From) || record.round != leader.Round || now >= record.avoidUntil {
 		return false
 	}
 	s.avoidAt = record.avoidUntil

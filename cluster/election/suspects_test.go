@@ -7,7 +7,7 @@ import (
 )
 
 // announced returns the candidate or leader that the other servers hear from this one.
-func announced(e *Election) messages.ServerID { return e.notification.Vote.Leader }
+func announced(e *Election) messages.ServerID { return e.outbox.notification.Vote.Leader }
 
 // newerVote returns a server's vote for itself, with a longer history than ownHistory.
 func newerVote(id messages.ServerID, round uint64) *messages.Notification {
@@ -88,7 +88,7 @@ func TestFormerLeaderIsPassedOver(t *testing.T) {
 		"it was unreachable":            {func(e *Election) { e.LinkDown(3, 0); timeOut(e, 1000) }, false},
 		"the other voter abstains":      {func(e *Election) { timeOut(e, 1000); e.Notified(abstention(2), 1000) }, false},
 		"the other voter is disputed":   {func(e *Election) { timeOut(e, 1000); e.Dispute(2, true, 1000) }, false},
-		"a roll call needs its history": {func(e *Election) { e.rollCall = true; timeOut(e, 1000) }, false},
+		"a roll call needs its history": {func(e *Election) { e.settings.rollCall = true; timeOut(e, 1000) }, false},
 	} {
 		e := electedAmongThree(t, 3)
 		c.endTerm(e)

@@ -18,8 +18,6 @@ const (
 	slowFailureMs = 500
 	// goodTermMs is the length of a term after which all earlier failures are forgotten.
 	goodTermMs = 60_000
-	// lateVoteMs is how long a decision waits for a connected voter that probably has a better history.
-	lateVoteMs = 500
 )
 
 // LeaderGone notifies the peer actor, once, that the leader of its role does not lead.
@@ -27,31 +25,26 @@ type LeaderGone struct{ Reason string }
 
 // term is this server's role since the last decision.
 type term struct {
-	leader      messages.ServerID // 0: there is no role
+	leader      messages.ServerID // 0 if the role was established without a decision, as after a restart of the election
 	round       uint64
 	began       int64
 	established bool
 	stalled     bool  // see Start.Stalled
 	goneAt      int64 // when LeaderGone is due; 0: the leader seems to lead
-	reported    bool
+	reported    bool  // LeaderGone was emitted
 }
 
-// established records that this server's role serves.
-func (e *Election) established() {
-	e.term.established, e.lastNeeded = true, neededJoin{}
-}
-
-// watchLeader reports a leader that has died or has started another election. Its followers would otherwise notice only by a timeout.
-func (e *Election) watchLeader(now int64) {
-	t := &e.term
-	if t.leader == 0 || t.leader == e.o.Self || t.reported {
-		return
+// watchLeader returns a report, once, if the leader has died or has started another election, and otherwise nil. Its followers would
+// otherwise notice only by a timeout.
+func (t *term) watchLeader(servers *electorate, now int64) *LeaderGone {
+	if t.leader == 0 || t.leader == servers.self || t.reported {
+		return nil
 	}
 	reason := ""
-	switch n := e.heard[t.leader]; {
+	switch n := servers.heard[t.leader]; {
 	case n != nil && n.State == messages.Looking && n.Round > t.round:
 		reason = "is looking for a leader again"
-	case !e.up[t.leader] && !t.established && now-t.began <= youngTermMs:
+	case !servers.up[t.leader] && !t.established && now-t.began <= youngTermMs:
 		reason = "is unreachable"
 	}
 	switch {
@@ -61,61 +54,74 @@ func (e *Election) watchLeader(now int64) {
 		t.goneAt = now + goneGraceMs
 	case now >= t.goneAt:
 		t.goneAt, t.reported = 0, true
-		e.out.gone = &LeaderGone{Reason: fmt.Sprintf("the elected leader, server %d, %s", t.leader, reason)}
+		return &LeaderGone{Reason: fmt.Sprintf("the elected leader, server %d, %s", t.leader, reason)}
 	}
+	return nil
 }
 
-// reviewTerm records how the last role has ended.
-func (e *Election) reviewTerm(now int64) {
-	t, s := e.term, &e.suspicion
-	e.term, e.formerLeader = term{}, 0
-	s.splitAt, s.pardonAt = 0, 0
-	if t.established && now-t.began >= goodTermMs {
-		clear(s.suspects)
+// established records that this server's role serves.
+func (e *Election) established() {
+	if e.term == nil {
+		e.term = &term{}
 	}
-	record, known := s.suspects[t.leader]
-	switch self := t.leader == e.o.Self; {
-	case t.leader == 0 || e.bootstrap || !self && !e.up[t.leader]:
+	e.term.established = true
+	e.suspicion.lastNeeded = neededJoin{}
+}
+
+// endTerm discards the term, if there is one, and records how its leader has performed. It returns the leader if the next search should
+// wait for its vote, and otherwise 0.
+func (e *Election) endTerm(now int64) (formerLeader messages.ServerID) {
+	t := e.term
+	if t == nil {
+		return 0
+	}
+	e.term = nil
+	suspects := e.suspicion.suspects
+	if t.established && now-t.began >= goodTermMs {
+		clear(suspects)
+	}
+	led := t.leader == e.o.Self
+	if e.settings.bootstrap || (!led && !e.servers.up[t.leader]) {
+		return 0
+	}
+	_, suspected := suspects[t.leader]
+	switch {
 	case t.established && !t.stalled:
-		delete(s.suspects, t.leader)
-		if !self && e.transferEpoch == 0 {
-			e.formerLeader = t.leader
+		delete(suspects, t.leader)
+		if !led && e.transfers.currentEpoch == 0 {
+			return t.leader
 		}
-	case self && !t.established && !known:
+	case led && !t.established && !suspected:
 		// Only an established term shows that the other voters have the data, and so may elect a leader without this server.
 	case !t.established && now-t.began < slowFailureMs:
-		s.raise(t.leader, 1)
+		e.suspicion.raise(t.leader, 1)
 	default:
-		record.score, record.timeouts, record.round = record.score+suspectScore, record.timeouts+1, t.round
-		if record.timeouts > 1 {
-			record.avoidUntil = now + max(2*e.o.SyncLimitMs, minAvoidMs)
-		}
-		s.suspects[t.leader] = record
+		e.suspicion.timedOut(t, now+max(2*e.o.SyncLimitMs, minAvoidMs))
+	}
+	return 0
+}
+
+// checkLeader reports, once, that a quorum has another leader than this server. Two servers can both be elected when votes cross, and the
+// one that is left without a quorum would otherwise notice only by a timeout.
+func (e *Election) checkLeader() {
+	own := e.outbox.notification.Vote
+	if id := e.servers.recoveredServer(own.Epoch); id != 0 {
+		e.outbox.reportElsewhere(id)
+		return
+	}
+	l := e.servers.establishedLeader(stance{round: e.outbox.round}, nil)
+	if l != nil && l.From != own.Leader {
+		e.outbox.reportElsewhere(l.From)
 	}
 }
 
-// expectsBetterVote reports whether a connected voter has yet to vote in this round, and probably has the best history: it has announced
-// that history in an earlier round, or it was the leader until just now. A restore depends on the election of that server.
-func (e *Election) expectsBetterVote() bool {
-	if id := e.formerLeader; e.up[id] && e.heard[id] == nil && !e.disputed[id] {
-		return true
-	}
-	for id, n := range e.heard { // iteration order does not matter
-		if n.State == messages.Looking && n.Round < e.round && n.Vote.Leader == id && e.counts(id, n) && e.credible(n.Vote) &&
-			(n.Vote.Epoch != e.proposal.Epoch || n.Vote.Zxid != e.proposal.Zxid) && e.better(n.Vote, e.proposal) {
-			return true
+// recoveredServer returns a server of an ensemble that was recovered without the leader of an epoch (troupe recover), or 0. The recovered
+// membership is the valid one, even if that leader has returned with a majority of the members that were given up.
+func (c *electorate) recoveredServer(epoch uint32) messages.ServerID {
+	for _, n := range c.notifications() {
+		if n.Config > c.version && n.Config.Epoch() >= messages.RecoveryGap+epoch {
+			return n.From
 		}
 	}
-	return false
-}
-
-// awaitsBetterVote reports whether the search waits for such a voter. It waits once, for lateVoteMs.
-func (e *Election) awaitsBetterVote(now int64) bool {
-	if e.proposal.Leader == 0 || !e.expectsBetterVote() {
-		return false
-	}
-	if e.lateVoteUntil == 0 {
-		e.lateVoteUntil = now + lateVoteMs
-	}
-	return now < e.lateVoteUntil
+	return 0
 }

@@ -9,7 +9,7 @@ import (
 
 func wantCandidate(t *testing.T, e *Election, candidate messages.ServerID, round uint64) {
 	t.Helper()
-	if n := e.notification; n.Vote.Leader != candidate || n.Round != round {
+	if n := e.outbox.notification; n.Vote.Leader != candidate || n.Round != round {
 		t.Fatalf("votes for %d in round %d, want %d in round %d", n.Vote.Leader, n.Round, candidate, round)
 	}
 }

@@ -1,7 +1,10 @@
 package election
 
-// A server whose disk is stalled can neither lead nor follow, and its peer actor may be blocked. The election therefore withdraws the
-// server without the peer actor: it sends the notifications of a server that abstains, and joins no leader.
+import "github.com/troupekeeper/troupe/messages"
+
+// A server whose disk is stalled can neither lead nor follow. Its peer actor does not block, but while it waits for a disk operation it
+// postpones all messages except those about stalls and the client gate, so it may be unable to end its role. The election therefore
+// withdraws the server without the peer actor: it sends the notifications of a server that abstains, and joins no leader.
 
 type (
 	// DiskStalled reports to the election actor whether this server's disk is stalled. It may be repeated.
@@ -19,26 +22,42 @@ func (e *Election) setStalled(stalled bool, now int64) Output {
 	if stalled == e.stalled {
 		return e.flush()
 	}
-	if e.stalled = stalled; !stalled {
-		if e.awaitsStart {
-			return e.flush()
-		}
-		return e.Start(e.own, now)
-	}
-	e.awaitsStart, e.out.withdrawn = true, true
-	if e.notification != nil { // otherwise this server is still loading its data, and has announced nothing
-		e.looking, e.designated = true, 0
-		e.enter(e.round + 1)
-		e.update(now, true)
+	e.stalled = stalled
+	switch {
+	case stalled:
+		e.withdraw(now)
+	case !e.awaitsStart:
+		return e.Start(e.settings.own, now) // the peer actor has sent Start during the stall
 	}
 	return e.flush()
 }
 
+// withdraw ends this server's search or role, as far as other servers can see.
+func (e *Election) withdraw(now int64) {
+	e.awaitsStart = true
+	e.outbox.pending.withdrawn = true
+	if e.outbox.notification == nil {
+		return // this server is still loading its data, and has announced nothing
+	}
+	e.search = nil
+	e.settings.designated = 0
+	if e.suspicion.passesOver(e.o.Self) {
+		e.outbox.round++ // as in a search, a server enters a new round when it stops passing over itself
+	}
+	e.suspicion.passedOver = nil
+	e.announceWithdrawal(now)
+}
+
+// announceWithdrawal enters a new round, in which this server names no candidate.
+func (e *Election) announceWithdrawal(now int64) {
+	e.outbox.round++
+	e.outbox.announceVote(messages.Vote{}, now)
+	e.observeLeader()
+}
+
 // observeLeader reports, once, the leader that the other servers have elected while this server is withdrawn.
 func (e *Election) observeLeader() {
-	e.finalizeAt = 0
-	if l := e.leaderToJoin(); l != nil && l.From != e.reportedLeader {
-		e.reportedLeader = l.From
-		e.out.Elsewhere = &LeaderElsewhere{Leader: l.From}
+	if l := e.servers.leaderToJoin(stance{round: e.outbox.round}); l != nil {
+		e.outbox.reportElsewhere(l.From)
 	}
 }

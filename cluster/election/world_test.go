@@ -172,7 +172,7 @@ func (w *electionWorld) apply(n *electionNode, out Output) {
 }
 
 func (w *electionWorld) describe(n *electionNode) {
-	last := n.core.notification
+	last := n.core.outbox.notification
 	if last == nil {
 		return
 	}

@@ -60,9 +60,9 @@ func TestWaitForZooKeeperIsReportedOncePerSearch(t *testing.T) {
 	e := linked(majorityOf(1, 2, 3))
 	for range 2 {
 		e.Start(messages.Vote{}, 0)
-		e.awaited = 2
+		e.settings.awaited = 2
 		wantReport(t, e.Notified(followingZooKeeper(3), 1).Mixed, nil)
-		e.awaited = 0
+		e.settings.awaited = 0
 		wantReport(t, e.Tick(2).Mixed, &FollowingMixed{Follows: 3, Looks: 1})
 		wantReport(t, e.Tick(3).Mixed, nil)
 	}
@@ -70,7 +70,7 @@ func TestWaitForZooKeeperIsReportedOncePerSearch(t *testing.T) {
 
 func TestSearchWaitsUntilNoVoterFollowsZooKeeper(t *testing.T) {
 	e := linked(majorityOf(1, 2, 3, 4, 5))
-	e.awaited = 4
+	e.settings.awaited = 4
 	e.Start(ownHistory, 0)
 	for _, n := range []*messages.Notification{
 		voteFor(2, 1), voteFor(3, 1), followingZooKeeper(4), followingZooKeeper(5), followingZooKeeper(9),
