@@ -2,7 +2,6 @@ package election
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -275,11 +274,11 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	switch {
 	case a.up:
 		a.log.Info().Msg("election link down: " + m.Reason)
-		ctx.Send(a.election, PeerDown{ID: a.member.ID, TimedOut: timedOut(m.Reason)})
-	case a.answeredRequest(m.Reason):
+		ctx.Send(a.election, PeerDown{ID: a.member.ID, TimedOut: timedOut(m.Cause)})
+	case a.answeredRequest(parseRefusal(m)):
 	case a.logLimit.Allow(m.Reason, a.rt.Clock.MonoUs()):
 		level := zerolog.InfoLevel
-		if strings.Contains(m.Reason, link.ErrRejected.Error()) {
+		if m.Cause == link.DownRejected || m.Cause == link.DownConnectionRefused {
 			level = zerolog.WarnLevel
 		}
 		a.log.WithLevel(level).Msg("no election link yet: " + m.Reason)
@@ -291,9 +290,8 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	a.goOn(ctx)
 }
 
-// timedOut reports whether the reason for the end of an established link is that the other side was silent. When the kernel gives up
-// first, it reports a timeout or the last ICMP error, which is "connection refused" for a firewall that rejects packets.
-func timedOut(reason string) bool {
-	return strings.Contains(reason, "has been silent") || strings.Contains(reason, "timed out") ||
-		strings.Contains(reason, "connection refused")
+// timedOut reports whether an established link has ended because the other side was silent. When the kernel gives up first, it reports a
+// timeout or the last ICMP error, which is "connection refused" for a firewall that rejects packets.
+func timedOut(cause link.DownCause) bool {
+	return cause == link.DownSilent || cause == link.DownTimedOut || cause == link.DownConnectionRefused
 }

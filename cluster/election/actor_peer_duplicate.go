@@ -68,9 +68,10 @@ func (a *electionPeerActor) rejection(w decision, m link.Accepted) string {
 	return reason
 }
 
-// answeredRequest tells whether a link has ended as a dial-back request does. When nobody dials back for long, the log is told.
-func (a *electionPeerActor) answeredRequest(reason string) bool {
-	if !a.asksDialBack || !isDialBackRequest(reason) {
+// answeredRequest reports whether the link was a dial-back request that the member has accepted, so that its end need not be logged. It
+// returns false once the member has accepted too many requests without dialing back.
+func (a *electionPeerActor) answeredRequest(r refusal) bool {
+	if !a.asksDialBack || r != refusalWithDialBack {
 		return false
 	}
 	a.turned++

@@ -63,7 +63,7 @@ func (p pairing) decide(h messages.Hello, now linkState) decision {
 	return dialBack
 }
 
-// String says the reason that a link is turned away with.
+// String returns the reason with which a link is refused. The texts of dialBack and rejectKept are part of the protocol: see parseRefusal.
 func (w decision) String() string {
 	switch w {
 	case dialBack:
@@ -95,7 +95,21 @@ func (r *duplicate) certain(incarnation uint64, now, silence int64) bool {
 // patientRequests is how many dial-back requests in a row may be answered by the promise alone: two seconds of them.
 const patientRequests = 20
 
-// isDialBackRequest tells by the reason of a link's end whether it was a dial-back request that the member has accepted.
-func isDialBackRequest(reason string) bool {
-	return strings.Contains(reason, dialBack.String()) || strings.Contains(reason, rejectKept.String())
+// refusal classifies the other side's reason for refusing a link that this server has dialed.
+type refusal uint8
+
+const (
+	refusalOther        refusal = iota // any other reason, or the link was not refused
+	refusalWithDialBack                // the member dials back, or has already done so
+)
+
+// parseRefusal classifies the end of a link. A refusal carries only text on the wire, and this is the only function that reads that text.
+func parseRefusal(down link.Down) refusal {
+	if down.Cause != link.DownRejected {
+		return refusalOther
+	}
+	if strings.Contains(down.Reason, dialBack.String()) || strings.Contains(down.Reason, rejectKept.String()) {
+		return refusalWithDialBack
+	}
+	return refusalOther
 }

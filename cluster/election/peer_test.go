@@ -3,6 +3,7 @@ package election
 import (
 	"testing"
 
+	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -35,10 +36,30 @@ func TestPairingDecides(t *testing.T) {
 	}
 }
 
+// The texts are those that released members send and expect.
 func TestAcceptedDialBackRequestsAreRecognized(t *testing.T) {
-	for d, want := range map[decision]bool{dialBack: true, rejectKept: true, rejectLink: false} {
-		if got := isDialBackRequest("closed by the peer: " + d.String()); got != want {
-			t.Errorf("%q: %v, want %v", d, got, want)
+	for _, c := range []struct {
+		cause link.DownCause
+		text  string
+		want  refusal
+	}{
+		{link.DownRejected, "it is dialled back at s1:3888", refusalWithDialBack},
+		{link.DownRejected, "there is a link, or one is being made", refusalWithDialBack},
+		{link.DownRejected, rejectLink.String(), refusalOther},
+		{link.DownOther, dialBack.String(), refusalOther},
+	} {
+		if got := parseRefusal(link.Down{Cause: c.cause, Reason: "the other side refused the link: " + c.text}); got != c.want {
+			t.Errorf("%q with cause %d: refusal %d, want %d", c.text, c.cause, got, c.want)
+		}
+	}
+}
+
+func TestLinkTimesOutOnlyIfNeitherSideClosedIt(t *testing.T) {
+	for cause, want := range map[link.DownCause]bool{
+		link.DownSilent: true, link.DownTimedOut: true, link.DownConnectionRefused: true, link.DownRejected: false, link.DownOther: false,
+	} {
+		if got := timedOut(cause); got != want {
+			t.Errorf("cause %d: timed out %v, want %v", cause, got, want)
 		}
 	}
 }

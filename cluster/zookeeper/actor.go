@@ -1,6 +1,8 @@
 package zookeeper
 
 import (
+	"errors"
+
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
@@ -132,7 +134,7 @@ func (a *leaderActor) flush(ctx actor.Context) {
 		a.write(ctx, out.Leader)
 	}
 	if out.HangUp {
-		a.disconnect(out.Status.Reason)
+		a.disconnect(errors.New(out.Status.Reason))
 	}
 	if out.Reattach {
 		a.reattach()
@@ -225,7 +227,7 @@ func (a *leaderActor) stop() {
 	}
 	for _, s := range a.servers {
 		if s.conn != nil {
-			a.abandon(s, "")
+			a.abandon(s, nil)
 		}
 	}
 	a.conn = nil

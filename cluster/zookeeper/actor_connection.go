@@ -41,6 +41,9 @@ const (
 // errAbandoned is the error of a connection that its owner has abandoned.
 var errAbandoned = errors.New("connection abandoned")
 
+// errNoResponse is the error of a connection that the server closed before its first packet. Its text follows the server's address.
+var errNoResponse = errors.New("closed the connection without responding")
+
 // connection is a connection, or connection attempt, to one ZooKeeper server. It is an actor with its own goroutine that reads until
 // the connection closes. A snapshot has no length prefix, so its reader must be able to block for the next byte.
 type connection struct {
@@ -169,7 +172,7 @@ func (c *connection) greet(r io.Reader) (epoch uint32, err error) {
 	p, err := ReadPacket(r)
 	switch {
 	case errors.Is(err, io.EOF):
-		return 0, errors.New(c.address + closedSilently)
+		return 0, fmt.Errorf("%s %w", c.address, errNoResponse)
 	case err != nil:
 		return 0, fmt.Errorf("%s: %w", c.address, err)
 	case p.Type != PacketLeaderInfo:

@@ -35,7 +35,7 @@ type server struct {
 	conn        *connection // the attempt in progress, or nil
 	endedAt     int64       // when the last attempt ended, in monotonic microseconds
 	failedSyncs int         // consecutive attempts in which this ZooKeeper server was the leader but synchronization did not complete
-	reason      string
+	err         error       // why the last attempt failed; nil if there was none, or if this server gave it up for another one
 }
 
 // backoff returns the delay before the next attempt. A leader that is already sending its maximum number of snapshots closes new
@@ -78,14 +78,14 @@ func (a *leaderActor) poll(ctx actor.Context) {
 			limit = a.opts.SyncLimit
 		}
 		if silent := a.conn.silent(now); silent > limit.Microseconds() {
-			a.lost(fmt.Sprintf("ZooKeeper's leader at %s has been silent for %d ms", a.conn.address, silent/1000))
+			a.lost(fmt.Errorf("ZooKeeper's leader at %s has been silent for %d ms", a.conn.address, silent/1000))
 		}
 		return
 	}
 	for _, s := range a.servers {
 		switch {
 		case s.conn != nil && s.conn.silent(now) > a.opts.InitLimit.Microseconds():
-			a.abandon(s, s.address+" did not respond")
+			a.abandon(s, fmt.Errorf("%s did not respond", s.address))
 		case s.conn == nil && (s.endedAt == 0 || now-s.endedAt >= s.backoff().Microseconds()):
 			a.dial(ctx, s)
 		}
@@ -98,7 +98,7 @@ func (a *leaderActor) dial(ctx actor.Context, s *server) {
 	props := a.opts.Runtime.PinnedProps("zookeeper-connection", func() actor.Actor { return conn })
 	pid, err := ctx.SpawnNamed(props, fmt.Sprintf("connection-%d", a.dialed))
 	if err != nil {
-		a.gone(s, err.Error())
+		a.gone(s, err)
 		return
 	}
 	conn.pid, s.conn = pid, conn
@@ -112,14 +112,14 @@ func (a *leaderActor) serverOf(c *connection) *server {
 }
 
 // abandon closes a server's connection.
-func (a *leaderActor) abandon(s *server, reason string) {
+func (a *leaderActor) abandon(s *server, err error) {
 	s.conn.abandon()
 	a.opts.Runtime.System.Root.Stop(s.conn.pid)
-	a.gone(s, reason)
+	a.gone(s, err)
 }
 
-func (a *leaderActor) gone(s *server, reason string) {
-	s.conn, s.endedAt, s.reason = nil, a.opts.Runtime.Clock.MonoUs(), reason
+func (a *leaderActor) gone(s *server, err error) {
+	s.conn, s.endedAt, s.err = nil, a.opts.Runtime.Clock.MonoUs(), err
 }
 
 // leaderFound continues with the first leader that responds.
@@ -129,14 +129,14 @@ func (a *leaderActor) leaderFound(ctx actor.Context, m leaderFound) {
 		return // the connection was abandoned
 	}
 	if err := a.core.Connected(s.address, m.epoch); err != nil {
-		a.abandon(s, err.Error())
+		a.abandon(s, err)
 		return
 	}
 	a.conn, a.output, a.writing = m.conn, nil, false
 	s.failedSyncs++
 	for _, other := range a.servers {
 		if other != s && other.conn != nil {
-			a.abandon(other, "")
+			a.abandon(other, nil)
 		}
 	}
 }
@@ -147,11 +147,10 @@ func (a *leaderActor) connClosed(c *connection, err error) {
 	switch {
 	case s == nil:
 	case c != a.conn:
-		reason := err.Error()
 		if errors.Is(err, syscall.ECONNREFUSED) { // servers that are not the leader refuse connections
-			reason = s.address + " refused the connection"
+			err = fmt.Errorf("%s refused the connection", s.address)
 		}
-		a.abandon(s, reason)
+		a.abandon(s, err)
 		a.noLeader()
 	case errors.Is(err, txn.ErrFormat) || errors.Is(err, tree.ErrRecord):
 		a.core.stop("cannot decode the data from ZooKeeper's leader at %s: %v", c.address, err)
@@ -159,27 +158,24 @@ func (a *leaderActor) connClosed(c *connection, err error) {
 		if errors.Is(err, io.EOF) {
 			err = errors.New("it closed the connection")
 		}
-		a.lost(fmt.Sprintf("lost ZooKeeper's leader at %s: %v", c.address, err))
+		a.lost(fmt.Errorf("lost ZooKeeper's leader at %s: %w", c.address, err))
 	}
 }
 
-// closedSilently is appended to a server's address to report that the server closed the connection without responding.
-// closedSilentlyHint lists the likely causes, and is appended only once for all such servers.
-const (
-	closedSilently     = " closed the connection without responding"
-	closedSilentlyHint = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires " +
-		"TLS (sslQuorum) or SASL (quorum.auth.serverRequireSasl)"
-)
+// noResponseHint lists the likely causes of errNoResponse. It is appended only once for all servers.
+const noResponseHint = ". The port must be the first port of a server.N line in ZooKeeper's configuration; if it is, the server requires " +
+	"TLS (sslQuorum) or SASL (quorum.auth.serverRequireSasl)"
 
 // noLeader reports why no leader was found, once all servers have been tried.
 func (a *leaderActor) noLeader() {
 	reasons, hint := make([]string, len(a.servers)), ""
 	for i, s := range a.servers {
-		if reasons[i] = s.reason; s.reason == "" {
+		if s.err == nil {
 			return
 		}
-		if strings.HasSuffix(s.reason, closedSilently) {
-			hint = closedSilentlyHint
+		reasons[i] = s.err.Error()
+		if errors.Is(s.err, errNoResponse) {
+			hint = noResponseHint
 		}
 	}
 	a.core.Lost("no ZooKeeper server is the leader: " + strings.Join(reasons, "; ") + hint)
@@ -195,18 +191,18 @@ func (a *leaderActor) childGone(who *actor.PID) {
 }
 
 // lost closes the connection to the leader and starts looking for the next one.
-func (a *leaderActor) lost(reason string) {
+func (a *leaderActor) lost(err error) {
 	for _, s := range a.servers {
-		s.reason = ""
+		s.err = nil
 	}
-	a.disconnect(reason)
-	a.core.Lost(reason)
+	a.disconnect(err)
+	a.core.Lost(err.Error())
 }
 
-func (a *leaderActor) disconnect(reason string) {
+func (a *leaderActor) disconnect(err error) {
 	a.updateLastContact(a.opts.Runtime.Clock.MonoUs())
 	if s := a.serverOf(a.conn); a.conn != nil && s != nil {
-		a.abandon(s, reason)
+		a.abandon(s, err)
 	}
 	a.conn, a.output = nil, nil
 }

@@ -206,3 +206,23 @@ func TestLogin(t *testing.T) {
 		t.Errorf("a wrong password: %v", err)
 	}
 }
+
+// A server that closes the connection without responding probably expects another protocol, so the status explains the likely causes.
+func TestHintForAServerThatDoesNotRespond(t *testing.T) {
+	at := listen(t)
+	w := startWorld(t, at.Addr().String())
+	l := accept(t, at)
+	if _, err := ReadPacket(l.r); err != nil {
+		t.Fatal(err)
+	}
+	_ = l.Close()
+	want := "no ZooKeeper server is the leader: " + at.Addr().String() + " closed the connection without responding" + noResponseHint
+	poll, deadline := time.Tick(time.Millisecond), time.After(testTimeout)
+	for status := w.status.Load(); status == nil || status.Reason != want; status = w.status.Load() {
+		select {
+		case <-poll:
+		case <-deadline:
+			t.Fatalf("the status is %+v, want the reason %q", status, want)
+		}
+	}
+}
