@@ -44,12 +44,12 @@ func NewStage(env *stage.Env) actor.Actor {
 	alive := func(id messages.ConnID) bool { return env.Conns.PID(id) != nil }
 	a := &finalActor{env: env, core: New(env.Tree.Own(), env.Auth, env.Metrics, alive)}
 	if a.reads, _ = env.Reads.(*DirectReads); a.reads != nil {
-		a.core.lists = a.reads.lists
+		a.core.reader.lists = a.reads.lists
 	}
-	a.core.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
+	a.core.reader.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
 	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
 	a.core.panicked = func(r *messages.Request, reason any) { env.RequestPanicked(stage.NameFinal, r, reason) }
-	a.core.outcomeLost = func(r *messages.Request) {
+	a.core.completer.outcomeLost = func(r *messages.Request) {
 		const text = "closing connections after a change of leader: the error of a rejected write was lost"
 		engine.Limited(env.Runtime).On(&env.Log, zerolog.InfoLevel, text).Stringer("session", r.Session).Msg(text)
 	}
@@ -57,21 +57,24 @@ func NewStage(env *stage.Env) actor.Actor {
 	if a.reads != nil {
 		a.reads.stepSize.Store(int64(a.core.stepSize))
 	}
-	a.core.wantsReasons = env.Conns.WantsReasons
-	a.core.isLegacy = func(id messages.ConnID) bool {
+	a.core.replies.wantsReasons = env.Conns.WantsReasons
+	a.core.replies.isLegacy = func(id messages.ConnID) bool {
 		stats := env.Conns.Stats(id)
 		return stats != nil && stats.Legacy.Load()
 	}
 	a.core.readOnly = env.Role == stage.RoleReadOnly
-	a.core.growth = messages.Applied{Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps}
-	if env.ZooKeeper != nil {
-		a.core.compare = env.ZooKeeper.Compare
+	a.core.applier.growth = messages.Applied{
+		Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps,
 	}
-	a.core.maxWatches, a.core.overLimit, a.core.evicting = env.Options.Conn.MaxWatches, a.overLimit, a.evicting
+	if env.ZooKeeper != nil {
+		a.core.applier.compare = env.ZooKeeper.Compare
+	}
+	a.core.overLimit = a.overLimit
+	a.core.watches.maxWatches, a.core.watches.evicting = env.Options.Conn.MaxWatches, a.evicting
 	a.publishWatches()
 	if env.Custom != nil && len(env.Custom.BeforeReply) > 1 {
-		a.core.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
-		a.core.values = replyvalues.CollectorOf(a.core.shown.Values)
+		a.core.replies.shown, env.ShowsReplies = custom.NewReplies(env.Conns, env.Options.Stages), true
+		a.core.replies.values = replyvalues.CollectorOf(a.core.replies.shown.Values)
 	}
 	return a
 }
@@ -104,7 +107,7 @@ func (a *finalActor) handle(ctx actor.Context) {
 	case *messages.WatchQuery:
 		ctx.Respond(a.core.WatchReport(m.List, a.sessionOf))
 	case watchAdminQuery:
-		ctx.Respond(m.answer(a.core))
+		ctx.Respond(m.answer(a.core.watches.table))
 	case beginSnapshot:
 		a.env.Tree.Write(func(t *tree.Tree) { a.image = t.BeginSnapshot() })
 		ctx.Send(a.env.Snapshotter, snapshotBegun{by: m.by, image: a.image})
@@ -119,7 +122,7 @@ func (a *finalActor) handle(ctx actor.Context) {
 		ctx.Send(m.To, stage.Quiet{Stage: stage.NameFinal})
 	case stage.Relink:
 		a.env.Relink(m)
-		a.core.compare = nil
+		a.core.applier.compare = nil
 	case engine.Drained:
 		a.flush(ctx)
 		a.core.Rested()
@@ -148,7 +151,7 @@ func (a *finalActor) deliveries(ctx actor.Context, m *messages.Deliveries) {
 	a.measure(m.Items)
 	a.tell(ctx, m.Items)
 	a.env.DoneWith(m)
-	if len(a.core.orders) > 0 || !a.core.lists.empty() {
+	if a.core.reader.hasCached() {
 		a.keepOrders(ctx)
 	}
 }
@@ -173,9 +176,10 @@ func (a *finalActor) deliver(ctx actor.Context, batch []messages.Delivery, end i
 			a.failed(err)
 			return
 		}
-		if items = items[n:]; a.core.long.blocker != nil {
+		items = items[n:]
+		if a.core.scheduler.long.blocker != nil {
 			a.awaitReads(ctx, batch[end-len(items):])
-			now = a.core.now
+			now = a.core.replies.now
 		}
 		if a.core.Full() {
 			a.flush(ctx)
@@ -232,7 +236,7 @@ func (a *finalActor) flush(ctx actor.Context) {
 	a.publishWatches()
 	out := a.core.Flush()
 	a.send(ctx, out)
-	if a.core.large == nil {
+	if a.core.applier.large == nil {
 		a.reads.settle()
 	}
 	a.core.Sent(out)
@@ -241,12 +245,12 @@ func (a *finalActor) flush(ctx actor.Context) {
 
 // send routes only those messages through the custom stages at BeforeReply that cannot bypass them.
 func (a *finalActor) send(ctx actor.Context, out messages.Outbox) {
-	if a.core.shown == nil {
+	if a.core.replies.shown == nil {
 		a.env.Dispatch(ctx, nil, out)
 		return
 	}
 	for i := range out {
-		if conn := a.core.shown.Bypass(out[i]); conn != nil {
+		if conn := a.core.replies.shown.Bypass(out[i]); conn != nil {
 			ctx.Send(conn, out[i].Msg)
 		} else {
 			a.env.Dispatch(ctx, nil, out[i:i+1])
@@ -284,11 +288,11 @@ func (a *finalActor) sessionOf(id messages.ConnID) messages.SessionID { return a
 // keeps its locks, and nothing else shows that.
 func (a *finalActor) evicting(conn messages.ConnID, setting string) {
 	const text = "closing a connection because restored watches exceed a limit"
-	paths, bytes := a.core.watches.ConnMemory(conn)
+	paths, bytes := a.core.watches.table.ConnMemory(conn)
 	h := stage.MemoryHolder{Address: a.env.Conns.Remote(conn), Session: a.env.Conns.Session(conn), Count: int64(paths), Bytes: bytes}
 	engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.WarnLevel, text).
 		Str("client", h.Address).Stringer("session", h.Session).Int("paths", paths).Str("limit", setting).Msg(text)
 	if m := a.core.clientMemory(); m != nil {
-		m.Evicted.Store(&stage.WatchEviction{Client: h, Setting: setting, At: a.core.now})
+		m.Evicted.Store(&stage.WatchEviction{Client: h, Setting: setting, At: a.core.replies.now})
 	}
 }

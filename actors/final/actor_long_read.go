@@ -10,7 +10,7 @@ import (
 // scheduleRead requests a turn for the next step of the long reads. If a.steps has paused a handler by then, it uses the message for a step
 // of its own and sends another one, so one message remains for continueReads.
 func (a *finalActor) scheduleRead(ctx actor.Context) {
-	if len(a.core.long.queue) > 0 && !a.reading {
+	if len(a.core.scheduler.long.queue) > 0 && !a.reading {
 		a.reading = true
 		ctx.Send(ctx.Self(), engine.Continue{})
 	}
@@ -18,7 +18,7 @@ func (a *finalActor) scheduleRead(ctx actor.Context) {
 
 func (a *finalActor) continueReads(ctx actor.Context) {
 	if a.over {
-		a.core.long.cancelAll()
+		a.core.scheduler.long.cancelAll()
 	}
 	a.reading = false
 	a.stepRead(ctx)
@@ -26,12 +26,13 @@ func (a *finalActor) continueReads(ctx actor.Context) {
 }
 
 func (a *finalActor) stepRead(ctx actor.Context) {
-	if len(a.core.long.queue) == 0 {
+	if len(a.core.scheduler.long.queue) == 0 {
 		return
 	}
 	a.flush(ctx)
-	a.core.stepLongRead(a.env.Clock.MonoUs())
-	if a.flush(ctx); len(a.core.orders) > 0 || !a.core.lists.empty() {
+	a.core.scheduler.stepLongRead(a.env.Clock.MonoUs())
+	a.flush(ctx)
+	if a.core.reader.hasCached() {
 		a.keepOrders(ctx)
 	}
 }
@@ -46,22 +47,22 @@ func (a *finalActor) mayBlock(msg any) bool {
 	for i := len(m.Items) - 1; i >= 0; i-- {
 		if d := &m.Items[i]; cannotBeHeld(d) {
 			write = true
-		} else if write && a.core.isLong(&d.Request, false) {
+		} else if write && a.core.scheduler.estimator.isLong(&d.Request, false) {
 			return true
 		}
 	}
-	return write && a.core.held > 0
+	return write && a.core.scheduler.held > 0
 }
 
 // awaitReads continues the long reads until they no longer block the first of the deliveries. Other sessions' reads overtake it meanwhile.
 func (a *finalActor) awaitReads(ctx actor.Context, items []messages.Delivery) {
 	f := a.core
-	if !f.blocked(&items[0]) {
+	if !f.scheduler.blocked(&items[0]) {
 		return
 	}
 	a.beginOvertaking()
-	for a.overtake(ctx, items); f.blocked(&items[0]); a.steps.Pause() {
+	for a.overtake(ctx, items); f.scheduler.blocked(&items[0]); a.steps.Pause() {
 		a.stepRead(ctx)
 	}
-	f.waiting = nil
+	f.scheduler.waiting = nil
 }

@@ -34,15 +34,16 @@ func (a *finalActor) other(ctx actor.Context) {
 		a.sorting = nil
 		a.keepOrders(ctx)
 	case dropOrders:
-		a.core.lists.dropUnused()
-		if a.unused = nil; a.core.DropOrders(a.env.Clock.MonoUs()) || !a.core.lists.empty() {
+		a.core.reader.lists.dropUnused()
+		a.unused = nil
+		if a.core.DropOrders(a.env.Clock.MonoUs()) || !a.core.reader.lists.empty() {
 			a.keepOrders(ctx)
 		}
 	case *actor.Stopping:
 		// Disable direct reads. The server's next role replays uncommitted transactions into this tree without taking the lock, and
 		// connections may still be open at that time.
 		a.env.Tree.Write(func(*tree.Tree) { a.reads.close() })
-		a.core.long.cancelAll()
+		a.core.scheduler.long.cancelAll()
 		for _, timer := range []engine.Timer{a.sorting, a.unused} {
 			if timer != nil {
 				timer.Stop()
@@ -55,7 +56,8 @@ func (a *finalActor) other(ctx actor.Context) {
 
 // `written` serves a connection's held requests, which may start sorting the children of a node.
 func (a *finalActor) written(ctx actor.Context, m *messages.OutputWritten) {
-	if a.core.Written(m, a.env.Clock.MonoUs()); len(a.core.orders) > 0 {
+	a.core.Written(m, a.env.Clock.MonoUs())
+	if len(a.core.reader.orders.kept) > 0 {
 		a.keepOrders(ctx)
 	}
 }
@@ -65,9 +67,9 @@ func (a *finalActor) keepOrders(ctx actor.Context) {
 	if a.sorting == nil && a.core.Sort() {
 		a.sorting = a.later(ctx, sortInterval, sortMore{})
 	}
-	if len(a.core.awaiting) > 0 && !a.over {
+	if len(a.core.scheduler.awaiting) > 0 && !a.over {
 		a.core.Resume(a.env.Clock.MonoUs())
-		if len(a.core.awaiting) > 0 && a.sorting == nil { // a resumed connection needs another order
+		if len(a.core.scheduler.awaiting) > 0 && a.sorting == nil { // a resumed connection needs another order
 			a.sorting = a.later(ctx, sortInterval, sortMore{})
 		}
 	}

@@ -30,8 +30,8 @@ func BenchmarkChangesBeforeManyWatchers(b *testing.B) {
 		b.Fatal(err)
 	}
 	for c := range messages.ConnID(watchers) {
-		f.record(c + 1)
-		f.watches.AddPersistent(c+1, "/", true)
+		f.conns.record(c + 1)
+		f.watches.table.AddPersistent(c+1, "/", true)
 	}
 	b.ReportAllocs()
 	for b.Loop() {

@@ -27,8 +27,8 @@ type budget struct {
 	known   bool
 }
 
-func (f *Processor) newBudget(r *messages.Request, work int) budget {
-	return budget{work: work, auth: f.auth, ids: r.Identities}
+func (env *environment) newBudget(r *messages.Request, work int) budget {
+	return budget{work: work, auth: env.auth, ids: r.Identities}
 }
 
 // mayRead reports whether the client may read n. It reuses the result for consecutive nodes with the same ACL.

@@ -9,7 +9,7 @@ import (
 )
 
 // clientCode returns the code that a client receives for an error, in a reply header or in the results of a multi.
-func (f *Processor) clientCode(c *connState, r *messages.Request, code messages.ErrCode) messages.ErrCode {
+func (enc *encoder) clientCode(c *connState, r *messages.Request, code messages.ErrCode) messages.ErrCode {
 	if r.Op == messages.OpGetData && !c.clickHouse { // without keeper.compatible, this read fails and r.Keeper is never set
 		path := jute.PeekPath(r.Body)
 		c.clickHouse = path == messages.KeeperFlagsPath || path == messages.KeeperAPIVersionPath
@@ -17,30 +17,30 @@ func (f *Processor) clientCode(c *connState, r *messages.Request, code messages.
 	if clientcode.Common(code) {
 		return code
 	}
-	return f.library(c, r).For(r.Op, code)
+	return enc.library(c, r).For(r.Op, code)
 }
 
 // library returns what a connection has shown about its client's library.
-func (f *Processor) library(c *connState, r *messages.Request) clientcode.Client {
-	legacy := f.isLegacy != nil && f.isLegacy(c.id)
-	return clientcode.Client{Own: f.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
+func (enc *encoder) library(c *connState, r *messages.Request) clientcode.Client {
+	legacy := enc.isLegacy != nil && enc.isLegacy(c.id)
+	return clientcode.Client{Own: enc.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
 }
 
 // appendFailure completes the reply to a multi whose header has an error code. A read-only server replies exactly as ZooKeeper does.
-func (f *Processor) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
-	if r.Op == messages.OpMulti && !f.readOnly {
-		c.pending.Frames = f.library(c, r).AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
+func (enc *encoder) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
+	if r.Op == messages.OpMulti && !enc.readOnly {
+		c.pending.Frames = enc.library(c, r).AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
 	}
 }
 
 // clickHouseResults returns the results for a multi of ClickHouse that a limit or a rule has rejected as a whole, and nil for any other
 // request. ClickHouse raises a logical error if such a multi has no failed operation, so the first one gets the code. Codes that describe a
 // node are not attributed to it, because ClickHouse would draw conclusions about that node.
-func (f *Processor) clickHouseResults(c *connState, r *messages.Request, code messages.ErrCode) []messages.ErrCode {
-	if r.Op != messages.OpMulti || !r.Keeper && !c.clickHouse || f.isOwnClient(c) {
+func (enc *encoder) clickHouseResults(c *connState, r *messages.Request, code messages.ErrCode) []messages.ErrCode {
+	if r.Op != messages.OpMulti || (!r.Keeper && !c.clickHouse) || enc.isOwnClient(c) {
 		return nil
 	}
-	if sent := f.clientCode(c, r, code); sent != messages.ErrSystemError && sent != messages.ErrBadArguments && sent != messages.ErrNoAuth {
+	if sent := enc.clientCode(c, r, code); sent != messages.ErrSystemError && sent != messages.ErrBadArguments && sent != messages.ErrNoAuth {
 		return nil
 	}
 	d := jute.NewDecoder(r.Body)
@@ -55,6 +55,35 @@ func (f *Processor) clickHouseResults(c *connState, r *messages.Request, code me
 }
 
 // isOwnClient reports whether the client has asked for the reasons of rejections, which only Troupe's client does.
-func (f *Processor) isOwnClient(c *connState) bool {
-	return f.wantsReasons != nil && f.wantsReasons(c.id)
+func (enc *encoder) isOwnClient(c *connState) bool {
+	return enc.wantsReasons != nil && enc.wantsReasons(c.id)
+}
+
+// reject replies with an error code. If a custom stage rejected the request, a client that has asked for reasons also gets `by`.
+func (enc *encoder) reject(c *connState, r *messages.Request, code messages.ErrCode, by *messages.Rejection) {
+	if results := enc.clickHouseResults(c, r, code); results != nil {
+		start := enc.ok(c, r)
+		enc.appendMultiErrors(c, r, results)
+		enc.end(c, r, start)
+		return
+	}
+	start := enc.begin(c, r, enc.zxid(), code)
+	enc.appendReason(c, by)
+	enc.end(c, r, start)
+}
+
+// appendReason appends a rejection record to the current reply, if there is a rejection and the client has asked for reasons.
+func (enc *encoder) appendReason(c *connState, by *messages.Rejection) {
+	if by != nil && enc.wantsReasons != nil && enc.wantsReasons(c.id) {
+		c.pending.Frames = jute.AppendRejection(c.pending.Frames, by)
+	}
+}
+
+func (enc *encoder) appendMultiErrors(c *connState, r *messages.Request, results []messages.ErrCode) {
+	dst := slices.Grow(c.pending.Frames, (len(results)+1)*resultOverhead)
+	for _, code := range results {
+		res := jute.MultiResult{Op: messages.OpError, Err: enc.clientCode(c, r, code)}
+		dst = res.Append(dst)
+	}
+	c.pending.Frames = jute.AppendMultiEnd(dst)
 }

@@ -24,8 +24,8 @@ func codeClient(t *testing.T, kind string) *readsKit {
 	t.Helper()
 	k := newReadsKit(t)
 	k.keeper = kind == "ClickHouse"
-	k.f.wantsReasons = func(messages.ConnID) bool { return kind == "Troupe" }
-	k.f.isLegacy = func(messages.ConnID) bool { return kind == "legacy" }
+	k.f.replies.wantsReasons = func(messages.ConnID) bool { return kind == "Troupe" }
+	k.f.replies.isLegacy = func(messages.ConnID) bool { return kind == "legacy" }
 	if kind == "ClickHouse without keeper.compatible" {
 		k.f.keeper = stage.NewKeeper(false)
 		k.want(k.get(messages.KeeperFlagsPath), messages.ErrNoNode.Error())

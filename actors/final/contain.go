@@ -28,8 +28,8 @@ func (m replyMark) truncate(c *connState) {
 
 // failOnPanic is deferred by a read. It replaces the reply by a system error. Clients ignore the result of setWatches and would not notice
 // that they lack watches, so that request closes the connection instead.
-func (f *Processor) failOnPanic(c *connState, r *messages.Request, mark replyMark) {
-	if f.panicked == nil {
+func (enc *encoder) failOnPanic(c *connState, r *messages.Request, mark replyMark) {
+	if enc.panicked == nil {
 		return
 	}
 	reason := recover()
@@ -37,35 +37,35 @@ func (f *Processor) failOnPanic(c *connState, r *messages.Request, mark replyMar
 		return
 	}
 	passCancellation(reason)
-	f.panicked(r, reason)
+	enc.panicked(r, reason)
 	mark.truncate(c)
 	if r.Op.Base() == messages.OpSetWatches {
-		f.closeAfter(c)
+		enc.closeAfter(c)
 		return
 	}
-	f.fail(c, r, messages.ErrSystemError)
+	enc.fail(c, r, messages.ErrSystemError)
 }
 
 // closeOnPanic is deferred by code that reports a committed transaction to a client, in a reply or a watch event. An error code would be
 // wrong, because the transaction has taken effect, so it closes the connection.
-func (f *Processor) closeOnPanic(c *connState, r *messages.Request, mark replyMark) {
-	if f.panicked == nil {
+func (enc *encoder) closeOnPanic(c *connState, r *messages.Request, mark replyMark) {
+	if enc.panicked == nil {
 		return
 	}
 	if reason := recover(); reason != nil {
-		f.panicked(r, reason)
+		enc.panicked(r, reason)
 		mark.truncate(c)
-		f.closeAfter(c)
+		enc.closeAfter(c)
 	}
 }
 
 // rejectOnPanic is deferred while the error of a rejected write is reconstructed. Prep gives such a write the same error.
-func (f *Processor) rejectOnPanic(r *messages.Request, outcome **messages.Completion) {
-	if f.panicked == nil {
+func (cp *completer) rejectOnPanic(r *messages.Request, outcome **messages.Completion) {
+	if cp.panicked == nil {
 		return
 	}
 	if reason := recover(); reason != nil {
-		f.panicked(r, reason)
+		cp.panicked(r, reason)
 		*outcome = &messages.Completion{Ticket: r.Ticket, Err: messages.ErrSystemError}
 	}
 }
@@ -74,8 +74,8 @@ func (f *Processor) rejectOnPanic(r *messages.Request, outcome **messages.Comple
 var watchEvent = messages.Request{Op: messages.OpNotification}
 
 // ignorePanic is deferred by a check that precedes a read. The read runs the same code, and fails.
-func (f *Processor) ignorePanic() {
-	if f.panicked != nil {
+func (sc *scheduler) ignorePanic() {
+	if sc.panicked != nil {
 		passCancellation(recover())
 	}
 }

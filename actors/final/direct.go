@@ -42,10 +42,10 @@ type exclusion = func(*messages.Request) bool
 func NewDirectReads(t *tree.Shared, reg *auth.Registry, rt *engine.Runtime) *DirectReads {
 	d := &DirectReads{tree: t, clock: rt.Clock, metrics: rt.Metrics, lists: newListCache()}
 	d.readers.New = func() any {
-		core := New(t.Own(), reg, rt.Metrics, nil)
-		core.lists = d.lists
-		core.panicked = func(r *messages.Request, reason any) { rt.RequestPanicked("connection", r, reason) }
-		return newReader(core)
+		env := &environment{tree: t.Own(), auth: reg, metrics: rt.Metrics}
+		env.panicked = func(r *messages.Request, reason any) { rt.RequestPanicked("connection", r, reason) }
+		rd := newReader(env, d.lists)
+		return &directReader{reader: rd, estimator: newEstimator(rd)}
 	}
 	return d
 }
@@ -59,19 +59,13 @@ func (d *DirectReads) Exclude(needed func(*messages.Request) bool) {
 	}
 }
 
-// reader answers the reads of one connection at a time.
-type reader struct {
-	core  *Processor
-	state connState
-	items []messages.Request
-	n     int
-	read  func(*tree.Tree)
-}
-
-func newReader(core *Processor) *reader {
-	r := &reader{core: core}
-	r.read = r.answer // bound once, to avoid an allocation per call
-	return r
+// directReader answers the reads of one connection at a time.
+type directReader struct {
+	reader    *reader
+	estimator estimator
+	state     connState
+	items     []messages.Request
+	n         int
 }
 
 // Answer answers as many requests from the start of a connection's batch as it can. It returns how many it answered, and their replies.
@@ -85,9 +79,9 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 			return 0, out
 		}
 	}
-	r := d.readers.Get().(*reader)
+	r := d.readers.Get().(*directReader)
 	began := d.clock.MonoUs()
-	r.core.now, r.core.stepSize, r.items, r.n = began, int(d.stepSize.Load()), items, 0
+	r.reader.replies.now, r.reader.stepSize, r.items, r.n = began, int(d.stepSize.Load()), items, 0
 	d.tree.Peek(func(t *tree.Tree) { // the tree is unsettled throughout a large transaction
 		if !d.unsettled.Load() && !d.closed.Load() && upToDate() {
 			r.answer(t)
@@ -95,7 +89,7 @@ func (d *DirectReads) Answer(items []messages.Request, upToDate func() bool) (n 
 	})
 	if n = r.n; n > 0 {
 		out = r.take()
-		d.measure(r.core, int64(n), d.clock.MonoUs()-began)
+		d.measure(r.reader, int64(n), d.clock.MonoUs()-began)
 	}
 	r.items = nil
 	d.readers.Put(r)
@@ -114,7 +108,7 @@ func before(items []messages.Request, excluded exclusion) []messages.Request {
 
 // `answer` answers requests until it reaches one that must go through the pipeline, or until enough output for the client has
 // accumulated.
-func (r *reader) answer(t *tree.Tree) {
+func (r *directReader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
 		q := &r.items[r.n]
@@ -124,29 +118,32 @@ func (r *reader) answer(t *tree.Tree) {
 		if next := r.items[r.n:]; r.n%tree.PrefetchGroup == 0 {
 			hints = t.Prefetch(len(next), func(i int) string { return jute.PeekPath(next[i].Body) })
 		}
-		if r.core.hint = hints[r.n%tree.PrefetchGroup]; r.core.isLong(q, true) {
+		r.reader.hint = hints[r.n%tree.PrefetchGroup]
+		if r.estimator.isLong(q, true) {
 			return
 		}
-		r.core.answerRead(&r.state, q)
+		r.reader.answer(&r.state, q)
 	}
 }
 
 // take returns the replies.
-func (r *reader) take() messages.Output {
+func (r *directReader) take() messages.Output {
 	out := r.state.pending
 	out.Conn = r.items[0].Conn
 	r.state = connState{}
-	clear(r.core.dirty)
-	r.core.dirty = r.core.dirty[:0]
+	enc := r.reader.replies
+	clear(enc.dirty)
+	enc.dirty = enc.dirty[:0]
 	return out
 }
 
 // measure records the same read metrics as the commit processor and the final stage.
-func (d *DirectReads) measure(core *Processor, n, took int64) {
+func (d *DirectReads) measure(rd *reader, n, took int64) {
 	d.metrics.ReadsPassed.Observe(n, 1)
 	d.metrics.ReadCommitTime.Observe(0, n)
 	d.metrics.ReadFinalTime.Share(took, n)
-	core.measure()
+	rd.nsReads.flush()
+	rd.replies.measure()
 }
 
 // `direct` reports whether a request can be answered from the tree alone.

@@ -11,15 +11,15 @@ import (
 const shareAfter = 8 << 10
 
 // `event` queues a watch event for a connection.
-func (f *Processor) event(c *connState, zxid int64, e messages.EventType, path string) {
-	f.touch(c)
-	f.metrics.WatchBytes.Add(int64(len(path)))
-	if observe := f.metrics.PathObserver.Load(); observe != nil {
+func (enc *encoder) event(c *connState, zxid int64, e messages.EventType, path string) {
+	enc.touch(c)
+	enc.metrics.WatchBytes.Add(int64(len(path)))
+	if observe := enc.metrics.PathObserver.Load(); observe != nil {
 		(*observe)(engine.PathTraffic{Path: path, Out: eventSize + len(path)})
 	}
 	o := &c.pending
-	if f.share(o, zxid, e, path) {
-		f.cost += len(f.events.last()) / lentShare
+	if enc.share(o, zxid, e, path) {
+		enc.cost += len(enc.events.last()) / lentShare
 		return
 	}
 	if o.Frames == nil {
@@ -27,11 +27,11 @@ func (f *Processor) event(c *connState, zxid int64, e messages.EventType, path s
 	}
 	before := len(o.Frames)
 	o.Frames = appendEvent(o.Frames, zxid, e, path)
-	f.cost += len(o.Frames) - before
+	enc.cost += len(o.Frames) - before
 }
 
 // share makes o reference a shared copy of the event if the event is part of a burst, and reports whether it did.
-func (f *Processor) share(o *messages.Output, zxid int64, e messages.EventType, path string) bool {
+func (enc *encoder) share(o *messages.Output, zxid int64, e messages.EventType, path string) bool {
 	together, inPiece := len(o.Frames), false
 	if n := len(o.Pieces); n > 0 {
 		last := &o.Pieces[n-1]
@@ -41,12 +41,12 @@ func (f *Processor) share(o *messages.Output, zxid int64, e messages.EventType, 
 	if !inPiece && together < shareAfter {
 		return false
 	}
-	f.events.add(zxid, e, path)
-	if inPiece && f.events.extend(&o.Pieces[len(o.Pieces)-1]) {
+	enc.events.add(zxid, e, path)
+	if inPiece && enc.events.extend(&o.Pieces[len(o.Pieces)-1]) {
 		return true
 	}
 	if together >= shareAfter {
-		o.Pieces = append(o.Pieces, messages.Piece{At: len(o.Frames), Data: f.events.last(), Own: true})
+		o.Pieces = append(o.Pieces, messages.Piece{At: len(o.Frames), Data: enc.events.last(), Own: true})
 	}
 	return together >= shareAfter
 }

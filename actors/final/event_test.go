@@ -19,7 +19,7 @@ func TestEventsAreSentWholeAndInOrder(t *testing.T) {
 		f := New(nil, nil, &engine.Metrics{}, func(messages.ConnID) bool { return true })
 		conns, want := make([]*connState, 5), make([][]byte, 5)
 		for i := range conns {
-			conns[i] = f.record(messages.ConnID(i + 1))
+			conns[i] = f.conns.record(messages.ConnID(i + 1))
 		}
 		pieces := 0
 		for step := range 3000 {
@@ -30,14 +30,14 @@ func TestEventsAreSentWholeAndInOrder(t *testing.T) {
 			}
 			for i, c := range conns {
 				if rnd.IntN(6) < i { // the first connection gets no events, the last one most of them
-					f.event(c, zxid, kind, path)
+					f.replies.event(c, zxid, kind, path)
 					want[i] = appendEvent(want[i], zxid, kind, path)
 				}
 			}
 			if rnd.IntN(50) == 0 {
 				i, r := rnd.IntN(len(conns)), messages.Request{Op: messages.OpExists, Xid: int32(step)}
 				before := len(conns[i].pending.Frames)
-				f.header(conns[i], &r, 1, messages.ErrNoNode)
+				f.replies.header(conns[i], &r, 1, messages.ErrNoNode)
 				want[i] = append(want[i], conns[i].pending.Frames[before:]...)
 			}
 			if rnd.IntN(1000) == 0 || step == 2999 {

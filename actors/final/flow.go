@@ -42,12 +42,6 @@ type flow struct {
 // full reports whether requests must wait.
 func (w *flow) full() bool { return w.cost >= window || len(w.held) > 0 }
 
-// spend charges a connection for work done on its behalf.
-func (f *Processor) spend(c *connState, cost int) {
-	c.flow.cost += cost
-	f.cost += cost
-}
-
 // `report` decides whether the connection should acknowledge this output after writing it. The acknowledgment is requested
 // before the window is full, so that a client that reads quickly never has to wait.
 func (w *flow) report() bool {
@@ -61,14 +55,14 @@ func (w *flow) report() bool {
 // `written` is called when the connection confirms that it has written the pending output.
 func (w *flow) written() { w.cost, w.awaited = w.cost-w.awaited, 0 }
 
-func (f *Processor) hold(c *connState, d *messages.Delivery) {
+func (sc *scheduler) hold(c *connState, d *messages.Delivery) {
 	c.flow.held = append(c.flow.held, *d)
-	f.held++
+	sc.held++
 }
 
 // nextHeld removes and returns the first held request of a connection.
-func (f *Processor) nextHeld(c *connState) *messages.Delivery {
-	f.held--
+func (sc *scheduler) nextHeld(c *connState) *messages.Delivery {
+	sc.held--
 	w := &c.flow
 	d := &w.held[0]
 	if w.held = w.held[1:]; len(w.held) == 0 {
@@ -79,25 +73,25 @@ func (f *Processor) nextHeld(c *connState) *messages.Delivery {
 
 // holdBack holds a request that has no transaction if the connection's window is full or the request cannot be answered immediately. It
 // reports whether the request was held. Pings are never held.
-func (f *Processor) holdBack(c *connState, d *messages.Delivery) bool {
-	if d.Request.Op == messages.OpPing || !c.flow.full() && !f.postpone(c, d) {
+func (sc *scheduler) holdBack(c *connState, d *messages.Delivery) bool {
+	if d.Request.Op == messages.OpPing || (!c.flow.full() && !sc.postpone(c, d)) {
 		return false
 	}
-	f.hold(c, d)
+	sc.hold(c, d)
 	return true
 }
 
 // postpone reports whether the next request of a connection needs a sorted order or is a long read, and arranges to serve it later.
-func (f *Processor) postpone(c *connState, d *messages.Delivery) bool {
-	return f.queueIfLong(c, d, false) || f.awaitsOrder(c, d)
+func (sc *scheduler) postpone(c *connState, d *messages.Delivery) bool {
+	return sc.queueIfLong(c, d, false) || sc.awaitsOrder(c, d)
 }
 
 // queueIfLong queues a long read for the next request of a connection if it needs one. A read that overtakes a large transaction has its
 // own limit on its size.
-func (f *Processor) queueIfLong(c *connState, d *messages.Delivery, forced bool) bool {
-	long := f.large == nil && !isRejected(d) && f.isLong(&d.Request, true)
+func (sc *scheduler) queueIfLong(c *connState, d *messages.Delivery, forced bool) bool {
+	long := sc.large == nil && !isRejected(d) && sc.estimator.isLong(&d.Request, true)
 	if long {
-		f.long.add(c, forced)
+		sc.long.add(c, forced)
 	}
 	return long
 }
@@ -106,58 +100,41 @@ func isRejected(d *messages.Delivery) bool {
 	return d.Refusal != nil && d.Refusal.Err != messages.ErrOK
 }
 
-// Written serves a connection's held requests as far as its window allows. nowUs is the time in monotonic microseconds.
-func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
-	c := f.conns[m.Conn]
-	if c == nil {
-		return
-	}
-	f.now = nowUs
+// written serves the held requests of a connection that has written its output, as far as its window allows.
+func (sc *scheduler) written(c *connState) {
 	c.flow.written()
-	f.serveHeld(c)
+	sc.serveHeld(c)
 	// After an overdraft the window can still be full. No reply then carries the request for the next acknowledgment, so an empty output
 	// has to.
 	if c.flow.cost >= window && !c.closed {
-		f.touch(c)
+		sc.replies.touch(c)
 	}
 }
 
-func (f *Processor) serveHeld(c *connState) {
-	for len(c.flow.held) > 0 && c.flow.cost < window && !c.closed && c.flow.long == nil && !f.postpone(c, &c.flow.held[0]) {
-		f.serve(c, f.nextHeld(c))
+func (sc *scheduler) serveHeld(c *connState) {
+	for len(c.flow.held) > 0 && c.flow.cost < window && !c.closed && c.flow.long == nil && !sc.postpone(c, &c.flow.held[0]) {
+		sc.serve(c, sc.nextHeld(c))
 	}
 }
 
 // catchUp answers all held requests of a connection before a transaction of the same client is applied. It stops at a long read.
-func (f *Processor) catchUp(c *connState) {
+func (sc *scheduler) catchUp(c *connState) {
 	if c.flow.order != nil { // later requests must not wait for this order
-		c.flow.order, f.awaiting = nil, slices.DeleteFunc(f.awaiting, func(other *connState) bool { return other == c })
+		c.flow.order, sc.awaiting = nil, slices.DeleteFunc(sc.awaiting, func(other *connState) bool { return other == c })
 	}
 	for len(c.flow.held) > 0 && !c.closed && c.flow.long == nil {
-		if f.overdrawn > overdraft && c.flow.cost >= window {
+		if sc.overdrawn > overdraft && c.flow.cost >= window {
 			c.closed = true
-			f.out = f.out.To(messages.SlotConn, &messages.CloseConn{
+			sc.replies.send(messages.SlotConn, &messages.CloseConn{
 				Conn: c.id, Reason: "the client reads too slowly: the unread replies to its requests before a write use too much memory",
 			})
 			return
 		}
-		if f.queueIfLong(c, &c.flow.held[0], true) {
+		if sc.queueIfLong(c, &c.flow.held[0], true) {
 			return
 		}
 		before := c.flow.cost
-		f.serve(c, f.nextHeld(c))
-		f.overdrawn += c.flow.cost - before
+		sc.serve(c, sc.nextHeld(c))
+		sc.overdrawn += c.flow.cost - before
 	}
-}
-
-// Rested resets the overdraft. It is called when the final stage is idle, which means that no client is waiting.
-func (f *Processor) Rested() { f.overdrawn = 0 }
-
-// serve answers a request that has no transaction.
-func (f *Processor) serve(c *connState, d *messages.Delivery) {
-	if d.Refusal != nil {
-		f.completeWithoutTxn(&d.Request, d.Refusal)
-		return
-	}
-	f.answerRead(c, &d.Request)
 }

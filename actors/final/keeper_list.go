@@ -77,7 +77,7 @@ func (l *listing) isPlain() bool {
 
 // appendShared appends the encoded list that all clients share. Outside a multiRead only the size of a frame limits it, as for getChildren.
 func (l *listing) appendShared() messages.ErrCode {
-	list, encoded := l.f.childList(l.c, l.parent.Node)
+	list, encoded := l.reader.childList(l.c, l.parent.Node)
 	if encoded {
 		l.work -= l.parent.numChildren() * visitWork
 		l.paced = l.work // childList has paced itself
@@ -88,7 +88,7 @@ func (l *listing) appendShared() messages.ErrCode {
 	if !l.fits(len(list)) {
 		return l.tooLarge()
 	}
-	l.f.appendChildList(l.c, l.q.Path, l.parent.Node, list)
+	l.reader.appendChildList(l.c, l.q.Path, l.parent.Node, list)
 	if l.op != messages.OpGetChildren {
 		l.appendStat(l.parent)
 	}
@@ -122,7 +122,7 @@ func (l *listing) appendSelected() messages.ErrCode {
 	l.work, l.paced = math.MaxInt, math.MaxInt // the second visit must reach the same nodes
 	l.encode(nodes)
 	l.work, l.paced = left, left
-	count(&l.f.nsReads, l.q.Path, l.size())
+	count(&l.reader.nsReads, l.q.Path, l.size())
 	return messages.ErrOK
 }
 
@@ -236,7 +236,7 @@ func (l *listing) encode(nodes selection) {
 	// end of a multiRead.
 	const fixed = 3*4 + 2*jute.StatSize + 1
 	o := &l.c.pending
-	l.f.reserve(l.c, fixed+l.size()-l.dataBytes+l.copied)
+	l.reader.replies.reserve(l.c, fixed+l.size()-l.dataBytes+l.copied)
 	o.Frames = jute.AppendInt(o.Frames, int32(l.found))
 	nameAt, statAt := l.reserve(l.nameBytes), 0
 	if l.op != messages.OpGetChildren && l.op != messages.OpListRecursive {
@@ -278,14 +278,14 @@ func (l *listing) appendValue(dir string, e entry, statAt int) {
 		o.Frames = jute.AppendBuffer(o.Frames, e.data())
 		return
 	}
-	l.f.value(l.c, e.Node, e.data())
-	if l.f.values == nil {
+	l.reader.replies.value(l.c, e.Node, e.data())
+	if l.reader.replies.values == nil {
 		return
 	}
 	if !l.q.WithStat {
 		statAt = replyvalues.NoStat
 	}
-	l.f.values.Add(o, messages.JoinPath(string(orRoot(l.q.Path)), dir+string(e.name())), at, statAt)
+	l.reader.replies.values.Add(o, messages.JoinPath(string(orRoot(l.q.Path)), dir+string(e.name())), at, statAt)
 }
 
 // reserve extends the reply by n bytes and returns their offset. The caller must overwrite all of them.

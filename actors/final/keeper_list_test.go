@@ -192,15 +192,15 @@ func TestOrderedListingWaitsForSort(t *testing.T) {
 	}
 	k.f.Resume(2 * orderUnused)
 	got := k.replies()
-	if len(got) != 2 || k.f.held+len(k.f.awaiting) != 0 {
-		t.Fatalf("%d replies, %d requests held", len(got), k.f.held)
+	if len(got) != 2 || k.f.scheduler.held+len(k.f.scheduler.awaiting) != 0 {
+		t.Fatalf("%d replies, %d requests held", len(got), k.f.scheduler.held)
 	}
 	k.want(jute.DecodeKeeperReadResults(&got[0].Decoder)[0].Names, []string{"0101", "0102"})
 
 	for _, q := range []jute.ListRequest{pageOfWideNode, {Version: 1, Path: []byte("/a"), Limit: 2}} {
-		before := k.f.conns[1].flow.cost
+		before := k.f.conns.byID[1].flow.cost
 		reply, _ := k.list(messages.OpListWithOptions, q)
-		if cost := k.f.conns[1].flow.cost - before; len(reply.Names) != 2 || !reply.Truncated || cost > 500 {
+		if cost := k.f.conns.byID[1].flow.cost - before; len(reply.Names) != 2 || !reply.Truncated || cost > 500 {
 			t.Errorf("%+v: got %v at a cost of %d, want 2 names and a cost that is independent of the node's size", q, reply.Names, cost)
 		}
 	}
@@ -214,8 +214,8 @@ func TestOrderedListingPrecedesWriteOfItsClient(t *testing.T) {
 		Proposal: &messages.Proposal{Header: messages.TxnHeader{Zxid: k.zxid + 1}, Body: &messages.DeleteTxn{Path: "/a/0100"}},
 	})
 	got := k.replies()
-	if len(got) != 2 || len(k.f.awaiting) != 0 {
-		t.Fatalf("%d replies, %d connections waiting", len(got), len(k.f.awaiting))
+	if len(got) != 2 || len(k.f.scheduler.awaiting) != 0 {
+		t.Fatalf("%d replies, %d connections waiting", len(got), len(k.f.scheduler.awaiting))
 	}
 	reply := jute.DecodeListReply(&got[0].Decoder, messages.OpListWithOptions)
 	k.want([]any{reply.Names, reply.Truncated}, []any{[]string{"0100", "0101"}, true})
@@ -224,7 +224,7 @@ func TestOrderedListingPrecedesWriteOfItsClient(t *testing.T) {
 func TestPartsOfRequestShareOneBudget(t *testing.T) {
 	k := newWideKit(t)
 	r := messages.Request{Conn: 1, Op: messages.OpMultiRead, Keeper: true}
-	s := k.f.beginReading(k.f.conn(&r), &r, 1<<20)
+	s := k.f.reader.beginReading(k.f.conns.of(&r), &r, 1<<20)
 	s.work = 3 * sortAtOnce * visitWork // enough for one scan
 	q := jute.ListRequest{Path: []byte("/a"), Filter: jute.ListEphemeral}
 	k.want(s.read(messages.OpFilteredList, &q), messages.ErrOK)

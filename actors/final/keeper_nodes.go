@@ -91,19 +91,19 @@ func involvesVirtual(r *messages.Request, path string) bool {
 
 // lookup finds the node that a client sees at a path. If the tree has a node at the path of a virtual one, ZooKeeper's clients keep
 // seeing the stored node. Keeper's clients never do, because flags that were copied from another service would mislead them.
-func (f *Processor) lookup(r *messages.Request, path []byte) (entry, bool) {
-	f.willRead(path)
-	n, found := f.tree.LookupHinted(path, f.hint)
-	if !f.keeper.Enabled() || found && !r.Keeper || !involvesVirtual(r, string(path)) {
+func (rd *reader) lookup(r *messages.Request, path []byte) (entry, bool) {
+	rd.pacer.willRead(path)
+	n, found := rd.tree.LookupHinted(path, rd.hint)
+	if !rd.keeper.Enabled() || (found && !r.Keeper) || !involvesVirtual(r, string(path)) {
 		return entry{Node: n}, found
 	}
 	if len(path) <= 1 {
-		if _, taken := f.tree.LookupString(messages.KeeperPath); taken || !found {
+		if _, taken := rd.tree.LookupString(messages.KeeperPath); taken || !found {
 			return entry{Node: n}, found
 		}
-		return entry{Node: n, keeper: f.keeperNode()}, true
+		return entry{Node: n, keeper: rd.keeperNode()}, true
 	}
-	top := f.keeperNode()
+	top := rd.keeperNode()
 	if string(path) == messages.KeeperPath {
 		return entry{virtual: top}, true
 	}
@@ -116,25 +116,25 @@ func (f *Processor) lookup(r *messages.Request, path []byte) (entry, bool) {
 }
 
 // keeperNode computes /keeper. The flags and the API version both announce features, so they exist only while all members have them.
-func (f *Processor) keeperNode() *virtualNode {
+func (rd *reader) keeperNode() *virtualNode {
 	top := &virtualNode{name: messages.BaseName(messages.KeeperPath), data: []byte{}}
 	add := func(name string, data []byte, guard tree.Node) {
 		top.children = append(top.children, entry{Node: guard, virtual: &virtualNode{name: name, data: data}})
 	}
-	ready := f.keeper.Ready()
+	ready := rd.keeper.Ready()
 	if ready {
 		add(messages.BaseName(messages.KeeperAPIVersionPath), []byte(keeperAPIVersion), tree.Node{})
 	}
-	if f.options.KeeperZone != "" {
-		add("availability_zone", []byte(f.options.KeeperZone), tree.Node{})
+	if rd.options.KeeperZone != "" {
+		add("availability_zone", []byte(rd.options.KeeperZone), tree.Node{})
 	}
-	if config, ok := f.tree.LookupString(messages.ConfigPath); ok {
+	if config, ok := rd.tree.LookupString(messages.ConfigPath); ok {
 		add("config", memberLines(config.Data()), config)
 	}
 	if ready {
-		add(messages.BaseName(messages.KeeperFlagsPath), f.options.KeeperFlags(), tree.Node{})
+		add(messages.BaseName(messages.KeeperFlagsPath), rd.options.KeeperFlags(), tree.Node{})
 	}
-	add("max_request_size", strconv.AppendInt(nil, int64(f.options.Conn.KeeperFrameLimit()), 10), tree.Node{})
+	add("max_request_size", strconv.AppendInt(nil, int64(rd.options.Conn.KeeperFrameLimit()), 10), tree.Node{})
 	return top
 }
 

@@ -20,11 +20,11 @@ const shuffleAmong = 64 << 10
 
 // ordered selects the matching children after StartAfter in byte order.
 func (l *listing) ordered() selection {
-	order, done := l.f.largeOrder(l.parent)
+	order, done := l.reader.orders.largeOrder(l.parent, l.reader.replies.now)
 	if order == nil || !done {
 		return l.smallest()
 	}
-	if long := l.f.long.running; long != nil {
+	if long := l.reader.pacer.running; long != nil {
 		long.order = order
 	}
 	first := order.Before(l.q.StartAfter + "\x00") // the smallest name greater than StartAfter
@@ -40,7 +40,7 @@ func (l *listing) ordered() selection {
 // because a later write of its client is being applied.
 func (l *listing) smallest() selection {
 	wanted := min(l.maxNames, l.parent.numChildren()) + 1 // one more shows whether the result is truncated
-	best := &byName{f: l.f}
+	best := &byName{pacer: l.reader.pacer}
 	var bound []byte // if not nil, enough smaller names have been found
 	trim := func() {
 		if sort.Sort(best); best.len >= wanted {
@@ -65,12 +65,12 @@ func (l *listing) smallest() selection {
 // byName sorts nodes, and lets a long read pause between the comparisons.
 type byName struct {
 	chunked[entry]
-	f *Processor
+	pacer *pacer
 }
 
 // Less implements sort.Interface.
 func (s *byName) Less(i, j int) bool {
-	s.f.pace(visitWork + len(s.at(i).name())/bytesPerWork)
+	s.pacer.pace(visitWork + len(s.at(i).name())/bytesPerWork)
 	return bytes.Compare(s.at(i).name(), s.at(j).name()) < 0
 }
 
@@ -87,8 +87,8 @@ func (l *listing) shuffled(nodes selection) selection {
 			break
 		}
 	}
-	l.f.shuffles++
-	random := rand.New(rand.NewPCG(l.f.shuffles, uint64(l.r.Session)))
+	l.reader.shuffles++
+	random := rand.New(rand.NewPCG(l.reader.shuffles, uint64(l.r.Session)))
 	random.Shuffle(pool.len, func(i, j int) {
 		pool.Swap(i, j)
 		l.pace(visitWork)
@@ -102,30 +102,21 @@ func (l *listing) shuffled(nodes selection) selection {
 	}
 }
 
-// largeOrder returns the sorted order of a large node's children, and starts to build it if necessary. It returns nil for a small node.
-func (f *Processor) largeOrder(e entry) (order *tree.ChildOrder, done bool) {
-	if !e.stored() || e.numChildren() <= sortAtOnce { // orderOf keeps the order of more children than that
-		return nil, false
-	}
-	order, done, _ = f.orderOf(e.Node)
-	return order, done
-}
-
 // awaitsOrder reports whether a request must wait until the children of a node are sorted. In that case Resume serves it later.
-func (f *Processor) awaitsOrder(c *connState, d *messages.Delivery) bool {
+func (sc *scheduler) awaitsOrder(c *connState, d *messages.Delivery) bool {
 	r := &d.Request
 	if !r.Keeper || isRejected(d) {
 		return false
 	}
-	defer f.ignorePanic()
+	defer sc.ignorePanic()
 	switch r.Op {
 	case messages.OpListWithOptions:
 		body := jute.NewDecoder(r.Body)
 		q := jute.DecodeListRequest(&body, r.Op)
-		return f.awaitsOrderOf(c, r, &q)
+		return sc.awaitsOrderOf(c, r, &q)
 	case messages.OpMultiRead:
-		for p := readPartsOf(r); p.next(); f.pace(visitWork) {
-			if f.awaitsOrderOf(c, r, &p.q) {
+		for p := readPartsOf(r); p.next(); sc.reader.pacer.pace(visitWork) {
+			if sc.awaitsOrderOf(c, r, &p.q) {
 				return true
 			}
 		}
@@ -133,43 +124,41 @@ func (f *Processor) awaitsOrder(c *connState, d *messages.Delivery) bool {
 	return false
 }
 
-func (f *Processor) awaitsOrderOf(c *connState, r *messages.Request, q *jute.ListRequest) bool {
+func (sc *scheduler) awaitsOrderOf(c *connState, r *messages.Request, q *jute.ListRequest) bool {
 	if q.Version != jute.ListOrdered || q.Recursive || q.Shuffle {
 		return false
 	}
-	f.pace(partWork)
-	b := f.newBudget(r, 0)
-	if e, found := f.lookup(r, q.Path); found && b.maySee(e) {
-		if order, done := f.largeOrder(e); order != nil && !done {
-			f.await(c, order)
+	sc.reader.pacer.pace(partWork)
+	b := sc.newBudget(r, 0)
+	if e, found := sc.reader.lookup(r, q.Path); found && b.maySee(e) {
+		if order, done := sc.reader.orders.largeOrder(e, sc.replies.now); order != nil && !done {
+			sc.await(c, order)
 			return true
 		}
 	}
 	return false
 }
 
-func (f *Processor) await(c *connState, order *tree.ChildOrder) {
+func (sc *scheduler) await(c *connState, order *tree.ChildOrder) {
 	if c.flow.order == nil {
-		f.awaiting = append(f.awaiting, c)
+		sc.awaiting = append(sc.awaiting, c)
 	}
 	c.flow.order = order
 }
 
-// Resume serves the held requests whose sorted order is complete or has been discarded. nowUs is the time in monotonic microseconds.
-func (f *Processor) Resume(nowUs int64) {
-	f.now = nowUs
-	awaiting := f.awaiting
-	f.awaiting = nil
+// resumeAwaiting serves the held requests whose sorted order is complete or has been discarded.
+func (sc *scheduler) resumeAwaiting() {
+	awaiting := sc.awaiting
+	sc.awaiting = nil
 	for _, c := range awaiting {
 		order := c.flow.order
-		if c.flow.order = nil; c.closed {
-			continue
-		}
-		if i := slices.IndexFunc(f.orders, func(k keptOrder) bool { return k.ChildOrder == order }); i >= 0 && order.Build(0) {
-			f.orders[i].used = nowUs
-			f.await(c, order)
-		} else {
-			f.serveHeld(c)
+		c.flow.order = nil
+		switch {
+		case c.closed:
+		case sc.reader.orders.keepUnfinished(order, sc.replies.now):
+			sc.await(c, order)
+		default:
+			sc.serveHeld(c)
 		}
 	}
 }

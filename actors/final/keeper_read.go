@@ -24,42 +24,42 @@ var errTooManyVisits = errors.New("the listing visits too many nodes; set a limi
 // Each of its reads checks everything that can fail before it appends to the reply or sets a watch.
 type reading struct {
 	budget
-	f     *Processor
-	c     *connState
-	r     *messages.Request
-	start int // offset of the reply in the frames
-	limit int // maximum size of the reply in bytes
-	paced int // the remaining work at the last call of pace
+	reader *reader
+	c      *connState
+	r      *messages.Request
+	start  int // offset of the reply in the frames
+	limit  int // maximum size of the reply in bytes
+	paced  int // the remaining work at the last call of pace
 }
 
-// pace passes the work that was charged to the budget, and this much more, to Processor.pace.
+// pace passes the work that was charged to the budget, and this much more, to pacer.pace.
 func (s *reading) pace(more int) {
 	more, s.paced = more+(s.paced-s.work), s.work
-	s.f.pace(more)
+	s.reader.pacer.pace(more)
 }
 
-func (f *Processor) beginReading(c *connState, r *messages.Request, limit int) reading {
-	return reading{budget: f.newBudget(r, readWork), f: f, c: c, r: r, start: f.ok(c, r), limit: limit, paced: readWork}
+func (rd *reader) beginReading(c *connState, r *messages.Request, limit int) reading {
+	return reading{budget: rd.newBudget(r, readWork), reader: rd, c: c, r: r, start: rd.replies.ok(c, r), limit: limit, paced: readWork}
 }
 
 // end completes the reply and charges the work to the connection.
 func (s *reading) end() {
-	s.f.spend(s.c, (readWork-s.work)/workPerCost)
-	s.f.end(s.c, s.r, s.start)
+	s.reader.replies.spend(s.c, (readWork-s.work)/workPerCost)
+	s.reader.replies.end(s.c, s.r, s.start)
 }
 
 // keeperRead answers a request if Keeper's extensions affect it, and reports whether it did.
-func (f *Processor) keeperRead(c *connState, r *messages.Request, d *jute.Decoder) bool {
+func (rd *reader) keeperRead(c *connState, r *messages.Request, d *jute.Decoder) bool {
 	switch op := r.Op.Base(); {
 	case op.IsKeeper() && op.IsRead():
-		f.singleRead(c, r, jute.DecodeListRequest(d, r.Op), d.Err())
+		rd.singleRead(c, r, jute.DecodeListRequest(d, r.Op), d.Err())
 	case op == messages.OpExists, op == messages.OpGetData, op == messages.OpGetChildren:
 		if !involvesVirtual(r, jute.PeekPath(r.Body)) {
 			return false
 		}
-		f.singleRead(c, r, asListRequest(jute.DecodePathWatch(d)), d.Err())
+		rd.singleRead(c, r, asListRequest(jute.DecodePathWatch(d)), d.Err())
 	case op == messages.OpGetACL, op == messages.OpGetAllChildrenNumber:
-		return f.describeVirtual(c, r)
+		return rd.describeVirtual(c, r)
 	default:
 		return false
 	}
@@ -81,12 +81,12 @@ func malformedCode(err error) messages.ErrCode {
 	return messages.ErrMarshalling
 }
 
-func (f *Processor) singleRead(c *connState, r *messages.Request, q jute.ListRequest, malformed error) {
+func (rd *reader) singleRead(c *connState, r *messages.Request, q jute.ListRequest, malformed error) {
 	if malformed != nil {
-		f.fail(c, r, malformedCode(malformed))
+		rd.replies.fail(c, r, malformedCode(malformed))
 		return
 	}
-	s := f.beginReading(c, r, f.options.Conn.OutputLimit)
+	s := rd.beginReading(c, r, rd.options.Conn.OutputLimit)
 	if code := s.read(r.Op, &q); code != messages.ErrOK {
 		c.pending.Frames = jute.AppendInt(c.pending.Frames[:len(c.pending.Frames)-4], int32(code)) // the header ends with the error code
 	}
@@ -94,38 +94,38 @@ func (f *Processor) singleRead(c *connState, r *messages.Request, q jute.ListReq
 }
 
 // describeVirtual answers a getACL or getAllChildrenNumber if its node is virtual, and reports whether it did.
-func (f *Processor) describeVirtual(c *connState, r *messages.Request) bool {
-	e, found := f.lookup(r, []byte(jute.PeekPath(r.Body)))
+func (rd *reader) describeVirtual(c *connState, r *messages.Request) bool {
+	e, found := rd.lookup(r, []byte(jute.PeekPath(r.Body)))
 	if !found || e.virtual == nil {
 		return false
 	}
-	if b := f.newBudget(r, 0); !b.maySee(e) {
-		f.fail(c, r, messages.ErrNoAuth)
+	if b := rd.newBudget(r, 0); !b.maySee(e) {
+		rd.replies.fail(c, r, messages.ErrNoAuth)
 		return true
 	}
-	start, stat := f.ok(c, r), e.stat()
+	start, stat := rd.replies.ok(c, r), e.stat()
 	if r.Op == messages.OpGetACL {
 		c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, messages.WorldACL(messages.PermRead)), &stat)
 	} else {
 		c.pending.Frames = jute.AppendInt(c.pending.Frames, stat.NumChildren) // no virtual node has grandchildren
 	}
-	f.end(c, r, start)
+	rd.replies.end(c, r, start)
 	return true
 }
 
 // multiRead gives each operation its own result.
-func (f *Processor) multiRead(c *connState, r *messages.Request) {
-	if code := f.validateParts(r); code != messages.ErrOK {
-		f.fail(c, r, code)
+func (rd *reader) multiRead(c *connState, r *messages.Request) {
+	if code := rd.validateParts(r); code != messages.ErrOK {
+		rd.replies.fail(c, r, code)
 		return
 	}
 	if !r.Keeper {
-		f.plainMultiRead(c, r)
+		rd.plainMultiRead(c, r)
 		return
 	}
-	s, p := f.beginReading(c, r, f.options.Conn.OutputLimit), readPartsOf(r)
+	s, p := rd.beginReading(c, r, rd.options.Conn.OutputLimit), readPartsOf(r)
 	for p.next() {
-		f.beginPart(c, p.q.Path)
+		rd.replies.beginPart(c, p.q.Path)
 		h, at := jute.MultiHeader{Op: p.op}, len(c.pending.Frames)
 		if h.Op == messages.OpFilteredList {
 			h.Op = messages.OpGetChildren2
@@ -134,7 +134,7 @@ func (f *Processor) multiRead(c *connState, r *messages.Request) {
 		if h.Err = s.read(p.op, &p.q); h.Err != messages.ErrOK {
 			c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames[:at], h)
 		}
-		f.endPart(c, s.start)
+		rd.replies.endPart(c, s.start)
 		s.pace(0)
 	}
 	c.pending.Frames = jute.AppendMultiEnd(c.pending.Frames)
@@ -147,26 +147,26 @@ func (s *reading) read(op messages.OpCode, q *jute.ListRequest) messages.ErrCode
 		op == messages.OpExists && bytes.IndexByte(q.Path, 0) >= 0 {
 		return messages.ErrBadArguments
 	}
-	e, found := s.f.lookup(s.r, q.Path)
+	e, found := s.reader.lookup(s.r, q.Path)
 	switch {
 	case !found && op != messages.OpExists:
 		return messages.ErrNoNode
 	case found && !s.maySee(e):
 		return messages.ErrNoAuth
-	case q.Watch && !s.f.hasWatchRoom(s.c, s.r, oneWatch(len(q.Path))):
+	case q.Watch && !s.reader.watches.hasWatchRoom(s.c, s.r, oneWatch(len(q.Path))):
 		return messages.ErrBadArguments
 	}
-	code, watch := messages.ErrNoNode, s.f.watches.AddData
+	code, watch := messages.ErrNoNode, s.reader.watches.table.AddData
 	switch {
 	case !found:
 	case op == messages.OpExists:
-		count(&s.f.nsReads, q.Path, jute.StatSize)
+		count(&s.reader.nsReads, q.Path, jute.StatSize)
 		code = messages.ErrOK
 		s.appendStat(e)
 	case op == messages.OpGetData:
 		code = s.getData(q.Path, e)
 	default:
-		code, watch = s.list(op, q, e), s.f.watches.AddChild
+		code, watch = s.list(op, q, e), s.reader.watches.table.AddChild
 	}
 	if q.Watch && (code == messages.ErrOK || !found) { // exists also watches a missing node
 		watch(s.c.id, string(q.Path))
@@ -179,11 +179,11 @@ func (s *reading) getData(path []byte, e entry) messages.ErrCode {
 	if !s.fits(4 + size) {
 		return s.tooLarge()
 	}
-	count(&s.f.nsReads, path, size)
+	count(&s.reader.nsReads, path, size)
 	if stat := e.stat(); e.virtual != nil {
 		s.c.pending.Frames = jute.AppendStat(jute.AppendBuffer(s.c.pending.Frames, e.data()), &stat)
 	} else {
-		s.f.valueAndStat(s.c, path, e.Node, e.data(), &stat)
+		s.reader.replies.valueAndStat(s.c, path, e.Node, e.data(), &stat)
 	}
 	return messages.ErrOK
 }
@@ -195,7 +195,7 @@ func (s *reading) appendStat(e entry) {
 
 // fits reports whether the reply stays within its limit if it grows by this many bytes.
 func (s *reading) fits(more int) bool {
-	return len(s.c.pending.Frames)-s.start+s.f.lent+more <= s.limit
+	return s.reader.replies.size(s.c, s.start)+more <= s.limit
 }
 
 func (s *reading) tooLarge() messages.ErrCode {
@@ -205,6 +205,6 @@ func (s *reading) tooLarge() messages.ErrCode {
 // refuse logs why a read is refused and returns its error code. A marshalling error would make ClickHouse drop its session and repeat
 // the request without end.
 func (s *reading) refuse(why error) messages.ErrCode {
-	s.f.overLimit(s.r, why)
+	s.reader.overLimit(s.r, why)
 	return messages.ErrBadArguments
 }

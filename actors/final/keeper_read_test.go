@@ -209,12 +209,12 @@ func TestWatchesInMultiRead(t *testing.T) {
 	k.create("/a/secret", "", messages.PermWrite)
 	k.keeper = false
 	k.multi(pathPart(messages.OpGetData, "/a", true))
-	k.want(k.f.watches.All(), 0)
+	k.want(k.f.watches.table.All(), 0)
 	k.keeper = true
 	k.multi(pathPart(messages.OpGetData, "/missing", true), pathPart(messages.OpExists, "/a/secret", true),
 		jute.MultiOp{Op: messages.OpFilteredListWithStats, Record: jute.ListRequest{Path: []byte("/a"), Watch: true}})
-	k.want(k.f.watches.All(), 0)
-	k.f.maxWatches = 2
+	k.want(k.f.watches.table.All(), 0)
+	k.f.watches.maxWatches = 2
 	results := k.multi(pathPart(messages.OpExists, "/a/b", true), pathPart(messages.OpGetChildren2, "/a", true),
 		pathPart(messages.OpGetData, "/a", true), pathPart(messages.OpGetData, "/a", false))
 	k.want([]messages.ErrCode{results[0].Err, results[1].Err, results[2].Err, results[3].Err},
@@ -231,7 +231,7 @@ func TestKeeperRepliesAboveTheLimit(t *testing.T) {
 		k.create(path, strings.Repeat("v", lendAbove), messages.PermAll)
 	}
 	_, code := k.list(messages.OpFilteredListWithStats, jute.ListRequest{Path: []byte("/a"), WithData: true, Watch: true})
-	k.want([]any{code, k.f.watches.All(), k.logged}, []any{messages.ErrBadArguments, 0,
+	k.want([]any{code, k.f.watches.table.All(), k.logged}, []any{messages.ErrBadArguments, 0,
 		[]string{"the reply would exceed " + messages.FormatSize(5*lendAbove/2) + "; read fewer nodes in one request"}})
 	get := pathPart(messages.OpGetData, "/a/x", false)
 	results := k.multi(get, get, get, pathPart(messages.OpExists, "/a", false))

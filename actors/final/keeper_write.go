@@ -7,8 +7,8 @@ import (
 
 // appendKeeperMulti appends the results of a multi that contains Keeper's operations. The transaction has ZooKeeper's operations in their
 // place, and several for a recursive removal, so the request determines the number and the types of the results.
-func (f *Processor) appendKeeperMulti(dst []byte, r *messages.Request) []byte {
-	d, done := jute.NewFrozenDecoder(r.Body), f.result.Ops
+func (ap *applier) appendKeeperMulti(dst []byte, r *messages.Request) []byte {
+	d, done := jute.NewFrozenDecoder(r.Body), ap.result.Ops
 	for op := range jute.MultiOps(&d) {
 		res := jute.MultiResult{Op: op.Op}
 		switch q := op.Record.(type) {

@@ -30,19 +30,18 @@ const (
 // largeTxn is the state of the transaction that is being applied in steps.
 type largeTxn struct {
 	*tree.Partial
-	before     messages.Zxid
-	overtaking bool         // the current reply shows the state at `before`
-	work       int          // since the last pause
-	results    []byte       // of a multi, encoded
-	aside      func(func()) // see steps.Runner.Aside
-	pause      func()
+	before  messages.Zxid
+	work    int          // since the last pause
+	results []byte       // of a multi, encoded
+	aside   func(func()) // see steps.Runner.Aside
+	pause   func()
 }
 
 // firstLarge returns the index of the first large transaction, or len(items).
-func (f *Processor) firstLarge(items []messages.Delivery) int {
-	if f.compare == nil { // the comparison with ZooKeeper must precede every read
+func (ap *applier) firstLarge(items []messages.Delivery) int {
+	if ap.compare == nil { // the comparison with ZooKeeper must precede every read
 		for i := range items {
-			if p := items[i].Proposal; p != nil && tree.Operations(p.Body) > f.stepSize {
+			if p := items[i].Proposal; p != nil && tree.Operations(p.Body) > ap.stepSize {
 				return i
 			}
 		}
@@ -51,9 +50,10 @@ func (f *Processor) firstLarge(items []messages.Delivery) int {
 }
 
 // worked counts operations or events of a large transaction, and pauses after each step. No reply may be incomplete during the call.
-func (f *Processor) worked(n int) {
-	if l := f.large; l != nil {
-		if l.work += n; l.work >= f.stepSize {
+func (ap *applier) worked(n int) {
+	if l := ap.large; l != nil {
+		l.work += n
+		if l.work >= ap.stepSize {
 			l.work = 0
 			l.pause()
 		}
@@ -63,28 +63,25 @@ func (f *Processor) worked(n int) {
 // collectsEvents reports whether a connection's output waits for further events of the large transaction. A step has only a few
 // events for each of many watchers, so sending them would take a system call per event. Once they are sent, the limits on unread output
 // apply to them.
-func (f *Processor) collectsEvents(c *connState) bool {
+func (enc *encoder) collectsEvents(c *connState) bool {
 	o := &c.pending
-	return f.large != nil && c.lastEvent > f.large.before && o.Replies == 0 && !o.Close &&
+	return enc.large != nil && c.lastEvent > enc.large.before && o.Replies == 0 && !o.Close &&
 		len(o.Frames) < maxCollectedBytes && len(o.Pieces) < maxCollectedPieces
 }
 
 // overtake answers the reads that need not wait for the large transaction, and returns their number. It replaces each of them by the zero
 // value, which Deliver ignores.
-func (f *Processor) overtake(items []messages.Delivery) (answered int) {
-	l := f.large
-	l.overtaking = true
+func (sc *scheduler) overtake(items []messages.Delivery) (answered int) {
 	for i := range items {
 		d := &items[i]
-		if c := f.record(d.Request.Conn); c == nil || c.closed || !f.mayOvertake(c, d) {
-			f.waiting[d.Request.Session] = true
+		if c := sc.conns.record(d.Request.Conn); c == nil || c.closed || !sc.mayOvertake(c, d) {
+			sc.waiting[d.Request.Session] = true
 			continue
 		}
-		f.read(d)
+		sc.read(d)
 		*d = messages.Delivery{}
 		answered++
 	}
-	l.overtaking = false
 	return answered
 }
 
@@ -93,27 +90,27 @@ func isAnswered(d *messages.Delivery) bool {
 	return d.Proposal == nil && d.Refusal == nil && d.Request.Conn == 0 && d.Request.Session == 0
 }
 
-func (f *Processor) mayOvertake(c *connState, d *messages.Delivery) bool {
-	l, r := f.large, &d.Request
+func (sc *scheduler) mayOvertake(c *connState, d *messages.Delivery) bool {
+	l, r := sc.large, &d.Request
 	switch {
 	case d.Proposal != nil || d.Refusal != nil:
 		return false
 	case r.Op == messages.OpPing:
 		return true
-	case f.waiting[r.Session] || c.lastEvent > l.before || c.flow.full() || len(r.Body) > maxEarlyBytes:
+	case sc.waiting[r.Session] || c.lastEvent > l.before || c.flow.full() || len(r.Body) > maxEarlyBytes:
 		return false
 	}
 	nodes := maxEarlyNodes
 	if r.Op != messages.OpMultiRead {
-		return f.showsNoChange(r.Op, requestPath(r), &nodes) && !needsOrderOrSubtree(r) && !f.isLong(r, true)
+		return sc.showsNoChange(r.Op, requestPath(r), &nodes) && !needsOrderOrSubtree(r) && !sc.estimator.isLong(r, true)
 	}
 	decoder := jute.NewDecoder(r.Body)
 	for _, op := range jute.DecodeKeeperMultiRead(&decoder) {
-		if q := asListRequest(op.Record); !isPlainList(&q) || !f.showsNoChange(op.Op, string(q.Path), &nodes) {
+		if q := asListRequest(op.Record); !isPlainList(&q) || !sc.showsNoChange(op.Op, string(q.Path), &nodes) {
 			return false
 		}
 	}
-	return decoder.Err() == nil && !f.isLong(r, true)
+	return decoder.Err() == nil && !sc.estimator.isLong(r, true)
 }
 
 func needsOrderOrSubtree(r *messages.Request) bool {
@@ -129,8 +126,9 @@ func isPlainList(q *jute.ListRequest) bool { return !q.Recursive && q.Version !=
 
 // showsNoChange reports whether one read is certain to return the same as before the large transaction. It subtracts the nodes that the
 // read shows from *nodes, and returns false if they are too many.
-func (f *Processor) showsNoChange(op messages.OpCode, path string, nodes *int) bool {
-	if *nodes--; *nodes < 0 || !f.large.Unchanged(f.tree, path) {
+func (sc *scheduler) showsNoChange(op messages.OpCode, path string, nodes *int) bool {
+	*nodes--
+	if *nodes < 0 || !sc.large.Unchanged(sc.tree, path) {
 		return false
 	}
 	switch op {
@@ -141,7 +139,7 @@ func (f *Processor) showsNoChange(op messages.OpCode, path string, nodes *int) b
 	default:
 		return false
 	}
-	n, exists := f.tree.LookupString(path)
+	n, exists := sc.tree.LookupString(path)
 	if !exists {
 		return true
 	}
@@ -150,7 +148,7 @@ func (f *Processor) showsNoChange(op messages.OpCode, path string, nodes *int) b
 	}
 	if op == messages.OpFilteredListWithStats || op == messages.OpListWithOptions {
 		for child := range n.Children {
-			if f.large.Changed(child) {
+			if sc.large.Changed(child) {
 				return false
 			}
 		}

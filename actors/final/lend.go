@@ -12,28 +12,28 @@ import (
 const lendAbove = 16 << 10
 
 // `data` appends a node's data and stat to the current reply.
-func (f *Processor) data(c *connState, path []byte, n tree.Node) {
+func (rd *reader) data(c *connState, path []byte, n tree.Node) {
 	stat, data := n.Stat(), n.Data()
-	count(&f.nsReads, path, len(data)+jute.StatSize)
-	f.valueAndStat(c, path, n, data, &stat)
+	count(&rd.nsReads, path, len(data)+jute.StatSize)
+	rd.replies.valueAndStat(c, path, n, data, &stat)
 }
 
-func (f *Processor) valueAndStat(c *connState, path []byte, n tree.Node, data []byte, stat *messages.Stat) {
+func (enc *encoder) valueAndStat(c *connState, path []byte, n tree.Node, data []byte, stat *messages.Stat) {
 	o := &c.pending
 	at := len(o.Frames)
-	f.value(c, n, data)
-	if f.values != nil {
-		f.values.Add(o, string(orRoot(path)), at, len(o.Frames))
+	enc.value(c, n, data)
+	if enc.values != nil {
+		enc.values.Add(o, string(orRoot(path)), at, len(o.Frames))
 	}
 	o.Frames = jute.AppendStat(o.Frames, stat)
 }
 
 // `value` appends the node's data, or nil, to the current reply and reserves space for a stat after it.
-func (f *Processor) value(c *connState, n tree.Node, data []byte) {
+func (enc *encoder) value(c *connState, n tree.Node, data []byte) {
 	if len(data) >= lendAbove {
 		if lent, ok := n.LendData(); ok {
 			c.pending.Frames = jute.AppendInt(c.pending.Frames, int32(len(lent)))
-			f.lend(c, lent, false)
+			enc.lend(c, lent, false)
 			return
 		}
 	}
@@ -41,71 +41,72 @@ func (f *Processor) value(c *connState, n tree.Node, data []byte) {
 }
 
 // `children` appends a node's list of children to the current reply.
-func (f *Processor) children(c *connState, path []byte, n tree.Node) {
-	list, _ := f.childList(c, n)
-	f.appendChildList(c, path, n, list)
+func (rd *reader) children(c *connState, path []byte, n tree.Node) {
+	list, _ := rd.childList(c, n)
+	rd.appendChildList(c, path, n, list)
 }
 
 // childList returns a node's encoded list of children, and reports whether this call encoded it. A long list is encoded once per version,
 // and all replies share it. A short one is valid until the next call.
-func (f *Processor) childList(c *connState, n tree.Node) (list []byte, encoded bool) {
-	if list = f.lists.find(n); list != nil {
+func (rd *reader) childList(c *connState, n tree.Node) (list []byte, encoded bool) {
+	if list = rd.lists.find(n); list != nil {
 		return list, false
 	}
 	size := int(n.ListReplySize()) - tree.ReplyOverhead + 4
 	if size < cacheAbove {
-		f.pace(size) // other reads use the scratch buffer during a pause
-		f.scratch = jute.AppendInt(f.scratch[:0], int32(n.NumChildren()))
-		n.EachChild(func(name []byte) { f.scratch = jute.AppendBuffer(f.scratch, name) })
-		return f.scratch, true
+		rd.pacer.pace(size) // other reads use the scratch buffer during a pause
+		rd.scratch = jute.AppendInt(rd.scratch[:0], int32(n.NumChildren()))
+		n.EachChild(func(name []byte) { rd.scratch = jute.AppendBuffer(rd.scratch, name) })
+		return rd.scratch, true
 	}
-	list = f.encodeChildren(n, size)
+	list = rd.encodeChildren(n, size)
 	if len(list) >= lendAbove { // a shorter list is charged as part of the frames
-		f.spend(c, len(list))
+		rd.replies.spend(c, len(list))
 	}
 	return list, true
 }
 
-func (f *Processor) appendChildList(c *connState, path []byte, n tree.Node, list []byte) {
+func (rd *reader) appendChildList(c *connState, path []byte, n tree.Node, list []byte) {
 	if len(list) >= lendAbove {
-		f.lend(c, list, true)
+		rd.replies.lend(c, list, true)
 	} else {
 		c.pending.Frames = append(engine.ReserveBuffer(c.pending.Frames, len(list)), list...)
 	}
 	lengths := 4 + 4*n.NumChildren() // the metric counts the names' bytes without their length prefixes
-	count(&f.nsReads, path, len(list)-lengths+jute.StatSize)
+	count(&rd.nsReads, path, len(list)-lengths+jute.StatSize)
 }
 
 // shownFrame returns the current reply for the stages at BeforeReply. They read only its header, except in walks and Keeper's listings, so
 // only those replies include the data that was lent.
-func (f *Processor) shownFrame(o *messages.Output, r *messages.Request, start int) []byte {
-	if f.lent == 0 || !r.Op.IsKeeper() && r.Op != messages.OpWalk && (r.Op != messages.OpMultiRead || !f.keeper.Enabled()) {
+func (enc *encoder) shownFrame(o *messages.Output, r *messages.Request, start int) []byte {
+	needsData := r.Op.IsKeeper() || r.Op == messages.OpWalk || (r.Op == messages.OpMultiRead && enc.keeper.Enabled())
+	if enc.lent == 0 || !needsData {
 		return o.Frames[start:]
 	}
-	frame, at := allocate(len(o.Frames)-start+f.lent), start
+	frame, at := allocate(len(o.Frames)-start+enc.lent), start
 	for _, p := range o.Pieces {
 		if p.At > start {
-			frame, at = f.appendPaced(f.appendPaced(frame, o.Frames[at:p.At]), p.Data), p.At
+			frame, at = enc.pacer.appendPaced(enc.pacer.appendPaced(frame, o.Frames[at:p.At]), p.Data), p.At
 		}
 	}
-	return f.appendPaced(frame, o.Frames[at:])
+	return enc.pacer.appendPaced(frame, o.Frames[at:])
 }
 
 // encodeChildren encodes and caches a node's list of children, which has this many bytes. If another read caches the list during a pause,
 // it returns that one.
-func (f *Processor) encodeChildren(n tree.Node, size int) []byte {
-	f.pace(size) // a read that needs much memory waits here until it is the oldest
-	if cached := f.lists.find(n); cached != nil {
+func (rd *reader) encodeChildren(n tree.Node, size int) []byte {
+	rd.pacer.pace(size) // a read that needs much memory waits here until it is the oldest
+	if cached := rd.lists.find(n); cached != nil {
 		return cached
 	}
 	list := jute.AppendInt(allocate(size), int32(n.NumChildren()))
 	n.EachChild(func(name []byte) {
 		list = append(jute.AppendInt(list, int32(len(name))), name...)
-		f.pace(4 + len(name))
+		rd.pacer.pace(4 + len(name))
 	})
-	if cached := f.lists.find(n); cached != nil {
+	if cached := rd.lists.find(n); cached != nil {
 		return cached
 	}
-	f.lists.keep(n, list)
+	rd.lists.keep(n, list)
 	return list
 }

@@ -36,7 +36,7 @@ func TestConcurrentReadersSeeTheListOfTheirZxid(t *testing.T) {
 				_, out := l.direct.Answer([]messages.Request{request}, func() bool { return true })
 				if reads.Add(1)%5 == 0 {
 					l.direct.tree.Write(replace)
-					l.f.lists.dropUnused()
+					l.f.reader.lists.dropUnused()
 				}
 				d := jute.NewDecoder(out.Join()[20:])
 				if got := d.Strings(); len(got) != 1 || got[0] != name(out.Last) {

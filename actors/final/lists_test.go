@@ -26,7 +26,7 @@ func newListTest(t *testing.T) *listTest {
 	shared := tree.NewShared(tree.New())
 	l := &listTest{t: t, direct: NewDirectReads(shared, actortest.Auth(t), rt)}
 	l.f = New(shared.Own(), actortest.Auth(t), rt.Metrics, func(messages.ConnID) bool { return true })
-	l.f.lists = l.direct.lists
+	l.f.reader.lists = l.direct.lists
 	return l
 }
 
@@ -166,7 +166,7 @@ func TestCachedListsRespectTheACL(t *testing.T) {
 func TestListCacheIsBounded(t *testing.T) {
 	const capacity = 100_000
 	l := newListTest(t)
-	cache := l.f.lists
+	cache := l.f.reader.lists
 	cache.setCapacity(capacity)
 	l.fill("/hot", 2, 10_000)
 	hot := l.read(false, messages.OpGetChildren, "/hot")

@@ -5,13 +5,12 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // A long read is held like a request that waits for its connection's window, and is answered in steps. It runs the code of any other read
-// as a coroutine, which pauses in Processor.pace. Other requests are served between the steps.
+// as a coroutine, which pauses in pacer.pace. Other requests are served between the steps.
 //
 // A transaction waits if it could change anything that a long read has seen (long_read_scope.go). The reply therefore shows the tree as it
 // is at the last step, and has that zxid. No watch that the read has set can fire before the reply. Nodes remain valid across a pause, but
@@ -31,7 +30,6 @@ const (
 // longReads is the state of a processor's long reads.
 type longReads struct {
 	queue   []*longRead // oldest first
-	running *longRead   // nil between the steps
 	passing bool        // the latest step was offered to the reads after the oldest one
 
 	blocker *longRead // the read that the next delivery waits for, or nil
@@ -47,7 +45,7 @@ type longRead struct {
 	work    int    // so far
 	pauseAt int
 	order   *tree.ChildOrder // the latest one that it has iterated over, which must not be dropped
-	reply   messages.Output  // incomplete
+	reply   partialReply
 
 	resume func() (struct{}, bool) // nil before the first step
 	stop   func()
@@ -90,6 +88,11 @@ func (q *longReads) remove(l *longRead) {
 	q.queue = slices.DeleteFunc(q.queue, func(other *longRead) bool { return other == l })
 }
 
+// usesOrder reports whether a read is iterating over a sorted order.
+func (q *longReads) usesOrder(order *tree.ChildOrder) bool {
+	return slices.ContainsFunc(q.queue, func(l *longRead) bool { return l.order == order })
+}
+
 func (q *longReads) cancelAll() {
 	for len(q.queue) > 0 {
 		q.remove(q.queue[0])
@@ -97,8 +100,8 @@ func (q *longReads) cancelAll() {
 }
 
 // stepLongRead does one step of one long read. The caller must call Flush before and after it, so that the reply is alone in its buffer.
-func (f *Processor) stepLongRead(nowUs int64) {
-	q := &f.long
+func (sc *scheduler) stepLongRead(nowUs int64) {
+	q := &sc.long
 	l := q.next()
 	c := l.c
 	if c.closed {
@@ -109,42 +112,48 @@ func (f *Processor) stepLongRead(nowUs int64) {
 		l.late = q.blocker != nil && q.blocker != l
 		l.resume, l.stop = iter.Pull(func(yield func(struct{}) bool) {
 			l.yield = yield
-			f.answerLong(l)
+			sc.answerLong(l)
 		})
+		c.pending = messages.Output{}
+	} else {
+		sc.replies.resume(c, &l.reply)
 	}
 	before := c.flow.cost
-	f.now, q.running, l.pauseAt, c.pending = nowUs, l, l.work+f.stepSize*operationWork, l.reply
+	sc.replies.now = nowUs
+	l.pauseAt = l.work + sc.stepSize*operationWork
+	sc.reader.pacer.running = l
 	_, paused := l.resume()
-	if q.running = nil; l.forced {
-		f.overdrawn += c.flow.cost - before
+	sc.reader.pacer.running = nil
+	if l.forced {
+		sc.overdrawn += c.flow.cost - before
 	}
 	if paused {
-		l.reply, c.pending = c.pending, messages.Output{}
+		sc.replies.suspend(c, &l.reply)
 		return
 	}
 	q.remove(l)
 	if c.pending.Replies > 0 { // otherwise the request waits for a sorted order
-		f.nextHeld(c)
-		f.serveCached()
-		f.serveHeld(c)
+		sc.nextHeld(c)
+		sc.serveCached()
+		sc.serveHeld(c)
 	}
 }
 
 // answerLong is the coroutine of a long read.
-func (f *Processor) answerLong(l *longRead) {
+func (sc *scheduler) answerLong(l *longRead) {
 	defer func() {
 		if reason := recover(); reason != nil && reason != (readCanceled{}) {
 			panic(reason)
 		}
 	}()
 	c, d := l.c, l.c.flow.held[0]
-	if !l.forced && f.awaitsOrder(c, &d) {
+	if !l.forced && sc.awaitsOrder(c, &d) {
 		return
 	}
-	f.serve(c, &d)
-	c.pending.Last = f.tree.LastZxid()
+	sc.serve(c, &d)
+	c.pending.Last = sc.tree.LastZxid()
 	setZxid(c.pending.Frames, c.pending.Last)
-	f.touch(c)
+	sc.replies.touch(c)
 }
 
 func setZxid(reply []byte, zxid messages.Zxid) {
@@ -153,42 +162,17 @@ func setZxid(reply []byte, zxid messages.Zxid) {
 }
 
 // serveCached answers the queued listings whose list another read has encoded, before a write can make that list obsolete.
-func (f *Processor) serveCached() {
+func (sc *scheduler) serveCached() {
 	var cached []*connState
-	f.long.queue = slices.DeleteFunc(f.long.queue, func(l *longRead) bool {
+	sc.long.queue = slices.DeleteFunc(sc.long.queue, func(l *longRead) bool {
 		r := &l.c.flow.held[0].Request
-		if l.resume != nil || r.Op.Equivalent().Base() != messages.OpGetChildren || f.isLong(r, true) {
+		if l.resume != nil || r.Op.Equivalent().Base() != messages.OpGetChildren || sc.estimator.isLong(r, true) {
 			return false
 		}
 		l.c.flow.long, cached = nil, append(cached, l.c)
 		return true
 	})
 	for _, c := range cached {
-		f.serveHeld(c)
-	}
-}
-
-// pace counts the work of a read. If the read is a long one and has used up its step, pace returns in the next step.
-func (f *Processor) pace(work int) {
-	if l := f.long.running; l != nil {
-		if l.work += work; l.work >= l.pauseAt {
-			f.pauseRead(l)
-		}
-	}
-}
-
-// pauseRead ends a step. It saves the fields that describe the current reply, because other replies are encoded in the meantime.
-func (f *Processor) pauseRead(l *longRead) {
-	lent, partEnds := f.lent, f.partEnds
-	var values replyvalues.Collector
-	if f.values != nil {
-		values = *f.values
-	}
-	if !l.yield(struct{}{}) {
-		panic(readCanceled{})
-	}
-	f.lent, f.partEnds = lent, partEnds
-	if f.values != nil {
-		*f.values = values
+		sc.serveHeld(c)
 	}
 }

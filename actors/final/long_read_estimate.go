@@ -18,48 +18,56 @@ const (
 	guardedWork = 1024
 )
 
-func (f *Processor) maxShortWork() int { return shortSteps * f.stepSize * operationWork }
+// estimator predicts how much work a reader needs for a request.
+type estimator struct {
+	*environment
+	reader *reader // for its hint and its cache of lists
+}
+
+func newEstimator(rd *reader) estimator { return estimator{environment: rd.environment, reader: rd} }
+
+func (est *estimator) maxShortWork() int { return shortSteps * est.stepSize * operationWork }
 
 // isLong reports whether a request may be too much work to be answered without a pause. Its own work is small. If useCache is true, a list
 // that is cached at present counts as no work. A processor without a step size has no long reads.
-func (f *Processor) isLong(r *messages.Request, useCache bool) bool {
+func (est *estimator) isLong(r *messages.Request, useCache bool) bool {
 	switch r.Op {
 	case messages.OpGetData, messages.OpExists:
 		return false
 	case messages.OpGetChildren, messages.OpGetChildren2:
-		if !f.tree.HasLongLists() && f.maxShortWork() >= tree.LargeReply {
+		if !est.tree.HasLongLists() && est.maxShortWork() >= tree.LargeReply {
 			return false
 		}
 	}
-	return f.stepSize > 0 && f.estimate(r, useCache) > int64(f.maxShortWork())
+	return est.stepSize > 0 && est.estimate(r, useCache) > int64(est.maxShortWork())
 }
 
 // estimate returns the work of a read. It stops counting above maxShortWork.
-func (f *Processor) estimate(r *messages.Request, useCache bool) (work int64) {
-	d, enough := jute.NewDecoder(r.Body), int64(f.maxShortWork())
+func (est *estimator) estimate(r *messages.Request, useCache bool) (work int64) {
+	d, enough := jute.NewDecoder(r.Body), int64(est.maxShortWork())
 	switch r.Op {
 	case messages.OpGetChildren, messages.OpGetChildren2:
-		return f.estimateListing(r.Op, &jute.ListRequest{Path: jute.DecodePathWatch(&d).Path}, useCache)
+		return est.estimateListing(r.Op, &jute.ListRequest{Path: jute.DecodePathWatch(&d).Path}, useCache)
 	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
 		q := jute.DecodeListRequest(&d, r.Op)
-		return f.estimateListing(r.Op, &q, useCache)
+		return est.estimateListing(r.Op, &q, useCache)
 	case messages.OpMultiRead:
 		for p := readPartsOf(r); work <= enough && p.next(); {
 			switch work += int64(partWork + len(p.q.Path)); p.op {
 			case messages.OpExists:
 			case messages.OpGetData:
 				if work > unweighedParts*partWork {
-					work += f.copiedBytes(p.q.Path)
+					work += est.copiedBytes(p.q.Path)
 				}
 			default:
-				work += f.estimateListing(p.op, &p.q, false) // an earlier part may evict the list
+				work += est.estimateListing(p.op, &p.q, false) // an earlier part may evict the list
 			}
 		}
 	case messages.OpGetEphemerals:
-		count, bytes := f.tree.EphemeralUse(r.Session)
+		count, bytes := est.tree.EphemeralUse(r.Session)
 		return int64(count)*sortStepWork + bytes
 	case messages.OpGetAllChildrenNumber:
-		if n, ok := f.tree.Lookup(jute.DecodePath(&d)); ok {
+		if n, ok := est.tree.Lookup(jute.DecodePath(&d)); ok {
 			for range n.DescendantCounts {
 				if work += visitWork; work > enough {
 					break
@@ -71,31 +79,31 @@ func (f *Processor) estimate(r *messages.Request, useCache bool) (work int64) {
 }
 
 // copiedBytes returns an upper bound of the bytes that are copied for the value at a path.
-func (f *Processor) copiedBytes(path []byte) int64 {
-	if n, ok := f.tree.Lookup(path); ok {
+func (est *estimator) copiedBytes(path []byte) int64 {
+	if n, ok := est.tree.Lookup(path); ok {
 		return int64(n.DataLength())
 	}
 	return 0
 }
 
-func (f *Processor) estimateListing(op messages.OpCode, q *jute.ListRequest, useCache bool) int64 {
-	n, ok := f.tree.LookupHinted(q.Path, f.hint)
+func (est *estimator) estimateListing(op messages.OpCode, q *jute.ListRequest, useCache bool) int64 {
+	n, ok := est.tree.LookupHinted(q.Path, est.reader.hint)
 	if !ok || n.NumChildren() == 0 {
 		return 0
 	}
-	l, bytes, enough := newListing(op, q, entry{Node: n}), n.ListReplySize()-tree.ReplyOverhead, int64(f.maxShortWork())
+	l, bytes, enough := newListing(op, q, entry{Node: n}), n.ListReplySize()-tree.ReplyOverhead, int64(est.maxShortWork())
 	nodes := int64(n.NumChildren())
 	switch {
 	case l.recursive():
 		return enough + 1
 	case !l.isPlain():
-	case bytes > enough && useCache && len(q.Path) > 1 && f.lists.find(n) != nil: // Keeper's clients do not share the root's list
+	case bytes > enough && useCache && len(q.Path) > 1 && est.reader.lists.find(n) != nil: // Keeper's clients do not share the root's list
 		return 0
 	default:
 		return bytes
 	}
 	perNode := 2*visitWork + bytes/nodes
-	if order := f.tree.OrderOf(n); q.Version == jute.ListOrdered && (order == nil || order.Build(0)) {
+	if order := est.tree.OrderOf(n); q.Version == jute.ListOrdered && (order == nil || order.Build(0)) {
 		perNode += sortStepWork
 	} else if q.Filter == jute.ListAll && !q.Shuffle {
 		nodes = min(nodes, int64(l.maxNames))

@@ -1,7 +1,6 @@
 package final
 
 import (
-	"slices"
 	"strings"
 	"unsafe"
 
@@ -22,25 +21,16 @@ func allocate(size int) []byte {
 }
 
 // reserve makes sure that n more bytes can be appended to a connection's frames without a long copy.
-func (f *Processor) reserve(c *connState, n int) {
+func (enc *encoder) reserve(c *connState, n int) {
 	frames := c.pending.Frames
 	switch need := len(frames) + n; {
 	case need <= cap(frames):
-	case f.long.running == nil || need <= copyStep:
+	case enc.pacer.running == nil || need <= copyStep:
 		c.pending.Frames = engine.ReserveBuffer(frames, n)
 	default:
-		f.pace(n) // a read that needs much memory waits here until it is the oldest
-		c.pending.Frames = f.appendPaced(allocate(need+len(frames)/2), frames)
+		enc.pacer.pace(n) // a read that needs much memory waits here until it is the oldest
+		c.pending.Frames = enc.pacer.appendPaced(allocate(need+len(frames)/2), frames)
 	}
-}
-
-// appendPaced is like append, but lets a long read pause.
-func (f *Processor) appendPaced(dst, src []byte) []byte {
-	for part := range slices.Chunk(src, copyStep) {
-		dst = append(dst, part...)
-		f.pace(len(part))
-	}
-	return dst
 }
 
 const chunkItems = 1024

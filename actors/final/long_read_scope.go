@@ -11,13 +11,6 @@ import (
 // maxScopeBytes limits the work of finding a common ancestor. The scope of a longer path is the whole tree.
 const maxScopeBytes = 1 << 10
 
-// willRead is called before a read uses a node or its descendants.
-func (f *Processor) willRead(path []byte) {
-	if l := f.long.running; l != nil {
-		l.widen(string(path))
-	}
-}
-
 // widen extends the scope to include a path.
 func (l *longRead) widen(path string) {
 	switch {
@@ -53,20 +46,21 @@ func (l *longRead) changedBy(body messages.TxnBody) bool {
 
 // blocked reports whether a delivery must wait for a long read, and records that read as the blocker. Before a write, it answers the held
 // requests of the same client.
-func (f *Processor) blocked(d *messages.Delivery) bool {
-	q := &f.long
+func (sc *scheduler) blocked(d *messages.Delivery) bool {
+	q := &sc.long
 	if q.blocker = nil; !cannotBeHeld(d) {
 		return false
 	}
-	if c := f.conns[d.Request.Conn]; c != nil {
-		if f.catchUp(c); c.flow.long != nil {
+	if c := sc.conns.byID[d.Request.Conn]; c != nil {
+		sc.catchUp(c)
+		if c.flow.long != nil {
 			q.blocker = c.flow.long
 			return true
 		}
 	}
 	for _, l := range q.active() {
 		// Searching a large transaction would itself take too long.
-		if p := d.Proposal; p != nil && l.resume != nil && (tree.Operations(p.Body) > f.stepSize || l.changedBy(p.Body)) {
+		if p := d.Proposal; p != nil && l.resume != nil && (tree.Operations(p.Body) > sc.stepSize || l.changedBy(p.Body)) {
 			q.blocker = l
 			return true
 		}
@@ -82,14 +76,14 @@ func cannotBeHeld(d *messages.Delivery) bool {
 
 // overtakeBlocked serves the reads that need not wait for earlier deliveries, and returns their number. It replaces each of them by the
 // zero value, which Deliver ignores.
-func (f *Processor) overtakeBlocked(items []messages.Delivery) (served int) {
+func (sc *scheduler) overtakeBlocked(items []messages.Delivery) (served int) {
 	for i := range items {
 		switch d, r := &items[i], &items[i].Request; {
 		case isAnswered(d):
-		case cannotBeHeld(d), d.Refusal != nil, r.Op != messages.OpPing && (f.waiting[r.Session] || r.Fresh || r.Op == messages.OpSync):
-			f.waiting[r.Session] = true
+		case cannotBeHeld(d), d.Refusal != nil, r.Op != messages.OpPing && (sc.waiting[r.Session] || r.Fresh || r.Op == messages.OpSync):
+			sc.waiting[r.Session] = true
 		default:
-			f.read(d)
+			sc.read(d)
 			*d = messages.Delivery{}
 			served++
 		}
@@ -99,6 +93,6 @@ func (f *Processor) overtakeBlocked(items []messages.Delivery) (served int) {
 
 // mayServeHeld reports whether a connection's held requests may overtake a blocked delivery. The window of a client whose write is waiting
 // stays closed, so that the overdraft limits how long its reads delay all writes.
-func (f *Processor) mayServeHeld(c *connState) bool {
-	return f.large == nil && !f.waiting[c.flow.held[0].Request.Session]
+func (sc *scheduler) mayServeHeld(c *connState) bool {
+	return sc.large == nil && !sc.waiting[c.flow.held[0].Request.Session]
 }

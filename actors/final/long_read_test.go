@@ -46,7 +46,7 @@ func (k *readsKit) sendOn(conn messages.ConnID, r messages.Request) {
 // stepUntilReply continues the long reads until one has finished. It calls between after each earlier step.
 func (k *readsKit) stepUntilReply(between func()) (got []readReply, steps int) {
 	for got = k.replies(); len(got) == 0; steps++ {
-		k.f.stepLongRead(0)
+		k.f.scheduler.stepLongRead(0)
 		if got = k.replies(); len(got) == 0 {
 			between()
 		}
@@ -84,18 +84,18 @@ func TestLongReadsTakeSmallStepsAndKeepTheirResult(t *testing.T) {
 		{"count", messages.Request{Op: messages.OpGetAllChildrenNumber, Body: jute.AppendString(nil, "/a")}, visitWork},
 		{"ephemerals", messages.Request{Op: messages.OpGetEphemerals, Body: jute.AppendString(nil, "/")}, 2 * sortStepWork},
 	} {
-		k.f.stepSize, k.f.shuffles = 0, 0
+		k.f.stepSize, k.f.reader.shuffles = 0, 0
 		k.sendOn(1, c.request)
 		want := k.replies()[0]
-		k.f.stepSize, k.f.shuffles, k.f.lists = testStepSize, 0, newListCache()
+		k.f.stepSize, k.f.reader.shuffles, k.f.reader.lists = testStepSize, 0, newListCache()
 		k.sendOn(1, c.request)
 		guarded := false
 		got, steps := k.stepUntilReply(func() {
 			k.sendOn(2, messages.Request{Op: messages.OpGetChildren, Body: (&jute.PathWatch{Path: []byte("/")}).Append(nil)})
 			k.want(len(k.replies()), 1)
-			k.f.conns[2].flow.cost = 0
-			guarded = k.f.blocked(setDelivery(0, "/a/00000000"))
-			k.f.blocked(&messages.Delivery{})
+			k.f.conns.byID[2].flow.cost = 0
+			guarded = k.f.scheduler.blocked(setDelivery(0, "/a/00000000"))
+			k.f.scheduler.blocked(&messages.Delivery{})
 		})
 		if want.ReplyHeader.Err != messages.ErrOK || !bytes.Equal(got[0].Rest(), want.Rest()) || !guarded {
 			t.Errorf("%s: code %v, %d bytes in steps and %d without; writes wait: %v", c.name, want.ReplyHeader.Err,
@@ -141,25 +141,25 @@ func TestLongReadsTakeTurns(t *testing.T) {
 	}
 	// The shorter listing passes, and all its clients are answered from one encoding.
 	got, _ := k.stepUntilReply(func() {})
-	k.want([]int{len(got), len(k.f.long.queue), k.f.held}, []int{herd, 1, 1})
+	k.want([]int{len(got), len(k.f.scheduler.long.queue), k.f.scheduler.held}, []int{herd, 1, 1})
 
 	k.f.panicked = func(_ *messages.Request, reason any) { t.Errorf("a cancellation was reported as a panic: %v", reason) }
 	k.f.ConnClosed(&messages.ConnClosed{Conn: 1})
-	k.f.stepLongRead(0)
-	k.want([]int{len(k.replies()), len(k.f.long.queue), k.f.held}, []int{0, 0, 0})
+	k.f.scheduler.stepLongRead(0)
+	k.want([]int{len(k.replies()), len(k.f.scheduler.long.queue), k.f.scheduler.held}, []int{0, 0, 0})
 }
 
 func TestLongReadsDoNotStarveAWrite(t *testing.T) {
 	k := newLongKit(t)
 	for conn, first := messages.ConnID(0), true; conn < 10; first = false {
-		for len(k.f.long.queue) < 3 {
+		for len(k.f.scheduler.long.queue) < 3 {
 			conn++
 			k.sendOn(conn, listRequest(jute.ListRequest{Limit: 500 + uint32(conn)*100}))
 		}
-		if !first && !k.f.blocked(setDelivery(0, "/a")) {
+		if !first && !k.f.scheduler.blocked(setDelivery(0, "/a")) {
 			return
 		}
-		k.f.stepLongRead(0)
+		k.f.scheduler.stepLongRead(0)
 		k.replies()
 	}
 	t.Error("the write waits for reads that arrived long after it")
@@ -168,21 +168,21 @@ func TestLongReadsDoNotStarveAWrite(t *testing.T) {
 func TestOrderedListingBeforeAWriteScansInSteps(t *testing.T) {
 	k := newLongKit(t)
 	k.sendOn(1, listRequest(jute.ListRequest{Version: jute.ListOrdered, Limit: chunkItems + 1}))
-	got, steps := k.stepUntilReply(func() { k.want(k.f.blocked(setDelivery(1, "/other")), true) })
+	got, steps := k.stepUntilReply(func() { k.want(k.f.scheduler.blocked(setDelivery(1, "/other")), true) })
 	n, _ := k.f.tree.LookupString("/a")
 	want := slices.Sorted(slices.Values(n.AppendChildren(nil)))[:chunkItems+1]
 	k.want(jute.DecodeListReply(&got[0].Decoder, messages.OpListWithOptions).Names, want)
-	k.want([]bool{steps > longChildren/4, k.f.blocked(setDelivery(1, "/other"))}, []bool{true, false})
+	k.want([]bool{steps > longChildren/4, k.f.scheduler.blocked(setDelivery(1, "/other"))}, []bool{true, false})
 }
 
 // A value that the collector loses would reach the client without passing the stage that masks it.
 func TestLongReadKeepsItsValuesAcrossOtherReplies(t *testing.T) {
 	k := newLongKit(t)
-	k.f.values = &replyvalues.Collector{Contains: func(string) bool { return true }}
+	k.f.replies.values = &replyvalues.Collector{Contains: func(string) bool { return true }}
 	k.sendOn(1, listRequest(jute.ListRequest{WithData: true}))
 	k.stepUntilReply(func() { _, _ = k.ask(2, messages.OpGetData, (&jute.PathWatch{Path: []byte("/other")}).Append(nil)) })
-	k.f.values.End(&messages.Output{Frames: make([]byte, 4)}, 0)
-	k.want(len(k.f.values.Take().Values), longChildren)
+	k.f.replies.values.End(&messages.Output{Frames: make([]byte, 4)}, 0)
+	k.want(len(k.f.replies.values.Take().Values), longChildren)
 }
 
 func TestListingIsLongByItsBytesUntilItIsCached(t *testing.T) {
@@ -191,11 +191,11 @@ func TestListingIsLongByItsBytesUntilItIsCached(t *testing.T) {
 	r := messages.Request{Op: messages.OpGetChildren, Body: (&jute.PathWatch{Path: []byte("/a")}).Append(nil)}
 	k.create("/a", "", messages.PermAll)
 	for _, letter := range []string{"x", "y"} {
-		k.want(k.f.isLong(&r, true), false)
-		k.create("/a/"+strings.Repeat(letter, k.f.maxShortWork()/2), "", messages.PermAll)
+		k.want(k.f.scheduler.estimator.isLong(&r, true), false)
+		k.create("/a/"+strings.Repeat(letter, k.f.scheduler.estimator.maxShortWork()/2), "", messages.PermAll)
 	}
-	k.want(k.f.isLong(&r, true), true)
+	k.want(k.f.scheduler.estimator.isLong(&r, true), true)
 	k.sendOn(1, r)
 	k.stepUntilReply(func() {})
-	k.want(k.f.isLong(&r, true), false)
+	k.want(k.f.scheduler.estimator.isLong(&r, true), false)
 }

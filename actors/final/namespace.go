@@ -62,8 +62,8 @@ func (s *namespaces) flush() {
 }
 
 // countWritten counts the bytes that a transaction wrote.
-func (f *Processor) countWritten(body messages.TxnBody) {
-	s := &f.nsWrites
+func (ap *applier) countWritten(body messages.TxnBody) {
+	s := &ap.nsWrites
 	switch b := body.(type) {
 	case *messages.CreateTxn:
 		count(s, b.Path, len(b.Data))
@@ -74,12 +74,12 @@ func (f *Processor) countWritten(body messages.TxnBody) {
 	case *messages.CloseSessionTxn:
 		for _, path := range b.Paths {
 			count(s, path, 0)
-			f.worked(1)
+			ap.worked(1)
 		}
 	case *messages.MultiTxn:
 		for i := range b.Ops {
-			f.countWritten(b.Ops[i].Body)
-			f.worked(1)
+			ap.countWritten(b.Ops[i].Body)
+			ap.worked(1)
 		}
 	}
 }

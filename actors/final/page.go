@@ -3,7 +3,6 @@ package final
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -26,31 +25,24 @@ const (
 	orderUnused = 60e6
 )
 
-// keptOrder is the cached sorted order of a large node's children.
-type keptOrder struct {
-	*tree.ChildOrder
-	node tree.Node
-	used int64 // monotonic microseconds
-}
-
-func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Decoder) {
+func (rd *reader) childrenPage(c *connState, r *messages.Request, d *jute.Decoder) {
 	q := jute.DecodeChildrenPageRequest(d)
 	if d.Err() != nil {
-		f.fail(c, r, messages.ErrMarshalling)
+		rd.replies.fail(c, r, messages.ErrMarshalling)
 		return
 	}
-	n, code := f.readable(r.Identities, []byte(q.Path))
+	n, code := rd.readable(r.Identities, []byte(q.Path))
 	if code != messages.ErrOK {
-		f.fail(c, r, code)
+		rd.replies.fail(c, r, code)
 		return
 	}
 	if q.Limit <= 0 {
 		q.Limit = defaultPageSize
 	}
 	q.Limit = min(q.Limit, maxPageSize)
-	order, done, keep := f.orderOf(n)
-	p := page{budget: f.newBudget(r, pageWork), q: &q, first: -1, matching: -1}
-	start := f.ok(c, r)
+	order, done, keep := rd.orders.orderOf(n, rd.replies.now)
+	p := page{budget: rd.newBudget(r, pageWork), q: &q, first: -1, matching: -1}
+	start := rd.replies.ok(c, r)
 	stat := n.Stat()
 	p.dst = jute.AppendInt(jute.AppendStat(c.pending.Frames, &stat), int32(order.Len()))
 	at := len(p.dst)
@@ -64,59 +56,14 @@ func (f *Processor) childrenPage(c *connState, r *messages.Request, d *jute.Deco
 	for i, v := range []int32{p.first, p.matching, p.found} {
 		binary.BigEndian.PutUint32(p.dst[at+4*i:], uint32(v))
 	}
-	f.spend(c, (pageWork-p.work)/workPerCost)
+	rd.replies.spend(c, (pageWork-p.work)/workPerCost)
 	if !keep {
-		f.spend(c, order.Len()*sortStepWork/workPerCost)
+		rd.replies.spend(c, order.Len()*sortStepWork/workPerCost)
 		order.Close()
 	}
 	c.pending.Frames = p.dst
-	count(&f.nsReads, q.Path, len(p.dst)-start)
-	f.end(c, r, start)
-}
-
-// orderOf returns the sorted order of a node's children, starting to build it if necessary.
-func (f *Processor) orderOf(n tree.Node) (o *tree.ChildOrder, done, keep bool) {
-	for i := range f.orders {
-		if k := &f.orders[i]; k.node == n && f.tree.OrderOf(n) == k.ChildOrder {
-			k.used = f.now
-			return k.ChildOrder, !k.Build(0), true
-		}
-	}
-	o = f.tree.OrderChildren(n)
-	if !o.Build(sortAtOnce) {
-		return o, true, false
-	}
-	f.orders = append(f.orders, keptOrder{o, n, f.now})
-	return o, false, true
-}
-
-// Sort continues sorting children for a short time and reports whether more work remains. The nodes take turns, so that a small one does
-// not wait for a huge one.
-func (f *Processor) Sort() (more bool) {
-	unfinished := func(k keptOrder) bool { return k.Build(0) }
-	if i := slices.IndexFunc(f.orders, unfinished); i >= 0 {
-		next := f.orders[i]
-		next.Build(sortStep)
-		f.orders = append(slices.Delete(f.orders, i, i+1), next)
-	}
-	return slices.ContainsFunc(f.orders, unfinished)
-}
-
-// DropOrders discards the sorted orders that have not been used recently, and reports whether any remain. nowUs is the time in
-// monotonic microseconds.
-func (f *Processor) DropOrders(nowUs int64) (others bool) {
-	kept := f.orders[:0]
-	for _, o := range f.orders {
-		inUse := nowUs-o.used < orderUnused || slices.ContainsFunc(f.long.queue, func(l *longRead) bool { return l.order == o.ChildOrder })
-		if inUse && f.tree.OrderOf(o.node) == o.ChildOrder {
-			kept = append(kept, o)
-		} else {
-			o.Close()
-		}
-	}
-	clear(f.orders[len(kept):])
-	f.orders = kept
-	return len(kept) > 0
+	count(&rd.nsReads, q.Path, len(p.dst)-start)
+	rd.replies.end(c, r, start)
 }
 
 // page is a reply under construction.

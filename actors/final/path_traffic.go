@@ -6,21 +6,22 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/watch"
 )
 
 // requestOverhead is the size of a request's frame without its record, in bytes.
 const requestOverhead = 4 + jute.RequestHeaderSize
 
 // endPart records where the result of one read of a multiRead ends, so that its bytes are attributed to the right path.
-func (f *Processor) endPart(c *connState, start int) {
-	if f.metrics.PathObserver.Load() != nil {
-		f.partEnds = append(f.partEnds, len(c.pending.Frames)-start+f.lent)
+func (enc *encoder) endPart(c *connState, start int) {
+	if enc.metrics.PathObserver.Load() != nil {
+		enc.partEnds = append(enc.partEnds, enc.size(c, start))
 	}
 }
 
 // observeReply reports a request whose reply has this many bytes. Each path that the request names is reported as one operation. Bytes
 // that belong to no single operation are divided evenly.
-func (f *Processor) observeReply(observe func(engine.PathTraffic), r *messages.Request, out int) {
+func (enc *encoder) observeReply(observe func(engine.PathTraffic), r *messages.Request, out int) {
 	in := requestOverhead + len(r.Body)
 	parts := partsOf(r)
 	if len(parts) == 0 {
@@ -29,9 +30,9 @@ func (f *Processor) observeReply(observe func(engine.PathTraffic), r *messages.R
 		}
 		return
 	}
-	if n := len(parts); len(f.partEnds) == n && f.partEnds[n-1] <= out { // otherwise the request has failed as a whole
+	if n := len(parts); len(enc.partEnds) == n && enc.partEnds[n-1] <= out { // otherwise the request has failed as a whole
 		previous := 0
-		for i, end := range f.partEnds {
+		for i, end := range enc.partEnds {
 			parts[i].Out, previous = end-previous, end
 		}
 		out -= previous
@@ -117,9 +118,9 @@ type PathWatches struct {
 	Next     int   // 0 after the last portion
 }
 
-func (q WatchedPaths) answer(f *Processor) any {
+func (q WatchedPaths) answer(table *watch.Table) any {
 	a := &PathWatches{}
-	a.Next = f.watches.EachPath(q.From, pathsAtOnce, func(path string, conns int) {
+	a.Next = table.EachPath(q.From, pathsAtOnce, func(path string, conns int) {
 		a.Paths, a.Watchers = append(a.Paths, path), append(a.Watchers, conns)
 	})
 	return a

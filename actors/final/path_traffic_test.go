@@ -75,7 +75,8 @@ func TestPathTrafficOfMultiReadsAndEvents(t *testing.T) {
 		k.keeper = keeper
 		k.create("/large", strings.Repeat("x", 100_000), messages.PermAll)
 		k.send(messages.OpExists, (&jute.PathWatch{Path: []byte("/missing"), Watch: true}).Append(nil))
-		if a := (WatchedPaths{}).answer(k.f).(*PathWatches); !slices.Equal(a.Paths, []string{"/missing"}) || a.Watchers[0] != 1 || a.Next != 0 {
+		a := (WatchedPaths{}).answer(k.f.watches.table).(*PathWatches)
+		if !slices.Equal(a.Paths, []string{"/missing"}) || a.Watchers[0] != 1 || a.Next != 0 {
 			t.Errorf("watched paths: %+v", a)
 		}
 		seen := k.observe()

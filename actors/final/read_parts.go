@@ -40,18 +40,18 @@ func (p *readParts) next() bool {
 }
 
 // validateParts returns the error code of a malformed multiRead, or ErrOK.
-func (f *Processor) validateParts(r *messages.Request) messages.ErrCode {
+func (rd *reader) validateParts(r *messages.Request) messages.ErrCode {
 	p := readPartsOf(r)
 	for p.next() {
-		f.pace(visitWork)
+		rd.pacer.pace(visitWork)
 	}
 	return p.code
 }
 
 // beginPart is called before each part of a multiRead. In a long read, it reserves space for any result that does not reserve its own.
-func (f *Processor) beginPart(c *connState, path []byte) {
-	if f.long.running != nil {
-		f.pace(partWork + len(path))
-		f.reserve(c, 2*lendAbove)
+func (enc *encoder) beginPart(c *connState, path []byte) {
+	if enc.pacer.running != nil {
+		enc.pacer.pace(partWork + len(path))
+		enc.reserve(c, 2*lendAbove)
 	}
 }

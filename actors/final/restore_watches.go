@@ -50,7 +50,7 @@ func (l *pathList) next() string {
 
 // setWatches registers the watches of a client that has reconnected. Changes since the last zxid that the client has seen are reported
 // at once, before the reply.
-func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decoder) {
+func (ws *watchSet) setWatches(c *connState, r *messages.Request, d *jute.Decoder) {
 	seen, total := d.Long(), watchCost{}
 	lists := make([]pathList, watchLists)
 	if r.Op == messages.OpSetWatches {
@@ -59,36 +59,36 @@ func (f *Processor) setWatches(c *connState, r *messages.Request, d *jute.Decode
 	for i := range lists {
 		var ok bool
 		if lists[i], ok = scanPaths(d); !ok {
-			f.fail(c, r, messages.ErrMarshalling)
+			ws.replies.fail(c, r, messages.ErrMarshalling)
 			return
 		}
 		total = total.plus(lists[i].cost)
 	}
-	f.spend(c, len(r.Body))
+	ws.replies.spend(c, len(r.Body))
 	// A client that has reconnected has seen a zxid. Troupe's client also uses this request for new watches, and checks the result.
 	if seen != 0 || r.Xid == messages.XidSetWatches {
-		defer f.limitRestoredWatches(c)
-	} else if !f.mayWatch(c, r, total) {
+		defer ws.limitRestoredWatches(c)
+	} else if !ws.mayWatch(c, r, total) {
 		return
 	}
 	for kind := range lists {
 		switch l := &lists[kind]; {
 		case l.null: // as in ZooKeeper, where the lists before a null one count
-			f.fail(c, r, messages.ErrMarshalling)
+			ws.replies.fail(c, r, messages.ErrMarshalling)
 			return
 		case kind < persistentWatches:
-			f.restoreOneShots(c, kind, l, seen)
+			ws.restoreOneShots(c, kind, l, seen)
 		default:
 			for l.count > 0 {
-				f.watches.AddPersistent(c.id, l.next(), kind == recursiveWatches)
+				ws.table.AddPersistent(c.id, l.next(), kind == recursiveWatches)
 			}
 		}
 	}
-	f.header(c, r, f.tree.LastZxid(), messages.ErrOK)
+	ws.replies.header(c, r, ws.tree.LastZxid(), messages.ErrOK)
 }
 
 // restoreOneShots sets each watch of a list, or fires it if its node has changed since the zxid `seen`.
-func (f *Processor) restoreOneShots(c *connState, kind int, l *pathList, seen int64) {
+func (ws *watchSet) restoreOneShots(c *connState, kind int, l *pathList, seen int64) {
 	var group [tree.PrefetchGroup]string
 	var finder tree.Finder
 	for l.count > 0 {
@@ -96,21 +96,21 @@ func (f *Processor) restoreOneShots(c *connState, kind int, l *pathList, seen in
 		for i := range paths {
 			paths[i] = l.next()
 		}
-		hints := f.tree.Prefetch(len(paths), func(i int) string { return paths[i] })
+		hints := ws.tree.Prefetch(len(paths), func(i int) string { return paths[i] })
 		for i, path := range paths {
-			switch n, exists := finder.Lookup(f.tree, path, hints[i]); {
+			switch n, exists := finder.Lookup(ws.tree, path, hints[i]); {
 			case kind == existWatches && exists:
-				f.event(c, noZxid, messages.EventNodeCreated, path)
+				ws.replies.event(c, noZxid, messages.EventNodeCreated, path)
 			case kind != existWatches && !exists:
-				f.event(c, noZxid, messages.EventNodeDeleted, path)
+				ws.replies.event(c, noZxid, messages.EventNodeDeleted, path)
 			case kind == dataWatches && int64(n.Mzxid()) > seen:
-				f.event(c, noZxid, messages.EventNodeDataChanged, path)
+				ws.replies.event(c, noZxid, messages.EventNodeDataChanged, path)
 			case kind == childWatches && int64(n.Pzxid()) > seen:
-				f.event(c, noZxid, messages.EventNodeChildrenChanged, path)
+				ws.replies.event(c, noZxid, messages.EventNodeChildrenChanged, path)
 			case kind == childWatches:
-				f.watches.AddChild(c.id, path)
+				ws.table.AddChild(c.id, path)
 			default:
-				f.watches.AddData(c.id, path)
+				ws.table.AddData(c.id, path)
 			}
 		}
 	}

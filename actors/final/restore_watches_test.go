@@ -46,8 +46,8 @@ func reconnecting(t testing.TB, clients messages.ConnID) (f *Processor, reconnec
 
 func TestSetWatchesDoesNotAllocatePerWatch(t *testing.T) {
 	f, reconnect := reconnecting(t, 3)
-	if n := testing.AllocsPerRun(10, reconnect); n > 40 || f.watches.Total() != 3*restoredWatches {
-		t.Errorf("%v allocations per reconnect, and %d watches", n, f.watches.Total())
+	if n := testing.AllocsPerRun(10, reconnect); n > 40 || f.watches.table.Total() != 3*restoredWatches {
+		t.Errorf("%v allocations per reconnect, and %d watches", n, f.watches.table.Total())
 	}
 }
 

@@ -54,38 +54,38 @@ type walk struct {
 type walkStep struct {
 	*walk
 	budget
-	f     *Processor
-	c     *connState
-	r     *messages.Request
-	q     jute.WalkRequest
-	start int // offset of the node list in the frames
-	found int32
-	nodes int // nodes that may still be visited
+	reader *reader
+	c      *connState
+	r      *messages.Request
+	q      jute.WalkRequest
+	start  int // offset of the node list in the frames
+	found  int32
+	nodes  int // nodes that may still be visited
 }
 
-func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
+func (rd *reader) walk(c *connState, r *messages.Request, d *jute.Decoder) {
 	q := jute.DecodeWalkRequest(d)
 	if d.Err() != nil {
-		f.fail(c, r, messages.ErrMarshalling)
+		rd.replies.fail(c, r, messages.ErrMarshalling)
 		return
 	}
 	w := c.takeWalk(q.Cursor, q.Path)
 	if q.Cursor == 0 && !q.End {
-		if _, code := f.readable(r.Identities, []byte(q.Path)); code != messages.ErrOK {
-			f.fail(c, r, code)
+		if _, code := rd.readable(r.Identities, []byte(q.Path)); code != messages.ErrOK {
+			rd.replies.fail(c, r, code)
 			return
 		}
-		if c.admitWalk(f.now) {
-			w = f.beginWalk(&q)
+		if c.admitWalk(rd.replies.now) {
+			w = rd.beginWalk(&q)
 		}
 	}
-	if w != nil && len(q.Find.Value) > 0 && f.values != nil && f.values.Selects(r) {
+	if w != nil && len(q.Find.Value) > 0 && rd.replies.values != nil && rd.replies.values.Selects(r) {
 		// A search in the stored values would miss encoded ones and reveal redacted ones. The client falls back to standard requests.
 		w.walker.Close()
 		w = nil
 	}
-	start := f.ok(c, r)
-	s := walkStep{walk: w, budget: f.newBudget(r, walkWork), f: f, c: c, r: r, q: q, start: len(c.pending.Frames), nodes: walkNodes}
+	start := rd.replies.ok(c, r)
+	s := walkStep{walk: w, budget: rd.newBudget(r, walkWork), reader: rd, c: c, r: r, q: q, start: len(c.pending.Frames), nodes: walkNodes}
 	c.pending.Frames = jute.AppendInt(c.pending.Frames, 0)
 	end := jute.WalkReply{Lost: !q.End}
 	if w != nil {
@@ -94,9 +94,9 @@ func (f *Processor) walk(c *connState, r *messages.Request, d *jute.Decoder) {
 	binary.BigEndian.PutUint32(c.pending.Frames[s.start:], uint32(s.found))
 	c.pending.Frames = jute.AppendWalkEnd(c.pending.Frames, &end)
 	if w != nil { // otherwise the path has not been checked and must not become a metric label
-		count(&f.nsReads, w.path, len(c.pending.Frames)-start+f.lent)
+		count(&rd.nsReads, w.path, rd.replies.size(c, start))
 	}
-	f.end(c, r, start)
+	rd.replies.end(c, r, start)
 }
 
 // run performs the step, charges its work to the connection, and returns the end of the reply.
@@ -111,18 +111,18 @@ func (s *walkStep) run() (end jute.WalkReply) {
 		}
 	}
 	if more && !s.q.End {
-		end.Cursor, s.used = s.id, s.f.now
+		end.Cursor, s.used = s.id, s.reader.replies.now
 		s.c.walks = append(s.c.walks, s.walk)
 	}
 	end.Seen = s.seen
-	s.f.spend(s.c, (walkNodes-s.nodes)*nodeCost+(walkWork-s.work)/workPerCost)
+	s.reader.replies.spend(s.c, (walkNodes-s.nodes)*nodeCost+(walkWork-s.work)/workPerCost)
 	return end
 }
 
-func (f *Processor) beginWalk(q *jute.WalkRequest) *walk {
-	f.lastWalk = max(f.lastWalk+1, int64(f.tree.LastZxid())) // avoids ids issued by a previous Processor
-	w := &walk{id: f.lastWalk, path: q.Path}
-	w.walker, _ = f.tree.NewWalker(q.Path)
+func (rd *reader) beginWalk(q *jute.WalkRequest) *walk {
+	rd.lastWalk = max(rd.lastWalk+1, int64(rd.tree.LastZxid())) // avoids ids issued by a previous Processor
+	w := &walk{id: rd.lastWalk, path: q.Path}
+	w.walker, _ = rd.tree.NewWalker(q.Path)
 	if q.Usage {
 		w.usage = messages.NewUsageCounter(int(q.Depth), int(min(max(q.Most, 0), maxUsages)))
 	}
@@ -253,7 +253,7 @@ func (s *walkStep) fitsValue(n tree.Node) (fits, known bool) {
 
 // hasRoom reports whether size more bytes fit into the reply.
 func (s *walkStep) hasRoom(size int) bool {
-	return len(s.c.pending.Frames)-s.start+s.f.lent+size < walkReply
+	return s.reader.replies.size(s.c, s.start)+size < walkReply
 }
 
 func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, data []byte) {
@@ -262,14 +262,14 @@ func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, dat
 	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates64())
 	var acl []messages.ACL
 	if s.q.ACL {
-		acl = s.f.shownACL(s.r, n.ACL())
+		acl = s.reader.shownACL(s.r, n.ACL())
 		s.chargeACL(acl)
 	}
 	s.c.pending.Frames = jute.AppendACL(dst, acl)
 	at := len(s.c.pending.Frames)
-	s.f.value(s.c, n, data)
-	if s.f.values != nil && s.q.Data {
-		s.f.values.Add(&s.c.pending, string(orRoot(path)), at, statAt)
+	s.reader.replies.value(s.c, n, data)
+	if s.reader.replies.values != nil && s.q.Data {
+		s.reader.replies.values.Add(&s.c.pending, string(orRoot(path)), at, statAt)
 	}
 	s.found++
 }

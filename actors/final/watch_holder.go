@@ -17,7 +17,7 @@ type watchReporter struct {
 
 // publishWatches updates the memory of the watches for the request stage and for operators.
 func (a *finalActor) publishWatches() {
-	m, table, w := a.core.clientMemory(), a.core.watches, &a.watchers
+	m, table, w := a.core.clientMemory(), a.core.watches.table, &a.watchers
 	if m == nil {
 		return
 	}
@@ -27,8 +27,8 @@ func (a *finalActor) publishWatches() {
 	}
 	var holder *stage.MemoryHolder
 	if allowance := m.Allowance(all, &m.Sessions); stage.NearAllowance(all, allowance) {
-		if paths, _ := table.ConnMemory(w.largest); paths == 0 || a.core.now-w.scanned >= watcherScanUs {
-			w.largest, w.scanned = a.core.largestWatcher(), a.core.now
+		if paths, _ := table.ConnMemory(w.largest); paths == 0 || a.core.replies.now-w.scanned >= watcherScanUs {
+			w.largest, w.scanned = a.core.watches.largestWatcher(), a.core.replies.now
 		}
 		if paths, bytes := table.ConnMemory(w.largest); stage.NearAllowance(bytes, allowance) {
 			holder = &stage.MemoryHolder{
@@ -44,8 +44,8 @@ func (a *finalActor) publishWatches() {
 
 // noteWatcher makes a connection that has reached a limit the reported one, unless that one has more.
 func (a *finalActor) noteWatcher(conn messages.ConnID) {
-	_, reported := a.core.watches.ConnMemory(a.watchers.largest)
-	if _, bytes := a.core.watches.ConnMemory(conn); bytes > reported {
+	_, reported := a.core.watches.table.ConnMemory(a.watchers.largest)
+	if _, bytes := a.core.watches.table.ConnMemory(conn); bytes > reported {
 		a.watchers.largest = conn
 	}
 }

@@ -23,69 +23,69 @@ var (
 )
 
 // clientMemory returns the limit for watches and sessions, or nil if there is none.
-func (f *Processor) clientMemory() *stage.ClientMemory {
-	if f.options == nil {
+func (env *environment) clientMemory() *stage.ClientMemory {
+	if env.options == nil {
 		return nil
 	}
-	return f.options.ClientMemory
+	return env.options.ClientMemory
 }
 
 // hasWatchMemory reports whether the memory limit allows new watches that take at most `growth` bytes.
-func (f *Processor) hasWatchMemory(c *connState, r *messages.Request, growth int64) bool {
-	m := f.clientMemory()
+func (ws *watchSet) hasWatchMemory(c *connState, r *messages.Request, growth int64) bool {
+	m := ws.clientMemory()
 	if m == nil {
 		return true
 	}
-	all := f.watches.Memory()
+	all := ws.table.Memory()
 	allowance := m.Allowance(all, &m.Sessions)
 	if all+growth <= allowance { // no connection has more than all of them
 		return true
 	}
 	if allowance-growth >= -m.Limit/2 {
 		// When others have filled the limit, clients with few watches continue, and every client may renew the watches that have fired.
-		allowance = max(allowance, m.Limit/int64(4*len(f.conns)), f.watches.ConnPeak(c.id))
+		allowance = max(allowance, m.Limit/int64(4*len(ws.conns.byID)), ws.table.ConnPeak(c.id))
 	}
-	if _, own := f.watches.ConnMemory(c.id); own+growth <= max(allowance, smallWatchBytes) {
+	if _, own := ws.table.ConnMemory(c.id); own+growth <= max(allowance, smallWatchBytes) {
 		return true
 	}
 	// Another watch on a path that the connection watches takes no memory.
 	return r.Op != messages.OpMultiRead && r.Op.Base() != messages.OpSetWatches &&
-		f.watches.Has(c.id, jute.PeekPath(r.Body), messages.WatcherAny)
+		ws.table.Has(c.id, jute.PeekPath(r.Body), messages.WatcherAny)
 }
 
 // limitRestoredWatches closes connections until the watches that c has just restored are within the limits.
-func (f *Processor) limitRestoredWatches(c *connState) {
-	if f.maxWatches > 0 && f.watches.Load(c.id)-f.maxWatches > f.maxWatches/2 {
-		f.evictWatcher(c.id, "maxWatchesPerConnection")
+func (ws *watchSet) limitRestoredWatches(c *connState) {
+	if ws.maxWatches > 0 && ws.table.Load(c.id)-ws.maxWatches > ws.maxWatches/2 {
+		ws.evictWatcher(c.id, "maxWatchesPerConnection")
 	}
-	m := f.clientMemory()
-	for m != nil && m.Allowance(f.watches.Memory(), &m.Sessions) < -m.Limit/2 {
-		conn := f.largestWatcher()
-		if _, bytes := f.watches.ConnMemory(conn); bytes <= smallWatchBytes {
+	m := ws.clientMemory()
+	for m != nil && m.Allowance(ws.table.Memory(), &m.Sessions) < -m.Limit/2 {
+		conn := ws.largestWatcher()
+		if _, bytes := ws.table.ConnMemory(conn); bytes <= smallWatchBytes {
 			return
 		}
-		f.evictWatcher(conn, "maxClientMemory")
+		ws.evictWatcher(conn, "maxClientMemory")
 	}
 }
 
 // evictWatcher closes a connection and frees its watches. The client notices the loss, and keeps its session if it reconnects.
 // `setting` is the limit that the watches exceed.
-func (f *Processor) evictWatcher(conn messages.ConnID, setting string) {
-	if c := f.conns[conn]; c != nil && !c.closed {
+func (ws *watchSet) evictWatcher(conn messages.ConnID, setting string) {
+	if c := ws.conns.byID[conn]; c != nil && !c.closed {
 		c.closed = true
-		f.out = f.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: "restored watches exceed " + setting})
-		if f.evicting != nil {
-			f.evicting(conn, setting)
+		ws.replies.send(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: "restored watches exceed " + setting})
+		if ws.evicting != nil {
+			ws.evicting(conn, setting)
 		}
 	}
-	f.watches.RemoveConn(conn)
+	ws.table.RemoveConn(conn)
 }
 
 // largestWatcher returns the connection whose watches take the most memory, or 0 if there are no watches.
-func (f *Processor) largestWatcher() (largest messages.ConnID) {
+func (ws *watchSet) largestWatcher() (largest messages.ConnID) {
 	var most int64
-	f.watches.EachConn(func(conn messages.ConnID, _ int) {
-		if _, bytes := f.watches.ConnMemory(conn); bytes > most || bytes == most && conn > largest {
+	ws.table.EachConn(func(conn messages.ConnID, _ int) {
+		if _, bytes := ws.table.ConnMemory(conn); bytes > most || (bytes == most && conn > largest) {
 			largest, most = conn, bytes
 		}
 	})

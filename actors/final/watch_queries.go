@@ -30,7 +30,7 @@ type (
 	}
 )
 
-type watchAdminQuery interface{ answer(f *Processor) any }
+type watchAdminQuery interface{ answer(table *watch.Table) any }
 
 // ConnWatches holds the number of watched paths per connection. Connections without watches are omitted.
 type ConnWatches struct{ Paths map[messages.ConnID]int }
@@ -54,16 +54,16 @@ type Watch struct {
 	Kinds []string // see watch.Kinds
 }
 
-func (WatchesByConn) answer(f *Processor) any {
-	a := &ConnWatches{Paths: make(map[messages.ConnID]int, f.watches.Connections())}
-	f.watches.EachConn(func(conn messages.ConnID, paths int) { a.Paths[conn] = paths })
+func (WatchesByConn) answer(table *watch.Table) any {
+	a := &ConnWatches{Paths: make(map[messages.ConnID]int, table.Connections())}
+	table.EachConn(func(conn messages.ConnID, paths int) { a.Paths[conn] = paths })
 	return a
 }
 
-func (q WatchesOfConn) answer(f *Processor) any {
+func (q WatchesOfConn) answer(table *watch.Table) any {
 	a := &WatchList{}
 	skip := q.Skip
-	a.Total = f.watches.OfConn(q.Conn, func(path string, kinds watch.Kinds) bool {
+	a.Total = table.OfConn(q.Conn, func(path string, kinds watch.Kinds) bool {
 		if skip--; skip < 0 && len(a.Watches) < q.Most {
 			a.Watches = append(a.Watches, Watch{Conn: q.Conn, Path: path, Kinds: kinds.Names()})
 		}
@@ -72,9 +72,9 @@ func (q WatchesOfConn) answer(f *Processor) any {
 	return a
 }
 
-func (q WatchesOfPath) answer(f *Processor) any {
+func (q WatchesOfPath) answer(table *watch.Table) any {
 	a := &WatchList{}
-	f.watches.OfPath(q.Path, func(conn messages.ConnID, at string, kinds watch.Kinds) bool {
+	table.OfPath(q.Path, func(conn messages.ConnID, at string, kinds watch.Kinds) bool {
 		if a.Total++; len(a.Watches) < q.Most {
 			a.Watches = append(a.Watches, Watch{Conn: conn, Path: at, Kinds: kinds.Names()})
 		}
@@ -86,8 +86,8 @@ func (q WatchesOfPath) answer(f *Processor) any {
 // pathsAtOnce is the number of watched paths scanned per query. Client requests wait during the scan.
 const pathsAtOnce = 5000
 
-func (q WatchesBelow) answer(f *Processor) any {
+func (q WatchesBelow) answer(table *watch.Table) any {
 	a := &WatchCount{Watches: map[messages.ConnID]int{}}
-	a.Next = f.watches.Below(q.Path, q.From, pathsAtOnce, func(conn messages.ConnID) { a.Watches[conn]++ })
+	a.Next = table.Below(q.Path, q.From, pathsAtOnce, func(conn messages.ConnID) { a.Watches[conn]++ })
 	return a
 }

@@ -12,13 +12,13 @@ func TestWatchesOfWhoHasLeftGoInSteps(t *testing.T) {
 	k.create("/a", "", messages.PermAll)
 	const steps = 3
 	for i := range steps * watchesAtOnce {
-		k.f.watches.AddPersistent(1, "/a/"+string(rune('a'+i)), false)
+		k.f.watches.table.AddPersistent(1, "/a/"+string(rune('a'+i)), false)
 	}
-	k.f.watches.AddPersistent(2, "/a", false)
+	k.f.watches.table.AddPersistent(2, "/a", false)
 	for step := 1; step <= steps; step++ {
 		more := k.f.ConnClosed(&messages.ConnClosed{Conn: 1})
-		if left := (steps-step)*watchesAtOnce + 1; more != (step < steps) || k.f.watches.Total() != left {
-			t.Fatalf("after step %d there are %d watches, want %d; more: %v", step, k.f.watches.Total(), left, more)
+		if left := (steps-step)*watchesAtOnce + 1; more != (step < steps) || k.f.watches.table.Total() != left {
+			t.Fatalf("after step %d there are %d watches, want %d; more: %v", step, k.f.watches.table.Total(), left, more)
 		}
 	}
 }
