@@ -12,7 +12,7 @@ import (
 )
 
 // The epoch preparer writes the files for the next epochs while this server has a leader, which halves the fsyncs that the next election
-// waits for (persistence.Store.PrepareEpoch). It is a separate actor so that the peer stays responsive on a slow disk.
+// waits for (persistence.Store.PrepareEpoch). It is separate from the disk actor, so that an election never waits for it.
 
 const (
 	epochPreparerName = "epochpreparer"
@@ -37,12 +37,6 @@ type epochPreparer struct {
 
 	established uint32
 	ahead       uint32 // how many of the epochs after the established one are prepared
-}
-
-func (a *peerActor) startEpochPreparer(ctx actor.Context) (err error) {
-	props := a.m.rt.PinnedProps(epochPreparerName, func() actor.Actor { return &epochPreparer{m: a.m, log: a.log} })
-	a.epochPreparer, err = ctx.SpawnNamed(props, epochPreparerName)
-	return err
 }
 
 // Receive implements actor.Actor.

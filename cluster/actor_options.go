@@ -1,9 +1,6 @@
 package cluster
 
 import (
-	"cmp"
-	"encoding/binary"
-	"io"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -12,9 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
-	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/cluster/link"
-	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 )
@@ -111,88 +107,12 @@ type MembershipFiles interface {
 	Activate(m messages.Membership) error
 }
 
-// member is what the actors of one server share.
-type member struct {
-	Options
-	rt *engine.Runtime
-}
-
-func (m *member) now() int64 { return m.rt.Clock.MonoUs() / 1000 }
-
-// noLog tells whether this server keeps no log in a state.
-func (m *member) noLog(s messages.ServerState) bool { return s == messages.Observing && !m.ObserverLog }
-
-// environment is what the leaders and learners of this server work with.
-func (m *member) environment() *zab.Environment {
-	tick := m.Tick.Milliseconds()
-	l := zab.Limits{
-		Tick: tick, InitLimit: tick * int64(m.InitLimit), SyncLimit: tick * int64(m.SyncLimit),
-		EpochWait: m.EpochWait.Milliseconds(), Window: m.CommitLogCount, WindowBytes: min(cmp.Or(m.CommitLogBytes, windowBytes), windowBytes),
-		SnapSyncs: m.MaxSnapSyncs, DiffSyncs: m.MaxDiffSyncs, LastCounter: m.LastCounter,
-	}
-	if l.EpochWait <= 0 {
-		l.EpochWait = min(2000, l.InitLimit)
-	}
-	return &zab.Environment{
-		Runtime: m.rt, Self: m.Self, Network: m.Network, Store: m.Store, Status: m.Board, Limits: l,
-		SnapshotFactor: m.SnapshotFactor, ObserverLog: m.ObserverLog, LeaderDial: cmp.Or(m.LeaderDial, leaderDial),
-		DialTimeout: m.ElectionDial,
-	}
-}
-
-// leaderDial is how long an elected leader may take to listen for learners. For one that has died a new election is better.
-const leaderDial = 1500 * time.Millisecond
-
-// leastSilence is three times the pause between two signs of life on a link for elections, which other members don't shorten.
-const leastSilence = 1500 * time.Millisecond
-
-// electionLinks are the limits of links for elections.
-func (m *member) electionLinks() link.Options {
-	o := link.ElectionOptions()
-	if m.ElectionSilence > 0 {
-		o.SilenceLimit = max(m.ElectionSilence, leastSilence)
-	}
-	return o
-}
-
-// windowBytes bounds the committed transactions that a leader keeps in memory: large values would otherwise make it a
-// matter of gigabytes.
-const windowBytes = 64 << 20
-
-func (m *member) electionOptions() election.Options {
-	o := election.DefaultOptions(m.Self.ID)
-	if m.NotifyMin > 0 {
-		o.MinNotificationMs = m.NotifyMin.Milliseconds()
-	}
-	if m.NotifyMax > 0 {
-		o.MaxNotificationMs = m.NotifyMax.Milliseconds()
-	}
-	if m.FinalizeWait > 0 {
-		o.FinalizeWaitMs = m.FinalizeWait.Milliseconds()
-	}
-	// Rounds of a later process are beyond those of an earlier one, so that nobody takes an old notification for a new one.
-	o.FirstRound = m.Self.Incarnation
-	o.SyncLimitMs = m.Tick.Milliseconds() * int64(m.SyncLimit)
-	return o
-}
-
-// observerDelay is how long an observer waits this time.
-func (m *member) observerDelay() (sum time.Duration) {
-	for _, limit := range []time.Duration{m.ObserverReconnectDelay, m.ObserverElectionDelay} {
-		if limit <= 0 {
-			continue
-		}
-		var b [8]byte
-		if _, err := io.ReadFull(m.rt.Random, b[:]); err != nil {
-			panic("failed to read random bytes: " + err.Error())
-		}
-		sum += time.Duration(binary.BigEndian.Uint64(b[:]) % uint64(limit))
-	}
-	return sum
-}
-
-func (m *member) spawnElectionPeer(other link.Destination, parent *actor.PID) *actor.Props {
-	o := election.DefaultPeerOptions()
-	o.Link, o.DialTimeout = m.electionLinks(), cmp.Or(m.ElectionDial, o.DialTimeout)
-	return election.NewPeer(m.rt, m.Network, m.Self, other, parent, o)
+// FollowOptions specify the ZooKeeper ensemble that a server follows.
+type FollowOptions struct {
+	// ZooKeeper specifies the servers to follow and how to connect to them. The peer actor fills in Runtime, Status and Sums.
+	ZooKeeper zookeeper.Options
+	// Leader creates the actor that talks to ZooKeeper. If it is nil, zookeeper.NewLeader is used.
+	Leader func(o zookeeper.Options, start zookeeper.Start, owner *actor.PID) *actor.Props
+	// IgnoreDigests skips the comparison of the tree with ZooKeeper's digests (digest.enabled=false).
+	IgnoreDigests bool
 }

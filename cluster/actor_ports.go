@@ -12,198 +12,231 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// This server's ports for the other servers. They follow its own line among the members: while a change is proposed
-// that moves them, both the old and the new ones are open, because some servers may know the one and others the other.
+// ports makes this server listen where peer.UpdatePorts specifies.
+type ports struct {
+	m                *member
+	election, quorum portGroup
+	retrying         bool // a retryListening is scheduled
 
-// peerPort is where the other servers come in for one purpose.
-type peerPort struct {
+	clientAddress string // the one that is in use, as this server's line has it
+	clientErrors  link.LogLimit
+}
+
+// portGroup holds the ports at which other servers connect for one purpose.
+type portGroup struct {
 	name    string
 	target  link.SetTarget
-	port    func(messages.MemberAddress) int
+	port    peer.Port
 	open    []openPort
-	closing []string      // the listeners of ports that are being closed
-	opened  int           // so far; no name is used twice
-	tries   int           // to open the first one, which another process has
-	logged  link.LogLimit // why one can't be opened
+	closing []*actor.PID // the listeners of ports that are being closed
+	opened  int          // counts the listeners, so that no name is used twice
+	tries   int          // failed attempts to open the first port while another process had it
+	errors  link.LogLimit
 }
 
-// openPort is one port.
 type openPort struct {
-	address string
-	port    int
-	pid     *actor.PID // its listener
+	address  string
+	port     int
+	listener *actor.PID
 }
 
-func (w *peerPort) has(child string) bool {
-	return slices.Contains(w.closing, child) || slices.ContainsFunc(w.open, func(d openPort) bool { return d.pid.Id == child })
+// retryListening is the timer message to retry opening a port.
+type retryListening struct{}
+
+// listenRetryInterval is the time between two attempts to open a port.
+const listenRetryInterval = time.Second
+
+func newPorts(m *member) *ports {
+	own, _ := m.Membership.Member(m.Self.ID)
+	return &ports{
+		m: m, clientAddress: own.Client(),
+		election: portGroup{name: "electionlistener", target: link.SetTarget{Purpose: messages.ForElection}, port: peer.ElectionPort},
+		quorum:   portGroup{name: "quorumlistener", target: link.SetTarget{Purpose: messages.ForLearning}, port: peer.QuorumPort},
+	}
 }
 
-// portsOf are where a line of this server has its ports, one for each address.
-func (a *peerActor) portsOf(w *peerPort, own messages.Member) (ports []openPort) {
-	for i, address := range hostPorts(own.Addresses, w.port) {
-		d := openPort{address: address, port: w.port(own.Addresses[i])}
-		if a.m.ListenOnAllIPs {
-			d.address = net.JoinHostPort("", strconv.Itoa(d.port))
+func (p *ports) groups() []*portGroup { return []*portGroup{&p.election, &p.quorum} }
+
+// start accepts connections at the ports that were opened before the peer started.
+func (p *ports) start(ctx actor.Context, election *actor.PID) error {
+	p.election.target.Target = election
+	own, listed := p.m.Membership.Member(p.m.Self.ID)
+	acceptors := []engine.Acceptor{p.m.ElectionAcceptor, p.m.QuorumAcceptor}
+	for i, g := range p.groups() {
+		if acceptors[i] == nil {
+			p.retryLater() // the name of this server's own host may be resolved later
+			continue
 		}
-		if !slices.Contains(ports, d) {
-			ports = append(ports, d)
+		var port openPort
+		if listed {
+			port = p.portsOf(g, own)[0]
+		}
+		if err := p.listen(ctx, g, port, acceptors[i]); err != nil {
+			return err
 		}
 	}
-	return ports
+	return nil
 }
 
-func (a *peerActor) listen(ctx actor.Context, w *peerPort, d openPort, acceptor engine.Acceptor) (err error) {
+// has reports whether a child is one of the listeners.
+func (p *ports) has(child *actor.PID) bool {
+	isChild := func(port openPort) bool { return child.Equal(port.listener) }
+	return slices.ContainsFunc(p.groups(), func(g *portGroup) bool {
+		return slices.ContainsFunc(g.closing, child.Equal) || slices.ContainsFunc(g.open, isChild)
+	})
+}
+
+// closed forgets a listener that has stopped, and reports whether its port was being closed.
+func (p *ports) closed(child *actor.PID) bool {
+	for _, g := range p.groups() {
+		if i := slices.IndexFunc(g.closing, child.Equal); i >= 0 {
+			g.closing = slices.Delete(g.closing, i, i+1)
+			return true
+		}
+	}
+	return false
+}
+
+// portsOf returns the ports of one of this server's lines.
+func (p *ports) portsOf(g *portGroup, own messages.Member) (all []openPort) {
+	for _, at := range own.Addresses {
+		if p.m.ListenOnAllIPs {
+			at.Host = ""
+		}
+		port := openPort{address: net.JoinHostPort(at.Host, strconv.Itoa(g.port(at))), port: g.port(at)}
+		if !slices.Contains(all, port) {
+			all = append(all, port)
+		}
+	}
+	return all
+}
+
+func (p *ports) listen(ctx actor.Context, g *portGroup, port openPort, acceptor engine.Acceptor) (err error) {
 	o := link.DefaultListenerOptions()
-	o.Links[messages.ForElection] = a.m.electionLinks()
-	targets := []link.SetTarget{w.target}
-	if w.target.Purpose == messages.ForElection {
-		targets = append(targets, link.SetTarget{Purpose: messages.ForCalls, Target: a.m.Calls})
+	o.Links[messages.ForElection] = p.m.electionLinks()
+	targets := []link.SetTarget{g.target}
+	if g == &p.election {
+		targets = append(targets, link.SetTarget{Purpose: messages.ForCalls, Target: p.m.Calls})
 	}
-	props := link.NewListener(a.m.rt, acceptor, a.m.Self, targets, o)
-	w.opened++
-	if d.pid, err = ctx.SpawnNamed(props, fmt.Sprintf("%s-%d", w.name, w.opened)); err == nil {
-		w.open = append(w.open, d)
+	g.opened++
+	props := link.NewListener(p.m.rt, acceptor, p.m.Self, targets, o)
+	if port.listener, err = ctx.SpawnNamed(props, fmt.Sprintf("%s-%d", g.name, g.opened)); err == nil {
+		g.open = append(g.open, port)
 	}
 	return err
 }
 
-// admitLearners tells the peer listeners who takes learners' links; nil: nobody.
-func (a *peerActor) admitLearners(ctx actor.Context, leader *actor.PID) {
-	for _, w := range a.listeners {
-		if w.target.Purpose != messages.ForLearning {
-			continue
+// admitLearners passes the links of learners to a leader actor. If leader is nil, they are refused.
+func (p *ports) admitLearners(ctx actor.Context, leader *actor.PID) {
+	p.quorum.target.Target = leader
+	for _, port := range p.quorum.open {
+		ctx.Send(port.listener, p.quorum.target)
+	}
+}
+
+// update opens the ports of this server's lines, and closes the others. A leader keeps its ports, because its learners' links belong to
+// them. So does a server without a line.
+func (p *ports) update(ctx actor.Context, e peer.UpdatePorts) {
+	p.moveClients(e.Current)
+	if len(e.Lines) == 0 {
+		return
+	}
+	for _, g := range p.groups() {
+		wanted := p.portsOf(g, e.Lines[0])
+		inEffect := len(wanted) // the others are only proposed
+		for _, line := range e.Lines[1:] {
+			wanted = append(wanted, p.portsOf(g, line)...)
 		}
-		w.target.Target = leader
-		for _, d := range w.open {
-			ctx.Send(d.pid, w.target)
+		if !e.Leading {
+			g.closeExcept(ctx, wanted)
+		}
+		for i, port := range wanted {
+			p.open(ctx, g, port, i < inEffect)
 		}
 	}
 }
 
-// listenPause is the time between two attempts to open a port that is in use.
-const listenPause = time.Second
-
-// updateListeners opens the ports that this server's own lines name, and closes those that it named before. A leader's learners
-// come through them, so they stay until it has left. A server without a line keeps what it has.
-func (a *peerActor) updateListeners(ctx actor.Context) {
-	if _, over := a.state.(*halted); over || a.m.Alone {
+// moveClients moves the client port to the address in this server's line. A line without a client port changes nothing.
+func (p *ports) moveClients(own messages.Member) {
+	m, address := p.m, own.Client()
+	if m.MoveClients == nil || !m.Reconfig || address == "" || address == p.clientAddress {
 		return
 	}
-	a.moveClients(ctx)
-	for _, w := range a.listeners {
-		var wanted []openPort
-		inEffect := 0 // how many of these aren't only proposed
-		for i, line := range a.members.Entries(a.m.Self.ID) {
-			if wanted = append(wanted, a.portsOf(w, line)...); i == 0 {
-				inEffect = len(wanted)
-			}
-		}
-		if len(wanted) == 0 {
-			continue
-		}
-		if a.status.State != messages.Leading {
-			a.closeListeners(ctx, w, wanted)
-		}
-		for i, d := range wanted {
-			a.wantListener(ctx, w, d, i < inEffect)
-		}
-	}
-}
-
-// moveClients lets the port for clients follow this server's line in the members in effect. Where no line has said it, it is where the
-// configuration says; a line without a client port changes nothing.
-func (a *peerActor) moveClients(ctx actor.Context) {
-	own, _ := a.members.Current().Member(a.m.Self.ID)
-	own = a.members.moves.apply(own)
-	at := own.Client()
-	if a.m.MoveClients == nil || !a.m.Reconfig || at == "" || at == a.clientsAt {
-		return
-	}
-	own, ready, err := a.resolveClientAddress(own)
+	own, ready, err := m.resolveClientAddress(own)
 	if !ready {
-		a.retryLater(ctx)
+		p.retryLater()
 		return
 	}
 	if err == nil {
-		err = a.m.MoveClients(own)
+		err = m.MoveClients(own)
 	}
 	if err != nil {
-		if a.clientsLogged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
-			a.log.Error().Err(err).Str("address", at).Msg("failed to listen on the new client address; keeping the old one and retrying")
+		if p.clientErrors.Allow(err.Error(), m.rt.Clock.MonoUs()) {
+			m.log.Error().Err(err).Str("address", address).Msg("failed to listen on the new client address; keeping the old one and retrying")
 		}
-		a.retryLater(ctx)
+		p.retryLater()
 		return
 	}
-	a.clientsAt = at
-	a.log.Info().Str("address", at).Msg("listening for clients on the new address from the membership; existing connections stay open")
+	p.clientAddress = address
+	m.log.Info().Str("address", address).Msg("listening for clients on the new address from the membership; existing connections stay open")
 }
 
-func (a *peerActor) closeListeners(ctx actor.Context, w *peerPort, wanted []openPort) {
-	w.open = slices.DeleteFunc(w.open, func(d openPort) bool {
-		if slices.ContainsFunc(wanted, func(o openPort) bool { return o.address == d.address }) {
+func (g *portGroup) closeExcept(ctx actor.Context, wanted []openPort) {
+	g.open = slices.DeleteFunc(g.open, func(port openPort) bool {
+		if slices.ContainsFunc(wanted, func(o openPort) bool { return o.address == port.address }) {
 			return false
 		}
-		w.closing = append(w.closing, d.pid.Id)
-		ctx.Stop(d.pid)
+		g.closing = append(g.closing, port.listener)
+		ctx.Stop(port.listener)
 		return true
 	})
 }
 
-// wantListener opens a port, unless it is open. One that is only proposed may be the same port by another name of the host: then
-// what there is will do until the change is in effect.
-func (a *peerActor) wantListener(ctx actor.Context, w *peerPort, d openPort, inEffect bool) {
-	there := func(o openPort) bool { return o.address == d.address || !inEffect && o.port == d.port }
-	if len(w.closing) > 0 || slices.ContainsFunc(w.open, there) {
-		return // it may be the one that is being closed
+// open opens a port unless it is open. A proposed address may be the same port under another host name, so an open port with that number
+// suffices until the change is in effect.
+func (p *ports) open(ctx actor.Context, g *portGroup, port openPort, inEffect bool) {
+	m := p.m
+	same := func(o openPort) bool { return o.address == port.address || (!inEffect && o.port == port.port) }
+	if len(g.closing) > 0 || slices.ContainsFunc(g.open, same) {
+		return // a port that is being closed may be the same one
 	}
-	acceptor, err := a.m.Network.Listen(d.address)
+	acceptor, err := m.Network.Listen(port.address)
 	if err == nil {
-		a.log.Info().Str("address", d.address).Msg("listening for other servers")
-		err = a.listen(ctx, w, d, acceptor)
+		m.log.Info().Str("address", port.address).Msg("listening for other servers")
+		err = p.listen(ctx, g, port, acceptor)
 	}
 	if err == nil {
 		return
 	}
-	if a.givesUp(w, err) {
-		a.m.Failed(fmt.Errorf("failed to bind the election port after %d attempts (electionPortBindRetry): %w", a.m.ElectionTries, err))
+	if p.bindRetriesExhausted(g, err) {
+		m.Failed(fmt.Errorf("failed to bind the election port after %d attempts (electionPortBindRetry): %w", m.ElectionTries, err))
 		return
 	}
-	if !a.awaitsFirstLookup(d.address) && w.logged.Allow(err.Error(), a.m.rt.Clock.MonoUs()) {
-		a.log.Error().Err(err).Msg("failed to listen on this server's member address; retrying")
+	if !m.awaitsFirstLookup(port.address) && g.errors.Allow(err.Error(), m.rt.Clock.MonoUs()) {
+		m.log.Error().Err(err).Msg("failed to listen on this server's member address; retrying")
 	}
-	a.retryLater(ctx)
+	p.retryLater()
 }
 
-// givesUp counts the attempts to open the election port that another process has, one a pause, and tells whether there are no more.
-func (a *peerActor) givesUp(w *peerPort, err error) bool {
-	if a.m.ElectionTries <= 1 || w.opened > 0 || w.target.Purpose != messages.ForElection || !errors.Is(err, syscall.EADDRINUSE) {
+// bindRetriesExhausted counts one failed bind of the election port per retry interval, and reports whether the limit is reached.
+func (p *ports) bindRetriesExhausted(g *portGroup, err error) bool {
+	if p.m.ElectionTries <= 1 || g.opened > 0 || g != &p.election || !errors.Is(err, syscall.EADDRINUSE) {
 		return false
 	}
-	if !a.retrying { // else the pause isn't over, and something else has led here
-		w.tries++
+	if !p.retrying { // otherwise the interval is not over, and another event has caused this attempt
+		g.tries++
 	}
-	return w.tries+1 >= a.m.ElectionTries
+	return g.tries+1 >= p.m.ElectionTries
 }
 
-// retryLater opens later what can't be opened now.
-func (a *peerActor) retryLater(ctx actor.Context) {
-	if !a.retrying {
-		a.retrying = true
-		self, root := ctx.Self(), a.m.rt.System.Root
-		a.m.rt.Clock.After(listenPause, func() { root.Send(self, retryListening{}) })
-	}
-}
-
-// listenerClosed goes on when a port has closed.
-func (a *peerActor) listenerClosed(ctx actor.Context, child string) {
-	for _, w := range a.listeners {
-		if i := slices.Index(w.closing, child); i >= 0 {
-			w.closing = slices.Delete(w.closing, i, i+1)
-			a.updateListeners(ctx)
-		}
+func (p *ports) retryLater() {
+	if !p.retrying {
+		p.retrying = true
+		p.m.postAfter(listenRetryInterval, retryListening{})
 	}
 }

@@ -1,20 +1,13 @@
-// Package cluster is the quorum peer: which role this server has in its ensemble, and who the members are.
+// Package cluster runs the quorum peer, which determines this server's role in its ensemble, knows the members, and provides a pipeline for
+// clients while a role is established.
 //
-// What enters: the outcome of elections, and what the leader or learner of the present role tells. What leaves: a pipeline of stages
-// for clients while a role is established, and the members for everybody who needs them. What must always hold: the state on disk
-// has one owner at a time, so everything of a role has stopped before the next begins.
-//
-//	            ┌────────────── leader lost, majority lost, a stage failed ──────────────┐
-//	            ↓                                                                        │
-//	start → LOOKING ── elected, others follow ──→ LEADING:   discovery → synchronisation → broadcast
-//	            │────── another is elected ────→ FOLLOWING: discovery → synchronisation → broadcast
-//	            └────── the same, no vote ─────→ OBSERVING: discovery → synchronisation → broadcast
-//
-// Type state has all of the peer actor's states, those of a transfer of leadership and of reads without a leader too.
+// The decisions are made by the state machine in internal/peer. This package has the actors around it: the peer actor, which performs the
+// machine's effects and never waits for the disk; the disk actor, which does; and the epoch preparer. It also has the status that commands
+// and metrics read. DESIGN.md shows the states and a failover.
 //
 //	quorum     which sets of servers may decide
 //	link       connections between servers
-//	election   who is to lead
-//	zab        one history on all servers: leader, learners, what a learner lacks
-//	zookeeper  a running ZooKeeper that this server follows
+//	election   which server leads
+//	zab        one history on all servers: the leader, the learners and their synchronization
+//	zookeeper  a running ZooKeeper ensemble that this server follows
 package cluster

@@ -1,10 +1,11 @@
 package cluster
 
 import (
-	"fmt"
-
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	zkdata "github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
@@ -16,6 +17,17 @@ type comparison struct {
 	body    messages.TxnBody
 }
 
+// compareWithZooKeeper checks a tree against ZooKeeper's digest, and returns the settings with which a pipeline repeats that after each
+// transaction.
+func (m *member) compareWithZooKeeper(t *tree.Tree, task peer.PreparePipeline) (*stage.ZooKeeper, error) {
+	c := &comparison{sums: task.Sums}
+	if !m.Follow.IgnoreDigests {
+		c.checker = zkdata.NewChecker(t)
+	}
+	differ := func(err error) { m.post(peer.ZooKeeperDiffers{Generation: task.Generation, Err: err}) }
+	return &stage.ZooKeeper{Server: m.Follow.ZooKeeper.Self, Compare: c, Differ: differ}, c.begin(t.LastZxid(), task.Fresh)
+}
+
 // begin checks the tree in its current state; zxid is its last transaction. The leader may have mispredicted that digest because of
 // earlier transactions. If the tree is a fresh copy, copying it again would not help, so the next digests decide.
 func (c *comparison) begin(zxid messages.Zxid, fresh bool) error {
@@ -25,7 +37,7 @@ func (c *comparison) begin(zxid messages.Zxid, fresh bool) error {
 	case fresh:
 		c.checker.Assume(digest)
 	default:
-		return differsError{zxid: zxid}
+		return peer.DigestError{Zxid: zxid}
 	}
 	return nil
 }
@@ -46,31 +58,7 @@ func (c *comparison) After() error {
 	if c.checker.After(); !ok || c.checker.Accepts(digest) {
 		return nil
 	}
-	return differsError{zxid: c.zxid, path: pathOf(c.body)}
-}
-
-// differsError identifies the transaction after which the trees were found to differ.
-type differsError struct {
-	zxid messages.Zxid
-	path string // the path that the transaction changed; empty if it changed none, or if the trees differed from the start
-}
-
-func (e differsError) Error() string {
-	at := ""
-	if e.path != "" {
-		at = ", which changed " + e.path
-	}
-	return fmt.Sprintf("digest mismatch: this server's data differs from ZooKeeper's after transaction %v%s", e.zxid, at)
-}
-
-// pastTakeOverError reports that this server followed a restarted ZooKeeper after the other members had taken over. The two ensembles
-// have since assigned the same zxids to different transactions. With ZooKeeper's later zxids, this server could win an election
-// although it lacks its own ensemble's transactions.
-type pastTakeOverError struct{ last, end messages.Zxid }
-
-func (e pastTakeOverError) Error() string {
-	return fmt.Sprintf("the other members took over from ZooKeeper at %v, but this server kept following ZooKeeper up to %v (stop that "+
-		"ZooKeeper, or remove followZookeeper)", e.end, e.last)
+	return peer.DigestError{Zxid: c.zxid, Path: pathOf(c.body)}
 }
 
 // pathOf returns the first path that a transaction changes.
@@ -79,43 +67,4 @@ func pathOf(body messages.TxnBody) string {
 		return b.Paths[0]
 	}
 	return messages.TxnPath(body)
-}
-
-// Intervals and thresholds for the warnings about following ZooKeeper.
-const (
-	followCheckIntervalMs = 10_000 // time between checks
-	followLogIntervalMs   = 60_000 // minimum time between repeated warnings
-	followLagThreshold    = 10_000 // in transactions
-)
-
-// followWatch decides when to warn that ZooKeeper's leader is unreachable or that this server is lagging.
-type followWatch struct {
-	leaderlessSince int64 // since when no leader has been found, in monotonic milliseconds; 0 if there is a leader
-	behind          int   // the lag at the last check, in transactions
-}
-
-// check returns the warning to log, or "" if there is none.
-func (w *followWatch) check(s *zookeeper.Status, now int64) (text string) {
-	was := w.behind
-	w.behind = 0
-	switch {
-	case s == nil:
-		return ""
-	case s.Phase == zookeeper.PhaseLooking:
-		if w.leaderlessSince == 0 {
-			w.leaderlessSince = now
-			return ""
-		}
-		text = fmt.Sprintf("no ZooKeeper leader found for %d s; client writes are waiting: %s", (now-w.leaderlessSince)/1000, s.Reason)
-	case s.Phase == zookeeper.PhaseFollowing:
-		w.leaderlessSince = 0
-		if w.behind = s.Behind(); w.behind < followLagThreshold || was < followLagThreshold {
-			return ""
-		}
-		text = fmt.Sprintf("this server is %d transactions behind ZooKeeper's leader", w.behind)
-	default:
-		w.leaderlessSince = 0
-		return ""
-	}
-	return text
 }

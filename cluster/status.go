@@ -74,8 +74,7 @@ type StatusBoard struct {
 	contacts atomic.Pointer[map[messages.ServerID]Contact]
 	refusals atomic.Pointer[[]Refusal]
 	names    atomic.Pointer[dns.Cache]
-	// The election writes these two, because the peer may be blocked on the disk.
-	withdrawn   atomic.Bool // the role has ended for other servers, and the peer has not noticed yet
+	// otherLeader is Status.OtherLeader.
 	otherLeader atomic.Uint32
 	// Following is for the actor that follows a ZooKeeper ensemble; nil in it: nobody does.
 	Following atomic.Pointer[zookeeper.Status]
@@ -131,9 +130,7 @@ func (b *StatusBoard) Status() (s Status) {
 	if p := b.peer.Load(); p != nil {
 		s.PeerStatus = *p
 	}
-	if s.OtherLeader = messages.ServerID(b.otherLeader.Load()); b.withdrawn.Load() {
-		s.State, s.Leader, s.Epoch, s.ReadOnly, s.Lagging = messages.Looking, 0, 0, false, false
-	}
+	s.OtherLeader = messages.ServerID(b.otherLeader.Load())
 	if s.State != messages.Looking {
 		s.Phase = zab.Phase(b.phase.Load())
 	}

@@ -9,7 +9,7 @@ import (
 
 // rootActors are the kinds of actors that have no parent and must run as long as the server does. The library's default supervisor would
 // silently stop one after ten failures, and leave a server that accepts no clients or does not notice a stalled disk.
-var rootActors = map[string]bool{"listener": true, "commands": true, "calls": true, "diskmonitor": true, "stallguard": true}
+var rootActors = map[string]bool{"listener": true, "commands": true, "calls": true, "diskmonitor": true}
 
 // rootSupervisor restarts the rootActors. A failure on a message is never escalated, because a client may be able to repeat the message.
 // An actor that keeps failing at its start cannot recover, so the process exits.

@@ -106,6 +106,9 @@ func (d *device) wake(t *turn) {
 // wait blocks the running turn for as long as the disk takes for an operation.
 func (d *device) wait(fsync bool) {
 	t, f, w := d.running, d.s.diskFault, d.s.w
+	if t != nil && t.actor == engine.PeerActor {
+		w.fail("blocking", "%s: the peer actor writes to the disk itself", d.s.name)
+	}
 	if t == nil || d.process.dead || f == (diskFault{}) || !fsync && !f.all {
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -192,7 +193,7 @@ func lose[T any](e *scene) *loss {
 	return l
 }
 
-// slowPeer delays the messages of a peer actor and keeps their order, as a sequence of slow disk operations does.
+// slowPeer delays the messages of a peer actor and keeps their order, as a sequence of slow disk operations does. Urgent ones pass.
 type slowPeer struct {
 	e       *scene
 	s       *server
@@ -216,6 +217,9 @@ func (e *scene) slowDown(s *server) *slowPeer {
 	p := &slowPeer{e: e, s: s}
 	e.hooks = append(e.hooks, func(a *recorder, ctx actor.Context) bool {
 		if _, idle := ctx.Message().(engine.Drained); idle || p.over || a.s != s || a.kind != engine.PeerActor {
+			return false
+		}
+		if fromDisk := fmt.Sprintf("%T", ctx.Message()) == "*cluster.diskJob"; fromDisk || peer.Urgent(ctx.Message()) {
 			return false
 		}
 		if _, ok := ctx.Message().(peerTurn); !ok {

@@ -13,7 +13,7 @@ import (
 var kinds = []string{
 	"request", "prep", "proposal", "sync", "commit", "final", "sessions", "localsessions", "snapshotter", "sweeper",
 	"bucket", "connection", "listener", "leader", "learner", "learnerhandler", "syncsender", "link", "peerlistener",
-	"election", "electionpeer", "peer", "diskmonitor", "stallguard", "epochpreparer",
+	"election", "electionpeer", "peer", "diskmonitor", "peerdisk", "epochpreparer",
 }
 
 // poisonShare is how many times more often a panic is caused by a request than by a fault in a given kind of actor.

@@ -46,7 +46,7 @@ func (l processDispatchers) delayed(name string) actor.Dispatcher {
 	switch {
 	case name == "sync" && l.w.plan.diskDelay > 0:
 		return slowProcess{l.process, &l.w.plan.diskDelay}
-	case (name == "learner" || name == engine.PeerActor) && l.s.slowDisk > 0:
+	case (name == "learner" || name == "peerdisk") && l.s.slowDisk > 0:
 		return slowProcess{l.process, &l.s.slowDisk}
 	}
 	return l.process

@@ -91,7 +91,7 @@ func (a *recorder) check(msg any) {
 		a.checkApplied()
 	case "sweeper":
 		w.raceNextSweep()
-	case engine.StandaloneActor, "stallguard":
+	case engine.StandaloneActor:
 		w.looked(a.s)
 	case engine.PeerActor:
 		if m, ok := msg.(*zab.Finished); ok {

@@ -133,12 +133,13 @@ func (c *chaos) panicInEachActor(ctx context.Context) {
 		c.kinds["panic in "+kind]++
 		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %s", c.recorder.Now().Seconds(), what))
 		var fate servertest.Fate
-		if err := callPanicSocket(ctx, victim, kind, &fate); kind != "peer" {
+		exits := kind == "peer" || kind == "peerdisk"
+		if err := callPanicSocket(ctx, victim, kind, &fate); !exits {
 			c.must(err)
 		} else if stops[victim] = 0; victim.AwaitExit() == nil {
 			c.t.Errorf("%s: the process exited with code 0", what)
 		}
-		if fate == servertest.Stopped && kind != "peer" {
+		if fate == servertest.Stopped && !exits {
 			if stops[victim]++; stops[victim]%5 == 0 { // a sixth failure of the pipeline within a minute would end the process
 				victim.Stop()
 			}

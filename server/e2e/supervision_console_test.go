@@ -111,7 +111,7 @@ func (s *supervised) inject(victim *servertest.Member, kind string, start func()
 	s.t.Helper()
 	what := fmt.Sprintf("a panic in %s on the %s", kind, victim.Mode())
 	before := victim.Metrics()["pipeline_rebuilds_total"]
-	text, exits := "", kind == "peer" || kind == "standalone"
+	text, exits := "", kind == "peer" || kind == "peerdisk" || kind == "standalone"
 	if exits {
 		text = s.column(victim)[kind]
 	}

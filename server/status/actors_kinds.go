@@ -75,7 +75,7 @@ var actorKinds = map[string]actorKind{
 	"bucket":        {"expiry buckets", kindSupport, true, restarts, "Hold the sessions that expire at the same tick."},
 	"snapshotter":   {"snapshotter", kindSupport, false, restarts, "Writes snapshots and purges old files."},
 	"diskmonitor":   {"disk monitor", kindSupport, false, restarts, "Measures the age of the disk operations in progress."},
-	"stallguard":    {"stall guard", kindSupport, false, restarts, "Withdraws this member from the ensemble while its disk is stalled."},
+	"peerdisk":      {"peer's disk actor", kindSupport, false, exits, "Loads the data and writes the small files for the peer."},
 	"epochpreparer": {"epoch preparer", kindSupport, false, resumes, "Writes the files for the next election in advance."},
 	"sweeper":       {"sweeper", kindSupport, false, restarts, "Deletes empty containers and expired TTL nodes."},
 	"commands":      {"four-letter words", kindSupport, false, restarts, "Answers four-letter words."},

@@ -86,9 +86,9 @@ func (p *Prober) roleCheck() Check {
 	if p.env.Board != nil {
 		name = engine.PeerActor
 	}
-	err := p.touch(p.env.Runtime.System.NewLocalPID(name), p.timeout)
-	if errors.Is(err, actor.ErrDeadLetter) { // not spawned yet, because the admin ports open first
-		err = nil
+	err := p.touchIfSpawned(name)
+	if err == nil && p.env.Board != nil {
+		err = p.touchIfSpawned(peerDiskActor)
 	}
 	if err != nil && p.recovering(recoveryTimeout) {
 		return Check{Name: "recovery"}
@@ -97,6 +97,18 @@ func (p *Prober) roleCheck() Check {
 		return Check{Name: "disk-wait"} // the actor writes files itself, and a new process would wait for the same disk
 	}
 	return Check{Name: name, Err: err}
+}
+
+// peerDiskActor is the actor that does the peer's disk work. The peer makes no progress while that actor is stuck.
+const peerDiskActor = engine.PeerActor + "/peerdisk"
+
+// touchIfSpawned accepts an actor that has not been spawned yet, because the admin ports open first.
+func (p *Prober) touchIfSpawned(name string) error {
+	err := p.touch(p.env.Runtime.System.NewLocalPID(name), p.timeout)
+	if errors.Is(err, actor.ErrDeadLetter) {
+		return nil
+	}
+	return err
 }
 
 // recovering reports whether a recovery has made progress within the given time.

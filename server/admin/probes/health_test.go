@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -85,6 +86,37 @@ func TestLive(t *testing.T) {
 	progress = rt.Clock.MonoUs()
 	if checks := p.Live(); Failed(checks) {
 		t.Errorf("a recovery makes progress: %v", checks)
+	}
+}
+
+// A member whose peer responds is not alive if the peer's disk actor is stuck while the disk is not.
+func TestLiveChecksThePeersDiskActor(t *testing.T) {
+	loops, stop := engine.NewLoops(0)
+	rt := engine.NewRuntime(engine.World{Clock: engine.RealClock(), Dispatchers: loops, Log: zerolog.Nop()})
+	t.Cleanup(func() { rt.System.Shutdown(); stop() })
+	started := make(chan *actor.PID, 1)
+	disk := rt.PinnedProps("peerdisk", func() actor.Actor {
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			switch ctx.Message().(type) {
+			case *actor.Started:
+				started <- ctx.Self()
+			case string:
+				<-t.Context().Done()
+			}
+		})
+	})
+	if _, err := rt.System.Root.SpawnNamed(disk, peerDiskActor); err != nil {
+		t.Fatal(err)
+	}
+	noView := func() *actors.View { return nil }
+	p := New(&command.Environment{Config: config.Default(), Runtime: rt, View: noView, Board: &cluster.StatusBoard{}})
+	if checks := p.Live(); Failed(checks) {
+		t.Errorf("an idle disk actor: %v", checks)
+	}
+	rt.System.Root.Send(<-started, "hang")
+	p.timeout = 20 * time.Millisecond
+	if checks := p.Live(); !Failed(checks) {
+		t.Errorf("a stuck disk actor: %v", checks)
 	}
 }
 

@@ -1,0 +1,128 @@
+package peer
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// An excluded server keeps running and looks for a leader, so that status can reach it and troupe recover can use its data.
+//
+//	kind             votes                follows a leader              ends
+//	new_directory    only in a roll call  yes                           when a quorum or a roll call has admitted the directory
+//	digest_mismatch  unless outvoted      retries every digestBackoff   when its tree matches a leader's
+//	standalone_data  no                   retries every digestBackoff   by an operator, or when a leader continues its history
+//	replaced         no                   no                            by an operator
+//	older_ensemble   no                   no                            see rivals.go
+
+// ExclusionKind has the values of cluster.ExclusionKind.
+type ExclusionKind string
+
+// The kinds of exclusion.
+const (
+	ExcludedNewDirectory   ExclusionKind = "new_directory"
+	ExcludedReplaced       ExclusionKind = "replaced"
+	ExcludedOlderEnsemble  ExclusionKind = "older_ensemble"
+	ExcludedDigest         ExclusionKind = "digest_mismatch"
+	ExcludedStandaloneData ExclusionKind = "standalone_data"
+)
+
+// Exclusion has the fields of cluster.Exclusion.
+type Exclusion struct {
+	Kind    ExclusionKind
+	Reason  string
+	Command string
+}
+
+// digestBackoff is the time before a server whose tree differs tries again, with a tree that is reloaded from disk.
+const digestBackoff = 5 * time.Second
+
+// exclusion returns why this server does not vote or serve, or nil.
+func (id *identity) exclusion(own *messages.Credentials) *Exclusion {
+	standing := roster.StandingOf(own, id.known)
+	switch {
+	case id.SupersededBy != 0:
+		return id.m.rivals.exclusion()
+	case standing == roster.Replaced:
+		return &Exclusion{Kind: ExcludedReplaced, Reason: roster.ReplacedError(own, id.known).Error()}
+	case id.forked != "":
+		return &Exclusion{Kind: ExcludedStandaloneData, Reason: id.standaloneReason()}
+	case id.differs != "":
+		return &Exclusion{Kind: ExcludedDigest, Reason: id.differs}
+	case standing == roster.New:
+		return id.m.attendance.exclusion()
+	}
+	return nil
+}
+
+// standaloneReason returns the reason and the remedy for a server whose standalone transactions conflict with the ensemble's history.
+func (id *identity) standaloneReason() string {
+	return fmt.Sprintf("server %d has transactions that it committed as a standalone server, and the ensemble may not have them: %s. "+
+		"Its data is unchanged. To continue with the ensemble's data, stop this server, %s, and start it again. To continue with this "+
+		"server's data instead, stop all members; on each other member, %s and create an empty file named initialize in dataDir; then "+
+		"start this server first, as a voter", id.m.config.Self, id.forked, roster.ResetRemedy, roster.ResetRemedy)
+}
+
+func (id *identity) logExclusion(e *Exclusion) {
+	if e.Kind == ExcludedNewDirectory {
+		id.m.log(Warn, e.Reason)
+		return
+	}
+	id.m.log(Error, "this server has stopped serving: "+e.Reason, "kind", string(e.Kind))
+}
+
+// mayVote reports whether this server's identity allows it to vote and to lead.
+func (id *identity) mayVote() bool {
+	return id.SupersededBy == 0 && !id.outvoted && id.forked == "" && roster.StandingOf(id.credentials(), id.known) == roster.Voting
+}
+
+// barred reports whether this server may not even follow a leader.
+func (id *identity) barred() bool {
+	e := id.m.status.Excluded
+	return e != nil && (e.Kind == ExcludedReplaced || e.Kind == ExcludedOlderEnsemble)
+}
+
+// conflicts reports whether this server does not vote because its own data has conflicted with the ensemble's.
+func (id *identity) conflicts() bool { return id.forked != "" || (id.outvoted && !id.Member) }
+
+// standingChanged updates the current state after this server gains or loses its vote. States that are not handled here need no update,
+// because they start a new election soon anyway. It may wait.
+func (id *identity) standingChanged() {
+	m := id.m
+	switch s := m.state.(type) {
+	case *looking:
+		m.look()
+	case *readOnly:
+		m.abandon("this server is not allowed to vote")
+	case *endingReads:
+		if s.next == nil {
+			m.search.start()
+		}
+	case *changeLooking:
+		s.abort(because("this server has gained or lost its vote"))
+	case abortable:
+		if id.barred() || (m.status.leads() && !id.mayVote()) {
+			s.abort(because(m.status.Excluded.Reason))
+		}
+	}
+}
+
+// digestMismatch ends the role of a server whose tree differs from that of other members.
+func (id *identity) digestMismatch(e *zab.TreeDiffers) {
+	m := id.m
+	m.emit(Measure{OtherHistory, 1})
+	if e.Standalone || (id.standalone != nil && !e.Outvoted) {
+		id.forked = e.Reason
+	} else {
+		id.differs, id.outvoted = e.Reason, id.outvoted || e.Outvoted
+	}
+	id.publish()
+	m.leave(failure(errors.New(e.Reason)))
+	if !e.Outvoted { // no backoff if outvoted: the others must learn immediately that this leader is not a candidate
+		m.search.backoff = digestBackoff
+	}
+}

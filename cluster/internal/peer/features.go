@@ -1,0 +1,55 @@
+package peer
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/cluster/internal/roster"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// The peer stores the last known features of all members with its identity. zab/leader_features.go describes how the members exchange them.
+
+// features returns this server's own features and its list of all members' features.
+func (id *identity) features() messages.MemberFeatures {
+	own := messages.FeatureSeen | messages.FeatureKeeperRelease
+	if id.m.config.KeeperEnabled {
+		own |= messages.FeatureKeeperEnabled
+	}
+	return messages.MemberFeatures{Own: own, Entries: id.Features}
+}
+
+// saveFeatures applies and stores the leader's list. If the write fails, the next write of the identity includes the list. It may wait.
+func (id *identity) saveFeatures(entries []messages.FeatureEntry) {
+	merged := roster.Features(id.Features).Merge(entries)
+	if slices.Equal(merged, id.Features) {
+		return
+	}
+	id.Features = merged
+	id.m.status.show()
+	id.tryStore(id.Identity)
+}
+
+// noteEarlierLeader records that the leader of an epoch runs an earlier release, because it has sent no list. It may wait.
+func (id *identity) noteEarlierLeader(epoch uint32) {
+	id.saveFeatures(roster.Features(id.Features).Write(id.m.status.Leader, messages.FeatureSeen, epoch))
+}
+
+// commonFeatures returns the features that all current members have, and the members that lack ClickHouse Keeper's extensions.
+func (id *identity) commonFeatures() (common messages.Features, blockers []KeeperBlocker) {
+	m, known := id.m, id.features()
+	common = known.Own
+	for _, member := range m.members.Current().Members {
+		features := known.Own
+		if member.ID != m.config.Self {
+			features = roster.Features(known.Entries).Assumed(member.ID)
+		}
+		common &= features
+		if features&messages.FeatureKeeperEnabled == 0 {
+			blockers = append(blockers, KeeperBlocker{member.ID, features})
+		}
+	}
+	if m.following.active() { // ZooKeeper's leader executes the writes
+		common = 0
+	}
+	return common, blockers
+}

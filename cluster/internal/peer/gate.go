@@ -1,0 +1,162 @@
+package peer
+
+import (
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/connection"
+	"github.com/troupekeeper/troupe/actors/stage"
+)
+
+// gate decides whether this server may serve clients. No other code publishes the view, admits clients or disconnects them.
+//
+// The leader and the learner report outdated data with urgent events, because their other events may wait behind any number of disk
+// operations that are each too short to count as a stall. The gate remembers such a report, so that an event that was already waiting
+// cannot open it again.
+type gate struct {
+	m *Machine
+
+	serving   int  // the generation whose view is published, or 0
+	outdated  int  // the roles up to this generation must not serve
+	suspended bool // the view is withdrawn, but the clients are still connected
+}
+
+// The reasons that clients are given.
+const (
+	reasonLooking = "the server is looking for a leader"
+	reasonLagging = "this server's data is more than syncLimit behind the leader"
+)
+
+func (g *gate) isOpen() bool { return g.serving != 0 }
+
+// mayOpen reports whether the data of the current role is recent enough.
+func (g *gate) mayOpen() bool { return g.m.generation > g.outdated }
+
+// open admits clients to the current role's pipeline.
+func (g *gate) open(role stage.Role) {
+	g.admit(role)
+	g.publishView()
+}
+
+// openReadOnly admits clients that allow read-only mode.
+func (g *gate) openReadOnly() {
+	g.m.emit(AdmitClients{ReadOnly: true})
+	g.publishView()
+}
+
+// reopen links the connected clients to the pipeline's new stages after a change of leader. With leaderServes=no, the new leader
+// disconnects its clients, and the old leader has none. Neither has a server that was lagging.
+func (g *gate) reopen(was, role stage.Role, epoch uint32) {
+	m := g.m
+	hasClients := g.suspended || g.isOpen()
+	refuses := m.config.LeaderRefuses && (role == stage.RoleLeader || was == stage.RoleLeader)
+	if refuses && hasClients && role == stage.RoleLeader {
+		m.log(Warn, "disconnecting the clients, because this server is now the leader (leaderServes=no)")
+	}
+	if refuses || !hasClients {
+		m.send(Listeners, connection.Hold{Reason: "the leader has changed"})
+		g.open(role)
+		return
+	}
+	m.send(Listeners, stage.Relink{Role: role, Epoch: epoch})
+	if g.suspended {
+		g.admit(role)
+	}
+	g.publishView()
+}
+
+// admit must precede publishView, so that a client that sees the view and connects is served.
+func (g *gate) admit(role stage.Role) {
+	if role == stage.RoleLeader && g.m.config.LeaderRefuses {
+		g.m.emit(RejectClients{"this server is the leader and does not serve clients (leaderServes)"})
+		return
+	}
+	g.m.emit(AdmitClients{})
+}
+
+func (g *gate) publishView() {
+	g.serving, g.suspended = g.m.generation, false
+	g.m.emit(SetView{g.serving})
+}
+
+func (g *gate) withdrawView() {
+	if g.isOpen() {
+		g.serving = 0
+		g.m.emit(SetView{})
+	}
+}
+
+// close disconnects all clients with the reason disconnect, and rejects new ones with the reason rejection. The first reason is "" if
+// there are no clients.
+func (g *gate) close(disconnect, rejection string) {
+	g.withdrawView()
+	g.suspended = false
+	if disconnect != "" {
+		g.m.send(Listeners, connection.Hold{Reason: disconnect})
+	}
+	g.m.emit(RejectClients{rejection})
+}
+
+// shutDown disconnects all clients permanently.
+func (g *gate) shutDown(reason string) {
+	g.withdrawView()
+	g.m.send(Listeners, connection.Hold{Reason: reason})
+}
+
+// servesUpTo reports whether the view belongs to the given generation or an earlier one.
+func (g *gate) servesUpTo(generation int) bool { return g.isOpen() && g.serving <= generation }
+
+func (g *gate) setOutdated(e DataOutdated) {
+	if !e.Outdated {
+		g.outdated = min(g.outdated, e.Generation-1)
+		return
+	}
+	g.outdated = max(g.outdated, e.Generation)
+	if g.servesUpTo(e.Generation) {
+		g.close(reasonLagging, reasonLagging)
+	}
+}
+
+// suspend withdraws the view of a role that has lost its leader, and lets the clients wait for the next one. Each connection has its own
+// timer, so nothing in the peer can delay the disconnect.
+func (g *gate) suspend(generation int, contactMs int64) {
+	m := g.m
+	g.outdated = max(g.outdated, generation)
+	if !g.servesUpTo(generation) {
+		return
+	}
+	if m.config.HoldClients <= 0 {
+		g.close(reasonLooking, reasonLooking)
+		return
+	}
+	g.withdrawView()
+	g.suspended = true
+	m.emit(RejectClients{reasonLooking}) // new clients should try another member
+	m.emit(SuspendClients{HoldLimits{Limit: m.config.HoldClients, Silent: time.Duration(m.nowMs()-contactMs) * time.Millisecond}})
+}
+
+// HoldLimits decides how long a connection waits for a new leader.
+type HoldLimits struct {
+	Limit  time.Duration // Config.HoldClients
+	Silent time.Duration // the time between the last contact with the leader and the start of the wait
+}
+
+const (
+	// electionGrace is how long a session waits at most for an election although it has no safe time left.
+	electionGrace = time.Second
+	graceRecheck  = 50 * time.Millisecond
+)
+
+// Remaining implements connection.Suspend for a connection that has waited for some time.
+//
+// The other members may still have a leader, which expires the session. A client sends something at least every third of its timeout, so
+// half the timeout after the last contact leaves it a sixth to reconnect. A hung leader is noticed later than that if the timeout is
+// short. Such a session gets a moment anyway if an election can succeed, because a new leader restarts its timeout.
+func (h HoldLimits) Remaining(timeout, waited time.Duration, reachesQuorum func() bool) time.Duration {
+	if safe := min(h.Limit, timeout/2-h.Silent) - waited; safe > 0 {
+		return safe
+	}
+	if grace := min(h.Limit, electionGrace, timeout/4) - waited; grace > 0 && reachesQuorum() {
+		return min(grace, graceRecheck)
+	}
+	return 0
+}
