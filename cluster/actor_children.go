@@ -15,6 +15,29 @@ import (
 
 // This file supervises the peer's children. The election, the peer listeners, the disk actor and the epoch preparer are permanent. All
 // other children belong to a role or to a pipeline (actor_roles.go).
+//
+// A panic costs at most the clients of the member on which it happens. actors/DESIGN.md explains the failure classes, and how a request
+// that causes a panic fails alone. cluster/sim/doc.go lists the tests.
+//
+//	panic in                                 effect                                            disconnected clients
+//	client connection                        the actor stops                                   that client
+//	client listener                          the actor restarts                                those of this member
+//	election peer, election link, call       the actor stops and is replaced                   none
+//	election, peer listener, epoch preparer, the actor restarts or resumes, and no server      none
+//	  session tracker, snapshotter, sweeper, leaves its role
+//	  disk monitor
+//	learner handler, or its link on the      the leader transfers the leadership to itself,    none
+//	  leader                                 and the learner rejoins in the new epoch
+//	sync sender                              that learner synchronizes again                   none
+//	the link to the leader, on a learner     that learner rejoins                              those with a write in flight here
+//	a stage or the learner, on a learner     the server leaves its role and reloads its data   those of this member
+//	a stage or the leader actor, on a leader the same, and the other members fail over         those of this member
+//	the peer or its disk actor               the process exits                                 those of this member
+//
+// Repeated panics also end the process; for a role's actors, the limit is five per minute. A process that restarts within the election has
+// lost its list of session moves. If it is part of the new leader's first quorum, the other members disconnect their clients, as after any
+// such restart. A request that has been pending in three failovers is not resubmitted, and its connection is closed. This limits the damage
+// of a panic that a request causes outside the code that contains such panics.
 
 func (a *peerActor) startElection(ctx actor.Context) (err error) {
 	m := a.m

@@ -15,7 +15,7 @@ import (
 // fence keeps clients out after a restore, for as long as some member may still be serving a session from before the restore. The locks
 // of such a session do not exist in the restored state, so a new session could acquire the same locks. The fence sits in front of prep
 // on any leader whose tree specifies a delay for new sessions. It is lifted once every member has synchronized with this leader, or
-// when the delay has passed. See cluster/DESIGN.md.
+// when the delay has passed. See cluster/internal/peer/restore.go.
 type fence struct {
 	env     *stage.Env
 	next    func(ctx actor.Context, msg any)

@@ -23,7 +23,8 @@ type PeerOptions struct {
 	Link        link.Options
 }
 
-// DefaultPeerOptions find a member again within a second of its return.
+// DefaultPeerOptions find a member again within a second of its return. The cost is up to ten SYNs per second for each member that is down.
+// The setting cnxTimeout replaces the dial timeout.
 func DefaultPeerOptions() PeerOptions {
 	return PeerOptions{RetryPause: 100 * time.Millisecond, DialTimeout: 500 * time.Millisecond, Link: link.ElectionOptions()}
 }

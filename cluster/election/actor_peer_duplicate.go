@@ -9,7 +9,10 @@ import (
 	"github.com/troupekeeper/troupe/cluster/link"
 )
 
-// Two processes that say that they are one server.
+// A second process with the id of a connected server is rejected. The link of a dead process times out within quorumCnxnTimeoutMs, two
+// seconds by default. If the existing link is still up after 1.5 times that limit, two processes are using the id, and both the rejecting
+// and the rejected server log the conflict. While an id is disputed its vote does not count, because two disjoint sets of processes could
+// otherwise both form a quorum.
 
 // disputeOver is the time to look whether the other process is still there.
 type disputeOver struct{}

@@ -8,6 +8,9 @@ import (
 
 // Before an ensemble's first term, one server may have data that no other server has. These rules let that server win the election if it
 // is running. They apply only to a search with Start.Bootstrap.
+//
+// Servers that have never been members elect an empty leader only after waiting firstContactMs for unconnected voters, and dataWaitMs for
+// connected ones that are still loading. A server whose disk is stalled abstains, so only bootstrapExpect makes the others wait for it.
 
 // dataWaitMs is how long after the last change of its links a server delays the election of an empty first leader for a connected voter.
 const dataWaitMs = 30_000

@@ -6,4 +6,6 @@
 //
 // Election is the pure decision logic. The actor around it runs one election peer for each other member, which maintains the link to
 // that member.
+//
+// The scenarios in testdata/election pin the rules. A new rule needs a new scenario.
 package election

@@ -5,6 +5,12 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
+// This file decides when a looking server joins an existing leader: if a quorum follows that leader, or if it announces itself in the same
+// election round as this server (see also conclude). The second case lets servers follow a leader that they can reach even if they cannot
+// reach each other. ZooKeeper always requires the quorum.
+//
+// Scenarios: join, stale, partition.
+
 // This file decides which leader a looking server may join: one that is already leading and has a quorum.
 
 // stance is this server's own part in the decision. A server that is not searching has only a round.

@@ -6,8 +6,10 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A leader that is not established may have a quorum only together with the voters that are looking. If these voters are too few to
-// elect another leader, they and that leader would wait for each other until initLimit expires. They therefore join it.
+// A leader that is not established may have a quorum only together with the voters that are looking. If these voters are too few to elect
+// another leader, they and that leader would wait for each other until initLimit expires. They therefore join it. The usual cause is a
+// server that has left during discovery. If it has already accepted the leader's epoch, its promise cannot count, so the leader steps down
+// and the next election chooses a higher epoch.
 
 // The delay before joining gives a leader that has just lost its quorum time to step down. It doubles for each further attempt to join
 // the same leader, so that a leader that can never be established prevents neither an election nor read-only mode.

@@ -7,8 +7,9 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// pairing is how two servers agree on one link for elections between them: the one that the server with the larger id
-// has dialled. The other one sends a dial-back request: a link that says no more than that, so that it is dialled at once.
+// pairing is how two servers agree on one link for elections between them: the one that the server with the larger id has dialled. The
+// other one sends a dial-back request: a link that says no more than that, so that it is dialled at once. The server with the larger id
+// then dials even if it believes that it has a link. See also lostDialBacks.
 type pairing struct {
 	self, peer messages.ServerID
 	unknown    bool // the peer's address isn't known
@@ -104,6 +105,7 @@ const (
 )
 
 // parseRefusal classifies the end of a link. A refusal carries only text on the wire, and this is the only function that reads that text.
+// Members that run 0.1 match the same two texts, so they must not be reworded.
 func parseRefusal(down link.Down) refusal {
 	if down.Cause != link.DownRejected {
 		return refusalOther

@@ -8,6 +8,18 @@ import (
 )
 
 // This file decides how a looking server votes, and when a quorum's votes elect a leader.
+//
+//   - A vote that another server relays may be outdated. A server therefore adopts only a credible vote, and never follows a candidate
+//     until it has seen that candidate's own vote.
+//   - Within a round, a server changes its vote only to a better candidate. If the candidate dies, the servers that voted for it start the
+//     next round.
+//   - A unanimous election ends immediately. ZooKeeper waits 200 ms for better votes after it has seen a quorum, but all reachable voters
+//     usually agree by the time a quorum forms. The finalize wait, 50 ms by default, applies only if a voter has not replied.
+//   - A server that may have lost data abstains: it has a new data directory, or db.autocreate is false. It sends the notifications of a
+//     non-voter, which every release understands, and joins a leader that the others have elected. It counts toward quorums once that
+//     leader's history is on its disk. The exception is a roll call (cluster/internal/roster/roll.go).
+//
+// Scenarios: history, round, failover, late_vote, abstain.
 
 // firstContactMs is how long after its start a server assumes that voters that have never connected are running.
 const firstContactMs = 1000

@@ -19,6 +19,9 @@
 // that no recorded client has requested are applied as they are, except that the deletion of a container or a TTL node must be due.
 // Without a log, Check examines only the zxids of the replies and the timeouts of sessions.
 //
+// Taking the order from the log makes the check exact and linear, where a search for an order would be neither. The cost is that a test
+// must read the log.
+//
 // The checks allow no margin that the manual does not state. Connections to read-only servers are not examined, and internal/model lists
 // the few operations whose results are not computed.
 //

@@ -6,6 +6,8 @@
 //   - A link is exactly one connection and never reconnects.
 //   - Messages arrive in order and without gaps until the link is down, except that other messages may overtake the client requests
 //     that a learner forwards (see Stream.Put).
+//   - The acceptor replies to a Hello only after an actor has adopted the link, and otherwise sends the reason for the refusal. The dialer
+//     can therefore always log why it was refused, and a link never appears to be up while no actor reads it.
 //   - An unknown peer that sends nothing costs only a small buffer for two seconds.
 //
 // The life cycle of a link is:

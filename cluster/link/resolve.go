@@ -14,6 +14,15 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
+// Host names are resolved through a cache of the last known addresses (actors/security/dns), so an unresolvable name does not stop the
+// server. Every attempt repeats the lookup, but waits at most 50 ms for it if an address is known, and the lookup continues after the dial
+// timeout. Reverse lookups for TLS, and Kerberos host names, are cached in the same manner. The peer resolves all members ahead of need
+// (cluster/names.go).
+//
+// A remembered address may have a new owner. The Hello protects against another member there, and checkStaleAddress against a server of
+// another ensemble, or an empty one that may be about to bootstrap another ensemble. The cache is not stored: after a restart, nothing
+// suggests that the addresses are still the same.
+
 const (
 	// listenWait is how long after the start of a name's first lookup Listen still waits for it, so that a server with a working name
 	// service reports a port conflict at startup. The lookup continues, and a later Listen uses its result.

@@ -22,8 +22,8 @@ type Options struct {
 	// SilenceLimit is how long nothing may come from the other side; 0: for ever. A short one notices a peer that is cut
 	// off soon, and takes one that is only busy for such.
 	SilenceLimit time.Duration
-	// OutputLimit is how many bytes may wait to be written. A side that reads too slowly loses the link rather than
-	// filling this server's memory.
+	// OutputLimit is how many bytes may wait to be written. A side that reads too slowly loses the link rather than filling this server's
+	// memory. A leader that waited for one slow learner would delay all clients.
 	OutputLimit int
 }
 
@@ -320,7 +320,8 @@ func (l *Stream) Interval() time.Duration {
 }
 
 // Tick sees to it that the other side hears something, and ends the link when that one has been silent for too long. now is monotonic
-// microseconds.
+// microseconds. A server that was suspended does not time out its links when it resumes: the other side has probably kept sending, but its
+// data is queued behind the timer message.
 func (l *Stream) Tick(now int64) error {
 	if l.phase != linkRuns || now-l.ticked > 3*l.Interval().Microseconds() {
 		l.heard = now // nothing was read by intention, or this server itself was asleep, and what has come waits behind this

@@ -12,7 +12,9 @@ import (
 )
 
 // TLSOptions are how servers prove to each other who they are. Files are read again for new connections when they have changed, so a
-// certificate that is renewed needs no restart; existing connections go on with the old one.
+// certificate that is renewed needs no restart; existing connections go on with the old one. If the changed files are invalid, for example
+// because only one of certificate and key has been replaced so far, the previous certificate stays in use. Host name verification accepts
+// the common name of a certificate without subject alternative names, because ZooKeeper's documentation creates such certificates.
 type TLSOptions struct {
 	// Source, if it is set, has the files and the rules, and the fields from CertFile to MaxVersion have no effect.
 	Source *tlsconfig.Source

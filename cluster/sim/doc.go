@@ -24,4 +24,95 @@
 //	operator the procedures of the manual and the usual mistakes: bootstrap, join, replace, leave, recover, backup, restore, wrong disks
 //	invariants what must hold in spite of them: one identity, one bootstrap, no removal by silence, rising counters, true successes
 //	trace    the last events as text, and a hash of all of them
+//
+// # Modes
+//
+// TestEnsembles injects power losses, partitions and clock drift, and checks that the servers agree on one history. A recorder (witness.go)
+// wraps each actor and traces its messages. To replay a failure, run
+//
+//	go test ./cluster/sim -run TestEnsembles -seed N -v
+//
+// Package guarantees judges the bytes that clients have sent and received. That check runs at the end of a seed, so use -log FILE to see
+// the events at the reported time. A recovery starts a new recording. TestPlantedBugsInGuarantees shows that the checks of G1 to G5 can
+// fail.
+//
+// In half of the seeds, clients use the whole API (full_api.go), and aim requests at the moments when sessions and nodes expire
+// (deadlines.go). A third of those seeds add Keeper's operations. Clients also reconnect with requests in flight (reconnect.go), and some
+// seeds add a stage that holds items (stages.go). TestStageAbilities runs a worker pool, a codec, a quota and a service, and also checks
+// what each promises (stages_abilities.go). TestLargeWrites handles every multi in steps, between which reads and faults arrive
+// (large_writes.go).
+//
+// TestLiveness chooses a healthy majority and makes the faults of all other machines permanent (faults_permanent.go). A hung disk blocks an
+// actor inside its disk operation (device.go). Each healthy member must acknowledge writes within a bound, unless it is cut off from a
+// leader that commits, and no member may answer reads that lag by more than syncLimit and two ticks (liveness_checks.go).
+// TestPlantedBugsInLiveness shows that both checks can fail.
+//
+// # Failover
+//
+// TestFailover checks that clients do not notice a change of leader (failover.go). Each of its rounds leaves requests at every point of
+// their path. The leader then crashes, hangs, is partitioned or transfers leadership repeatedly, and sometimes a second server fails too.
+// Clients abandon connections whose writes are still in the network, and half of them restart their xids on each connection. The other
+// modes also run with several values of failover.holdClients, including 0. Members that run 0.1 are not simulated. The checks are:
+//
+//   - Each request is executed once and in order, and each rejection is right at the zxid of its reply (package guarantees).
+//   - A member closes a connection only for a documented reason, which the faults and the history must confirm. The statistics count each
+//     reason (failover_checks.go).
+//   - A member without a leader answers no ping and no read, and grants no session (leaderless.go, here and in package guarantees). The
+//     other modes check this too, except with permanent faults or a slow CPU.
+//   - A member without a leader disconnects in time, and the session continues on another member (failover_checks.go).
+//
+// TestPlantedBugsInFailover shows that package guarantees finds a write that is resubmitted twice, a rejected write that runs after a later
+// one, a resubmitted write of a session that has moved, and a ping that is answered without a leader. To run 5,000 seeds, use
+//
+//	go test ./cluster/sim -run 'TestFailover$' -seeds 5000 -from N -timeout 0 -v
+//
+// Random runs hardly ever reach some conditions of a failover. Each test named TestGuard… therefore plays one fixed sequence of faults, and
+// judges it by what its clients receive (guards_scene_test.go). The patches in .ci/mutants remove those conditions, and the CI step
+// "mutation" checks that the test then fails.
+//
+// # Operator
+//
+// TestOperator adds a simulated operator to the faults and the client load. Each seed bootstraps an ensemble, from a configured list or
+// with --join, and runs three procedures. A procedure adds, replaces or removes a member, recovers from quorum loss, takes or restores a
+// backup, causes an outage, or mounts an emptied, swapped, foreign, replaced or outdated disk. The test's comment has the command for 5,000
+// seeds, and its statistics show how often each action took effect.
+//
+// The operator also works on files as with ZooKeeper (operator_files.go, operator_lists.go): it wipes, copies, swaps and rolls back
+// directories, edits the server.N lines, and rebuilds the ensemble. All members must then serve, or name a command that makes them serve.
+// TestProcedures runs only these procedures.
+//
+// In a third of the seeds the ensemble grows from a standalone server that has served clients (operator_growth.go). The members start in
+// any order, with a slow disk, with or without bootstrapExpect, and sometimes with a second standalone server's data. TestGrowth runs only
+// this procedure, also with two voters and with an observer. server/e2e/growth_test.go covers restored data and members that run
+// standalone.
+//
+// The invariants are:
+//
+//   - Identity: serving members have the same ensemble id and equal digests, and no foreign or replaced directory serves.
+//   - Bootstrap once: no leader is elected until bootstrapExpect servers have started. After that, the ensemble never bootstraps again or
+//     elects a server without data.
+//   - Silence is not death: unreachable members are not assumed lost. Automatic removal never takes the voters below the minimum, and
+//     "recover" refuses while a leader responds.
+//   - Counters advance: a restore lowers no version or sequence number, and no old session is served once a new one is granted.
+//   - Data is kept: every acknowledged write that no client changed is served, or can be read from a disk (guarantees.Stored).
+//   - Data wins the bootstrap: the first leader has the standalone server's data if that server was expected or started in time.
+//   - Success is verified: a backup has everything that clients had seen, a reported restore or removal is committed, and "recover"
+//     announces any loss.
+//
+// The simulation tracks disks itself, so these checks do not rely on the ids that servers record. TestPlantedBugs shows that each
+// invariant's check can fail. The peer, the reconciler and the decisions in server/join and server/recovery are the production code. The
+// blocking services around those decisions, and their calls, are modeled in commands*_test.go.
+//
+// The simulated operator meets two preconditions that no server can verify. Members that "recover" cannot reach are switched off, and a
+// member is rolled back to a copy of its own directory only while the others have everything that it acknowledged. Each clock drifts by at
+// most 5% in these runs, because the delay after a restore is safe only if clocks run at similar rates.
+//
+// # Panics
+//
+// TestPanicInEachActor lets each kind of actor panic in each role under load. All replies must be correct, and the other members must keep
+// their clients (see the table in cluster/actor_children.go). Three tests cover real processes:
+//
+//   - TestPanicChaos in server/chaostest, with -long, does the same with the checkers of the guarantees.
+//   - TestPanicsCostWhatTheConsoleShows in server/e2e compares the console's column "After a failure" with the observed consequence.
+//   - TestPanicsInAnEnsemble in server/e2e panics on particular messages. With -v, it prints how long clients wait.
 package sim

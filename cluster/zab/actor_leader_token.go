@@ -18,6 +18,10 @@ import (
 // A member needs no proof, because it may run an earlier release or have the previous token. A server that takes a member's id with
 // another data directory and from another host needs one. That rule applies only once the leader is established, because a quorum may
 // depend on members whose new addresses are not committed yet.
+//
+// The token is needed here as well as for admission and bootstrap (server/join/token.go), because a learner need not be a member:
+// ZooKeeper's procedure for "reconfig -add" starts the new server first. The exemption of members lets an operator change the token in a
+// rolling restart. Only TLS or SASL therefore keeps a process from impersonating a member.
 func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) bool {
 	if !m.LacksToken {
 		return false

@@ -63,7 +63,9 @@ func (a *leaderActor) sendToPrep(ctx actor.Context, msg any) {
 
 // A learner that rejoins its leader in the same epoch cannot know whether its unanswered writes are still on their way, and closes their
 // connections. After a panic of its handler or link, it would thus lose clients because of a failure on the leader. The leader therefore
-// transfers the leadership to itself. That disconnects no client, and the new epoch settles every write of the old one.
+// transfers the leadership to itself. That disconnects no client, and the new epoch settles every write of the old one. A leader does this
+// at most once in 10 s. Otherwise, or if the learner rejoins before the transfer has finished, the learner closes the connections with such
+// a write.
 
 // minRenewalIntervalMs keeps a panic that recurs whenever a learner rejoins from pausing the ensemble again and again.
 const minRenewalIntervalMs = 10_000

@@ -31,6 +31,8 @@ type (
 // learnerHandlerActor keeps the leader's conversation with one learner, over one link. From the moment at which its
 // learner's point of synchronisation is fixed it holds back what is broadcast, and lets it go behind UpToDate. Its class
 // is Private: when it fails, the link breaks and the learner comes back.
+//
+// A learner thus receives no proposal before it is up to date, and never acknowledges one out of order.
 type learnerHandlerActor struct {
 	engine.PrivateChildren
 	env     *Environment

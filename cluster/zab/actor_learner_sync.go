@@ -174,6 +174,10 @@ func (a *learnerActor) history(ctx actor.Context, m *messages.History) error {
 
 // historyComplete makes the history durable first and the epoch second (ZOOKEEPER-4643): a server with a new epoch and an old
 // history would win elections that it must lose. Only then it promises (ZOOKEEPER-3911, -4646).
+//
+// After a crash between the two steps, currentEpoch is lower than the epoch of the last logged transaction. That history is tentative,
+// which is why votes compare currentEpoch first. If the epoch file is lost, the epoch of the last transaction is used instead. That is safe
+// because a server that has a transaction also has all earlier transactions. Scenario: learner_actor/history_durability.
 func (a *learnerActor) historyComplete(ctx actor.Context, m *messages.NewLeader) error {
 	if err := a.core.Synchronised(m, a.last()); err != nil {
 		return err

@@ -131,8 +131,9 @@ func (a *syncSenderActor) plan(ctx actor.Context) {
 	ctx.Send(a.handler, want)
 }
 
-// check lets the learner compare the last transaction that both should have. Servers that have begun anew without their data, and were
-// a majority, give zxids a second time.
+// check lets the learner compare the last transaction that both should have, before its history is changed. A majority that was restarted
+// without its data assigns the same zxids to different transactions, so comparing zxids alone is not enough. The cost is that each side
+// reads one log file.
 func (a *syncSenderActor) check(ctx actor.Context, p SyncPlan) error {
 	common := a.last
 	switch {

@@ -34,7 +34,7 @@ type Environment struct {
 // Gate keeps clients from reading data that is too old.
 type Gate interface {
 	// SetOutdated is called when the data of a role becomes too old to serve, or is recent enough again. The peer is notified too, but it
-	// may be waiting for a slow disk. SetOutdated must not block, and is called on any goroutine.
+	// postpones that message while it waits for the disk. SetOutdated must not block, and is called on any goroutine.
 	SetOutdated(generation int, outdated bool)
 	// Suspend is called, in the same manner, when a role has lost its leader or its quorum. lastContactMs is the monotonic time up to which
 	// the leader is known to have heard of the clients' activity.

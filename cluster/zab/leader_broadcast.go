@@ -7,6 +7,12 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
+// Only the leader decides that a transaction is committed (scenarios leader/commit_* and learner/commits). A follower could often infer the
+// commit one round trip earlier, because its own fsync and the leader's may already form a quorum. Its clients could then see writes that
+// the leader does not know to be committed, and linearizable reads, reattached sessions and learner synchronization would all have to wait
+// for those writes. With all members on one machine, this optimization does not make writes measurably faster. It might be worthwhile for
+// members that are far apart.
+
 // lastCounter is where a leader transfers its leadership to itself, so that a new epoch begins: long before the counter would
 // run into the epoch (ZOOKEEPER-1277). If the transfer fails for counterMargin transactions the leader ends, and all elect.
 const (

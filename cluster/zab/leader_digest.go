@@ -10,6 +10,10 @@ import (
 // with the commits, so leader and learner take their digests at the same zxid without pausing the pipeline. The learner compares the
 // two digests and stops serving if they differ. If a quorum agrees on a digest other than the leader's, the leader's tree is considered
 // wrong.
+//
+// Digests exclude /zookeeper/config, which each ZooKeeper server writes independently. A leader or learner that has stopped retries with a
+// tree reloaded from disk, but never overwrites its data, because only an operator knows which data is correct. Scenarios: leader/digest_*,
+// learner_actor/digest.
 
 // digestInterval is the time between two comparisons, in milliseconds.
 const digestInterval = 5000

@@ -22,6 +22,14 @@ import (
 // A server usually becomes a member before it first connects. Once all members have Keeper's extensions on, the list records that a new
 // member is assumed to have them too (roster.NewMembers). Every member has that entry long before a reconfiguration, so no order of
 // messages, restart or leader change turns the flags off. The assumption ends with the new member's promise, before it receives any data.
+//
+// ClickHouse reads those flags once per session, so adding a member must not turn them off even for a moment. Without the assumption, a
+// member that was never seen has no features.
+//
+// The list exists because some requests may be accepted only if every member can handle them (stage.Keeper). A learner without the flag, or
+// a leader that sends no list, runs early 0.1. A member that is down keeps its entry (scenario leader/features_members), so the list is not
+// a fence: a member can be downgraded while it is down, and the others notice only when it returns. Everything that depends on the list
+// must therefore produce transactions that a member without the feature either applies or refuses clearly.
 
 // featuresFlag is a bit in the Incarnation field of a learner's Hello, which cannot be extended with new fields. It announces support for
 // MemberFeatures. A leader of an earlier release takes the bit for part of the incarnation, which it compares only with that of the

@@ -10,6 +10,9 @@ import (
 // A leader must know that it still leads. Heartbeats are numbered; a learner's answer says which one it has seen. A
 // quorum's answers to a heartbeat that began after a sync had come prove that no other leader was established before
 // the sync, so the state that it sees is the newest (the "read index" of other protocols).
+//
+// Leases would save the round trip, but depend on clocks. The scenarios leader/read_* state what a sync and a linearizable read wait for,
+// and why waiting requests are checked again after a reconfiguration.
 
 // syncQueue holds syncs until such a proof. One round is under way at a time, and all syncs that come meanwhile share
 // the next one.

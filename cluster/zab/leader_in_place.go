@@ -3,7 +3,8 @@ package zab
 import "github.com/troupekeeper/troupe/messages"
 
 // A leader that has kept its clients applies the end of its log only once it is established. Until then it has no digest of its history,
-// and a learner that has restarted its pipeline waits for that digest before it acknowledges.
+// and a learner that has restarted its pipeline waits for that digest before it acknowledges. If the quorum needs such a learner, the
+// leader gives up its clients, and the next term starts from disk. Scenario: leader/in_place.
 
 // inPlaceWaitMs is how long a leader waits for learners that have kept their pipelines. A leader whose stage has panicked recovers quickly,
 // and may promise before them.

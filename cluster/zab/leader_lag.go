@@ -8,6 +8,9 @@ import (
 
 // A leader measures how far its own log, its tree and its learners lag by comparing them with its earlier positions. A learner that keeps
 // sending old acknowledgments is never silent, so timeouts between messages cannot detect a growing queue.
+//
+// The leader drops a lagging learner that the quorum does not need. This frees its queue, and stops a 0.1 learner from serving. Such a
+// learner may serve old data for another syncLimit after a long synchronization. Scenario: leader/lag_learners.
 
 // position is the leader's state at one time.
 type position struct {

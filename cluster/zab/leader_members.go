@@ -12,6 +12,18 @@ import (
 // How a leader changes the members of its ensemble (Shraer, Reed, Malkhi, Junqueira: "Dynamic Reconfiguration of
 // Primary/Backup Clusters", USENIX ATC 2012). A change is one of the transactions. It and all that are proposed behind
 // it need a quorum of the old members and one of the new until it is committed, then the new one's alone.
+//
+// The zxid of the transaction is the version of the new membership. The first leader assigns a version higher than that of any
+// configuration file (ZOOKEEPER-1783).
+//
+//	client → any member → leader's prep ── rejected: another change in progress, wrong version, or no new quorum is in sync
+//	                          │
+//	            proposed: each server stores the new membership, then logs the transaction, then acknowledges it
+//	                          │
+//	            committed: each server updates its election, ports, status and files
+//
+// cluster/internal/peer/membership_view.go has the rules that each server applies. Scenarios: leader/reconfig_*,
+// learner_actor/reconfig_durability.
 
 // memberChange is a change of members that is proposed, or in the history that this leader has begun with, and not
 // committed.

@@ -13,6 +13,8 @@ import (
 //
 // Rejections that are still waiting when leadership is transferred are dropped. No later write of their sessions has been committed, so
 // their servers resubmit them to the successor like any other pending request.
+//
+// ZooKeeper logs an error transaction instead, at the cost of an fsync. Scenario: leader/rejections.
 
 // rejected holds back the results of writes that prep has rejected.
 func (l *Leader) rejected(m *messages.RemoteCompletions, now int64) {

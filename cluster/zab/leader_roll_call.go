@@ -13,7 +13,7 @@ import (
 //  2. All voters synchronize. Only then is the roster changed, because any quorum of its directories may elect the next leader.
 //  3. All voters store the new entries, after which no present server accepts a former directory. The entries are then admitted.
 //
-// The section "Roll call" in cluster/DESIGN.md has the argument.
+// cluster/internal/roster/roll.go has the argument. Scenarios: leader/roll_call*.
 
 // rollCallGap is the number of epochs that a roll call skips after the last transaction. The directories that are gone may have used
 // later epochs, and clients may have seen their zxids.

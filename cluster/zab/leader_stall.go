@@ -8,7 +8,8 @@ import (
 
 // A leader gives up the leadership when its disk, its tree or its commits stall, even though its followers still reply. A new term costs
 // several fsyncs on a quorum, so an election may never end if the other voters are too few or are slow too. In that case the leader
-// continues for as long as it makes some progress. The only voter never resigns.
+// continues for as long as it makes some progress. The only voter never resigns. A leader whose disk or tree stalls first tries a transfer,
+// and otherwise steps down. Scenario: leader/stall_leader.
 
 const (
 	// hardStallFactor is the multiple of syncLimit after which a stalled leader steps down even if it knows no healthy quorum. Such a quorum
@@ -143,7 +144,7 @@ func (h *leaderHealth) othersAreQuorum(has func(*learnerState) bool) bool {
 	return true
 }
 
-// stepDown ends the term and closes the links itself, because the peer may be blocked on the disk.
+// stepDown ends the term and closes the links itself, because the peer postpones the end of a role while it waits for the disk.
 func (h *leaderHealth) stepDown(reason string) {
 	l := h.leader
 	if l.ended {

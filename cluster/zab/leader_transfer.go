@@ -8,6 +8,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
+// A leadership transfer is a planned change of leader that disconnects no client. The leader starts one when an operator requests it, when
+// it shuts down, when its disk is full, when its disk or tree stalls, when its epoch runs out of zxids, when a learner handler panics, or
+// when a reconfiguration removes it, demotes it or changes its address.
+//
+//  1. The leader pauses the prep stage until every request that has passed that stage is committed and answered. It then announces the
+//     successor to all learners.
+//  2. On each server, the stages that clients depend on keep running (cluster/internal/peer/transfer.go). The requests that wait in those
+//     stages have not reached any prep stage.
+//  3. All servers vote for the successor, and do not rejoin the old leader (cluster/election/transfers.go). The waiting requests go to the
+//     successor's prep stage in arrival order.
+//
+// A transfer continues as a failover if it takes longer than TransferLimit, or if the successor fails. A member that is still joining when
+// the next transfer starts keeps its clients in that way. Scenarios: leader/transfer_*, learner/transfer.
+
 // TransferLeadership asks a leader to transfer leadership to server To, or to the voter with the longest log if To is 0. Done is called
 // at most once: with nil when this leader has finished, or with the reason why it remains the leader. It is not called if the term ends
 // for another reason.

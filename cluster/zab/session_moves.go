@@ -20,6 +20,9 @@ import (
 //
 // A process that restarts, or follows a leader of an earlier release, has no list. A move in the log would need no such rules, but a
 // reconnect would then wait for the disks.
+//
+// The list also covers the epochs in between, so a failover survives repeated elections. A planned transfer does not need the list,
+// provided that the named successor leads the next epoch. Scenarios: leader/moves_*.
 
 const (
 	// keptMoves limits a list. It covers the clients of a failed leader that reconnect while another member is still joining.

@@ -7,6 +7,14 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
+// A learner that needs a snapshot gets the newest one on disk, followed by the log after it. The leader does not serialize its tree.
+//
+// Snapshots contain only committed transactions, because only an established role writes them. A truncation therefore never goes below a
+// snapshot. The snapshot of a restore is the one exception.
+//
+// A log may have a gap where an installed snapshot replaced the earlier history. Records before a gap cannot be sent, so the plan checks
+// that the log is contiguous from the learner's zxid to its end. The scenarios in testdata/sync_plan pin these rules.
+
 // SyncStep is what the leader does next for a learner.
 type SyncStep uint8
 

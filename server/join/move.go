@@ -17,6 +17,10 @@ import (
 //   - A quorum of voters with data responds. This server then starts with their addresses, and a Relocator has the change committed.
 //
 // A moved directory cannot be distinguished from a copy, so the member never starts once it has seen another process with its id.
+//
+// The directory gets a new id, which fences a copy at the old address. It keeps its vote only if a quorum has responded and knows of no
+// replacement; under a leader it is admitted like any new directory. Version 0.1 discards the identity of a directory whose id has changed,
+// keeps the data, and treats the directory as new.
 type Move struct {
 	Process  uint64
 	Line     messages.Member     // this member's id and new addresses

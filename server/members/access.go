@@ -102,6 +102,13 @@ func (c *Calls) admit(ctx context.Context, caller call.Voice, m *messages.Call) 
 }
 
 // verify returns an error unless the caller is the member that its Hello names.
+//
+// An authenticated link is trusted only if the port accepts no unauthenticated links and there is no join token. Otherwise this server
+// dials back, which costs a second connection per call. Source addresses are not compared, because NAT and multi-homed hosts change them,
+// and all users of a machine share them. The dial-back needs no quorum or election link, so it also works for excluded members.
+//
+// A random nonce identifies the call. It travels in the Hello's incarnation field, because 0.1 members reject frames with new fields. The
+// caller confirms a nonce once, and only together with the called server's id and a digest of the request (see claim).
 func (c *Calls) verify(ctx context.Context, caller messages.Hello, allowed audience, m *messages.Call) error {
 	known := c.members().Members
 	if allowed == currentAndFormerMembers && c.o.Former != nil {

@@ -76,8 +76,9 @@ func (s *stream) Credit(parts uint32) {
 	}
 }
 
-// earlierReleases are substrings of the errors that releases without support for calls send when they refuse a call link. The three
-// cases are a link to a member, a link to an unknown server, and a link from a server that has no id yet.
+// earlierReleases are substrings of the errors that releases without support for calls send when they refuse a call link. The three cases
+// are a link to a member, a link to an unknown server, and a link from a server that has no id yet. These phrases are part of the protocol,
+// because 0.1 members match them too. Do not reword them.
 var earlierReleases = []string{"unknown purpose", "looks for server 0,", "a server without an id"}
 
 // Ended is called when the call ends. Further writes fail, and reads fail once the parts already received have been read.

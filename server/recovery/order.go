@@ -13,9 +13,9 @@ import (
 
 // Separate recoveries cannot coordinate, but must not choose the same epoch. Epochs are therefore divided into generations, and each
 // recovery moves to the next generation. Within a generation, each server id has its own range of epochs. The current time selects the
-// starting epoch from the first half of that range. Two recoveries from copies of the same data directory thus start at different
-// epochs, unless their times in milliseconds are equal modulo timeSlots. The second half of the range leaves room for 8192 elections
-// before the next server's range starts.
+// starting epoch from the first half of that range. Two recoveries from copies of the same data directory thus start at different epochs,
+// unless their times in milliseconds are equal modulo timeSlots. The second half of the range leaves room for 8192 elections before the
+// next server's range starts. The probability that two such recoveries get the same epoch is 1 in 1021.
 const (
 	epochsPerServer     = 1 << 14
 	epochsPerGeneration = (messages.MaxServerID + 1) * epochsPerServer

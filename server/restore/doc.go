@@ -1,5 +1,6 @@
 // Package restore replaces the data of a running ensemble with a backup. Any member accepts the file and forwards it to the leader,
-// which verifies it, saves the current state, and performs the restore. cluster/DESIGN.md describes the effect on the ensemble.
+// which verifies it, saves the current state, and performs the restore. cluster/internal/peer/restore.go describes the effect on the
+// ensemble.
 //
 // Invariants:
 //

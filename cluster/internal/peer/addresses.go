@@ -29,7 +29,7 @@ func dialAddress(addresses []messages.MemberAddress, port Port) string {
 }
 
 // address returns where a server may be found. It includes the server's previous addresses, because the server may have been down when its
-// address was changed.
+// address was changed. A server that was started with --join does not try them: its ensemble may be a copy whose original still runs there.
 func (ms *membership) address(id messages.ServerID, port Port) link.Destination {
 	at := link.Destination{ID: id}
 	add := func(addresses ...messages.MemberAddress) {

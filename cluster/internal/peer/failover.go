@@ -14,6 +14,18 @@ import (
 //   - The clients are suspended (gate.go), because this server may be the one that is cut off.
 //   - The log may end with proposals that the tree lacks, and requests may have reached the old leader. stage.CatchUp settles both.
 //   - The election is an ordinary one, and is repeated if its winner fails too.
+//
+// cluster/DESIGN.md shows the sequence, and cmd/troupe/manual/failover.md lists the time limits and the cases in which clients are
+// disconnected. The rules for requests are:
+//
+//   - The tail, which is the part of the log that the tree lacks, stays out of the tree until a leader is established. Another leader could
+//     still truncate it, and a watch event or a reply cannot be taken back.
+//   - Transactions are matched with requests by session and xid (actors/commit/catch_up.go). The log has no request ids, and adding them
+//     would change the disk format.
+//   - A lost rejection is decided again, but never executed, if a later write of its session was committed (actors/final/lost_outcome.go).
+//   - A member must know which of its connections were abandoned, because a new leader accepts a session's writes from any member
+//     (zab/session_moves.go).
+//   - A member that returns to the same leader cannot prove that a write is lost, because the write may still be in that leader's stages.
 type failover struct {
 	attempts int  // roles that have ended since the clients were suspended
 	expired  bool // holdExpired has arrived

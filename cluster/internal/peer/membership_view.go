@@ -8,6 +8,22 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
+// zab/leader_members.go has the leader's part of a reconfiguration. Each server applies these rules:
+//
+//   - Elections and discovery need a quorum of both memberships on a server that has the change in its log. A server that does not have the
+//     change needs only a quorum of the old members. If the change was committed, that quorum includes a server that knows of it.
+//   - Election notifications carry the proposed membership that their sender has acknowledged, because a leader may need the vote of a
+//     server that does not know yet that it has become a member. A server that learns of such a membership connects to its members and
+//     votes as one of them, but does not require a quorum of them.
+//   - The membership is stored in a separate file, although the log contains it. Otherwise a copy of the log and snapshots that is started
+//     elsewhere would connect to the ensemble that it was copied from. After a restart, a proposed membership counts only if the log has
+//     its transaction, that is, if /zookeeper/config contains its text. With reconfigEnabled, no client may write that node, not even the
+//     superuser.
+//   - A server that is not a member follows without a vote. New members can therefore catch up before they count toward quorums, and all
+//     members can be replaced in one step. A removed member keeps serving its clients in the same way, as with ZooKeeper.
+//   - A manually edited configuration overrides the stored membership. This lets an operator restore service when most members are
+//     permanently lost.
+
 // MembershipView is one server's knowledge of its ensemble's members: the membership in effect, and a proposed one that may already be in
 // effect elsewhere.
 type MembershipView struct {

@@ -11,6 +11,9 @@ import (
 
 // With readonlymode.enabled, a member serves reads while it looks for a leader. It serves them from the state that it would bring into its
 // next role, including the end of its log. That state may be old, and may be truncated later, so clients must ask for this mode.
+//
+// ZooKeeper's read-only mode has the same weakness. Only a leader knows whether an ensemble-wide session is still alive, so the server
+// neither accepts nor expires such a session, and closes the client's connection instead.
 
 // readOnlyDelay is how long a server looks for a leader before it serves reads, unless a tick is longer. Most searches end sooner, and
 // clients are better off with a server that accepts writes.

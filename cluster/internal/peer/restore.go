@@ -10,6 +10,47 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
+// To Zab, a restore is a single transaction that replaces the whole tree. That transaction is the last of the leader's epoch, and behaves
+// like any proposal that only the leader has logged. It therefore needs no new message or log record, and early 0.1 members, which have no
+// restore, can take part.
+//
+//  1. The leader writes the backup's tree to a temporary snapshot next to its state (server/restore). Clients are served in the meantime.
+//  2. The prep stage is paused until everything is committed and answered (zab/leader_restore.go). The leader's stages then stop, while its
+//     followers stay connected.
+//  3. The leader raises the restored tree's counters (versions and sequence numbers) above their last values in the ensemble, including the
+//     values of deleted nodes (tombstones), and rewrites the snapshot. For a large tree, step 1 has already raised the counters with a
+//     margin for further writes, and the snapshot is rewritten only if a counter has exceeded that margin. The snapshot is then durably
+//     renamed, which is the equivalent of logging the transaction. The old log and the old snapshots are kept.
+//  4. The leader ends its role, and all members start an election. The old leader wins because its history is the longest. The new epoch
+//     commits that history, and the other members, which cannot catch up from the log, receive the snapshot.
+//
+// The reasons and consequences are:
+//
+//   - The restore's zxid is known in advance and higher than any that the leader has assigned, because proposals never reach the last
+//     counter values of an epoch. Its epoch is also at least the newest one in the backup, so that no restored node refers to a future
+//     zxid.
+//   - If the leader dies before a quorum has the snapshot, either state may survive, as with any unacknowledged proposal. If the next
+//     quorum includes a server with the restored state, it elects that server. Otherwise the old state continues. There is no third
+//     outcome, because the tree comes from one snapshot and the log cannot be replayed across the restore: the next log segment records
+//     that it starts after the restore, not after the previous record.
+//   - A server with a restore that was never committed is told to truncate it, by a leader of any release. It removes that snapshot and
+//     returns to its old log, which has everything that it acknowledged. This is the only kind of snapshot that may hold uncommitted data.
+//     It is recognized by its zxid, and is removed only while no transaction is logged after it.
+//   - An early 0.1 member deletes its log when it installs the snapshot, so it must refuse to truncate an uncommitted restore. This can
+//     happen with five or more voters, if that member and the leader die at the same time. The member then waits for the next snapshot from
+//     a leader that supports restores.
+//   - A member that was down cannot bring the old state back. All of its zxids are below the restore's, so it loses elections and receives
+//     the snapshot (zab scenario sync_plan/restore).
+//   - Sessions are not restored, because their ephemeral nodes would belong to clients that hold other locks by now. Each client is told
+//     that its session has expired. The membership and /zookeeper/config remain those of the running ensemble.
+//   - New sessions are refused until no member can still be serving an old session (actors/prep/actor_fence.go). The restored tree stores a
+//     delay of max(syncLimit + 2 ticks, longest session timeout), which is cleared when the first session is created. Every leader applies
+//     the delay from the start of its own term, even after a restart. By its end, any partitioned member has stopped serving, and its
+//     clients' sessions have timed out anyway. An early 0.1 leader does not apply the delay.
+//   - That delay ends early once every member has synchronized with the leader, because a member closes its client connections before it
+//     synchronizes. A client that is partitioned from its own server notices only at its read timeout. Until then the raised counters act
+//     as a fence: the versions that the client knows are no longer valid.
+
 // restore replaces the state of a running ensemble with a backup. It outlasts the role in which it starts, because its outcome is known
 // only when this server has a role again.
 type restore struct {

@@ -22,6 +22,9 @@ type pipeline struct {
 
 // reusableTree returns the tree that the next role may reuse when the pipeline ends. It returns nil if the tree may be damaged or ahead of
 // the log, and must be loaded from disk.
+//
+// An observer without a log (syncEnabled=false) has only the data of its last synchronization on disk. Its tree contains later
+// transactions, so reusing it would leave a gap in the log.
 func (p *pipeline) reusableTree(damaged bool) *tree.Shared {
 	if damaged || p.env.NoLog {
 		return nil

@@ -19,6 +19,10 @@ const reasonDiskStalled = "the disk is stalled"
 // guard reacts to urgent events, and does the part that other processes can see: it closes the client connections and the link to the
 // leader, and withdraws this server from elections. The election confirms that with election.Withdrawn, which ends the role as soon as the
 // machine no longer waits for the disk. No new role starts before all actors of the old one have stopped, so the log keeps a single owner.
+//
+// A disk is stalled when its oldest operation in progress is older than syncLimit (actors/disk_monitor.go). Snapshots and reads get
+// initLimit, and count only while the server does not serve. Time in which the process was suspended does not count. An idle server syncs
+// its log regularly, so that it notices a hung disk.
 type stallGuard struct {
 	m *Machine
 

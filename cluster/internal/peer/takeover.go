@@ -11,6 +11,12 @@ import (
 
 // A takeover is a leadership transfer from ZooKeeper's leader to a member. Each member durably records where ZooKeeper's history ends, and
 // then proceeds as in any transfer (transfer.go).
+//
+// All members are told which one will lead, and continue in ZooKeeper's epoch + 1. Pending writes have not been executed, because ZooKeeper
+// has stopped and every member has its complete history. The new leader therefore executes them exactly once.
+//
+// A member that was down during the takeover still follows ZooKeeper, and announces in elections that it is an observer without a leader.
+// It is then told to join the others. A member that joins the ensemble later learns of the takeover from the others.
 
 // takeOver handles a request to stop following ZooKeeper on a server that serves clients. The actor that talks to ZooKeeper makes the final
 // decision, because only that actor knows whether more transactions can arrive. It may wait.

@@ -8,4 +8,30 @@
 //     does not include it has stored the change. Every later quorum includes one of those servers. Without such a quorum, every
 //     voter must synchronize and store the change (roll.go).
 //   - A server that has stored the change refuses links with the replaced directory.
+//
+// # Reasons
+//
+// Zab assumes that a server id stands for one disk that never forgets anything. The roster enforces this: it holds the ensemble id and, for
+// each server id, the id of its data directory. The leader maintains it (cluster/zab/leader_roster.go, scenarios leader/roster_*).
+//
+//   - The roster is a file that the leader replicates, not part of the tree or the membership. Clients can read both of those, and 0.1
+//     rejects a membership with unknown fields.
+//   - The ensemble id is enforced only once it is confirmed. Otherwise a first leader that crashed could keep an id that no other member
+//     has.
+//   - Calls exchange no credentials, because "troupe status" and "troupe recover" must reach excluded servers.
+//   - The acknowledgments that admit a new directory also prove that the leader had not been deposed, so it is safe to lose the
+//     acceptedEpoch in the old directory.
+//   - A configured member with no directory in the roster is treated as having a new directory, because a server with an outdated roster
+//     cannot tell a first start from a lost disk. This has a cost: if two of three servers bootstrap an ensemble and one of them stops, the
+//     third cannot complete a quorum unless it has synchronized before. With bootstrapExpect this cannot happen, because the first leader
+//     admits every server that it waited for.
+//   - A directory from early 0.1, which has no identity, is admitted on first contact, which rolling upgrades require.
+//
+// # Limits
+//
+// Members that were removed by editing the configurations keep their roster entries. If they are listed again with their old directories
+// and are a quorum, they can elect a leader without the later writes, unless a member that has those writes is able to lead.
+//
+// A copy of a member's own directory has the same id, so a rollback to such a copy is not detected. Neither is a standalone run of 0.1 on a
+// directory that already has the file "origin".
 package roster

@@ -8,6 +8,11 @@ import (
 
 // Two ensembles can claim the same server: after an accidental second bootstrap, after a deliberate rebuild, and after a release that
 // predates identities has replaced most directories. The functions here tell these cases apart by the two rosters.
+//
+// An ensemble's age comes from the wall clock of the leader that created its id. An ensemble counts as rebuilt if it started from a backup
+// or a standalone server and has two directories, or if it has three and one of them has the old server's id. An import from ZooKeeper does
+// not count, because a reset member repeats it without a command. A stopped server resumes after ten seconds without contact with the older
+// ensemble, but only if Displaced holds.
 
 // Origin is the kind of data that an ensemble had when its id was created. It is stored in the two lowest bits of the id, because earlier
 // releases reject a roster with new fields. Those releases create only odd ids.

@@ -10,8 +10,29 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// A roll call admits new directories when too few admitted ones are left to elect a leader. It replaces the quorum with the presence of
-// every voter. The section "Roll call" in cluster/DESIGN.md has the argument.
+// Copying, swapping or replacing directories can leave too few admitted ones for a quorum. A roll call then admits the present directories
+// (cluster/zab/leader_roll_call.go, scenarios leader/roll_call*). It replaces the quorum with the presence of every voter, which has to
+// prove the following:
+//
+//   - No present server has a newer history. Every voter promises, and the leader yields to any complete copy of the ensemble's history.
+//     Empty, restored and partly synchronized directories support another candidate and never lead.
+//   - No write is lost by accident. An acknowledged write is on a quorum, so the voters that have lost their data must not be one. A wiped
+//     majority therefore waits for "troupe recover", which announces the loss: the survivor may be behind, and the volumes may only be
+//     unmounted. A voter that never had a directory has lost nothing. Nothing is lost either if a present server was part of every quorum
+//     when it last served, as after shrinking to one or two servers. A copy is taken as the operator's choice of data, as in ZooKeeper.
+//   - The former directories elect no second leader. A minority of them needs a present server, and every present server stores the new
+//     entries before any is admitted. A majority of them no longer runs if its addresses have new occupants, and a disputed id counts as
+//     absent. If that majority's addresses have changed while another voter has stayed, the ensemble waits for "troupe recover". If all
+//     addresses have changed, the ensemble is a move or a clone, and stopping the original is the operator's task. A wildcard in a server's
+//     own line hides its address, so that server is assumed to have moved if any other voter has. If only such servers have moved, the move
+//     is not detected.
+//   - All voters mean the same voters. A server that lists others counts as absent, and a proposed membership adds its voters.
+//   - Zxids are not reused. The former directories may have promised and used later epochs, so the term skips 100 epochs.
+//   - Any later quorum has the history. The roster changes only after every voter has synchronized.
+//
+// With one voter absent there is no roll call, because that voter and a lost directory may have been the quorum of a write. A roll call
+// starts no timeline. Copies keep the directory id of their original, so one that later moves between those members gets a new id at
+// startup.
 
 // Roll describes the voters that a server is connected to, including itself.
 type Roll struct {

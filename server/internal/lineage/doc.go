@@ -5,4 +5,8 @@
 //   - A file is used only if it provably belongs to this ensemble: by its ensemble id or, without one, by its data directory (owner.go).
 //   - A state or record is used only if it is an ancestor of the present state (timelines.go).
 //   - A Cursor returns a record only if it directly follows the previous one, so it stops at a restore and at a gap (cursor.go).
+//
+// A recovery starts a new timeline, and so does a restore, but only a recovery forks the history. A member that catches up from a snapshot
+// may keep uncommitted proposals at the end of its old log. They are archived and replayed only if a later state of the same epoch is known
+// to be committed.
 package lineage
