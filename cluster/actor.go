@@ -157,6 +157,9 @@ func (a *peerActor) start(ctx actor.Context) {
 func (a *peerActor) stopped(ctx actor.Context) {
 	var e peer.Stopped
 	if a.job != nil {
+		if _, closes := a.job.task.(peer.CloseLog); closes { // the disk actor may have stopped before it received the job
+			a.job.run(a.m)
+		}
 		e.Last = a.job.outcome
 	}
 	a.disk = nil

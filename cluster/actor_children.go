@@ -103,10 +103,10 @@ func (a *peerActor) childFailed(child *actor.PID, reason any) {
 	a.m.post(e)
 }
 
-// stoppingChildren holds the children that the machine is waiting for, and the event that it expects afterwards.
+// stoppingChildren holds the children of a StopChildren effect that are still running.
 type stoppingChildren struct {
 	left []*actor.PID
-	then peer.Event
+	peer.StopChildren
 }
 
 func (a *peerActor) stopChildren(ctx actor.Context, e peer.StopChildren) {
@@ -125,16 +125,20 @@ func (a *peerActor) stopChildren(ctx actor.Context, e peer.StopChildren) {
 	if e.Which == peer.AllChildren {
 		a.roles.forgetPipeline()
 	}
-	a.stopping = stoppingChildren{left: left, then: e.Then}
+	a.stopping = stoppingChildren{left, e}
 	if len(left) == 0 {
-		a.pending = append(a.pending, a.stopping.finish())
+		a.pending = append(a.pending, a.allStopped())
 	}
 }
 
-func (s *stoppingChildren) finish() peer.Event {
-	event := s.then
-	*s = stoppingChildren{}
-	return event
+// allStopped returns the event that the machine expects.
+func (a *peerActor) allStopped() peer.Event {
+	e := a.stopping.StopChildren
+	a.stopping = stoppingChildren{}
+	if e.Which == peer.AllStages {
+		a.roles.forgetPipeline()
+	}
+	return e.Then
 }
 
 func (a *peerActor) childStopped(ctx actor.Context, child *actor.PID) {
@@ -142,11 +146,12 @@ func (a *peerActor) childStopped(ctx actor.Context, child *actor.PID) {
 		a.step(ctx, peer.RefreshPorts{})
 	}
 	if child.Equal(a.roles.pid) {
+		a.roles.forgetActor()
 		a.step(ctx, peer.RoleActorEnded{})
 	}
 	s := &a.stopping
 	s.left = slices.DeleteFunc(s.left, child.Equal)
-	if len(s.left) == 0 && s.then != nil {
-		a.step(ctx, s.finish())
+	if len(s.left) == 0 && s.Then != nil {
+		a.step(ctx, a.allStopped())
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Effect is something that the machine asks the peer actor to do. No effect blocks.
+// Effect is something that the machine asks the peer actor to do. The peer actor performs no effect that waits for the disk or
+// for another server, because urgent events would wait too.
 type Effect interface{ isEffect() }
 
 // Operation is an Effect whose outcome the machine waits for.

@@ -16,7 +16,7 @@ type Event = any
 type (
 	// Start is the first event.
 	Start struct{}
-	// Stopping reports that the server is shutting down. No event but Stopped may follow.
+	// Stopping reports that the server is shutting down. The machine halts.
 	Stopping struct{}
 	// Stopped reports that all children have stopped. Last is the outcome of the Disk operation that was in progress, if there was one.
 	Stopped struct{ Last Done }

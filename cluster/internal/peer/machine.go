@@ -155,7 +155,7 @@ func (m *Machine) handleUrgent(event Event) {
 	}
 }
 
-// dispatch handles the events that mean the same in every state, and passes the others to the current state.
+// dispatch handles the events that mean the same in every state, and passes the others to the current state. It may wait.
 func (m *Machine) dispatch(event Event) {
 	switch e := event.(type) {
 	case election.Restarted:

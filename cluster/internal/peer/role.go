@@ -113,7 +113,7 @@ func (r *role) learn(from origin) (err error) {
 	return nil
 }
 
-// handle handles the events that are common to all roles.
+// handle handles the events that are common to all roles. It may wait.
 func (r *role) handle(event Event) {
 	switch e := event.(type) {
 	case election.Restarted:

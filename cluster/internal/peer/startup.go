@@ -106,6 +106,9 @@ func (m *Machine) stop() {
 	m.gate.shutDown(errShuttingDown.Error())
 	m.following.answerTakeOver(errShuttingDown)
 	m.state, m.abandoned = &halted{m}, true
+	if m.waiting != nil {
+		m.waiting = func(outcome Done) { m.data = outcome.Data }
+	}
 }
 
 // stopped releases what a task may have been using until now. The disk actor is gone, so the peer actor performs the last task itself.
