@@ -2,12 +2,14 @@ package cluster
 
 import (
 	"github.com/troupekeeper/troupe/cluster/internal/peer"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // RoleEnd records why a server's last role ended, so that status can explain why the server does not serve.
 type RoleEnd struct {
 	Reason string
+	Cause  zab.EndCause
 	Leader messages.ServerID // the leader of that role, which may be this server
 	CutOff bool              // the others had stopped responding, so they may have considered this server absent while it still served
 	// Failures counts the consecutive roles that ended before they served clients. It is 0 if the last role served.

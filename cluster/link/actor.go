@@ -64,6 +64,7 @@ type linkActor struct {
 	broken          string    // why it is down; an accepted link that was offered waits then for whom to tell
 	done            bool      // everybody was told
 	cause           DownCause // set together with broken
+	dialFailed      bool
 
 	// What the transport has read and this actor has not taken yet; the transport's goroutine waits when it is too far ahead.
 	ahead  atomic.Int64 // bytes
@@ -181,6 +182,7 @@ func (o *linkOnce) dispose() {
 
 func (a *linkActor) dialed(ctx actor.Context, err error) {
 	if err != nil {
+		a.dialFailed = true
 		a.fail(ctx, zerolog.DebugLevel, causeOf(err), err.Error())
 		return
 	}

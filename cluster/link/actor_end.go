@@ -103,7 +103,9 @@ func (a *linkActor) end(ctx actor.Context) {
 		a.deadline.Stop()
 	}
 	if a.owner != nil {
-		ctx.Send(a.owner, Down{Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Cause: a.cause, Stopped: a.stopped})
+		ctx.Send(a.owner, Down{
+			Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Cause: a.cause, Stopped: a.stopped, DialFailed: a.dialFailed,
+		})
 	}
 	ctx.Stop(ctx.Self())
 }

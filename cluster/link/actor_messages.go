@@ -33,6 +33,8 @@ type (
 		Cause  DownCause
 		// Stopped means that the connection was intact, and the link actor was stopped after a panic or together with its parent.
 		Stopped bool
+		// DialFailed means that no connection was established.
+		DialFailed bool
 	}
 	// Accepted offers a link that another server has dialled, to the target of its purpose. The link reads nothing
 	// more until it is given an owner by Adopt, or is turned away by Close, whose reason who has dialled is told; if

@@ -12,16 +12,18 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// wantCause checks that a server's last message is a link.Down with the given cause.
-func wantCause(t *testing.T, s *linktest.Server, want link.DownCause) {
+// wantCause checks that a server's last message is a link.Down with the given cause, and returns it.
+func wantCause(t *testing.T, s *linktest.Server, want link.DownCause) link.Down {
 	t.Helper()
 	got := s.Take()
 	if !linktest.LastIs[link.Down](got) {
 		t.Fatalf("server %d received %v, want link.Down", s.Self.ID, got)
 	}
-	if down := got[len(got)-1].(link.Down); down.Cause != want {
+	down := got[len(got)-1].(link.Down)
+	if down.Cause != want {
 		t.Errorf("the cause of %q is %d, want %d", down.Reason, down.Cause, want)
 	}
+	return down
 }
 
 func TestCauseOfALinkThatNeverCameUp(t *testing.T) {
@@ -39,7 +41,9 @@ func TestCauseOfALinkThatNeverCameUp(t *testing.T) {
 	} {
 		b.Dial(network, learning, address, link.LearningOptions())
 		w.Steps.Settle()
-		wantCause(t, b, want)
+		if down := wantCause(t, b, want); down.DialFailed != (address != a.Address) {
+			t.Errorf("DialFailed is %v for %q", down.DialFailed, down.Reason)
+		}
 	}
 }
 
@@ -83,6 +87,8 @@ func TestCauseOfAFailedConnection(t *testing.T) {
 		w.Steps.Settle()
 		network.received(nil, os.NewSyscallError("read", errno))
 		w.Steps.Settle()
-		wantCause(t, b, want)
+		if down := wantCause(t, b, want); down.DialFailed != (address != a.Address) {
+			t.Errorf("DialFailed is %v for %q", down.DialFailed, down.Reason)
+		}
 	}
 }

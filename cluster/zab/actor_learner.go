@@ -263,7 +263,11 @@ func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 // have no silence limit, so only look detects that this server is cut off.
 func (a *learnerActor) linkDown(ctx actor.Context, m link.Down) {
 	if a.link != nil || a.env.now()-a.began > a.env.LeaderDial.Milliseconds() {
-		a.loseLeader(ctx, EndedOther, "the link to the leader is down: "+m.Reason)
+		cause := EndedOther
+		if m.DialFailed {
+			cause = EndedUnreachable
+		}
+		a.loseLeader(ctx, cause, "the link to the leader is down: "+m.Reason)
 		return
 	}
 	self, root := ctx.Self(), a.env.Runtime.System.Root

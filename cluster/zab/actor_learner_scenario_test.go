@@ -105,6 +105,8 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 	"ping": func(_ *diskScene, s *step) any {
 		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
 	},
+	// dial-failed: no connection to the leader can be established.
+	"dial-failed": func(*diskScene, *step) any { return link.Down{Reason: "no route to host", DialFailed: true} },
 	// link-down: the link ends with a reason that quotes another server's problems.
 	"link-down": func(*diskScene, *step) any {
 		return link.Down{Reason: disk.ErrFull.Error() + " of server 1, and server 3 has been silent", Cause: link.DownRejected}

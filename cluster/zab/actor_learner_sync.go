@@ -103,8 +103,7 @@ func (a *learnerActor) checkHistory(m *messages.HistoryCheck) error {
 
 // otherHistory is what is said of a learner and a leader of whom one has begun anew without its data.
 func otherHistory(learner, leader messages.ServerID, zxid messages.Zxid) error {
-	return fmt.Errorf("server %d and its leader, server %d, have different data under the same zxids, such as %v: %s",
-		learner, leader, zxid, otherHistoryRemedy)
+	return fmt.Errorf("server %d and its leader, server %d, %w, such as %v: %s", learner, leader, errOtherHistory, zxid, otherHistoryRemedy)
 }
 
 const otherHistoryRemedy = persistence.OtherHistory + ". If the emptied members are a majority, first create an empty file named " +

@@ -19,7 +19,13 @@ const (
 	EndedDiskFull
 	// EndedLeftBehind means that the leader has rejected this server because its data predates a recovery. An operator must intervene.
 	EndedLeftBehind
+	// EndedUnreachable means that this learner could not connect to its leader's quorum port.
+	EndedUnreachable
+	// EndedOtherHistory means that the leader and a learner have different transactions under the same zxids.
+	EndedOtherHistory
 )
+
+var errOtherHistory = errors.New("have different data under the same zxids")
 
 // causeOf returns the cause for an error that ends a learner's role.
 func causeOf(err error) EndCause {
@@ -28,6 +34,8 @@ func causeOf(err error) EndCause {
 		return EndedDiskFull
 	case errors.Is(err, errLeftBehind):
 		return EndedLeftBehind
+	case errors.Is(err, errOtherHistory):
+		return EndedOtherHistory
 	}
 	return EndedOther
 }

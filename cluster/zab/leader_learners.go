@@ -127,7 +127,7 @@ func (l *Leader) checkHistory(s *learnerState, m *messages.EpochAck) bool {
 		// The leader of an epoch has proposed all of its transactions, so this server has lost its data and started the epoch a second time.
 		reason := otherHistory(s.id, l.self, m.Last).Error()
 		if l.proposed == 0 {
-			l.end("%s", reason) // this server has no data to lose, and the learner will lead
+			l.endWith(EndedOtherHistory, "%s", reason) // this server has no data to lose, and the learner will lead
 		} else {
 			l.send(ToLearner, s.id, &DropLearner{Reason: reason, Foreign: m.Last})
 		}

@@ -119,7 +119,10 @@ func describeIdentity(msg any) string {
 	return ""
 }
 
-var causeTexts = map[EndCause]string{EndedCutOff: "cut-off ", EndedDiskFull: "disk-full ", EndedLeftBehind: "left-behind "}
+var causeTexts = map[EndCause]string{
+	EndedCutOff: "cut-off ", EndedDiskFull: "disk-full ", EndedLeftBehind: "left-behind ", EndedUnreachable: "unreachable ",
+	EndedOtherHistory: "other-history ",
+}
 
 func describeEnd(msg any) string {
 	switch m := msg.(type) {

@@ -1,10 +1,10 @@
 package status
 
 import (
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -40,7 +40,7 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
 	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) {
 		f.Outage = &Outage{
-			Seconds: (now - end.FirstUs) / 1e6, Failures: end.Failures, Leader: end.Leader, Reason: end.Reason, Cause: causeOf(end.Reason),
+			Seconds: (now - end.FirstUs) / 1e6, Failures: end.Failures, Leader: end.Leader, Reason: end.Reason, Cause: outageCauses[end.Cause],
 			LastSeconds: (now - end.LastUs) / 1e6,
 		}
 	}
@@ -79,13 +79,4 @@ const (
 	causeQuorumPort   = "quorum_port"
 )
 
-// causeOf classifies the reason for the end of a role. The reason is text, because it may have come from the leader over a link.
-func causeOf(reason string) string {
-	switch {
-	case strings.Contains(reason, "different data under the same zxids"):
-		return causeOtherHistory
-	case strings.Contains(reason, "the link to the leader is down") && strings.Contains(reason, "dial"):
-		return causeQuorumPort
-	}
-	return ""
-}
+var outageCauses = map[zab.EndCause]string{zab.EndedOtherHistory: causeOtherHistory, zab.EndedUnreachable: causeQuorumPort}

@@ -46,6 +46,7 @@ type Candidacy struct {
 // RoleEnd has the fields of cluster.RoleEnd.
 type RoleEnd struct {
 	Reason   string
+	Cause    zab.EndCause
 	Leader   messages.ServerID
 	CutOff   bool
 	Failures int
@@ -119,7 +120,7 @@ func (s *status) markUnsteady() {
 // recordEnd records the end of the current role. It must be called before the gate closes.
 func (s *status) recordEnd(why ending) {
 	m, now := s.m, s.m.in.NowUs
-	end := &RoleEnd{Reason: why.reason, Leader: s.Leader, CutOff: why.cause == zab.EndedCutOff, FirstUs: now, LastUs: now}
+	end := &RoleEnd{Reason: why.reason, Cause: why.cause, Leader: s.Leader, CutOff: why.cause == zab.EndedCutOff, FirstUs: now, LastUs: now}
 	_, established := m.state.(*serving)
 	served := m.gate.isOpen() || (established && !s.Lagging && !m.stall.stalled) // a role that has lost its leader is already suspended
 	if !served {
