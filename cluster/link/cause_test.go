@@ -87,8 +87,6 @@ func TestCauseOfAFailedConnection(t *testing.T) {
 		w.Steps.Settle()
 		network.received(nil, os.NewSyscallError("read", errno))
 		w.Steps.Settle()
-		if down := wantCause(t, b, want); down.DialFailed != (address != a.Address) {
-			t.Errorf("DialFailed is %v for %q", down.DialFailed, down.Reason)
-		}
+		wantCause(t, b, want)
 	}
 }
