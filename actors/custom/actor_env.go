@@ -96,6 +96,7 @@ func (e *Env) Counter(name string) *engine.Counter { return e.stats.counter(name
 //
 // f holds no lock, and may call any method of Env; a nested read may see a later state. Keep f short. A write waits for it for 20 ms, or
 // up to a second in a large tree. The server then copies the tree in order to continue, logs a warning and counts it in slow_reads.
+// If the server is applying a very large transaction, Read waits until that is complete.
 func (e *Env) Read(f func(*tree.Tree)) { e.tree.Read(f) }
 
 // borrowTree returns the stage's access to the tree. All instances share it, and with it the limit on the copies that they keep alive.

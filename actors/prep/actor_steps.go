@@ -23,7 +23,8 @@ type steppingActor struct {
 // Receive implements actor.Actor.
 func (a *steppingActor) Receive(ctx actor.Context) {
 	msg := ctx.Message()
-	if _, stopping := msg.(*actor.Stopping); stopping {
+	switch msg.(type) {
+	case *actor.Stopping, *actor.Restarting:
 		a.stopping = true
 	}
 	if a.mayTakeLong(msg) {

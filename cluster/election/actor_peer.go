@@ -279,7 +279,7 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	case a.answeredRequest(parseRefusal(m)):
 	case a.logLimit.Allow(m.Reason, a.rt.Clock.MonoUs()):
 		level := zerolog.InfoLevel
-		if m.Cause == link.DownRejected || m.Cause == link.DownConnectionRefused {
+		if m.Cause == link.DownRejected || m.Cause == link.DownConnectionRefused { // the host is up, but the member does not accept links
 			level = zerolog.WarnLevel
 		}
 		a.log.WithLevel(level).Msg("no election link yet: " + m.Reason)

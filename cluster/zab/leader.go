@@ -215,7 +215,7 @@ func (l *Leader) Ended() (reason string, ended bool) { return l.reason, l.ended 
 func (l *Leader) Epoch() uint32 { return l.epoch }
 
 // Active tells whether the leader is established.
-func (l *Leader) Active() bool { return l.establishing == nil && !l.ended }
+func (l *Leader) Active() bool { return l.epoch != 0 && l.establishing == nil && !l.ended }
 
 // inDiscovery reports whether the leader is still in Zab's first phase, which ends when the new epoch is its durable currentEpoch.
 func (l *Leader) inDiscovery() bool {

@@ -79,30 +79,33 @@ func (s *Shared) Begin(p *Partial) {
 // Applying reports whether a transaction is being applied in steps. Read may then take long.
 func (s *Shared) Applying() bool { return s.partial.Load() != nil }
 
-// Advance runs the next step of the transaction that is being applied, if any, and reports whether steps remain. Only the writer may call
-// it.
+// Advance runs the next step of the transaction that is being applied, if any, and reports whether steps remain. The server calls it only
+// from the writer.
 func (s *Shared) Advance() (more bool) {
 	p := s.partial.Load()
 	if p == nil {
 		return false
 	}
-	more = s.step(p)
-	p.readers.steps.Add(1)
-	if !more {
-		p.readers.release()
+	if s.step(p) {
+		s.release(&p.readers)
 	}
-	return more
+	return s.Applying()
 }
 
-func (s *Shared) step(p *Partial) (more bool) {
+// step runs a step unless a concurrent call has finished the transaction, and reports whether that step was the last one.
+func (s *Shared) step(p *Partial) (last bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.partial.Load() != p {
+		return false
+	}
+	p.readers.steps.Add(1)
 	if p.advance(s.tree) {
-		return true
+		return false
 	}
 	s.zxid.Store(uint64(s.tree.zxid))
 	s.partial.Store(nil)
-	return false
+	return true
 }
 
 func (s *Shared) finishSteps() {

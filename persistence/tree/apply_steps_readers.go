@@ -17,7 +17,8 @@ import (
 //
 // A waiting reader may be the reason why the writer does not continue: the two may share a goroutine, or the reader may hold a lock that
 // the writer's goroutine needs. If the writer takes no step for some time, the reader therefore copies the tree and reads the outcome of
-// the transaction there. The transaction is committed, so the writer will reach the same state.
+// the transaction there. The transaction is committed, so the writer will reach the same state. Until then, LastZxid and ReadSystem are
+// one transaction behind such a reader.
 
 // stallChecks is the number of consecutive checks without a step after which the writer counts as stalled. One long timeout would also
 // expire when the whole process was suspended.
@@ -29,7 +30,7 @@ type stepReaders struct {
 	systemSaved    bool
 	system         *Tree // the system nodes before the transaction; nil if it changes none of them
 
-	steps    atomic.Int64  // that the writer has taken
+	steps    atomic.Int64  // that the writer has taken; changes only under the write lock
 	finished chan struct{} // closed after the last step
 
 	copying sync.Once
@@ -37,6 +38,7 @@ type stepReaders struct {
 
 	mu        sync.Mutex
 	callbacks []func()
+	waiting   int // readers in awaitWriter
 	released  bool
 }
 
@@ -62,10 +64,14 @@ func (r *stepReaders) subscribe(f func()) bool {
 	return !r.released
 }
 
-// release notifies all readers that the transaction is finished.
-func (r *stepReaders) release() {
+// release notifies all readers that the transaction is finished. It takes the read lock for each waiting reader, because the next
+// transaction could otherwise begin before that reader runs, any number of times.
+func (s *Shared) release(r *stepReaders) {
 	r.mu.Lock()
 	r.released = true
+	for range r.waiting {
+		s.mu.RLock()
+	}
 	r.mu.Unlock()
 	close(r.finished)
 	for _, f := range r.callbacks {
@@ -73,10 +79,18 @@ func (r *stepReaders) release() {
 	}
 }
 
+// addWaiting changes the number of waiting readers and returns true, unless the transaction is finished.
+func (r *stepReaders) addWaiting(n int) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.waiting += n
+	return !r.released
+}
+
 // readLock takes the read lock, and returns a tree that has no incomplete transaction.
 func (s *Shared) readLock() *Tree {
+	s.mu.RLock()
 	for {
-		s.mu.RLock()
 		p := s.partial.Load()
 		if p == nil {
 			return s.tree
@@ -84,47 +98,45 @@ func (s *Shared) readLock() *Tree {
 		if outcome := p.readers.outcome.Load(); outcome != nil {
 			return outcome
 		}
-		timeout := s.tree.waitBeforeCopy()
-		s.mu.RUnlock()
-		if !p.readers.awaitWriter(timeout) {
+		if !s.awaitWriter(&p.readers) {
 			p.readers.copying.Do(func() { s.copyOutcome(p) })
 		}
 	}
 }
 
-// awaitWriter waits for the last step. It returns false if the writer has taken no step within the timeout.
-func (r *stepReaders) awaitWriter(timeout time.Duration) bool {
+// awaitWriter waits for the last step, and returns false if the writer has stalled instead. The caller holds the read lock before and
+// after the call.
+func (s *Shared) awaitWriter(r *stepReaders) bool {
 	if r.singleThreaded {
 		return false
 	}
-	seen := r.steps.Load()
+	interval, seen := s.tree.waitBeforeCopy()/stallChecks, r.steps.Load()
+	r.addWaiting(1)
+	s.mu.RUnlock()
 	for stalls := 0; stalls < stallChecks; {
 		select {
 		case <-r.finished:
 			return true
-		case <-time.After(timeout / stallChecks):
+		case <-time.After(interval):
 		}
 		stalls++
 		if steps := r.steps.Load(); steps != seen {
 			seen, stalls = steps, 0
 		}
 	}
-	return false
+	if !r.addWaiting(-1) {
+		return true // release has counted this reader
+	}
+	s.mu.RLock()
+	return r.steps.Load() != seen // a step that held the lock all this time was slow, but the writer has not stalled
 }
 
-// copyOutcome completes the transaction in a copy of the tree, unless the writer has finished it in the meantime.
+// copyOutcome completes the transaction in a copy of the tree. The caller holds the read lock.
 func (s *Shared) copyOutcome(p *Partial) {
-	s.mu.RLock()
-	if s.partial.Load() != p {
-		s.mu.RUnlock()
-		return
-	}
 	t := &Tree{}
 	s.tree.alias(t)
 	t.unalias()
 	rest := &Partial{header: p.header, body: p.body, size: p.size, applied: p.applied}
-	s.mu.RUnlock()
-
 	rest.Allocate()
 	if rest.applied > 0 { // the check precedes the first change
 		rest.checked = Operations(p.body)

@@ -5,7 +5,10 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -106,6 +109,73 @@ func TestConcurrentReadersSeeTheCompleteTransaction(t *testing.T) {
 			t.Fatalf("the readers saw the digests %x and %x, want %x", a, b, s.after.Digest())
 		}
 	})
+}
+
+// A reader that waits gets the state after that transaction, although the writer continues immediately.
+func TestWaitingReaderPrecedesTheNextWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSteppedTxn(t)
+		s.Begin(s.partial)
+		var read atomic.Bool
+		go s.Read(func(*Tree) { read.Store(true) })
+		synctest.Wait()
+		s.finishSteps()
+		s.Write(func(*Tree) {
+			if !read.Load() {
+				t.Error("the next write has overtaken the reader")
+			}
+		})
+	})
+}
+
+// A step that holds the lock for longer than the timeout is not a stall, so the reader does not copy the tree.
+func TestSlowStepCausesNoCopy(t *testing.T) {
+	s := newSteppedTxn(t)
+	s.Begin(s.partial)
+	r := &s.partial.readers
+	waiting := func() int {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return r.waiting
+	}
+	s.mu.RLock()
+	continued := make(chan bool)
+	go func() {
+		defer s.mu.RUnlock()
+		continued <- s.awaitWriter(r)
+	}()
+	s.mu.Lock() // a step starts as soon as the reader waits
+	for waiting() > 0 {
+		runtime.Gosched()
+	}
+	r.steps.Add(1)
+	s.mu.Unlock()
+	if !<-continued {
+		t.Error("the reader takes the writer for stalled")
+	}
+}
+
+// Programs may call Advance on several goroutines, and may return to Unlocked on the writer's goroutine.
+func TestOtherCallersFinishATransaction(t *testing.T) {
+	for name, finish := range map[string]func(*steppedTxn){
+		"Advance": func(s *steppedTxn) {
+			s.Begin(s.partial)
+			var callers sync.WaitGroup
+			for range 4 {
+				callers.Go(s.finishSteps)
+			}
+			callers.Wait()
+		},
+		"Unlocked": func(s *steppedTxn) {
+			s.Read(func(*Tree) { s.Unlocked(func() { s.Begin(s.partial) }) })
+		},
+	} {
+		s := newSteppedTxn(t)
+		finish(s)
+		if s.Applying() || s.Own().Digest() != s.after.Digest() {
+			t.Errorf("%s has not completed the transaction", name)
+		}
+	}
 }
 
 func TestReadSystemShowsTheStateBeforeTheTransaction(t *testing.T) {

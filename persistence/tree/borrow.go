@@ -75,7 +75,8 @@ func (s *Shared) Borrower(name string, overdue func(waited time.Duration)) *Borr
 }
 
 // Read calls f with a view of the tree, which does not change during the call. f must not keep anything that it gets from the view, except
-// ACLs. Read waits while the borrower's overdue reads keep too much memory alive. After Reclaim, it returns without calling f.
+// ACLs. Read waits for a transaction that is being applied in steps, and while the borrower's overdue reads keep too much memory alive.
+// After Reclaim, it returns without calling f.
 func (b *Borrower) Read(f func(*Tree)) {
 	switch l, private := b.borrow(); {
 	case private != nil:

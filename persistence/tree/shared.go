@@ -38,7 +38,9 @@ func (s *Shared) Read(f func(*Tree)) {
 }
 
 // Unlocked calls f without the lock of the Read in which it is called. The tree may change meanwhile, which invalidates all nodes. If f
-// returns while a transaction is being applied in steps, Unlocked waits until the writer has finished it.
+// returns while a transaction is being applied in steps, Unlocked waits until the writer has finished it. A copy is of no use
+// to its caller, so it takes the remaining steps itself if it would otherwise block the writer forever. The server's only caller never
+// returns during a transaction.
 func (s *Shared) Unlocked(f func()) {
 	s.mu.RUnlock()
 	func() {
@@ -46,9 +48,11 @@ func (s *Shared) Unlocked(f func()) {
 		f()
 	}()
 	for p := s.partial.Load(); p != nil; p = s.partial.Load() {
-		s.mu.RUnlock()
-		<-p.readers.finished
-		s.mu.RLock()
+		if !s.awaitWriter(&p.readers) {
+			s.mu.RUnlock()
+			s.finishSteps()
+			s.mu.RLock()
+		}
 	}
 }
 
