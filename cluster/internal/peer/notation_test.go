@@ -193,7 +193,7 @@ func describe(value any) string {
 }
 
 // omitted lists the fields that would only be noise.
-var omitted = []string{"Moves", "NowMs", "Credentials", "Rule", "Quorum", "Tree", "With", "Then", "Renewal", "Min", "Max", "Sum"}
+var omitted = []string{"Moves", "NowMs", "Credentials", "Rule", "Quorum", "Tree", "With", "Then", "Min", "Max", "Sum"}
 
 // fields prints the fields that are not zero. The fields of an inner struct take the place of that struct.
 func fields(v reflect.Value) (list []string) {
