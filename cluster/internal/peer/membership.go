@@ -187,13 +187,14 @@ func (ms *membership) adopt(e *zab.AdoptMembers) {
 	} else {
 		ms.Propose(messages.Membership{})
 	}
+	ms.unannounced = true // if the write fails, the next election must still count with the new members
 	ms.storeForRole(func() {
-		ms.announce()
+		ms.announceChanges()
 		ms.m.send(RoleActor, &zab.MembersSaved{})
-		if changed {
-			ms.activate()
-		}
 	})
+	if changed {
+		ms.m.then(ms.activate)
+	}
 }
 
 // leaderFound applies the membership that an established leader's history has committed. It may wait.
