@@ -60,7 +60,9 @@ func Names(n Network) *dns.Cache {
 // the server has another ensemble id, the address is forgotten, because calls do not check that id.
 func (d *Dial) checkStaleAddress(peer *messages.Credentials) (err error) {
 	names := Names(d.Network)
-	if names == nil || !peer.Roster.Confirmed && !peer.Empty {
+	// A server knows whether it is empty only after it has loaded its data, but it knows from the start whether it has been a member.
+	predatesIDs := !peer.Roster.Confirmed && !peer.Empty && peer.Member
+	if names == nil || predatesIDs {
 		return nil
 	}
 	if own := d.Gate.Credentials().Roster; !own.Confirmed || own.Ensemble == peer.Roster.Ensemble {
