@@ -43,25 +43,25 @@ func TestLeaderLacksARule(t *testing.T) {
 	t.Parallel()
 	var fixed atomic.Bool
 	e := servertest.Start(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
-		if m.ID != 1 || fixed.Load() {
+		if m.ID != 3 || fixed.Load() { // server 3 usually wins the first election
 			o.Stages = []custom.Spec{callbackStage("rule", custom.BeforePrep, func() {})}
 		}
 	}})
-	if e.Leader().ID != 1 {
-		awaitResponse(t, e.Members[0], http.MethodPost, "/move-leader?to=1", "")
+	if e.Leader().ID != 3 {
+		awaitResponse(t, e.Members[2], http.MethodPost, "/move-leader?to=3", "")
 	}
 	r := awaitVerdict(t, e.Members[1], status.Degraded, status.LeaderLacksStage)
-	if s := r.Members[2].Facts.Stages; len(s) != 1 || s[0].Place != "before-prep" || s[0].Policy != "refuse" || s[0].State != "off" {
+	if s := r.Members[0].Facts.Stages; len(s) != 1 || s[0].Place != "before-prep" || s[0].Policy != "refuse" || s[0].State != "off" {
 		t.Errorf("the stages of a follower are %+v", s)
 	}
-	for _, m := range e.Members[:2] {
+	for _, m := range e.Members[1:] {
 		awaitResponse(t, m, http.MethodGet, "/metrics", "troupe_ensemble_leader_missing_stages 1\n")
 	}
 	servertest.Eventually(t, "a member logs the missing stage", func() bool {
 		return slices.ContainsFunc(e.Members, func(m *servertest.Member) bool { return strings.Contains(m.Log(), "the leader lacks a stage") })
 	})
 	fixed.Store(true)
-	e.Members[0].Restart()
+	e.Members[2].Restart()
 	awaitVerdict(t, e.Members[1], status.OK, "")
 	awaitResponse(t, e.Members[1], http.MethodGet, "/metrics", "troupe_ensemble_stage_differences 0\n")
 }

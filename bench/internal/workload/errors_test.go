@@ -312,6 +312,9 @@ func TestTimeoutsEndEveryWait(t *testing.T) {
 				if !hasResult(report) {
 					return stalls.Excuse(errors.Join(errNoResult, err))
 				}
+				if report.Results[0].Answers < 2 && strings.Contains(fmt.Sprint(report.Err()), "no reply in time") {
+					return fmt.Errorf("%w: a reply timed out before the first fault: %w", servertest.ErrTooSlow, report.Err())
+				}
 				if r, got := report.Results[0], fmt.Sprint(report.Err()); r.Answers != c.answers || r.Lost != 1 || !strings.Contains(got, c.want) {
 					return stalls.Excuse(fmt.Errorf("got %s:\n%s", got, r.Notes()))
 				}
