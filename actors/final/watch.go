@@ -103,7 +103,7 @@ func (ws *watchSet) changeWatches(c *connState, r *messages.Request, d *jute.Dec
 		ws.replies.fail(c, r, messages.ErrMarshalling)
 		return
 	}
-	found := false
+	var found bool
 	if r.Op == messages.OpCheckWatches {
 		found = ws.table.Has(c.id, q.Path, kind)
 	} else {
