@@ -87,19 +87,29 @@ func (s *Shared) Advance() (more bool) {
 		return false
 	}
 	if s.step(p) {
-		s.release(&p.readers)
+		p.readers.notify()
 	}
 	return s.Applying()
 }
 
 // step runs a step unless a concurrent call has finished the transaction, and reports whether that step was the last one.
 func (s *Shared) step(p *Partial) (last bool) {
+	s.entry.Lock()
+	defer s.entry.Unlock()
+	last = s.lockedStep(p)
+	if last {
+		s.lockForWaiting(&p.readers)
+	}
+	return last
+}
+
+func (s *Shared) lockedStep(p *Partial) (last bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.partial.Load() != p {
 		return false
 	}
-	p.readers.steps.Add(1)
+	defer p.readers.steps.Add(1) // a reader must see progress after a slow step
 	if p.advance(s.tree) {
 		return false
 	}

@@ -30,7 +30,7 @@ type stepReaders struct {
 	systemSaved    bool
 	system         *Tree // the system nodes before the transaction; nil if it changes none of them
 
-	steps    atomic.Int64  // that the writer has taken; changes only under the write lock
+	steps    atomic.Int64  // that the writer has completed; changes only under the write lock
 	finished chan struct{} // closed after the last step
 
 	copying sync.Once
@@ -64,15 +64,19 @@ func (r *stepReaders) subscribe(f func()) bool {
 	return !r.released
 }
 
-// release notifies all readers that the transaction is finished. It takes the read lock for each waiting reader, because the next
-// transaction could otherwise begin before that reader runs, any number of times.
-func (s *Shared) release(r *stepReaders) {
+// lockForWaiting takes the read lock for each waiting reader after the last step. The next transaction could otherwise begin before such a
+// reader runs, any number of times.
+func (s *Shared) lockForWaiting(r *stepReaders) {
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.released = true
 	for range r.waiting {
 		s.mu.RLock()
 	}
-	r.mu.Unlock()
+}
+
+// notify wakes all readers after lockForWaiting.
+func (r *stepReaders) notify() {
 	close(r.finished)
 	for _, f := range r.callbacks {
 		f()
@@ -125,7 +129,7 @@ func (s *Shared) awaitWriter(r *stepReaders) bool {
 		}
 	}
 	if !r.addWaiting(-1) {
-		return true // release has counted this reader
+		return true // lockForWaiting has counted this reader
 	}
 	s.mu.RLock()
 	return r.steps.Load() != seen // a step that held the lock all this time was slow, but the writer has not stalled

@@ -128,16 +128,19 @@ func TestWaitingReaderPrecedesTheNextWrite(t *testing.T) {
 	})
 }
 
+// waiting returns the number of readers that wait for the transaction.
+func (s *steppedTxn) waiting() int {
+	r := &s.partial.readers
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.waiting
+}
+
 // A step that holds the lock for longer than the timeout is not a stall, so the reader does not copy the tree.
 func TestSlowStepCausesNoCopy(t *testing.T) {
 	s := newSteppedTxn(t)
 	s.Begin(s.partial)
 	r := &s.partial.readers
-	waiting := func() int {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		return r.waiting
-	}
 	s.mu.RLock()
 	continued := make(chan bool)
 	go func() {
@@ -145,13 +148,44 @@ func TestSlowStepCausesNoCopy(t *testing.T) {
 		continued <- s.awaitWriter(r)
 	}()
 	s.mu.Lock() // a step starts as soon as the reader waits
-	for waiting() > 0 {
+	for s.waiting() > 0 {
 		runtime.Gosched()
 	}
 	r.steps.Add(1)
 	s.mu.Unlock()
 	if !<-continued {
 		t.Error("the reader takes the writer for stalled")
+	}
+}
+
+// The lock is handed to many readers while several callers of Advance compete for it.
+func TestWaitingReadersAndConcurrentSteps(t *testing.T) {
+	const readers = 200
+	for range 20 {
+		s := newSteppedTxn(t)
+		s.Begin(s.partial)
+		var all sync.WaitGroup
+		var complete atomic.Int64
+		for range readers {
+			all.Go(func() {
+				s.Read(func(t *Tree) {
+					if t.Digest() == s.after.Digest() {
+						complete.Add(1)
+					}
+				})
+			})
+		}
+		for s.waiting() < readers && s.partial.readers.outcome.Load() == nil {
+			runtime.Gosched()
+		}
+		for range 4 {
+			all.Go(s.finishSteps)
+		}
+		all.Wait()
+		s.Write(func(*Tree) {}) // hangs if a read lock is left over
+		if complete.Load() != readers {
+			t.Fatalf("%d of %d readers saw the complete transaction", complete.Load(), readers)
+		}
 	}
 }
 

@@ -10,9 +10,12 @@ import (
 // Shared lets other goroutines read a tree that one writer changes. The writer is the actor final; prep, the
 // snapshotter and the commands read.
 type Shared struct {
-	mu   sync.RWMutex
-	tree *Tree
-	zxid atomic.Uint64
+	mu sync.RWMutex
+	// entry is held while the write lock is requested, and while a finished transaction takes read locks for its readers. A request between
+	// two of those read locks would block the second one forever.
+	entry sync.Mutex
+	tree  *Tree
+	zxid  atomic.Uint64
 
 	partial atomic.Pointer[Partial] // changes only under the write lock; see apply_steps.go
 	lending *lending                // a pointer keeps Shared comparable
@@ -38,9 +41,8 @@ func (s *Shared) Read(f func(*Tree)) {
 }
 
 // Unlocked calls f without the lock of the Read in which it is called. The tree may change meanwhile, which invalidates all nodes. If f
-// returns while a transaction is being applied in steps, Unlocked waits until the writer has finished it. A copy is of no use
-// to its caller, so it takes the remaining steps itself if it would otherwise block the writer forever. The server's only caller never
-// returns during a transaction.
+// returns while a transaction is being applied in steps, Unlocked waits until the writer has finished it. If the writer stalls,
+// Unlocked takes the remaining steps itself. The server never needs that, because its only caller does not return during a transaction.
 func (s *Shared) Unlocked(f func()) {
 	s.mu.RUnlock()
 	func() {
@@ -59,7 +61,9 @@ func (s *Shared) Unlocked(f func()) {
 // Write calls f alone with the tree. Only the one writer may call it. It first finishes a transaction that is being applied in steps.
 func (s *Shared) Write(f func(*Tree)) {
 	s.finishSteps()
+	s.entry.Lock()
 	s.mu.Lock()
+	s.entry.Unlock()
 	defer s.mu.Unlock()
 	if s.lending.reads.Load() > 0 {
 		s.recall()
