@@ -182,7 +182,7 @@ func (o *linkOnce) dispose() {
 
 func (a *linkActor) dialed(ctx actor.Context, err error) {
 	if err != nil {
-		a.dialFailed = true
+		a.dialFailed = !errors.As(err, &authenticationError{})
 		a.fail(ctx, zerolog.DebugLevel, causeOf(err), err.Error())
 		return
 	}

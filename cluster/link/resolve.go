@@ -20,8 +20,8 @@ import (
 // (cluster/names.go).
 //
 // A remembered address may have a new owner. The Hello protects against another member there, and checkStaleAddress against a server of
-// another ensemble, or an empty one that may be about to bootstrap another ensemble. The cache is not stored: after a restart, nothing
-// suggests that the addresses are still the same.
+// another ensemble, or one that has never been a member and may be about to bootstrap another ensemble. The cache is not stored: after a
+// restart, nothing suggests that the addresses are still the same.
 
 const (
 	// listenWait is how long after the start of a name's first lookup Listen still waits for it, so that a server with a working name
@@ -56,8 +56,8 @@ func Names(n Network) *dns.Cache {
 }
 
 // checkStaleAddress returns an error if a last known address has led to a server that may belong to another ensemble, which happens when
-// a pod's address is reused. An empty server would be taken for a member that has lost its disk. If it is one, it connects by itself. If
-// the server has another ensemble id, the address is forgotten, because calls do not check that id.
+// a pod's address is reused. A server with a new directory would be taken for a member that has lost its disk. If it is one, it connects by
+// itself. If the server has another ensemble id, the address is forgotten, because calls do not check that id.
 func (d *Dial) checkStaleAddress(peer *messages.Credentials) (err error) {
 	names := Names(d.Network)
 	// A server knows whether it is empty only after it has loaded its data, but it knows from the start whether it has been a member.

@@ -57,6 +57,11 @@ func (n tcpNetwork) dial(address, resolved string, timeout time.Duration, done f
 	}, done)
 }
 
+// authenticationError is a dial's failure in TLS or SASL, after the connection was established.
+type authenticationError struct{ error }
+
+func (e authenticationError) Unwrap() error { return e.error }
+
 // dialTCP connects on a goroutine of its own and prepares the connection there, all within the timeout. prepare owns the
 // connection, also when it fails.
 func dialTCP(address, resolved string, timeout time.Duration, o TCPOptions,
@@ -70,7 +75,9 @@ func dialTCP(address, resolved string, timeout time.Duration, o TCPOptions,
 		if err == nil {
 			tcp := c.(*net.TCPConn)
 			o.apply(tcp)
-			t, err = prepare(ctx, tcp)
+			if t, err = prepare(ctx, tcp); err != nil {
+				err = authenticationError{err}
+			}
 		}
 		if err != nil {
 			done(nil, fmt.Errorf("connect to %s: %w", address, err))

@@ -145,6 +145,9 @@ func dials(t *testing.T, a, b *linktest.Server, dial link.Network) (reason strin
 	b.Dial(dial, learning, a.Address, link.LearningOptions())
 	got := b.Await(t, "an outcome", func(got []any) bool { return len(got) > 0 })
 	if down, ok := got[0].(link.Down); ok {
+		if down.DialFailed {
+			t.Errorf("the connection was established, but the dial counts as failed: %s", down.Reason)
+		}
 		return down.Reason
 	}
 	return ""

@@ -7,7 +7,7 @@
 // The invariants are:
 //
 //   - The data on disk has one owner at a time: the machine, a disk operation, a learner or a pipeline. All actors of a role have therefore
-//     stopped before the next role starts. Only the leader actor that has finished its term for a restore is not waited for.
+//     stopped before the next role starts, except a leader actor that has finished its term for a restore and no longer uses the data.
 //   - A promise is durable before it is acknowledged. Events are handled one after the other, each with all of its disk operations.
 //   - A slow disk never delays the decision to stop serving. The few events that lead to it are handled even during a disk operation.
 //   - Only the gate (gate.go) admits and disconnects clients, and publishes the view.

@@ -187,7 +187,7 @@ func (ms *membership) adopt(e *zab.AdoptMembers) {
 	} else {
 		ms.Propose(messages.Membership{})
 	}
-	ms.unannounced = true // if the write fails, the next election must still count with the new members
+	ms.unannounced = true // if the write fails, the next election must still use the new members
 	ms.storeForRole(func() {
 		ms.announceChanges()
 		ms.m.send(RoleActor, &zab.MembersSaved{})
