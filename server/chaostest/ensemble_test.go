@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/modeltest"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -155,6 +156,7 @@ func (e *ensemble) wipe(m *servertest.Member) {
 				err = errors.Join(err, os.RemoveAll(filepath.Join(m.DataDir(), entry.Name())))
 			}
 		}
+		err = errors.Join(err, disk.OSFS{}.SyncDir(m.DataDir())) // a power failure would otherwise bring the data back
 	})
 	e.must(err)
 }
