@@ -39,8 +39,12 @@ type connActor struct {
 	revoked   atomic.Bool // the stored user of this operator connection has been removed
 	relayed   bool        // the pending output includes a relay.Output
 
+	suspended   *suspension // nil unless the server has lost its leader
+	awaitsLease bool        // the lease has lapsed, and leaseChanged will follow
+	readUs      int64       // when input was last read, in monotonic microseconds; 0 if the mailbox has been empty since
+	pending     any         // the message of the handshake that waits for a leader or the lease, or nil
+
 	handshake engine.Timer
-	suspended *suspension // nil unless the server has lost its leader
 	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
 	step      runningStep
@@ -99,11 +103,14 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *messages.Output:
 		a.output(m)
 	case *messages.SessionReady, *messages.SessionRefused:
-		a.endHandshake(ctx)
+		a.pending = m
+		a.continueHandshake(ctx)
 	case *messages.CloseConn:
 		a.closeOnRequest(m)
 	case stage.Relink, Suspend, *suspension:
 		a.changeLeader(ctx)
+	case leaseChanged:
+		a.awaitsLease = false
 	case delayEnded, keepAliveDue:
 		a.receiveDelay(ctx)
 	case handshakeLate:
@@ -149,7 +156,8 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	if a.core.phase == phaseFirstBytes {
 		a.core.setCertificate(engine.PeerCertificate(a.transport))
 	}
-	a.send(ctx, a.core.Bytes(chunk, a.rt.Clock.MonoUs()))
+	a.readUs = a.rt.Clock.MonoUs()
+	a.send(ctx, a.core.Bytes(chunk, a.readUs))
 	a.becomeKnown()
 	a.handOver(ctx)
 }
@@ -158,19 +166,6 @@ func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
 	a.links = m.Links
 	a.endSuspension()
 	a.send(ctx, a.core.Relinked())
-}
-
-func (a *connActor) handshakeLate(ctx actor.Context) {
-	if a.relay != nil { // the timer fired while the login completed
-		return
-	}
-	if engine.ComputesHandshake(a.transport) { // the client waits for the server, which has many to serve
-		a.awaitSession(ctx)
-		return
-	}
-	if a.core.HandshakeTimeout() {
-		a.rt.Metrics.SessionlessExpired.Inc()
-	}
 }
 
 // streamEnded ends a connection that has failed. One whose client has closed its direction still takes answers.
@@ -209,34 +204,6 @@ func (a *connActor) start(ctx actor.Context) {
 			root.Send(self, streamEnded{err})
 		}
 	})
-}
-
-func (a *connActor) awaitSession(ctx actor.Context) {
-	self, root := ctx.Self(), a.rt.System.Root
-	a.handshake = a.rt.Clock.After(a.core.opts.HandshakeTimeout, func() { root.Send(self, handshakeLate{}) })
-}
-
-// limitReattach ends the wait for an existing session in time for the client to try again before the session expires.
-func (a *connActor) limitReattach(ctx actor.Context, timeoutMs int32) {
-	if limit := time.Duration(timeoutMs) * time.Millisecond / 2; limit < a.core.opts.HandshakeTimeout {
-		a.handshake.Stop()
-		a.core.opts.HandshakeTimeout = limit
-		a.awaitSession(ctx)
-	}
-}
-
-func (a *connActor) endHandshake(ctx actor.Context) {
-	m, ready := ctx.Message().(*messages.SessionReady)
-	if !ready {
-		a.core.SessionRefused()
-		return
-	}
-	a.handshake.Stop()
-	a.stats.Session.Store(int64(m.Session))
-	a.stats.Timeout.Store(m.Timeout)
-	a.stats.Reasons.Store(a.core.reasons)
-	a.stats.Legacy.Store(a.core.legacy)
-	a.send(ctx, a.core.SessionReady(m, a.rt.Clock.MonoUs()))
 }
 
 func (a *connActor) noteAdmission(admitted bool, t *throttle) {
@@ -288,11 +255,13 @@ func (a *connActor) drained(ctx actor.Context) {
 		a.watchUser(ctx)
 		a.send(ctx, a.core.identitiesChanged(a.rt.Clock.MonoUs()))
 	}
+	a.continueHandshake(ctx)
 	a.forward(ctx)
 	if a.core.delays.abandoned {
 		a.core.failAbandoned(a.rt.Clock.MonoUs())
 		a.forward(ctx)
 	}
+	a.readUs = 0
 	a.write(ctx)
 	if a.stopping { // the connection has left the budgets
 		return
@@ -305,7 +274,7 @@ func (a *connActor) drained(ctx actor.Context) {
 
 // forward answers the requests that have been read, or sends them to the pipeline.
 func (a *connActor) forward(ctx actor.Context) {
-	if a.suspended != nil || a.core.batch == nil {
+	if a.core.batch == nil || !a.mayAnswer(ctx) {
 		return
 	}
 	batch := a.core.TakeRequests()

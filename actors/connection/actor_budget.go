@@ -61,6 +61,7 @@ type budgets struct {
 	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
 	delayed atomic.Int64
 	limiter atomic.Pointer[Limiter]
+	lease   lease
 }
 
 // outputTooLarge orders a connection to close immediately and discard its remaining output.

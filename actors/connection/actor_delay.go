@@ -76,7 +76,8 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 	case delayEnded:
 		a.send(ctx, a.core.resume(m.granted, now))
 	case keepAliveDue:
-		if a.limits.timer = nil; a.suspended == nil {
+		a.limits.timer = nil
+		if a.mayAnswer(ctx) {
 			a.send(ctx, a.core.keepAlive(a.rt.Clock.WallMs()-max(a.stats.LastReply.Load(), a.stats.Established), now))
 		}
 	}

@@ -22,7 +22,8 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 				a.rt.Metrics.ConnRevalidate.Inc()
 				a.limitReattach(ctx, c.Timeout)
 			}
-			ctx.Send(a.links.Entry(), s.Msg)
+			a.pending = s.Msg
+			a.continueHandshake(ctx)
 		case messages.SlotSessions:
 			ctx.Send(a.links.Touches(), s.Msg)
 		case messages.SlotNext:

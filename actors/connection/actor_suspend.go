@@ -69,7 +69,7 @@ func (a *connActor) endSuspension() {
 	a.suspended = nil
 }
 
-// suspendedInputFull reports whether a suspended connection holds enough requests to stop reading.
+// suspendedInputFull reports whether a connection that waits for a leader or the lease holds enough requests to stop reading.
 func (a *connActor) suspendedInputFull() bool {
-	return a.suspended != nil && a.core.batch != nil && len(a.core.batch.Items) >= maxSuspendedRequests
+	return (a.suspended != nil || a.awaitsLease) && a.core.batch != nil && len(a.core.batch.Items) >= maxSuspendedRequests
 }

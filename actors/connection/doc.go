@@ -15,6 +15,7 @@
 //   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
 //   - Requests that a Limiter delays wait here, in order, and keep their session alive (delay.go).
 //   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).
-//   - While the server has lost its leader, no request is forwarded or answered, except for authentication (actor_suspend.go).
+//   - While the server has lost its leader (actor_suspend.go) or its lease has lapsed (actor_lease.go), no request is forwarded or
+//     answered, except for authentication.
 //   - A connection removes itself from the connection table before it reports that it has closed.
 package connection

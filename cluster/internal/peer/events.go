@@ -55,6 +55,11 @@ type (
 		Generation int
 		ContactMs  int64
 	}
+	// LeaseLapsed reports that the leader's lease has run out, so other members may have elected another leader. The role continues.
+	// ContactMs is the last contact with a quorum, as in LeaderLost.
+	LeaseLapsed struct{ ContactMs int64 }
+	// LeaseRenewed follows each LeaseLapsed, when the quorum has returned or this server starts an election.
+	LeaseRenewed struct{}
 	// FinishFailed reports that the leader could not finish its term for a restore, and is still leading.
 	FinishFailed struct {
 		Generation int

@@ -12,12 +12,19 @@ import (
 // The leader and the learner report outdated data with urgent events, because their other events may wait behind any number of disk
 // operations that are each too short to count as a stall. The gate remembers such a report, so that an event that was already waiting
 // cannot open it again.
+//
+// While the lease has lapsed, an open gate holds: it has no view, and the clients wait. It still counts as open, so every other reason to
+// suspend or close it applies as usual, and leaves nothing for a renewal to resume.
 type gate struct {
 	m *Machine
 
-	serving   int  // the generation whose view is published, or 0
+	serving   int  // the generation for which the gate is open, or 0
 	outdated  int  // the roles up to this generation must not serve
 	suspended bool // the view is withdrawn, but the clients are still connected
+	readOnly  bool // the gate is open for read-only mode, which needs no lease
+
+	lapse   *LeaseLapsed // nil unless the lease has lapsed
+	holding bool         // the gate is open, but has no view because of the lapse
 }
 
 // The reasons that clients are given.
@@ -33,6 +40,10 @@ func (g *gate) mayOpen() bool { return g.m.generation > g.outdated }
 
 // open admits clients to the current role's pipeline.
 func (g *gate) open(role stage.Role) {
+	if g.lapse != nil {
+		g.openHolding()
+		return
+	}
 	g.admit(role)
 	g.publishView()
 }
@@ -41,6 +52,7 @@ func (g *gate) open(role stage.Role) {
 func (g *gate) openReadOnly() {
 	g.m.emit(AdmitClients{ReadOnly: true})
 	g.publishView()
+	g.readOnly = true
 }
 
 // reopen links the connected clients to the pipeline's new stages after a change of leader. With leaderServes=no, the new leader
@@ -58,8 +70,9 @@ func (g *gate) reopen(was, role stage.Role, epoch uint32) {
 		return
 	}
 	m.send(Listeners, stage.Relink{Role: role, Epoch: epoch})
-	if g.suspended {
-		g.admit(role)
+	if g.suspended || g.holding {
+		g.open(role)
+		return
 	}
 	g.publishView()
 }
@@ -74,15 +87,15 @@ func (g *gate) admit(role stage.Role) {
 }
 
 func (g *gate) publishView() {
-	g.serving, g.suspended = g.m.generation, false
+	g.serving, g.suspended, g.holding = g.m.generation, false, false
 	g.m.emit(SetView{g.serving})
 }
 
 func (g *gate) withdrawView() {
-	if g.isOpen() {
-		g.serving = 0
+	if g.isOpen() && !g.holding {
 		g.m.emit(SetView{})
 	}
+	g.serving, g.holding, g.readOnly = 0, false, false
 }
 
 // close disconnects all clients with the reason disconnect, and rejects new ones with the reason rejection. The first reason is "" if
@@ -102,7 +115,7 @@ func (g *gate) shutDown(reason string) {
 	g.m.send(Listeners, connection.Hold{Reason: reason})
 }
 
-// servesUpTo reports whether the view belongs to the given generation or an earlier one.
+// servesUpTo reports whether the gate is open for the given generation or an earlier one.
 func (g *gate) servesUpTo(generation int) bool { return g.isOpen() && g.serving <= generation }
 
 func (g *gate) setOutdated(e DataOutdated) {
@@ -124,14 +137,60 @@ func (g *gate) suspend(generation int, contactMs int64) {
 	if !g.servesUpTo(generation) {
 		return
 	}
+	waiting := g.holding
+	g.withdrawView()
+	g.suspended = m.config.HoldClients > 0
+	if !waiting {
+		g.holdClients(contactMs)
+	}
+}
+
+// holdClients starts the wait of the connected clients, or disconnects them if failovers are disabled.
+func (g *gate) holdClients(contactMs int64) {
+	m := g.m
 	if m.config.HoldClients <= 0 {
-		g.close(reasonLooking, reasonLooking)
+		m.send(Listeners, connection.Hold{Reason: reasonLooking})
+		m.emit(RejectClients{reasonLooking})
 		return
 	}
-	g.withdrawView()
-	g.suspended = true
 	m.emit(RejectClients{reasonLooking}) // new clients should try another member
 	m.emit(SuspendClients{HoldLimits{Limit: m.config.HoldClients, Silent: time.Duration(m.nowMs()-contactMs) * time.Millisecond}})
+}
+
+func (g *gate) leaseLapsed(e LeaseLapsed) {
+	g.lapse = &e
+	if g.isOpen() && !g.holding && !g.readOnly {
+		g.m.emit(SetView{})
+		g.hold()
+	}
+}
+
+func (g *gate) openHolding() {
+	g.serving, g.suspended = g.m.generation, false
+	g.hold()
+}
+
+func (g *gate) hold() {
+	g.holding = true
+	g.holdClients(g.lapse.ContactMs)
+}
+
+// leaseRenewed resumes the service. During a transfer, the event may only mean that the election has started, so the clients keep waiting
+// until the successor is established.
+func (g *gate) leaseRenewed() {
+	g.lapse = nil
+	if !g.holding {
+		return
+	}
+	s, established := g.m.state.(*serving)
+	if !established {
+		g.withdrawView()
+		g.suspended = g.m.config.HoldClients > 0
+		return
+	}
+	env := &s.pipeline.env
+	g.m.send(Listeners, stage.Relink{Role: env.Role, Epoch: env.Epoch})
+	g.open(env.Role)
 }
 
 // HoldLimits decides how long a connection waits for a new leader.

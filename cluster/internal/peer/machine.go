@@ -129,7 +129,7 @@ func (m *Machine) Step(in Inputs, event Event) []Effect {
 // Urgent reports whether an event is handled completely even while the machine waits for an operation.
 func Urgent(event Event) bool {
 	switch event.(type) {
-	case DataOutdated, LeaderLost, engine.DiskStall, RoleActorEnded, Stopping, Stopped:
+	case DataOutdated, LeaderLost, LeaseLapsed, LeaseRenewed, engine.DiskStall, RoleActorEnded, Stopping, Stopped:
 		return true
 	}
 	return false
@@ -142,6 +142,10 @@ func (m *Machine) handleUrgent(event Event) {
 		m.gate.setOutdated(e)
 	case LeaderLost:
 		m.gate.suspend(e.Generation, e.ContactMs)
+	case LeaseLapsed:
+		m.gate.leaseLapsed(e)
+	case LeaseRenewed:
+		m.gate.leaseRenewed()
 	case engine.DiskStall:
 		m.stall.measured(e)
 	case RoleActorEnded:

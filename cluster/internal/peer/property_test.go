@@ -79,6 +79,10 @@ func (w *world) randomCommand(random *rand.Rand) string {
 		return "hold " + pick(random, slow...)
 	case n < 29:
 		return "fail " + pick(random, fallible[4*min(1, random.IntN(4)):]...) + pick(random, "", " full")
+	case n < 33 && w.lapsed:
+		return "LeaseRenewed"
+	case n < 31:
+		return "LeaseLapsed"
 	case n < 45:
 		return pick(random, "Restarted", "Withdrawn", "DiskStall Stalled", "DiskStall", "LeaderGone", "LeaderElsewhere Leader=3", "RefreshPorts",
 			"TransferLeadership", "ReplaceState", "ReplaceState", "Recover", "TakeOver To=2", "TakeOver", "MemberMoved Line=2/z", "set NoSpace=no",

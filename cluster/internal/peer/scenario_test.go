@@ -198,6 +198,7 @@ func (w *world) finishStopping() {
 
 // plainEvents lists the events whose fields are zero by default, except for the generation and the reason.
 var plainEvents = []Event{
+	LeaseRenewed{},
 	Start{}, RefreshPorts{}, RoleActorEnded{}, DataOutdated{}, FinishFailed{}, ZooKeeperDiffers{}, TakeOverRejected{}, ServerPresent{},
 	MemberMoved{}, ChildFailed{}, engine.DiskStall{}, stage.Quiet{}, stage.Tail{}, election.Restarted{}, election.Withdrawn{},
 	election.NewerMembers{}, election.ProposedElsewhere{}, election.LeaderPlace{}, election.PassedOver{}, election.FollowingMixed{},
@@ -223,6 +224,8 @@ func (w *world) defaultEvent(name string) Event {
 		return &zab.LeaderActive{Epoch: w.Epochs.Current}
 	case "LearnerActive":
 		return &zab.LearnerActive{Epoch: w.Epochs.Accepted + 1, State: w.role.data}
+	case "LeaseLapsed":
+		return LeaseLapsed{ContactMs: w.NowUs/1000 - 900}
 	case "LeaderLost":
 		return LeaderLost{ContactMs: w.NowUs/1000 - 1000}
 	case "LeadershipTransferred":

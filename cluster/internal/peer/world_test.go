@@ -33,6 +33,7 @@ type world struct {
 	lent           bool
 	view, outdated int
 	stopped        bool
+	lapsed         bool
 
 	status      Status
 	credentials messages.Credentials
@@ -92,6 +93,10 @@ func (w *world) step(event Event) {
 		require(w.operation == nil, "postponed events wait for the operation in progress")
 	case LeaderLost:
 		w.outdated = max(w.outdated, e.Generation)
+	case LeaseLapsed:
+		w.lapsed = true
+	case LeaseRenewed:
+		w.lapsed = false
 	case DataOutdated:
 		if e.Outdated {
 			w.outdated = max(w.outdated, e.Generation)
@@ -110,6 +115,8 @@ func (w *world) step(event Event) {
 		w.print("state", nameOf(was)+" -> "+nameOf(w.m.state))
 	}
 	require(w.view == 0 || w.view > w.outdated, "outdated data has no view")
+	_, readsOnly := w.m.state.(*readOnly)
+	require(w.view == 0 || !w.lapsed || readsOnly, "a lapsed lease has no view")
 	require(w.view == 0 || !w.stopped, "a server that stops has no view")
 }
 

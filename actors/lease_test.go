@@ -1,0 +1,42 @@
+package actors_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/connection"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+func TestConnectionsWaitWhileTheLeaseHasLapsed(t *testing.T) {
+	for seed := range seeds(20) {
+		p := newPipeline(t, pipelineOptions{seed: seed})
+		renew := func() {
+			connection.SetLease(p.rt, p.clock.MonoUs()+time.Second.Microseconds())
+			p.settle()
+		}
+		renew()
+		c, moving := p.connect(nil), p.connect(nil)
+		c.call(messages.OpGetData, getRequest("/", false))
+
+		p.pass(time.Second)
+		c.ask(messages.OpGetData, getRequest("/", false))
+		c.ask(messages.OpPing, nil)
+		fresh, moved := p.dial(nil), p.dial(moving)
+		p.settle()
+		connection.SetLease(p.rt, p.clock.MonoUs()) // a renewal that comes too late
+		p.pass(time.Second)
+		fresh.take()
+		moved.take()
+		if got := c.take(); len(got) != 0 || fresh.ready || moved.ready || p.sessions() != 2 {
+			t.Fatalf("seed %d, without a lease: replies %v, new session %v, reconnect %v", seed, got, fresh.ready, moved.ready)
+		}
+
+		renew()
+		fresh.take()
+		moved.take()
+		if got := c.take(); len(got) != 2 || !fresh.ready || !moved.ready {
+			t.Fatalf("seed %d, after the renewal: replies %v, new session %v, reconnect %v", seed, got, fresh.ready, moved.ready)
+		}
+	}
+}
