@@ -49,7 +49,8 @@ at a time, with the same configuration file. The report shows ratios and their s
 If ZooKeeper is missing and the command runs as root, ZooKeeper is installed with apt-get.
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill is then smaller, startup is not measured, and the leader is killed a few times.
-The report then shows the pause, the disconnected clients and the failed requests.
+It is also frozen a few times, which looks like a failed machine to the other members.
+The report then shows the pauses, the disconnected clients and the failed requests.
 With --both, standalone servers are compared first, then ensembles.
 Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
 Both servers are warmed up with each load before it is measured. The column "limit" is the
@@ -78,7 +79,9 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set.BoolVar(&f.both, "both", false, "compare standalone servers, then ensembles, in one report")
 	set.IntVar(&f.cfg.Watchers, "watchers", f.cfg.Watchers, "number of sessions that watch one key; 0 skips this measurement")
 	set.IntVar(&f.cfg.Kills, "kills", f.cfg.Kills, "how many times to kill the leader per round (ensembles only); 0 for never")
-	set.BoolVar(&f.cfg.KillsOnly, "kills-only", false, "run only the warm-up and the leader kills; requires --ensemble")
+	set.IntVar(&f.cfg.Freezes, "freezes", f.cfg.Freezes,
+		"how many times to freeze the leader per round (ensembles only); --kills 0 changes the default to 0")
+	set.BoolVar(&f.cfg.KillsOnly, "kills-only", false, "run only the warm-up and the leader kills and freezes; requires --ensemble")
 	set.StringVar(&f.baseline, "baseline", "", "another troupe binary to measure in the same rounds, such as the version in production")
 	set.StringSliceVar(&f.cfg.Workloads, "workloads", compare.StandardWorkloads(),
 		"comma-separated names of bundled workloads or workload files, or none")
@@ -124,6 +127,9 @@ const bothEnsemble = 3
 
 // forEnsemble sets what is another default for ensembles.
 func (f *compareFlags) forEnsemble(c *cobra.Command) {
+	if f.cfg.Kills == 0 && !c.Flags().Changed("freezes") {
+		f.cfg.Freezes = 0
+	}
 	if f.cfg.Ensemble <= 1 || f.both {
 		return
 	}

@@ -9,6 +9,18 @@ import (
 	"github.com/spf13/cobra"
 )
 
+func TestKillsZeroSkipsFreezesUnlessTheyAreRequested(t *testing.T) {
+	for _, arguments := range [][]string{{"--kills=0"}, {"--kills=0", "--freezes=101"}} {
+		c := compareCommand()
+		c.SetArgs(append(arguments, "--only=troupe", "--troupe=true", "--ensemble=3", "--kills-only"))
+		c.SetErr(&strings.Builder{})
+		want := []string{"at least one kill or freeze", "invalid number of freezes 101"}[len(arguments)-1]
+		if err := c.Execute(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", arguments, err, want)
+		}
+	}
+}
+
 func TestQuietSuppressesStatusLines(t *testing.T) {
 	for quiet, want := range map[bool]string{false: "round 1\n", true: ""} {
 		var stderr strings.Builder

@@ -56,6 +56,10 @@ type Comparison struct {
 	Unanswered []Attempt `json:"unanswered,omitempty"`
 	// Kills lists the leader kills of all subjects. Files of earlier releases have none.
 	Kills []Kill `json:"kills,omitempty"`
+	// Freezes lists the leader freezes of all subjects, and FreezeTiming describes the settings that determine their pauses. Files of
+	// earlier releases have neither.
+	Freezes      []Kill `json:"freezes,omitempty"`
+	FreezeTiming string `json:"freeze_timing,omitempty"`
 	// HideGoals omits the project's goals from the text and from the HTML report.
 	HideGoals bool `json:"-"`
 }

@@ -35,13 +35,15 @@ type Config struct {
 	// Watchers is the number of sessions that watch one key. Kills is the number of times per round that an ensemble's leader is killed.
 	// Zero skips the respective measurement.
 	Watchers, Kills int
+	// Freezes is the number of times per round that an ensemble's leader is suspended with SIGSTOP. Zero skips this measurement.
+	Freezes int
 	// Workloads lists bundled workloads by name, or workload files. Each is measured once per round, after the other loads, as a row.
 	Workloads []string
 	// WorkloadWarmups is the number of unmeasured runs before each measured run of a workload. Slow workloads get fewer; see [Warmup].
 	WorkloadWarmups int
 	// WorkloadsOnly skips all other measurements. The servers are still warmed up.
 	WorkloadsOnly bool
-	// KillsOnly skips all measurements except the leader kills, which require an ensemble. The servers are still warmed up.
+	// KillsOnly skips all measurements except the leader kills and freezes, which require an ensemble. The servers are still warmed up.
 	KillsOnly bool
 	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
@@ -55,7 +57,7 @@ func DefaultConfig() Config {
 	return Config{
 		Rounds: 3, Warmup: 15 * time.Second, MeasureWarmup: 5 * time.Second, Measure: 3 * time.Second, WorkloadWarmups: 5,
 		Keys:         keyspace.Keyspace{Root: "/bench", Count: 10_000, ValueBytes: 100},
-		IdleSessions: 5000, IdleHold: 10 * time.Second, FillKeys: 1_000_000, Watchers: 1000, Kills: 3,
+		IdleSessions: 5000, IdleHold: 10 * time.Second, FillKeys: 1_000_000, Watchers: 1000, Kills: 3, Freezes: 3,
 		Say: func(string) {},
 	}
 }
@@ -87,10 +89,12 @@ func (c Config) Validate() error {
 		return fmt.Errorf("invalid number of watchers %d: must be 0 to %d", c.Watchers, load.SessionsMax-1)
 	case c.Kills < 0 || c.Kills > 100:
 		return fmt.Errorf("invalid number of kills %d: must be 0 to 100", c.Kills)
+	case c.Freezes < 0 || c.Freezes > 100:
+		return fmt.Errorf("invalid number of freezes %d: must be 0 to 100", c.Freezes)
 	case c.KillsOnly && c.WorkloadsOnly:
 		return errors.New("only leader kills and only workloads are requested: choose one of the two")
-	case c.KillsOnly && (c.Ensemble < 3 || c.Kills == 0):
-		return errors.New("nothing to measure: only leader kills are requested, which require an ensemble and at least one kill")
+	case c.KillsOnly && (c.Ensemble < 3 || c.Kills+c.Freezes == 0):
+		return errors.New("nothing to measure: only leader kills are requested, which require an ensemble and at least one kill or freeze")
 	case c.WorkloadsOnly && len(c.Workloads) == 0:
 		return errors.New("nothing to measure: only workloads are requested, but none is selected")
 	}

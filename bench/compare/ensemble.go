@@ -68,9 +68,6 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if err := c.filledTree(ctx, servers, round); err != nil {
 		return err
 	}
-	if c.cfg.Kills == 0 {
-		return nil
-	}
 	return c.outages(ctx, servers, round)
 }
 

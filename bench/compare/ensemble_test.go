@@ -131,7 +131,7 @@ func TestCompareAnEnsemble(t *testing.T) {
 	cfg.Subjects, cfg.Ensemble = []subject.Subject{fakeSubject(f)}, 3
 	cfg.Rounds, cfg.Kills, cfg.Watchers, cfg.FillKeys, cfg.IdleSessions = 1, 1, 20, 400, 0
 	cfg.Warmup, cfg.MeasureWarmup, cfg.Measure = 0, 0, 100*time.Millisecond
-	cfg.Keys.Count = 500
+	cfg.Keys.Count, cfg.Freezes = 500, 1
 	cfg.Dir, cfg.LogDir = t.TempDir(), t.TempDir()
 	c, err := Run(context.Background(), cfg)
 	if err != nil {
@@ -148,14 +148,19 @@ func TestCompareAnEnsemble(t *testing.T) {
 			t.Errorf("no limit of %s", row.Measure)
 		}
 	}
-	for _, m := range []string{measureFill, measureSetInSyncs, measureOutageAny, measureOutageAll, measureOutageLongest} {
+	for _, m := range []string{
+		measureFill, measureSetInSyncs, measureOutageAny, measureOutageAll, measureOutageLongest,
+		measureFrozenAny, measureFrozenAll, measureFrozenLongest,
+	} {
 		if v := c.values(m, "Fake", sampleValue); v[1] <= 0 {
 			t.Errorf("%s: %v", m, v)
 		}
 	}
-	if len(c.Kills) != 1 || c.Kills[0].Member != 1 || c.Kills[0].Surviving != (ClientGroup{Clients: 8}) ||
-		c.Kills[0].Killed.Disconnected != 4 || c.Kills[0].Killed.FailedRequests < 4 || c.Kills[0].Writes == 0 {
-		t.Errorf("kills %+v, want one that disconnects only the 4 clients of member 1", c.Kills)
+	for name, k := range map[string][]Kill{"kills": c.Kills, "freezes": c.Freezes} {
+		if len(k) != 1 || k[0].Member != 1 || k[0].Surviving != (ClientGroup{Clients: 8}) ||
+			k[0].Killed.Disconnected != 4 || k[0].Killed.FailedRequests < 4 || k[0].Writes == 0 {
+			t.Errorf("%s %+v, want one that disconnects only the 4 clients of member 1", name, k)
+		}
 	}
 	if len(c.Notes) != 1 || !strings.Contains(c.Notes[0], "get w32 c8 was retried") {
 		t.Errorf("notes %q", c.Notes)
@@ -164,7 +169,10 @@ func TestCompareAnEnsemble(t *testing.T) {
 	if err := c.WriteText(&b); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median latency", KillsTitle} {
+	for _, want := range []string{
+		"ensembles of 3", "fdatasync of 1 KiB", "note: round 1, Fake", "median latency", KillsTitle, FreezesTitle,
+		"frozen leader: disconnected", "tickTime=2000, initLimit=10, syncLimit=5", "wait up to 20s",
+	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("no %q in\n%s", want, b.String())
 		}
@@ -210,6 +218,7 @@ func TestConfigErrorsNameTheRange(t *testing.T) {
 		"nothing to measure: 0 rounds":         func(c *Config) { c.Ensemble, c.Rounds = 3, 0 },
 		"watchers -1: must be 0 to":            func(c *Config) { c.Watchers = -1 },
 		"kills 101: must be 0 to 100":          func(c *Config) { c.Kills = 101 },
+		"freezes -1: must be 0 to 100":         func(c *Config) { c.Freezes = -1 },
 		"duration 1ms: must be at least 100ms": func(c *Config) { c.Measure = time.Millisecond },
 		"require an ensemble":                  func(c *Config) { c.KillsOnly = true },
 		"choose one of the two":                func(c *Config) { c.KillsOnly, c.WorkloadsOnly = true, true },

@@ -72,7 +72,7 @@ func (c *comparer) filledTree(ctx context.Context, servers *subject.Servers, rou
 	switch {
 	case !c.several():
 		return c.measure(ctx, filledSetsMeasure(), filled, name, round)
-	case c.cfg.Kills > 0: // The time of a failover depends on the size of the tree.
+	case c.cfg.Kills > 0 || c.cfg.Freezes > 0: // The time of a failover depends on the size of the tree.
 		return c.again(ctx, what, func() error { return scenario.RemoveKeys(ctx, filled) })
 	}
 	return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/subject"
 )
 
-// This file kills an ensemble's leader repeatedly, and records what the clients notice.
+// This file kills or freezes an ensemble's leader repeatedly, and records what the clients notice.
 
 const (
 	// outageLimit is how long an ensemble may take to serve writes again.
@@ -27,11 +27,35 @@ const (
 	killClients, killWindow = 4, 4
 )
 
-// Kill is the effect of one leader kill. Its counts cover the time until the next kill, which includes the restart of the member.
+// leaderFailure is one way in which a leader fails, with its names in the report.
+type leaderFailure struct {
+	name, victim, title string
+	first, all, longest string // the measures
+	count               func(Config) int
+	records             func(*Comparison) *[]Kill
+	// silent is true if the leader is frozen, so that its connections stay open.
+	silent bool
+}
+
+var leaderFailures = []leaderFailure{
+	{
+		name: "leader kill", victim: "killed leader", title: KillsTitle,
+		first: measureOutageAny, all: measureOutageAll, longest: measureOutageLongest,
+		count: func(c Config) int { return c.Kills }, records: func(c *Comparison) *[]Kill { return &c.Kills },
+	},
+	{
+		name: "leader freeze", victim: "frozen leader", title: FreezesTitle, silent: true,
+		first: measureFrozenAny, all: measureFrozenAll, longest: measureFrozenLongest,
+		count: func(c Config) int { return c.Freezes }, records: func(c *Comparison) *[]Kill { return &c.Freezes },
+	},
+}
+
+// Kill is the effect of one leader kill, or of a freeze, which ends with a kill. Its counts cover the time until the next one, which
+// includes the restart of the member.
 type Kill struct {
 	Subject string `json:"subject"`
 	Round   int    `json:"round"`
-	// At is the time of the kill in RFC 3339 format, and Member is the id of the killed server.
+	// At is the time of the failure in RFC 3339 format, and Member is the id of the killed server.
 	At     string `json:"at"`
 	Member int    `json:"member"`
 	// Surviving covers the clients that were connected to the other members, and Killed those of the leader.
@@ -53,6 +77,7 @@ type ClientGroup struct {
 
 // killSeries holds the state of one subject's kills in one round.
 type killSeries struct {
+	failure leaderFailure
 	servers *subject.Servers
 	outage  *failover.Outage
 	cfg     load.Config
@@ -65,39 +90,60 @@ type killSeries struct {
 	first, all []float64
 }
 
-// outages kills and restarts the leader several times while clients write on all members. The kills are recorded even after an error, so
+// outages measures each kind of leader failure that is selected.
+func (c *comparer) outages(ctx context.Context, servers *subject.Servers, round int) error {
+	for _, f := range leaderFailures {
+		if f.count(c.cfg) == 0 {
+			continue
+		}
+		if err := c.failLeaders(ctx, f, servers, round); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// failLeaders makes the leader fail several times while clients write on all members. The failures are recorded even after an error, so
 // that a wrong reply appears in the report.
-func (c *comparer) outages(ctx context.Context, servers *subject.Servers, round int) (err error) {
+func (c *comparer) failLeaders(ctx context.Context, f leaderFailure, servers *subject.Servers, round int) (err error) {
 	if _, err := servers.Await(ctx); err != nil {
 		return err
 	}
 	members, name := len(servers.Members), servers.Subject.Name
-	s := &killSeries{servers: servers, cfg: c.config(servers.Addresses(), nil)}
+	s := &killSeries{failure: f, servers: servers, cfg: c.config(servers.Addresses(), nil)}
 	s.cfg.Window = killWindow
 	if s.outage, err = failover.Start(s.cfg, max(members, min(killClients*members, s.cfg.Keys.Count))); err != nil {
 		return err
 	}
+	if f.silent {
+		// The default is shorter than syncLimit, so the clients would give up connections that a client library keeps.
+		timeout := s.cfg.SessionTimeout * 2 / 3
+		s.outage.SetReplyTimeout(timeout)
+		c.out.FreezeTiming = fmt.Sprintf("all servers have %s, and otherwise their default timing; clients wait up to %v for a reply",
+			subject.EnsembleTiming, timeout)
+	}
 	began, meter := time.Now(), bystander.Start()
-	for kill := 1; kill <= c.cfg.Kills && err == nil; kill++ {
+	for kill := 1; kill <= f.count(c.cfg) && err == nil; kill++ {
 		if err = s.kill(ctx, round); err != nil {
-			err = fmt.Errorf("leader kill %d: %w", kill, err)
+			err = fmt.Errorf("%s %d: %w", f.name, kill, err)
 		}
 	}
 	foreign := meter.Stop().Seconds() / time.Since(began).Seconds()
 	err = errors.Join(err, s.outage.Stop())
-	c.out.Kills = append(c.out.Kills, s.finish()...)
+	records := f.records(c.out)
+	*records = append(*records, s.finish()...)
 	if err != nil {
 		return err
 	}
 	all := figure.Of(s.all)
-	c.addSample(Sample{Measure: measureOutageAny, Subject: name, Round: round, Value: figure.Of(s.first).Median, Values: s.first})
-	c.addSample(Sample{Measure: measureOutageAll, Subject: name, Round: round, Value: all.Median, Values: s.all, ForeignCores: foreign})
-	c.add(measureOutageLongest, name, round, all.High, nil)
+	c.addSample(Sample{Measure: f.first, Subject: name, Round: round, Value: figure.Of(s.first).Median, Values: s.first})
+	c.addSample(Sample{Measure: f.all, Subject: name, Round: round, Value: all.Median, Values: s.all, ForeignCores: foreign})
+	c.add(f.longest, name, round, all.High, nil)
 	return nil
 }
 
-// kill lets the clients write for a moment, kills the leader, and waits until all clients can write again. It then restarts the member and
-// returns its clients to it, so that every kill finds the same number of clients on each member.
+// kill lets the clients write for a moment, and measures one failure of the leader. It then restarts the member and returns its clients
+// to it, so that every failure finds the same number of clients on each member.
 func (s *killSeries) kill(ctx context.Context, round int) error {
 	select {
 	case <-time.After(outageCalm):
@@ -111,15 +157,11 @@ func (s *killSeries) kill(ctx context.Context, round int) error {
 	if err != nil {
 		return err
 	}
-	counts, at := s.outage.Counts(), time.Now().UTC().Format(time.RFC3339Nano)
-	if err := s.servers.Kill(leader, s.outage.Mark); err != nil {
-		return err
-	}
-	s.counts = append(s.counts, counts)
+	addresses, at := s.servers.Addresses(), time.Now().UTC().Format(time.RFC3339Nano)
+	server := slices.Index(s.cfg.Servers, addresses[len(addresses)-1])
+	s.counts, s.killed = append(s.counts, s.outage.Counts()), append(s.killed, server)
 	s.kills = append(s.kills, Kill{Subject: s.servers.Subject.Name, Round: round, At: at, Member: s.servers.Members[leader].ID})
-	addresses := s.servers.Addresses()
-	s.killed = append(s.killed, slices.Index(s.cfg.Servers, addresses[len(addresses)-1]))
-	times, err := s.outage.Recovered(ctx, outageLimit)
+	times, err := s.fail(ctx, leader, server)
 	if err != nil {
 		return err
 	}
@@ -131,6 +173,23 @@ func (s *killSeries) kill(ctx context.Context, round int) error {
 		return err
 	}
 	return s.outage.Rebalance(ctx, outageLimit)
+}
+
+// fail kills or freezes the leader, whose index in cfg.Servers is server, and waits until the clients can write again. It does not wait
+// for the clients of a frozen leader, whose pause depends only on their own timeout.
+func (s *killSeries) fail(ctx context.Context, leader, server int) (times failover.Times, err error) {
+	if !s.failure.silent {
+		if err := s.servers.Kill(leader, s.outage.Mark); err != nil {
+			return times, err
+		}
+		return s.outage.Recovered(ctx, outageLimit)
+	}
+	err = s.servers.Freeze(leader, func() (err error) {
+		s.outage.MarkExcept(server)
+		times, err = s.outage.Recovered(ctx, outageLimit)
+		return err
+	})
+	return times, err
 }
 
 // finish divides the clients' totals among the kills. The first kill also gets the time before it, so that no disconnect is omitted.

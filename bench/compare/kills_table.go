@@ -4,8 +4,11 @@ package compare
 
 import "github.com/troupekeeper/troupe/bench/figure"
 
-// KillsTitle is the title of the table of disconnected clients and failed requests.
-const KillsTitle = "clients during leader kills: totals of all rounds"
+// KillsTitle and FreezesTitle are the titles of the tables of disconnected clients and failed requests.
+const (
+	KillsTitle   = "clients during leader kills: totals of all rounds"
+	FreezesTitle = "clients during leader freezes: totals of all rounds"
+)
 
 // unitCount is the unit of rows that hold integers.
 const unitCount = "count"
@@ -22,8 +25,8 @@ func (g *ClientGroup) add(other ClientGroup) {
 	g.FailedRequests += other.FailedRequests
 }
 
-func (c *Comparison) killTotals(subject string) (t killTotals) {
-	for _, k := range c.Kills {
+func sumKills(kills []Kill, subject string) (t killTotals) {
+	for _, k := range kills {
 		if k.Subject == subject {
 			t.kills, t.Writes, t.WrongReplies = t.kills+1, t.Writes+k.Writes, t.WrongReplies+k.WrongReplies
 			t.Surviving.add(k.Surviving)
@@ -34,13 +37,13 @@ func (c *Comparison) killTotals(subject string) (t killTotals) {
 }
 
 // killsTable shows totals, because a median would hide a rare disconnect.
-func (c *Comparison) killsTable() Table {
-	table := Table{Title: KillsTitle}
+func (c *Comparison) killsTable(f leaderFailure) Table {
+	table := Table{Title: f.title}
 	add := func(measure, unit string, lower bool, of func(killTotals) float64) {
 		row := Row{Measure: measure, Unit: unit, Lower: lower}
 		for _, subject := range c.Subjects {
 			column := map[int]float64{}
-			if t := c.killTotals(subject); t.kills > 0 {
+			if t := sumKills(*f.records(c), subject); t.kills > 0 {
 				column[1] = of(t)
 			}
 			row.columns, row.Subjects = append(row.columns, column), append(row.Subjects, figure.OfRounds(column))
@@ -55,9 +58,9 @@ func (c *Comparison) killsTable() Table {
 		})
 		add(name+": failed requests", unitCount, true, func(t killTotals) float64 { return float64(of(t).FailedRequests) })
 	}
-	add("leader kills", unitCount, false, func(t killTotals) float64 { return float64(t.kills) })
+	add(f.name+"s", unitCount, false, func(t killTotals) float64 { return float64(t.kills) })
 	addGroup("surviving members", func(t killTotals) ClientGroup { return t.Surviving })
-	addGroup("killed leader", func(t killTotals) ClientGroup { return t.Killed })
+	addGroup(f.victim, func(t killTotals) ClientGroup { return t.Killed })
 	add("acknowledged writes", unitCount, false, func(t killTotals) float64 { return float64(t.Writes) })
 	add("wrong replies", unitCount, true, func(t killTotals) float64 { return float64(t.WrongReplies) })
 	return table

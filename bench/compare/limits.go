@@ -199,7 +199,7 @@ func (c *Comparison) limits(row reportRow, view reportTable) map[int]float64 {
 func (c *Comparison) limitNotes() (lines []string) {
 	impossible := []string{
 		measureMemory, measureIdleMemory, measureFillMemory, measureStartMemory, measureSnapshot, measureStart, measureLongStart,
-		measureOutageAny, measureOutageAll, measureOutageLongest,
+		measureOutageAny, measureOutageAll, measureOutageLongest, measureFrozenAny, measureFrozenAll, measureFrozenLongest,
 	}
 	var missing bool
 	var beaten []string

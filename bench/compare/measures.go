@@ -51,6 +51,9 @@ const (
 	measureOutageAny     = "leader killed: first client writes"
 	measureOutageAll     = "leader killed: all clients write"
 	measureOutageLongest = "leader killed: longest of the kills"
+	measureFrozenAny     = "leader frozen: first client writes"
+	measureFrozenAll     = "leader frozen: other members' clients write"
+	measureFrozenLongest = "leader frozen: longest of the freezes"
 )
 
 // loadMeasure is a steady load and the figure taken from it.
@@ -183,6 +186,9 @@ func reportRows() []reportRow {
 		{measureOutageAny, "ms", true, "", ""},
 		{measureOutageAll, "ms", true, "", ""},
 		{measureOutageLongest, "ms", true, "", ""},
+		{measureFrozenAny, "ms", true, "", ""},
+		{measureFrozenAll, "ms", true, "", ""},
+		{measureFrozenLongest, "ms", true, "", ""},
 		{measureMemory, "MiB", true, "", ""},
 		{measureIdleMemory, "KiB", true, "", ""},
 		{measureIdleCPU, "% of a core", true, "", ""},

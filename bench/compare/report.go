@@ -144,8 +144,10 @@ func (c *Comparison) Tables() []Table {
 	for _, v := range views {
 		tables = append(tables, c.table(v))
 	}
-	if len(c.Kills) > 0 {
-		tables = append(tables, c.killsTable())
+	for _, f := range leaderFailures {
+		if len(*f.records(c)) > 0 {
+			tables = append(tables, c.killsTable(f))
+		}
 	}
 	return tables
 }
@@ -220,6 +222,9 @@ func (c *Comparison) Lead() []string {
 	if c.Ensemble > 0 {
 		lines = append(lines, fmt.Sprintf(
 			"ensembles of %d, all on this machine; CPU and memory are totals; a single client connects to a follower", c.Ensemble))
+	}
+	if c.FreezeTiming != "" {
+		lines = append(lines, "leader freezes: "+c.FreezeTiming)
 	}
 	for _, disk := range []struct{ measure, what string }{
 		{measureSync, "fdatasync of 1 KiB in a preallocated file"}, {measureSyncGrowing, "fdatasync of 1 KiB in a growing file"},

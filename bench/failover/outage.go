@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/internal/connlimit"
@@ -27,11 +28,12 @@ const (
 	// outageDial bounds one attempt to resume a session, since a server
 	// without a leader may accept a connection and leave it at that.
 	outageDial = 500 * time.Millisecond
-	// outageReply is how long a write may take before its client goes on to
-	// the next server.
+	// outageReply is how long a client waits for a reply by default, before it tries the next server.
 	outageReply = 5 * time.Second
 	// maxWindow keeps the replies to a batch within the socket's buffer, because a client reads none until it has sent the batch.
 	maxWindow = 1000
+	// notAwaited replaces the time of a client that the last mark excludes.
+	notAwaited = time.Duration(-1)
 )
 
 // Outage is a set of clients that write while servers fail. Each has its own session and key, sends a window of writes every 5 ms unless
@@ -41,6 +43,8 @@ type Outage struct {
 	writers []*writer
 	stop    chan struct{}
 	wait    sync.WaitGroup
+
+	replyTimeout atomic.Int64 // in nanoseconds
 
 	mu    sync.Mutex
 	mark  time.Time
@@ -80,6 +84,7 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 	// A value must have room for its number.
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)
 	o := &Outage{cfg: cfg, stop: make(chan struct{}), causes: map[string]int64{}}
+	o.SetReplyTimeout(outageReply)
 	for i := range clients {
 		w := &writer{outage: o, key: uint32(i), at: i % len(cfg.Servers)}
 		w.client.Access, w.client.SessionTimeout = cfg.Access, cfg.SessionTimeout
@@ -104,11 +109,23 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 	return o, nil
 }
 
+// SetReplyTimeout sets how long a client waits for each further reply before it gives up its connection. The default is 5 seconds.
+func (o *Outage) SetReplyTimeout(timeout time.Duration) { o.replyTimeout.Store(int64(timeout)) }
+
 // Mark starts the clock: what happens now may cause an outage.
-func (o *Outage) Mark() {
+func (o *Outage) Mark() { o.MarkExcept(-1) }
+
+// MarkExcept is like Mark, but Recovered ignores the clients that started on the server with the given index. At least one client must
+// have started on another server.
+func (o *Outage) MarkExcept(server int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.mark, o.took, o.up = time.Now(), make([]time.Duration, len(o.writers)), make(chan struct{})
+	for client := range o.took {
+		if client%len(o.cfg.Servers) == server {
+			o.took[client] = notAwaited
+		}
+	}
 	if o.fatal != nil {
 		close(o.up)
 	}
@@ -176,20 +193,26 @@ func (o *Outage) Recovered(ctx context.Context, limit time.Duration) (Times, err
 	if o.fatal != nil {
 		return Times{}, o.fatal
 	}
-	return Times{Any: slices.Min(o.took), All: slices.Max(o.took)}, nil
+	took := o.awaited()
+	return Times{Any: slices.Min(took), All: slices.Max(took)}, nil
+}
+
+// awaited returns the times of the clients that the last mark includes. The caller must hold the lock.
+func (o *Outage) awaited() []time.Duration {
+	return slices.DeleteFunc(slices.Clone(o.took), func(took time.Duration) bool { return took == notAwaited })
 }
 
 // troubles joins what kept each client from writing last.
 func (o *Outage) troubles() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	able := 0
-	for _, took := range o.took {
+	able, awaited := 0, o.awaited()
+	for _, took := range awaited {
 		if took != 0 {
 			able++
 		}
 	}
-	all := fmt.Errorf("%d of %d clients could write", able, len(o.took))
+	all := fmt.Errorf("%d of %d clients could write", able, len(awaited))
 	for _, w := range o.writers {
 		all = errors.Join(all, w.trouble)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/bench/keyspace"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
 )
@@ -63,6 +64,23 @@ func TestOutageMovesClientsToOtherServers(t *testing.T) {
 	// One for each client, and those of the preparation.
 	if want := int64(3 + 3 + 1); f.Sessions != want {
 		t.Errorf("%d sessions were opened, want %d", f.Sessions, want)
+	}
+}
+
+func TestExcludedClientsAreNotAwaited(t *testing.T) {
+	o := &Outage{cfg: load.Config{Servers: []string{"frozen", "a", "b"}}}
+	for key := range uint32(4) {
+		o.writers = append(o.writers, &writer{key: key})
+	}
+	o.MarkExcept(0)
+	o.mark = o.mark.Add(-time.Second)
+	o.acknowledged(o.writers[1], time.Now())
+	if _, err := o.Recovered(t.Context(), time.Nanosecond); err == nil || !strings.Contains(err.Error(), "1 of 2 clients") {
+		t.Errorf("with one client missing: %v", err)
+	}
+	o.acknowledged(o.writers[2], time.Now())
+	if times, err := o.Recovered(t.Context(), time.Minute); err != nil || times.Any < time.Second || times.All < times.Any {
+		t.Errorf("%+v, %v", times, err)
 	}
 }
 

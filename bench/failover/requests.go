@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -67,7 +68,7 @@ func (w *writer) queueGet() {
 // receive reads and checks the reply to the oldest pending request. The request stays pending if it fails.
 func (w *writer) receive() error {
 	r := w.pending[0]
-	code, record, err := w.client.Receive(r.op, outageReply)
+	code, record, err := w.client.Receive(r.op, time.Duration(w.outage.replyTimeout.Load()))
 	switch {
 	case err != nil:
 		return err

@@ -35,19 +35,20 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		p.Picture = append(p.Picture, bars)
 		p.Sections = append(p.Sections,
 			Section{Title: name, Text: c.Lead(), Tables: []Table{comparedTable(c, tables[0])}, Drawings: []chart.Drawing{bars}})
-		if last := len(tables) - 1; tables[last].Title == compare.KillsTitle {
-			kills := killBars(c, name, tables[last])
-			p.Picture = append(p.Picture, kills)
-			p.Sections = append(p.Sections,
-				Section{Title: name + ": leader kills", Tables: []Table{comparedTable(c, tables[last])}, Drawings: []chart.Drawing{kills}})
-			tables = tables[:last]
+		for _, t := range tables {
+			if failures := failureTables[t.Title]; failures != "" {
+				kills := killBars(c, name+": clients during "+failures, t)
+				p.Picture = append(p.Picture, kills)
+				p.Sections = append(p.Sections,
+					Section{Title: name + ": " + failures, Tables: []Table{comparedTable(c, t)}, Drawings: []chart.Drawing{kills}})
+			}
 		}
 		if runs := runsOf(c); len(runs) > 0 {
 			p.Sections = append(p.Sections, Section{Title: name + ": throughput over time and latency distribution", Drawings: runs})
 		}
 		more := Section{Title: name + ": costs and percentiles"}
 		for _, t := range tables[1:] {
-			if len(t.Rows) > 0 {
+			if len(t.Rows) > 0 && failureTables[t.Title] == "" {
 				more.Tables = append(more.Tables, comparedTable(c, t))
 			}
 		}
@@ -121,10 +122,13 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 	return b
 }
 
-// killBars draws the rows of the table of leader kills in which less is better.
-func killBars(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
+// failureTables maps the titles of the tables that get their own section to the failures that they count.
+var failureTables = map[string]string{compare.KillsTitle: "leader kills", compare.FreezesTitle: "leader freezes"}
+
+// killBars draws the rows of a table of leader failures in which less is better.
+func killBars(c *compare.Comparison, title string, t compare.Table) *chart.Bars {
 	t.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(row compare.Row) bool { return !row.Lower })
-	b := barsOf(c, name+": clients during leader kills", t)
+	b := barsOf(c, title, t)
 	b.Note = "totals of all rounds; each row has its own scale"
 	b.Names = b.Names[:len(c.Subjects)] // These rows have no limit.
 	for i := range b.Rows {

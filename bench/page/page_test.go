@@ -132,6 +132,12 @@ func TestPageOfLeaderKills(t *testing.T) {
 	if text := checkPage(t, p); strings.Count(text, compare.KillsTitle) != 1 || !strings.Contains(text, "4,321") || len(p.Picture) != 2 {
 		t.Errorf("want the table of kills once, and its chart in the picture:\n%s", text)
 	}
+	c.Freezes = c.Kills
+	p = OfComparisons(c)
+	text := checkPage(t, p)
+	if strings.Count(text, compare.KillsTitle) != 1 || strings.Count(text, compare.FreezesTitle) != 1 || len(p.Picture) != 3 {
+		t.Errorf("want the tables of kills and freezes once, and their charts in the picture:\n%s", text)
+	}
 }
 
 // exampleComparison has two subjects, a ceiling and the disk.

@@ -62,6 +62,21 @@ func (p *Process) Kill() error {
 	return nil
 }
 
+// freeze suspends the process, and the server too if the process is a wrapper script. It waits until the process has stopped, because
+// its threads keep running until one of them has been scheduled to handle the signal. Call killGroup afterwards, also after an error.
+func (p *Process) freeze() error {
+	_ = syscall.Kill(-p.PID(), syscall.SIGSTOP)
+	err := p.cmd.Process.Signal(syscall.SIGSTOP) // It may have left its group.
+	var status syscall.WaitStatus
+	for (err == nil && !status.Stopped()) || errors.Is(err, syscall.EINTR) {
+		_, err = syscall.Wait4(p.PID(), &status, syscall.WUNTRACED, nil)
+	}
+	if err != nil {
+		return fmt.Errorf("freeze %s: %w; see %s", p.cmd.Path, err, p.log.Name())
+	}
+	return nil
+}
+
 // Stop asks the process to end and waits for it. One that does not listen is
 // killed, and that is an error.
 func (p *Process) Stop() error { return p.stop(context.Background()) }

@@ -205,6 +205,20 @@ func (s *Servers) Kill(i int, then func()) error {
 	return nil
 }
 
+// Freeze suspends one server with SIGSTOP, so that it is silent while its connections stay open, and calls during. It then kills the
+// server, whatever during returns, so no suspended process remains.
+func (s *Servers) Freeze(i int, during func() error) error {
+	p := s.processes[i]
+	defer func() {
+		p.killGroup()
+		s.processes[i] = nil
+	}()
+	if err := p.freeze(); err != nil {
+		return err
+	}
+	return during()
+}
+
 // Stop stops all servers that run, at the same time.
 func (s *Servers) Stop() error { return s.stop(context.Background()) }
 

@@ -20,6 +20,12 @@ var (
 	zooKeeperPackages = []string{"zookeeper", "default-jre-headless"}
 )
 
+// The timing of all subjects is that of the sample configurations of both ZooKeeper and Troupe.
+const tickTime, initLimit, syncLimit = "tickTime=2000", "initLimit=10", "syncLimit=5"
+
+// EnsembleTiming lists the timing keys that [WriteConfig] writes for an ensemble.
+const EnsembleTiming = tickTime + ", " + initLimit + ", " + syncLimit
+
 // ErrNoZooKeeper says that there is no ZooKeeper to compare with.
 var ErrNoZooKeeper = errors.New("no ZooKeeper installation found")
 
@@ -32,13 +38,13 @@ func WriteConfig(home string, members []Member, at int) (string, error) {
 	if err := os.MkdirAll(data, 0o755); err != nil {
 		return "", fmt.Errorf("create the data directory: %w", err)
 	}
-	text := fmt.Sprintf("tickTime=2000\ndataDir=%s\nmaxClientCnxns=0\nadmin.enableServer=false\nforceSync=yes\n", data)
+	text := fmt.Sprintf("%s\ndataDir=%s\nmaxClientCnxns=0\nadmin.enableServer=false\nforceSync=yes\n", tickTime, data)
 	// Java's default of 50 is below the number of connections that a load opens at once, and TCP repeats a dropped one only after a second.
 	text += "clientPortListenBacklog=4096\n"
 	if len(members) == 1 {
 		text += fmt.Sprintf("clientPort=%d\nclientPortAddress=127.0.0.1\n", members[at].ClientPort)
 	} else {
-		text += "initLimit=10\nsyncLimit=5\n"
+		text += initLimit + "\n" + syncLimit + "\n"
 		for _, m := range members {
 			part := ""
 			if m.Observer {

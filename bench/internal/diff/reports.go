@@ -65,7 +65,8 @@ func (r *Run) addComparison(c *compare.Comparison) {
 	}
 }
 
-// addKillLoad records the load during the leader kills. Earlier releases record only the times, and had one client on each member.
+// addKillLoad records the load during the leader kills and freezes. Earlier releases record only the times of kills, and had one client on
+// each member.
 func (r *Run) addKillLoad(c *compare.Comparison) {
 	const scope = "leader kills"
 	if len(c.Kills) > 0 {
@@ -73,6 +74,10 @@ func (r *Run) addKillLoad(c *compare.Comparison) {
 		r.set(scope, "kills", len(c.Kills)/max(1, len(c.Subjects)))
 	} else if slices.ContainsFunc(c.Samples, func(s compare.Sample) bool { return strings.HasPrefix(s.Measure, "leader killed: ") }) {
 		r.set(scope, "clients", c.Ensemble)
+	}
+	if len(c.Freezes) > 0 {
+		r.set("leader freezes", "freezes", len(c.Freezes)/max(1, len(c.Subjects)))
+		r.set("leader freezes", "timing", c.FreezeTiming)
 	}
 }
 
