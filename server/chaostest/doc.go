@@ -36,6 +36,19 @@
 // TestSessionsOverLeaderChanges, TestRollingUpgrade and TestDowngradeAfterKeeperWrites. The tests in shipped_test.go always use that
 // profile and the shipped timing, and all other tests use the plain profile.
 //
+// # The goals for failed machines
+//
+//	go test ./server/chaostest -run '^TestMachineFailures$' -failures 50 -v -timeout 30m
+//	go test ./server/chaostest -run '^TestSoak$' -soak 30m -v -timeout 90m
+//
+// These tests measure F4 with the production profile, the shipped timing and sessions of ten seconds. TestMachineFailures alternately
+// freezes the leader and cuts it off. It requires a median pause below 1.5 s, a longest pause below 3 s, and that the other members keep
+// 99 % of their connections. TestSoak holds conditions that must not be mistaken for a failure. It allows one election in each, and no
+// disconnect of a follower's client. Its subtest busy runs first, and distant, slow-disk and cut-link then run concurrently.
+//
+// With only -long, both tests run briefly and check the writes, but not these goals. The suite failover in server/interop checks that
+// locks outlast the same failures.
+//
 // # Earlier releases
 //
 // TestRollingUpgrade and TestDowngradeAfterKeeperWrites run with the binary of any release, which -released names. The production profile

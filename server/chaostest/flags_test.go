@@ -25,6 +25,8 @@ var (
 	sessionsFlag  = flag.Int("sessions", 100, "how many sessions TestSessionsOverLeaderChanges holds")
 	changesFlag   = flag.Int("changes", 2, "how many leaders it takes away from them")
 	cutsFlag      = flag.Int("cuts", 2, "how many first starts TestPowerAndDisk cuts off")
+	failuresFlag  = flag.Int("failures", 0, "how many leaders TestMachineFailures silences; also makes it check its goals")
+	soakFlag      = flag.Duration("soak", 0, "how long TestSoak holds each condition; also makes it check its goals")
 	tickFlag      = flag.Duration("tick", 400*time.Millisecond, "tickTime; a silent peer is given up after five; see also -profile")
 	loopbackFlag  = flag.Bool("loopback", false, "use this machine's loopback even if separate hosts can be had")
 	_             = flag.Bool("long", false, "run the tests at full size, as any other flag of this package except -seed does")

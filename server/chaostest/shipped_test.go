@@ -12,18 +12,21 @@ import (
 )
 
 // shippedEnsemble returns three stopped members whose settings no flag changes.
-func shippedEnsemble(t *testing.T) *ensemble {
+func shippedEnsemble(t *testing.T, networkFaults bool) *ensemble {
 	if !strict() {
 		t.Skip("only Troupe has the production profile")
 	}
-	return &ensemble{Ensemble: servertest.New(t, servertest.Options{Voters: 3, Profile: servertest.Production, Program: target(t)}), t: t}
+	o := servertest.Options{Voters: 3, Profile: servertest.Production, Program: target(t), Faults: networkFaults}
+	e := &ensemble{Ensemble: servertest.New(t, o), t: t}
+	e.reportOmitted("network faults", networkFaults, e.SeparateHosts())
+	return e
 }
 
 // A member that waits for the others must not retry an unanswered query in plaintext, because the other member would log that their TLS
 // settings differ.
 func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 	t.Parallel()
-	e := shippedEnsemble(t)
+	e := shippedEnsemble(t, false)
 	other, err := net.Listen("tcp", e.Members[1].ElectionAddress())
 	e.must(err)
 	defer other.Close()
@@ -48,11 +51,11 @@ func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 }
 
 // TestShippedFailover removes the leader of an ensemble that has exactly the settings of troupe init. The followers' clients must keep
-// their connections and their ephemeral nodes, and the former leader must catch up. The first backup and a silent leader take about ten
-// seconds each, so the test waits for them only at full size.
+// their connections and their ephemeral nodes, and the former leader must catch up. The first backup takes about ten seconds, so the
+// test waits for it, and for a silent leader, only at full size.
 func TestShippedFailover(t *testing.T) {
 	t.Parallel()
-	e := shippedEnsemble(t)
+	e := shippedEnsemble(t, false)
 	e.StartAll()
 	if sized(false, true) {
 		e.Leader().AwaitLog("backup saved and verified")

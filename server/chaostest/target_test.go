@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	if len(os.Args) > 2 && os.Args[1] == "serve" {
-		os.Exit(serveWithPanics(os.Args[2]))
+		os.Exit(serveWithFaults(os.Args[2]))
 	}
 	servertest.Main(m)
 }

@@ -50,4 +50,6 @@
 //
 // Kill also discards unsynced data if the data is in memory. For a process, only [Ensemble.CutPower] does. After a failed test, the data of
 // such a process is in the image data.ext4 in its directory. A [Proxy] injects faults between a client and any server.
+//
+// [Member.Freeze] and [Member.CutOff] combine these faults into the failure of a machine, and its return.
 package servertest

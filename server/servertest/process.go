@@ -51,6 +51,9 @@ func startProcess(m *Member) (instance, error) {
 // StartCommand starts a process on the member's host. On Linux the process does not outlive the test's process.
 func (m *Member) StartCommand(cmd *exec.Cmd) error { return m.e.startCommand(m, cmd) }
 
+// StartCommand is like Member.StartCommand, but uses the host of the test's clients.
+func (e *Ensemble) StartCommand(cmd *exec.Cmd) error { return e.startCommand(nil, cmd) }
+
 // startCommand starts a process on the host of a member, or on that of the test's clients if m is nil.
 func (e *Ensemble) startCommand(m *Member, cmd *exec.Cmd) (err error) {
 	cmd.SysProcAttr = processAttributes()
