@@ -14,10 +14,7 @@ import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.retry.RetryNTimes;
 
 /**
- * Runs two LeaderLatch participants on one server. The first one leads and writes continuously.
- *
- * <p>The program prints a line when it is ready, and one for each command on standard input: "check" waits for further writes, and
- * "release" closes the first latch and waits until the second one leads. The line lists all events so far, in order.
+ * Runs two LeaderLatch participants on one server. ../holder_test.go describes the arguments and the protocol.
  */
 public final class Main {
     private static final long WAIT_SECONDS = 30;
@@ -31,10 +28,10 @@ public final class Main {
     }
 
     public static void main(String[] arguments) throws Exception {
-        CuratorFramework client = connect(arguments[0], "first");
+        CuratorFramework client = connect(arguments, "first");
         LeaderLatch first = latch(client, "first");
         await(() -> events.contains("first leads"), "the first participant leads");
-        LeaderLatch second = latch(connect(arguments[0], "second"), "second");
+        LeaderLatch second = latch(connect(arguments, "second"), "second");
         await(() -> second.getParticipants().size() == 2, "the second participant waits");
         client.create().forPath("/curator-counter");
         Thread writer = new Thread(() -> write(client));
@@ -57,9 +54,9 @@ public final class Main {
     }
 
     /** Returns a client that neither retries a request nor learns the addresses of the other members. */
-    private static CuratorFramework connect(String address, String name) throws Exception {
-        CuratorFramework client = CuratorFrameworkFactory.builder().connectString(address).ensembleTracker(false)
-            .sessionTimeoutMs(30_000).retryPolicy(new RetryNTimes(0, 0)).build();
+    private static CuratorFramework connect(String[] arguments, String name) throws Exception {
+        CuratorFramework client = CuratorFrameworkFactory.builder().connectString(arguments[0]).ensembleTracker(false)
+            .sessionTimeoutMs(Integer.parseInt(arguments[1])).retryPolicy(new RetryNTimes(0, 0)).build();
         client.getConnectionStateListenable().addListener((ignored, state) -> {
             if (state != ConnectionState.CONNECTED) { // Curator reports CONNECTED only for the first connection.
                 events.add(name + " " + state);
