@@ -175,9 +175,13 @@ func (a *peerActor) complete(msg any) any {
 // suspension returns the message that makes connections wait for a new leader from now on.
 func (m *member) suspension(limits peer.HoldLimits) connection.Suspend {
 	began := engine.MonoMs(m.rt.Clock)
-	return connection.Suspend{Remaining: func(timeout time.Duration) time.Duration {
-		return limits.Remaining(timeout, time.Duration(engine.MonoMs(m.rt.Clock)-began)*time.Millisecond, m.reachesQuorum)
-	}}
+	waited := func() time.Duration { return time.Duration(engine.MonoMs(m.rt.Clock)-began) * time.Millisecond }
+	return connection.Suspend{
+		Remaining: func(timeout time.Duration) time.Duration { return limits.Remaining(timeout, waited(), m.reachesQuorum) },
+		Handshake: func(timeout, unanswered time.Duration) time.Duration {
+			return limits.Handshake(timeout, waited(), unanswered, len(m.Board.Status().Members.Members), m.reachesQuorum)
+		},
+	}
 }
 
 // reachesQuorum reports whether this server and the voters that it has election links to are a quorum.

@@ -112,7 +112,12 @@ func (a *commitActor) flush(ctx actor.Context) { a.env.Dispatch(ctx, a.env.Final
 
 func (a *commitActor) catchUp(ctx actor.Context, m *failover.CatchUp) {
 	a.noteArrival(0)
-	if conns := a.core.catchUp(m, func(c messages.ConnID) bool { return a.env.Conns.PID(c) != nil }); len(conns) > 0 {
+	conns := a.core.catchUp(m, func(c messages.ConnID) bool { return a.env.Conns.PID(c) != nil })
+	if items := a.core.reconnects; len(items) > 0 {
+		a.core.reconnects = nil
+		ctx.Send(a.env.Request, failover.Reconnects{Items: items})
+	}
+	if len(conns) > 0 {
 		ctx.Send(a.env.Request, failover.Abandoned{Conns: conns})
 	}
 	a.env.Metrics.Commits.Add(int64(len(m.Items)))

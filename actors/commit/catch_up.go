@@ -7,7 +7,6 @@ import (
 	"sort"
 
 	"github.com/troupekeeper/troupe/actors/internal/failover"
-	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -42,13 +41,13 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 		case r.Conn == 0:
 		case !alive(r.Conn) && (!m.Transferred || r.Op != messages.OpCloseSession):
 			c.abandon(r, "the connection has ended")
-		case !m.Transferred && r.Op == messages.OpReattach && isGlobal(handshake.AnswerOf(r).Kind):
-			// The old leader may have been replaced before it decided, and the new one may not know of the move.
-			c.abandon(r, "the leader that has checked the session has failed")
 		case item.failovers >= maxFailovers:
 			c.abandon(r, "a request has outlasted several leaders")
 		}
 	})
+	if !m.Transferred {
+		c.withdrawAnswers()
+	}
 	c.forgetOutcomes(func(after messages.Zxid) bool { return after > c.last && !hasZxid(m.Items, after) })
 	c.failAbandoned()
 	items := slices.Clone(m.Items) // other stages share the original
@@ -71,8 +70,6 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	}
 	return c.newlyAbandoned
 }
-
-func isGlobal(k handshake.Kind) bool { return k == handshake.Resume || k == handshake.Refuse }
 
 func hasZxid(items []messages.Proposal, zxid messages.Zxid) bool {
 	_, found := sort.Find(len(items), func(i int) int { return cmp.Compare(zxid, items[i].Header.Zxid) })

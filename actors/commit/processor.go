@@ -39,7 +39,8 @@ type Processor struct {
 	// The connections that were given up since the last catch-up, and those of them that the request processor does not know of.
 	abandoned      map[messages.ConnID]bool
 	newlyAbandoned []failover.AbandonedConn
-	sameLeader     bool // the last catch-up has found the same leader again
+	reconnects     []*messages.Revalidate // see withdrawAnswers; the actor takes them
+	sameLeader     bool                   // the last catch-up has found the same leader again
 }
 
 // sessionQueue holds one session's requests from its oldest request in flight on. The first one always has a request id.

@@ -156,14 +156,16 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	if a.core.phase == phaseFirstBytes {
 		a.core.setCertificate(engine.PeerCertificate(a.transport))
 	}
-	a.readUs = a.rt.Clock.MonoUs()
+	a.readUs, a.core.leaderless = a.rt.Clock.MonoUs(), a.waitsForLeader()
 	a.send(ctx, a.core.Bytes(chunk, a.readUs))
 	a.becomeKnown()
 	a.handOver(ctx)
 }
 
 func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
-	a.links = m.Links
+	if a.relay == nil { // an operator connection must not retain the pipeline
+		a.links = m.Links
+	}
 	a.endSuspension()
 	a.send(ctx, a.core.Relinked())
 }
@@ -174,6 +176,7 @@ func (a *connActor) streamEnded(ctx actor.Context, err error) {
 		a.rt.Metrics.ConnDropped.Inc()
 	}
 	if err == nil {
+		a.core.leaderless = a.waitsForLeader()
 		a.core.InputEnded()
 		return
 	}
@@ -261,7 +264,7 @@ func (a *connActor) drained(ctx actor.Context) {
 		a.core.failAbandoned(a.rt.Clock.MonoUs())
 		a.forward(ctx)
 	}
-	a.readUs = 0
+	a.readUs, a.core.leaderless = 0, a.waitsForLeader()
 	a.write(ctx)
 	if a.stopping { // the connection has left the budgets
 		return

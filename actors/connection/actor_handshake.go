@@ -38,14 +38,22 @@ func (a *connActor) handshakeLate(ctx actor.Context) {
 
 // continueHandshake takes the next step of the handshake, unless the connection has to wait for a leader.
 func (a *connActor) continueHandshake(ctx actor.Context) {
-	if a.pending == nil || a.core.phase != phaseWaiting || !a.mayAnswer(ctx) {
+	if a.core.phase != phaseWaiting {
+		return
+	}
+	if s := a.suspended; s != nil && s.timer == nil {
+		a.awaitLeader(ctx)
+	}
+	if a.pending == nil || !a.mayAnswer(ctx) {
 		return
 	}
 	step := a.pending
 	a.pending = nil
 	switch m := step.(type) {
 	case *messages.Connect:
-		ctx.Send(a.links.Entry(), m)
+		if !a.core.refuseIfBehind() {
+			ctx.Send(a.links.Entry(), m)
+		}
 	case *messages.SessionRefused:
 		a.core.SessionRefused()
 	case *messages.SessionReady:

@@ -44,7 +44,7 @@ func (l *lease) addWaiter(conn *actor.PID) {
 
 // mayAnswer reports whether the connection may forward requests and answer the handshake. If not, a later message ends the wait.
 func (a *connActor) mayAnswer(ctx actor.Context) bool {
-	if a.suspended != nil || a.awaitsLease {
+	if a.waitsForLeader() {
 		return false
 	}
 	if a.leaseHolds() {

@@ -69,7 +69,8 @@ type listenerActor struct {
 // listenerState outlives a restart of the actor: the socket goes on listening, and the pipeline is still there.
 type listenerState struct {
 	serve     *Serve
-	held      *Serve // the Serve before the last Hold, whose settings apply to operator connections
+	suspend   *Suspend // applies to new connections too; nil unless the server waits for a leader
+	held      *Serve   // the Serve before the last Hold, whose settings apply to operator connections
 	operators operatorPort
 	accepted  bool // the acceptor has been started
 	came      engine.Accepted
@@ -103,14 +104,18 @@ func NewListener(rt *engine.Runtime, acceptor engine.Acceptor, o ListenerOptions
 func (k *listenerState) note(msg any) {
 	switch m := msg.(type) {
 	case Serve:
-		k.serve = &m
+		k.serve, k.suspend = &m, nil
+	case Suspend:
+		k.suspend = &m
 	case stage.Relink:
+		k.suspend = nil
 		if k.serve != nil {
 			serve := *k.serve
 			serve.Links = m.Links
 			k.serve = &serve
 		}
 	case Hold:
+		k.suspend = nil
 		if k.serve != nil {
 			k.serve, k.held = nil, k.serve.withoutLinks()
 		}
@@ -215,7 +220,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		s = &Serve{Options: s.Options, Auth: s.Auth}
 		s.Options.HandshakeTimeout = min(s.Options.HandshakeTimeout, spareTimeout)
 	}
-	operators := &a.kept.operators
+	operators, suspend := &a.kept.operators, a.kept.suspend
 	next := &sessionlessConn{all: &a.strangers.count, spare: spare}
 	inbox := new(engine.Inbox)
 	props := a.Rt.InboxProps(inbox, "connection", a.Rt.Dispatchers.Conn(uint64(id)), func() actor.Actor {
@@ -224,6 +229,9 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		// A message leaves the count after it has entered the inbox, so the count must be read first.
 		c.upToDate = func() bool { return c.stats.InStages.Load() == 0 && inbox.Empty() }
 		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held || spare
+		if suspend != nil {
+			c.suspended = &suspension{Suspend: *suspend}
+		}
 		return c
 	})
 	pid, err := ctx.SpawnNamed(props, id.String())

@@ -24,7 +24,7 @@ func (c *Conn) closeIfAnswered() {
 	awaited := c.waits() || c.phase == phaseClosed || c.batch != nil || c.outstanding > 0 || c.backlogged()
 	if c.inputEnded && c.delays.queue.Len() > 0 {
 		c.delays.abandoned = true // a block would keep the connection open indefinitely
-	} else if c.inputEnded && (!awaited || c.delays.handshake != nil) {
+	} else if c.inputEnded && (!awaited || c.handshakeIsHeld()) {
 		c.close("the client closed the connection", true)
 	}
 }

@@ -54,6 +54,8 @@ type Conn struct {
 	stream         *keeperwire.Stream // nil unless the handshake has requested one of ClickHouse's formats
 	legacy         bool               // the client doesn't know the readOnly field
 	reasons        bool               // the client has asked for the reasons of rejections
+	leaderless     bool               // the connection waits for a leader or the lease; the actor sets it
+	asked          connectRequest
 	session        messages.SessionID
 	timeout        int32
 	deadline       int64 // session deadline that the last reported touch led to, in ticks
@@ -113,7 +115,7 @@ func (c *Conn) Bytes(chunk []byte, nowUs int64) messages.Outbox {
 		}
 	}
 	c.noteInput(nowUs)
-	c.delays.pipelined = c.delays.handshake != nil
+	c.delays.pipelined = c.handshakeIsHeld()
 	if c.stream != nil {
 		c.stream.Feed(chunk)
 	} else {
@@ -176,79 +178,6 @@ func (c *Conn) frames(nowUs int64) (out messages.Outbox) {
 		out = append(out, c.touch(nowUs)...)
 	}
 	return out
-}
-
-// connect sends no answer yet: other stages open or reattach the session.
-func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
-	r, err := jute.DecodeConnectRequest(frame)
-	if err != nil {
-		c.close("malformed ConnectRequest: "+err.Error(), false)
-		return nil
-	}
-	c.legacy = !r.HasReadOnly
-	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
-		c.notNow("too many clients are requesting a session (connection_throttle_tokens)")
-		return nil
-	}
-	if c.opts.RejectReason != "" {
-		c.notNow(c.opts.RejectReason)
-		return nil
-	}
-	if c.opts.ReadOnly && (!r.ReadOnly || c.stream != nil) { // ClickHouse always sets the flag, but cannot use a read-only session
-		c.notNow("this server is in read-only mode, and the client does not allow that")
-		return nil
-	}
-	if last := c.lastZxid(); int64(r.LastZxidSeen) > int64(last) {
-		c.close(fmt.Sprintf("the client has seen zxid %v, but this server is only at %v; the client must try another server",
-			r.LastZxidSeen, last), false)
-		return nil
-	}
-	if c.stream != nil && r.Timeout == 0 {
-		r.Timeout = keeperDefaultTimeout
-	}
-	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
-	c.phase, c.allowsReadOnly = phaseWaiting, r.ReadOnly
-	return c.openSession(&messages.Connect{
-		Conn:     c.id,
-		Session:  r.Session,
-		Password: r.Password,
-		Timeout:  min(max(r.Timeout, c.opts.MinTimeout), c.opts.MaxTimeout),
-		Received: nowUs,
-	})
-}
-
-// SessionReady answers the handshake and continues with what has arrived meanwhile.
-func (c *Conn) SessionReady(m *messages.SessionReady, nowUs int64) messages.Outbox {
-	if c.phase != phaseWaiting {
-		return nil
-	}
-	c.session, c.timeout, c.phase = m.Session, m.Timeout, phaseServing
-	c.connectResponse(jute.ConnectResponse{Timeout: m.Timeout, Session: m.Session, Password: m.Password})
-	out := c.frames(nowUs)
-	c.closeIfAnswered()
-	return out
-}
-
-// SessionRefused answers the handshake with zeros, which clients read as "expired", and ends the connection.
-func (c *Conn) SessionRefused() {
-	c.connectResponse(jute.ConnectResponse{Password: make([]byte, messages.PasswordLength)})
-	c.close("the requested session has expired, or its password is wrong", true)
-}
-
-func (c *Conn) connectResponse(r jute.ConnectResponse) {
-	r.HasReadOnly, r.ReadOnly = !c.legacy, c.opts.ReadOnly
-	if c.stream != nil && r.ProtocolVersion == 0 {
-		r.ProtocolVersion = c.stream.Version
-	}
-	var start int
-	c.out, start = jute.BeginFrame(c.out)
-	if c.out = r.Append(c.out); c.reasons {
-		if c.opts.ProvesSessions {
-			c.out = jute.AppendProvesSessions(c.out)
-		}
-		c.out = jute.AppendGivesReasons(c.out)
-	}
-	c.out = jute.EndFrame(c.out, start)
 }
 
 func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {

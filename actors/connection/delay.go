@@ -163,7 +163,7 @@ func (c *Conn) openSession(m *messages.Connect) messages.Outbox {
 
 // awaitsInputEnd reports whether the connection reads although its handshake waits. A client that has given up would otherwise keep its
 // place and get a session. Reading stops with the first further input, which cannot be handled yet.
-func (c *Conn) awaitsInputEnd() bool { return c.delays.handshake != nil && !c.delays.pipelined }
+func (c *Conn) awaitsInputEnd() bool { return c.handshakeIsHeld() && !c.delays.pipelined }
 
 // resume ends the current wait, and forwards requests until another one has to wait. If granted is false, the limits have changed and the
 // first request is presented again.

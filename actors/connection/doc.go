@@ -16,6 +16,6 @@
 //   - Requests that a Limiter delays wait here, in order, and keep their session alive (delay.go).
 //   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).
 //   - While the server has lost its leader (actor_suspend.go) or its lease has lapsed (actor_lease.go), no request is forwarded or
-//     answered, except for authentication.
+//     answered, except for authentication. Handshakes wait too, but only briefly.
 //   - A connection removes itself from the connection table before it reports that it has closed.
 package connection

@@ -1,6 +1,7 @@
 package final
 
 import (
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -10,6 +11,7 @@ func (cp *completer) answerHandshake(c *connState, r *messages.Request, code mes
 	answer := handshake.AnswerOf(r)
 	ready := &messages.SessionReady{Conn: c.id, Session: r.Session, Timeout: answer.Timeout, Password: answer.Password}
 	switch {
+	case code == failover.ErrCheckAgain: // another answer follows
 	case code != messages.ErrOK && answer.Kind == handshake.OpenLocal:
 		cp.replies.send(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
 	case code != messages.ErrOK:

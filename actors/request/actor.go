@@ -140,7 +140,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.core.SessionClosed(m)
 	case stage.SessionsMoved:
 		a.core.sessionsMoved(m)
-	case stage.HoldWrites, stage.CatchUp, failover.Abandoned, stage.Relink, stage.Resubmitted:
+	case stage.HoldWrites, stage.CatchUp, failover.Reconnects, failover.Abandoned, stage.Relink, stage.Resubmitted:
 		a.changeLeader(ctx)
 	case *messages.SessionsExpired:
 		m = a.core.stillExpired(m, a.env.Clock.MonoUs())
@@ -168,6 +168,10 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 	case stage.CatchUp:
 		a.logDetached(a.core.catchUp(m))
 		a.flush(ctx)
+	case failover.Reconnects:
+		for _, ask := range m.Items {
+			a.core.revalidateAgain(ask)
+		}
 	case failover.Abandoned:
 		for _, c := range m.Conns {
 			a.core.detach(c)
@@ -182,6 +186,7 @@ func (a *requestActor) changeLeader(ctx actor.Context) {
 		a.core.Resubmit()
 		ctx.Send(a.env.Commit, stage.Resubmit{})
 	case stage.Resubmitted:
+		a.core.forgetReconnects(func(c messages.ConnID) bool { return a.env.Conns.PID(c) == nil })
 		a.core.Resubmitted()
 		a.forgetLostSessions()
 	}

@@ -66,6 +66,26 @@ func (p *Processor) detach(c failover.AbandonedConn) {
 	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: c.Conn, Reason: "cannot continue under the new leader: " + c.Reason})
 }
 
+// revalidateAgain repeats a reconnect whose answer a failed leader has decided, unless a later connection has requested the session.
+func (p *Processor) revalidateAgain(ask *messages.Revalidate) {
+	if conn, ok := p.bound[ask.Session]; ok && conn != ask.Conn {
+		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: ask.Conn, Reason: "the session was reattached by another connection"})
+		return
+	}
+	p.bound[ask.Session] = ask.Conn
+	p.revalidate(ask)
+}
+
+// forgetReconnects drops the questions for connections that have ended during a change of leader. Their clients have gone to other members,
+// from which a late question would take the session away.
+func (p *Processor) forgetReconnects(ended func(messages.ConnID) bool) {
+	for _, id := range slices.Sorted(maps.Keys(p.revalidating)) {
+		if conn := p.revalidating[id].Conn; ended(conn) {
+			p.ConnClosed(&messages.ConnClosed{Conn: conn, Session: id})
+		}
+	}
+}
+
 // touches returns a report of all attached sessions. A client's lease relies on the leader having its activity before it answers the next
 // sync, and the reports since the last contact with a leader were lost.
 func (p *Processor) touches() *messages.Touches {

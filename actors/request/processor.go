@@ -234,7 +234,13 @@ func (p *Processor) Connect(m *messages.Connect) {
 		return
 	}
 	ask.Password = m.Password
-	if p.revalidating[m.Session] = ask; p.prep == prepOpen {
+	p.revalidate(ask)
+}
+
+// revalidate sends a question to the leader, or keeps it for the next one.
+func (p *Processor) revalidate(ask *messages.Revalidate) {
+	p.revalidating[ask.Session] = ask
+	if p.prep == prepOpen {
 		p.unsent = append(p.unsent, ask)
 	}
 }
@@ -269,14 +275,15 @@ func (p *Processor) newID() messages.SessionID {
 
 // Revalidated takes the tracker's answer about a session that a client wants to reattach.
 func (p *Processor) Revalidated(m *messages.Revalidated) {
+	answer := handshake.Answer{Kind: handshake.Resume, Timeout: m.Timeout}
 	if ask := p.revalidating[m.Session]; ask != nil && ask.Conn == m.Conn {
+		answer.Password = ask.Password
 		delete(p.revalidating, m.Session)
 		delete(p.moved, m.Conn) // the earlier moves precede this one
 	}
 	if p.bound[m.Session] != m.Conn {
 		return // meanwhile another connection has the session, or this one has ended
 	}
-	answer := handshake.Answer{Kind: handshake.Resume, Timeout: m.Timeout}
 	if !m.Valid {
 		answer.Kind = handshake.Refuse
 		delete(p.bound, m.Session)

@@ -65,6 +65,7 @@ type visit struct {
 	life      *life              // of the server, when it granted the session
 	onReady   func(*visit)       // is called when the session is granted; may be nil
 	droppedAt int64              // when the server closed it while it was in use; 0 if it did not
+	heldSince int64              // since when its handshake is known to wait at a member without a leader, or 0
 	timedOut  bool               // the client closed it because the server was silent
 	rescued   bool               // the session comes from a member that was cut off, and must still exist
 }
@@ -298,8 +299,9 @@ func (v *visit) handshake(frame []byte) {
 			c.w.operator.sessionGranted(r.Session)
 		}
 	}
-	c.session, c.password, v.ready = r.Session, r.Password, true
 	v.session, v.life = r.Session, v.s.life
+	v.countHeldHandshake(c.session != 0)
+	c.session, c.password, v.ready = r.Session, r.Password, true
 	c.w.stats.add("session served")
 	c.w.trace.say(c.name, "has session %v at %s", c.session, v.s.name)
 	v.rearm()

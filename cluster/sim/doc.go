@@ -59,7 +59,8 @@
 //     reason (failover_checks.go).
 //   - A member without a leader answers no ping and no read, and grants no session (leaderless.go, here and in package guarantees). The
 //     other modes check this too, except with permanent faults or a slow CPU.
-//   - A member without a leader disconnects in time, and the session continues on another member (failover_checks.go).
+//   - A member without a leader disconnects in time, and the session continues on another member (failover_checks.go). It holds a
+//     handshake for at most a second (failover_handshakes.go).
 //
 // TestPlantedBugsInFailover shows that package guarantees finds a write that is resubmitted twice, a rejected write that runs after a later
 // one, a resubmitted write of a session that has moved, and a ping that is answered without a leader. To run 5,000 seeds, use

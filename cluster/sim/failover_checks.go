@@ -28,6 +28,7 @@ func (f *failover) noticeTime() time.Duration { return f.plan.syncTime() + 2*f.p
 // checkDeadlines checks that members without a leader have disconnected their clients in time. The time counts from the partition, if
 // there is one, and from the moment at which the member's status showed the loss.
 func (f *failover) checkDeadlines() {
+	f.checkHandshakes()
 	for _, v := range f.connected() {
 		l := v.s.life
 		if l == nil || l.process.paused || v.life != l || f.net.Impaired(v.c.name, v.s.name) {

@@ -18,6 +18,7 @@ type sceneConn struct {
 	split    jute.Splitter
 	session  messages.SessionID
 	password []byte
+	seen     messages.Zxid // the lastZxidSeen of a connection that continues this one
 	xid      int32
 	pending  []*sceneCall
 	events   int
@@ -41,7 +42,7 @@ func (e *scene) dial(s *server, timeout time.Duration, former *sceneConn) *scene
 	c := &sceneConn{e: e, s: s, host: fmt.Sprint("client", e.conns), split: jute.Splitter{Limit: 1 << 20}, xid: int32(1000 * e.conns)}
 	r := jute.ConnectRequest{Timeout: int32(timeout.Milliseconds()), Password: make([]byte, messages.PasswordLength), HasReadOnly: true}
 	if former != nil {
-		r.Session, r.Password = former.session, former.password
+		r.Session, r.Password, r.LastZxidSeen = former.session, former.password, former.seen
 	}
 	e.net.Host(c.host).Dial(s.address(clientPort), time.Second, func(t engine.Transport, err error) {
 		if err != nil {

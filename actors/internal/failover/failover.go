@@ -11,6 +11,12 @@ import (
 // so no client receives it.
 const ErrOutcomeLost messages.ErrCode = math.MinInt32
 
+// ErrCheckAgain is the outcome of an answer to a reconnect that a failed leader has decided. The final stage discards such an answer.
+const ErrCheckAgain messages.ErrCode = math.MinInt32 + 1
+
+// Reconnects lists the reconnects that have ended with ErrCheckAgain. The request processor presents them to the new leader.
+type Reconnects struct{ Items []*messages.Revalidate }
+
 // CatchUp is a stage.CatchUp on its way from the request processor to the commit processor.
 type CatchUp struct {
 	stage.CatchUp

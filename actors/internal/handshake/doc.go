@@ -16,6 +16,9 @@
 // A refusal waits for the barrier too. A leader that has been replaced cannot know whether a session is alive, and the last writes of an
 // expired session must not take effect after its client has moved on.
 //
+// If the leader fails before the barrier completes, it may have been replaced before it decided, and the next leader may not know of the
+// move. The answer is then discarded, and the reconnect starts again with the validation (failover.Reconnects).
+//
 // A waiting client sends nothing that would keep its session alive. Its connection is therefore closed after half the session timeout, and
 // its next attempt renews the session.
 //

@@ -21,7 +21,7 @@ const (
 type Answer struct {
 	Kind     Kind
 	Timeout  int32  // milliseconds
-	Password []byte // of a local session; that of a global session is in the tree
+	Password []byte // of a local session, or the one that the client has presented to the leader for a global session
 }
 
 // Request returns the request that carries the answer.

@@ -116,7 +116,7 @@ type (
 	AdmitClients struct{ ReadOnly bool }
 	// RejectClients gives new clients no session, for the given reason. They may still send four-letter words.
 	RejectClients struct{ Reason string }
-	// SuspendClients keeps the connected clients waiting for a new leader.
+	// SuspendClients keeps the connected clients and new handshakes waiting for a leader.
 	SuspendClients struct{ Limits HoldLimits }
 )
 

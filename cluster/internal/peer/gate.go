@@ -40,10 +40,6 @@ func (g *gate) mayOpen() bool { return g.m.generation > g.outdated }
 
 // open admits clients to the current role's pipeline.
 func (g *gate) open(role stage.Role) {
-	if g.lapse != nil {
-		g.openHolding()
-		return
-	}
 	g.admit(role)
 	g.publishView()
 }
@@ -51,8 +47,8 @@ func (g *gate) open(role stage.Role) {
 // openReadOnly admits clients that allow read-only mode.
 func (g *gate) openReadOnly() {
 	g.m.emit(AdmitClients{ReadOnly: true})
-	g.publishView()
 	g.readOnly = true
+	g.publishView()
 }
 
 // reopen links the connected clients to the pipeline's new stages after a change of leader. With leaderServes=no, the new leader
@@ -70,10 +66,6 @@ func (g *gate) reopen(was, role stage.Role, epoch uint32) {
 		return
 	}
 	m.send(Listeners, stage.Relink{Role: role, Epoch: epoch})
-	if g.suspended || g.holding {
-		g.open(role)
-		return
-	}
 	g.publishView()
 }
 
@@ -86,8 +78,13 @@ func (g *gate) admit(role stage.Role) {
 	g.m.emit(AdmitClients{})
 }
 
+// publishView opens the gate for the current role. During a lapse, the gate holds instead.
 func (g *gate) publishView() {
 	g.serving, g.suspended, g.holding = g.m.generation, false, false
+	if g.lapse != nil && !g.readOnly {
+		g.hold()
+		return
+	}
 	g.m.emit(SetView{g.serving})
 }
 
@@ -145,7 +142,7 @@ func (g *gate) suspend(generation int, contactMs int64) {
 	}
 }
 
-// holdClients starts the wait of the connected clients, or disconnects them if failovers are disabled.
+// holdClients starts the wait of connected and new clients, or disconnects them if failovers are disabled.
 func (g *gate) holdClients(contactMs int64) {
 	m := g.m
 	if m.config.HoldClients <= 0 {
@@ -153,7 +150,6 @@ func (g *gate) holdClients(contactMs int64) {
 		m.emit(RejectClients{reasonLooking})
 		return
 	}
-	m.emit(RejectClients{reasonLooking}) // new clients should try another member
 	m.emit(SuspendClients{HoldLimits{Limit: m.config.HoldClients, Silent: time.Duration(m.nowMs()-contactMs) * time.Millisecond}})
 }
 
@@ -163,11 +159,6 @@ func (g *gate) leaseLapsed(e LeaseLapsed) {
 		g.m.emit(SetView{})
 		g.hold()
 	}
-}
-
-func (g *gate) openHolding() {
-	g.serving, g.suspended = g.m.generation, false
-	g.hold()
 }
 
 func (g *gate) hold() {
@@ -189,8 +180,12 @@ func (g *gate) leaseRenewed() {
 		return
 	}
 	env := &s.pipeline.env
+	if g.m.config.HoldClients <= 0 {
+		g.open(env.Role)
+		return
+	}
 	g.m.send(Listeners, stage.Relink{Role: env.Role, Epoch: env.Epoch})
-	g.open(env.Role)
+	g.publishView()
 }
 
 // HoldLimits decides how long a connection waits for a new leader.
@@ -203,6 +198,8 @@ const (
 	// electionGrace is how long a session waits at most for an election although it has no safe time left.
 	electionGrace = time.Second
 	graceRecheck  = 50 * time.Millisecond
+	// minHosts accounts for the C client, which gives a host a third of the timeout in an ensemble of any size.
+	minHosts = 3
 )
 
 // Remaining implements connection.Suspend for a connection that has waited for some time.
@@ -216,6 +213,19 @@ func (h HoldLimits) Remaining(timeout, waited time.Duration, reachesQuorum func(
 	}
 	if grace := min(h.Limit, electionGrace, timeout/4) - waited; grace > 0 && reachesQuorum() {
 		return min(grace, graceRecheck)
+	}
+	return 0
+}
+
+// Handshake implements connection.Suspend for a connect request that has been unanswered for some time, in an ensemble of a given size.
+//
+// A refusal sends the client to the next member, and after the last one into its library's backoff, so waiting for an election is faster.
+// It must not cost the client its session if this member is the one that is cut off. Libraries give each host an equal share of the session
+// timeout. The wait ends after half of that, so the client has not yet moved on when its request reaches the new leader.
+func (h HoldLimits) Handshake(timeout, waited, unanswered time.Duration, members int, reachesQuorum func() bool) time.Duration {
+	share := (timeout / time.Duration(max(members, minHosts))).Truncate(time.Millisecond) // clocks count microseconds
+	if left := min(h.Limit-waited, share/2-unanswered, electionGrace-min(waited, unanswered)); left > 0 && reachesQuorum() {
+		return min(left, graceRecheck)
 	}
 	return 0
 }

@@ -29,3 +29,29 @@ func TestHowLongAConnectionWaitsForALeader(t *testing.T) {
 		}
 	}
 }
+
+func TestHowLongAHandshakeWaitsForALeader(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		timeout, waited, unanswered time.Duration
+		members                     int
+		quorum                      bool
+		want                        time.Duration
+	}{
+		"a second":                          {30 * s, 2 * s, 0, 3, true, s},
+		"cut off":                           {30 * s, 0, 0, 3, false, 0},
+		"half of the host's share":          {4 * s, 0, 0, 5, true, 4 * s / 10},
+		"at least three hosts":              {3 * s, 0, 0, 2, true, s / 2},
+		"in flight when the leader failed":  {30 * s, 0, 2 * s, 3, true, s},
+		"the share counts from the request": {9 * s, 0, s, 3, true, s / 2},
+		"the setting":                       {30 * s, 5*s - s/10, 0, 3, true, s / 10},
+	} {
+		var held time.Duration
+		for more := time.Duration(1); more > 0; held += more {
+			more = HoldLimits{Limit: 5 * s}.Handshake(c.timeout, c.waited+held, c.unanswered+held, c.members, func() bool { return c.quorum })
+		}
+		if held != c.want {
+			t.Errorf("%s: %v, want %v", name, held, c.want)
+		}
+	}
+}

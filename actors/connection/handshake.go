@@ -1,0 +1,102 @@
+package connection
+
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// connectRequest is what a connection remembers of its client's ConnectRequest.
+type connectRequest struct {
+	lastZxidSeen messages.Zxid
+	atUs         int64 // when it arrived, in monotonic microseconds
+	timeout      int32 // the requested or the negotiated timeout, whichever is shorter, in milliseconds
+}
+
+// connect sends no answer yet: other stages open or reattach the session.
+func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
+	r, err := jute.DecodeConnectRequest(frame)
+	if err != nil {
+		c.close("malformed ConnectRequest: "+err.Error(), false)
+		return nil
+	}
+	c.legacy = !r.HasReadOnly
+	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
+		c.notNow("too many clients are requesting a session (connection_throttle_tokens)")
+		return nil
+	}
+	if c.opts.RejectReason != "" {
+		c.notNow(c.opts.RejectReason)
+		return nil
+	}
+	if c.opts.ReadOnly && (!r.ReadOnly || c.stream != nil) { // ClickHouse always sets the flag, but cannot use a read-only session
+		c.notNow("this server is in read-only mode, and the client does not allow that")
+		return nil
+	}
+	if c.stream != nil && r.Timeout == 0 {
+		r.Timeout = keeperDefaultTimeout
+	}
+	c.asked = connectRequest{lastZxidSeen: r.LastZxidSeen, atUs: nowUs, timeout: min(r.Timeout, c.opts.MaxTimeout)}
+	if !c.leaderless && c.refuseIfBehind() { // otherwise the next leader may bring this server up to date
+		return nil
+	}
+	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
+	c.phase, c.allowsReadOnly = phaseWaiting, r.ReadOnly
+	return c.openSession(&messages.Connect{
+		Conn:     c.id,
+		Session:  r.Session,
+		Password: r.Password,
+		Timeout:  min(max(r.Timeout, c.opts.MinTimeout), c.opts.MaxTimeout),
+		Received: nowUs,
+	})
+}
+
+// refuseIfBehind closes the connection if its client has seen a later state than this server has, and reports whether it did.
+func (c *Conn) refuseIfBehind() bool {
+	seen, last := c.asked.lastZxidSeen, c.lastZxid()
+	if int64(seen) <= int64(last) {
+		return false
+	}
+	c.close(fmt.Sprintf("the client has seen zxid %v, but this server is only at %v; the client must try another server", seen, last), false)
+	return true
+}
+
+// handshakeIsHeld reports whether the handshake waits for a limit or for a leader.
+func (c *Conn) handshakeIsHeld() bool {
+	return c.delays.handshake != nil || (c.leaderless && c.phase == phaseWaiting)
+}
+
+// SessionReady answers the handshake and continues with what has arrived meanwhile.
+func (c *Conn) SessionReady(m *messages.SessionReady, nowUs int64) messages.Outbox {
+	if c.phase != phaseWaiting {
+		return nil
+	}
+	c.session, c.timeout, c.phase = m.Session, m.Timeout, phaseServing
+	c.connectResponse(jute.ConnectResponse{Timeout: m.Timeout, Session: m.Session, Password: m.Password})
+	out := c.frames(nowUs)
+	c.closeIfAnswered()
+	return out
+}
+
+// SessionRefused answers the handshake with zeros, which clients read as "expired", and ends the connection.
+func (c *Conn) SessionRefused() {
+	c.connectResponse(jute.ConnectResponse{Password: make([]byte, messages.PasswordLength)})
+	c.close("the requested session has expired, or its password is wrong", true)
+}
+
+func (c *Conn) connectResponse(r jute.ConnectResponse) {
+	r.HasReadOnly, r.ReadOnly = !c.legacy, c.opts.ReadOnly
+	if c.stream != nil && r.ProtocolVersion == 0 {
+		r.ProtocolVersion = c.stream.Version
+	}
+	var start int
+	c.out, start = jute.BeginFrame(c.out)
+	if c.out = r.Append(c.out); c.reasons {
+		if c.opts.ProvesSessions {
+			c.out = jute.AppendProvesSessions(c.out)
+		}
+		c.out = jute.AppendGivesReasons(c.out)
+	}
+	c.out = jute.EndFrame(c.out, start)
+}
