@@ -67,14 +67,26 @@ func (p *Process) Kill() error {
 func (p *Process) freeze() error {
 	_ = syscall.Kill(-p.PID(), syscall.SIGSTOP)
 	err := p.cmd.Process.Signal(syscall.SIGSTOP) // It may have left its group.
-	var status syscall.WaitStatus
-	for (err == nil && !status.Stopped()) || errors.Is(err, syscall.EINTR) {
-		_, err = syscall.Wait4(p.PID(), &status, syscall.WUNTRACED, nil)
+	if err == nil {
+		err = awaitStopped(p.PID())
 	}
 	if err != nil {
 		return fmt.Errorf("freeze %s: %w; see %s", p.cmd.Path, err, p.log.Name())
 	}
 	return nil
+}
+
+func awaitStopped(pid int) error {
+	for {
+		var status syscall.WaitStatus
+		_, err := syscall.Wait4(pid, &status, syscall.WUNTRACED, nil)
+		if err == nil && (status.Exited() || status.Signaled()) { // On macOS and BSD, Stopped is false after SIGSTOP.
+			return os.ErrProcessDone
+		}
+		if !errors.Is(err, syscall.EINTR) {
+			return err
+		}
+	}
 }
 
 // Stop asks the process to end and waits for it. One that does not listen is
