@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/guarantees/internal/model"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // G1: each write is executed at most once, an acknowledged write is in the log, and a write that failed is not.
@@ -135,13 +136,13 @@ func (t *transaction) resembles(r *request) bool {
 		return r.op == t.header.Op
 	}
 	return !slices.ContainsFunc(model.Changes(t.body), func(change messages.TxnBody) bool {
-		path, data := messages.TxnPath(change), []byte(nil)
+		path, data := jute.AppendString(nil, messages.TxnPath(change)), []byte(nil) // with its length, so that /a differs from /ab
 		switch c := change.(type) {
 		case *messages.CreateTxn:
-			path, data = strings.TrimRight(path, "0123456789"), c.Data
+			path, data = []byte(strings.TrimRight(c.Path, "0123456789")), c.Data
 		case *messages.SetDataTxn:
 			data = c.Data
 		}
-		return !bytes.Contains(r.body, []byte(path)) || !bytes.Contains(r.body, data)
+		return !bytes.Contains(r.body, path) || !bytes.Contains(r.body, data)
 	})
 }
