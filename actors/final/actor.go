@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -34,6 +35,7 @@ type finalActor struct {
 	watchers watchReporter
 	steps    steps.Runner
 	reading  bool // a message for the next step of the long reads is on its way
+	lost     bool // the next batch has lost outcomes
 
 	sorting engine.Timer // for sortMore; nil: no children have to be put in order
 	unused  engine.Timer // for dropOrders; nil: there are none to drop
@@ -49,6 +51,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	a.core.reader.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
 	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
 	a.core.panicked = func(r *messages.Request, reason any) { env.RequestPanicked(stage.NameFinal, r, reason) }
+	a.core.completer.onLeader = custom.NeededWrites(env.Options.Stages)
 	a.core.completer.outcomeLost = func(r *messages.Request) {
 		const text = "closing connections after a change of leader: the error of a rejected write was lost"
 		engine.Limited(env.Runtime).On(&env.Log, zerolog.InfoLevel, text).Stringer("session", r.Session).Msg(text)
@@ -120,6 +123,8 @@ func (a *finalActor) handle(ctx actor.Context) {
 	case stage.Quiesce:
 		a.flush(ctx)
 		ctx.Send(m.To, stage.Quiet{Stage: stage.NameFinal})
+	case failover.OutcomesLost:
+		a.lost = true
 	case stage.Relink:
 		a.env.Relink(m)
 		a.core.applier.compare = nil
@@ -144,6 +149,10 @@ func (a *finalActor) deliveries(ctx actor.Context, m *messages.Deliveries) {
 		return
 	}
 	began := a.env.Clock.MonoUs()
+	if a.lost {
+		a.lost = false
+		a.core.completer.placeLostOutcomes(m.Items)
+	}
 	a.env.Metrics.Timeline.Apply(m.Items)
 	a.deliverAll(ctx, m.Items, began)
 	a.env.Metrics.Timeline.Applied(a.env.Clock.MonoUs)

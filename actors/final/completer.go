@@ -13,6 +13,8 @@ type completer struct {
 	reader  *reader
 
 	outcomeLost func(r *messages.Request) // called for a connection that is closed for that reason (lost_outcome.go); may be nil
+
+	onLeader func(*messages.Request, *messages.Proposal) bool // see custom.NeededWrites
 }
 
 // complete answers a rejected write, or a sync, a linearizable read or a reattached session that has waited long enough.

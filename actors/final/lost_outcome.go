@@ -1,22 +1,19 @@
 package final
 
 import (
-	"slices"
-
 	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/prep"
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // resolveLostOutcomes reconstructs the lost outcomes among the leading deliveries that belong to one connection and have no transaction,
 // and returns the number of those deliveries. If that fails for one write, the connection is closed before the first of them. Otherwise
 // the client would see a state in which that write is valid, and later find that only the writes after it were executed.
-func (cp *completer) resolveLostOutcomes(items []messages.Delivery) (n int) {
-	first := &items[0]
-	for ; n < len(items) && items[n].Proposal == nil && items[n].Request.Conn == first.Request.Conn; n++ {
-		d := &items[n]
-		if d.Refusal == nil || d.Refusal.Err != failover.ErrOutcomeLost {
+func (cp *completer) resolveLostOutcomes(items []messages.Delivery) int {
+	first, n := &items[0], leadingRun(items)
+	for i := range n {
+		d := &items[i]
+		if !isLost(d) {
 			continue
 		}
 		d.Refusal = cp.reconstruct(&d.Request)
@@ -31,13 +28,30 @@ func (cp *completer) resolveLostOutcomes(items []messages.Delivery) (n int) {
 	return n
 }
 
-// reconstruct returns the outcome of a write that a failed leader has rejected with an unknown error. The tree is just before a later
-// write of the same session, at a point where the request was in progress. An error that the request gets at this point is therefore a
-// linearizable result. If the request would succeed, or if a custom stage may have changed it, the connection is closed without a reply.
+// leadingRun returns the number of leading deliveries that belong to one connection and have no transaction.
+func leadingRun(items []messages.Delivery) (n int) {
+	for n < len(items) && items[n].Proposal == nil && items[n].Request.Conn == items[0].Request.Conn {
+		n++
+	}
+	return n
+}
+
+func isLost(d *messages.Delivery) bool {
+	return d.Refusal != nil && d.Refusal.Err == failover.ErrOutcomeLost
+}
+
+// canReconstruct reports whether a request has reached the old leader's prep as this member knows it. A stage at BeforePrep may have
+// changed or rejected the requests that it selects.
+func (cp *completer) canReconstruct(r *messages.Request) bool {
+	return cp.options != nil && r.Op.IsWrite() && r.Op != messages.OpReconfig && !cp.onLeader(r, nil)
+}
+
+// reconstruct returns the outcome of a write that a failed leader has rejected with an unknown error. The tree is in a state that was
+// current while the request was in progress: just before a later write of the same session, or where placeLostOutcomes has moved it. An
+// error that the request gets in this state is therefore a linearizable result. Without an error, the connection is closed without a reply.
 func (cp *completer) reconstruct(r *messages.Request) (outcome *messages.Completion) {
 	unknown := &messages.Completion{Ticket: r.Ticket, Err: messages.ErrSessionMoved}
-	onLeader := func(s stage.Custom) bool { return s.StagePlace() == stage.BeforePrep }
-	if cp.options == nil || !r.Op.IsWrite() || r.Op == messages.OpReconfig || slices.ContainsFunc(cp.options.Stages, onLeader) {
+	if !cp.canReconstruct(r) {
 		return unknown
 	}
 	defer cp.rejectOnPanic(r, &outcome)

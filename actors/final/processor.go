@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -57,7 +58,7 @@ func New(t *tree.Tree, reg *auth.Registry, m *engine.Metrics, alive func(message
 	f.replies = f.reader.replies
 	f.watches = &watchSet{environment: env, table: watch.New(), conns: f.conns, replies: f.replies}
 	f.reader.watches = f.watches
-	f.completer = &completer{environment: env, conns: f.conns, replies: f.replies, reader: f.reader}
+	f.completer = &completer{environment: env, conns: f.conns, replies: f.replies, reader: f.reader, onLeader: custom.NeededWrites(nil)}
 	f.scheduler = &scheduler{
 		environment: env, conns: f.conns, replies: f.replies, reader: f.reader, completer: f.completer, estimator: newEstimator(f.reader),
 	}
