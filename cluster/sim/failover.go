@@ -43,6 +43,8 @@ type round struct {
 	repairs   []func()
 	witnesses []*visit // the connections that were open when the leader was removed
 	paths     []string // nodes that were written around the failover
+
+	lostOutcomes []lostOutcome // that have not been answered yet
 }
 
 func newRound(now int64) *round {
@@ -71,6 +73,9 @@ func (w *World) drawFailover(r *rand.Rand) {
 		place := pick(r, custom.BeforeRequest, custom.BeforePrep, custom.BeforePrep, custom.BeforeProposal, custom.BeforeReply)
 		w.stages = holdingStages(r.Uint64(), 20*ms, place)
 		w.stats.add("run with a stage at " + place.String())
+	} else if r.IntN(3) == 0 {
+		w.stages = unrelatedStages(custom.BeforePrep, custom.BeforeProposal)
+		w.stats.add("run with stages for other paths")
 	}
 }
 
@@ -169,6 +174,8 @@ func (f *failover) observe(a *recorder, msg any) {
 		if a.kind == "learnerhandler" && !a.l.hasLeader() && !m.InPlace {
 			f.needsTree[a.s] = true
 		}
+	case *messages.Deliveries:
+		f.noteLostOutcomes(a.given)
 	case election.LeaderElsewhere:
 		f.overtaken[a.s] = true
 	case *messages.SnapBegin:

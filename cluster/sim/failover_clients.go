@@ -41,7 +41,9 @@ func (f *failover) prepare() {
 	f.work(2, 8*f.plan.delay)
 	switch f.rand.IntN(5) {
 	case 0, 1:
-		f.stall(leader, f.other(leader))
+		s := f.other(leader)
+		f.stall(leader, s)
+		f.outdateRejections(s)
 	case 2:
 		f.stall(f.other(leader), leader)
 	case 3:
@@ -139,6 +141,45 @@ func (f *failover) rejectThenEnable(v *visit) {
 	f.set(v, path)
 	f.create(v, path)
 	f.get(v, path, true)
+}
+
+// outdateRejections lets a client of a member that does not hear from the leader send writes that are rejected. A client of another member
+// makes each of them valid, and only then does a write follow that is committed. Some of the writes have another error in a state that was
+// outdated when they were sent.
+func (f *failover) outdateRejections(s *server) {
+	visits := f.connected()
+	here := slices.IndexFunc(visits, func(v *visit) bool { return v.s == s })
+	elsewhere := slices.IndexFunc(visits, func(v *visit) bool { return v.s != s })
+	if here < 0 || elsewhere < 0 || f.rand.IntN(3) == 0 {
+		return
+	}
+	v, other, roundTrip := visits[here], visits[elsewhere], 4*f.plan.delay+2*f.plan.jitter+f.plan.diskDelay
+	step := func(by *visit, act func(*visit, string), path string) {
+		if by.usable() {
+			act(by, path)
+			f.pass(roundTrip)
+		}
+	}
+	for range 1 + f.rand.IntN(2) {
+		path := f.newPath()
+		if f.rand.IntN(2) == 0 {
+			step(v, func(v *visit, path string) { f.get(v, path, true) }, path)
+			step(v, f.set, path)
+			step(other, f.create, path)
+			continue
+		}
+		f.paths = append(f.paths, path+"/c")
+		step(other, f.create, path)
+		step(other, f.create, path+"/c")
+		step(v, f.create, path+"/c")
+		step(other, f.delete, path+"/c")
+	}
+	step(v, f.create, f.newPath())
+}
+
+func (f *failover) delete(v *visit, path string) {
+	r := jute.PathVersion{Path: path, Version: -1}
+	v.ask(question{op: messages.OpDelete, path: path}, r.Append(nil))
 }
 
 // compete lets two clients create the same node, so that one rejection depends on a proposal that may be lost.

@@ -22,9 +22,10 @@ func TestPlantedBugsInFailover(t *testing.T) {
 		newBug    func() interceptor
 	}{
 		{"a write is resubmitted twice", `^G1: `, 2, resubmitTwice},
-		{"a rejected write runs after a later one", `^G1: .* has a value that no write|^G2: .* took effect before`, 3, resubmitRejected},
+		{"a rejected write runs after a later one", `^G1: .* has a value that no write|^G2: .* took effect before`, 10, resubmitRejected},
 		{"a ping is answered without a leader", `^F2: .* answered a ping`, 1, dropMessages[connection.Suspend]},
 		{"a write of a moved session is resubmitted", `^G2: .* took effect after`, 2, dropMessages[stage.SessionsMoved]},
+		{"a lost rejection is answered in an outdated state", `^G1: .* was rejected in a state that is older`, 19, answerLostOutcomesFirst},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			report := regexp.MustCompile(c.report)
@@ -44,10 +45,45 @@ func TestPlantedBugsInFailover(t *testing.T) {
 	}
 }
 
+// The seeds reach a lost rejection that no longer holds before the session's next write, on members that have stages for other paths. The
+// patches lost-rejection-*.patch in .ci/mutants make this test fail.
+func TestFailoverReconstructsOutdatedRejections(t *testing.T) {
+	const firstSeed = 39 // a seed that has reached it
+	for seed := uint64(firstSeed); seed < firstSeed+400; seed++ {
+		r := Run(WithFailover(Options{Seed: seed}))
+		if r.Property != "" {
+			t.Fatalf("seed %d violates %s: %s", seed, r.Property, r.Reason)
+		}
+		if r.Stats.Counts[reconstructedEarlier] > 0 && r.Stats.Counts["run with stages for other paths"] > 0 {
+			t.Logf("seed %d", seed)
+			return
+		}
+	}
+	t.Error("no seed has reconstructed a rejection in an earlier state")
+}
+
 func dropMessages[T any]() interceptor {
 	return func(_ *recorder, ctx actor.Context) bool {
 		_, ok := ctx.Message().(T)
 		return ok
+	}
+}
+
+// answerLostOutcomesFirst moves a lost rejection before all transactions of its batch, if it is the first delivery of its session.
+func answerLostOutcomesFirst() interceptor {
+	return func(a *recorder, ctx actor.Context) bool {
+		m, ok := ctx.Message().(*messages.Deliveries)
+		if !ok || a.kind != stage.NameFinal {
+			return false
+		}
+		for i, d := range m.Items {
+			earlier := func(other messages.Delivery) bool { return other.Request.Session == d.Request.Session }
+			if d.Refusal != nil && d.Refusal.Err == errOutcomeLost && !slices.ContainsFunc(m.Items[:i], earlier) {
+				copy(m.Items[1:], m.Items[:i])
+				m.Items[0] = d
+			}
+		}
+		return false
 	}
 }
 

@@ -43,7 +43,7 @@ func (v *visit) reply(frame []byte) {
 		l.replied(v, q, h)
 	}
 	if f := w.failover; f != nil {
-		f.checkReply(v, q, h.Err)
+		f.checkReply(v, q, h)
 	}
 	v.last, v.c.last, w.told = h.Zxid, max(v.c.last, h.Zxid), max(w.told, h.Zxid)
 	switch {

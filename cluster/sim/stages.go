@@ -52,6 +52,27 @@ func holdingStages(seed uint64, maxHold time.Duration, places ...stage.Place) (s
 	return stages
 }
 
+// unrelatedStage starts the ids of the stages that unrelatedStages returns.
+const unrelatedStage = "unrelated"
+
+// unrelatedStages returns a stage for each of the hook points. Its filter selects a subtree that no client uses.
+func unrelatedStages(places ...stage.Place) (stages []stage.Custom) {
+	for _, place := range places {
+		active, err := custom.Spec{
+			ID: fmt.Sprintf("%s%d", unrelatedStage, place), Place: place, Policy: custom.PassOn, Subtrees: true,
+			Filter: func(custom.Settings) custom.Filter { return custom.Filter{Paths: []string{"/unused/subtree"}} },
+			New: func(*custom.Env) (custom.Stage, error) {
+				return custom.StageFunc(func(batch []custom.Item) []custom.Item { return batch }), nil
+			},
+		}.Configure(nil)
+		if err != nil {
+			panic(err) // the specification is constant
+		}
+		stages = append(stages, active)
+	}
+	return stages
+}
+
 // drawFeatures gives every fourth run a stage that holds items.
 func (w *World) drawFeatures(seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 20))
