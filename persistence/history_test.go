@@ -1,6 +1,7 @@
 package persistence
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -69,6 +70,65 @@ func TestLogFloor(t *testing.T) {
 	} {
 		if got, ok, err := s.LogFloor(asked); got != want || !ok || err != nil {
 			t.Errorf("floor of %v: %v %v %v, want %v", asked, got, ok, err, want)
+		}
+	}
+}
+
+// countingFS counts the bytes that are read from the files that it has opened for reading.
+type countingFS struct {
+	disk.FS
+	read int
+}
+
+type countingFile struct {
+	disk.File
+	fs *countingFS
+}
+
+func (c *countingFS) Open(name string) (disk.File, error) {
+	f, err := c.FS.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return countingFile{f, c}, nil
+}
+
+func (f countingFile) ReadAt(b []byte, off int64) (int, error) {
+	n, err := f.File.ReadAt(b, off)
+	f.fs.read += n
+	return n, err
+}
+
+// A new leader sends the end of its log to a learner while all clients wait. It does not read the preallocated space for that.
+func TestSendingTheLogSkipsPreallocatedSpace(t *testing.T) {
+	fs := &countingFS{FS: disk.NewMemFS()}
+	s, err := OpenStore(StoreOptions{FS: fs, DataDir: "data", NewDatabaseID: 7, SegmentBytes: 16 << 20})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := recoverStore(t, s)
+	if err := errors.Join(r.ApplyHistory(history(1, 1, 10)), r.Log.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	for _, zxid := range []messages.Zxid{messages.MakeZxid(1, 9), messages.MakeZxid(1, 10)} {
+		for name, step := range map[string]func() (bool, error){
+			"LogFloor": func() (bool, error) {
+				floor, _, err := s.LogFloor(zxid)
+				return floor == zxid, err
+			},
+			"TxnSum": func() (bool, error) {
+				_, ok, err := s.TxnSum(zxid)
+				return ok, err
+			},
+			"ReadLog": func() (bool, error) {
+				next, err := s.nextLogged(zxid - 1)
+				return next == zxid, err
+			},
+		} {
+			fs.read = 0
+			if found, err := step(); !found || err != nil || fs.read == 0 || fs.read > 2<<20 {
+				t.Errorf("%s at %v: found %v, error %v, read %d bytes", name, zxid, found, err, fs.read)
+			}
 		}
 	}
 }

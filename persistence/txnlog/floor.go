@@ -58,6 +58,9 @@ func (s *segmentScanner) floor(zxid uint64, isLast bool) (uint64, error) {
 		if r.zxid > zxid {
 			return last, nil
 		}
+		if r.zxid == zxid {
+			return zxid, nil // if this is the last record, reading on would scan all of the preallocated space after it
+		}
 		last = r.zxid
 	}
 }
