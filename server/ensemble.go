@@ -327,11 +327,9 @@ func (s *Server) leftBehind(st cluster.Status) bool {
 	return st.State == messages.Looking || s.runtime.DiskStall().Age > 0
 }
 
-// transferPatience is how long a server that stops may take to transfer its leadership.
-const transferPatience = time.Second
-
 // transferLeadership lets another server lead before this one stops, so that the others need not find out by silence that it
-// is gone. If the transfer fails, they do.
+// is gone. If the transfer fails, they do. Half of the transfer's limit is enough to announce the successor, which the others then elect
+// without this server.
 func (s *Server) transferLeadership() {
 	if s.board == nil || s.role == nil {
 		return
@@ -339,7 +337,7 @@ func (s *Server) transferLeadership() {
 	if role, ok := s.Serving(); !ok || role != stage.RoleLeader {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), transferPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), max(s.board.Status().TransferLimit, zab.TransferLimit)/2)
 	defer cancel()
 	if err := s.MoveLeader(ctx, 0); err != nil {
 		s.log.Info().Str("component", "peer").Msg("failed to transfer leadership before shutdown: " + err.Error())

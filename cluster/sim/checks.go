@@ -88,6 +88,13 @@ func (w *World) looked(s *server) {
 	kept := l.tree == view.Tree // the pipeline goes on in another role, and may have got its next transactions already
 	l.tree = view.Tree
 	epoch := l.board.Status().Epoch
+	if view.Generation == l.led {
+		w.trace.say(s.name, "resumes its clients in epoch %d", epoch)
+		return
+	}
+	if view.Role == stage.RoleLeader {
+		l.led = view.Generation
+	}
 	if w.failover != nil {
 		w.failover.foundLeader(s, view.Role, epoch)
 	}

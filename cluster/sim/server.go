@@ -71,6 +71,7 @@ type life struct {
 	view     atomic.Pointer[actors.View]
 	epoch    uint32       // that it has served in last
 	seen     *actors.View // the pipeline that was looked at last
+	led      int          // the last generation that has served as the leader
 	tree     *tree.Shared // of the pipeline that was there last
 	listener *actor.PID
 	peer     *actor.PID

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -29,7 +30,9 @@ type (
 	}
 	// Drain asks a leader, and through it each handler, to end when the learners have read all that was sent; each handler
 	// answers with learnerGone.
-	Drain struct{}
+	Drain struct {
+		timeout time.Duration // how long a handler waits for its learner, if that is longer than half of TransferLimit
+	}
 	// learnerGone tells that a handler's link is down.
 	learnerGone struct {
 		server  messages.ServerID
@@ -169,7 +172,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 func (a *leaderActor) begin(ctx actor.Context, now int64) {
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
-	a.core.passedOver, a.core.moves = s.PassedOver, s.Moves
+	a.core.passedOver, a.core.moves, a.core.pace = s.PassedOver, s.Moves, *a.env.pace()
 	if s.InPlace != nil {
 		a.core.startBehind(s.InPlace.LastZxid())
 	}
@@ -179,6 +182,9 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 
 func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.tick(now)
+	if a.core.Active() {
+		*a.env.pace() = a.core.pace
+	}
 	a.core.digests.compare(now)
 	a.core.features.maintain()
 	a.publishStatus()

@@ -33,6 +33,13 @@ func (a *leaderActor) deliver(ctx actor.Context, s LeaderSend) {
 			m.Generation = a.generation
 			a.answerTransfer(nil)
 			a.env.expire(a.generation, a.env.now())
+		case transferUnconfirmed:
+			a.log.Info().Msg("clients wait until a quorum has confirmed the leadership transfer")
+			a.env.suspend(a.generation, a.core.lastQuorumContact())
+			return
+		case *TransferConfirmed:
+			m.Generation = a.generation
+			a.env.setOutdated(a.generation, false)
 		case *Finished:
 			m.Generation = a.generation
 		case *SaveMembers:

@@ -30,7 +30,7 @@ func (a *leaderActor) answerTransfer(err error) {
 // drain stops the leader once its handlers have sent everything to their learners.
 func (a *leaderActor) drain(ctx actor.Context) {
 	a.draining = true
-	a.tellHandlers(ctx, Drain{})
+	a.tellHandlers(ctx, Drain{timeout: a.core.transferLimit() / 2}) // this server must still join its successor in time
 	a.stopIfDrained(ctx)
 }
 

@@ -67,6 +67,7 @@ type learnerActor struct {
 	unappliedBytes int
 
 	leaderKeepsMoves bool
+	meter            learnerMeter
 
 	saving    *messages.Propose   // holds a change of members, which the peer is to keep first
 	proposed  messages.Membership // the change in the leader's history
@@ -222,6 +223,7 @@ func (a *learnerActor) arm(ctx actor.Context) {
 
 func (a *learnerActor) dial(ctx actor.Context) {
 	a.dialled++
+	a.meter.dialedAt = a.env.now()
 	if a.start.ZooKeeper != nil {
 		a.spawnLink(ctx, a.start.ZooKeeper(ctx.Self()))
 		return
@@ -245,6 +247,7 @@ func (a *learnerActor) spawnLink(ctx actor.Context, props *actor.Props) {
 func (a *learnerActor) linkUp(ctx actor.Context, m link.Up) {
 	a.link, a.digests.expected = m.Link, m.Credentials != nil
 	a.heard, a.pongMoved = a.env.now(), a.env.now()
+	a.meter.linkedAt = a.heard
 	a.age.currentAt = a.heard // the leader decides later where the history that it sends will end
 	if a.start.Linked != nil && a.start.ZooKeeper == nil {
 		a.start.Linked(m.Link)

@@ -37,6 +37,7 @@ func (a *learnerActor) broadcast(ctx actor.Context, msg any) {
 			err = a.propose(ctx, m)
 		}
 	case *messages.Commit:
+		a.meter.commits.reach(uint64(m.Zxid), a.heard, &a.env.pace().commit)
 		var items []messages.Proposal
 		if items, err = a.core.Commit(m.Zxid); err == nil {
 			err = a.committed(ctx, items)
@@ -69,7 +70,9 @@ func (a *learnerActor) leadershipTransferred(ctx actor.Context, m *messages.Tran
 	if a.start.ZooKeeper == nil { // ZooKeeper has stopped at a takeover, so the data is current however long that has taken
 		a.env.expire(a.generation, a.age.currentAt)
 	}
-	ctx.Send(a.peer, &LeadershipTransferred{Generation: a.generation, To: m.To, Zxid: m.Zxid, Homes: m.Homes})
+	ctx.Send(a.peer, &LeadershipTransferred{
+		Generation: a.generation, To: m.To, Zxid: m.Zxid, Homes: m.Homes, Limit: a.env.pace().transferLimit(&a.env.Limits),
+	})
 	return nil
 }
 

@@ -2,6 +2,7 @@ package zab
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
@@ -94,7 +95,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case syncEnded:
 		a.sent(ctx, m)
 	case Drain:
-		a.drain()
+		a.drain(max(m.timeout, TransferLimit/2))
 	case link.Up, link.Down, *actor.Terminated:
 		a.linkEvent(ctx, m)
 	case *actor.Stopping, *actor.Restarting:
@@ -311,14 +312,10 @@ func (a *learnerHandlerActor) drop(ctx actor.Context, reason string) {
 	a.end(ctx, reason, false)
 }
 
-// drainPause is how long a learner has to read the leader's last messages and close the link. It is half of TransferLimit, because
-// the other servers' clients wait meanwhile.
-const drainPause = TransferLimit / 2
-
 // drain waits until the learner has read everything and closes the link. If this side closed it, its last messages might be lost.
-func (a *learnerHandlerActor) drain() {
+func (a *learnerHandlerActor) drain(timeout time.Duration) {
 	root, conn := a.env.Runtime.System.Root, a.link
-	a.env.Runtime.Clock.After(drainPause, func() { root.Send(conn, link.Close{Reason: "the leader has transferred its leadership"}) })
+	a.env.Runtime.Clock.After(timeout, func() { root.Send(conn, link.Close{Reason: "the leader has transferred its leadership"}) })
 }
 
 // end tells the leader, which stops this actor.

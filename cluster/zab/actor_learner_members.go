@@ -56,6 +56,9 @@ func (a *learnerActor) propose(ctx actor.Context, m *messages.Propose) error {
 	if err := a.core.Propose(m.Items); err != nil {
 		return err
 	}
+	if n := len(m.Items); n > 0 {
+		a.meter.commits.start(uint64(m.Items[n-1].Header.Zxid), a.heard)
+	}
 	ctx.Send(a.links.Sync, &messages.Proposals{Items: m.Items, Sent: a.env.Runtime.Clock.MonoUs()})
 	return nil
 }

@@ -68,6 +68,7 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 			return err
 		}
 	}
+	a.env.pace().roundTrip = a.meter.roundTrip(a.env.now())
 	fresh, err := a.core.LeaderInfo(m.Epoch)
 	if err != nil {
 		return errors.Join(err, a.env.Store.FoundEnsemble(a.last()))

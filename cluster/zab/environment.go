@@ -23,7 +23,7 @@ type Environment struct {
 	SnapshotFactor float64
 	// LeaderDial is how long a learner keeps trying to connect to an elected leader, which may not be listening yet.
 	LeaderDial time.Duration
-	// DialTimeout is how long one of those attempts may take. If it is 0, the timeout is 500 ms.
+	// DialTimeout is how long one of those attempts may take. If it is 0, the timeout is 500 ms, or more for distant members.
 	DialTimeout time.Duration
 	// ObserverLog specifies whether an observer keeps a transaction log.
 	ObserverLog bool
@@ -62,7 +62,12 @@ func (e *Environment) expire(generation int, currentAt int64) {
 // now returns the monotonic time in milliseconds.
 func (e *Environment) now() int64 { return e.Runtime.Clock.MonoUs() / 1000 }
 
-func (e *Environment) dialTimeout() time.Duration { return cmp.Or(e.DialTimeout, 500*time.Millisecond) }
+func (e *Environment) dialTimeout() time.Duration {
+	return cmp.Or(e.DialTimeout, e.pace().dialTimeout(e.LeaderDial))
+}
+
+// pace returns this process's measurements, which outlive its roles. Only the current leader or learner actor uses them.
+func (e *Environment) pace() *pace { return engine.Shared(e.Runtime, func() *pace { return &pace{} }) }
 
 // checkInterval is how often leaders and learners check their timeouts. It is short enough that a silent leader is replaced a fraction
 // of a second after syncLimit.

@@ -65,12 +65,16 @@ type Leader struct {
 	// The heartbeats.
 	syncs         syncQueue
 	confirmations []confirmation // oldest first
-	took          uint64         // the first heartbeat after UpToDate; a learner that has replied to it follows this leader
 	pinged        int64          // when the last heartbeat was sent
 	lost          int64          // when the quorum was lost; 0 while there is one
 	quorumHeard   int64          // see lastQuorumContact
 
-	// The planned end of the term.
+	// The measurements that limits are derived from.
+	pace    pace
+	commits stopwatch
+
+	// The planned start and end of the term.
+	arrival  arrival
 	transfer transfer
 	leaving  leaving
 

@@ -33,6 +33,9 @@ func (l *Leader) Propose(items []messages.Proposal, now int64) {
 		l.proposed = z
 		l.propose(&items[i])
 	}
+	if len(items) > 0 {
+		l.commits.start(uint64(l.proposed), now)
+	}
 	l.outstanding = enqueue(l.outstanding, items)
 	for part := range messages.Batches(items, (*messages.Proposal).Size) {
 		propose := &messages.Propose{Items: part} // one for all: it is encoded once
@@ -96,6 +99,7 @@ func (l *Leader) advance(now int64) {
 			return
 		}
 		l.commit(l.outstanding[:n:n])
+		l.commits.reach(uint64(l.committed), now, &l.pace.commit)
 		if c := l.change; c != nil && c.zxid <= l.committed {
 			was := l.members
 			l.takeEffect()

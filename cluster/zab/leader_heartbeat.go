@@ -66,6 +66,7 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 	}
 	s.heard = now
 	s.beat, s.full = max(s.beat, m.Beat), m.DiskFull
+	l.measureRoundTrip(s, m, now)
 	l.countReplies(now)
 }
 
@@ -73,6 +74,7 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 func (l *Leader) countReplies(now int64) {
 	l.proved()
 	l.left(now)
+	l.checkArrival(now)
 	l.checkSpace()
 	if q := &l.syncs; q.round == 0 && len(q.next)+len(q.nextRejections) > 0 {
 		q.waiting, q.next, q.rejections, q.nextRejections = q.next, nil, q.nextRejections, nil
@@ -154,6 +156,7 @@ func (l *Leader) Tick(now int64) {
 		}
 		l.checkQuorum(now)
 		l.left(now)
+		l.checkArrival(now)
 		l.checkTransfer(now)
 	}
 	l.ticked = now

@@ -6,8 +6,8 @@ import "github.com/troupekeeper/troupe/messages"
 // and a learner that has restarted its pipeline waits for that digest before it acknowledges. If the quorum needs such a learner, the
 // leader gives up its clients, and the next term starts from disk. Scenario: leader/in_place.
 
-// inPlaceWaitMs is how long a leader waits for learners that have kept their pipelines. A leader whose stage has panicked recovers quickly,
-// and may promise before them.
+// inPlaceWaitMs is the minimum time that a leader waits for learners that have kept their pipelines. A leader whose stage has panicked
+// recovers quickly, and may promise before them.
 const inPlaceWaitMs = 200
 
 // keptPipeline is the state of a leader that is not established yet, and whose clients have stayed connected since the last role.
@@ -26,7 +26,7 @@ func (l *Leader) startBehind(applied messages.Zxid) {
 // endIfDigestNeeded ends the term if it cannot be established without a learner that waits for the digest. The next term starts from disk.
 func (e *establishment) endIfDigestNeeded(now int64) {
 	l := e.leader
-	if !e.pipeline.treeBehind || e.step < savingCurrentEpoch || now-l.began < inPlaceWaitMs {
+	if !e.pipeline.treeBehind || e.step < savingCurrentEpoch || now-l.began < l.pace.stragglerWait(&l.limits, inPlaceWaitMs) {
 		return
 	}
 	if !l.quorum(anyLearner) {

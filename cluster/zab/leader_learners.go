@@ -41,6 +41,9 @@ type learnerState struct {
 	full     bool   // its disk is full
 	sync     syncProgress
 	lag      learnerLag
+
+	trips     stopwatch // of its heartbeats
+	roundTrip int64     // their average
 }
 
 // follows reports whether the broadcast reaches the learner, immediately or after its synchronization.

@@ -19,6 +19,7 @@ func (a *leaderActor) publishStatus() {
 	}
 	a.env.Status.PutPhase(phase)
 	s := a.core.Status()
+	s.TransferLimit = a.core.transferLimit()
 	for i := range s.Learners {
 		s.Learners[i].HeardUs *= 1000
 	}

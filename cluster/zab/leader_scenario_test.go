@@ -154,7 +154,10 @@ var leaderCommands = commands[leaderScene]{
 	},
 	"serves":        func(r *leaderScene, _ *step) { r.l.Serves(r.now) },
 	"transfer-over": func(r *leaderScene, _ *step) { r.l.TransferOver() },
-	"disk-full":     func(r *leaderScene, _ *step) { r.l.DiskFull(r.now) },
+	"limits": func(r *leaderScene, s *step) {
+		s.printf("transfer %v, stragglers %d ms", r.l.transferLimit(), r.l.pace.stragglerWait(&r.l.limits, movesWaitMs))
+	},
+	"disk-full": func(r *leaderScene, _ *step) { r.l.DiskFull(r.now) },
 	// disk-stalled ms=N: the oldest disk operation has this age; 0 ends the stall.
 	"disk-stalled": func(r *leaderScene, s *step) { r.l.health.diskStalled(s.number("ms", 0)) },
 	// own [applied=Z] [full] [resignations=N]: the leader's actor reports the state of its own server.

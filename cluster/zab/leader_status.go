@@ -1,6 +1,10 @@
 package zab
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // Phase is how far a role has come (Junqueira, Reed, Serafini, DSN 2011, section IV).
 type Phase uint32
@@ -54,6 +58,8 @@ type LeaderStatus struct {
 	// Proposed and Committed are the last transactions that were proposed and committed when Learners was collected.
 	Proposed, Committed messages.Zxid
 	Durable             messages.Zxid // the last transaction on the leader's own disk
+	// TransferLimit is how long a leadership transfer may take, as derived from the current round trips and commits.
+	TransferLimit time.Duration
 }
 
 // LearnerStatus is one learner that is connected to this leader.

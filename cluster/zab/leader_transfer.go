@@ -19,7 +19,7 @@ import (
 //  3. All servers vote for the successor, and do not rejoin the old leader (cluster/election/transfers.go). The waiting requests go to the
 //     successor's prep stage in arrival order.
 //
-// A transfer continues as a failover if it takes longer than TransferLimit, or if the successor fails. A member that is still joining when
+// A transfer continues as a failover if it exceeds its time limit (pace.go), or if the successor fails. A member that is still joining when
 // the next transfer starts keeps its clients in that way. Scenarios: leader/transfer_*, learner/transfer.
 
 // TransferLeadership asks a leader to transfer leadership to server To, or to the voter with the longest log if To is 0. Done is called
@@ -37,23 +37,68 @@ func (m TransferLeadership) Answer(err error) {
 	}
 }
 
-// TransferLimit is how long a leadership transfer may take. When it expires, the transfer continues like a failover.
+// TransferLimit is the minimum time that a leadership transfer may take before it continues like a failover. A member that measures slow
+// round trips or commits waits longer, up to syncLimit. It still suspends its clients after TransferLimit, because from then on the other
+// members may elect any leader.
 const TransferLimit = 2 * time.Second
 
-// TransferOver notifies the successor that the leadership transfer's time limit has passed. Any server that does not follow the
-// successor by now looks for another leader.
+// TransferOver notifies the successor that TransferLimit has passed. Any server that does not follow the successor by now may look for
+// another leader.
 type TransferOver struct{}
 
-// Serves records that this server's pipeline is running and that the learners have been told to serve.
-func (l *Leader) Serves(now int64) { l.took = l.beat(now) }
+// TransferConfirmed notifies the peer that a successor whose clients were suspended by TransferOver may serve them again.
+type TransferConfirmed struct{ Generation int }
 
-// TransferOver ends the term unless a quorum has confirmed that it follows this leader. Without this check, the other servers could
-// elect a new leader long before this leader times out (syncLimit), and could expire sessions that this server still reports to clients
-// as alive.
+// transferUnconfirmed makes the leader's actor suspend this server's clients.
+type transferUnconfirmed struct{}
+
+// arrival is the start of a term, as far as a successor must confirm it.
+type arrival struct {
+	beat      uint64        // the first heartbeat after UpToDate; a learner that has replied to it follows this leader
+	at        int64         // when that heartbeat was sent
+	limit     time.Duration // for the replies; it is fixed, so that a late reply cannot extend it
+	suspended bool          // the clients wait until a quorum has replied
+}
+
+// Serves records that this server's pipeline is running and that the learners have been told to serve.
+func (l *Leader) Serves(now int64) {
+	l.arrival = arrival{beat: l.beat(now), at: now, limit: l.transferLimit()}
+}
+
+// TransferOver suspends this server's clients until a quorum has confirmed that it follows this leader. Without this check, the other
+// servers could elect a new leader long before this leader times out (syncLimit), and could expire sessions that this server still reports
+// to clients as alive. The term continues for now, because the confirmation takes a round trip, and this leader may only just have started.
 func (l *Leader) TransferOver() {
-	if l.Active() && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.took }) {
-		l.end("leadership was transferred to this server, but no quorum confirmed it within %v", TransferLimit)
+	if l.Active() && !l.arrivalConfirmed() {
+		l.arrival.suspended = true
+		l.send(ToPeer, 0, transferUnconfirmed{})
 	}
+}
+
+func (l *Leader) arrivalConfirmed() bool {
+	return l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && s.beat >= l.arrival.beat })
+}
+
+// checkArrival ends the suspension that TransferOver has started: the clients continue, or the term ends.
+func (l *Leader) checkArrival(now int64) {
+	if !l.arrival.suspended || !l.Active() {
+		return
+	}
+	switch limit := l.arrival.limit; {
+	case now-l.arrival.at > limit.Milliseconds(): // a later reply may have waited while its sender elected another leader
+		l.end("leadership was transferred to this server, but no quorum confirmed it within %v", limit)
+	case l.arrivalConfirmed():
+		l.arrival.suspended = false
+		l.send(ToPeer, 0, &TransferConfirmed{})
+	}
+}
+
+// transferLimit is not extended if this server's own disk or tree is the reason for the transfer, because a failover is then faster.
+func (l *Leader) transferLimit() time.Duration {
+	if l.transfer.full || l.health.reason != "" {
+		return TransferLimit
+	}
+	return l.pace.transferLimit(&l.limits)
 }
 
 // CheckContinuity returns an error if a learner's pipeline cannot keep running when the epoch changes from the first argument to the
@@ -95,6 +140,8 @@ type LeadershipTransferred struct {
 	To         messages.ServerID
 	Zxid       messages.Zxid
 	Homes      []messages.SessionOwnership // session owners to hand to the successor
+	// Limit is how long this server waits for the successor, if that is longer than TransferLimit.
+	Limit time.Duration
 }
 
 // prepOrder asks this server's prep stage to stop, or to resume because the transfer was canceled.
@@ -102,9 +149,6 @@ type prepOrder struct {
 	hold   bool
 	reason string
 }
-
-// drainTimeoutMs is how long writes may wait for a transfer to complete before it is canceled.
-const drainTimeoutMs = 2000
 
 // TransferLeadership starts a transfer to the given server, or to the voter with the longest log if to is 0. It returns an error if the
 // transfer cannot start.
@@ -129,7 +173,7 @@ func (l *Leader) TransferLeadership(to messages.ServerID, now int64) error {
 // awaitsMembers reports whether a member may still be joining this leader after a transfer. If a second transfer started now, that
 // member would miss it and disconnect its clients.
 func (l *Leader) awaitsMembers(now int64) bool {
-	return now-l.began < TransferLimit.Milliseconds() && slices.ContainsFunc(l.members.Members, func(m messages.Member) bool {
+	return now-l.began < l.transferLimit().Milliseconds() && slices.ContainsFunc(l.members.Members, func(m messages.Member) bool {
 		s := l.learners[m.ID]
 		return m.ID != l.self && (s == nil || s.phase != learnerUp)
 	})
@@ -189,7 +233,7 @@ func (l *Leader) finishTransfer() {
 		}
 	})
 	reason := fmt.Sprintf("leadership transferred to server %d", l.transfer.to)
-	l.endTerm(reason, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners})
+	l.endTerm(reason, &LeadershipTransferred{To: l.transfer.to, Zxid: l.committed, Homes: l.transfer.owners, Limit: l.transferLimit()})
 }
 
 // awaitsOwnLog reports whether a transfer must still wait for this server's log.
@@ -203,13 +247,13 @@ func (l *Leader) awaitsOwnLog() bool {
 // no transfer could ever complete. The leader then steps down as if the server had failed, which is safe because other servers have
 // every committed transaction.
 func (l *Leader) checkTransfer(now int64) {
-	switch {
-	case l.transfer.to == 0 || now-l.transfer.began <= drainTimeoutMs:
+	switch limit := l.transferLimit().Milliseconds(); {
+	case l.transfer.to == 0 || now-l.transfer.began <= limit:
 	case l.transfer.full && l.durable != l.proposed:
 		l.end("the disk is full, and the log ends at %v while the last proposal is %v: stepping down for a voter with free "+
 			"space", l.durable, l.proposed)
 	default:
-		l.cancelTransfer(fmt.Sprintf("server %d did not catch up within %d ms", l.transfer.to, drainTimeoutMs))
+		l.cancelTransfer(fmt.Sprintf("server %d did not catch up within %d ms", l.transfer.to, limit))
 	}
 }
 

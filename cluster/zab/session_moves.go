@@ -29,7 +29,7 @@ const (
 	keptMoves = 1 << 15
 	// reportedMoves limits a learner's report. The new leader has the longest log, so it rarely lacks any.
 	reportedMoves = 256
-	// movesWaitMs limits awaitsMoves.
+	// movesWaitMs is the limit of awaitsMoves in a fast ensemble.
 	movesWaitMs = 150
 )
 
@@ -128,7 +128,7 @@ func (e *establishment) awaitsMoves() bool {
 		return false
 	}
 	if e.movesDeadline == 0 {
-		e.movesDeadline = l.ticked + movesWaitMs
+		e.movesDeadline = l.ticked + l.pace.stragglerWait(&l.limits, movesWaitMs)
 	}
 	if l.ticked >= e.movesDeadline {
 		return false

@@ -77,7 +77,7 @@ func (r *Request) memberID(key string) (messages.ServerID, error) {
 }
 
 // transferTimeout is longer than the leader's own limit for a transfer, so it expires only if the leader does not respond.
-const transferTimeout = 15 * time.Second
+const transferTimeout = 30 * time.Second
 
 // transferLeadership moves leadership from the server "from" to the server "to", by default to the most up-to-date voter. Only a leader
 // accepts the request, so repeating it, or sending it from an outdated page, does not move leadership again.

@@ -126,6 +126,8 @@ func generationOf(event Event) (generation int, ok bool) {
 		return e.Generation, true
 	case *zab.RoleEnded:
 		return e.Generation, true
+	case *zab.TransferConfirmed:
+		return e.Generation, true
 	case *zab.LeadershipTransferred:
 		return e.Generation, true
 	case *zab.Finished:

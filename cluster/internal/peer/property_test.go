@@ -116,7 +116,7 @@ func (w *world) randomRoleEvent(random *rand.Rand, members string) string {
 	events := []string{
 		"SaveEpoch File=acceptedEpoch Epoch=" + fmt.Sprint(w.Epochs.Accepted+1), "SaveMembers Members=" + members, "LeaderLost",
 		"AdoptMembers Current=" + members, "MembersCommitted Members=" + members, "SaveRoster Update.Roster=9(1:11,4:44)@2.1",
-		"SaveFeatures Entries=2:3",
+		"SaveFeatures Entries=2:3", "TransferConfirmed", "LeadershipTransferred To=3 Limit=5s",
 		"DataOutdated Outdated", "DataOutdated", "RoleEnded" + pick(random, "", " Rejoin", " Cause=DiskFull", " Cause=CutOff", " Stalled"),
 		pick(random, "TreeDiffers", "TreeDiffers Outvoted", fmt.Sprint("ChildFailed Role=", r.generation)),
 	}

@@ -203,7 +203,8 @@ var plainEvents = []Event{
 	MemberMoved{}, ChildFailed{}, engine.DiskStall{}, stage.Quiet{}, stage.Tail{}, election.Restarted{}, election.Withdrawn{},
 	election.NewerMembers{}, election.ProposedElsewhere{}, election.LeaderPlace{}, election.PassedOver{}, election.FollowingMixed{},
 	election.LeaderGone{}, election.LeaderElsewhere{}, &zab.SaveEpoch{}, &zab.SaveMembers{}, &zab.AdoptMembers{}, &zab.SaveRoster{},
-	&zab.MembersCommitted{}, &zab.SaveFeatures{}, &zab.TreeDiffers{}, &zab.LearnerLags{}, &zab.RoleEnded{}, &zab.Finished{},
+	&zab.MembersCommitted{}, &zab.SaveFeatures{}, &zab.TreeDiffers{}, &zab.LearnerLags{}, &zab.TransferConfirmed{},
+	&zab.RoleEnded{}, &zab.Finished{},
 }
 
 // defaultEvent returns an event with the fields that it has unless a command sets them.

@@ -84,6 +84,8 @@ func (s *serving) handle(event Event) {
 		s.transferred(e)
 	case transferTimeout:
 		s.transferOver(e)
+	case *zab.TransferConfirmed:
+		s.transferConfirmed()
 	case *zab.RoleEnded:
 		s.search.stalled = e.Stalled
 		if e.Resumable {

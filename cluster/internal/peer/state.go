@@ -105,7 +105,7 @@ func (m *Machine) outdated(event Event) {
 	case *zab.SaveEpoch, *zab.SaveMembers, *zab.AdoptMembers, *zab.SaveRoster:
 		// The role is ending, so these events get no reply. Without a reply, the role's actor sends no acknowledgment to other servers.
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, *zab.TreeDiffers, *zab.SaveFeatures, *zab.LearnerLags,
-		FinishFailed, ZooKeeperDiffers, TakeOverRejected, roleCheckDue, leaderReplaced:
+		*zab.TransferConfirmed, FinishFailed, ZooKeeperDiffers, TakeOverRejected, roleCheckDue, leaderReplaced:
 		// The role has already ended.
 	case stage.Quiet, stage.Tail, childrenStopped, transferTimeout, holdExpired, drainDelayOver, readOnlyDue, pauseOver:
 		// The state that waited for these events has ended.

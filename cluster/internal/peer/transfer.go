@@ -2,6 +2,7 @@ package peer
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/cluster/zab"
@@ -9,13 +10,15 @@ import (
 )
 
 // transfer is a planned change of leader. The old leader has finished its work, so every server's log and tree end at the same zxid, and
-// no request has reached a prep stage. All servers vote for the successor that the old leader has named. Clients are not suspended.
+// no request has reached a prep stage. All servers vote for the successor that the old leader has named. Clients are suspended only
+// after zab.TransferLimit.
 type transfer struct {
 	successor messages.ServerID
 	zxid      messages.Zxid // the old leader's last transaction
+	limit     time.Duration // how long this server waits for the successor, if that is longer than zab.TransferLimit
 }
 
-// transferTimeout is the timer event that ends the planned part of a change.
+// transferTimeout is the timer event for zab.TransferLimit, and again for a longer limit. The last one ends the planned part of a change.
 type transferTimeout struct{ change *leaderChange }
 
 const reasonTransferTimeout = "leadership transfer timed out: no new leader was established in time"
@@ -42,7 +45,7 @@ func (s *serving) beginTransfer(e *zab.LeadershipTransferred) {
 	s.log(Info, "leadership transfer started; clients stay connected", "to", e.To, "zxid", e.Zxid)
 	s.status.Transfers++
 	c := &leaderChange{
-		m: s.Machine, pipeline: s.pipeline, kind: &transfer{successor: e.To, zxid: e.Zxid},
+		m: s.Machine, pipeline: s.pipeline, kind: &transfer{successor: e.To, zxid: e.Zxid, limit: e.Limit},
 		handover: handover{to: e.To, owners: e.Homes}, contactMs: s.nowMs(),
 	}
 	s.emit(RefuseLearners{})
@@ -74,7 +77,14 @@ func (t *transfer) elect(m *Machine, start election.Start) {
 // giveUpSuccessor handles the timeout of a transfer that has not finished. It reports whether the transfer now continues as a failover. If
 // failovers are disabled, it ends the change.
 func (c *leaderChange) giveUpSuccessor(e transferTimeout) bool {
-	if _, planned := c.kind.(*transfer); !planned || e.change != c {
+	t, planned := c.kind.(*transfer)
+	if !planned || e.change != c {
+		return false
+	}
+	if left := t.limit - time.Duration(c.m.nowMs()-c.contactMs)*time.Millisecond; left > 0 {
+		// Other members may have a shorter limit, and their next leader may expire sessions. This server must not answer meanwhile.
+		c.m.gate.suspend(c.pipeline.generation, c.contactMs)
+		c.m.after(left, e)
 		return false
 	}
 	if c.m.config.HoldClients <= 0 {
@@ -94,4 +104,11 @@ func (s *serving) transferOver(e transferTimeout) {
 		s.send(RoleActor, zab.TransferOver{})
 	}
 	s.startedBy = nil
+}
+
+// transferConfirmed resumes the clients that the successor has suspended while it waited for its quorum.
+func (s *serving) transferConfirmed() {
+	if env := &s.pipeline.env; s.gate.mayOpen() && !s.gate.isOpen() { // otherwise the term has ended since
+		s.gate.reopen(env.Role, env.Role, env.Epoch)
+	}
 }

@@ -18,8 +18,9 @@ type moveLeaderCommand struct{}
 // moveLeaderArgument is the id of the server that is to lead.
 const moveLeaderArgument = "to"
 
-// moveLeaderPatience is how long the leader may take for the transfer: the other server must be up to date first.
-const moveLeaderPatience = 10 * time.Second
+// moveLeaderPatience is how long the leader may take for the transfer: the other server must be up to date first. With slow
+// disks, that and the election may each take syncLimit, which is 10 s by default.
+const moveLeaderPatience = 25 * time.Second
 
 var errNoMove = errors.New("leadership transfer is not supported by this version of Troupe")
 

@@ -124,8 +124,9 @@ func (p *Prober) Restart(ctx context.Context, id messages.ServerID, force bool) 
 	return err
 }
 
-// transferTimeout limits the leadership transfer that precedes a restart.
-const transferTimeout = 10 * time.Second
+// transferTimeout limits the leadership transfer that precedes a restart. With slow disks, the wait for the successor and its election may
+// each take syncLimit, which is 10 s by default.
+const transferTimeout = 25 * time.Second
 
 var errEmbedded = errors.New("this server is embedded in another application; restart that application instead")
 
