@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/asynkron/protoactor-go/actor"
-
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -64,7 +62,8 @@ func TestGuardHandshakeInFlight(t *testing.T) {
 	}
 }
 
-// A leader that was replaced without noticing has validated a session, so no list of the new leader has the move.
+// A leader that was replaced without noticing has validated a session, so no list of the new leader has the move. The leader
+// after that one must know of it.
 func TestGuardReconnectThatOnlyADeposedLeaderValidated(t *testing.T) {
 	e := newScene(t, 3)
 	s := e.begin()
@@ -80,6 +79,8 @@ func TestGuardReconnectThatOnlyADeposedLeaderValidated(t *testing.T) {
 	e.awaitLeader(successor, unaware)
 	e.rejoin(leader)
 	moved.granted().set("/", "new").succeeds()
+	e.kill(successor)
+	e.awaitLeader(leader, unaware)
 	e.expectOrder(old)
 }
 
@@ -92,26 +93,24 @@ func TestGuardAbandonedReconnectDoesNotMoveTheSession(t *testing.T) {
 		old := e.open(leader)
 		if sent {
 			e.net.Stall(slow.name, leader.name)
-		}
-		e.net.Stall(successor.name, slow.name)
-		if !sent {
+		} else {
 			e.kill(leader)
 			e.awaitLooking(slow)
 		}
+		e.net.Stall(successor.name, slow.name)
 		given := e.dial(slow, sceneTimeout, old)
 		e.pass(time.Millisecond)
 		e.kill(leader)
 		e.awaitLooking(slow)
 		given.t.Close()
-		moved := old.moveTo(successor)
-		e.hooks = append(e.hooks, func(a *recorder, ctx actor.Context) bool {
-			if _, ok := ctx.Message().(*messages.Revalidate); ok {
-				t.Errorf("%s handles a reconnect that the client has given up", a.s.name)
-			}
-			return false
-		})
+		e.pass(time.Millisecond)
+		synchronized := arrival[*messages.UpToDate](e, slow, false)
 		e.rejoin(slow)
+		e.until("the member has the new epoch", synchronized)
+		e.net.Stall(slow.name, successor.name) // whatever the member resubmits arrives after the client's next reconnect
 		e.awaitLeader(successor, slow)
+		moved := old.moveTo(successor)
+		e.rejoin(slow)
 		e.pass(sceneTick)
 		moved.set("/", "new").succeeds()
 	}
