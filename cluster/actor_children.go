@@ -41,6 +41,9 @@ import (
 
 func (a *peerActor) startElection(ctx actor.Context) (err error) {
 	m := a.m
+	if m.detects() {
+		m.installDetector()
+	}
 	a.election, err = ctx.SpawnNamed(election.NewActor(m.rt, election.ActorOptions{
 		Self: m.Self, Peer: ctx.Self(), Core: m.electionOptions(), Spawn: m.spawnElectionPeer,
 		Present: func(id messages.ServerID, members string) { m.post(peer.ServerPresent{ID: id, Members: members}) },

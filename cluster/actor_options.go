@@ -49,6 +49,8 @@ type Options struct {
 
 	// HoldClients is how long clients stay connected at most while this server has no leader; 0: they are disconnected at once.
 	HoldClients time.Duration
+	// LeaderTimeout is the silence after which a quorum replaces its leader. If it is 0, or not below SyncLimit, only SyncLimit applies.
+	LeaderTimeout time.Duration
 
 	CommitLogCount int     // committed transactions kept in memory for learners that come back
 	CommitLogBytes int64   // their maximum size; 0 means 64 MiB, which is also the highest value
@@ -92,7 +94,8 @@ type Options struct {
 	Board         *StatusBoard // what commands and metrics read
 	Progress      func(persistence.Progress)
 	Ready         func()
-	// Lagging, if not nil, is called when a pipeline runs without serving clients because its data is too old. It is for the simulation.
+	// Lagging, if not nil, is called when a pipeline runs without serving clients because its data is too old, or starts while the lease has
+	// lapsed. It is for the simulation.
 	Lagging func(*actors.View)
 	Failed  func(error)
 }

@@ -49,12 +49,18 @@ func (m *member) environment() *zab.Environment {
 	if l.EpochWait <= 0 {
 		l.EpochWait = min(2000, l.InitLimit)
 	}
+	if m.detects() {
+		l.PingInterval = m.LeaderTimeout.Milliseconds() / pingsPerLeaderTimeout
+	}
 	return &zab.Environment{
 		Runtime: m.rt, Self: m.Self, Network: m.Network, Store: m.Store, Status: m.Board, Limits: l,
 		SnapshotFactor: m.SnapshotFactor, ObserverLog: m.ObserverLog, LeaderDial: cmp.Or(m.LeaderDial, leaderDial),
 		DialTimeout: m.ElectionDial, Gate: roleGate{m},
 	}
 }
+
+// pingsPerLeaderTimeout is enough for Zab's heartbeats to keep the leader's lease alive without the election links.
+const pingsPerLeaderTimeout = 4
 
 // leaderDial is how long an elected leader may take to listen for learners. After that it has probably died, and a new election is faster.
 const leaderDial = 1500 * time.Millisecond
@@ -65,6 +71,7 @@ const minSilence = 1500 * time.Millisecond
 // electionLinks returns the limits of election links.
 func (m *member) electionLinks() link.Options {
 	o := link.ElectionOptions()
+	o.Heartbeats = m.detects()
 	if m.ElectionSilence > 0 {
 		o.SilenceLimit = max(m.ElectionSilence, minSilence)
 	}

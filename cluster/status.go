@@ -58,6 +58,7 @@ type Candidacy struct {
 type Status struct {
 	PeerStatus
 	zab.LeaderStatus
+	DetectorStatus
 	Phase zab.Phase
 	// OtherLeader is a server that a quorum has followed since this server's last role began, and that is not its leader; 0 if none is known.
 	OtherLeader messages.ServerID
@@ -74,6 +75,7 @@ type StatusBoard struct {
 	contacts atomic.Pointer[map[messages.ServerID]Contact]
 	refusals atomic.Pointer[[]Refusal]
 	names    atomic.Pointer[dns.Cache]
+	detector atomic.Pointer[DetectorStatus]
 	// otherLeader is Status.OtherLeader.
 	otherLeader atomic.Uint32
 	// Following is for the actor that follows a ZooKeeper ensemble; nil in it: nobody does.
@@ -136,6 +138,9 @@ func (b *StatusBoard) Status() (s Status) {
 	}
 	if l := b.leader.Load(); l != nil && s.State == messages.Leading {
 		s.LeaderStatus = *l
+	}
+	if d := b.detector.Load(); d != nil {
+		s.DetectorStatus = *d
 	}
 	s.Following = b.Following.Load()
 	return s

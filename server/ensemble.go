@@ -185,7 +185,7 @@ func (s *Server) startPeer() (err error) {
 		Tick: c.Session.Tick, InitLimit: e.InitLimit, SyncLimit: e.SyncLimit, EpochWait: max(0, e.EpochWaitMax),
 		CommitLogCount: c.Data.CommitLogCount, CommitLogBytes: commitLogBytes(), SnapshotFactor: c.Data.SnapshotSizeFactor,
 		MaxSnapSyncs: e.MaxSnapSyncs, MaxDiffSyncs: e.MaxDiffSyncs, ObserverLog: e.SyncEnabled,
-		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes, HoldClients: e.HoldClients,
+		ReadOnlyMode: c.Session.ReadOnlyMode, LeaderRefuses: !e.LeaderServes, HoldClients: e.HoldClients, LeaderTimeout: e.LeaderTimeout,
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
 		Actors: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,

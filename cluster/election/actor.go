@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/internal/detector"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -61,6 +62,8 @@ type electionActor struct {
 	pauses  map[messages.ServerID]engine.Timer // until a failed one is spawned again
 	timer   engine.Timer
 	present presence
+
+	detector detectorDriver
 }
 
 // electionKept outlives a failure of the actor: no round is entered twice, and no name is used twice.
@@ -87,13 +90,25 @@ func NewActor(rt *engine.Runtime, o ActorOptions) *actor.Props {
 			log:     rt.Log.With().Str("component", "election").Logger(),
 			members: map[messages.ServerID]link.Destination{}, links: map[messages.ServerID]electionLink{},
 			pauses: map[messages.ServerID]engine.Timer{}, present: presence{report: o.Present},
+			detector: detectorDriver{Installation: detector.Of(rt)},
 		}
 	})
 }
 
 // Receive implements actor.Actor.
 func (a *electionActor) Receive(ctx actor.Context) {
+	if a.detector.Installation == nil {
+		a.handle(ctx)
+		return
+	}
+	a.beforeElection(ctx)
+	a.handle(ctx)
+	a.afterElection(ctx)
+}
+
+func (a *electionActor) handle(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
+	case *messages.Heartbeat, *messages.HeartbeatAck, *messages.Suspicion, detectorWake:
 	case *messages.Notification, PeerUp, PeerDown, PeerDisputed:
 		if a.begun { // else it is of a link that no longer exists
 			a.heard(ctx, m)
@@ -283,6 +298,7 @@ func (a *electionActor) ended(ctx actor.Context, pid *actor.PID) {
 		}
 		delete(a.links, id)
 		a.present.note(PeerDown{ID: id})
+		a.linkEnded(id, false)
 		a.do(ctx, a.core.LinkDown(id, a.now()))
 		if _, wanted := a.members[id]; wanted && l.ending {
 			a.spawn(ctx, id)
@@ -319,6 +335,7 @@ func (a *electionActor) accepted(ctx actor.Context, m link.Accepted) {
 }
 
 func (a *electionActor) stopTimers() {
+	a.detector.stopTimer()
 	if a.timer != nil {
 		a.timer.Stop()
 	}

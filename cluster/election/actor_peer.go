@@ -103,6 +103,8 @@ func (a *electionPeerActor) Receive(ctx actor.Context) {
 		}
 	case *messages.Notification:
 		a.notification(ctx, m)
+	case *messages.Heartbeat, *messages.HeartbeatAck, *messages.Suspicion:
+		a.detectorMessage(ctx, m)
 	case disputeOver:
 		a.endDispute(ctx)
 	case link.Accepted:
@@ -180,6 +182,17 @@ func (a *electionPeerActor) notification(ctx actor.Context, n *messages.Notifica
 		ctx.Send(a.election, n)
 	default:
 		ctx.Send(a.link, link.Close{Reason: fmt.Sprintf("server %d sent a notification that claims to be from server %d", a.member.ID, n.From)})
+	}
+}
+
+// detectorMessage passes on a message of the failure detectors. One that finds no link, or a link to an earlier release, is dropped.
+func (a *electionPeerActor) detectorMessage(ctx actor.Context, msg any) {
+	switch from := senderOf(msg); {
+	case !a.up || a.peer.Incarnation&link.HeartbeatFlag == 0:
+	case from == a.self.ID:
+		ctx.Send(a.link, msg)
+	case from == a.member.ID:
+		ctx.Send(a.election, msg)
 	}
 }
 
@@ -262,7 +275,7 @@ func (a *electionPeerActor) isUp(ctx actor.Context) {
 		a.unsent = nil
 	}
 	a.log.Info().Msg("election link up")
-	ctx.Send(a.election, PeerUp{ID: a.member.ID})
+	ctx.Send(a.election, PeerUp{ID: a.member.ID, Incarnation: a.peer.Incarnation})
 	if a.disputed = a.disputed && a.duplicate.incarnation != a.peer.Incarnation; a.disputed {
 		ctx.Send(a.election, PeerDisputed{ID: a.member.ID, Disputed: true})
 	}

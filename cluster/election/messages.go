@@ -13,7 +13,10 @@ import (
 // From an electionpeer to the election actor.
 type (
 	// PeerUp tells that the link to a member is up. What it is sent from now on goes out.
-	PeerUp struct{ ID messages.ServerID }
+	PeerUp struct {
+		ID          messages.ServerID
+		Incarnation uint64 // from the member's Hello
+	}
 	// PeerDown tells that it is down. Every *messages.Notification of that link was handed on before it.
 	PeerDown struct {
 		ID       messages.ServerID

@@ -25,6 +25,19 @@ type Options struct {
 	// OutputLimit is how many bytes may wait to be written. A side that reads too slowly loses the link rather than filling this server's
 	// memory. A leader that waited for one slow learner would delay all clients.
 	OutputLimit int
+	// Heartbeats makes this side's Hello carry HeartbeatFlag.
+	Heartbeats bool
+}
+
+// HeartbeatFlag is a bit in the Incarnation field of a Hello on an election link. It announces that the sender accepts the messages of the
+// failure detector. An earlier release takes it for part of the incarnation, which it compares only among the election links of one server.
+const HeartbeatFlag = 1 << 62
+
+// announce sets the flags of the options in this side's Hello.
+func (l *Stream) announce() {
+	if l.opts.Heartbeats {
+		l.own.Incarnation |= HeartbeatFlag
+	}
 }
 
 // ElectionOptions are the options of links for elections: little is sent, and a silent peer should be noticed.
@@ -120,6 +133,7 @@ func newDialledStream(hello messages.Hello, o Options, gate Gate) *Stream {
 	}
 	l := &Stream{opts: o, own: hello, dialled: true, gate: gate}
 	l.peer = messages.Hello{Purpose: hello.Purpose, From: hello.To, To: hello.From}
+	l.announce()
 	l.offerToken()
 	l.out, _ = pack.Encode(nil, &l.own) // a Hello is always encoded
 	return l
@@ -299,6 +313,7 @@ func (l *Stream) Reject(reason string) {
 func (l *Stream) Adopted() (msgs []any, err error) {
 	l.phase = linkRuns
 	l.own.To, l.own.Purpose = l.peer.From, l.peer.Purpose
+	l.announce()
 	if err := l.Put(&l.own); err != nil {
 		return nil, err
 	}

@@ -62,8 +62,12 @@ type authenticationError struct{ error }
 
 func (e authenticationError) Unwrap() error { return e.error }
 
-// dialTCP connects on a goroutine of its own and prepares the connection there, all within the timeout. prepare owns the
-// connection, also when it fails.
+// minAuthenticationTimeout is the least time for TLS and SASL, which take up to four round trips after the connection is established. The
+// dial timeout is short only because the kernel repeats an unanswered SYN too rarely.
+const minAuthenticationTimeout = 2 * time.Second
+
+// dialTCP connects on a goroutine of its own, within the timeout, and prepares the connection there. prepare owns the connection, also when
+// it fails.
 func dialTCP(address, resolved string, timeout time.Duration, o TCPOptions,
 	prepare func(context.Context, *net.TCPConn) (engine.Transport, error), done func(engine.Transport, error),
 ) {
@@ -75,6 +79,8 @@ func dialTCP(address, resolved string, timeout time.Duration, o TCPOptions,
 		if err == nil {
 			tcp := c.(*net.TCPConn)
 			o.apply(tcp)
+			ctx, cancel := context.WithTimeout(context.Background(), max(timeout, minAuthenticationTimeout))
+			defer cancel()
 			if t, err = prepare(ctx, tcp); err != nil {
 				err = authenticationError{err}
 			}

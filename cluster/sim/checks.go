@@ -85,20 +85,28 @@ func (w *World) looked(s *server) {
 		w.trace.say(s.name, "serves in read-only mode from %v", view.Tree.LastZxid())
 		return
 	}
+	w.starts(s, view)
+}
+
+// starts is called when a pipeline starts or resumes in a role.
+func (w *World) starts(s *server, view *actors.View) {
+	l := s.life
+	if view.Generation == l.generation && view.Role == stage.RoleLeader {
+		w.trace.say(s.name, "serves again with a renewed lease")
+		return
+	}
+	resumed := view.Generation == l.generation
+	l.generation = view.Generation
 	kept := l.tree == view.Tree // the pipeline goes on in another role, and may have got its next transactions already
 	l.tree = view.Tree
 	epoch := l.board.Status().Epoch
-	if view.Generation == l.led {
-		w.trace.say(s.name, "resumes its clients in epoch %d", epoch)
-		return
-	}
-	if view.Role == stage.RoleLeader {
-		l.led = view.Generation
-	}
-	if w.failover != nil {
+	if w.failover != nil && !resumed {
 		w.failover.foundLeader(s, view.Role, epoch)
 	}
-	l.epoch = epoch
+	if view.Role == stage.RoleLeader {
+		w.fenceOldLeader(s)
+	}
+	l.epoch, l.abandoned = epoch, 0
 	w.trace.say(s.name, "serves as %v in epoch %d from %v", view.Role, epoch, view.Tree.LastZxid())
 	w.stats.add("served as " + view.Role.String())
 	if w.operator != nil {
@@ -109,6 +117,10 @@ func (w *World) looked(s *server) {
 
 // lagging is called when a pipeline runs without serving clients. Its tree is checked like any other.
 func (w *World) lagging(s *server, view *actors.View) {
+	if !s.life.board.Status().Lagging { // the lease has lapsed
+		w.starts(s, view)
+		return
+	}
 	w.stats.add("lagged")
 	if l := s.life; l.tree != view.Tree {
 		l.tree, l.epoch = view.Tree, l.board.Status().Epoch

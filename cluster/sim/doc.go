@@ -61,6 +61,8 @@
 //     other modes check this too, except with permanent faults or a slow CPU.
 //   - A member without a leader disconnects in time, and the session continues on another member (failover_checks.go). It holds a
 //     handshake for at most a second (failover_handshakes.go).
+//   - With failover.leaderTimeout, which most seeds of every mode set, a leader that was replaced early answers nothing. Neither one broken
+//     link nor a pause of the learners costs a member its role (detection.go). TestPlantedBugsInDetection shows that both checks can fail.
 //
 // TestPlantedBugsInFailover shows that package guarantees finds a write that is resubmitted twice, a rejected write that runs after a later
 // one, a resubmitted write of a session that has moved, and a ping that is answered without a leader. To run 5,000 seeds, use

@@ -62,7 +62,7 @@ func (w *World) drawFailover(r *rand.Rand) {
 	const ms = time.Millisecond
 	w.plan = plan{
 		voters: pick(r, 3, 3, 5), observers: pick(r, 0, 0, 1), clients: 6,
-		tick: 200 * ms, initLimit: 10, syncLimit: pick(r, 3, 5), holdClients: pick(r, 0, 0, 0, 0, 0, 0, 3000*ms, 500*ms, 100*ms, noHold),
+		tick: 200 * ms, initLimit: 10, syncLimit: pick(r, 3, 5, 10), holdClients: pick(r, 0, 0, 0, 0, 0, 0, 3000*ms, 500*ms, 100*ms, noHold),
 		commitLogCount: pick(r, 3, 500, 500), snapshotFactor: pick(r, -1, 100.0, 100, 100), snapCount: pick(r, 30, 100_000),
 		observerLog: r.IntN(3) > 0, readOnly: r.IntN(8) == 0, linearizable: r.IntN(4) == 0,
 		localSessions: r.IntN(5) == 0, localUpgrading: r.IntN(3) > 0, largest: 2000, buffer: 64 << 10, segmentBytes: 16 << 10,

@@ -25,6 +25,8 @@ var failoverScenarios = []failoverScenario{
 	{"a server fails during the failover", (*failover).failDuringFailover},
 	{"the successor fails too", (*failover).failTwice},
 	{"a minority is partitioned", (*failover).cutOffMinority},
+	{"one member is briefly cut off from the leader", (*failover).cutOneLink},
+	{"the learners are briefly suspended", (*failover).pauseLearners},
 }
 
 // other returns any server except s.

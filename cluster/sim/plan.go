@@ -52,11 +52,13 @@ type plan struct {
 	triggerEvery      int   // moves between two triggers, on average; 0: there are none
 	triggerMoments    []moment
 	triggerFaults     []string
-	procedures        []string      // that the operator carries out after the bootstrap, in this order
-	joins             bool          // servers find their ensemble with --join, not in a list of members
-	bootstrapExpect   int           // 0: not set
-	removeAfter       time.Duration // members.removeAfter
-	holdClients       time.Duration // failover.holdClients; 0: its default, noHold: 0
+	procedures        []string          // that the operator carries out after the bootstrap, in this order
+	joins             bool              // servers find their ensemble with --join, not in a list of members
+	bootstrapExpect   int               // 0: not set
+	removeAfter       time.Duration     // members.removeAfter
+	holdClients       time.Duration     // failover.holdClients; 0: its default, noHold: 0
+	leaderTimeout     time.Duration     // failover.leaderTimeout
+	withoutDetector   messages.ServerID // has failover.leaderTimeout=0
 	growth            growth
 }
 

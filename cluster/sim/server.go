@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
-	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/actortest"
@@ -61,22 +60,23 @@ type server struct {
 
 // life is one run of its process.
 type life struct {
-	process  *process
-	fs       *disk.FaultFS
-	device   device
-	unwind   []func() // end the coroutines of its actors
-	rt       *engine.Runtime
-	store    *persistence.Store
-	board    *cluster.StatusBoard
-	view     atomic.Pointer[actors.View]
-	epoch    uint32       // that it has served in last
-	seen     *actors.View // the pipeline that was looked at last
-	led      int          // the last generation that has served as the leader
-	tree     *tree.Shared // of the pipeline that was there last
-	listener *actor.PID
-	peer     *actor.PID
-	options  stage.Options
-	members  messages.Zxid // version of those that it goes by
+	detection
+	process    *process
+	fs         *disk.FaultFS
+	device     device
+	unwind     []func() // end the coroutines of its actors
+	rt         *engine.Runtime
+	store      *persistence.Store
+	board      *cluster.StatusBoard
+	view       atomic.Pointer[actors.View]
+	epoch      uint32       // that it has served in last
+	generation int          // of the last view
+	seen       *actors.View // the pipeline that was looked at last
+	tree       *tree.Shared // of the pipeline that was there last
+	listener   *actor.PID
+	peer       *actor.PID
+	options    stage.Options
+	members    messages.Zxid // version of those that it goes by
 
 	fatal    error // why the process must end
 	excused  bool  // something was done to it that may end it
@@ -216,7 +216,7 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 			ID: s.id, Incarnation: uint64(l.process.WallMs())<<20 | nonce>>44,
 		},
 		Membership: s.configured, Reconfig: p.reconfig, Network: s.network(l), QuorumAcceptor: quorum, ElectionAcceptor: election,
-		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit, HoldClients: p.holdTime(),
+		Tick: p.tick, InitLimit: p.initLimit, SyncLimit: p.syncLimit, HoldClients: p.holdTime(), LeaderTimeout: s.leaderTimeout(),
 		CommitLogCount: p.commitLogCount, SnapshotFactor: p.snapshotFactor, ObserverLog: p.observerLog,
 		MaxSnapSyncs: p.syncsAtOnce, MaxDiffSyncs: p.syncsAtOnce,
 		ReadOnlyMode: p.readOnly, LeaderRefuses: p.leaderRefuses, LastCounter: p.lastCounter,
@@ -231,21 +231,6 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 	}
 	l.peer, err = l.rt.System.Root.SpawnNamed(cluster.NewPeer(l.rt, o, &l.view), cluster.PeerName())
 	return err
-}
-
-// logger writes the server's log into the trace, and counts what the statistics want to know.
-func (s *server) logger() zerolog.Logger {
-	return zerolog.New(logWriter{s}).Level(zerolog.InfoLevel)
-}
-
-type logWriter struct{ s *server }
-
-// Write implements io.Writer.
-func (l logWriter) Write(line []byte) (int, error) {
-	l.s.w.stats.logged(line)
-	l.s.checkContained(line)
-	l.s.w.trace.put(event{at: l.s.w.clock.us, where: l.s.name, msg: logLine(append([]byte(nil), line...))})
-	return len(line), nil
 }
 
 // mustEnd notes that the process can't go on. It ends when the present step is done.
@@ -270,6 +255,7 @@ func (s *server) kill(why string) {
 	s.w.trace.say(s.name, "%s", why)
 	l.process.dead = true
 	l.endOutage()
+	l.stopSilence()
 	l.device.abandon()
 	for _, unwind := range l.unwind {
 		unwind()

@@ -67,6 +67,8 @@ var said = []struct{ part, name string }{
 	{`cannot reuse the in-memory tree`, "tree in memory not used"},
 	{`lost the connections to a quorum`, "leader lost its connections to a quorum"},
 	{`no response from a quorum`, "leader timed out waiting for a quorum"},
+	{`"message":"false alarm`, "F4: false alarms"},
+	{`(failover.leaderTimeout)`, "F4: roles ended early"},
 	{`purged old snapshots and logs`, "purges"},
 }
 

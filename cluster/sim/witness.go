@@ -98,6 +98,7 @@ func (a *recorder) check(msg any) {
 			w.finished(a.s, m.Zxid)
 		}
 		a.s.watchLeader()
+		a.s.watchDetection(msg)
 		w.looked(a.s)
 		w.membersOf(a.s)
 		if w.operator != nil {

@@ -134,6 +134,7 @@ func newWorld(o Options) *World {
 		w.drawFeatures(o.Seed)
 	}
 	if o.tune == nil {
+		w.plan.drawDetection(rand.New(rand.NewPCG(o.Seed, 42)))
 		w.plan.drawFullAPI(rand.New(rand.NewPCG(o.Seed, 22)))
 	}
 	if o.largeWrites {
@@ -381,7 +382,7 @@ func (w *World) halt() {
 
 // fail ends the run with the first violation.
 func (w *World) fail(property, format string, args ...any) {
-	if w.property != "" || w.bug != nil {
+	if w.property != "" || (w.bug != nil && property != noNeedlessElection) { // operators can see an election
 		return
 	}
 	w.property, w.reason = property, fmt.Sprintf(format, args...)

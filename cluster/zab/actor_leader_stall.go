@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/internal/detector"
 )
 
 type (
@@ -44,6 +45,9 @@ func (a *leaderActor) tick(now int64) {
 	}
 	was := health.reason
 	a.core.Tick(now)
+	if d := detector.Of(a.env.Runtime); d != nil && a.core.pings.repliedAt != 0 {
+		d.Contacts.QuorumReplied(a.core.pings.repliedAt)
+	}
 	if health.reason != was {
 		a.log.Warn().Msg("giving up the leadership: " + health.reason)
 	}

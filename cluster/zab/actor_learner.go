@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/cluster/internal/detector"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
@@ -80,6 +81,7 @@ type learnerActor struct {
 	timer         engine.Timer
 	over          bool
 	diskFull      bool
+	contact       *detector.Contact // nil without a failure detector
 	age           dataAge
 	lagUnreported bool // see checkAge
 
@@ -144,7 +146,9 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		a.broadcast(ctx, m)
 	case *messages.Ping:
 		a.heard = a.env.now()
-		a.ping(ctx, m)
+		if a.keepsLeader(ctx) {
+			a.ping(ctx, m)
+		}
 	case *messages.LeaderInfo, *messages.HistoryCheck, *messages.Truncate, *messages.SnapBegin, *messages.SnapChunk, *messages.History,
 		*messages.ProposedMembers, *messages.NewLeader, *messages.UpToDate:
 		a.heard = a.env.now()
@@ -212,6 +216,9 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 
 func (a *learnerActor) begin(ctx actor.Context) {
 	a.began = a.env.now()
+	if d := detector.Of(a.env.Runtime); d != nil && a.start.ZooKeeper == nil {
+		a.contact = d.Contacts.Follow(a.leader, a.began)
+	}
 	a.dial(ctx)
 	a.arm(ctx)
 }
@@ -286,6 +293,7 @@ func (a *learnerActor) look(ctx actor.Context) {
 		limit = a.env.Limits.InitLimit
 	}
 	switch {
+	case !a.keepsLeader(ctx):
 	case a.link == nil, a.start.ZooKeeper != nil: // that actor looks for the next leader by itself
 	case now-a.heard > limit:
 		a.loseLeader(ctx, EndedCutOff, fmt.Sprintf("the leader has been silent for %d ms", now-a.heard))
@@ -297,6 +305,15 @@ func (a *learnerActor) look(ctx actor.Context) {
 	case a.links != nil:
 		a.checkAge(ctx, now)
 	}
+}
+
+// keepsLeader reports the leader's last message to the failure detector, and ends the role if the detector has abandoned the leader.
+func (a *learnerActor) keepsLeader(ctx actor.Context) bool {
+	if a.contact == nil || a.contact.Heard(a.heard) {
+		return true
+	}
+	a.loseLeader(ctx, EndedCutOff, "the leader is silent, and a quorum has lost it too (failover.leaderTimeout)")
+	return false
 }
 
 // checkAge reports when the data becomes too old to serve, or is recent enough again. If the leader hangs, the data may become too old

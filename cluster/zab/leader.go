@@ -21,6 +21,8 @@ type Limits struct {
 	SnapSyncs   int    // learners that are sent a snapshot at a time; 0: no limit
 	DiffSyncs   int    // learners that are sent transactions that they lack at a time; 0: no limit
 	LastCounter uint32 // of an epoch, at which the next one begins; 0: shortly before there are no more
+	// PingInterval shortens the time between two heartbeats, which is at most half a tick. It may be 0.
+	PingInterval int64
 }
 
 // Leader is the leader's side of Zab (Junqueira, Reed, Serafini, DSN 2011, section IV). It establishes an epoch, synchronizes the learners,
@@ -64,6 +66,7 @@ type Leader struct {
 
 	// The heartbeats.
 	syncs         syncQueue
+	pings         pingTimes
 	confirmations []confirmation // oldest first
 	pinged        int64          // when the last heartbeat was sent
 	lost          int64          // when the quorum was lost; 0 while there is one

@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -52,6 +53,7 @@ func (l *Leader) Syncs(m *messages.SyncRequests, now int64) {
 func (l *Leader) beat(now int64) uint64 {
 	l.syncs.beat++
 	l.pinged = now
+	l.pings.sent(l.syncs.beat, now)
 	l.each(func(s *learnerState) {
 		l.send(ToLearner, s.id, &messages.Ping{Beat: l.syncs.beat, Heard: s.beat, Last: l.committed})
 	})
@@ -167,7 +169,8 @@ func (l *Leader) Tick(now int64) {
 	l.checkLearners(now)
 	l.health.check(elapsed, now)
 	l.finishTransfer()
-	if now-l.pinged >= l.limits.Tick/2 && !l.ended {
+	l.pings.update(l)
+	if now-l.pinged >= min(l.limits.Tick/2, cmp.Or(l.limits.PingInterval, l.limits.Tick)) && !l.ended {
 		l.beat(now)
 	}
 }

@@ -25,11 +25,11 @@ func (o *Limits) transferLagLimit() int64 { return o.lagLimit() + o.Tick }
 type dataAge struct {
 	currentAt int64 // the tree has everything that was committed at this time
 	lagging   bool
-	pongs     []sentPong // not confirmed yet, oldest first
+	pongs     []sentBeat // not confirmed yet, oldest first
 	goals     []ageGoal  // not reached yet, oldest first
 }
 
-type sentPong struct {
+type sentBeat struct {
 	beat uint64
 	at   int64
 }
@@ -51,7 +51,7 @@ func (d *dataAge) heartbeat(m *messages.Ping, now int64) {
 	}
 	// Linearizable reads cause thousands of heartbeats per second, and a sample is enough.
 	if len(d.goals)+len(d.pongs) == 0 || now-d.sampled() >= checkInterval.Milliseconds() {
-		d.pongs = append(d.pongs, sentPong{m.Beat, now})
+		d.pongs = append(d.pongs, sentBeat{m.Beat, now})
 	}
 }
 

@@ -41,9 +41,9 @@
 //	104 Notification      124 Truncated         133 Ack                142 SyncRequest
 //	105 Elected           125 SnapBegin         134 Commit             143 SessionOwnership
 //	106 Credentials       126 SnapChunk         135 Inform             144 TransferLeadership
-//	                      127 SnapCredit        136 Ping               145 ProposedMembers
-//	                      128 History           137 Pong               146 Followers
-//	                                                                   150 HistoryCheck
+//	107 Heartbeat         127 SnapCredit        136 Ping               145 ProposedMembers
+//	108 HeartbeatAck      128 History           137 Pong               146 Followers
+//	109 Suspicion                                                      150 HistoryCheck
 //
 //	151 RosterUpdate      152 RosterAck         153 DigestQuery        154 TreeDigest
 //	155 DigestMismatch    156 MemberFeatures    157 SessionMoves       158 TokenProof

@@ -74,6 +74,9 @@ var registered = []struct {
 	{104, messages.Notification{}},
 	{105, messages.Elected{}},
 	{106, messages.Credentials{}},
+	{107, messages.Heartbeat{}},
+	{108, messages.HeartbeatAck{}},
+	{109, messages.Suspicion{}},
 
 	{120, messages.LearnerInfo{}},
 	{121, messages.LeaderInfo{}},

@@ -66,6 +66,13 @@ var ensembleMetrics = []metricRow{
 		desc: metricDesc("ensemble_lookings_total", "Number of times this server has entered leader election."),
 		kind: prometheus.CounterValue, value: func(s *metricSources) float64 { return float64(s.status.Looking) },
 	},
+	{
+		desc: metricDesc("ensemble_false_alarms_total", "Number of times that the leader, or on the leader a quorum, seemed to have failed "+
+			"but was only late."),
+		kind: prometheus.CounterValue, value: func(s *metricSources) float64 { return float64(s.status.FalseAlarms) },
+	},
+	ensembleGauge("ensemble_leader_timeout_seconds", "Current wait for a silent leader: failover.leaderTimeout, or more after false alarms. "+
+		"0 if only syncLimit applies.", func(s cluster.Status) float64 { return s.LeaderTimeout.Seconds() }),
 }
 
 // followingMetrics are exported only while this server follows a ZooKeeper ensemble.

@@ -29,6 +29,9 @@ import (
 // acknowledged for its predecessor. Troupe's sync is such a request. ZooKeeper's leader answers a sync without a quorum, and continues to
 // do so after it has been cut off and replaced. There, some probes are preceded by a write that changes nothing: a multi with one check.
 //
+// Neither bound depends on how soon a leader is replaced, nor on heartbeats being more frequent than serverKind assumes. Both therefore
+// hold with failover.leaderTimeout, whatever the speed of the servers' clocks.
+//
 // The proven time is the earlier of the two bounds. Each connection starts without either, because it may lead to a deposed leader.
 
 // serverKind is what the handshake reveals about a server's reports to its leader.

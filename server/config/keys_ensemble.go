@@ -49,6 +49,9 @@ var ensembleTimingGroup = &keyGroup{
 		keyMeasure("failover.holdClients", "5000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.HoldClients },
 			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
 				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does.").ours(),
+		keyMeasure("failover.leaderTimeout", "1000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.LeaderTimeout },
+			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. It must be "+
+				"at least 100, or 0 to wait for `syncLimit` as ZooKeeper does. `syncLimit` also applies if it is shorter.").ours(),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
 			"Creates new sessions as local sessions, which are known only to the server that the client is connected to. A local session is not "+
 				"replicated, cannot own ephemeral nodes, and ends when its client moves to another server or its server restarts."),
@@ -87,7 +90,8 @@ var ensembleTimingGroup = &keyGroup{
 			func(c *Config) any { return &c.Ensemble.NotificationMax }, "Maximum time in milliseconds that a server waits for votes during a "+
 				"leader election.").raise(1, "60000"),
 		keyMeasure("cnxTimeout", "5000", unitMillis, 1, func(c *Config) any { return &c.Ensemble.ConnectTimeout },
-			"Timeout in milliseconds for opening a connection to another member's election port, or to the leader.").means("500"),
+			"Timeout in milliseconds for opening a connection to another member's election port, or to the leader. TLS and SASL get at "+
+				"least 2 s more. The default for the leader grows with the measured round trip.").means("500"),
 		keyMeasure("quorumCnxnTimeoutMs", "-1", unitMillis, -1,
 			func(c *Config) any { return &c.Ensemble.QuorumConnTimeout },
 			"Read timeout in milliseconds for election connections. Values below 1500 are raised to 1500. If it is explicitly set to -1, the "+

@@ -197,6 +197,7 @@ type Ensemble struct {
 	Observer               bool          // peerType, or the role of this server's line
 	LeaderServes           bool          // the leader accepts clients
 	HoldClients            time.Duration // how long clients stay connected at most while there is no leader
+	LeaderTimeout          time.Duration // the silence after which a quorum replaces its leader; 0: syncLimit
 	ListenOnAllIPs         bool          // quorum and election ports on all interfaces
 	ObserverMasterPort     int           // followers serve observers here; 0: off
 	SyncEnabled            bool          // observers keep a log on disk

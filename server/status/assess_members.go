@@ -93,6 +93,16 @@ func (a *assessment) checkMember(m *Member) {
 	}
 	if m.Facts != nil {
 		a.checkState(m)
+		a.checkFalseAlarms(m)
+	}
+}
+
+// checkFalseAlarms explains recent elections that were needless, and why the next failover may take longer.
+func (a *assessment) checkFalseAlarms(m *Member) {
+	if alarms := m.Facts.FalseAlarms; alarms != nil && alarms.LastSeconds < int64(recentFalseAlarm/time.Second) {
+		a.find(falseAlarms, Note, m.ID, "troupe help failover", "%s had a false alarm %s ago (%d since its start), and now waits %d ms for a "+
+			"silent leader: heartbeats were late, so check for overload, pauses and packet loss, or raise failover.leaderTimeout", m.name(),
+			spanOfSeconds(alarms.LastSeconds), alarms.Count, alarms.TimeoutMs)
 	}
 }
 
@@ -112,6 +122,9 @@ func (a *assessment) checkState(m *Member) {
 		a.find(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
 	case !f.Responsive:
 		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
+	case f.LeaseLapsed && f.established():
+		a.find(leaseLapsed, Degraded, m.ID, watchCommand, "%s lets its clients wait, because its leader, server %d, has lost contact with a "+
+			"quorum and may have been replaced", m.name(), f.Leader)
 	case f.Lagging && f.Leader == a.Leader && !a.has(MemberBehind, m.ID):
 		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients, because its data is more than syncLimit old: "+
 			"check its disk and its link to the leader", m.name())

@@ -65,6 +65,9 @@ type Facts struct {
 	Lagging           bool             `json:"lagging"`              // it follows a leader, but its data is too old to serve clients
 	Unresolved        []UnresolvedName `json:"unresolved,omitempty"` // host names of members that it cannot resolve
 	Outage            *Outage          `json:"outage,omitempty"`     // absent if it is serving, or no role has ended yet
+	// LeaseLapsed is true while its clients wait because its leader, which may be itself, has lost contact with a quorum.
+	LeaseLapsed bool         `json:"lease_lapsed,omitempty"`
+	FalseAlarms *FalseAlarms `json:"false_alarms,omitempty"` // absent if there was none
 
 	EnsembleID       string                  `json:"ensemble_id"`       // 16 hexadecimal digits; empty if it has none yet
 	Excluded         *Exclusion              `json:"excluded"`          // null unless it is excluded from voting or serving
@@ -104,6 +107,13 @@ type Facts struct {
 type factsResponse struct {
 	*Facts
 	Findings []feature.Finding `json:"feature_findings,omitempty"`
+}
+
+// FalseAlarms describes the occasions on which a server's leader, or a leader's quorum, seemed to have failed but was only late.
+type FalseAlarms struct {
+	Count       int64 `json:"count"`        // since the server started
+	LastSeconds int64 `json:"last_seconds"` // time since the last one
+	TimeoutMs   int64 `json:"timeout_ms"`   // the server's current wait for a silent leader
 }
 
 // Exclusion explains why a server does not vote or serve.

@@ -28,6 +28,12 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.ExpectedVoters, f.ReconfigDisabled = env.Config.Join.BootstrapExpect, !env.Config.Ensemble.ReconfigEnabled
 	f.AwaitsBootstrap = f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s)
 	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
+	f.LeaseLapsed = s.LeaseLapsed
+	if s.FalseAlarms > 0 {
+		f.FalseAlarms = &FalseAlarms{
+			Count: s.FalseAlarms, LastSeconds: (now - s.LastFalseAlarmUs) / 1e6, TimeoutMs: s.LeaderTimeout.Milliseconds(),
+		}
+	}
 	if s.Excluded != nil {
 		f.Excluded = &Exclusion{Kind: string(s.Excluded.Kind), Reason: s.Excluded.Reason, Command: s.Excluded.Command}
 	}
@@ -38,7 +44,7 @@ func CoreFacts(env *command.Environment) *Facts {
 		f.Unresolved = append(f.Unresolved, UnresolvedName{Server: n.Server, Host: n.Host, Cached: len(n.Cached) > 0})
 	}
 	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
-	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) {
+	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) && !s.LeaseLapsed {
 		f.Outage = &Outage{
 			Seconds: (now - end.FirstUs) / 1e6, Failures: end.Failures, Leader: end.Leader, Reason: end.Reason, Cause: outageCauses[end.Cause],
 			LastSeconds: (now - end.LastUs) / 1e6,

@@ -58,11 +58,15 @@ const (
 	linkDown        = "link_down"  // two voters have no election link
 	roleFails       = "role_fails" // its attempts to lead or follow keep failing
 	namesUnresolved = "names_unresolved"
+	falseAlarms     = "false_alarms"
+	leaseLapsed     = "lease_lapsed"
 )
 
 const (
 	// recentFailure is how long a failed attempt to lead or follow explains an outage. An attempt may last for initLimit.
 	recentFailure = time.Minute
+	// recentFalseAlarm is how long a false alarm is reported.
+	recentFalseAlarm = time.Hour
 	// maxLag is how far a member may lag before it is reported. A healthy member normally lags by milliseconds. After a burst of writes it
 	// may briefly lag by a few seconds.
 	maxLag = 10 * time.Second

@@ -65,6 +65,8 @@ var publicTexts = map[string]string{
 	NotServing:       "it is not serving clients",
 	LeaderSilent:     "it is the leader and does not respond to the queried server, but other members still follow it",
 	diskStalled:      "it has a stalled disk",
+	falseAlarms:      "it has recently taken late heartbeats for a failure",
+	leaseLapsed:      "its clients are waiting, because the leader has lost contact with a quorum",
 	roleFails:        "it keeps failing to lead or to follow the leader",
 	unlistedLearner:  "a server that is not a member follows the leader",
 	MemberAway:       "it is unreachable",

@@ -147,7 +147,8 @@ type (
 	}
 	// Ready reports that this server serves clients.
 	Ready struct{}
-	// Lagging reports that the pipeline of a generation runs without clients, because its data is too old.
+	// Lagging reports that the pipeline of a generation runs without clients, because its data is too old, or starts during a lapse of the
+	// lease.
 	Lagging struct{ Generation int }
 	// Measure records a value. It is a number of milliseconds for a time, and 0 or 1 for a condition.
 	Measure struct {

@@ -53,6 +53,9 @@ func (s *serving) enter(open func()) {
 	s.measureOutage()
 	s.status.noteUnsteady()
 	s.status.show()
+	if s.gate.holding {
+		s.emit(Lagging{s.generation})
+	}
 	s.reportRole()
 	s.restore.report()
 	s.then(func() {

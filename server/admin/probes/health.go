@@ -195,6 +195,8 @@ func (p *Prober) whyIdle() error {
 		return fmt.Errorf("this server does not vote (%s); see troupe status", s.Excluded.Kind)
 	case s.State == messages.Looking:
 		return errNoLeader
+	case s.LeaseLapsed && s.Phase == zab.PhaseBroadcast:
+		return fmt.Errorf("the leader, server %d, has lost contact with a quorum and may have been replaced", s.Leader)
 	case s.Leader == s.ID:
 		return errors.New("this server was elected leader and is waiting for a quorum to sync")
 	}

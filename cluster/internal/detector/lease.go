@@ -1,0 +1,128 @@
+package detector
+
+import (
+	"math"
+	"slices"
+
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// A new leader gives every session a full timeout. An old leader that went on answering pings until syncLimit would therefore make its
+// clients believe in sessions that have expired. It answers only while it has a lease, which is a time until which no election that this
+// package has caused can succeed.
+//
+// A learner leaves early only after a silence of at least the timeout in the last heartbeat that it has received, and it acknowledges
+// nothing afterwards. The leader thus knows three kinds of promises:
+//
+//   - The acknowledgment of a heartbeat holds until that heartbeat's timeout has passed since it was sent.
+//   - The first heartbeat to a server holds for as long, because a learner suspects only a leader from which it has had a heartbeat.
+//   - A reply to Zab's Ping holds for the configured timeout, which is the lowest that this leader announces.
+//
+// Every election needs one member of a quorum that has promised, so the lease lasts as long as the promises of a quorum. It has no end
+// while the servers that have had a heartbeat are no quorum, because no learner can then leave early.
+//
+// A leader whose lease has lapsed does not step down, because its followers may only have been paused. Its clients wait, and so do those
+// of the learners that still receive its heartbeats, because these may be in the same minority.
+//
+// The lease protects only what clients are told about their sessions, and shortens stale reads. Commits and syncs do not rely on it.
+
+// usable returns how long the leader relies on a promise. It leaves a margin for differences in the speed of clocks. A learner that waits
+// for syncLimit does not leave early at all, so that promise outlasts the leader's own check of its quorum.
+func (l *lease) usable(timeoutMs int64) int64 {
+	if timeoutMs >= l.d.o.SyncLimitMs {
+		return 2 * timeoutMs
+	}
+	return timeoutMs - timeoutMs/8
+}
+
+// lease is the detector's state on a leader.
+type lease struct {
+	d        *Detector
+	term     uint64
+	promises map[messages.ServerID]promise // of the servers that have had a heartbeat
+	beatAt   int64                         // when the next heartbeat is due
+
+	contactAt int64 // when the newest message that a quorum has acknowledged was sent
+	alarmAt   int64 // when this lease last caused a false alarm
+	lapsed    bool
+}
+
+type promise struct{ sentAt, until int64 }
+
+func (l *lease) acknowledged(m *messages.HeartbeatAck) {
+	if p, found := l.promises[m.From]; found && m.Term == l.term {
+		until := m.SentMs + l.usable(min(m.TimeoutMs, l.d.timeout.ms))
+		l.promises[m.From] = promise{sentAt: max(p.sentAt, m.SentMs), until: max(p.until, until)}
+	}
+}
+
+// update sends the heartbeats that are due, and returns the lease.
+func (l *lease) update(rules []quorum.Rule, now int64) Lease {
+	d := l.d
+	d.timeout.observe(now-l.contactAt, now)
+	due := now >= l.beatAt
+	for _, id := range d.reachable() {
+		if _, found := l.promises[id]; !found {
+			l.promises[id], due = promise{sentAt: now, until: now + l.usable(d.timeout.ms)}, true
+		}
+	}
+	for id, p := range l.promises { // the timeout may have shrunk; iteration order does not matter
+		l.promises[id] = promise{sentAt: p.sentAt, until: min(p.until, now+l.usable(d.timeout.ms))}
+	}
+	until, contactAt := l.evaluate(rules, now)
+	// A late reply may not suffice to renew the lease. Only a longer timeout helps then.
+	if l.lapsed && contactAt > max(l.contactAt, l.alarmAt) && now-contactAt <= d.o.SyncLimitMs {
+		l.alarmAt, due = now, true
+		d.falseAlarm(d.timeout.ms, now-l.contactAt, now)
+	}
+	l.contactAt = max(l.contactAt, contactAt)
+
+	lapsed := until != 0 && now >= until
+	if due || lapsed != l.lapsed {
+		l.lapsed = lapsed
+		l.beat(now)
+	}
+	d.wakeBy(l.beatAt)
+	if until > now {
+		d.wakeBy(until)
+	}
+	return Lease{UntilMs: until, Lapsed: lapsed, ContactMs: l.contactAt}
+}
+
+// evaluate returns the end of the lease, which is 0 if there is none, and the last contact with a quorum.
+func (l *lease) evaluate(rules []quorum.Rule, now int64) (until, contactAt int64) {
+	hadHeartbeat := func(id messages.ServerID) bool { _, found := l.promises[id]; return found }
+	if !slices.ContainsFunc(rules, func(rule quorum.Rule) bool { return rule.Quorum(hadHeartbeat) }) {
+		return 0, now
+	}
+	pingAt := l.d.o.Contacts.quorumAt.Load()
+	until = max(l.reachedByQuorum(rules, func(p promise) int64 { return p.until }), pingAt+l.usable(l.d.o.TimeoutMs))
+	return until, max(l.reachedByQuorum(rules, func(p promise) int64 { return p.sentAt }), pingAt)
+}
+
+// reachedByQuorum returns the highest value that the promises of a quorum reach, or 0. This server belongs to that quorum.
+func (l *lease) reachedByQuorum(rules []quorum.Rule, value func(promise) int64) (highest int64) {
+	of := func(id messages.ServerID) int64 {
+		if id == l.d.o.Self {
+			return math.MaxInt64
+		}
+		return value(l.promises[id])
+	}
+	for _, p := range l.promises { // iteration order does not matter
+		if v := value(p); v > highest && isQuorum(rules, func(id messages.ServerID) bool { return of(id) >= v }) {
+			highest = v
+		}
+	}
+	return highest
+}
+
+func (l *lease) beat(now int64) {
+	d := l.d
+	m := &messages.Heartbeat{From: d.o.Self, Term: l.term, SentMs: now, TimeoutMs: d.timeout.ms}
+	if l.lapsed {
+		m.LapsedMs = max(now-l.contactAt, 1)
+	}
+	d.broadcast(m)
+	l.beatAt = now + intervalMs(d.timeout.ms)
+}

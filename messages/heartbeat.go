@@ -1,0 +1,27 @@
+package messages
+
+// These messages let members notice a silent leader early (cluster/internal/detector). They travel on election links, and only to servers
+// that have announced support for them.
+
+// Heartbeat is sent by a leader to all other servers.
+type Heartbeat struct {
+	From      ServerID
+	Term      uint64 // distinguishes the sender's terms
+	SentMs    int64  // on the sender's monotonic clock
+	TimeoutMs int64  // the shortest silence after which the receiver may leave the sender
+	LapsedMs  int64  // the time since the sender's last contact with a quorum, if its lease has lapsed; otherwise 0
+}
+
+// HeartbeatAck is a learner's reply to a Heartbeat, whose other fields it repeats.
+type HeartbeatAck struct {
+	From      ServerID
+	Term      uint64
+	SentMs    int64
+	TimeoutMs int64
+}
+
+// Suspicion reports that the sender has lost a leader. It is repeated while that holds. Leader is 0 to withdraw the report.
+type Suspicion struct {
+	From, Leader ServerID
+	Term         uint64
+}
