@@ -15,12 +15,13 @@ import (
 //
 // Only the latest such state is correct. This member may have lagged, so an earlier state may already have been outdated when the client
 // sent the write. The state in which the old leader rejected the write was current, and the latest state is at least as new. Several
-// writes are placed from the last to the first, which keeps both this property and their order. The reads and syncs before a write move
+// writes are placed from the last to the first, which keeps both this property and their order. The plain reads before a write move
 // with it. Nothing moves before an earlier delivery of the session.
 //
 // The argument requires that the tree caused the rejection. The search therefore ends without a result at a state in which the memory limit
 // or a stage at BeforeProposal may have rejected the valid write. It is not started before a closeSession, which a leader with a full disk
-// still accepts. This member's stages and limits stand for those of the old leader.
+// still accepts. This member's stages and limits stand for those of the old leader. If the cause was one that this member cannot see, such
+// as a disk that was briefly full, the error may be outdated. A sync or a linearizable read must never be, so a run with one does not move.
 
 const (
 	// maxPreviewed limits the operations in the transactions that a search enters into its overlay.
@@ -102,7 +103,7 @@ func (cp *completer) movableWrites(items []messages.Delivery, start int) (writes
 		switch d := &items[i]; {
 		case isLost(d) && cp.canReconstruct(&d.Request) && canBeTried(d.Request.Op):
 			writes = append(writes, lostWrite{index: i})
-		case rejection.HasPlace(d.Refusal) || isLost(d):
+		case rejection.HasPlace(d.Refusal) || isLost(d) || d.Request.Op == messages.OpSync || d.Request.Fresh:
 			return nil
 		}
 	}

@@ -83,7 +83,8 @@ func TestLostRejectionIsAnsweredInTheLatestStateInWhichItHolds(t *testing.T) {
 		"+/x -/a +/y create/a commit":                                "exists@2 ok@5",
 		"-/a +/a +/x -/a create/a commit":                            "exists@4 ok@6",
 		"watch/a -/a create/a watch/a commit":                        "ok@1 exists@1 event missing@2 ok@3",
-		"+/x -/a sync/ watch/a create/a commit":                      "ok@2 ok@2 exists@2 event ok@4",
+		"+/x -/a watch/a create/a commit":                            "ok@2 exists@2 event ok@4",
+		"+/x -/a sync/ watch/a create/a commit":                      "", // the sync could be stale
 		"+/b -/a -/b create/a watch/b create/b commit":               "exists@2 ok@3 exists@3 event ok@5",
 		"+/b -/b +/x -/a create/a create/b commit":                   "exists@2 exists@2 ok@6",
 		"-/a +/b -/b set/a create/b set/b commit":                    "missing@3 exists@3 missing@4 ok@5",

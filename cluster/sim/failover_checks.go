@@ -130,15 +130,17 @@ func (f *failover) exception(v *visit) string {
 
 // lostRejection reports whether a connection has an unanswered write without a transaction, followed by one with a transaction, and the
 // tree need not explain the rejection. That is so if a stage on the leader receives the write, or if the later one closes the session.
+// A rejection also stays in its place if it would take a sync or a linearizable read with it.
 func (f *failover) lostRejection(v *visit) bool {
 	staged := slices.ContainsFunc(f.stages, func(s stage.Custom) bool {
 		onLeader := s.StagePlace() == stage.BeforePrep || s.StagePlace() == stage.BeforeProposal
 		return onLeader && !strings.HasPrefix(s.StageID(), unrelatedStage)
 	})
+	fresh := slices.ContainsFunc(v.asked, func(q question) bool { return q.op == messages.OpSync || (f.plan.linearizable && q.op.IsRead()) })
 	rejected := false
 	for _, q := range v.asked {
 		_, committed := f.history.xids[v.session][q.xid]
-		if committed && rejected && (staged || q.op == messages.OpCloseSession) {
+		if committed && rejected && (staged || fresh || q.op == messages.OpCloseSession) {
 			return true
 		}
 		rejected = !committed && (rejected || q.op.IsWrite())
