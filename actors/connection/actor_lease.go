@@ -6,6 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 )
 
 // SetLease sets the monotonic time, in microseconds, from which another server may have replaced this server's leader. 0 means no limit.
@@ -16,6 +17,7 @@ import (
 func SetLease(rt *engine.Runtime, untilUs int64) {
 	l := &budgetsOf(rt).lease
 	l.untilUs.Store(untilUs)
+	engine.Shared(rt, failover.NewLease).UntilUs.Store(untilUs) // for the session tracker
 	for w := l.waiters.Swap(nil); w != nil; w = w.next {
 		rt.System.Root.Send(w.conn, leaseChanged{})
 	}

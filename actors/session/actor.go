@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -145,12 +146,27 @@ func (a *trackerActor) arm(ctx actor.Context) {
 }
 
 func (a *trackerActor) tick(ctx actor.Context) {
+	a.extendDuringLapse(ctx)
 	a.wheel.Tick(a.now())
 	for _, bucket := range a.called() {
 		ctx.Send(a.buckets[bucket], due{sessions: a.wheel.Members(bucket)})
 		delete(a.buckets, bucket)
 	}
 	a.arm(ctx)
+}
+
+// extendDuringLapse restarts all timeouts while the leader's lease has lapsed, as a new leader would. Clients are neither answered nor
+// admitted during that time, so their silence proves nothing.
+func (a *trackerActor) extendDuringLapse(ctx actor.Context) {
+	if a.local || !engine.Shared(a.env.Runtime, failover.NewLease).Lapsed(a.env.Clock.MonoUs()) {
+		return
+	}
+	var sessions []messages.SessionInfo
+	a.env.Tree.Peek(func(t *tree.Tree) { sessions = t.Sessions() })
+	now := a.now()
+	for _, s := range sessions {
+		a.placed(ctx)(a.wheel.touchRemote(s.Session, now))
+	}
 }
 
 // called lists the buckets whose deadline has passed. Those without sessions are among them, as their actors must end too.

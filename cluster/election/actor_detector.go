@@ -92,6 +92,9 @@ func (a *electionActor) afterElection(ctx actor.Context) {
 	case *actor.Stopping, *actor.Stopped, *actor.Restarting:
 		return
 	}
+	if len(a.core.servers.rules) == 0 {
+		return // this actor has restarted, and the last lease stays in force until it knows the membership again
+	}
 	d, own := a.detector.Core, a.core.outbox.notification
 	switch {
 	case own == nil: // after a restart of this actor, the role is as before until the peer actor reports it

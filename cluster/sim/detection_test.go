@@ -116,6 +116,34 @@ func TestGuardPausedMembersBlameNoLeader(t *testing.T) {
 	}
 }
 
+func TestGuardLapseExpiresNoSession(t *testing.T) {
+	e := newScene(t, 3, withDetector)
+	s := e.begin()
+	c := e.dial(s[2], 2*sceneTick, nil).granted()
+	s[0].life.process.paused, s[1].life.process.paused = true, true
+	e.pass(sceneSync - sceneTick/2)
+	s[0].life.process.resume()
+	s[1].life.process.resume()
+	e.until("the lease is renewed", s[2].serving)
+	e.pass(50 * time.Millisecond)
+	if next := c.moveTo(s[2]); next.session != c.session || epochOf(s[2]) != 1 {
+		t.Errorf("the client has session %v in epoch %d, want %v in the first epoch", next.session, epochOf(s[2]), c.session)
+	}
+}
+
+func TestGuardLapseOutlastsARestartOfTheElection(t *testing.T) {
+	e := newScene(t, 3, withDetector)
+	s := e.begin()
+	c := e.open(s[2])
+	e.silence(s[2])
+	e.awaitAnyLeader(s[:2]...)
+	read := c.get("/")
+	e.panics, s[2].life.armed = true, &armedPanic{kind: "election"}
+	if read.wait().answered || s[2].life.armed != nil {
+		t.Errorf("the replaced leader has answered: %v; its election actor has failed: %v", read.answered, s[2].life.armed == nil)
+	}
+}
+
 func TestGuardFalseAlarmsSettle(t *testing.T) {
 	e := newScene(t, 3, withDetector)
 	leader := e.begin()[2]

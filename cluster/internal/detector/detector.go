@@ -21,7 +21,7 @@ type Options struct {
 
 // Ensemble is the election's knowledge of the other servers.
 type Ensemble struct {
-	Rules []quorum.Rule // a quorum must satisfy all; empty if the membership is not known yet
+	Rules []quorum.Rule // a quorum must satisfy all; never empty
 	// HasNextLeader reports whether a server has another leader than this one, from a later election.
 	HasNextLeader func(messages.ServerID) bool
 }
@@ -118,6 +118,8 @@ func (d *Detector) LinkUp(id messages.ServerID, incarnation uint64, takesPart bo
 	d.incarnations[id] = incarnation
 	if takesPart {
 		d.linked[id] = true
+	} else if d.lease != nil && !d.lease.lapsed {
+		delete(d.lease.promises, id) // the server has restarted without a detector, so it no longer leaves early
 	}
 	d.heardFrom(id, now)
 }

@@ -23,6 +23,7 @@ import (
 //	pings MS              Zab's heartbeats work at this interval, even between servers that are cut; 0 ends that
 //	role ID LEADER        an election has ended; LEADER is 0 at its start
 //	restart ID            a new process is looking for a leader
+//	downgrade ID          a new process without a detector follows the leader
 //	close A B             A closes its election link to B
 //	run MS                time passes
 //	show                  prints each server's timeout and number of false alarms
@@ -102,6 +103,12 @@ func (w *world) play(t *testing.T, words []string) {
 		w.setRole(w.servers[ids[0]], ids[1])
 	case "restart":
 		w.link(w.start(ids[0]))
+	case "downgrade":
+		w.start(ids[0]).Detector = nil
+		for _, s := range w.running() {
+			s.LinkDown(ids[0], true)
+			s.LinkUp(ids[0], w.incarnations, false, w.now)
+		}
 	case "close":
 		w.servers[ids[0]].LinkDown(ids[1], true)
 		w.servers[ids[1]].LinkDown(ids[0], true)
