@@ -23,14 +23,14 @@ func TestTryAgreesWithValidation(t *testing.T) {
 				continue
 			}
 			if i%50 == 0 {
-				d.code(messages.OpCloseSession, nil)
+				_ = d.code(messages.OpCloseSession, nil)
 				d.apply()
 				d.openSession(kitSession)
 			}
 			for ; assumed < len(d.all); assumed++ {
 				preview.Assume(empty, &d.all[assumed])
 			}
-			preview.Try(empty, &r) // it must leave no trace
+			_, _, _ = preview.Try(empty, &r) // it must leave no trace
 			got, code, _ := preview.Try(empty, &r)
 			want, rejection := d.validate(r)
 			d.apply()
