@@ -121,9 +121,6 @@ func (a *commitActor) catchUp(ctx actor.Context, m *failover.CatchUp) {
 		ctx.Send(a.env.Request, failover.Abandoned{Conns: conns})
 	}
 	a.env.Metrics.Commits.Add(int64(len(m.Items)))
-	if a.core.hasLostOutcomes() {
-		ctx.Send(a.env.Final, failover.OutcomesLost{})
-	}
 	a.flush(ctx)
 	ctx.Send(a.env.Final, stage.Quiesce{To: m.To})
 }

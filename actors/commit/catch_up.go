@@ -71,13 +71,6 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	return c.newlyAbandoned
 }
 
-// hasLostOutcomes reports whether the current batch contains a write whose error was lost.
-func (c *Processor) hasLostOutcomes() bool {
-	return slices.ContainsFunc(c.out.Items, func(d messages.Delivery) bool {
-		return d.Refusal != nil && d.Refusal.Err == failover.ErrOutcomeLost
-	})
-}
-
 func hasZxid(items []messages.Proposal, zxid messages.Zxid) bool {
 	_, found := sort.Find(len(items), func(i int) int { return cmp.Compare(zxid, items[i].Header.Zxid) })
 	return found

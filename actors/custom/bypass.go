@@ -85,19 +85,10 @@ func NeededReads(stages []stage.Custom, role stage.Role) func(*messages.Request)
 	return func(r *messages.Request) bool { return r.Op != messages.OpPing && list.item(r, nil) }
 }
 
-// NeededWrites returns a function that reports whether one of the stages receives a write on the leader. Without a transaction it answers
-// for BeforePrep. With the transaction that prep has made of the write, it answers for BeforeProposal.
+// NeededWrites returns a function that reports whether one of the stages receives a write at BeforePrep on the leader.
 //
 // Server plumbing: stages do not use it.
-func NeededWrites(stages []stage.Custom) func(*messages.Request, *messages.Proposal) bool {
-	at := func(place stage.Place) matchers {
-		return matchersOf(stages, func(s stage.Custom) bool { return s.StagePlace() == place && s.RunsOn(stage.RoleLeader) })
-	}
-	beforePrep, beforeProposal := at(stage.BeforePrep), at(stage.BeforeProposal)
-	return func(r *messages.Request, txn *messages.Proposal) bool {
-		if txn == nil {
-			return beforePrep.item(r, nil)
-		}
-		return beforeProposal.item(r, txn)
-	}
+func NeededWrites(stages []stage.Custom) func(*messages.Request) bool {
+	list := matchersOf(stages, func(s stage.Custom) bool { return s.StagePlace() == stage.BeforePrep && s.RunsOn(stage.RoleLeader) })
+	return func(r *messages.Request) bool { return list.item(r, nil) }
 }

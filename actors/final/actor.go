@@ -9,7 +9,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/actors/internal/steps"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -35,7 +34,6 @@ type finalActor struct {
 	watchers watchReporter
 	steps    steps.Runner
 	reading  bool // a message for the next step of the long reads is on its way
-	lost     bool // the next batch has lost outcomes
 
 	sorting engine.Timer // for sortMore; nil: no children have to be put in order
 	unused  engine.Timer // for dropOrders; nil: there are none to drop
@@ -123,8 +121,6 @@ func (a *finalActor) handle(ctx actor.Context) {
 	case stage.Quiesce:
 		a.flush(ctx)
 		ctx.Send(m.To, stage.Quiet{Stage: stage.NameFinal})
-	case failover.OutcomesLost:
-		a.lost = true
 	case stage.Relink:
 		a.env.Relink(m)
 		a.core.applier.compare = nil
@@ -149,10 +145,6 @@ func (a *finalActor) deliveries(ctx actor.Context, m *messages.Deliveries) {
 		return
 	}
 	began := a.env.Clock.MonoUs()
-	if a.lost {
-		a.lost = false
-		a.core.completer.placeLostOutcomes(m.Items)
-	}
 	a.env.Metrics.Timeline.Apply(m.Items)
 	a.deliverAll(ctx, m.Items, began)
 	a.env.Metrics.Timeline.Applied(a.env.Clock.MonoUs)

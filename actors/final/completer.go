@@ -14,7 +14,7 @@ type completer struct {
 
 	outcomeLost func(r *messages.Request) // called for a connection that is closed for that reason (lost_outcome.go); may be nil
 
-	onLeader func(*messages.Request, *messages.Proposal) bool // see custom.NeededWrites
+	onLeader func(*messages.Request) bool // see custom.NeededWrites
 }
 
 // complete answers a rejected write, or a sync, a linearizable read or a reattached session that has waited long enough.

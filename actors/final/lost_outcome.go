@@ -43,12 +43,15 @@ func isLost(d *messages.Delivery) bool {
 // canReconstruct reports whether a request has reached the old leader's prep as this member knows it. A stage at BeforePrep may have
 // changed or rejected the requests that it selects.
 func (cp *completer) canReconstruct(r *messages.Request) bool {
-	return cp.options != nil && r.Op.IsWrite() && r.Op != messages.OpReconfig && !cp.onLeader(r, nil)
+	return cp.options != nil && r.Op.IsWrite() && r.Op != messages.OpReconfig && !cp.onLeader(r)
 }
 
-// reconstruct returns the outcome of a write that a failed leader has rejected with an unknown error. The tree is in a state that was
-// current while the request was in progress: just before a later write of the same session, or where placeLostOutcomes has moved it. An
-// error that the request gets in this state is therefore a linearizable result. Without an error, the connection is closed without a reply.
+// reconstruct returns the outcome of a write that a failed leader has rejected with an unknown error. The tree is just before a later
+// write of the same session, a state that was current while the request was in progress. An error that the request gets in this state is
+// therefore a linearizable result. Without an error, the connection is closed without a reply.
+//
+// An earlier state in which the write fails proves nothing. This member may have lagged, and the leader may have rejected the write for a
+// reason that is not in the tree, such as a full disk. That state could then have been outdated before the client sent the write.
 func (cp *completer) reconstruct(r *messages.Request) (outcome *messages.Completion) {
 	unknown := &messages.Completion{Ticket: r.Ticket, Err: messages.ErrSessionMoved}
 	if !cp.canReconstruct(r) {

@@ -171,18 +171,12 @@ func (p *Processor) validate(r *messages.Request) {
 	p.propose(r, body)
 }
 
-// header returns the header of a validated request's transaction.
-func (p *Processor) header(r *messages.Request, body messages.TxnBody) messages.TxnHeader {
+// propose turns a validated request into a transaction and queues it.
+func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
 	header := messages.TxnHeader{Zxid: p.zxid, Time: p.time, Session: r.Session, Xid: r.Xid, Op: r.Op}
 	if r.Op.IsKeeper() {
 		header.Op = equivalentOp(body)
 	}
-	return header
-}
-
-// propose turns a validated request into a transaction and queues it.
-func (p *Processor) propose(r *messages.Request, body messages.TxnBody) {
-	header := p.header(r, body)
 	encoded, err := p.encode(&header, body)
 	if err != nil {
 		panic("prep: " + err.Error()) // a bug: no input can cause it

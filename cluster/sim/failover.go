@@ -43,8 +43,6 @@ type round struct {
 	repairs   []func()
 	witnesses []*visit // the connections that were open when the leader was removed
 	paths     []string // nodes that were written around the failover
-
-	lostOutcomes []lostOutcome // that have not been answered yet
 }
 
 func newRound(now int64) *round {
@@ -174,8 +172,6 @@ func (f *failover) observe(a *recorder, msg any) {
 		if a.kind == "learnerhandler" && !a.l.hasLeader() && !m.InPlace {
 			f.needsTree[a.s] = true
 		}
-	case *messages.Deliveries:
-		f.noteLostOutcomes(a.given)
 	case election.LeaderElsewhere:
 		f.overtaken[a.s] = true
 	case *messages.SnapBegin:

@@ -1,12 +1,9 @@
 package sim
 
 import (
-	"math"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -121,68 +118,25 @@ func (f *failover) exception(v *visit) string {
 	case f.rejoined[v.s] && len(v.asked) > 0:
 		return "the member rejoined the same leader with requests pending"
 	case f.lostRejection(v):
-		return "a lost rejection may not have come from the tree"
+		return "a rejection was lost before a committed write"
 	case slices.ContainsFunc(f.visits, v.mayBeReplacedBy):
 		return "the session may have moved"
 	}
 	return ""
 }
 
-// lostRejection reports whether a connection has an unanswered write without a transaction, followed by one with a transaction, and the
-// tree need not explain the rejection. That is so if a stage on the leader receives the write, or if the later one closes the session.
-// A rejection also stays in its place if it would take a sync or a linearizable read with it.
+// lostRejection reports whether a connection has an unanswered write without a transaction, followed by one with a transaction.
 func (f *failover) lostRejection(v *visit) bool {
-	staged := slices.ContainsFunc(f.stages, func(s stage.Custom) bool {
-		onLeader := s.StagePlace() == stage.BeforePrep || s.StagePlace() == stage.BeforeProposal
-		return onLeader && !strings.HasPrefix(s.StageID(), unrelatedStage)
-	})
-	fresh := slices.ContainsFunc(v.asked, func(q question) bool { return q.op == messages.OpSync || (f.plan.linearizable && q.op.IsRead()) })
 	rejected := false
 	for _, q := range v.asked {
 		_, committed := f.history.xids[v.session][q.xid]
-		if committed && rejected && (staged || fresh || q.op == messages.OpCloseSession) {
+		if committed && rejected {
 			return true
 		}
-		rejected = !committed && (rejected || q.op.IsWrite())
+		rejected = rejected || (q.op.IsWrite() && !committed)
 	}
 	session := f.history.sessions[v.session] // the upgrade of a local session is a write too
-	return staged && rejected && f.plan.localUpgrading && session != nil && session.opened > v.last
-}
-
-// errOutcomeLost is the code with which the commit processor marks a lost rejection. Its package is internal to the pipeline.
-const errOutcomeLost messages.ErrCode = math.MinInt32
-
-// lostOutcome is a write whose error a member has to reconstruct.
-type lostOutcome struct {
-	session messages.SessionID
-	xid     int32         // on the wire
-	latest  messages.Zxid // the state before the session's next transaction
-}
-
-// noteLostOutcomes records the lost rejections that a final processor has received.
-func (f *failover) noteLostOutcomes(given []messages.Delivery) {
-	for i := range given {
-		if d := &given[i]; d.Refusal != nil && d.Refusal.Err == errOutcomeLost {
-			f.lostOutcomes = append(f.lostOutcomes, lostOutcome{d.Request.Session, d.Request.Xid, d.Refusal.After})
-		}
-	}
-}
-
-// reconstructedEarlier is the statistic of lost rejections that no longer held before the next write of their session.
-const reconstructedEarlier = "F1: lost rejection reconstructed in an earlier state"
-
-// countReconstruction counts a reply that answers a lost rejection.
-func (f *failover) countReconstruction(v *visit, h jute.ReplyHeader) {
-	i := slices.IndexFunc(f.lostOutcomes, func(l lostOutcome) bool { return l.session == v.session && l.xid == h.Xid })
-	if i < 0 {
-		return
-	}
-	if h.Zxid < f.lostOutcomes[i].latest {
-		f.stats.add(reconstructedEarlier)
-	} else {
-		f.stats.add("F1: lost rejection reconstructed before the next write")
-	}
-	f.lostOutcomes = slices.Delete(f.lostOutcomes, i, i+1)
+	return rejected && f.plan.localUpgrading && session != nil && session.opened > v.last
 }
 
 // mayBeReplacedBy reports whether another connection has an unanswered connect request for the same session, which may arrive late.
@@ -192,7 +146,6 @@ func (v *visit) mayBeReplacedBy(other *visit) bool {
 
 // checkReply verifies that the session of a current connection has not been lost to a stale connection or to the failover.
 func (f *failover) checkReply(v *visit, q question, h jute.ReplyHeader) {
-	f.countReconstruction(v, h)
 	if h.Err == messages.ErrSessionMoved && !v.abandoned() && !slices.ContainsFunc(f.visits, v.mayBeReplacedBy) {
 		v.errorf(staysConnected, "%v#%d returned %q on the session's newest connection", q.op, q.xid, h.Err)
 	}

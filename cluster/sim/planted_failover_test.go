@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"testing"
@@ -45,29 +46,15 @@ func TestPlantedBugsInFailover(t *testing.T) {
 	}
 }
 
-// The seeds reach a lost rejection that no longer holds before the session's next write, on members that have stages for other paths. The
-// patches lost-rejection-*.patch in .ci/mutants make this test fail.
-func TestFailoverReconstructsOutdatedRejections(t *testing.T) {
-	const firstSeed = 39 // a seed that has reached it
-	for seed := uint64(firstSeed); seed < firstSeed+400; seed++ {
-		r := Run(WithFailover(Options{Seed: seed}))
-		if r.Property != "" {
-			t.Fatalf("seed %d violates %s: %s", seed, r.Property, r.Reason)
-		}
-		if r.Stats.Counts[reconstructedEarlier] > 0 && r.Stats.Counts["run with stages for other paths"] > 0 {
-			t.Logf("seed %d", seed)
-			return
-		}
-	}
-	t.Error("no seed has reconstructed a rejection in an earlier state")
-}
-
 func dropMessages[T any]() interceptor {
 	return func(_ *recorder, ctx actor.Context) bool {
 		_, ok := ctx.Message().(T)
 		return ok
 	}
 }
+
+// errOutcomeLost is the code with which the commit processor marks a lost rejection. Its package is internal to the pipeline.
+const errOutcomeLost messages.ErrCode = math.MinInt32
 
 // answerLostOutcomesFirst moves a lost rejection before all transactions of its batch, if it is the first delivery of its session.
 func answerLostOutcomesFirst() interceptor {

@@ -17,9 +17,6 @@ const ErrCheckAgain messages.ErrCode = math.MinInt32 + 1
 // Reconnects lists the reconnects that have ended with ErrCheckAgain. The request processor presents them to the new leader.
 type Reconnects struct{ Items []*messages.Revalidate }
 
-// OutcomesLost notifies the final stage that the next batch of deliveries contains ErrOutcomeLost. Other batches need no search for it.
-type OutcomesLost struct{}
-
 // CatchUp is a stage.CatchUp on its way from the request processor to the commit processor.
 type CatchUp struct {
 	stage.CatchUp

@@ -23,7 +23,6 @@ import (
 //   - Transactions are matched with requests by session and xid (actors/commit/catch_up.go). The log has no request ids, and adding them
 //     would change the disk format.
 //   - A lost rejection is decided again, but never executed, if a later write of its session was committed (actors/final/lost_outcome.go).
-//     It is answered in the latest state before that write in which it holds.
 //   - A member must know which of its connections were abandoned, because a new leader accepts a session's writes from any member
 //     (zab/session_moves.go).
 //   - A member that returns to the same leader cannot prove that a write is lost, because the write may still be in that leader's stages.
