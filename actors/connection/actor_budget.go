@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/failover"
 )
 
 // `flow` pauses or resumes reading from the client. While a client's output is backed up, the final stage holds back that
@@ -68,7 +69,7 @@ type budgets struct {
 type outputTooLarge struct{}
 
 func budgetsOf(rt *engine.Runtime) *budgets {
-	return engine.Shared(rt, func() *budgets { return new(budgets) })
+	return engine.Shared(rt, func() *budgets { return &budgets{lease: lease{Lease: engine.Shared(rt, failover.NewLease)}} })
 }
 
 // account updates the amounts that this connection contributes to the budgets. The amounts stay at zero while the client keeps reading

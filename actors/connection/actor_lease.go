@@ -16,8 +16,7 @@ import (
 // actor has noticed the pause. Authentication, four-letter words, operator connections and read-only mode are exempt.
 func SetLease(rt *engine.Runtime, untilUs int64) {
 	l := &budgetsOf(rt).lease
-	l.untilUs.Store(untilUs)
-	engine.Shared(rt, failover.NewLease).UntilUs.Store(untilUs) // for the session tracker
+	l.UntilUs.Store(untilUs)
 	for w := l.waiters.Swap(nil); w != nil; w = w.next {
 		rt.System.Root.Send(w.conn, leaseChanged{})
 	}
@@ -25,8 +24,8 @@ func SetLease(rt *engine.Runtime, untilUs int64) {
 
 // lease is the state behind SetLease, which all connections of a server share.
 type lease struct {
-	untilUs atomic.Int64
-	waiters atomic.Pointer[leaseWaiter]
+	*failover.Lease // shared with the session tracker
+	waiters         atomic.Pointer[leaseWaiter]
 }
 
 // leaseWaiter is an entry in the list of connections that the next SetLease wakes.
@@ -59,7 +58,7 @@ func (a *connActor) mayAnswer(ctx actor.Context) bool {
 
 // leaseHolds reads the clock only if no input has just been read. The time of that input is later than the arrival of every request.
 func (a *connActor) leaseHolds() bool {
-	until := a.budgets.lease.untilUs.Load()
+	until := a.budgets.lease.UntilUs.Load()
 	switch {
 	case until == 0 || a.core.opts.ReadOnly:
 		return true

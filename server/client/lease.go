@@ -30,7 +30,7 @@ import (
 // do so after it has been cut off and replaced. There, some probes are preceded by a write that changes nothing: a multi with one check.
 //
 // Neither bound depends on how soon a leader is replaced, nor on heartbeats being more frequent than serverKind assumes. Both therefore
-// hold with failover.leaderTimeout, whatever the speed of the servers' clocks.
+// hold with failover.leaderTimeout.
 //
 // The proven time is the earlier of the two bounds. Each connection starts without either, because it may lead to a deposed leader.
 
