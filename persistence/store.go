@@ -45,6 +45,7 @@ type Store struct {
 
 	retention  retention
 	operations *Operations
+	repairs    repairJournal
 
 	prepared atomic.Pointer[Import] // ImportOptions.Prepared, until the first recovery
 

@@ -123,6 +123,7 @@ func (t *trackedFS) add(name string) {
 	_, number, _ := strings.Cut(base, ".")
 	zxid, numbered := disk.ParseNumberedName("", number)
 	switch {
+	case strings.HasPrefix(base, keptPrefix):
 	case dir == t.dir.EpochDir && base != lockName && !strings.HasSuffix(base, disk.TempSuffix):
 		t.keep(name)
 		if name == t.dir.format {
