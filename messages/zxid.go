@@ -48,6 +48,10 @@ func (c ConnID) String() string { return fmt.Sprintf("c%d", uint64(c)) }
 // it. 0 means that nobody on this server waits.
 type RequestID uint64
 
+// ProvisionalBit is inverted in the request id of a Completion that the leader has not confirmed yet. A server's ids are consecutive, so no
+// request waits under the resulting id, and earlier releases discard the completion.
+const ProvisionalBit RequestID = 1 << 63
+
 // ServerID is the id of an ensemble member: 1 to 255, 254 with extended types. A standalone server uses 1 in
 // session ids and 0 where it prints its id, as ZooKeeper does.
 type ServerID uint8

@@ -41,6 +41,7 @@ func (a *commitActor) Receive(ctx actor.Context) {
 		a.measure(m.Items)
 	case *messages.Completions:
 		a.noteArrival(0)
+		a.core.epoch = a.env.Epoch
 		a.core.Completed(m.Items)
 	case *messages.Revalidate:
 		// Revalidation must see everything committed so far, so it follows the same path as the transactions.

@@ -15,7 +15,7 @@ import (
 //
 //   - It is one of the transactions, and is answered from it. The log has no request ids, so it is identified by its session and xid.
 //   - It is not, but a later write of its session is. The old leader handled a session's writes in order, so it rejected this one. The
-//     write must not run again.
+//     write must not run again. Its error is usually known from a provisional rejection (provisional.go).
 //   - Neither. It has had no effect and never will, so it is resubmitted.
 //
 // A connection is abandoned if the state of one of its writes is unknown. It is closed without further replies.
@@ -50,6 +50,7 @@ func (c *Processor) catchUp(m *failover.CatchUp, alive func(messages.ConnID) boo
 	}
 	c.forgetOutcomes(func(after messages.Zxid) bool { return after > c.last && !hasZxid(m.Items, after) })
 	c.failAbandoned()
+	c.confirmProvisional(m.Items)
 	items := slices.Clone(m.Items) // other stages share the original
 	for i := range items {
 		// In a transfer no leader has received the waiting requests. A transaction with the same xid comes from another connection.

@@ -34,7 +34,8 @@ type Processor struct {
 	lastOut   int                    // size of the last batch, for the capacity of the next one
 	tally     tally
 
-	overtookSync bool // a commit has completed a sync before the leader did; the actor resets it
+	epoch        uint32 // of the leader whose completions arrive
+	overtookSync bool   // a commit has completed a sync before the leader did; the actor resets it
 
 	// The connections that were given up since the last catch-up, and those of them that the request processor does not know of.
 	abandoned      map[messages.ConnID]bool
@@ -61,7 +62,8 @@ type queuedRequest struct {
 	outcome *messages.Completion // how the request was completed without a transaction, if that is known before its turn
 	sent    int64                // as in messages.Requests
 
-	failovers int // leaders that failed while it waited
+	failovers   int                   // leaders that failed while it waited
+	provisional *provisionalRejection // nil if the leader has sent none
 }
 
 // New makes the commit processor of a server whose tree is at the zxid last.
@@ -207,9 +209,10 @@ func (c *Processor) Completed(items []messages.Completion) {
 		r := &items[i]
 		q := c.byRequest.get(r.Ticket)
 		if q == nil {
-			continue // the server itself asked, and nobody waits
+			c.noteProvisional(*r) // otherwise the server itself has made the request, and no client waits
+			continue
 		}
-		q.mark(r)
+		q.find(r.Ticket).outcome = r
 		if r.After <= c.last {
 			c.reached(q, r)
 			continue
@@ -227,14 +230,15 @@ func (c *Processor) reached(q *sessionQueue, outcome *messages.Completion) {
 	}
 }
 
-func (q *sessionQueue) mark(r *messages.Completion) {
+// find returns the waiting request with an id that the index has for this queue.
+func (q *sessionQueue) find(request messages.RequestID) *queuedRequest {
 	items := q.Items()
 	for i := range items {
-		if items[i].request.Ticket == r.Ticket {
-			items[i].outcome = r
-			return
+		if items[i].request.Ticket == request {
+			return &items[i]
 		}
 	}
+	panic(fmt.Sprintf("commit: request %d is not in the queue of session %v", request, q.session))
 }
 
 // releaseEarly answers the rejected writes whose preceding transactions have all passed by now. The earlier writes of the

@@ -27,19 +27,20 @@ type failover struct {
 
 // round is one failover.
 type round struct {
-	began     int64             // when the first fault was injected
-	deposed   map[*server]bool  // servers that led when they were harmed
-	harmed    map[*server]bool  // servers that were killed, suspended or cut off
-	rejoined  map[*server]bool  // servers that lost their leader and found it again
-	copied    map[*server]bool  // servers that received a snapshot
-	lagged    map[*server]bool  // servers whose data became too old to serve
-	needsTree map[*server]bool  // new leaders with a learner that has rebuilt its pipeline, and waits for their digest
-	overtaken map[*server]bool  // servers that learned of a new leader before they had lost their own
-	cutOff    map[*server]int64 // since when a server has been unable to reach a quorum
-	stalls    [][2]*server      // paths that stall until the leader is removed
-	blank     map[*server]bool  // servers that have crashed and have not served since
-	forgotten bool              // such a server has promised to follow a leader that was not established yet
-	preparing bool              // the leader has not been removed yet
+	began     int64                       // when the first fault was injected
+	deposed   map[*server]bool            // servers that led when they were harmed
+	harmed    map[*server]bool            // servers that were killed, suspended or cut off
+	rejoined  map[*server]bool            // servers that lost their leader and found it again
+	copied    map[*server]bool            // servers that received a snapshot
+	lagged    map[*server]bool            // servers whose data became too old to serve
+	needsTree map[*server]bool            // new leaders with a learner that has rebuilt its pipeline, and waits for their digest
+	overtaken map[*server]bool            // servers that learned of a new leader before they had lost their own
+	received  map[*server][]messages.Zxid // the proposals that a server has received as a follower, or made as the leader
+	cutOff    map[*server]int64           // since when a server has been unable to reach a quorum
+	stalls    [][2]*server                // paths that stall until the leader is removed
+	blank     map[*server]bool            // servers that have crashed and have not served since
+	forgotten bool                        // such a server has promised to follow a leader that was not established yet
+	preparing bool                        // the leader has not been removed yet
 	repairs   []func()
 	witnesses []*visit // the connections that were open when the leader was removed
 	paths     []string // nodes that were written around the failover
@@ -49,7 +50,7 @@ func newRound(now int64) *round {
 	return &round{
 		began: now, deposed: map[*server]bool{}, harmed: map[*server]bool{}, rejoined: map[*server]bool{}, needsTree: map[*server]bool{},
 		copied: map[*server]bool{}, lagged: map[*server]bool{}, blank: map[*server]bool{},
-		overtaken: map[*server]bool{}, cutOff: map[*server]int64{},
+		overtaken: map[*server]bool{}, cutOff: map[*server]int64{}, received: map[*server][]messages.Zxid{},
 	}
 }
 
@@ -171,6 +172,14 @@ func (f *failover) observe(a *recorder, msg any) {
 	case *messages.SessionMoves:
 		if a.kind == "learnerhandler" && !a.l.hasLeader() && !m.InPlace {
 			f.needsTree[a.s] = true
+		}
+	case *messages.Proposals:
+		if a.kind == "leader" && a.l.hasLeader() {
+			f.noteReceived(a.s, m.Items)
+		}
+	case *messages.Propose:
+		if a.kind == "learner" && a.l.hasLeader() {
+			f.noteReceived(a.s, m.Items)
 		}
 	case election.LeaderElsewhere:
 		f.overtaken[a.s] = true

@@ -118,25 +118,32 @@ func (f *failover) exception(v *visit) string {
 	case f.rejoined[v.s] && len(v.asked) > 0:
 		return "the member rejoined the same leader with requests pending"
 	case f.lostRejection(v):
-		return "a rejection was lost before a committed write"
+		return "the member missed a rejection and the session's next write"
 	case slices.ContainsFunc(f.visits, v.mayBeReplacedBy):
 		return "the session may have moved"
 	}
 	return ""
 }
 
-// lostRejection reports whether a connection has an unanswered write without a transaction, followed by one with a transaction.
+// lostRejection reports whether a connection has an unanswered write without a transaction, followed by one with a transaction that
+// its member has not received from the old leader.
 func (f *failover) lostRejection(v *visit) bool {
 	rejected := false
 	for _, q := range v.asked {
-		_, committed := f.history.xids[v.session][q.xid]
-		if committed && rejected {
+		zxid, committed := f.history.xids[v.session][q.xid]
+		if committed && rejected && !slices.Contains(f.received[v.s], zxid) {
 			return true
 		}
-		rejected = rejected || (q.op.IsWrite() && !committed)
+		rejected = !committed && (rejected || q.op.IsWrite())
 	}
 	session := f.history.sessions[v.session] // the upgrade of a local session is a write too
 	return rejected && f.plan.localUpgrading && session != nil && session.opened > v.last
+}
+
+func (f *failover) noteReceived(s *server, items []messages.Proposal) {
+	for i := range items {
+		f.received[s] = append(f.received[s], items[i].Header.Zxid)
+	}
 }
 
 // mayBeReplacedBy reports whether another connection has an unanswered connect request for the same session, which may arrive late.

@@ -35,6 +35,7 @@ func (l *Leader) Propose(items []messages.Proposal, now int64) {
 	}
 	if len(items) > 0 {
 		l.commits.start(uint64(l.proposed), now)
+		l.announceRejections()
 	}
 	l.outstanding = enqueue(l.outstanding, items)
 	for part := range messages.Batches(items, (*messages.Proposal).Size) {

@@ -24,6 +24,7 @@ type syncQueue struct {
 	next    []messages.SyncRequest
 
 	rejections, nextRejections []messages.Completion // these wait for the same rounds as waiting and next; see leader_rejections.go
+	unannounced                int                   // the number of rejections since the last proposal
 }
 
 // Syncs takes syncs in their place among the proposals.

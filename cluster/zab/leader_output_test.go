@@ -141,7 +141,8 @@ func describeEnd(msg any) string {
 }
 
 func completionText(c messages.Completion) string {
-	return fmt.Sprintf("request %d", c.Ticket) + when(c.Origin != 0, " of server %d", c.Origin) + " after " + zxidText(c.After)
+	request := when(c.Ticket&messages.ProvisionalBit != 0, "provisional ") + fmt.Sprintf("request %d", c.Ticket&^messages.ProvisionalBit)
+	return request + when(c.Origin != 0, " of server %d", c.Origin) + " after " + zxidText(c.After)
 }
 
 func featuresText(e messages.FeatureEntry) string {

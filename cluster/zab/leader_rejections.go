@@ -14,6 +14,10 @@ import (
 // Rejections that are still waiting when leadership is transferred are dropped. No later write of their sessions has been committed, so
 // their servers resubmit them to the successor like any other pending request.
 //
+// If the leader fails, a later write of the session may still be committed, and the rejected one must then not run again. Waiting rejections
+// are therefore sent as provisional ahead of the next proposal. A learner that has received the proposal also knows the error, and can
+// use it if the proposal survives (actors/commit/provisional.go).
+//
 // ZooKeeper logs an error transaction instead, at the cost of an fsync. Scenario: leader/rejections.
 
 // rejected holds back the results of writes that prep has rejected.
@@ -22,6 +26,7 @@ func (l *Leader) rejected(m *messages.RemoteCompletions, now int64) {
 		return
 	}
 	q := &l.syncs
+	q.unannounced += len(m.Items)
 	if q.round != 0 {
 		q.nextRejections = append(q.nextRejections, m.Items...)
 		return
@@ -29,6 +34,22 @@ func (l *Leader) rejected(m *messages.RemoteCompletions, now int64) {
 	q.rejections = append(q.rejections, m.Items...)
 	q.round = l.beat(now)
 	l.proved()
+}
+
+// announceRejections sends provisional copies of the waiting rejections that were decided since the last proposal.
+func (l *Leader) announceRejections() {
+	q := &l.syncs
+	if q.unannounced == 0 {
+		return
+	}
+	newer := q.nextRejections[max(len(q.nextRejections)-q.unannounced, 0):]
+	older := q.rejections[max(len(q.rejections)+len(newer)-q.unannounced, 0):]
+	copies := slices.Concat(older, newer)
+	q.unannounced = 0
+	for i := range copies {
+		copies[i].Ticket ^= messages.ProvisionalBit
+	}
+	l.complete(copies)
 }
 
 // releaseRejections sends the rejections that were decided before the given transaction was proposed. It must be called before the commit
