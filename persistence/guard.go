@@ -26,6 +26,9 @@ type Guard struct {
 	log     *txnlog.Log
 	logLost bool   // the log must be rewritten
 	synced  uint64 // the last synced zxid when the loss was detected
+	problem string // the first loss since the last repair; "" if there is none
+
+	repairing damageRepair
 }
 
 // Guard creates a guard for the log that Recover or Resume returned.
@@ -40,6 +43,9 @@ func (g *Guard) Lost() string {
 	}
 	if segment {
 		g.abandonLog()
+	}
+	if name != "" && g.problem == "" {
+		g.problem = name + " was deleted, replaced or shortened"
 	}
 	return name
 }
@@ -61,10 +67,13 @@ func (g *Guard) abandonLog() {
 
 // Prepare recreates the directories, their locks and the small files, so that a snapshot can be written.
 func (g *Guard) Prepare() error {
-	if g.Lost() == "" && !g.logLost {
+	s, lost := g.store, g.Lost()
+	if lost == "" && !g.logLost && !s.damaged() {
 		return nil
 	}
-	s := g.store
+	if path.Dir(lost) == s.dir.SnapshotDir && exists(s.o.FS, lost) {
+		s.files.damage.add(lost, g.problem) // what remains of the snapshot is kept
+	}
 	if id, err := ReadDatabaseID(s.o.FS, s.o.DataDir); err == nil && id != s.dir.DatabaseID {
 		return fmt.Errorf("%s now contains the data of another server (database %016x): move it away", s.dir.EpochDir, id)
 	}
@@ -75,10 +84,16 @@ func (g *Guard) Prepare() error {
 		return err
 	}
 	s.files.locked(s.files.anchor)
-	if !g.logLost {
+	if g.logLost {
+		return s.writeLogEnd(txnlog.End{Last: g.synced, Closed: true})
+	}
+	if !s.damaged() {
 		return nil
 	}
-	return s.writeLogEnd(txnlog.End{Last: g.synced, Closed: true})
+	// A crash while a damaged snapshot is replaced must not silently expose an older state.
+	end, _ := s.dir.readLogEnd()
+	end.Last = g.log.SyncedZxid()
+	return s.writeLogEnd(end.End)
 }
 
 func (s *Store) recreateDirectories() error {
@@ -107,11 +122,11 @@ func (s *Store) restoreSmallFiles() error {
 	for _, name := range append([]string{s.dir.format}, names...) {
 		want, kept := s.files.smallFiles()[name] // the quorum peer may have changed the file in the meantime
 		have, err := disk.ReadSmallFile(s.o.FS, name, maxSmallFile)
-		if !kept || err == nil && (!replaced || bytes.Equal(have, want) || path.Dir(name) != s.dir.EpochDir) {
+		if !kept || (err == nil && (!replaced || bytes.Equal(have, want.contents) || path.Dir(name) != s.dir.EpochDir)) {
 			continue
 		}
-		if err := disk.WriteFileAtomic(s.o.FS, name, want); err != nil {
-			return fmt.Errorf("restore %s: %w", name, err)
+		if _, err := s.rewriteSmallFile(name, want); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -120,10 +135,25 @@ func (s *Store) restoreSmallFiles() error {
 // Finish makes the log continue after the durable snapshot at the given zxid. The argument logged must contain, in order, all
 // transactions after that zxid that were appended to the log. It may also contain earlier transactions. If Finish returns nil, the
 // transactions are durable.
-func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) error {
-	if g.Lost(); !g.logLost {
-		return errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))
+func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) (err error) {
+	g.Lost()
+	kept := ""
+	if g.logLost {
+		kept, _ = g.store.keepSegments("", 0) // a rename may fail on a full disk; the restart removes what remains
+		err = g.restartLog(snapshot, logged)
+	} else {
+		err = errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))
 	}
+	if err == nil && g.problem != "" {
+		g.store.noteRepair(Repair{Problem: g.problem, Action: actionSnapshot, Kept: kept})
+		g.problem = ""
+	}
+	return err
+}
+
+func (g *Guard) restartLog(snapshot messages.Zxid, logged [][]messages.Proposal) error {
+	g.repairing.sealed = false
+	g.store.TrimKept(false)
 	if err := g.log.Restart(uint64(snapshot)); err != nil {
 		return err
 	}
@@ -145,19 +175,22 @@ func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) err
 
 // Defer postpones a repair when the pipeline stops before it can perform one. At the next Recover, Resume or Close, when no stage uses
 // the tree any more, the store repairs the files from the tree and closes the log. If no file is lost, Defer does nothing and returns
-// false.
+// false. Damaged files are repaired in the same way, unless the next role can do that without delaying the election.
 func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
-	if g.Lost() == "" && !g.logLost {
+	s := g.store
+	damaged := s.damaged() && !s.keepsLog.Load()
+	if g.Lost() == "" && !g.logLost && !damaged {
 		return false
 	}
-	s := g.store
+	if names := s.files.damage.in(s.dir.LogDir); len(names) > 0 {
+		g.problem = cmp.Or(g.problem, s.files.damage.problem(names[0]))
+		g.abandonLog()
+	}
 	s.files.locked(func() {
 		s.files.deferred = func() {
 			if err := errors.Join(g.repair(shared.Reclaim(), logged), g.log.Close()); err != nil {
-				s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced and could not be rewritten: %v", s.dir.EpochDir, err))
-				return
+				s.o.Notice(fmt.Sprintf("files in %s are lost or damaged and could not be rewritten: %v", s.dir.EpochDir, err))
 			}
-			s.o.Notice(fmt.Sprintf("files in %s were deleted or replaced; a new snapshot and log were written from memory", s.dir.EpochDir))
 		}
 	})
 	return true

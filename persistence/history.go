@@ -55,7 +55,7 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 		err = s.saveAside(r)
 	}
 	if err == nil {
-		_, err = r.Log.TruncateAfter(uint64(after))
+		err = s.truncateLog(r.Log, after)
 	}
 	if err := errors.Join(err, r.Log.Close()); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) 
 func (s *Store) TruncateLog(log *txnlog.Log, after messages.Zxid) error {
 	err := s.refuseTruncation(log, after)
 	if err == nil {
-		_, err = log.TruncateAfter(uint64(after))
+		err = s.truncateLog(log, after)
 	}
 	return err
 }

@@ -80,15 +80,17 @@ func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 		p.Abort()
 		return nil, err
 	}
+	previous, _ := p.store.NewestSnapshot()
 	if _, err := p.writer.Commit(); err != nil {
 		return nil, err
 	}
 	// A restore may never be committed. The server then returns to its old log, so that log must be kept.
-	begin := r.Log.Reset
 	if IsRestore(p.zxid) {
-		begin = r.Log.StartAfter
+		err = r.Log.StartAfter(uint64(p.zxid))
+	} else {
+		err = p.store.resetLog(r.Log, previous, p.zxid)
 	}
-	if err := begin(uint64(p.zxid)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if tentative && !IsRestore(p.zxid) {

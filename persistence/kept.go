@@ -23,6 +23,7 @@ type Repair struct {
 	Problem string // what was wrong, including the file's path
 	Action  string // what the server has done about it
 	Kept    string // a shell pattern for the files that were moved aside; "" if there are none
+	Routine bool   // no file was damaged: a leader's history has replaced the end of the log
 }
 
 // repairJournal holds the latest repairs of this process.
@@ -62,12 +63,17 @@ func keptNumber(name string) (number int, ok bool) {
 	return number, kept && err == nil
 }
 
+// keptDirs returns the directories that may have kept files.
+func (d *DataDir) keptDirs() []string {
+	return []string{path.Dir(d.EpochDir), d.EpochDir, d.SnapshotDir, d.LogDir}
+}
+
 // nextKeptPrefix returns the prefix for the names of the files that the next repair keeps.
 func (d *DataDir) nextKeptPrefix() (string, error) {
 	last := 0
-	for _, dir := range []string{d.EpochDir, d.SnapshotDir, d.LogDir} {
+	for _, dir := range d.keptDirs() {
 		names, err := d.fs.ReadDir(dir)
-		if err != nil {
+		if err != nil && dir != path.Dir(d.EpochDir) { // the server needs no permission to list dataDir
 			return "", fmt.Errorf("list data directory %s: %w", dir, err)
 		}
 		for _, name := range names {

@@ -63,10 +63,11 @@ func (f *Shortage) save(t *tree.Tree) error {
 	if err != nil || imported || last <= have || IsRestore(have) || IsRestore(last) {
 		return err // these cases need the checks of a regular synchronization
 	}
+	previous, _ := f.store.NewestSnapshot()
 	if err := f.store.WriteSnapshot(t); err != nil {
 		return err
 	}
-	return f.log.Reset(uint64(last))
+	return f.store.resetLog(f.log, previous, last)
 }
 
 // measure returns the number of free bytes on the data disk or the log disk, whichever has fewer. It returns -1 if the log has no space

@@ -2,6 +2,7 @@ package persistence
 
 import (
 	"cmp"
+	"strings"
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -25,6 +26,8 @@ type StoreOptions struct {
 	NoSync        bool   // forceSync=no
 	Compress      bool   // snapshots
 	Import        ImportOptions
+	// ValidJoined reports whether the contents of the file "joined" in DataDir are valid. If it is nil, Verify ignores that file.
+	ValidJoined func(contents []byte) bool
 	// Notice hears of everything a person may want to know that is no error: a torn tail that was cut, a damaged
 	// snapshot that an older one replaces.
 	Notice func(text string)
@@ -47,6 +50,11 @@ type Store struct {
 	operations *Operations
 	repairs    repairJournal
 
+	device       disk.FS // reads past the page cache, and is not recorded in operations
+	written      txnlog.Extent
+	verification verification
+	repairLimit  rateLimit // belongs to the log's owner
+
 	prepared atomic.Pointer[Import] // ImportOptions.Prepared, until the first recovery
 
 	identity     atomic.Pointer[Identity]
@@ -60,7 +68,7 @@ type Store struct {
 // OpenStore opens and locks the folders, and makes them when they are new.
 func OpenStore(o StoreOptions) (*Store, error) {
 	recording := &recordingFS{FS: o.FS, ops: &Operations{}}
-	files := &trackedFS{FS: recording}
+	files := &trackedFS{FS: recording, restoring: map[string]bool{}}
 	if o.FS != nil {
 		o.FS = files
 	}
@@ -81,7 +89,7 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	s := &Store{o: o, dir: dir, files: files, operations: recording.ops, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
 	}}
-	s.purger.removable = s.removable
+	s.purger.removable, s.device = s.removable, disk.Uncached(recording.FS)
 	s.prepared.Store(o.Import.Prepared)
 	s.o.Import.Prepared = nil
 	if err := s.loadIdentity(); err != nil {
@@ -96,6 +104,7 @@ func (s *Store) Dir() *DataDir { return s.dir }
 
 // Close completes a deferred repair (see Guard.Defer), closes a log that KeepLog has kept open, and unlocks the directories.
 func (s *Store) Close() error {
+	s.verification.closeFile()
 	s.files.runDeferred()
 	s.closeKeptLog()
 	s.discardPrepared(func(preparedEpoch) bool { return true })
@@ -128,6 +137,7 @@ func writeTree(w *snapshot.Writer, t *tree.Tree) (err error) {
 func (s *Store) CreateSnapshot(zxid messages.Zxid) (*snapshot.Writer, error) {
 	return snapshot.Create(snapshot.Options{
 		FS: s.o.FS, Dir: s.dir.SnapshotDir, DatabaseID: s.dir.DatabaseID, Zxid: uint64(zxid), Compress: s.o.Compress,
+		Check: func(string) error { return s.replaceDamaged(s.snapshotPath(zxid)) },
 	})
 }
 
@@ -159,6 +169,7 @@ func (s *Store) Purge(retain int, trust string) (removed int, err error) {
 	}
 	s.purger.Retain = retain
 	plan, err := s.purger.Run()
+	s.TrimKept(false)
 	snapshots, logs := s.Sizes()
 	s.kept.Store(snapshots + logs)
 	return len(plan.Snapshots) + len(plan.Segments) + len(plan.Temps), err
@@ -174,7 +185,7 @@ func (s *Store) Room() (int64, error) {
 func (s *Store) logOptions() (txnlog.Options, error) {
 	o := txnlog.DefaultOptions()
 	o.FS, o.Dir, o.DatabaseID, o.NoSync, o.Ends = s.o.FS, s.dir.LogDir, s.dir.DatabaseID, s.o.NoSync, s.writeLogEnd
-	o.SegmentBytes = cmp.Or(s.o.SegmentBytes, o.SegmentBytes)
+	o.SegmentBytes, o.Written = cmp.Or(s.o.SegmentBytes, o.SegmentBytes), &s.written
 	room, err := s.Room()
 	o.GrowBytes = min(cmp.Or(s.o.GrowBytes, o.SegmentBytes), max(room/8, leastGrowth))
 	o.MinFreeBytes = min(o.MinFreeBytes, room/8)
@@ -184,20 +195,30 @@ func (s *Store) logOptions() (txnlog.Options, error) {
 // leastGrowth is the least number of bytes by which a log grows: with less, reserving them costs more than it spares.
 const leastGrowth = 64 << 10
 
-// Sizes are the bytes in use by snapshots and by the log.
+// Sizes are the bytes in use by snapshots and by the log, without kept files.
 func (s *Store) Sizes() (snapshots, logs int64) {
-	return dirSize(s.o.FS, s.dir.SnapshotDir), dirSize(s.o.FS, s.dir.LogDir)
+	snapshots, _ = dirSizes(s.o.FS, s.dir.SnapshotDir)
+	logs, _ = dirSizes(s.o.FS, s.dir.LogDir)
+	return snapshots, logs
 }
 
-func dirSize(fs disk.FS, dir string) (sum int64) {
-	names, err := fs.ReadDir(dir)
-	if err != nil {
-		return 0
-	}
+// dirSize returns the bytes of all files in a directory.
+func dirSize(fs disk.FS, dir string) int64 {
+	data, kept := dirSizes(fs, dir)
+	return data + kept
+}
+
+func dirSizes(fs disk.FS, dir string) (data, kept int64) {
+	names, _ := fs.ReadDir(dir)
 	for _, name := range names {
-		if info, err := fs.Stat(dir + "/" + name); err == nil && !info.IsDir {
-			sum += info.Size
+		info, err := fs.Stat(dir + "/" + name)
+		switch {
+		case err != nil || info.IsDir:
+		case strings.HasPrefix(name, keptPrefix):
+			kept += info.Size
+		default:
+			data += info.Size
 		}
 	}
-	return sum
+	return data, kept
 }

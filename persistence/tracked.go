@@ -1,12 +1,14 @@
 package persistence
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"path"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -21,14 +23,17 @@ const maxSmallFile = 1 << 20
 // concurrent use.
 type trackedFS struct {
 	disk.FS
+	damage   damageList
+	noneKept atomic.Bool // there are no kept files
 
-	mu       sync.Mutex
-	dir      *DataDir          // nil before the first recovery
-	base     *trackedFile      // the snapshot that was loaded or written last; nil if there is none
-	segments []*trackedFile    // the segments that recovery reads after the base snapshot, oldest first
-	anchors  []*trackedFile    // the format file and the log directory
-	small    map[string][]byte // contents of myid, the epochs and the other small files, by path
-	deferred func()            // a repair that waits until the pipeline has stopped; nil if there is none
+	mu        sync.Mutex
+	dir       *DataDir              // nil before the first recovery
+	base      *trackedFile          // the snapshot that was loaded or written last; nil if there is none
+	segments  []*trackedFile        // the segments that recovery reads after the base snapshot, oldest first
+	anchors   []*trackedFile        // the format file and the log directory
+	small     map[string]*smallFile // copies of myid, the epochs and the other small files, by path
+	restoring map[string]bool       // the small files that are being rewritten from their copies
+	deferred  func()                // a repair that waits until the pipeline has stopped; nil if there is none
 }
 
 type trackedFile struct {
@@ -48,13 +53,22 @@ func (t *trackedFS) Probe(name string) disk.Probe { return disk.NewProbe(t.FS, n
 
 // Rename implements disk.FS. The rename may be slow, so it runs without the lock, and neither name is tracked while it runs.
 func (t *trackedFS) Rename(oldName, newName string) error {
+	err := errors.Join(t.supersede(oldName), t.supersede(newName))
 	t.forget(oldName, true)
 	t.forget(newName, false)
-	if err := t.FS.Rename(oldName, newName); err != nil {
-		return err
+	if err == nil {
+		err = t.FS.Rename(oldName, newName)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if err != nil {
+		if f := t.small[newName]; f != nil {
+			t.small[newName] = &smallFile{contents: f.contents}
+		}
+		return err
+	}
+	t.damage.remove(oldName)
+	t.damage.remove(newName)
 	if t.dir != nil {
 		t.add(newName)
 	}
@@ -63,7 +77,11 @@ func (t *trackedFS) Rename(oldName, newName string) error {
 
 // Remove implements disk.FS.
 func (t *trackedFS) Remove(name string) error {
+	if err := t.supersede(name); err != nil {
+		return err
+	}
 	t.forget(name, true)
+	t.damage.remove(name)
 	return t.FS.Remove(name)
 }
 
@@ -96,7 +114,12 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.dir, t.base, t.segments, t.small = dir, nil, nil, map[string][]byte{}
+	previous := t.small
+	if t.dir == nil || t.anchors[0].lost() {
+		previous = nil
+	}
+	t.dir, t.base, t.segments, t.small = dir, nil, nil, map[string]*smallFile{}
+	t.noneKept.Store(false)
 	for _, s := range segments {
 		t.add(s.Path)
 	}
@@ -106,7 +129,13 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 	for _, name := range names {
 		t.add(path.Join(dir.EpochDir, name))
 	}
-	t.keep(path.Join(dataDir, "myid"))
+	t.keep(path.Join(dataDir, myIDName))
+	t.keep(path.Join(dataDir, joinedName))
+	for name, f := range previous { // a file may have been damaged since it was copied
+		if path.Dir(name) != dir.EpochDir || slices.Contains(ownSmallFiles, path.Base(name)) {
+			t.small[name] = f
+		}
+	}
 	t.anchor()
 	return nil
 }
@@ -124,6 +153,7 @@ func (t *trackedFS) add(name string) {
 	zxid, numbered := disk.ParseNumberedName("", number)
 	switch {
 	case strings.HasPrefix(base, keptPrefix):
+		t.noneKept.Store(false)
 	case dir == t.dir.EpochDir && base != lockName && !strings.HasSuffix(base, disk.TempSuffix):
 		t.keep(name)
 		if name == t.dir.format {
@@ -146,7 +176,7 @@ func (t *trackedFS) add(name string) {
 func (t *trackedFS) keep(name string) {
 	delete(t.small, name)
 	if b, err := disk.ReadSmallFile(t.FS, name, maxSmallFile); err == nil {
-		t.small[name] = b
+		t.small[name] = &smallFile{contents: b}
 	}
 }
 
@@ -161,17 +191,27 @@ func (t *trackedFS) lost() (name string, segment bool) {
 	if t.base != nil && t.base.lost() {
 		return t.base.path, false
 	}
-	if i := slices.IndexFunc(t.anchors, (*trackedFile).lost); i >= 0 {
+	if i := slices.IndexFunc(t.anchors, (*trackedFile).lost); i >= 0 && !t.restoring[t.anchors[i].path] {
 		return t.anchors[i].path, false
 	}
 	return "", false
 }
 
 // smallFiles returns the contents that the small files should have.
-func (t *trackedFS) smallFiles() map[string][]byte {
+func (t *trackedFS) smallFiles() map[string]*smallFile {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.small)
+}
+
+// baseZxid returns the zxid of the base snapshot, or 0 if there is none. tracking is false before the first recovery.
+func (t *trackedFS) baseZxid() (zxid uint64, tracking bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.base != nil {
+		zxid = t.base.zxid
+	}
+	return zxid, t.dir != nil
 }
 
 // locked calls f with the lock held.

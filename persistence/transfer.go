@@ -41,6 +41,9 @@ func (s *Store) ReadLog(after messages.Zxid) (*txnlog.Reader, error) {
 // different histories.
 func (s *Store) TxnSum(zxid messages.Zxid) (sum uint64, ok bool, err error) {
 	body, ok, err := txnlog.Find(s.o.FS, s.dir.LogDir, s.dir.DatabaseID, uint64(zxid))
+	if err != nil && s.Suspect(err) {
+		err = nil // an unreadable segment is treated like a damaged one
+	}
 	if err != nil || !ok {
 		return 0, false, err
 	}
@@ -78,6 +81,7 @@ func (s *Store) OpenNewestSnapshot() (*snapshot.Reader, error) {
 	for _, f := range files {
 		if _, bad := snapshot.Validate(s.o.FS, f.Path, s.dir.DatabaseID); bad != nil {
 			s.o.Notice(bad.Error())
+			s.Suspect(bad)
 			err = errors.Join(err, bad)
 			continue
 		}

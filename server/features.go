@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
+	"github.com/troupekeeper/troupe/server/internal/repairs"
 	"github.com/troupekeeper/troupe/server/internal/userstore"
 )
 
@@ -31,6 +32,7 @@ func (s *Server) features() []starter {
 		userstore.Start,
 		limits.Start,
 		consumers.Start,
+		repairs.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

@@ -139,6 +139,34 @@ func (a *syncActor) noticeLoss(ctx actor.Context) bool {
 	return true
 }
 
+// repairDamage advances the repair of damaged files, during which writes continue.
+func (a *syncActor) repairDamage(ctx actor.Context) {
+	if a.stopped || a.env.NoLog || a.repair.needed {
+		return
+	}
+	if _, spawned := a.env.System.ProcessRegistry.Get(a.env.Snapshotter); !spawned {
+		return
+	}
+	finish, err := a.repair.guard.RepairDamage(a.env.Clock.MonoUs(), a.env.Tree.LastZxid())
+	if err != nil {
+		a.logFailed(ctx, err)
+	}
+	if finish != nil {
+		a.takeSnapshot(ctx, finish)
+	}
+}
+
+// takeSnapshot requests a snapshot. The snapshotter calls done on its own goroutine.
+func (a *syncActor) takeSnapshot(ctx actor.Context, done func(messages.Zxid, error)) {
+	ctx.Send(a.env.Snapshotter, final.TakeSnapshot{Done: func(s *final.TakenSnapshot, err error) {
+		if err != nil {
+			done(0, err)
+			return
+		}
+		done(s.Summary.Zxid, s.File.Close())
+	}})
+}
+
 // logFailed stops the server, unless the error was caused by lost files.
 func (a *syncActor) logFailed(ctx actor.Context, err error) {
 	if !a.repair.guard.LogFailed() || !a.noticeLoss(ctx) {
@@ -161,13 +189,7 @@ func (a *syncActor) beginRepair(ctx actor.Context) {
 	}
 	r.running, r.shortage = true, nil
 	self, root := ctx.Self(), a.env.System.Root
-	ctx.Send(a.env.Snapshotter, final.TakeSnapshot{Done: func(s *final.TakenSnapshot, err error) {
-		if err != nil {
-			root.Send(self, snapshotTaken{err: err})
-			return
-		}
-		root.Send(self, snapshotTaken{zxid: s.Summary.Zxid, err: s.File.Close()})
-	}})
+	a.takeSnapshot(ctx, func(zxid messages.Zxid, err error) { root.Send(self, snapshotTaken{zxid, err}) })
 }
 
 // finishRepair continues the log after the snapshot and acknowledges the waiting transactions.

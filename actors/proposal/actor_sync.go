@@ -168,11 +168,13 @@ func (a *syncActor) check(ctx actor.Context) {
 		return
 	}
 	a.checkAfter(ctx, checkInterval)
+	a.env.Store.TrimKept(a.repair.shortage != nil || (a.env.Recovery.Full != nil && !a.relieved))
 	if a.repair.needed {
 		a.repair.slow = true
 		a.beginRepair(ctx)
 	} else if !a.noticeLoss(ctx) {
 		a.retry(ctx)
+		a.repairDamage(ctx)
 	}
 	a.reportSpace(ctx)
 }

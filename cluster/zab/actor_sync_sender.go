@@ -341,7 +341,14 @@ func (a *syncSenderActor) progress() {
 	}
 }
 
-func (a *syncSenderActor) fail(ctx actor.Context, err error) { a.end(ctx, err.Error()) }
+// fail ends the attempt. If a damaged file has caused the error, the store replaces it with a snapshot, which a later attempt sends.
+func (a *syncSenderActor) fail(ctx actor.Context, err error) {
+	reason := err.Error()
+	if a.env.Store.Suspect(err) {
+		reason = "the leader is repairing a damaged file of its own: " + reason
+	}
+	a.end(ctx, reason)
+}
 
 func (a *syncSenderActor) end(ctx actor.Context, reason string) {
 	a.mode = ""

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"sync"
 )
@@ -150,7 +151,7 @@ func (f *FaultFS) check(op Op, name, detail string) *Fault {
 
 func (f *FaultFS) err(op Op, name, detail string) error {
 	if hit := f.check(op, name, detail); hit != nil {
-		return fmt.Errorf("%s %s: %w", op, name, hit.Err)
+		return &fs.PathError{Op: string(op), Path: name, Err: hit.Err}
 	}
 	return nil
 }

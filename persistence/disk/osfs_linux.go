@@ -30,3 +30,12 @@ func soleUser(f *os.File) bool {
 	_, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_UNLCK)
 	return err == nil
 }
+
+// evict implements evicter. A page that the range covers only in part stays cached, so an append never waits for a read. Readahead is
+// turned off, because the next call would drop those pages unused.
+func (f *osFile) evict(off, length int64) {
+	if length > 0 {
+		_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_RANDOM)
+		_ = unix.Fadvise(int(f.Fd()), off, length, unix.FADV_DONTNEED)
+	}
+}

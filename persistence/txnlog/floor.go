@@ -15,6 +15,7 @@ func Floor(fsys disk.FS, dir string, databaseID, zxid uint64) (floor uint64, ok 
 	if err != nil {
 		return 0, false, err
 	}
+	chain := uint64(0) // the last zxid of segment i according to the next segment
 	for i := len(segments) - 1; i >= 0; i-- {
 		s, err := openSegment(fsys, segments[i], databaseID)
 		if err != nil {
@@ -22,10 +23,14 @@ func Floor(fsys disk.FS, dir string, databaseID, zxid uint64) (floor uint64, ok 
 		}
 		if s.head.first <= zxid {
 			floor, err = s.floor(zxid, i == len(segments)-1)
+			if err == nil && s.last < zxid { // missing records must not look like records that the leader never had
+				err = s.endsAt(chain)
+			}
 			s.close()
 			return floor, err == nil, err
 		}
 		prev, jump := s.head.prev, s.head.prev != s.head.chain
+		chain = s.head.chain
 		s.close()
 		if prev <= zxid {
 			return prev, true, nil

@@ -52,6 +52,8 @@ type Options struct {
 	// the log is opened or closed, and, before records are removed, how far it will go. nil: nobody is told. An error is that of
 	// the log.
 	Ends func(End) error
+	// Written receives the length of the newest segment after each batch. It may be nil.
+	Written *Extent
 }
 
 // End says how far a log goes, durably.
@@ -250,6 +252,7 @@ func (l *Log) syncBatch() error {
 		return err
 	}
 	l.synced.Store(l.last.Load())
+	l.o.Written.set(l.curFirst, l.off)
 	return nil
 }
 

@@ -21,6 +21,7 @@ func Open(o Options) (*Log, []Notice, error) {
 		return nil, nil, err
 	}
 	l := &Log{o: o}
+	o.Written.set(0, 0)
 	if err := disk.RemoveIfExists(o.FS, path.Join(o.Dir, nextName)); err != nil {
 		return nil, nil, err
 	}
@@ -128,6 +129,7 @@ func (l *Log) resume(seg Segment, end logEnd) error {
 		return l.abandon(fmt.Errorf("sync log segment %s: %w", seg.Path, err))
 	}
 	l.durable, l.marked = l.off, end.marked
+	l.o.Written.set(l.curFirst, l.off)
 	if end.empty {
 		// Its name fixes the first zxid, and the next one may be of a later epoch.
 		// The file stays until beginSegment has put another in its place.

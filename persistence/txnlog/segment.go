@@ -76,6 +76,7 @@ func (l *Log) finishSegment() error {
 		return l.fail(fmt.Errorf("sync log segment %s: %w", l.curPath, err))
 	}
 	l.durable = l.off
+	l.o.Written.set(l.curFirst, l.off)
 	return nil
 }
 
@@ -98,6 +99,7 @@ func (l *Log) beginSegment(zxid uint64) error {
 		}
 	}
 	l.empty = nil
+	l.o.Written.set(0, 0)
 	if err := disk.Publish(l.o.FS, temp, name); err != nil {
 		return l.fail(err)
 	}

@@ -40,6 +40,7 @@ func (l *Log) TruncateAfter(zxid uint64) (uint64, error) {
 	if err := l.ends(end); err != nil {
 		return 0, err
 	}
+	l.o.Written.set(0, 0)
 	// Newest first, each durable before the next: a crash never leaves a gap.
 	for i := len(segments) - 1; i > cut.keep; i-- {
 		if err := RemoveSegment(l.o.FS, segments[i]); err != nil {

@@ -14,6 +14,7 @@ type Data struct {
 	SnapSizeLimit      int64   // bytes of log between snapshots; 0 or less: no limit by size
 	SnapCompression    string  // "" or "zstd"
 	SnapTrustEmpty     bool    // start although a log but no snapshot exists
+	VerifyRate         int64   // bytes per second that the background verification reads; 0 turns it off
 	AllowPartialAt     string  // last zxid of ZooKeeper data that is imported although it looks incomplete; "" allows none
 	Autocreate         bool    // a member without data votes
 	DirAutocreate      bool    // make Dir and LogDir where they are missing

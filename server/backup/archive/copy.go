@@ -63,7 +63,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
 			continue
 		}
-		done, err := copySegment(p.FS, own.Segments[i], to, 0)
+		done, err := copySegment(p, own.Segments[i], to, 0)
 		if errors.Is(err, errPurged) {
 			return copied, bucket.Failure(p.FS)
 		}
@@ -99,7 +99,7 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 	if last <= after {
 		return nil
 	}
-	done, err := copySegment(p.FS, current, to, size)
+	done, err := copySegment(p, current, to, size)
 	if err != nil && !errors.Is(err, errPurged) {
 		return err
 	}
@@ -112,9 +112,9 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 var errPurged = errors.New("the segment was purged after the scan")
 
 // copySegment copies a segment into the directory to, unless it is there already. For a bucket, a size other than 0 selects only the
-// start of the segment, and a shorter object is replaced.
-func copySegment(fsys disk.FS, s *lineage.Segment, to string, size int64) (copied bool, err error) {
-	name := bucket.Join(to, path.Base(s.Path))
+// start of the segment, and a shorter object is replaced. A damaged segment is reported to the store and is not copied.
+func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied bool, err error) {
+	fsys, name := p.FS, bucket.Join(to, path.Base(s.Path))
 	existing, err := fsys.Stat(name)
 	if err == nil && !bucket.IsURL(name) {
 		return false, nil
@@ -127,14 +127,20 @@ func copySegment(fsys disk.FS, s *lineage.Segment, to string, size int64) (copie
 		return false, fmt.Errorf("copy log file: %w", err)
 	}
 	defer in.Close()
-	if !bucket.IsURL(name) {
-		return true, copyFile(fsys, in, name)
-	}
-	if size == 0 {
+	whole := size == 0
+	if whole {
 		size, err = in.Size()
 	}
 	if err != nil || existing.Size >= size {
 		return false, err
+	}
+	if whole { // the caller has read the records of a partial segment
+		if err := p.Store.CheckFile(s.Path); err != nil {
+			return false, fmt.Errorf("copy log file: %w", err)
+		}
+	}
+	if !bucket.IsURL(name) {
+		return true, copyFile(fsys, in, name)
 	}
 	return true, upload(fsys, io.LimitReader(in, size), size, name)
 }

@@ -190,6 +190,20 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: one server repairs a file and another cannot
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_repairs_total{job="troupe",instance="a"}', values: '0 1x19'}
+      - {series: 'troupe_damaged_files{job="troupe",instance="b"}', values: '0 1x19'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeFilesRepaired"}'}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeFilesRepaired"}'}, {value: 1, labels: '{alertname="TroupeFilesDamaged"}'}]
+
   - name: a disk is full
     interval: 1m
     input_series:

@@ -124,6 +124,21 @@ groups:
           summary: "The disk of {{ $labels.instance }} has stopped responding within the last two minutes."
           action: "Run troupe status, and check the device with dmesg and iostat -x 1. The server resumes automatically when the disk responds. Do not stop any other member"
 
+      - alert: TroupeFilesDamaged
+        expr: troupe_damaged_files{job="troupe"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged files that it has not been able to repair."
+          action: "Run troupe status, which names the file and the error. Do not stop the server, because it repairs the files from its memory"
+
+      - alert: TroupeFilesRepaired
+        expr: increase(troupe_repairs_total{job="troupe"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged or missing files within the last hour."
+          action: "Run troupe status, which names the files. Check the device with dmesg and smartctl, and make sure that no other program changes the data directory"
+
       - alert: TroupeDiskFull
         expr: troupe_disk_full{job="troupe"} == 1
         labels: {severity: critical}

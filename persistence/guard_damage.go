@@ -1,0 +1,220 @@
+package persistence
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// A damaged file, unlike a lost one, does not affect the records that are appended later, so its repair does not delay writes. The guard
+// finishes the open segment and waits for a snapshot that covers it. Only then are the damaged files moved aside, so a crash at any point
+// leaves at least as much recoverable as before.
+
+const (
+	// After repairBurst attempts, there is one attempt per repairIntervalUs.
+	repairBurst      = 10
+	repairIntervalUs = 60_000_000
+)
+
+// rateLimit keeps a failing disk from causing repairs in a loop.
+type rateLimit struct{ busyUntil int64 }
+
+func (r *rateLimit) allow(now int64) bool {
+	if r.busyUntil-now > (repairBurst-1)*repairIntervalUs {
+		return false
+	}
+	r.busyUntil = max(r.busyUntil, now) + repairIntervalUs
+	return true
+}
+
+// damageList holds the damaged files that are not repaired yet. It is safe for concurrent use, and is never locked during I/O.
+type damageList struct {
+	mu       sync.Mutex
+	problems map[string]string // by path
+	failure  error             // of the last attempt to repair them
+}
+
+func (d *damageList) add(name, problem string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if len(d.problems) == 0 {
+		d.problems, d.failure = map[string]string{}, nil
+	}
+	d.problems[name] = problem
+}
+
+func (d *damageList) remove(name string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.problems, name)
+}
+
+func (d *damageList) problem(name string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.problems[name]
+}
+
+func (d *damageList) has(name string) bool { return d.problem(name) != "" }
+
+func (d *damageList) attempted(err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.failure = err
+}
+
+// in returns the damaged files of a directory, sorted.
+func (d *damageList) in(dir string) (names []string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for name := range d.problems {
+		if path.Dir(name) == dir {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Damage describes each damaged file that this running server has not repaired yet. failure is the error of the last attempt, or nil. Any
+// goroutine may call it, and it never waits for the disk.
+func (s *Store) Damage() (problems []string, failure error) {
+	d := &s.files.damage
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Sorted(maps.Values(d.problems)), d.failure
+}
+
+// damaged reports whether a snapshot or a segment is waiting for a repair.
+func (s *Store) damaged() bool {
+	return len(s.files.damage.in(s.dir.SnapshotDir))+len(s.files.damage.in(s.dir.LogDir)) > 0
+}
+
+// damageRepair is a guard's progress in repairing damaged files.
+type damageRepair struct {
+	sealed   bool
+	segments []txnlog.Segment // the finished segments when the repair started
+	last     uint64           // the last zxid in them
+	running  atomic.Bool      // the snapshot is being written
+}
+
+// RepairDamage advances the repair of damaged snapshots and segments, and should be called regularly. now is in monotonic microseconds,
+// and applied is the tree's last zxid. If finish is not nil, the caller must take a snapshot and pass the result to finish, on the goroutine
+// that purges. An error means that the log has failed.
+func (g *Guard) RepairDamage(now int64, applied messages.Zxid) (finish func(snapshot messages.Zxid, err error), err error) {
+	s, r := g.store, &g.repairing
+	if !r.sealed {
+		if r.running.Load() || !s.damaged() || !s.repairLimit.allow(now) {
+			return nil, nil
+		}
+		if err := g.seal(); errors.Is(err, txnlog.ErrFailed) {
+			return nil, err
+		} else if err != nil {
+			s.repairEnded(err)
+			return nil, nil
+		}
+	}
+	if uint64(applied) < min(r.last, g.log.LastZxid()) { // a new leader may have truncated the log
+		return nil, nil
+	}
+	r.sealed = false
+	r.running.Store(true)
+	segments := r.segments
+	return func(snapshot messages.Zxid, err error) {
+		defer r.running.Store(false)
+		if err == nil {
+			err = s.moveDamaged(snapshot, segments)
+		}
+		s.repairEnded(err)
+	}, nil
+}
+
+// seal finishes the open segment. It records the end of the log as final, so that a start accepts a snapshot in place of all segments.
+func (g *Guard) seal() error {
+	if err := g.log.Reserve(); err != nil {
+		return err
+	}
+	if err := g.log.Roll(); err != nil {
+		return err
+	}
+	s, r := g.store, &g.repairing
+	segments, err := txnlog.ListSegments(s.o.FS, s.dir.LogDir)
+	r.last = g.log.LastZxid()
+	r.segments = slices.DeleteFunc(segments, func(seg txnlog.Segment) bool { return seg.First > r.last })
+	if err == nil {
+		err = s.writeLogEnd(txnlog.End{Last: r.last, Closed: true})
+	}
+	r.sealed = err == nil
+	return err
+}
+
+func (s *Store) repairEnded(err error) {
+	s.files.damage.attempted(err)
+	if err != nil {
+		s.o.Notice(fmt.Sprintf("failed to repair damaged files in %s; will retry: %v", s.dir.EpochDir, err))
+	}
+}
+
+// moveDamaged moves the damaged files aside that the snapshot at a zxid replaces. The snapshot must cover the segments. All segments before
+// a damaged one are moved too, oldest first, because earlier releases would synchronize learners incorrectly from a log with a gap.
+func (s *Store) moveDamaged(zxid messages.Zxid, segments []txnlog.Segment) error {
+	// If the disk cannot read any file at the moment, the older files are probably intact.
+	r, err := snapshot.Open(s.device, s.snapshotPath(zxid), s.dir.DatabaseID)
+	if err != nil {
+		return err
+	}
+	_ = r.Close()
+	var files []string
+	var problem error
+	for _, name := range slices.Concat(s.files.damage.in(s.dir.SnapshotDir), s.files.damage.in(s.dir.LogDir)) {
+		found := s.CheckFile(name)
+		i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
+		switch {
+		case found == nil:
+			s.files.damage.remove(name)
+		case i >= 0:
+			problem = found
+			for _, seg := range segments[:i+1] {
+				files = append(files, seg.Path)
+			}
+		case path.Dir(name) == s.dir.SnapshotDir && name != s.snapshotPath(zxid):
+			problem, files = found, append(files, name)
+		}
+	}
+	if problem == nil {
+		return nil
+	}
+	kept, err := s.keepFiles("", files)
+	if err == nil {
+		s.noteRepair(Repair{Problem: problem.Error(), Action: actionSnapshot, Kept: kept})
+	}
+	return err
+}
+
+const actionSnapshot = "wrote a new snapshot from memory"
+
+func (s *Store) snapshotPath(zxid messages.Zxid) string {
+	return path.Join(s.dir.SnapshotDir, fmt.Sprintf("snapshot.%016x", uint64(zxid)))
+}
+
+// replaceDamaged moves a damaged snapshot aside just before a new one takes its name, which happens on an idle server.
+func (s *Store) replaceDamaged(name string) error {
+	if s.files == nil || !s.files.damage.has(name) || !exists(s.o.FS, name) {
+		return nil
+	}
+	problem := s.files.damage.problem(name)
+	kept, err := s.keepFiles("", []string{name})
+	s.files.damage.add(name, problem) // until the new file has the name
+	if err == nil {
+		s.noteRepair(Repair{Problem: problem, Action: actionSnapshot, Kept: kept})
+	}
+	return err
+}

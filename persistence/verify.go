@@ -1,0 +1,191 @@
+package persistence
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"path"
+	"slices"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// verifyIntervalUs is the minimum time between the starts of two passes, and between two checks of the small files.
+const verifyIntervalUs = 10_000_000
+
+// verification is the progress of Verify.
+type verification struct {
+	files    []string  // the files that the pass has not finished
+	open     fileCheck // of files[0]; nil if it is not open
+	passes   int
+	nextPass int64 // monotonic microseconds
+	nextText int64 // the same for the small files
+	restores rateLimit
+}
+
+// fileCheck verifies one file in steps. Step returns io.EOF at the end of an intact file.
+type fileCheck interface {
+	Step(maxBytes int64) (int64, error)
+	Close() error
+}
+
+// Verify performs one step of the background verification, which reads about maxBytes. It returns the number of bytes verified, and whether
+// the step has completed a pass. A pass covers the files that a restart needs, and one of the older files in turn. Verify rewrites a damaged
+// small file itself, and leaves a snapshot or a segment to the Guard. now is in monotonic microseconds.
+//
+// Calls must not overlap, but may run concurrently with any other method except Close. The reads are not recorded in Operations.
+func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {
+	v := &s.verification
+	base, tracking := s.files.baseZxid()
+	if !tracking {
+		return 0, false
+	}
+	if now >= v.nextText {
+		v.nextText = now + verifyIntervalUs
+		s.verifySmallFiles(now)
+	}
+	if len(v.files) == 0 {
+		if now < v.nextPass {
+			return 0, false
+		}
+		v.files, v.nextPass = s.filesToVerify(base, v.passes), now+verifyIntervalUs
+		v.passes++
+	}
+	for len(v.files) > 0 && verified < maxBytes {
+		name, n, err := v.files[0], int64(0), io.EOF
+		if exists(s.device, name) && !s.files.damage.has(name) {
+			n, err = s.continueCheck(name, maxBytes-verified)
+		}
+		verified += n
+		if err == nil {
+			continue
+		}
+		v.closeFile()
+		if !errors.Is(err, io.EOF) {
+			_ = s.CheckFile(name) // the error may be transient, or the file may have been truncated or purged in the meantime
+		}
+		v.files = v.files[1:]
+		complete = len(v.files) == 0
+	}
+	return verified, complete
+}
+
+func (s *Store) continueCheck(name string, maxBytes int64) (int64, error) {
+	v := &s.verification
+	if v.open == nil {
+		check, err := s.openCheck(name)
+		if err != nil {
+			return 0, err
+		}
+		v.open = check
+	}
+	return v.open.Step(maxBytes)
+}
+
+func (v *verification) closeFile() {
+	if v.open != nil {
+		_ = v.open.Close()
+		v.open = nil
+	}
+}
+
+// filesToVerify lists the files of a pass. Guard.Lost reports a directory that is missing.
+func (s *Store) filesToVerify(base uint64, pass int) (needed []string) {
+	snapshots, _ := snapshot.List(s.device, s.dir.SnapshotDir)
+	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir)
+	var older []string
+	add := func(name string, old bool) {
+		if old {
+			older = append(older, name)
+		} else {
+			needed = append(needed, name)
+		}
+	}
+	for _, f := range snapshots {
+		add(f.Path, f.Zxid < base)
+	}
+	for i, seg := range segments {
+		add(seg.Path, i+1 < len(segments) && segments[i+1].First <= base+1)
+	}
+	if len(older) > 0 {
+		needed = append(needed, older[pass%len(older)])
+	}
+	return needed
+}
+
+func (s *Store) openCheck(name string) (fileCheck, error) {
+	if path.Dir(name) == s.dir.SnapshotDir {
+		r, err := snapshot.Open(s.device, name, s.dir.DatabaseID)
+		return snapshotCheck{r}, err
+	}
+	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir) // a failure is no evidence against this file
+	i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
+	if i < 0 {
+		return nil, fs.ErrNotExist
+	}
+	return txnlog.OpenVerifier(s.device, segments[i:], s.dir.DatabaseID, &s.written)
+}
+
+type snapshotCheck struct{ *snapshot.Reader }
+
+// Step implements fileCheck. It counts decompressed bytes, because they determine the CPU time.
+func (c snapshotCheck) Step(maxBytes int64) (n int64, err error) {
+	for n < maxBytes && err == nil {
+		var record []byte
+		_, record, err = c.Next()
+		n += int64(len(record))
+	}
+	return n, err
+}
+
+// CheckFile verifies a whole snapshot or log segment of this store. If the file is damaged or unreadable, CheckFile requests a repair and
+// returns the problem. A file that does not exist is not an error. Any goroutine may call it.
+func (s *Store) CheckFile(name string) error {
+	check, err := s.openCheck(name)
+	if err == nil {
+		_, err = check.Step(math.MaxInt64)
+		_ = check.Close()
+	}
+	var damage *disk.DamageError
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrFiles):
+		return nil
+	case errors.As(err, &damage): // its remedy is for an operator
+		err = fmt.Errorf("%s is damaged at byte %d: %s", name, damage.Offset, damage.What)
+	default:
+		err = fmt.Errorf("%s is unreadable: %w", name, err)
+	}
+	s.files.damage.add(name, err.Error())
+	return err
+}
+
+// Suspect checks the files that may have caused an error in reading the log or a snapshot. It reports whether one of them is damaged,
+// in which case a repair follows. An io.EOF means that the log ended too early. Any goroutine may call it.
+func (s *Store) Suspect(err error) (damaged bool) {
+	var damage *disk.DamageError
+	var failed *fs.PathError
+	name := ""
+	switch {
+	case errors.As(err, &damage):
+		name = damage.File
+	case errors.As(err, &failed):
+		name = failed.Path
+	case !errors.Is(err, io.EOF):
+		return false
+	}
+	check := func(name string) bool { return s.files.damage.has(name) || s.CheckFile(name) != nil }
+	if path.Dir(name) == s.dir.SnapshotDir {
+		return check(name)
+	}
+	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir)
+	i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
+	if name == "" {
+		i = len(segments) - 1
+	}
+	// A reader reports a gap at the segment after it.
+	return i >= 0 && (check(segments[i].Path) || (i > 0 && check(segments[i-1].Path)))
+}

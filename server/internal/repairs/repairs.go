@@ -1,0 +1,157 @@
+package repairs
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
+)
+
+const (
+	repairShown     = 24 * time.Hour
+	truncationShown = 10 * time.Minute
+	// The status is degraded after recurringRepairs repairs within recurringWindow.
+	recurringRepairs = 10
+	recurringWindow  = time.Hour
+	// maxEntries limits the entries of each kind.
+	maxEntries = 16
+
+	help = "troupe help disaster-recovery"
+)
+
+// journal is the part of the store that the reporter reads.
+type journal interface {
+	Repairs() (recent []persistence.Repair, total int64)
+	Damage() (problems []string, failure error)
+}
+
+// reporter adds the time to the store's repairs. It is safe for concurrent use.
+type reporter struct {
+	store journal
+	now   func() time.Duration // monotonic
+
+	mu                   sync.Mutex
+	seen                 int64
+	repairs, truncations entries
+}
+
+type entries struct {
+	recent []entry
+	total  int64
+}
+
+type entry struct {
+	persistence.Repair
+	at time.Duration
+}
+
+// Start starts the verification, and reports the store's repairs.
+func Start(env *command.Environment) (feature.Parts, error) {
+	clock, rate := env.Runtime.Clock, env.Config.Data.VerifyRate
+	r := &reporter{store: env.Store, now: func() time.Duration { return time.Duration(clock.MonoUs()) * time.Microsecond }}
+	var verified, lastPassMs atomic.Int64
+	task := periodic.Start(env.Runtime, periodic.Options{Name: "verifier", Interval: time.Second, Run: func(context.Context) {
+		r.update()
+		if rate == 0 || env.Runtime.DiskStall().Stalled || withoutLog(env) {
+			return
+		}
+		n, complete := env.Store.Verify(clock.MonoUs(), rate)
+		verified.Add(n)
+		if complete {
+			lastPassMs.Store(clock.WallMs())
+		}
+	}})
+	counter := func(name, text string, value func() int64) prometheus.Collector {
+		o := prometheus.CounterOpts{Namespace: feature.Namespace, Name: name, Help: text}
+		return prometheus.NewCounterFunc(o, func() float64 { return float64(value()) })
+	}
+	gauge := func(name, text string, value func() float64) prometheus.Collector {
+		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: feature.Namespace, Name: name, Help: text}, value)
+	}
+	return feature.Parts{Stop: task.Stop, Findings: r.findings, Metrics: []prometheus.Collector{
+		counter("repairs_total", "Repairs of damaged or missing files in the data directory.", func() int64 {
+			repairs, _ := r.update()
+			return repairs.total
+		}),
+		counter("log_truncations_total", "Times that a leader's history replaced the end of this server's log.", func() int64 {
+			_, truncations := r.update()
+			return truncations.total
+		}),
+		gauge("damaged_files", "Damaged files that this running server has found and not repaired yet.", func() float64 {
+			problems, _ := env.Store.Damage()
+			return float64(len(problems))
+		}),
+		counter("verified_bytes_total", "Bytes of snapshots and log that the background verification has checked.", verified.Load),
+		gauge("verify_last_pass_timestamp_seconds", "Unix time at which the background verification last completed a pass, or 0.",
+			func() float64 { return float64(lastPassMs.Load()) / 1000 }),
+	}}, nil
+}
+
+// withoutLog reports whether this server is an observer that writes no snapshots, and therefore cannot repair any.
+func withoutLog(env *command.Environment) bool {
+	return !env.Config.Ensemble.SyncEnabled && env.Board != nil && env.Board.Status().State == messages.Observing
+}
+
+// update records the store's new entries and returns all of them.
+func (r *reporter) update() (repairs, truncations entries) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	recent, total := r.store.Repairs()
+	for _, repair := range recent[max(len(recent)-int(total-r.seen), 0):] {
+		list := &r.repairs
+		if repair.Routine {
+			list = &r.truncations
+		}
+		list.recent = append(list.recent[max(len(list.recent)-maxEntries+1, 0):], entry{repair, r.now()})
+		list.total++
+	}
+	r.seen = total
+	return r.repairs, r.truncations
+}
+
+// within returns the entries that are younger than an age.
+func (e entries) within(age, now time.Duration) []entry {
+	return slices.DeleteFunc(slices.Clone(e.recent), func(e entry) bool { return now-e.at >= age })
+}
+
+func (r *reporter) findings() (all []feature.Finding) {
+	add := func(code string, degraded bool, text, next string) {
+		all = append(all, feature.Finding{Code: code, Degraded: degraded, Text: messages.Printable(text), Next: next})
+	}
+	if problems, failure := r.store.Damage(); len(problems) > 0 {
+		text := problems[0] + "; the repair is pending"
+		if failure != nil {
+			text = problems[0] + "; the repair has failed and will be retried: " + failure.Error()
+		}
+		add("files_damaged", true, text, help)
+	}
+	repairs, truncations := r.update()
+	now := r.now()
+	if n := len(repairs.within(recurringWindow, now)); n >= recurringRepairs {
+		add("damage_recurs", true, fmt.Sprintf("files were repaired %d times within an hour, so the disk may be failing", n), help)
+	}
+	for _, e := range repairs.within(repairShown, now) {
+		add("files_repaired", false, e.text(), help)
+	}
+	for _, e := range truncations.within(truncationShown, now) {
+		add("log_truncated", false, e.text(), help)
+	}
+	return all
+}
+
+func (e entry) text() string {
+	if e.Kept == "" {
+		return e.Problem + "; " + e.Action
+	}
+	return e.Problem + "; " + e.Action + "; see " + e.Kept
+}

@@ -1,0 +1,52 @@
+package repairs
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+type fakeJournal struct {
+	repairs  []persistence.Repair
+	problems []string
+	failure  error
+}
+
+func (j *fakeJournal) Repairs() ([]persistence.Repair, int64) {
+	return j.repairs, int64(len(j.repairs))
+}
+func (j *fakeJournal) Damage() ([]string, error) { return j.problems, j.failure }
+
+func TestFindings(t *testing.T) {
+	j, now := &fakeJournal{}, time.Duration(0)
+	r := &reporter{store: j, now: func() time.Duration { return now }}
+	expect := func(want ...string) {
+		t.Helper()
+		var got []string
+		for _, f := range r.findings() {
+			got = append(got, fmt.Sprint(f.Code, " ", f.Degraded))
+		}
+		if got = slices.Compact(got); !slices.Equal(got, want) {
+			t.Fatalf("at %v: findings %q, want %q", now, got, want)
+		}
+	}
+	expect()
+	j.problems, j.failure = []string{"log.1 is damaged"}, errors.New("no space")
+	expect("files_damaged true")
+	j.problems, j.repairs = nil, append(slices.Repeat([]persistence.Repair{{Routine: true}}, recurringRepairs), persistence.Repair{})
+	expect("files_repaired false", "log_truncated false")
+	now += truncationShown
+	j.repairs = append(j.repairs, make([]persistence.Repair, recurringRepairs-1)...)
+	expect("damage_recurs true", "files_repaired false")
+	now += recurringWindow
+	expect("files_repaired false")
+	now += repairShown
+	expect()
+	if repairs, truncations := r.update(); repairs.total != recurringRepairs || truncations.total != recurringRepairs {
+		t.Errorf("%d repairs and %d truncations", repairs.total, truncations.total)
+	}
+}
