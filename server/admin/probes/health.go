@@ -58,7 +58,12 @@ func (p *Prober) stageChecks(v *actors.View, timeout time.Duration) []Check {
 		}
 		checks = append(checks, Check{Name: s.name})
 		c := &checks[len(checks)-1]
-		all.Go(func() { c.Err = p.touch(s.pid, timeout) })
+		all.Go(func() {
+			// Prep stops when the leadership is transferred, while the other stages continue to serve.
+			if err := p.touch(s.pid, timeout); s.name != stage.NamePrep || !errors.Is(err, actor.ErrDeadLetter) {
+				c.Err = err
+			}
+		})
 	}
 	all.Wait()
 	return checks

@@ -56,6 +56,11 @@ func TestLive(t *testing.T) {
 	if checks := p.Live(); Failed(checks) || len(checks) != 3 {
 		t.Errorf("a pipeline that works: %v", checks)
 	}
+	transferring := &actors.View{Role: stage.RoleLeader, Links: links}
+	transferring.Writes = rt.System.NewLocalPID("stopped")
+	if checks := p.stageChecks(transferring, p.timeout); Failed(checks) || len(checks) != 4 {
+		t.Errorf("prep has stopped for a leadership transfer: %v", checks)
+	}
 	p.timeout = 20 * time.Millisecond
 	rt.System.Root.Send(view.Final, "hang")
 	// The other stages may also miss such a short timeout, but not every time.
