@@ -88,7 +88,8 @@ func (a *diskMonitorActor) measure(ctx actor.Context) {
 	}
 	if a.unprobed += elapsed; a.unprobed >= a.SyncLimit/2 && s.Age == 0 && view != nil && view.Sync != nil {
 		a.unprobed = 0
-		ctx.Send(view.Sync, stage.ProbeDisk{Idle: a.SyncLimit / 2})
+		// Only a very recent fsync replaces the probe, so that members with shared storage notice a stall at similar times.
+		ctx.Send(view.Sync, stage.ProbeDisk{Idle: a.interval})
 	}
 }
 

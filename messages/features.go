@@ -13,6 +13,8 @@ const (
 	FeatureKeeperEnabled
 	// FeatureSessionMoves means that a leader accepts SessionMoves. It appears only in MemberFeatures.Own.
 	FeatureSessionMoves
+	// FeatureDiskWaits means that a leader accepts DiskWait. It appears only in MemberFeatures.Own.
+	FeatureDiskWaits
 )
 
 // FeatureEntry holds the last known features of a server.

@@ -127,6 +127,14 @@ type Pong struct {
 	DiskFull bool
 }
 
+// DiskWait is exchanged between a learner and a leader that has FeatureDiskWaits. The learner sends Ms, the age of its oldest disk
+// operation, whenever that changes. Only after that does the leader send Shared, which is true while too many disks are equally slow for
+// the learner's withdrawal to help.
+type DiskWait struct {
+	Ms     int64
+	Shared bool
+}
+
 // Touches are the sessions whose clients gave a sign of life at a learner since its last report.
 type Touches struct {
 	Sessions []SessionID

@@ -293,8 +293,8 @@ func (a *prepActor) diskSpace(m *messages.DiskSpace) {
 	a.core.DiskFull(m.Full)
 	if m.Full {
 		a.env.Log.Error().Int64("free_bytes", m.Free).
-			Msg("no disk space for the transaction log on this server or on too many followers; rejecting writes until space is freed, still " +
-				"serving reads")
+			Msg("the transaction log cannot grow on this server or on too many followers, which log the cause, usually a full disk; " +
+				"rejecting writes, still serving reads")
 		return
 	}
 	a.env.Log.Info().Msg("disk space for the transaction log is available again; accepting writes")

@@ -292,7 +292,7 @@ func (a *syncActor) roll(ctx actor.Context) {
 		return
 	}
 	if err := a.log.Reserve(); err != nil {
-		a.env.Log.Warn().Err(err).Msg("no space for a new transaction log segment; continuing in the current one")
+		a.env.Log.Warn().Err(err).Msg("failed to create a new transaction log segment; continuing in the current one")
 		a.reportSpace(ctx)
 		return
 	}

@@ -13,6 +13,7 @@
 //	faults   what is done to the servers, and (faults_network) to what connects them
 //	         faults_disk: what disks lose although it was to be durable
 //	liveness a healthy majority must serve while (faults_permanent) the other machines stay faulty; device: disks that block
+//	shared   most or all disks are full, stalled or slow, and the ensemble must not make that worse
 //	failover the leader fails with requests in flight (failover_faults, failover_clients), and connections must survive (failover_checks)
 //	         leaderless: when a server must be silent; xids: clients that restart them
 //	themes   fault profiles: runs that repeat a few kinds of faults
@@ -46,6 +47,10 @@
 // actor inside its disk operation (device.go). Each healthy member must acknowledge writes within a bound, unless it is cut off from a
 // leader that commits, and no member may answer reads that lag by more than syncLimit and two ticks (liveness_checks.go).
 // TestPlantedBugsInLiveness shows that both checks can fail.
+//
+// TestSharedFaults fills, stalls or slows the disks of all members or of a majority, with and without writes (shared.go). Readers must keep
+// their connections, and no member may start an election, except for transfers to disks that fill later. The disks then recover one after
+// the other, sometimes all but one, and writes must resume within a bound. TestPlantedBugsInSharedFaults shows that the checks can fail.
 //
 // # Failover
 //

@@ -27,6 +27,14 @@ func WithLiveness(o Options, faults string) Options {
 	return o
 }
 
+// WithSharedFault returns the options of a run in which most or all disks have the same fault. The argument faults is as in WithLiveness.
+func WithSharedFault(o Options, faults string) Options {
+	o = WithLiveness(o, faults)
+	o.liveness.shared = true
+	o.tune = func(p *plan) { p.drawShared(rand.New(rand.NewPCG(o.Seed, 31))) }
+	return o
+}
+
 // WithFailover returns the options of a run in failover mode.
 func WithFailover(o Options) Options {
 	o.failover = true

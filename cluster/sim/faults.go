@@ -185,14 +185,11 @@ func (w *World) fillDisk() bool {
 	if s == nil {
 		return false
 	}
-	const size = 1 << 40
-	s.disk.Capacity = size
-	free, _ := s.disk.Free(".")
 	room := w.rand.Int64N(4 * w.plan.segmentBytes)
 	if s.life.tree == nil && s.applied == 0 {
 		room = max(room, 2048) // a server that cannot create its data directory is right to exit
 	}
-	s.disk.Capacity = size - free + room
+	s.leaveFree(room)
 	w.mayRefuse(messages.ErrNotReadOnly)
 	w.trace.say(s.name, "has only %d bytes of free disk space", room)
 	w.later(w.between(0, 5*time.Second), func() {
@@ -200,6 +197,14 @@ func (w *World) fillDisk() bool {
 		s.disk.Capacity = 0
 	})
 	return true
+}
+
+// leaveFree shrinks the server's disk until it has the given number of free bytes.
+func (s *server) leaveFree(bytes int64) {
+	const size = 1 << 40
+	s.disk.Capacity = size
+	free, _ := s.disk.Free(".")
+	s.disk.Capacity = size - free + bytes
 }
 
 func (w *World) vanish() bool {

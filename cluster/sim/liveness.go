@@ -19,6 +19,7 @@ type livenessOptions struct {
 	// harm the healthy majority.
 	observe func(l *liveness, held time.Duration)
 	bug     interceptor // a planted bug that acts while the faults last, or nil
+	shared  bool        // the run has one of the faults of shared.go instead, and no healthy majority
 }
 
 // liveness is the phase of a run in which the faults are permanent.
@@ -55,6 +56,10 @@ func (p *plan) syncTime() time.Duration { return time.Duration(p.syncLimit) * p.
 
 // runLiveness goes through the phases of a run in liveness mode.
 func (w *World) runLiveness(o *livenessOptions) {
+	if o.shared {
+		w.runShared(o)
+		return
+	}
 	w.resolves = true
 	l := &liveness{World: w, planted: o.bug, oldCopies: map[*server]medium{}}
 	defer func() {

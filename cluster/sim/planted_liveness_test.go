@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/election"
 	"github.com/troupekeeper/troupe/cluster/link"
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -22,23 +23,28 @@ func TestPlantedBugsInLiveness(t *testing.T) {
 		{"a learner keeps serving after it has lost its leader", slowIsFailed, "a read returned", "cut links", keepServing},
 	} {
 		t.Run(c.promise+"/"+c.name, func(t *testing.T) {
-			for seed := uint64(1); seed <= 200; seed++ {
-				o := WithLiveness(Options{Seed: seed}, c.fault)
-				o.liveness.bug = c.bug
-				r := Run(o)
-				if r.Property != c.promise || !strings.Contains(r.Reason, c.reason) {
-					continue
-				}
-				t.Logf("seed %d: %s", seed, r.Reason)
-				o.liveness.bug = nil
-				if r = Run(o); r.Property != "" {
-					t.Errorf("seed %d violates %s without the bug: %s", seed, r.Property, r.Reason)
-				}
-				return
-			}
-			t.Errorf("no seed violates %s", c.promise)
+			findPlantedBug(t, c.promise, c.reason, c.bug, func(o Options) Options { return WithLiveness(o, c.fault) })
 		})
 	}
+}
+
+// findPlantedBug searches for a seed of a mode that violates a promise with the bug, and passes without it.
+func findPlantedBug(t *testing.T, promise, reason string, bug interceptor, mode func(Options) Options) {
+	for seed := uint64(1); seed <= 200; seed++ {
+		o := mode(Options{Seed: seed})
+		o.liveness.bug = bug
+		r := Run(o)
+		if r.Property != promise || !strings.Contains(r.Reason, reason) {
+			continue
+		}
+		t.Logf("seed %d: %s", seed, r.Reason)
+		o.liveness.bug = nil
+		if r = Run(o); r.Property != "" {
+			t.Errorf("seed %d violates %s without the bug: %s", seed, r.Property, r.Reason)
+		}
+		return
+	}
+	t.Errorf("no seed violates %s", promise)
 }
 
 // forgetFailedTerms starts every search as a bootstrap, in which no candidate is suspected.
@@ -64,4 +70,31 @@ func keepServing(a *recorder, ctx actor.Context) bool {
 		return true
 	}
 	return reflect.TypeOf(ctx.Message()).Name() == "learnerLook" // the learner's timer
+}
+
+// The check of L5 finds a bug in a run that passes without the bug.
+func TestPlantedBugsInSharedFaults(t *testing.T) {
+	for _, c := range []struct {
+		name, reason, fault string
+		bug                 interceptor
+	}{
+		{"the leader takes every follower's disk for empty", "elections", "filled by the data", ignoreFullFollowers},
+		{"a learner withdraws although all disks are stalled", "disconnected a reader", "stalled while idle", ignoreSharedFault},
+	} {
+		t.Run(sharedIsNotWorse+"/"+c.name, func(t *testing.T) {
+			findPlantedBug(t, sharedIsNotWorse, c.reason, c.bug, func(o Options) Options { return WithSharedFault(o, c.fault) })
+		})
+	}
+}
+
+func ignoreFullFollowers(_ *recorder, ctx actor.Context) bool {
+	if m, ok := ctx.Message().(*messages.Pong); ok {
+		m.DiskFull = false
+	}
+	return false
+}
+
+func ignoreSharedFault(_ *recorder, ctx actor.Context) bool {
+	_, ok := ctx.Message().(zab.SharedDiskFault)
+	return ok
 }

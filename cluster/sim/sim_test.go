@@ -27,7 +27,7 @@ var (
 	all   = flag.String("log", "", "write every event to this file")
 	tail  = flag.Int("tail", 0, "number of events to print for a failure (0 for the default)")
 
-	faults = flag.String("faults", "", "comma-separated names of the permanent faults that TestLiveness uses (empty for all)")
+	faults = flag.String("faults", "", "comma-separated names of the faults that TestLiveness or TestSharedFaults uses (empty for all)")
 )
 
 // figures are what many runs came to.
@@ -84,6 +84,11 @@ func TestOperator(t *testing.T) {
 // -faults selects the permanent faults. The statistics show how often each fault took effect.
 func TestLiveness(t *testing.T) {
 	runSeeds(t, 8, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithLiveness(o, *faults)) }, 1, 2, 3)
+}
+
+// TestSharedFaults runs seeds in which most or all disks are full, stalled or slow. It takes the same flags as TestLiveness.
+func TestSharedFaults(t *testing.T) {
+	runSeeds(t, 40, func(o sim.Options) sim.Options { return sim.WithSharedFault(o, *faults) }, 1, 2, 3, 4, 5, 6)
 }
 
 // TestFailover runs seeds in which the leader fails while requests are in flight, and takes the same flags. The statistics show how many

@@ -141,9 +141,10 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case TransferOver:
 		a.core.TransferOver()
 	case *messages.DiskSpace:
-		a.core.health.full = m.Full
 		if m.Full {
 			a.core.DiskFull(now)
+		} else {
+			a.core.health.full = false
 		}
 	case DiskStalled:
 		a.diskStalled(ctx, m)
@@ -218,6 +219,8 @@ func (a *leaderActor) fromLearner(w fromLearner, now int64) {
 		a.core.features.reported(w.server, m)
 	case *messages.SessionMoves:
 		a.core.movesReported(w.server, m)
+	case *messages.DiskWait:
+		a.core.health.diskWaitReported(w.server, m)
 	case *messages.DigestMismatch:
 		a.core.digests.learnerDiffers(w.server, m.Own)
 	case syncPlanned:

@@ -43,6 +43,7 @@ func (a *leaderActor) tick(now int64) {
 	if a.links != nil && a.links.LastZxid != nil {
 		health.serves, health.applied = true, a.links.LastZxid()
 	}
+	health.waits.record(a.env.Runtime.DiskStall().Age.Milliseconds())
 	was := health.reason
 	a.core.Tick(now)
 	if d := detector.Of(a.env.Runtime); d != nil && a.core.pings.repliedAt != 0 {

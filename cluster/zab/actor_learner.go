@@ -70,6 +70,9 @@ type learnerActor struct {
 	leaderKeepsMoves bool
 	meter            learnerMeter
 
+	leaderComparesDisks bool
+	reportedWaitMs      int64
+
 	saving    *messages.Propose   // holds a change of members, which the peer is to keep first
 	proposed  messages.Membership // the change in the leader's history
 	newLeader *messages.NewLeader // waits until the peer has kept the members that go with it
@@ -198,6 +201,8 @@ func (a *learnerActor) other(ctx actor.Context, msg any) {
 		a.look(ctx)
 	case *messages.DiskSpace:
 		a.diskSpace(ctx, m)
+	case *messages.DiskWait:
+		ctx.Send(a.peer, SharedDiskFault{Generation: a.generation, Shared: m.Shared})
 	case stage.Quiet:
 		if a.epochBegun != 0 {
 			a.saveEpoch(ctx, persistence.AcceptedEpochFile)
@@ -304,6 +309,7 @@ func (a *learnerActor) look(ctx actor.Context) {
 		a.loseLeader(ctx, EndedCutOff, fmt.Sprintf("the leader has received nothing from this server for %d ms", now-a.pongMoved))
 	case a.links != nil:
 		a.checkAge(ctx, now)
+		a.reportDiskWait(ctx)
 	}
 }
 

@@ -92,6 +92,14 @@ func (a *learnerActor) writeDown(ctx actor.Context, links *stage.Links, items []
 	}
 }
 
+// reportDiskWait lets the leader compare this server's disk with the others' (leader_disks.go).
+func (a *learnerActor) reportDiskWait(ctx actor.Context) {
+	if ms := a.env.Runtime.DiskStall().Age.Milliseconds(); a.leaderComparesDisks && ms != a.reportedWaitMs {
+		a.reportedWaitMs = ms
+		ctx.Send(a.link, &messages.DiskWait{Ms: ms})
+	}
+}
+
 // ping answers the leader's heartbeat, and tells it whose clients are alive.
 func (a *learnerActor) ping(ctx actor.Context, m *messages.Ping) {
 	if m.Heard > a.heardBeat {

@@ -31,7 +31,7 @@ func (a *learnerActor) diskSpace(ctx actor.Context, m *messages.DiskSpace) {
 	case m.Full == a.diskFull:
 	case m.Full:
 		a.log.Error().Int64("free_bytes", m.Free).
-			Msg("no space for the transaction log: this server keeps serving, but counts toward a quorum only for transactions that it has logged")
+			Msg("the transaction log cannot grow: this server keeps serving, but counts toward a quorum only for transactions that it has logged")
 	default:
 		a.log.Info().Msg("there is space for the transaction log again, and the log has caught up")
 	}

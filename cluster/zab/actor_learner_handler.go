@@ -73,14 +73,14 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case *messages.LearnerInfo, *messages.EpochAck, *messages.RosterAck, *messages.DigestMismatch, *messages.MemberFeatures,
 		syncPlanned, wantSlot:
 		a.toLeader(ctx, a.named(m))
-	case *messages.SessionMoves:
+	case *messages.SessionMoves, *messages.DiskWait:
 		a.toLeader(ctx, m)
 	case *messages.NewLeaderAck, *messages.Truncated, *messages.SnapCredit:
 		a.syncProgress(ctx, m)
 	case link.Packed, *messages.Commit, *messages.RemoteCompletions, *messages.Revalidated, *messages.TransferLeadership,
 		*messages.DigestQuery:
 		a.broadcast(ctx, m)
-	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList, movesForLearner:
+	case *messages.Ping, *messages.LeaderInfo, *messages.RosterUpdate, *messages.TreeDigest, featureList, movesForLearner, faultShared:
 		ctx.Send(a.link, forLink(m))
 	case *BeginSync:
 		a.beginSync(ctx, m)
@@ -125,9 +125,11 @@ func (a *learnerHandlerActor) syncProgress(ctx actor.Context, msg any) {
 func forLink(msg any) any {
 	switch m := msg.(type) {
 	case featureList:
-		return &messages.MemberFeatures{Own: messages.FeatureSessionMoves, Entries: m}
+		return &messages.MemberFeatures{Own: messages.FeatureSessionMoves | messages.FeatureDiskWaits, Entries: m}
 	case movesForLearner:
 		return m.SessionMoves
+	case faultShared:
+		return &messages.DiskWait{Shared: m.shared}
 	}
 	return msg
 }

@@ -29,6 +29,7 @@ func (a *learnerActor) identity(ctx actor.Context, msg any) {
 	case *messages.MemberFeatures:
 		if own := a.start.Features; !a.featuresSent {
 			a.featuresSent, a.leaderKeepsMoves = true, m.Own&messages.FeatureSessionMoves != 0
+			a.leaderComparesDisks = m.Own&messages.FeatureDiskWaits != 0
 			ctx.Send(a.link, &own)
 		}
 		ctx.Send(a.peer, &SaveFeatures{Generation: a.generation, Entries: m.Entries})

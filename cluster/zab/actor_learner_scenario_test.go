@@ -53,6 +53,10 @@ func TestLearnerActorScenarios(t *testing.T) {
 			r.deliver(s, learnerLook{})
 			r.learner.timer.Stop()
 		},
+		// disk-wait ms=N: the oldest disk operation has this age.
+		"disk-wait": func(_ *diskScene, s *step) {
+			env.Runtime.SetDiskStall(engine.DiskStall{Age: time.Duration(s.number("ms", 0)) * time.Millisecond})
+		},
 		// pipeline: the peer has started the stages.
 		"pipeline": func(r *diskScene, _ *step) {
 			learner := r.learner
@@ -105,6 +109,11 @@ var learnerMessages = map[string]func(*diskScene, *step) any{
 	"ping": func(_ *diskScene, s *step) any {
 		return &messages.Ping{Beat: uint64(s.number("beat", 0)), Heard: uint64(s.number("heard", 0)), Last: s.zxid("last", 0)}
 	},
+	// features own=N: the leader's features.
+	"features": func(_ *diskScene, s *step) any {
+		return &messages.MemberFeatures{Own: messages.Features(s.number("own", 0))}
+	},
+	"fault-shared": func(*diskScene, *step) any { return &messages.DiskWait{Shared: true} },
 	// dial-failed: no connection to the leader can be established.
 	"dial-failed": func(*diskScene, *step) any { return link.Down{Reason: "no route to host", DialFailed: true} },
 	// link-down: the link ends with a reason that quotes another server's problems.
@@ -249,6 +258,10 @@ func (r *diskScene) deliver(s *step, msg any) {
 			text += " " + membersText(m.Current) + when(m.Proposed.Version != 0, ", proposed %s", membersText(m.Proposed))
 		case *LearnerActive:
 			text += fmt.Sprintf(" epoch %d, tree at %s", m.Epoch, zxidText(m.State.Tree.LastZxid())) + when(m.Lagging, ", lagging")
+		case *messages.DiskWait:
+			text += fmt.Sprintf(" %d ms", m.Ms)
+		case SharedDiskFault:
+			text += fmt.Sprintf(" %v", m.Shared)
 		case *LearnerLags:
 			text += fmt.Sprintf(" %v", m.Lagging)
 		case *RoleEnded:

@@ -68,7 +68,8 @@ func (l *Leader) Pong(m *messages.Pong, now int64) {
 		return
 	}
 	s.heard = now
-	s.beat, s.full = max(s.beat, m.Beat), m.DiskFull
+	s.beat = max(s.beat, m.Beat)
+	s.spaceReported(m.DiskFull)
 	l.measureRoundTrip(s, m, now)
 	l.countReplies(now)
 }
@@ -89,10 +90,9 @@ func (l *Leader) countReplies(now int64) {
 // checkSpace has prep reject writes while the followers with free space are no quorum. Otherwise those writes would wait indefinitely.
 // The message is repeated, because this server's own log also reports to prep, and the latest report counts.
 func (l *Leader) checkSpace() {
-	noSpace := l.Active() && !l.quorum(func(s *learnerState) bool { return s.phase == learnerUp && !s.full }) &&
-		l.quorum(func(s *learnerState) bool { return s.phase == learnerUp })
+	noSpace := l.Active() && !l.quorum(func(s *learnerState) bool { return l.inSync(s) && !s.full }) && l.quorum(l.inSync)
 	if noSpace || l.noSpace {
-		l.send(ToPrep, 0, &messages.DiskSpace{Full: noSpace})
+		l.send(ToPrep, 0, &messages.DiskSpace{Full: noSpace || l.health.full})
 	}
 	l.noSpace = noSpace
 }
@@ -212,10 +212,10 @@ func (l *Leader) lastQuorumContact() int64 {
 }
 
 // checkLearners drops learners that are silent, don't get synchronised, or don't acknowledge. A follower with a full disk only has to
-// keep up with the commits.
+// keep up with the commits, and one whose slow disk is no worse than the others' may take any time.
 func (l *Leader) checkLearners(now int64) {
 	l.each(func(s *learnerState) {
-		if s.acked >= l.proposed || s.full && s.acked >= l.committed || s.observer || s.phase != learnerUp {
+		if s.acked >= l.proposed || (s.full && s.acked >= l.committed) || s.disk.shared || s.observer || s.phase != learnerUp {
 			s.moved = now
 		}
 		reason := ""
@@ -241,7 +241,7 @@ func (l *Leader) Status() (s LeaderStatus) {
 			acked = l.committed
 		}
 		s.Learners = append(s.Learners, LearnerStatus{
-			ID: x.id, Observer: x.observer, Synced: x.phase == learnerUp, Acked: acked, HeardUs: x.heard, DiskFull: x.full,
+			ID: x.id, Observer: x.observer, Synced: l.inSync(x), Acked: acked, HeardUs: x.heard, DiskFull: x.full,
 			Address: l.remotes[x.id],
 		})
 	})

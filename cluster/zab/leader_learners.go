@@ -41,6 +41,7 @@ type learnerState struct {
 	full     bool   // its disk is full
 	sync     syncProgress
 	lag      learnerLag
+	disk     learnerDisk
 
 	trips     stopwatch // of its heartbeats
 	roundTrip int64     // their average

@@ -91,6 +91,8 @@ func describeBroadcast(msg any) string {
 		return when(m.err == nil, "at %s", zxidText(m.committed)) + when(m.err != nil, "error: %v", m.err)
 	case *messages.Followers:
 		return fmt.Sprint(m.Servers) + when(len(m.Observers) > 0, ", observers %v", m.Observers)
+	case faultShared:
+		return when(m.shared, "yes") + when(!m.shared, "no")
 	case *messages.DiskSpace:
 		return when(m.Full, "full") + when(!m.Full, "available")
 	case *SaveMembers:

@@ -14,9 +14,9 @@ import (
 // Rejections that are still waiting when leadership is transferred are dropped. No later write of their sessions has been committed, so
 // their servers resubmit them to the successor like any other pending request.
 //
-// If the leader fails, a later write of the session may still be committed, and the rejected one must then not run again. Waiting rejections
-// are therefore sent as provisional ahead of the next proposal. A learner that has received the proposal also knows the error, and can
-// use it if the proposal survives (actors/commit/provisional.go).
+// If the leader fails, a later write of the session may still be committed, and the rejected one must then not run again. Waiting
+// rejections are therefore sent as provisional ahead of the next proposal. A learner that has received the proposal also knows the error,
+// and can use it if the proposal survives (actors/commit/provisional.go).
 //
 // ZooKeeper logs an error transaction instead, at the cost of an fsync. Scenario: leader/rejections.
 

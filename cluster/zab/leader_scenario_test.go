@@ -160,6 +160,10 @@ var leaderCommands = commands[leaderScene]{
 	"disk-full": func(r *leaderScene, _ *step) { r.l.DiskFull(r.now) },
 	// disk-stalled ms=N: the oldest disk operation has this age; 0 ends the stall.
 	"disk-stalled": func(r *leaderScene, s *step) { r.l.health.diskStalled(s.number("ms", 0)) },
+	// disk-wait IDS ms=N: learners report that their oldest disk operation has this age.
+	"disk-wait": forServers(func(r *leaderScene, s *step, id messages.ServerID) {
+		r.l.health.diskWaitReported(id, &messages.DiskWait{Ms: s.number("ms", 0)})
+	}),
 	// own [applied=Z] [full] [resignations=N]: the leader's actor reports the state of its own server.
 	"own": func(r *leaderScene, s *step) {
 		own := &r.l.health

@@ -8,8 +8,8 @@ import (
 
 // A leader gives up the leadership when its disk, its tree or its commits stall, even though its followers still reply. A new term costs
 // several fsyncs on a quorum, so an election may never end if the other voters are too few or are slow too. In that case the leader
-// continues for as long as it makes some progress. The only voter never resigns. A leader whose disk or tree stalls first tries a transfer,
-// and otherwise steps down. Scenario: leader/stall_leader.
+// continues for as long as it makes some progress, or as no quorum can have better disks (leader_disks.go). The only voter never resigns. A
+// leader whose disk or tree stalls first tries a transfer, and otherwise steps down. Scenario: leader/stall_leader.
 
 const (
 	// hardStallFactor is the multiple of syncLimit after which a stalled leader steps down even if it knows no healthy quorum. Such a quorum
@@ -35,6 +35,12 @@ type leaderHealth struct {
 	serves  bool          // applied is valid
 	full    bool          // this server's disk is full
 	fullAt  int64         // when a full disk last held up this log or the commits, in the time of the progress log
+
+	waits          diskWaits
+	periodAt       int64         // when the current period of all diskWaits started, in the time of the progress log
+	filledBy       messages.Zxid // the last proposal when the disk became full
+	seeksSuccessor bool          // no transfer has started since the last report of the full disk
+
 	// The other voters were last an available quorum at quorumAt, and have last been missing for a whole syncLimit at aloneAt. A slow link
 	// breaks again and again, so shorter absences do not count.
 	quorumAt, aloneAt int64
@@ -49,6 +55,7 @@ type leaderHealth struct {
 func (h *leaderHealth) diskStalled(ms int64) {
 	l := h.leader
 	h.diskMs = ms
+	h.waits.record(ms)
 	if ms > 0 && !l.Active() && !l.isQuorumAlone() {
 		h.stepDown("a disk operation has not returned within syncLimit")
 	}
@@ -63,6 +70,8 @@ func (h *leaderHealth) check(elapsed, now int64) {
 	before := h.progress.now
 	h.recordPosition(elapsed)
 	l.each(func(s *learnerState) { h.measureLearner(s, h.progress.now-before) })
+	h.compareDisks()
+	h.transferIfFull(now)
 	if h.full || l.noSpace {
 		h.fullAt = h.progress.now
 	}
@@ -91,12 +100,16 @@ func (h *leaderHealth) check(elapsed, now int64) {
 	}
 }
 
-// stalled returns which part of this server has stalled for longer than the given multiple of syncLimit, or "" if none has.
+// stalled returns which part of this server has stalled for longer than the given multiple of syncLimit, or "" if none has. A
+// disk counts only if others may be better. A stalled tree always counts, because it answers reads with old data.
 func (h *leaderHealth) stalled(factor int64) string {
 	l := h.leader
 	limit, p := factor*l.limits.SyncLimit, &h.progress
 	backlog := max(factor, 2) * l.limits.SyncLimit // a proposal may wait for two fsyncs
 	switch {
+	case h.serves && h.applied < p.before(limit).committed:
+		return "committed transactions have not been applied within syncLimit"
+	case h.isShared(&h.waits):
 	case h.diskMs >= limit:
 		return "a disk operation has not returned within syncLimit"
 	case l.durable < p.before(backlog).committed && p.now-h.fullAt > backlog:
@@ -105,8 +118,6 @@ func (h *leaderHealth) stalled(factor int64) string {
 		!l.everyVoter(func(s *learnerState) bool { return s.phase == learnerUp }):
 		// The commits never get ahead of a log that the quorum needs. The missing voters may be able to form a faster quorum.
 		return "a proposal has not been logged within three times syncLimit"
-	case h.serves && h.applied < p.before(limit).committed:
-		return "committed transactions have not been applied within syncLimit"
 	}
 	return ""
 }
@@ -127,7 +138,7 @@ func (h *leaderHealth) checkCommits() {
 
 // canTakeOver reports whether a learner's disk is fit for a new term.
 func (h *leaderHealth) canTakeOver(s *learnerState) bool {
-	return !s.full && s.lag.slowUntil <= h.progress.now
+	return !s.full && !s.disk.shared && s.lag.slowUntil <= h.progress.now
 }
 
 // othersAreQuorum is like quorum, but does not count this server.

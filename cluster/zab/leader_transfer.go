@@ -249,7 +249,7 @@ func (l *Leader) awaitsOwnLog() bool {
 func (l *Leader) checkTransfer(now int64) {
 	switch limit := l.transferLimit().Milliseconds(); {
 	case l.transfer.to == 0 || now-l.transfer.began <= limit:
-	case l.transfer.full && l.durable != l.proposed:
+	case l.transfer.full && l.durable != l.proposed && l.health.othersMayBeQuorum(func(s *learnerState) bool { return !s.full }):
 		l.end("the disk is full, and the log ends at %v while the last proposal is %v: stepping down for a voter with free "+
 			"space", l.durable, l.proposed)
 	default:
@@ -263,11 +263,4 @@ func (l *Leader) cancelTransfer(reason string) {
 	if l.leaving.reason != "" {
 		l.leave(l.ticked) // this server cannot remain the leader
 	}
-}
-
-// DiskFull transfers leadership to a voter that has free disk space, if there is one. Otherwise this leader continues and rejects
-// writes.
-func (l *Leader) DiskFull(now int64) {
-	_ = l.TransferLeadership(0, now)
-	l.transfer.full = l.transfer.to != 0
 }

@@ -114,6 +114,7 @@ var registered = []struct {
 	{156, messages.MemberFeatures{}},
 	{157, messages.SessionMoves{}},
 	{158, messages.TokenProof{}},
+	{159, messages.DiskWait{}},
 
 	{200, messages.Call{}},
 	{201, messages.CallPart{}},

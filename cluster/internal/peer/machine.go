@@ -129,7 +129,7 @@ func (m *Machine) Step(in Inputs, event Event) []Effect {
 // Urgent reports whether an event is handled completely even while the machine waits for an operation.
 func Urgent(event Event) bool {
 	switch event.(type) {
-	case DataOutdated, LeaderLost, LeaseLapsed, LeaseRenewed, engine.DiskStall, RoleActorEnded, Stopping, Stopped:
+	case DataOutdated, LeaderLost, LeaseLapsed, LeaseRenewed, engine.DiskStall, zab.SharedDiskFault, RoleActorEnded, Stopping, Stopped:
 		return true
 	}
 	return false
@@ -148,6 +148,8 @@ func (m *Machine) handleUrgent(event Event) {
 		m.gate.leaseRenewed()
 	case engine.DiskStall:
 		m.stall.measured(e)
+	case zab.SharedDiskFault:
+		m.stall.compared = e
 	case RoleActorEnded:
 		m.stall.leading = false
 	case election.Withdrawn:

@@ -198,7 +198,7 @@ func (w *world) finishStopping() {
 
 // plainEvents lists the events whose fields are zero by default, except for the generation and the reason.
 var plainEvents = []Event{
-	LeaseRenewed{},
+	LeaseRenewed{}, zab.SharedDiskFault{},
 	Start{}, RefreshPorts{}, RoleActorEnded{}, DataOutdated{}, FinishFailed{}, ZooKeeperDiffers{}, TakeOverRejected{}, ServerPresent{},
 	MemberMoved{}, ChildFailed{}, engine.DiskStall{}, stage.Quiet{}, stage.Tail{}, election.Restarted{}, election.Withdrawn{},
 	election.NewerMembers{}, election.ProposedElsewhere{}, election.LeaderPlace{}, election.PassedOver{}, election.FollowingMixed{},

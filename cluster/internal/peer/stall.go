@@ -30,6 +30,7 @@ type stallGuard struct {
 	leading      bool // a leader actor runs, and its term has not ended
 	stalled      bool
 	withdrawn    bool
+	compared     zab.SharedDiskFault // the latest result of a leader's comparison of the disks
 }
 
 // measured handles a report of the disk monitor. Reports are repeated during a stall.
@@ -52,9 +53,11 @@ func (g *stallGuard) measured(e engine.DiskStall) {
 }
 
 // mayWithdraw reports whether withdrawing helps. No server can replace the only voter, and ZooKeeper does not wait for an observer's disk.
+// If the leader reports that the fault is shared, the clients would find no better server, so they stay for as long as this one serves.
 func (g *stallGuard) mayWithdraw() bool {
 	m := g.m
-	if g.leading || !g.electionRuns {
+	shared := g.compared.Shared && g.compared.Generation == m.generation && m.gate.isOpen()
+	if g.leading || !g.electionRuns || shared {
 		return false
 	}
 	follows := m.in.ZooKeeper != nil && m.in.ZooKeeper.Phase != zookeeper.PhaseTakenOver
@@ -68,7 +71,7 @@ func (g *stallGuard) withdraw() {
 		m.log(Warn, "the disk is stalled: this server neither serves clients nor votes until the disk responds")
 	}
 	g.withdrawn = true
-	if m.gate.isOpen() {
+	if m.gate.isOpen() || m.gate.suspended {
 		m.gate.close(reasonDiskStalled, reasonDiskStalled)
 	}
 	m.send(LeaderLink, link.Close{Reason: reasonDiskStalled})
