@@ -155,6 +155,9 @@ func printText(text string) int {
 // exitUsage prints an error in the arguments or the configuration, and returns its exit code.
 func exitUsage(err error) int {
 	sayLast(err)
+	if config.Transient(err) {
+		return 1
+	}
 	return exitWrong
 }
 
@@ -174,7 +177,7 @@ func ExitCode(err error) int {
 	switch {
 	case err == nil:
 		return 0
-	case errors.As(err, &wrong):
+	case errors.As(err, &wrong) && !config.Transient(err):
 		return exitWrong
 	}
 	return 1

@@ -21,8 +21,8 @@ import (
 const startAbortTimeout = 2 * time.Second
 
 // Serve runs a server as a dedicated process, as Main and troupe serve do. It opens the configured log, which replaces o.Log, handles
-// signals and tunes the Go runtime. Once the server has started, Serve calls the started callback, which may print information for the
-// user.
+// signals and tunes the Go runtime, so that a crash ends the process with SIGABRT. Once the server has started, Serve calls the started
+// callback, which may print information for the user.
 //
 // Serve returns nil after SIGTERM or SIGINT, and otherwise the reason why the server failed to start or cannot continue. If an operator
 // requests a restart (POST /restart), the process re-executes the binary at its original path and Serve does not return.
@@ -38,6 +38,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 	if startcheck.Requested() {
 		return check(o, warnings)
 	}
+	abortOnCrash()
 	r := restart.New()
 	err := serve(r, o, warnings, started)
 	if errors.Is(err, errRestart) {

@@ -146,6 +146,8 @@ type loader struct {
 	keys     map[string]*keyRow     // the table row of each entry
 	warnings []Warning
 	problems []Problem
+	// transient is a failure that may be the cause of the problems, or nil; see Transient.
+	transient error
 
 	env       map[string]string // the environment, after the files that ZooKeeper's scripts include
 	scripts   map[string]string // variable → the file of these that set it
@@ -173,6 +175,13 @@ func load(in sources) (*Config, []Warning, error) {
 
 		javaTLS: map[string]sourceEntry{}, javaSecurity: map[string]sourceEntry{},
 	}
+	l.in.readFile = func(path string) ([]byte, error) {
+		text, err := in.readFile(path)
+		if Transient(err) {
+			l.transient = err
+		}
+		return text, err
+	}
 	l.cfg.File, l.cfg.properties = in.path, map[string]string{}
 	l.gather()
 	l.resolvePaths()
@@ -190,7 +199,7 @@ func load(in sources) (*Config, []Warning, error) {
 		l.validate()
 	}
 	if len(l.problems) > 0 {
-		return nil, l.warnings, &Error{Problems: l.problems}
+		return nil, l.warnings, &Error{Problems: l.problems, cause: l.transient}
 	}
 	return l.cfg, l.warnings, nil
 }

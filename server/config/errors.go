@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -32,6 +33,24 @@ func (p Problem) String() string {
 // Error says why a configuration can't be used. It lists all problems at once, so that one look repairs the file.
 type Error struct {
 	Problems []Problem
+	cause    error // may be nil
+}
+
+// Unwrap returns the failure to read a file that has caused a problem, or nil.
+func (e *Error) Unwrap() error { return e.cause }
+
+// errDataDir marks a problem with the state of the data directory rather than with a setting.
+var errDataDir = errors.New("the data directory is damaged or not mounted")
+
+// Transient reports whether a configuration could not be loaded for a reason that may pass without an edit: a disk, a file server or the
+// operating system has failed, or the data directory is damaged or not mounted. A path that is wrong or not permitted is not transient.
+func Transient(err error) bool {
+	var errno syscall.Errno
+	if !errors.As(err, new(*fs.PathError)) || !errors.As(err, &errno) {
+		return errors.Is(err, errDataDir)
+	}
+	wrongPath := []syscall.Errno{syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL}
+	return !errors.Is(errno, fs.ErrNotExist) && !errors.Is(errno, fs.ErrPermission) && !slices.Contains(wrongPath, errno)
 }
 
 // problemsShown bounds the text of an error: more than a screen helps nobody.
@@ -55,14 +74,17 @@ func (e *Error) Error() string {
 }
 
 // Wrong is the error of a key whose value turns out to be wrong after the configuration was read. It names the value and its place.
-func (c *Config) Wrong(key, text string) error {
-	p := Problem{Key: key, Text: text}
+func (c *Config) Wrong(key, text string) error { return c.Unusable(key, errors.New(text)) }
+
+// Unusable is like Wrong, but keeps the cause for Transient. It suits a key that names a file.
+func (c *Config) Unusable(key string, cause error) error {
+	p := Problem{Key: key, Text: cause.Error()}
 	for _, s := range c.Settings() {
 		if s.Key == key {
 			p.Value, p.Source = s.Value, s.Source
 		}
 	}
-	return &Error{Problems: []Problem{p}}
+	return &Error{Problems: []Problem{p}, cause: cause}
 }
 
 func joinRemark(source, key, text string) string {

@@ -33,7 +33,7 @@ func (c *Config) UserNames() (*kerberosname.Mapper, error) {
 		realm, source = conf.DefaultRealm(), conf.File()
 	}
 	if k.Required && err != nil {
-		return nil, c.Wrong("requireKerberosConfig", err.Error())
+		return nil, c.Unusable("requireKerberosConfig", err)
 	}
 	if k.Required && realm == "" {
 		return nil, c.Wrong("requireKerberosConfig", source+" has no default_realm: set one in its [libdefaults] section, or remove this setting")

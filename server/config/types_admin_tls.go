@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -80,13 +81,13 @@ func (c *Config) serverSource(t *TLS, prefix string, more tlsconfig.Options) (*t
 	}
 	o, key, err := own.Options()
 	if err != nil {
-		return nil, c.Wrong(prefix+key, err.Error())
+		return nil, c.Unusable(prefix+key, err)
 	}
 	o.CRL, o.OCSP, o.CRLFile, o.Reload, o.Reloaded = more.CRL, more.OCSP, more.CRLFile, true, more.Reloaded
 	s, err := tlsconfig.New(o)
 	if err != nil {
 		key, remedy := storeKey(err)
-		return nil, c.Wrong(prefix+key, err.Error()+remedy)
+		return nil, c.Unusable(prefix+key, fmt.Errorf("%w%s", err, remedy))
 	}
 	return s, nil
 }

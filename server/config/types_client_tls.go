@@ -149,7 +149,7 @@ func (c *Config) ClientTLSSource(reloaded func(error)) (*tlsconfig.Source, error
 		o.CheckClient, o.ReverseLookup = k.CheckHostname && k.CheckClient, k.ReverseLookup
 	})
 	if err != nil {
-		return nil, c.Wrong(key, err.Error())
+		return nil, c.Unusable(key, err)
 	}
 	return s, nil
 }

@@ -42,7 +42,7 @@ func (c *Config) JoinToken() (string, error) {
 		key = "join.tokenFile"
 		text, err := os.ReadFile(c.Join.TokenFile)
 		if err != nil {
-			return "", c.Wrong(key, "failed to read the join token: "+err.Error())
+			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}
 		token = string(text)
 	} else if token == "" {
@@ -283,12 +283,13 @@ func (l *loader) readJoined() {
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
-	var m messages.Membership
-	observer := false
-	if err == nil {
-		m, observer, err = ParseJoined(string(text))
-	}
 	if err != nil {
+		l.problems = append(l.problems, Problem{Source: path, Text: "cannot read the file: " + err.Error()})
+		return
+	}
+	m, observer, err := ParseJoined(string(text))
+	if err != nil {
+		l.transient = errDataDir
 		l.problems = append(l.problems, Problem{Source: path, Text: "cannot determine which ensemble this server has joined: " + err.Error() +
 			"; remove the file and restart with --join and a host of the ensemble"})
 		return

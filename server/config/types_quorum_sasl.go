@@ -57,7 +57,7 @@ func (c *Config) quorumServer(changed func(error)) (sasl.Mechanism, error) {
 	}
 	m, err := login.Server(c.quorumOptions(q.ServerSection, changed))
 	if err != nil {
-		return nil, c.Wrong("java.security.auth.login.config", err.Error())
+		return nil, c.Unusable("java.security.auth.login.config", err)
 	}
 	return m, nil
 }
@@ -69,7 +69,7 @@ func (c *Config) quorumLearner(changed func(error)) (sasl.Mechanism, error) {
 	}
 	m, err := login.Client(c.quorumOptions(q.LearnerSection, changed))
 	if err != nil {
-		return nil, c.Wrong("java.security.auth.login.config", err.Error())
+		return nil, c.Unusable("java.security.auth.login.config", err)
 	}
 	return m, nil
 }

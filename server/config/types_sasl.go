@@ -86,7 +86,7 @@ func (c *Config) ClientLogin(changed func(error)) (sasl.Mechanism, error) {
 		return nil, nil // the file may be meant only for other programs or for quorum SASL
 	}
 	if err != nil {
-		return nil, c.Wrong("java.security.auth.login.config", err.Error())
+		return nil, c.Unusable("java.security.auth.login.config", err)
 	}
 	return m, nil
 }

@@ -309,6 +309,9 @@ func (l *loader) validateEnsemble() {
 	}
 	myidPath := filepath.Join(c.Data.Dir, "myid")
 	if !e.HasID {
+		if len(l.problems) == 0 && !l.hasData(c.Data.Dir) {
+			l.transient = errDataDir // a volume that is not mounted yet looks the same
+		}
 		l.problems = append(l.problems, Problem{Source: myidPath,
 			Text: "file not found: an ensemble member needs this file, containing the N of its server.N line; alternatively, set myid=N"})
 		return

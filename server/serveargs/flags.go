@@ -118,7 +118,11 @@ func (f *Flags) Load(args []string, stages []custom.Spec) (*config.Config, []con
 	if err != nil {
 		return nil, nil, err
 	}
-	return config.Load(path, os.Environ(), flags, stages...)
+	conf, warnings, err := config.Load(path, os.Environ(), flags, stages...)
+	if wrong := new(config.Error); f.check && errors.As(err, &wrong) {
+		err = &config.Error{Problems: wrong.Problems} // a check is not restarted, so it has one exit code for all problems
+	}
+	return conf, warnings, err
 }
 
 // settings collects the keys that flags set.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server"
+	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/serveargs"
 )
 
@@ -45,6 +46,9 @@ func (p Program) serve(out io.Writer, f *serveargs.Flags, args []string) error {
 		return err
 	}
 	conf, warnings, err := f.Load(args, p.Stages)
+	if config.Transient(err) {
+		return err
+	}
 	if err != nil {
 		return operate.UsageError{Err: err}
 	}

@@ -61,7 +61,7 @@ func readInitial(c *config.Config) (*users.Table, error) {
 		t, err = users.Parse(text)
 	}
 	if err != nil {
-		return nil, c.Wrong("users.initialFile", err.Error())
+		return nil, c.Unusable("users.initialFile", err)
 	}
 	return t, nil
 }

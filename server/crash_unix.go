@@ -1,0 +1,30 @@
+//go:build unix
+
+package server
+
+import (
+	"os"
+	"runtime/debug"
+
+	"golang.org/x/sys/unix"
+)
+
+// abortOnCrash makes a fatal error of the Go runtime or an unrecovered panic end the process with SIGABRT. The runtime would otherwise exit
+// with 2, which service managers take for an invalid configuration, so they would not restart the server.
+//
+// A core dump would contain the tree, passwords and private keys, so there is none unless the operator sets GOTRACEBACK=crash. A process
+// that is marked as not dumpable would also be closed to its own user's profilers and debuggers, so limits are used instead.
+func abortOnCrash() {
+	if os.Getenv("GOTRACEBACK") == "crash" {
+		return
+	}
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_CORE, &limit) == nil {
+		// Linux ignores the limit when it pipes a dump to a handler such as systemd-coredump, unless the limit is 1.
+		limit.Cur = min(1, limit.Max)
+		_ = unix.Setrlimit(unix.RLIMIT_CORE, &limit) // lowering a limit does not fail
+	}
+	// If the hard limit is 0, such a handler still runs on Linux. This filter leaves all memory out of its dump.
+	_ = os.WriteFile("/proc/self/coredump_filter", []byte("0"), 0o600)
+	debug.SetTraceback("crash")
+}
