@@ -109,12 +109,14 @@ func (s *status) setWithdrawn(withdrawn bool) {
 
 func (s *status) setLagging(lagging bool) {
 	s.Lagging = lagging
-	s.markUnsteady()
+	s.markUnsteady(0)
 	s.show()
 }
 
-func (s *status) markUnsteady() {
-	s.UnsteadyUntilUs = s.m.in.NowUs + 2*s.m.config.SyncLimit.Microseconds()
+// markUnsteady requires this server to keep up for as long as its trouble has lasted, within 2 to cutOffMemory times syncLimit.
+func (s *status) markUnsteady(troubleUs int64) {
+	limit := s.m.config.SyncLimit.Microseconds()
+	s.UnsteadyUntilUs = max(s.UnsteadyUntilUs, s.m.in.NowUs+min(max(troubleUs, 2*limit), cutOffMemory*limit))
 }
 
 // recordEnd records the end of the current role. It must be called before the gate closes.
@@ -131,7 +133,11 @@ func (s *status) recordEnd(why ending) {
 	}
 	s.LastEnd = end
 	if end.CutOff {
-		s.cutOffs = cutOffs{leader: s.Leader, lastUs: now, repeated: s.recentlyCutOff()}
+		c := cutOffs{leader: s.Leader, firstUs: now, lastUs: now, repeated: s.recentlyCutOff()}
+		if c.repeated {
+			c.firstUs = s.cutOffs.firstUs
+		}
+		s.cutOffs = c
 	}
 }
 
@@ -139,18 +145,22 @@ func (s *status) recordEnd(why ending) {
 // ensemble cannot rely on it.
 type cutOffs struct {
 	leader   messages.ServerID
+	firstUs  int64 // the first loss of the current series
 	lastUs   int64
 	repeated bool
 }
 
+// cutOffMemory is the multiple of syncLimit within which a further loss of the same leader continues a series.
+const cutOffMemory = 10
+
 // recentlyCutOff reports whether this server has lately lost contact with its current leader.
 func (s *status) recentlyCutOff() bool {
-	return s.cutOffs.leader == s.Leader && s.m.in.NowUs-s.cutOffs.lastUs <= 10*s.m.config.SyncLimit.Microseconds()
+	return s.cutOffs.leader == s.Leader && s.m.in.NowUs-s.cutOffs.lastUs <= cutOffMemory*s.m.config.SyncLimit.Microseconds()
 }
 
 // noteUnsteady marks a role that starts soon after repeated timeouts with its leader.
 func (s *status) noteUnsteady() {
 	if s.cutOffs.repeated && s.recentlyCutOff() && s.Leader != s.m.config.Self {
-		s.markUnsteady()
+		s.markUnsteady(s.m.in.NowUs - s.cutOffs.firstUs)
 	}
 }
