@@ -1,11 +1,14 @@
 package actors_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -65,4 +68,22 @@ func TestOldFilesMakeRoomOnAFullDisk(t *testing.T) {
 	}
 	wantSnapshots(t, fs, "when the disk is full", 3, 4)
 	p.pass(2 * time.Second)
+}
+
+// An idle server needs no snapshot, so only a retry can clear the failure that the status reports.
+func TestFailedSnapshotIsReportedUntilARetrySucceeds(t *testing.T) {
+	fs := disk.NewMemFS()
+	p, _ := oldFiles(t, fs)
+	failure := func() error { return p.rt.Metrics.Jobs.Failure(engine.Job{Name: engine.JobSnapshot}) }
+	disktest.LeaveFree(t, fs, 100)
+	p.rt.System.Root.Send(p.view.Load().Snapshotter, final.TakeSnapshot{Done: func(*final.TakenSnapshot, error) {}})
+	p.pass(time.Minute)
+	if attempts := p.rt.Metrics.SnapshotErrors.Load(); !errors.Is(failure(), disk.ErrFull) || attempts != 2 {
+		t.Fatalf("after %d attempts on a full disk, the failure is %v", attempts, failure())
+	}
+	disktest.LeaveFree(t, fs, 1<<30)
+	p.pass(time.Minute)
+	if err := failure(); err != nil {
+		t.Errorf("with free space, the failure is %v", err)
+	}
 }

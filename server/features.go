@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/backups"
 	"github.com/troupekeeper/troupe/server/internal/consumers"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/limits"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/repairs"
@@ -33,6 +34,7 @@ func (s *Server) features() []starter {
 		limits.Start,
 		consumers.Start,
 		repairs.Start,
+		jobs.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

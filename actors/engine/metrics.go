@@ -30,6 +30,7 @@ type Metrics struct {
 	StageMetrics
 	Timeline timeline.Timeline // of writes
 	Busy     metric.BusyTimes  // of actors
+	Jobs     Jobs
 
 	// PathObserver, if not nil, is called for each answered operation and each watch event. It is called concurrently, on the path of
 	// requests, and must not block.
@@ -119,6 +120,7 @@ type Metrics struct {
 	MaxProposalSize            atomic.Int64
 	StartLoadMs, StartReplayMs atomic.Int64
 	StartReplayed              atomic.Int64
+	LastFsync                  atomic.Int64 // duration of the log's most recent fsync, which may be the probe of an idle log
 	WritesRejectedDisk         Counter
 	WritesRejectedMemory       Counter
 	DiskFull                   atomic.Bool

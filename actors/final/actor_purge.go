@@ -68,8 +68,9 @@ func (a *snapshotterActor) purge(done string) {
 		return
 	}
 	removed, err := a.env.Store.Purge(a.env.Options.SnapRetain, "")
+	a.report(purgeJob, err)
 	if err != nil {
-		a.env.Log.Warn().Err(err).Msg("failed to purge old snapshots and logs; will retry at the next purge")
+		a.env.Log.Warn().Err(err).Msg("failed to purge old snapshots and logs; the purge will be retried")
 	}
 	if removed > 0 {
 		a.env.Log.Info().Int("files", removed).Msg(done)

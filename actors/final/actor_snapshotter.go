@@ -50,6 +50,7 @@ type snapshotterActor struct {
 	wanted  []TakeSnapshot // that the next snapshot serves
 	served  []TakeSnapshot // by the one that is being written
 	purging purging
+	retry   retry
 }
 
 // copiedRecords are encoded records of an image, one behind the other.
@@ -104,10 +105,14 @@ func (a *snapshotterActor) draw() int64 {
 func (a *snapshotterActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
+		a.retry.self = ctx.Self()
 		// A predecessor that failed may have left an image open, and final has only one at a time.
 		ctx.Send(a.env.Final, endSnapshot{})
 		a.beginPurging(ctx)
 		a.measureLog()
+		a.scheduleRetry()
+	case retryJobs:
+		a.retryJobs(ctx)
 	case purgeNow:
 		a.beginPurging(ctx)
 	case *messages.DiskSpace:
@@ -127,6 +132,7 @@ func (a *snapshotterActor) Receive(ctx actor.Context) {
 		a.env.Relink(m)
 	case *actor.Stopping, *actor.Restarting:
 		a.purging.stop()
+		a.retry.stop()
 		a.abort(ctx, nil)
 		a.reject(errStopped)
 	default:
@@ -170,9 +176,13 @@ func (a *snapshotterActor) due() bool {
 }
 
 func (a *snapshotterActor) consider(ctx actor.Context) {
-	if a.env.NoLog || a.asked || len(a.wanted) == 0 && !a.due() {
-		return
+	if !a.env.NoLog && !a.asked && (len(a.wanted) > 0 || a.due()) {
+		a.ask(ctx)
 	}
+}
+
+// ask starts a snapshot by requesting an image from final.
+func (a *snapshotterActor) ask(ctx actor.Context) {
 	a.asked = true
 	a.served, a.wanted = a.wanted, nil
 	a.count, a.bytes, a.limit = 0, 0, a.draw()
@@ -258,6 +268,7 @@ func (a *snapshotterActor) finish(ctx actor.Context) {
 	ms := (a.env.Clock.MonoUs() - a.started) / 1000
 	m := a.env.Metrics
 	m.Snapshots.Inc()
+	a.report(snapshotJob, nil)
 	m.SnapshotTime.Observe(ms, 1)
 	a.env.Log.Info().Stringer("zxid", about.Zxid).Int64("ms", ms).Msg("snapshot written")
 	a.deliver(info.Path, about)
@@ -265,7 +276,7 @@ func (a *snapshotterActor) finish(ctx actor.Context) {
 	a.consider(ctx)
 }
 
-// abort gives up a snapshot. Nothing is lost, as the log has everything; the next snapshot is due as usual.
+// abort gives up a snapshot. Nothing is lost, as the log has everything.
 func (a *snapshotterActor) abort(ctx actor.Context, err error) {
 	if a.timer != nil {
 		a.timer.Stop()
@@ -279,8 +290,8 @@ func (a *snapshotterActor) abort(ctx actor.Context, err error) {
 	if err != nil {
 		a.reject(err)
 		a.env.Metrics.SnapshotErrors.Inc()
-		a.env.Log.Error().Err(err).Msg("snapshot failed; no data is lost because the log is kept, and the next snapshot will be attempted as " +
-			"usual")
+		a.report(snapshotJob, err)
+		a.env.Log.Error().Err(err).Msg("snapshot failed; no data is lost because the log is kept, and the snapshot will be retried")
 	}
 }
 

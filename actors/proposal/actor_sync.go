@@ -184,9 +184,11 @@ func (a *syncActor) probe(ctx actor.Context, idle time.Duration) {
 	if a.stopped || a.full || a.repair.needed || a.env.NoLog || a.sinceSync() < idle.Microseconds() {
 		return
 	}
+	before := a.env.Clock.MonoUs()
 	if err := a.log.Probe(); err != nil {
 		a.logFailed(ctx, fmt.Errorf("failed to sync the transaction log: %w", err))
 	}
+	a.env.Metrics.LastFsync.Store(a.env.Clock.MonoUs() - before)
 }
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }
@@ -234,6 +236,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	}
 	took := a.synced - before
 	a.env.Metrics.FsyncTime.Observe(took, 1)
+	a.env.Metrics.LastFsync.Store(took)
 	a.env.Metrics.Timeline.Synced(a.batch, before, a.synced)
 	a.measure()
 	if took/1000 > a.slowMs {

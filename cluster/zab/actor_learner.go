@@ -156,6 +156,7 @@ func (a *learnerActor) Receive(ctx actor.Context) {
 		*messages.ProposedMembers, *messages.NewLeader, *messages.UpToDate:
 		a.heard = a.env.now()
 		if err := a.synchronise(ctx, m); err != nil {
+			a.reportSync(err)
 			a.fail(ctx, err)
 		}
 		a.heard = a.env.now() // with a large tree a step may outlast initLimit, while the leader's messages wait in the mailbox

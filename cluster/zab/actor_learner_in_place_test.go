@@ -37,7 +37,8 @@ func TestInPlaceWaitsForTheLeader(t *testing.T) {
 	}
 	zxid := func(counter uint32) messages.Zxid { return messages.MakeZxid(9, counter) }
 	learner := &learnerActor{
-		env: &Environment{Runtime: &engine.Runtime{World: engine.World{Clock: engine.RealClock()}}}, peer: place("peer"), link: place("leader"),
+		env:  &Environment{Runtime: &engine.Runtime{World: engine.World{Clock: engine.RealClock()}, Metrics: &engine.Metrics{}}},
+		peer: place("peer"), link: place("leader"),
 		start: LearnerStart{InPlace: &stage.Links{Commit: place("commit"), Sync: place("log")}, Last: zxid(4)},
 		core:  NewLearner(2, 9, 9, zxid(4)), leaderKeepsMoves: true,
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -214,8 +215,16 @@ func (a *learnerActor) upToDate(ctx actor.Context, m *messages.UpToDate) error {
 		*a.start.Moves = MoveList{}
 		a.sessionsMoved(ctx, stage.SessionsMoved{All: true})
 	}
+	a.reportSync(nil)
 	a.active(ctx, m)
 	return nil
+}
+
+// reportSync records the outcome of a synchronization. One that starts again with a new pipeline has not failed.
+func (a *learnerActor) reportSync(err error) {
+	if !errors.Is(err, errNotInPlace) {
+		a.env.Runtime.Metrics.Jobs.Report(engine.Job{Name: engine.JobSync}, err)
+	}
 }
 
 // measure notes how long it took to get the leader's history.

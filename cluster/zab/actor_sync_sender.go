@@ -176,7 +176,7 @@ func (a *syncSenderActor) begins(ctx actor.Context) {
 
 func (a *syncSenderActor) truncated(ctx actor.Context, m *messages.Truncated) {
 	if !a.waiting || m.Last >= a.last {
-		a.fail(ctx, fmt.Errorf("unexpected truncation result: the learner reports that its log ends at %v", m.Last))
+		a.end(ctx, fmt.Sprintf("unexpected truncation result: the learner reports that its log ends at %v", m.Last))
 		return
 	}
 	a.waiting, a.last = false, m.Last
@@ -331,6 +331,7 @@ func (a *syncSenderActor) finish(ctx actor.Context) {
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.InfoLevel, "synchronised").Str("mode", a.mode).
 		Stringer("from", b.Last).Stringer("to", b.Committed).Int64("bytes", a.sent).
 		Int64("ms", (a.env.Runtime.Clock.MonoUs()-a.started)/1000).Msg("learner synchronized: " + a.mode)
+	a.report(nil)
 	a.end(ctx, "")
 }
 
@@ -341,13 +342,19 @@ func (a *syncSenderActor) progress() {
 	}
 }
 
-// fail ends the attempt. If a damaged file has caused the error, the store replaces it with a snapshot, which a later attempt sends.
+// fail ends the attempt because of this server's own files. If a damaged file has caused the error, the store replaces it with a snapshot,
+// which a later attempt sends.
 func (a *syncSenderActor) fail(ctx actor.Context, err error) {
+	a.report(err)
 	reason := err.Error()
 	if a.env.Store.Suspect(err) {
 		reason = "the leader is repairing a damaged file of its own: " + reason
 	}
 	a.end(ctx, reason)
+}
+
+func (a *syncSenderActor) report(err error) {
+	a.env.Runtime.Metrics.Jobs.Report(engine.Job{Name: engine.JobSyncLearner, Learner: a.server}, err)
 }
 
 func (a *syncSenderActor) end(ctx actor.Context, reason string) {

@@ -24,6 +24,8 @@ type Answer struct {
 	Facts   *Facts // nil if it did not respond
 	Problem string // why it did not respond
 	Earlier bool   // it runs a release that does not support the call
+	// Unjoined is true if the server at the member's address waits to join an ensemble, so the member has lost its data.
+	Unjoined bool
 	// Stopped is true if its machine refused the connection and its election link was closed or never up, so it is presumably not running.
 	Stopped bool
 	// RecentContact is true if the queried server was connected to this member within the last minute.
@@ -181,7 +183,7 @@ func (a *assessment) findLeader() {
 	}
 	for _, id := range a.ids() {
 		f := a.answers[id].Facts
-		if f == nil || f.Leader == 0 || !f.established() || a.foreign(f) || a.answers[f.Leader].Facts != nil {
+		if f == nil || f.Leader == 0 || !f.established() || a.foreign(f) || a.answers[f.Leader].Facts != nil || a.answers[f.Leader].Unjoined {
 			continue
 		}
 		if f.Epoch > a.Epoch || a.Leader == 0 {

@@ -78,6 +78,11 @@ func (a *assessment) checkMember(m *Member) {
 	case m.Earlier:
 		a.find(EarlierRelease, Note, m.ID, "troupe help rolling-upgrades",
 			"%s runs an earlier release that cannot report its status: upgrade it too", m.name())
+	case a.answers[m.ID].Unjoined:
+		a.find(MemberExcluded, Degraded, m.ID, watchCommand, "%s does not vote: it has lost its data, and waits for a leader to admit its new "+
+			"data directory", m.name())
+	case m.Answered && a.keptOutBy(m.ID) != 0:
+		return // the finding of that leader names the cause
 	case !m.Answered && m.State == Away:
 		away := "is unreachable"
 		if m.AwaySeconds != nil && *m.AwaySeconds > 0 {
@@ -131,7 +136,7 @@ func (a *assessment) checkState(m *Member) {
 	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
 		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
 	case f.Unsteady && f.Leader == a.Leader && f.established() && !a.has(MemberBehind, m.ID):
-		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s was more than syncLimit behind the leader a moment ago, and does not count as "+
+		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s was recently more than syncLimit behind the leader, and does not count as "+
 			"in sync yet", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:

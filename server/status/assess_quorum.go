@@ -15,9 +15,10 @@ import (
 // queried server still counts if another member vouches for it (acknowledges). "Ok" requires that a failure would be survived, so a voter
 // counts only if it responds itself and has no known problem (reliable).
 
-// responds reports whether a member has responded, even if only to say that it runs an earlier release.
+// responds reports whether a member has responded, even if only to say that it runs an earlier release or waits to join.
 func (a *assessment) responds(id messages.ServerID) bool {
-	return a.answers[id].Facts != nil || a.answers[id].Earlier
+	answer := a.answers[id]
+	return answer.Facts != nil || answer.Earlier || answer.Unjoined
 }
 
 // inBroadcast reports whether a member responds and is in the broadcast phase with the current leader. For a member that runs an earlier
@@ -148,7 +149,7 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	case !a.OneMoreLoss || a.spares(v.Reliable):
 	case a.spares(a.rule.Votes):
 		a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",
-			a.VotersInStep, a.Voters, aside(cmp.Or(a.hindrances(), a.cutOff())))
+			a.VotersInStep, a.Voters, aside(cmp.Or(a.keptOut(), a.hindrances(), a.cutOff())))
 	case a.Voters == 1:
 		a.find(NoSpare, Note, 0, "troupe help deployment", "server %d is the only voter, so its failure would stop writes: use three or five "+
 			"voters to survive a failure", a.Leader)
@@ -158,11 +159,24 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	}
 }
 
-// cutOff describes the first running voter that lags, or lacks a connection to the leader or to the queried server, or returns "".
+// keptOut describes the first voter that a leader fails to synchronize because of its own files, or returns "".
+func (a *assessment) keptOut() string {
+	for _, id := range a.rule.Voters() {
+		if leader := a.keptOutBy(id); leader != 0 {
+			return fmt.Sprintf("server %d cannot read its own files to synchronize server %d", leader, id)
+		}
+	}
+	return ""
+}
+
+// cutOff describes the first running voter that is slow, or lacks a connection to the leader or to the queried server, or returns "".
 func (a *assessment) cutOff() string {
 	for _, id := range a.rule.Voters() {
 		if a.vouched(id) {
 			return fmt.Sprintf("server %d follows the leader, but does not respond to server %d", id, a.Asked)
+		}
+		if f := a.answers[id].Facts; f != nil && f.DiskSlow {
+			return fmt.Sprintf("server %d has a very slow disk", id)
 		}
 		if f := a.answers[id].Facts; f != nil && f.Lagging {
 			return fmt.Sprintf("server %d is more than syncLimit behind the leader", id)
@@ -198,7 +212,7 @@ func (a *assessment) inspectMissing(v tolerance.Voters) string {
 	}
 	for _, id := range a.rule.Voters() {
 		if !v.Reliable(id) {
-			return inspectCommand(id)
+			return inspectCommand(cmp.Or(a.keptOutBy(id), id))
 		}
 	}
 	return watchCommand

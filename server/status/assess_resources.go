@@ -1,9 +1,12 @@
 package status
 
 import (
+	"math"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
 )
 
@@ -44,16 +47,7 @@ func (a *assessment) sum() {
 func (a *assessment) resources(m *Member) {
 	f, name := m.Facts, m.name()
 	a.disks(f, name)
-	if l := f.Load; l.Fsyncs.P99Millis != nil && l.Fsyncs.PerSecond*l.OverSeconds >= minFsyncs {
-		const next = "iostat -x 5 3"
-		switch p99, average := *l.Fsyncs.P99Millis, *l.Fsyncs.AverageMillis; {
-		case average >= fsyncVerySlow:
-			a.find(SlowFsync, Degraded, f.ID, next, "the disk of %s is very slow: an fsync takes %.0f ms on average, and every write waits for one",
-				name, average)
-		case p99 >= fsyncSlow:
-			a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
-		}
-	}
+	a.fsyncs(f, name)
 	if f.FilesAllowed > 0 && float64(f.FilesOpen) > maxOpenFilesRatio*float64(f.FilesAllowed) {
 		a.find(FewFiles, Degraded, f.ID, "troupe help troubleshooting",
 			"%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
@@ -64,9 +58,51 @@ func (a *assessment) resources(m *Member) {
 	}
 }
 
+// fsyncs adds a finding for a slow disk. The slower a disk is, the fewer samples the window has, so with few samples the most recent
+// fsync counts as well. Only a single slow fsync that a fast one has followed is no more than a note, because any disk pauses occasionally.
+func (a *assessment) fsyncs(f *Facts, name string) {
+	const next = "iostat -x 5 3"
+	var typical, p99 float64
+	samples := math.Round(f.Load.Fsyncs.PerSecond * f.Load.OverSeconds)
+	if r := f.Load.Fsyncs; r.P99Millis != nil {
+		p99 = *r.P99Millis
+		if samples > 1 {
+			typical = *r.AverageMillis
+		}
+	}
+	if samples < minFsyncs || f.DiskSlow {
+		typical = max(typical, float64(f.LastFsyncMs))
+	}
+	switch {
+	case !tolerance.Working(f.Condition): // it has its own finding
+	case typical >= fsyncVerySlow || f.DiskSlow:
+		a.find(SlowFsync, Degraded, f.ID, next, "the disk of %s is very slow: an fsync takes %.0f ms, and every write waits for one",
+			name, typical)
+	case p99 >= fsyncVerySlow || (p99 >= fsyncSlow && samples >= minFsyncs):
+		a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
+	}
+}
+
+// keptOutBy returns the member whose own problem keeps another member from joining it, or 0.
+func (a *assessment) keptOutBy(id messages.ServerID) messages.ServerID {
+	for _, other := range a.ids() {
+		f := a.answers[other].Facts
+		if f == nil || (a.Leader != 0 && a.Leader != other) {
+			continue
+		}
+		if slices.ContainsFunc(f.findings, func(x feature.Finding) bool { return x.KeepsOut == id }) {
+			return other
+		}
+	}
+	return 0
+}
+
 // features adds the findings of a server's features.
 func (a *assessment) features(m *Member) {
 	for _, f := range m.Facts.findings {
+		if f.Code == syncFailing && (a.has(roleFails, m.ID) || a.outsider(m.ID)) {
+			continue // another finding has the same cause
+		}
 		severity := Note
 		if f.Degraded {
 			severity = Degraded
@@ -100,6 +136,9 @@ func (a *assessment) disks(f *Facts, name string) {
 			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		case d.FreeBytes < minDiskFree:
 			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
+		case d.FreeInodes < min(minFreeInodes, d.Inodes/10):
+			a.find(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %d inodes left, and each new snapshot or log file needs one",
+				name, d.Path, d.FreeInodes)
 		case hours != nil && *hours <= fullLater:
 			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}

@@ -57,6 +57,8 @@ var exclusionTexts = map[cluster.ExclusionKind]string{
 // hindrance returns what a responding member has that keeps it from voting, or "".
 func (a *assessment) hindrance(id messages.ServerID) string {
 	switch f := a.answers[id].Facts; {
+	case a.answers[id].Unjoined:
+		return "lost data and a new data directory that is not admitted yet"
 	case f == nil:
 		return ""
 	case !tolerance.Working(f.Condition):
@@ -138,7 +140,10 @@ func (a *assessment) guardWaits() bool {
 // lacksData reports whether a voter has no vote only because it has lost its data.
 func (a *assessment) lacksData(id messages.ServerID) bool {
 	f := a.answers[id].Facts
-	if f == nil || f.LogFull || a.foreign(f) || !tolerance.Working(f.Condition) {
+	if f == nil {
+		return a.answers[id].Unjoined
+	}
+	if f.LogFull || a.foreign(f) || !tolerance.Working(f.Condition) {
 		return false
 	}
 	if f.Excluded != nil {
@@ -222,6 +227,9 @@ func (a *assessment) differentVoters(responding []*Facts) string {
 
 // synchronization explains why an elected leader is not established, or returns "" if no leader was elected.
 func (a *assessment) synchronization(responding []*Facts) (cause, next string) {
+	if text := a.keptOut(); text != "" {
+		return text, troubleshootingHelp
+	}
 	var failed *Facts
 	for _, f := range responding {
 		o := f.failing()

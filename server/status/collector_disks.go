@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	files "github.com/troupekeeper/troupe/persistence/disk"
 )
 
 // disk is a directory whose free space is monitored.
@@ -42,7 +43,11 @@ func (c *Collector) readFiles() (f fileFacts) {
 	for i := range c.disks {
 		d := &c.disks[i]
 		if free, err := d.free(); err == nil {
-			f.disks = append(f.disks, c.describe(d, used[d.Holds], free))
+			one := c.describe(d, used[d.Holds], free)
+			if _, onDisk := c.env.FS.(files.OSFS); onDisk {
+				one.Inodes, one.FreeInodes = inodes(d.Path)
+			}
+			f.disks = append(f.disks, one)
 		}
 	}
 	for _, e := range c.env.Certificates.Expires() {

@@ -184,6 +184,8 @@ type Disk struct {
 	Path               string   `json:"path"`
 	UsedBytes          int64    `json:"used_bytes"` // used by this server
 	FreeBytes          int64    `json:"free_bytes"`
+	Inodes             int64    `json:"inodes,omitempty"`      // absent if the file system has no fixed number of them
+	FreeInodes         int64    `json:"free_inodes"`           // valid only with Inodes
 	HistorySeconds     int64    `json:"history_seconds"`       // how long the free space has been monitored
 	GrowthBytesPerHour *int64   `json:"growth_bytes_per_hour"` // loss of free space from any cause; null if the history is too short
 	FullInHours        *float64 `json:"full_in_hours"`         // null if usage is not growing or there is no estimate yet

@@ -60,6 +60,7 @@ const (
 	namesUnresolved = "names_unresolved"
 	falseAlarms     = "false_alarms"
 	leaseLapsed     = "lease_lapsed"
+	syncFailing     = "sync_failing"
 )
 
 const (
@@ -74,8 +75,10 @@ const (
 	fullSoon, fullLater = 24.0, 72.0 // hours
 	// minDiskFree leaves space for a few log files and a snapshot of a typical tree.
 	minDiskFree = 1 << 30
+	// minFreeInodes is reported, or a tenth of all inodes on a small file system.
+	minFreeInodes = 1000
 	// Every write waits for an fsync. Clients notice delays when the p99 fsync latency reaches fsyncSlow, and writes queue up when the
-	// average reaches fsyncVerySlow. A measurement with fewer than minFsyncs samples is ignored, because any disk stalls occasionally.
+	// average reaches fsyncVerySlow. A window with fewer than minFsyncs samples is not enough evidence by itself.
 	fsyncSlow, fsyncVerySlow = 100.0, 500.0 // ms
 	minFsyncs                = 5
 	// maxOpenFilesRatio is the fraction of the file descriptor limit that may be in use before it is reported. One wave of reconnecting

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -85,8 +87,24 @@ func (c *Collector) refreshLearners(ctx context.Context, answers []Answer) {
 	}
 }
 
+// unjoined reports whether the server at a member's address waits to join an ensemble. Such a server has no id yet, so it accepts only a
+// call that names none.
+func (c *Collector) unjoined(ctx context.Context, id messages.ServerID) bool {
+	s, _ := c.env.Ensemble()
+	m, _ := s.Members.Member(id)
+	if ctx.Err() != nil || len(m.Addresses) == 0 {
+		return false
+	}
+	address := net.JoinHostPort(m.Addresses[0].Host, strconv.Itoa(m.Addresses[0].ElectionPort))
+	_, err := members.AskAt[struct{}](ctx, c.env.Members, address, callFacts, nil)
+	return errors.Is(err, members.ErrNotJoined)
+}
+
 func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect bool) Answer {
 	r, err := members.Ask[factsResponse](ctx, c.env.Members, id, callFacts, nil)
+	if err != nil && !refused(err) && !errors.Is(err, members.ErrEarlierRelease) && c.unjoined(ctx, id) {
+		return Answer{ID: id, Unjoined: true, Problem: members.ErrNotJoined.Error()}
+	}
 	if err != nil {
 		return Answer{
 			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),

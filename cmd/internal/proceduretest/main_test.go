@@ -86,11 +86,8 @@ func (p procedure) run(t *testing.T, on target, earlier *servertest.Program) {
 		o.check()
 	}
 	p.steps(o)
-	switch {
-	case p.differs == nil || on.isZooKeeper() || (o.production() && p.joinServes):
-	case o.production() && p.joinMisleads:
-		o.resolveDespiteStatus(p.differs)
-	default:
+	serves := p.differs == nil || on.isZooKeeper() || (o.production() && p.joinServes)
+	if !serves {
 		o.resolve(p.differs)
 	}
 	if p.zooKeeperLosesData && on.isZooKeeper() {

@@ -19,7 +19,6 @@ type procedure struct {
 
 	differs            *difference // is why Troupe waits after the steps; nil if it serves
 	joinServes         bool        // with the production profile, Troupe serves despite differs
-	joinMisleads       bool        // with the production profile, the status does not name the cause; see resolveDespiteStatus
 	zooKeeperLosesData bool        // the steps call awaitLossOr, after which ZooKeeper is not checked
 }
 
@@ -46,7 +45,7 @@ var losses = []procedure{
 	}},
 	{name: "one wiped disk", voters: 3, steps: func(o *operator) { o.replaceDisks(3) }},
 	{name: "two wiped disks, one after the other", voters: 3, steps: func(o *operator) { o.replaceDisks(3, 2) }},
-	{name: "wiped majority", voters: 3, differs: wipedMajority, joinMisleads: true, steps: func(o *operator) {
+	{name: "wiped majority", voters: 3, differs: wipedMajority, steps: func(o *operator) {
 		o.kill(2, 3)
 		o.wipe(2, 3)
 		o.start(2)
@@ -55,14 +54,13 @@ var losses = []procedure{
 		}
 		o.start(3)
 	}},
-	{name: "wiped majority, one member stays down", voters: 3, differs: voterIsDown, joinMisleads: true, steps: func(o *operator) {
+	{name: "wiped majority, one member stays down", voters: 3, differs: voterIsDown, steps: func(o *operator) {
 		o.kill(2, 3)
 		o.wipe(2, 3)
 		o.start(2)
 	}},
 	{
 		name: "wiped majority starts first", voters: 3, keys: []string{"bootstrapExpect=3"}, differs: wipedMajority, zooKeeperLosesData: true,
-		joinMisleads: true,
 		steps: func(o *operator) {
 			o.stop(1, 2, 3)
 			o.wipe(2, 3)

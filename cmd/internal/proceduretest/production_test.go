@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -128,20 +127,6 @@ func (o *operator) storeRole(n int, observer bool) {
 		}
 		return err
 	})
-}
-
-// resolveDespiteStatus replaces resolve where the status has a known bug: it reports members that wait to join with empty disks as
-// unreachable, and does not suggest the manual's command. This function requires that wrong headline, so it fails once the bug is fixed.
-// Delete it then, together with the field joinMisleads.
-func (o *operator) resolveDespiteStatus(d *difference) {
-	o.t.Helper()
-	wrongCause := regexp.MustCompile(`^(down|unknown): .*voters do not respond.*check the network`)
-	suggested, command := o.awaitServingOr(wrongCause), d.command(o.t)
-	if suggested == "" {
-		o.t.Fatalf("all members serve, but the manual lists a difference: %s", d.situation)
-	}
-	o.t.Logf("known bug: the status suggests %q instead of %q", suggested, command)
-	o.awaitTroupe(append(strings.Fields(command)[1:], "--yes")...)
 }
 
 // awaitVoters waits until the ensemble has n members, all of them voters and in sync, and then checks the data.

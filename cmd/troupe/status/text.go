@@ -100,6 +100,8 @@ func behind(r *status.Report, m status.Member) string {
 		return "-"
 	case m.State == status.Away:
 		return fmt.Sprintf("%d writes", *m.LagZxids)
+	case *m.LagSeconds == 0 && m.State == status.Looking: // the leader may never have learned its position
+		return "-"
 	case *m.LagSeconds == 0:
 		return "in sync"
 	}

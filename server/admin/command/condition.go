@@ -16,20 +16,31 @@ type Condition struct {
 	DiskStalled bool `json:"disk_stalled"`
 	// SnapshotsStalled is true if a snapshot write or a read hangs. The server still logs transactions, but could not take a new role.
 	SnapshotsStalled bool `json:"snapshots_stalled"`
-	// Unsteady is true for twice syncLimit after the server was lagging. A member on a slow link is in sync only between large writes.
+	// LastFsyncMs is the duration of the log's most recent fsync. An idle log is probed, so the value is at most about syncLimit old.
+	LastFsyncMs int64 `json:"last_fsync_ms,omitempty"`
+	// DiskSlow is true if that fsync took so long that the server might not complete an election in time.
+	DiskSlow bool `json:"disk_slow,omitempty"`
+	// Unsteady is true for a while after the server was lagging or has repeatedly lost its leader. A member on a slow link is in sync only
+	// between large writes.
 	Unsteady bool `json:"unsteady,omitempty"`
 	// Unlinked lists the voters to which this server has no election link.
 	Unlinked []int `json:"unlinked,omitempty"`
 }
 
+// fsyncsPerElection is about how many fsyncs in a row a voter needs to join a new leader: for the epochs, the history and a new log file.
+const fsyncsPerElection = 4
+
 // Condition returns this server's condition. It reads only published values, so it never blocks.
 func (env *Environment) Condition() (c Condition) {
 	stall := env.Runtime.DiskStall()
 	c.DiskWaitSeconds, c.DiskStalled, c.SnapshotsStalled = int64(stall.Age/time.Second), stall.Stalled, stall.BackgroundStalled
+	c.LastFsyncMs = env.Runtime.Metrics.LastFsync.Load() / 1000
 	s, member := env.Ensemble()
 	if !member || !s.Voter() {
 		return c
 	}
+	limit := env.Config.Session.Tick * time.Duration(min(env.Config.Ensemble.InitLimit, env.Config.Ensemble.SyncLimit))
+	c.DiskSlow = c.LastFsyncMs*fsyncsPerElection > limit.Milliseconds()
 	c.Unsteady = env.Runtime.Clock.MonoUs() < s.UnsteadyUntilUs && s.State != messages.Leading
 	for _, id := range s.Members.Voters() {
 		if contact, _ := env.Board.Contact(id); id != s.ID && !contact.Up {

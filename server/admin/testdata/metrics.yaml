@@ -31,8 +31,9 @@
 
 - title: Disk and backups
   intro: The metrics of backups exist only with `backup.dir`.
-  match: ^troupe_(backup|disk|fsync|recovery|snapshot)
+  match: ^troupe_(background|backup|disk|fsync|recovery|snapshot)
   notes:
+    troupe_background_job_failing: The names are `snapshot`, `purge`, `backup`, `sync_learner` and `sync`.
     troupe_disk_used_bytes: The kinds are `snapshots` and `log`.
 
 - title: Ensemble

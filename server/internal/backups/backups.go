@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
@@ -18,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -57,7 +60,10 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
-	return feature.Parts{Stop: schedule.Start(env.Runtime), Findings: func() []feature.Finding { return Findings(env, schedule) }}, nil
+	findings := func() []feature.Finding { return Findings(env, schedule) }
+	return feature.Parts{
+		Stop: schedule.Start(env.Runtime), Findings: findings, Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
+	}, nil
 }
 
 // Findings reports why a schedule fails. That is only a note on a server that does not save the backups at the moment.

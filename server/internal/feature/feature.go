@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
@@ -47,6 +48,8 @@ type Finding struct {
 	Degraded bool   `json:"degraded"` // false for a note, which does not change the verdict
 	Text     string `json:"text"`     // one sentence without a period; it must not name a node, because no ACL is checked
 	Next     string `json:"next"`     // the command to run next
+	// KeepsOut is a healthy member that cannot join because of this problem, or 0. The status does not blame that member.
+	KeepsOut messages.ServerID `json:"keeps_out,omitempty"`
 }
 
 // Set holds the routes, metrics and findings of a server's features. The zero value is empty. A Set is safe for concurrent use.

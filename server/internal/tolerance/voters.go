@@ -28,7 +28,8 @@ type Voters struct {
 
 // Reliable reports whether a quorum can rely on a voter.
 func (v Voters) Reliable(id messages.ServerID) bool {
-	return v.InSync(id) && Working(v.Conditions[id]) && !v.Conditions[id].Unsteady
+	c := v.Conditions[id]
+	return v.InSync(id) && Working(c) && !c.DiskSlow && !c.Unsteady
 }
 
 // Survives reports whether writes would continue after the loss of a server.

@@ -204,6 +204,19 @@ tests:
         eval_time: 7m
         exp_samples: [{value: 1, labels: '{alertname="TroupeFilesRepaired"}'}, {value: 1, labels: '{alertname="TroupeFilesDamaged"}'}]
 
+  - name: snapshots fail
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x20'}
+      - {series: 'troupe_background_job_failing{job="troupe",instance="a",name="snapshot"}', values: '1x4 0x15'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeBackgroundJobFailing"}'}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+
   - name: a disk is full
     interval: 1m
     input_series:

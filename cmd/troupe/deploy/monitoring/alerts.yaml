@@ -146,6 +146,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is full, so that server acknowledges no writes."
           action: "Free space or enlarge the disk. The server resumes automatically. Never delete transaction log files manually"
 
+      - alert: TroupeBackgroundJobFailing
+        expr: troupe_background_job_failing{job="troupe"} == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The background job {{ $labels.name }} is failing on {{ $labels.instance }}."
+          action: "Run troupe status to see the error. Check that server's free space, inodes (df -i), permissions and disk. The job is retried automatically"
+
       - alert: TroupeDiskFullInADay
         expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) < 0
         for: 30m

@@ -1,0 +1,3 @@
+package status
+
+func inodes(string) (total, free int64) { return 0, 0 }
