@@ -76,6 +76,29 @@ func TestLostFilesAreWrittenAgain(t *testing.T) {
 	}
 }
 
+func TestDamagedLogIsReplaced(t *testing.T) {
+	for _, when := range []string{"while running", "at a stop"} {
+		t.Run(when, func(t *testing.T) {
+			p := newPipeline(t, pipelineOptions{})
+			c := p.connect(nil)
+			c.mustCreate("/before")
+			disktest.Flip(t, p.disk, firstSegment, 100, 1)
+			p.store.Verify(0, 1<<20)
+			c.mustCreate("/after")
+			if when == "at a stop" {
+				p.stop()
+				disktest.Must(t, p.store.Close())
+			} else {
+				p.pass(2 * time.Second)
+			}
+			if recent, _ := p.store.Repairs(); len(recent) != 1 || recent[0].Kept == "" {
+				t.Errorf("repairs: %v", recent)
+			}
+			mustSurvive(t, p.disk, "/before", "/after")
+		})
+	}
+}
+
 // The log is deleted at an arbitrary step while writes are in flight. Everything that is acknowledged by the end is on disk.
 func TestLogDeletedDuringWrites(t *testing.T) {
 	for seed := uint64(1); seed <= seeds(40); seed++ {

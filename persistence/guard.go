@@ -182,8 +182,14 @@ func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 	if g.Lost() == "" && !g.logLost && !damaged {
 		return false
 	}
-	if names := s.files.damage.in(s.dir.LogDir); len(names) > 0 {
-		g.problem = cmp.Or(g.problem, s.files.damage.problem(names[0]))
+	problem := ""
+	s.files.locked(func() {
+		for _, needed := range s.files.segments {
+			problem = cmp.Or(problem, s.files.damage.problem(needed.path))
+		}
+	})
+	if problem != "" {
+		g.problem = cmp.Or(g.problem, problem)
 		g.abandonLog()
 	}
 	s.files.locked(func() {

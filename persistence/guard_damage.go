@@ -107,8 +107,8 @@ type damageRepair struct {
 }
 
 // RepairDamage advances the repair of damaged snapshots and segments, and should be called regularly. now is in monotonic microseconds,
-// and applied is the tree's last zxid. If finish is not nil, the caller must take a snapshot and pass the result to finish, on the goroutine
-// that purges. An error means that the log has failed.
+// and applied is the tree's last zxid. If finish is not nil, the caller must take a snapshot and pass the result to finish, on the
+// goroutine that purges. An error means that the log has failed.
 func (g *Guard) RepairDamage(now int64, applied messages.Zxid) (finish func(snapshot messages.Zxid, err error), err error) {
 	s, r := g.store, &g.repairing
 	if !r.sealed {

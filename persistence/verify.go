@@ -34,8 +34,8 @@ type fileCheck interface {
 }
 
 // Verify performs one step of the background verification, which reads about maxBytes. It returns the number of bytes verified, and whether
-// the step has completed a pass. A pass covers the files that a restart needs, and one of the older files in turn. Verify rewrites a damaged
-// small file itself, and leaves a snapshot or a segment to the Guard. now is in monotonic microseconds.
+// the step has completed a pass. A pass covers the files that a restart needs, and one of the older files in turn. Verify rewrites a
+// damaged small file itself, and leaves a snapshot or a segment to the Guard. now is in monotonic microseconds.
 //
 // Calls must not overlap, but may run concurrently with any other method except Close. The reads are not recorded in Operations.
 func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {

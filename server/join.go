@@ -114,6 +114,12 @@ func findAndRemember(ctx context.Context, o Options) ([]byte, error) {
 
 const joinedLimit = 1 << 20
 
+// validJoined reports whether a server could start with these contents in its "joined" file.
+func validJoined(text []byte) bool {
+	m, _, err := config.ParseJoined(string(text))
+	return err == nil && len(m.Members) > 0
+}
+
 func idPath(o Options) string { return filepath.Join(o.Config.Data.Dir, "myid") }
 
 func readID(o Options) (messages.ServerID, error) {

@@ -254,10 +254,7 @@ func (s *Server) openStore() (err error) {
 		Compress:      c.Data.SnapCompression != "",
 		Notice:        func(text string) { s.log.Warn().Str("component", "recovery").Msg(text) },
 		Import:        imports,
-		ValidJoined: func(text []byte) bool {
-			m, _, err := config.ParseJoined(string(text))
-			return err == nil && len(m.Members) > 0
-		},
+		ValidJoined:   validJoined,
 	})
 	if err != nil || c.IsSet("snapSizeLimitInKb") {
 		return err

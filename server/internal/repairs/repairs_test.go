@@ -30,7 +30,7 @@ func TestFindings(t *testing.T) {
 		for _, f := range r.findings() {
 			got = append(got, fmt.Sprint(f.Code, " ", f.Degraded))
 		}
-		if got = slices.Compact(got); !slices.Equal(got, want) {
+		if !slices.Equal(slices.Compact(got), want) {
 			t.Fatalf("at %v: findings %q, want %q", now, got, want)
 		}
 	}
