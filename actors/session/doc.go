@@ -11,5 +11,5 @@
 //   - The timeout counts from the client's last request, although a connection reports only some requests. The leader adds the interval
 //     between two reports to the timeout of other members' clients.
 //   - After the process has been paused, it expires no session until it has handled the touches from that period.
-//   - A leader whose lease has lapsed expires no session.
+//   - A leader whose lease has lapsed expires no global session.
 package session
