@@ -82,6 +82,8 @@ func (j *diskJob) run(m *member) {
 		out.Result, out.Err = readHistory(store, out.Data, true, t.Configured)
 	case peer.Clear:
 		out.Data, out.Err = store.Clear(out.Data)
+	case peer.Repair:
+		out.Err = store.Repair(t.Cause, t.Renewal)
 	case peer.CloseLog:
 		if err := t.State.Log.Close(); err != nil {
 			m.log.Warn().Err(err).Msg("failed to close the transaction log; the next start recovers whatever is on disk")
@@ -108,7 +110,11 @@ func (j *diskJob) run(m *member) {
 }
 
 func readFiles(store *persistence.Store) (files peer.Files, err error) {
+	err = store.Reopen()
 	files.Identity = store.Identity()
+	if err != nil {
+		return files, err
+	}
 	files.Members, files.MembersFound, files.MembersErr = store.Membership()
 	if files.Following, err = store.Following(); err != nil {
 		return files, err

@@ -22,6 +22,8 @@ const (
 	ExcludedDigest ExclusionKind = "digest_mismatch"
 	// ExcludedStandaloneData means that this server has transactions that it committed standalone, and that the ensemble may lack them.
 	ExcludedStandaloneData ExclusionKind = "standalone_data"
+	// ExcludedDamaged means that this server cannot load its files, and waits for a leader from which it can repair them.
+	ExcludedDamaged ExclusionKind = "damaged"
 )
 
 // Exclusion explains why a server does not vote or serve.

@@ -47,6 +47,8 @@ type DataDirOptions struct {
 	DistrustEmpty bool
 	// MustExist refuses to make DataDir and LogDir (datadir.autocreate=false).
 	MustExist bool
+
+	repairable bool // see StoreOptions.Repairable
 }
 
 // DataDir is an opened and locked data folder.
@@ -62,12 +64,15 @@ type DataDir struct {
 	// Notices are what a person may want to know of the opening.
 	Notices []string
 
+	o        DataDirOptions
 	fs       disk.FS
 	format   string
 	state    string
 	locks    []io.Closer
 	unsynced atomic.Bool // see MayVote
 	logLost  bool        // there are snapshots, and the folder of the log didn't exist
+	missing  error       // that the snapshots are missing, if DataDirOptions.repairable has let the directory open anyway
+	rebuilt  bool        // the format file was missing or damaged
 
 	zookeeper zookeeperPlace
 	permits   []string // files initialize, to be removed when the folder isn't empty any more
@@ -89,6 +94,7 @@ func OpenDataDir(o DataDirOptions) (*DataDir, error) {
 		SnapshotDir: path.Join(own, "snapshots"),
 		LogDir:      path.Join(o.LogDir, ownFolder, logFolder),
 		EpochDir:    own,
+		o:           o,
 		fs:          o.FS,
 		format:      path.Join(own, formatName),
 		zookeeper:   zookeeperPlace{o.DataDir, o.LogDir},
@@ -118,7 +124,7 @@ func (d *DataDir) open(o DataDirOptions) error {
 	if err := d.dropTemps(); err != nil {
 		return err
 	}
-	return d.validate(o)
+	return d.validate()
 }
 
 func (d *DataDir) notice(format string, args ...any) {
@@ -195,7 +201,17 @@ func (d *DataDir) list() ([]snapshot.File, []txnlog.Segment, error) {
 }
 
 // validate decides whether what is there can be started from.
-func (d *DataDir) validate(o DataDirOptions) error {
+func (d *DataDir) validate() error {
+	err := d.validateFiles(d.o)
+	d.missing = nil
+	if d.o.repairable && errors.Is(err, ErrSnapshotMissing) {
+		d.Fresh, d.missing = false, err
+		return nil
+	}
+	return err
+}
+
+func (d *DataDir) validateFiles(o DataDirOptions) error {
 	snapshots, segments, err := d.list()
 	if err != nil {
 		return err

@@ -30,7 +30,8 @@ func (d *DataDir) readFormat(newID uint64) error {
 		d.DatabaseID, d.state = id, state
 		return nil
 	}
-	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrDamaged) {
+	unreadable := d.o.repairable && !errors.Is(err, ErrFormatVersion) && !errors.Is(err, disk.ErrFiles)
+	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrDamaged) && !unreadable {
 		return err
 	}
 	snapshots, segments, listErr := d.list()
@@ -38,7 +39,7 @@ func (d *DataDir) readFormat(newID uint64) error {
 		return listErr
 	}
 	if len(snapshots)+len(segments) == 0 {
-		if errors.Is(err, disk.ErrDamaged) {
+		if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		d.DatabaseID = newID
@@ -47,6 +48,14 @@ func (d *DataDir) readFormat(newID uint64) error {
 	if d.DatabaseID, err = d.findDatabase(snapshots, segments); err != nil {
 		return err
 	}
+	prefix, err := d.nextKeptPrefix()
+	if err == nil {
+		err = d.moveAsideIfExists(prefix, d.format)
+	}
+	if err != nil {
+		return err
+	}
+	d.rebuilt = true
 	d.notice("%s is missing or damaged; rebuilding it from the snapshots (%d) and log segments (%d)", d.format,
 		len(snapshots), len(segments))
 	return d.writeFormat(stateReady)

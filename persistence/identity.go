@@ -44,6 +44,13 @@ type Identity struct {
 	Features []messages.FeatureEntry `json:"features,omitempty"`
 }
 
+// renewed returns the identity with a new directory id, which must be admitted before it votes. The argument must be random.
+func (id Identity) renewed(random uint64) Identity {
+	id.Renewal ^= random&^1 | 2 // a database id is odd, so the directory id is never 0
+	id.AdmittedAs, id.Trusted, id.Indispensable = 0, false, false
+	return id
+}
+
 // Identity returns the directory's identity. Any goroutine may call it.
 func (s *Store) Identity() Identity { return *s.identity.Load() }
 
@@ -52,6 +59,9 @@ func (s *Store) EnsembleID() messages.EnsembleID { return s.identity.Load().Rost
 
 // SetIdentity durably replaces the directory's identity. It writes nothing if the file is up to date. Only one goroutine may call it.
 func (s *Store) SetIdentity(id Identity) error {
+	if s.identityErr != nil {
+		return s.identityErr
+	}
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	text, err := json.Marshal(id)
 	if err != nil || string(text) == s.identityText {
@@ -68,8 +78,12 @@ func (s *Store) SetIdentity(id Identity) error {
 // loadIdentity reads the identity when the store is opened. It must run before an import, which writes epochs.
 func (s *Store) loadIdentity() error {
 	id, found, err := readIdentity(s.o.FS, s.dir.EpochDir)
-	if err != nil {
-		return err
+	s.identityErr = err
+	if err != nil { // until its repair, the member presents a directory that no roster has
+		id = id.renewed(s.o.NewDatabaseID >> 1)
+		id.Directory, id.Member = messages.DirectoryID(s.dir.DatabaseID^id.Renewal), true
+		s.identity.Store(&id)
+		return s.repairable(err)
 	}
 	directory := messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	if text, err := json.Marshal(id); found && err == nil {
@@ -80,6 +94,12 @@ func (s *Store) loadIdentity() error {
 		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
 	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}
+	case s.o.Repairable && id.AdmittedAs != 0 && !s.dir.Fresh && !s.promised() && s.hasHistory():
+		id = id.renewed(s.o.NewDatabaseID >> 1)
+		s.noteRepair(Repair{
+			Problem: path.Join(s.dir.EpochDir, AcceptedEpochFile) + " is missing",
+			Action:  "this server may have forgotten a promise, so it does not vote until the other members have admitted it again",
+		})
 	}
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	id.Trusted = id.Trusted || s.dir.permitted
@@ -88,6 +108,12 @@ func (s *Store) loadIdentity() error {
 		return err
 	}
 	return nil
+}
+
+// hasHistory reports whether the directory has any transaction.
+func (s *Store) hasHistory() bool {
+	snapshots, segments, _ := s.dir.list()
+	return len(segments) > 0 || (len(snapshots) > 0 && snapshots[0].Zxid != 0)
 }
 
 // ReadEnsembleID returns the ensemble id in the data directory of a server, running or not; 0 if there is none.

@@ -48,7 +48,10 @@ func (s *Store) noteRepair(r Repair) {
 		text += "; the previous files are kept as " + r.Kept
 	}
 	s.o.Notice(text)
-	j := &s.repairs
+	s.repairs.add(r)
+}
+
+func (j *repairJournal) add(r Repair) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.recent = append(j.recent[max(len(j.recent)-maxRepairs+1, 0):], r)

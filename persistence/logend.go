@@ -63,8 +63,8 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 // writeLogEnd durably records the end of the log.
 func (s *Store) writeLogEnd(now txnlog.End) error {
 	was, err := s.dir.readLogEnd()
-	if err != nil || was == (logEnd{now, s.dir.LogDir}) {
-		return err
+	if err == nil && was == (logEnd{now, s.dir.LogDir}) { // an unreadable file is replaced
+		return nil
 	}
 	state := logOpen
 	if now.Closed {
@@ -174,8 +174,11 @@ func (s *Store) compareLog(reached uint64) error {
 	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v; %s. If the files are "+
 		"permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue without them",
 		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached), remedy, txnlog.CopyRemedy, evidence)
-	if !s.o.DistrustEmpty {
+	if !s.o.DistrustEmpty && other != "" { // the setting is wrong, not the files
 		return err
+	}
+	if !s.o.DistrustEmpty {
+		return s.repairable(err)
 	}
 	s.o.Notice(err.Error() + ". This server will not vote until it has copied the missing data from a leader")
 	return d.distrust()

@@ -49,11 +49,11 @@ func (s *Store) Membership() (m Memberships, ok bool, err error) {
 		return m, false, nil
 	}
 	if err != nil {
-		return m, false, fmt.Errorf("read the membership: %w", err)
+		return m, false, s.repairable(fmt.Errorf("read the membership: %w", err))
 	}
 	if m, err = parseMemberships(string(b)); err != nil {
-		return m, false, &disk.DamageError{File: file, What: err.Error(), Lost: "the membership of the ensemble",
-			Remedy: "restore the file from a copy, or list the current members in this server's configuration and remove the file"}
+		return m, false, s.repairable(&disk.DamageError{File: file, What: err.Error(), Lost: "the membership of the ensemble",
+			Remedy: "restore the file from a copy, or list the current members in this server's configuration and remove the file"})
 	}
 	return m, true, nil
 }

@@ -42,11 +42,15 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	}
 	s.files.runDeferred()
 	s.closeKeptLog()
+	if err := s.checkRepairable(); err != nil {
+		return nil, err
+	}
 	start := clock()
 	t, err := s.importZooKeeper(clock, progress)
 	var skipped *skippedSnapshot
 	if t == nil && err == nil {
 		t, skipped, err = s.loadNewest(progress)
+		err = s.repairable(err)
 	}
 	if err != nil {
 		return nil, err
@@ -54,12 +58,12 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	loaded := clock()
 	r := &Recovered{Tree: t, SnapshotZxid: t.LastZxid()}
 	end, err := s.replay(r, progress)
-	if err != nil {
-		return nil, err
-	}
-	if last := r.Tree.LastZxid(); skipped != nil && uint64(last) < skipped.zxid {
-		return nil, fmt.Errorf("the log after the older snapshot ends at %v, before the damaged snapshot at %v; only the damaged file contains "+
+	if last := r.Tree.LastZxid(); err == nil && skipped != nil && uint64(last) < skipped.zxid {
+		err = fmt.Errorf("the log after the older snapshot ends at %v, before the damaged snapshot at %v; only the damaged file contains "+
 			"the transactions in between: %w", last, messages.Zxid(skipped.zxid), skipped.err)
+	}
+	if err != nil {
+		return nil, s.repairable(err)
 	}
 	if err := s.compareLog(uint64(r.Tree.LastZxid())); err != nil {
 		return nil, err
@@ -167,6 +171,9 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 		return s.Recover(clock, progress)
 	}
 	s.files.runDeferred()
+	if err := s.checkRepairable(); err != nil {
+		return nil, err
+	}
 	r, err := s.resume(kept)
 	if err != nil {
 		s.o.Notice(fmt.Sprintf("cannot reuse the in-memory tree; recovering from disk: %v", err))

@@ -26,6 +26,8 @@ type StoreOptions struct {
 	NoSync        bool   // forceSync=no
 	Compress      bool   // snapshots
 	Import        ImportOptions
+	// Repairable is for a member of an ensemble. Damage then does not keep the store from opening, and Recover marks it with ErrRepairable.
+	Repairable bool
 	// ValidJoined reports whether the contents of the file "joined" in DataDir are valid. If it is nil, Verify ignores that file.
 	ValidJoined func(contents []byte) bool
 	// Notice hears of everything a person may want to know that is no error: a torn tail that was cut, a damaged
@@ -59,6 +61,8 @@ type Store struct {
 
 	identity     atomic.Pointer[Identity]
 	identityText string // what the file holds
+	identityErr  error  // why the file cannot be read; it is not overwritten until a repair has moved it aside
+	openDamage   error  // what OpenStore has found, marked with ErrRepairable; nil if there is none
 
 	nextEpochs preparedEpochs
 	keepsLog   atomic.Bool                // see KeepLog
@@ -74,7 +78,7 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	}
 	dir, err := OpenDataDir(DataDirOptions{
 		FS: o.FS, DataDir: o.DataDir, LogDir: o.LogDir, NewDatabaseID: o.NewDatabaseID, TrustEmpty: o.TrustEmpty,
-		DistrustEmpty: o.DistrustEmpty, MustExist: o.MustExist,
+		DistrustEmpty: o.DistrustEmpty, MustExist: o.MustExist, repairable: o.Repairable,
 	})
 	if err != nil {
 		return nil, err
@@ -92,7 +96,10 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	s.purger.removable, s.device = s.removable, disk.Uncached(recording.FS)
 	s.prepared.Store(o.Import.Prepared)
 	s.o.Import.Prepared = nil
-	if err := s.loadIdentity(); err != nil {
+	if dir.rebuilt {
+		s.repairs.add(Repair{Problem: dir.format + " was missing or damaged", Action: "rebuilt it from the other files"})
+	}
+	if err := s.open(); err != nil {
 		_ = dir.Close()
 		return nil, err
 	}

@@ -150,12 +150,11 @@ func (s *Store) CheckFile(name string) error {
 		_, err = check.Step(math.MaxInt64)
 		_ = check.Close()
 	}
-	var damage *disk.DamageError
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrFiles):
 		return nil
-	case errors.As(err, &damage): // its remedy is for an operator
-		err = fmt.Errorf("%s is damaged at byte %d: %s", name, damage.Offset, damage.What)
+	case errors.Is(err, disk.ErrDamaged):
+		err = errors.New(problemOf(err))
 	default:
 		err = fmt.Errorf("%s is unreadable: %w", name, err)
 	}

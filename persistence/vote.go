@@ -30,7 +30,7 @@ func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
 	file := path.Join(d.EpochDir, unsyncedName)
 	d.unsynced.Store(exists(d.fs, file))
 	switch {
-	case len(d.permits) > 0, !d.MayVote() && empty && !o.DistrustEmpty:
+	case len(d.permits) > 0, !d.MayVote() && empty && !o.DistrustEmpty && !d.wasRenewed():
 		if err := d.Synced(); err != nil {
 			return err
 		}

@@ -34,7 +34,12 @@ func moveIfNeeded(ctx context.Context, o Options) (Options, error) {
 	if !o.Config.Join.Joined || !listed {
 		return o, nil
 	}
-	m, err := newMover(o, joinedAs)
+	stored, err := persistence.ReadAffiliation(o.FS, o.Config.Data.Dir)
+	if err != nil { // the peer reports the damage and repairs it
+		o.Log.Warn().Err(err).Msg("cannot check whether this member's address has changed; starting with its previous address")
+		return o, nil
+	}
+	m, err := newMover(o, joinedAs, stored)
 	if err != nil {
 		return o, err
 	}
@@ -47,12 +52,9 @@ func moveIfNeeded(ctx context.Context, o Options) (Options, error) {
 	return m.s.o, err
 }
 
-func newMover(o Options, joinedAs messages.Member) (m *mover, err error) {
-	m = &mover{members: o.Config.Ensemble.Membership, was: joinedAs}
+func newMover(o Options, joinedAs messages.Member, stored persistence.Affiliation) (m *mover, err error) {
+	m = &mover{stored: stored, members: o.Config.Ensemble.Membership, was: joinedAs}
 	if m.s, m.candidate, err = newCandidate(o); err != nil {
-		return nil, err
-	}
-	if m.stored, err = persistence.ReadAffiliation(o.FS, o.Config.Data.Dir); err != nil {
 		return nil, err
 	}
 	if kept := m.stored.Kept; m.members.Equal(kept.Configured) { // otherwise the peer uses the configured membership

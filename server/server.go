@@ -247,6 +247,7 @@ func (s *Server) openStore() (err error) {
 		TrustEmpty:    c.Data.SnapTrustEmpty,
 		// An observer's acknowledgements don't count, and who has joined an ensemble had data.
 		DistrustEmpty: c.Ensemble.Distributed() && (!c.Data.Autocreate || c.Ensemble.Observer || c.Join.Joined),
+		Repairable:    c.Ensemble.Distributed(),
 		MustExist:     !c.Data.DirAutocreate,
 		SegmentBytes:  segment,
 		GrowBytes:     grow,

@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -171,7 +172,21 @@ func (w *World) established(s *server, view *actors.View, epoch uint32, kept boo
 // logOf compares a server's log up to a zxid with the history, and adds to that what follows it. Where the log jumps, what is
 // before the jump is of no account: a snapshot covers it, and it may never have become history.
 func (w *World) logOf(s *server, last messages.Zxid, kept bool) error {
-	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: s.disk, Dir: s.life.store.Dir().LogDir, AnyStart: true})
+	o := txnlog.ReaderOptions{FS: s.disk, Dir: s.life.store.Dir().LogDir, AnyStart: true}
+	err := w.readLog(s, o, last, kept)
+	if !s.damaged || !errors.Is(err, disk.ErrDamaged) {
+		return err
+	}
+	if _, known := w.history.index[last]; known { // the caller compares the tree
+		return nil
+	}
+	newest, _ := s.life.store.NewestSnapshot() // a role reads only what its snapshot or its previous tree lacks
+	o.After, o.AnyStart = uint64(max(newest, s.applied)), false
+	return w.readLog(s, o, last, kept)
+}
+
+func (w *World) readLog(s *server, o txnlog.ReaderOptions, last messages.Zxid, kept bool) error {
+	r, err := txnlog.OpenReader(o)
 	if err != nil {
 		return fmt.Errorf("open its log: %w", err)
 	}

@@ -63,6 +63,7 @@ type visit struct {
 	// For failover mode.
 	session   messages.SessionID // that it asked for or received
 	life      *life              // of the server, when it granted the session
+	lives     int                // of the server, when the client connected
 	onReady   func(*visit)       // is called when the session is granted; may be nil
 	droppedAt int64              // when the server closed it while it was in use; 0 if it did not
 	heldSince int64              // since when its handshake is known to wait at a member without a leader, or 0
@@ -135,7 +136,7 @@ func (c *client) connect(s *server) {
 	c.w.visits++
 	v := &visit{
 		c: c, s: s, number: c.w.visits, split: jute.Splitter{Limit: 1 << 30}, last: c.last, began: c.w.clock.us, said: c.w.clock.us,
-		watches: newWatches(), seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid,
+		watches: newWatches(), seen: c.w.witnessed.Connection(c.name, s.name), xid: c.xid, lives: s.lives,
 	}
 	c.visit, v.session = v, c.session
 	if f := c.w.failover; f != nil {

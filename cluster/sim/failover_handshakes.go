@@ -9,7 +9,7 @@ const maxHandshakeHold = time.Second
 func (f *failover) checkHandshakes() {
 	for _, c := range f.clients {
 		v := c.visit
-		if v == nil || v.ready || v.t == nil || v.s.life == nil {
+		if v == nil || v.ready || v.t == nil || v.s.life == nil || v.lives != v.s.lives { // a rebooted machine knows no earlier connection
 			continue
 		}
 		l := v.s.life

@@ -59,7 +59,7 @@ func (w *World) loseSync() bool {
 func (s *server) hasAllData() bool {
 	_, err := s.disk.Stat(path.Join(troupeDir, "format"))
 	_, unsynced := s.disk.Stat(path.Join(troupeDir, "unsynced"))
-	return err == nil && unsynced != nil && s.mounted == nil && !s.emptied
+	return err == nil && unsynced != nil && s.mounted == nil && !s.emptied && s.unverified == 0
 }
 
 // emptyOne deletes a server's data, unless too few voters with intact data would remain to elect a leader.

@@ -60,6 +60,7 @@ type plan struct {
 	leaderTimeout     time.Duration     // failover.leaderTimeout
 	withoutDetector   messages.ServerID // has failover.leaderTimeout=0
 	growth            growth
+	verifies          bool // servers verify their files in the background
 }
 
 func newPlan(r *rand.Rand) plan {

@@ -49,13 +49,15 @@ type server struct {
 	// myid is the id that a server with --join asks for until it has joined; 0: any.
 	myid messages.ServerID
 
-	waiting  *process // of a server with --join that has no membership yet; it has no life then
-	life     *life    // nil: it is down
-	lives    int
-	off      bool // the operator has switched it off, and no fault starts it again
-	emptied  bool // its directory was emptied, and it has not served since, so the new directory may not be admitted yet
-	vanished bool // its machine was switched off: nobody is told
-	applied  messages.Zxid
+	waiting    *process // of a server with --join that has no membership yet; it has no life then
+	life       *life    // nil: it is down
+	lives      int
+	off        bool // the operator has switched it off, and no fault starts it again
+	emptied    bool // its directory was emptied, and it has not served since, so the new directory may not be admitted yet
+	damaged    bool // a file has been damaged at some time
+	unverified int  // passes of the verification until its last damage is known to be repaired
+	vanished   bool // its machine was switched off: nobody is told
+	applied    messages.Zxid
 }
 
 // life is one run of its process.
@@ -145,6 +147,7 @@ func (s *server) start() {
 	}
 	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}, newest: map[string]*actor.PID{}}
 	s.life, l.device = l, device{s: s, process: p}
+	s.w.hideFiles(l.fs)
 	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
 		s.kill("cannot start, its disk is full")
 		s.startIn(time.Second)
@@ -182,11 +185,14 @@ func (s *server) assemble(l *life) (err error) {
 	l.store, err = persistence.OpenStore(persistence.StoreOptions{
 		FS: watchedFS{deviceFS{l.fs, &l.device}, s}, DataDir: "data", LogDir: "data",
 		NewDatabaseID: random.Uint64() | 1, SegmentBytes: p.segmentBytes, Compress: p.compress,
-		DistrustEmpty: p.distrustEmpty,
-		Notice:        func(text string) { s.w.trace.say(s.name, "notice: %s", text) },
+		DistrustEmpty: p.distrustEmpty, Repairable: !s.standalone,
+		Notice: func(text string) { s.w.trace.say(s.name, "notice: %s", text) },
 	})
 	if err != nil {
 		return err
+	}
+	if p.verifies {
+		s.verify(l)
 	}
 	l.options = p.actorOptions(s.id)
 	l.options.Stages = s.w.stages

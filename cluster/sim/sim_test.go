@@ -95,6 +95,9 @@ func TestSharedFaults(t *testing.T) {
 // connections were kept, and why the others were closed.
 func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 5, 6) }
 
+// TestDamage runs seeds in which files are damaged, and takes the same flags. The statistics count each kind of damage.
+func TestDamage(t *testing.T) { runSeeds(t, 20, sim.WithDamage, 1, 2, 3) }
+
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.
 func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38) }

@@ -51,14 +51,15 @@ type World struct {
 	fired    []*firedTrigger
 	rush     int // moves that are short and the clients'
 
-	count    int64
-	still    int64 // steps since time last passed
-	chaos    bool  // faults go on
-	ending   bool  // some process must end
-	property string
-	reason   string
-	tail     int
-	events   []string
+	count      int64
+	still      int64 // steps since time last passed
+	chaos      bool  // faults go on
+	ending     bool  // some process must end
+	property   string
+	reason     string
+	tail       int
+	unreadable string // a pattern for the files that no starting server can read, or ""
+	events     []string
 }
 
 // Each server start allocates the actor library's registry, 1,024 maps. With the default of 32 shards each, that takes a fifth of a run.

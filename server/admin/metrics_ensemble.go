@@ -102,7 +102,7 @@ var (
 func collectExclusions(ch chan<- prometheus.Metric, s cluster.Status) {
 	for _, kind := range []cluster.ExclusionKind{
 		cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedOlderEnsemble, cluster.ExcludedDigest,
-		cluster.ExcludedStandaloneData,
+		cluster.ExcludedStandaloneData, cluster.ExcludedDamaged,
 	} {
 		excluded := s.Excluded != nil && s.Excluded.Kind == kind
 		ch <- series(excludedDesc, prometheus.GaugeValue, oneIf(excluded), strconv.Itoa(int(s.ID)), string(kind))

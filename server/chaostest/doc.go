@@ -14,6 +14,9 @@
 // TestStatusIsTrue holds one fault at a time, and compares the health status, /readyz and /safe-to-stop of every member with probe writes
 // and with the effect of a stop (L4). By default it checks only a healthy ensemble.
 //
+// TestDamageHeals damages each kind of file in each way, on a leader and a follower of an ensemble from troupe init, running and stopped
+// (L6). By default it checks two of those rows.
+//
 // TestPanicChaos runs the clients of TestChaos while each kind of actor panics on a random member. The clients of the other members must
 // stay connected (F3). It runs only at full size, and its servers are the test binary, which can inject the panics.
 //

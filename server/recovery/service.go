@@ -133,7 +133,8 @@ func (s *Service) state() State {
 	default:
 		a.Accepted, a.Current, a.Last, a.Abstains, a.LastMs = c.Accepted, c.Current, c.Last, c.Abstains, s.o.TxnTime(c.Last)
 		a.Standalone = c.Standalone
-		if c.Abstains && s.o.Store != nil && s.o.Store.MayVote() { // its data is intact, but its data directory is not allowed to vote
+		intact := a.Excluded != cluster.ExcludedDamaged && s.o.Store != nil && s.o.Store.MayVote()
+		if c.Abstains && intact { // its data directory is not allowed to vote
 			a.Abstains, a.Excluded = false, cmp.Or(a.Excluded, cluster.ExcludedNewDirectory)
 		}
 		if c.Proposed.Version != 0 {

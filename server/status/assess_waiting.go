@@ -50,6 +50,7 @@ var exclusionTexts = map[cluster.ExclusionKind]string{
 	cluster.ExcludedNewDirectory:   "a new data directory that is not admitted yet",
 	cluster.ExcludedReplaced:       "a data directory that was replaced by another one",
 	cluster.ExcludedOlderEnsemble:  "data of a newer ensemble, while an older ensemble lists the same address",
+	cluster.ExcludedDamaged:        "damaged files, which only a leader's data can repair",
 	cluster.ExcludedDigest:         "data that differs from that of other members (tree digest)",
 	cluster.ExcludedStandaloneData: "standalone data that is kept because the ensemble may lack it",
 }
@@ -147,7 +148,7 @@ func (a *assessment) lacksData(id messages.ServerID) bool {
 		return false
 	}
 	if f.Excluded != nil {
-		return f.Excluded.Kind == string(cluster.ExcludedNewDirectory)
+		return f.Excluded.Kind == string(cluster.ExcludedNewDirectory) || f.Excluded.Kind == string(cluster.ExcludedDamaged)
 	}
 	return f.Abstains
 }

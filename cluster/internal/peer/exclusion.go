@@ -16,6 +16,7 @@ import (
 //	new_directory    only in a roll call  yes                           when a quorum or a roll call has admitted the directory
 //	digest_mismatch  unless outvoted      retries every digestBackoff   when its tree matches a leader's
 //	standalone_data  no                   retries every digestBackoff   by an operator, or when a leader continues its history
+//	damaged          no                   after its repair              see damaged.go
 //	replaced         no                   no                            by an operator
 //	older_ensemble   no                   no                            see rivals.go
 
@@ -29,6 +30,7 @@ const (
 	ExcludedOlderEnsemble  ExclusionKind = "older_ensemble"
 	ExcludedDigest         ExclusionKind = "digest_mismatch"
 	ExcludedStandaloneData ExclusionKind = "standalone_data"
+	ExcludedDamaged        ExclusionKind = "damaged"
 )
 
 // Exclusion has the fields of cluster.Exclusion.
@@ -49,6 +51,8 @@ func (id *identity) exclusion(own *messages.Credentials) *Exclusion {
 		return id.m.rivals.exclusion()
 	case standing == roster.Replaced:
 		return &Exclusion{Kind: ExcludedReplaced, Reason: roster.ReplacedError(own, id.known).Error()}
+	case id.damage != nil:
+		return &Exclusion{Kind: ExcludedDamaged, Reason: id.damageReason()}
 	case id.forked != "":
 		return &Exclusion{Kind: ExcludedStandaloneData, Reason: id.standaloneReason()}
 	case id.differs != "":
@@ -77,8 +81,11 @@ func (id *identity) logExclusion(e *Exclusion) {
 
 // mayVote reports whether this server's identity allows it to vote and to lead.
 func (id *identity) mayVote() bool {
-	return id.SupersededBy == 0 && !id.outvoted && id.forked == "" && roster.StandingOf(id.credentials(), id.known) == roster.Voting
+	return id.SupersededBy == 0 && !id.dataInDoubt() && roster.StandingOf(id.credentials(), id.known) == roster.Voting
 }
+
+// dataInDoubt reports whether this server's own data must not count in any election.
+func (id *identity) dataInDoubt() bool { return id.outvoted || id.forked != "" || id.damage != nil }
 
 // barred reports whether this server may not even follow a leader.
 func (id *identity) barred() bool {

@@ -159,14 +159,12 @@ func (f *following) discardIfDiffering() {
 	}
 	f.recopy = false
 	m.log(Error, f.mark.Reason+"; copying the data again, clients must wait until that is done")
-	m.load(nil)
-	m.then(
-		func() { m.mustOnDisk(Clear{}, ignore) },
-		func() {
+	m.load(nil, func() {
+		m.mustOnDisk(Clear{}, func(Done) {
 			f.mark = persistence.Following{State: persistence.FollowingCopy}
 			m.mustOnDisk(WriteFollowing{f.mark}, ignore)
-		},
-	)
+		})
+	})
 }
 
 // giveUp enters the state differing if this server can no longer follow ZooKeeper, and reports whether it did. If so, it may wait.

@@ -28,6 +28,7 @@ type identity struct {
 	fromZooKeeper bool                       // see History
 	standalone    *persistence.StandaloneRun // see History
 
+	damage   error  // why the files cannot be loaded; nil except in the state damaged
 	differs  string // why the tree differs from that of other members; empty if it does not
 	outvoted bool   // a quorum agreed on a different tree
 	forked   string // why the ensemble's history conflicts with the standalone transactions; empty if that is not known
@@ -39,9 +40,9 @@ type rosterRetryDue struct{}
 // rosterRetryInterval is the time between attempts to write the roster, for example on a full disk.
 const rosterRetryInterval = time.Second
 
-// load publishes the stored identity. It runs before the first link is accepted. It may wait.
+// load publishes the stored identity. It runs before the first link is accepted, and after a repair. It may wait.
 func (id *identity) load(stored persistence.Identity) {
-	id.Identity, id.known = stored, stored.Roster
+	id.Identity, id.known = stored, roster.Merge(stored.Roster, id.known)
 	id.distinguishCopy()
 	id.m.then(id.m.rivals.start, id.publish)
 }

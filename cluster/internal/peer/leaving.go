@@ -131,12 +131,14 @@ func (s *leaving) reload() {
 	if s.following.giveUp() {
 		return
 	}
-	s.load(s.tree)
+	kept := s.tree
 	s.tree = nil
-	if s.why.cause == zab.EndedDiskFull && !s.following.active() {
-		s.then(s.search.awaitSpace)
-	}
-	s.then(s.proceed)
+	s.load(kept, func() {
+		if s.why.cause == zab.EndedDiskFull && !s.following.active() {
+			s.search.awaitSpace()
+		}
+		s.then(s.proceed)
+	})
 }
 
 // proceed starts the next role or search. It may wait.

@@ -17,20 +17,19 @@ type membership struct {
 	MembershipView
 	m *Machine
 
-	unannounced bool // the view has changed, and the election has not been notified yet
+	damage      error // why the stored membership cannot be read, or nil; the file is not overwritten until it is repaired
+	unannounced bool  // the view has changed, and the election has not been notified yet
 	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
 	unlistedLeader messages.Member
 }
 
-// load chooses between the configured and the stored membership.
-func (ms *membership) load(files Files) error {
+// load chooses between the configured and the stored membership. It uses the configured one if the file is damaged.
+func (ms *membership) load(files Files) {
 	m, config, stored := ms.m, &ms.m.config, files.Members
 	if !ms.isDurable(stored.Current) {
 		files = Files{}
 	}
-	if files.MembersErr != nil {
-		return files.MembersErr
-	}
+	ms.damage = files.MembersErr
 	var edited bool
 	ms.MembershipView, edited = NewMembershipView(config.Self, config.Membership, files.Members, files.MembersFound)
 	if config.SeekVote && ms.isDurable(stored.Current) {
@@ -50,7 +49,6 @@ func (ms *membership) load(files Files) error {
 	for _, line := range config.Moved {
 		ms.moves.enter(line, ms.Current())
 	}
-	return nil
 }
 
 // isDurable reports whether a membership survives a restart. If reconfiguration is disabled, the configuration file defines the
@@ -61,7 +59,7 @@ func (ms *membership) isDurable(members messages.Membership) bool {
 
 // store makes the view durable, and then calls done. It may wait.
 func (ms *membership) store(done func(error)) {
-	if !ms.isDurable(ms.Current()) {
+	if !ms.isDurable(ms.Current()) || ms.damage != nil {
 		done(nil)
 		return
 	}

@@ -89,7 +89,7 @@ var (
 	endCauses  = map[string]zab.EndCause{"CutOff": zab.EndedCutOff, "DiskFull": zab.EndedDiskFull, "LeftBehind": zab.EndedLeftBehind}
 	errorNames = map[string]error{
 		"ok": nil, "full": disk.ErrFull, "retry": roster.ErrRetry, "unchanged": persistence.ErrNotReplaced,
-		"digest": DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
+		"damaged": persistence.ErrRepairable, "digest": DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
 	}
 )
 

@@ -78,7 +78,7 @@ func (a *attendance) roll() (roll *roster.Roll, differing []messages.ServerID) {
 // callsRoll reports whether the next term must and may start with a roll call.
 func (a *attendance) callsRoll() bool {
 	m, id := a.m, &a.m.identity
-	if !id.known.Confirmed || m.following.active() || id.barred() || id.outvoted || id.forked != "" {
+	if !id.known.Confirmed || m.following.active() || id.barred() || id.dataInDoubt() {
 		return false
 	}
 	roll, _ := a.roll()

@@ -48,6 +48,7 @@ var presets = map[string]string{
 	"endingReads":  "readOnly; hold StopChildren; Elected Leader=2",
 	"replacing":    "leader; ReplaceState; hold StopChildren; Finished",
 	"halted":       "starting; fail Load; Start",
+	"damaged":      "starting; fail Load damaged; Start",
 	"newcomer":     "looking Directory=15 Roster=none AdmittedAs=0 Member=no Last=0 Epochs=none NoNodes",
 	"zkJoining":    "looking Follow Roster=none AdmittedAs=0 Member=no Mark.State=copy ZooKeeper.Phase=following ZooKeeper.Zxid=1.5",
 	"zkObserver":   "zkJoining; LearnerActive Epoch=1",

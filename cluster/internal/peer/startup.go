@@ -18,9 +18,10 @@ func (s *starting) handle(event Event) {
 	}
 	s.onDisk(ReadFiles{}, func(outcome Done) {
 		files := outcome.Result.(Files)
-		err := s.members.load(files)
-		if err == nil {
-			err = outcome.Err
+		s.members.load(files)
+		err := outcome.Err
+		if s.members.damage != nil && !errors.Is(s.members.damage, persistence.ErrRepairable) {
+			err = s.members.damage
 		}
 		if err != nil {
 			s.halt(err)
@@ -48,16 +49,29 @@ func (s *starting) proceed() {
 	if s.following.giveUp() {
 		return
 	}
-	s.load(nil)
-	s.then(s.look)
+	s.load(nil, s.look)
 }
 
-// load reads the state on disk, unless the machine has it. The argument kept is the previous role's tree if that tree can be reused. If the
-// state cannot be read, the machine halts. It may wait.
-func (m *Machine) load(kept *tree.Shared) {
-	if m.data == nil {
-		m.mustOnDisk(Load{Kept: kept, Configured: m.members.Kept().Configured}, m.loaded)
+// load reads the state on disk, unless the machine has it. The argument kept is the previous role's tree if that tree can be reused. It
+// calls next unless the state cannot be read. It may wait.
+func (m *Machine) load(kept *tree.Shared, next func()) {
+	if m.members.damage != nil {
+		m.loadFailed(m.members.damage)
+		return
 	}
+	if m.data != nil {
+		next()
+		return
+	}
+	m.onDisk(Load{Kept: kept, Configured: m.members.Kept().Configured}, func(outcome Done) {
+		if outcome.Err != nil {
+			m.loadFailed(outcome.Err)
+			return
+		}
+		m.identity.damage = nil
+		m.loaded(outcome)
+		m.then(next)
+	})
 }
 
 // loaded takes over what a task has learned about the history on disk. It may wait.

@@ -28,6 +28,7 @@ import (
 //	leaving         LOOKING      all actors of a role are stopping
 //	pausing         LOOKING      the next search is delayed
 //	differing       OBSERVING    this server can no longer follow ZooKeeper; it serves no clients and waits for an operator
+//	damaged         LOOKING      the files cannot be loaded; this server waits for a leader from which it can repair them
 //	halted                       the server is about to stop
 //
 // "The role" is LEADING, FOLLOWING or OBSERVING. The state changeDraining reports the old role in a transfer, and LOOKING in a failover.
@@ -42,7 +43,8 @@ import (
 //	looking → readOnly → endingReads → looking, or joining               no leader is found for a while
 //	starting, leaving, pausing → joining                                 this server follows ZooKeeper (followZookeeper)
 //	starting, leaving, pausing → differing                               its tree differs from ZooKeeper's
-//	every state → halted                                                 the server stops, or cannot read its disk
+//	starting, leaving → damaged → looking                                the files are repaired, or can be read again
+//	every state → halted                                                 the server stops, or cannot use its disk
 type state interface {
 	// handle handles an event, and passes those that it does not expect to outdated. It may wait.
 	handle(event Event)
@@ -70,6 +72,8 @@ func (m *Machine) abandon(reason string) {
 		s.rejoin = nil
 	case *looking:
 		m.search.start()
+	case *damaged:
+		s.seekLeader()
 	case *readOnly:
 		s.end(reason, nil)
 		m.search.start()
@@ -107,7 +111,7 @@ func (m *Machine) outdated(event Event) {
 	case *zab.LeaderActive, *zab.RoleEnded, *zab.LeadershipTransferred, *zab.Finished, *zab.TreeDiffers, *zab.SaveFeatures, *zab.LearnerLags,
 		*zab.TransferConfirmed, FinishFailed, ZooKeeperDiffers, TakeOverRejected, roleCheckDue, leaderReplaced:
 		// The role has already ended.
-	case stage.Quiet, stage.Tail, childrenStopped, transferTimeout, holdExpired, drainDelayOver, readOnlyDue, pauseOver:
+	case stage.Quiet, stage.Tail, childrenStopped, transferTimeout, holdExpired, drainDelayOver, readOnlyDue, pauseOver, reloadDue:
 		// The state that waited for these events has ended.
 	default:
 		m.emit(Unexpected{e})

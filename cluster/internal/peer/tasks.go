@@ -68,6 +68,11 @@ type (
 	ExecuteOrder struct{ Configured messages.Membership }
 	// Clear discards the state, and leaves an empty one.
 	Clear struct{}
+	// Repair moves the files aside that Load has failed on; see persistence.Store.Repair.
+	Repair struct {
+		Cause   error
+		Renewal uint64
+	}
 	// CloseLog closes the log of a state that no role will use.
 	CloseLog struct{ State *persistence.Recovered }
 	// StartShortage records in the state that the disk is full.
@@ -137,6 +142,7 @@ func (ActivateInFiles) isTask()   {}
 func (Load) isTask()              {}
 func (ExecuteOrder) isTask()      {}
 func (Clear) isTask()             {}
+func (Repair) isTask()            {}
 func (CloseLog) isTask()          {}
 func (StartShortage) isTask()     {}
 func (CheckShortage) isTask()     {}

@@ -157,6 +157,10 @@ func (w *world) complete(task Task, out *Done) {
 	case Clear:
 		w.Last, w.NoNodes = 0, true
 		out.Data = w.newData()
+	case Repair:
+		require(w.open == nil && w.pipeline == 0, "only data that is not in use is repaired")
+		w.Last, w.NoNodes, w.Epochs.Current, w.StoredErr, w.MayVote = 0, true, 0, nil, false
+		w.Directory, w.AdmittedAs, w.Member = w.Directory+100, 0, false
 	case PreparePipeline:
 		out.Result = Preparation{DiskFull: w.NoSpace}
 	case Install:
@@ -181,6 +185,8 @@ func (w *world) describeTask(task Task) string {
 		return strings.TrimSpace("WriteIdentity " + changes(w.Identity, t.Identity))
 	case WriteMembership:
 		return strings.TrimSpace("WriteMembership " + changes(w.Stored, t.Kept))
+	case Repair:
+		return "Repair"
 	case Load:
 		return describe(Load{Kept: t.Kept})
 	case PreparePipeline:

@@ -40,7 +40,7 @@
   intro: Except for `troupe_ensemble_info`, only the members of an ensemble export these metrics.
   match: ^troupe_(ensemble|member)
   notes:
-    troupe_member_excluded: The reasons are `digest_mismatch`, `replaced`, `older_ensemble`, `standalone_data` and `new_directory`.
+    troupe_member_excluded: The reasons are `digest_mismatch`, `replaced`, `older_ensemble`, `standalone_data`, `damaged` and `new_directory`.
 
 - title: Following ZooKeeper
   intro: These metrics exist during a [migration](migration.md), until the takeover.

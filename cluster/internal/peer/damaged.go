@@ -1,0 +1,102 @@
+package peer
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster/election"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// damaged is the state of a member that cannot load its files. It repairs itself as an operator would replace its disk:
+//
+//  1. It abstains, and changes none of the files. The cause may be transient or shared by all members, so it keeps trying to load them.
+//  2. It waits until the others have elected a leader. That quorum does not include this server, so it has every committed transaction.
+//  3. It moves its history aside and gives the directory a new id (persistence.Store.Repair).
+//  4. It follows the leader as a new directory, which votes only after it has synchronized. Package roster explains why it is then safe to
+//     have forgotten promises and acknowledgments.
+//
+// If too few members are intact to elect a leader, the files stay as they are for an operator.
+type damaged struct{ *Machine }
+
+// reloadDue is the timer event to try the damaged files again.
+type reloadDue struct{ state *damaged }
+
+// reloadInterval is the time between two attempts to load damaged files.
+const reloadInterval = 10 * time.Second
+
+// loadFailed waits for a repair, or halts if no other server could provide the data. It may wait.
+func (m *Machine) loadFailed(err error) {
+	other := func(id messages.ServerID) bool { return id != m.config.Self }
+	if !errors.Is(err, persistence.ErrRepairable) || m.following.active() || !slices.ContainsFunc(m.members.Current().Voters(), other) {
+		m.halt(err)
+		return
+	}
+	s := &damaged{m}
+	m.state, m.identity.damage = s, err
+	m.after(reloadInterval, reloadDue{s})
+	m.dropData()
+	m.then(s.seekLeader)
+}
+
+// seekLeader may wait.
+func (s *damaged) seekLeader() {
+	s.search.prepare(0, func(start election.Start) { s.send(Election, start) })
+}
+
+func (s *damaged) handle(event Event) {
+	switch e := event.(type) {
+	case election.Restarted:
+		s.seekLeader()
+	case reloadDue:
+		if e.state == s {
+			s.reload()
+		}
+	case *messages.Elected:
+		if !s.identity.barred() && e.Leader != s.config.Self {
+			s.repair()
+		}
+	default:
+		s.outdated(event)
+	}
+}
+
+// repair may wait.
+func (s *damaged) repair() {
+	s.onDisk(Repair{Cause: s.identity.damage, Renewal: s.config.Random()}, func(outcome Done) {
+		switch {
+		case errors.Is(outcome.Err, disk.ErrFull): // the timer leads to the next attempt
+			s.log(Error, "failed to repair the damaged files; free some disk space", "error", outcome.Err)
+		case outcome.Err != nil:
+			s.halt(outcome.Err)
+		default:
+			s.members.damage = nil
+			s.then(s.members.tryStore, s.reload)
+		}
+	})
+}
+
+// reload reads again what has been unreadable or has been repaired, and then looks for a leader if the data can be loaded. It may wait.
+func (s *damaged) reload() {
+	s.mustOnDisk(ReadFiles{}, func(outcome Done) {
+		files := outcome.Result.(Files)
+		if s.members.damage != nil && files.MembersErr == nil {
+			s.members.load(files)
+			s.members.unannounced = true
+		}
+		if files.Identity.Directory != s.identity.Directory {
+			s.identity.load(files.Identity)
+		}
+		s.then(func() { s.load(nil, s.look) })
+	})
+}
+
+// damageReason returns the reason and the remedy for a server that waits for a repair.
+func (id *identity) damageReason() string {
+	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader. If too few of those "+
+		"are intact, run troupe recover. The error is: %v", id.m.config.Self, id.damage)
+}

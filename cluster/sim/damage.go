@@ -1,0 +1,251 @@
+package sim
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// In damage mode, files are damaged while a quorum of intact voters remains (L6). The usual checks then apply unchanged: no acknowledged
+// write is lost, and all members serve in the end, without an operator.
+
+// damageFaults are used only in damage mode.
+var damageFaults = []fault{
+	{"a file is damaged", (*World).damageOne},
+	{"one of two copies is damaged", func(w *World) bool { return w.damageLastCopy(func(*server) {}) }},
+	{"a running server's file is damaged", (*World).damageRunning},
+	{"all servers cannot read a file", (*World).hideFromAll},
+}
+
+// drawDamage mixes damage with the faults that decide whether a damaged member's vote would matter.
+func (p *plan) drawDamage(r *rand.Rand) {
+	p.voters, p.spares, p.stepCost, p.readOnly, p.distrustEmpty = pick(r, 3, 3, 5), 0, 0, false, r.IntN(3) == 0
+	p.only("a process is killed", "a server loses power during its writes", "a server loses power during synchronization",
+		"a server is isolated", "a server is suspended", "leadership is transferred")
+	for _, i := range []int{0, 0, 0, 1, 2, 2, 3} {
+		p.faults = append(p.faults, &damageFaults[i])
+	}
+	p.verifies, p.faultEvery, p.changeEvery = true, 25, math.MaxInt // the intact quorum is one of the first membership
+}
+
+// damage changes the contents of a file, or returns nil to delete it.
+type damage struct {
+	name  string
+	apply func(r *rand.Rand, data []byte, used int) []byte
+}
+
+var damages = []damage{
+	{"has a flipped bit", func(r *rand.Rand, data []byte, used int) []byte {
+		data[r.IntN(used)] ^= 1 << r.IntN(8)
+		return data
+	}},
+	{"has a zeroed block", func(r *rand.Rand, data []byte, used int) []byte {
+		const sector = 512
+		start := r.IntN(used) / sector * sector
+		clear(data[start:min(start+sector, len(data))])
+		return data
+	}},
+	{"is shortened", func(r *rand.Rand, data []byte, used int) []byte { return data[:r.IntN(used)] }},
+	{"is missing", func(*rand.Rand, []byte, int) []byte { return nil }},
+}
+
+// neverServed reports whether the ensemble may not have admitted a server's directory yet.
+func neverServed(s *server) bool { return s.applied == 0 }
+
+// damageOne damages a file of a server that has stopped or lost power.
+func (w *World) damageOne() bool {
+	s := w.victim()
+	if s == nil || !w.quorumWithout(s) || slices.ContainsFunc(w.servers, neverServed) {
+		return false
+	}
+	hurt := func(crashed bool) {
+		if w.chaos && w.quorumWithout(s) {
+			s.damageFile(s.anyFile(), crashed)
+		}
+		s.startIn(w.downFor())
+	}
+	if w.rand.IntN(2) == 0 {
+		s.stop(func() { hurt(false) })
+		return true
+	}
+	s.cutPower(false)
+	hurt(true)
+	return true
+}
+
+// damageRunning damages a file of a running server. The server counts as damaged until it has verified all its files twice.
+func (w *World) damageRunning() bool {
+	s := w.victim()
+	if s == nil || s.unverified > 0 || !w.quorumWithout(s) || slices.ContainsFunc(w.servers, neverServed) {
+		return false
+	}
+	return s.damageFile(s.anyFile(), true)
+}
+
+// verify does what the server's background verification does, with a clock that is ten times as fast.
+func (s *server) verify(l *life) {
+	l.process.After(200*time.Millisecond, func() {
+		_, complete := l.store.Verify(10*l.process.MonoUs(), 64<<10)
+		if problems, _ := l.store.Damage(); complete && len(problems) == 0 {
+			s.unverified = max(s.unverified-1, 0)
+		}
+		s.verify(l)
+	})
+}
+
+// damageLastCopy lets a bare quorum commit writes, and stops it. One of its members then returns with a damaged log, and meets those that
+// lack the writes long before the others return. The function afterwards is called with that member before it starts.
+func (w *World) damageLastCopy(afterwards func(*server)) bool {
+	i := slices.IndexFunc(w.servers, (*server).leads)
+	if i < 0 || slices.ContainsFunc(w.servers, func(s *server) bool { return !s.serving() || !s.hasAllData() }) {
+		return false
+	}
+	leader := w.servers[i]
+	followers := slices.DeleteFunc(slices.Clone(w.servers[:w.plan.voters]), func(s *server) bool { return s == leader })
+	behind, quorum := followers[:len(followers)/2], append(slices.Clone(followers[len(followers)/2:]), leader)
+	for _, s := range behind {
+		s.kill("is killed")
+	}
+	for range 30 {
+		if v := w.clients[w.rand.IntN(len(w.clients))].visit; v != nil && v.ready && !v.closing {
+			w.request(v)
+		}
+		w.pass(10 * time.Millisecond)
+	}
+	for _, s := range quorum {
+		s.cutPower(true)
+	}
+	if logs := quorum[0].files("log"); len(logs) > 0 && quorum[0].damageFile(logs[len(logs)-1], true) {
+		afterwards(quorum[0])
+	}
+	for _, s := range append(behind, quorum[0]) {
+		s.start()
+	}
+	for _, s := range quorum[1:] {
+		s.startIn(5 * time.Second)
+	}
+	return true
+}
+
+// hideFromAll restarts all servers while they cannot read one kind of file. No server may give up its data for that.
+func (w *World) hideFromAll() bool {
+	pattern := pick(w.rand, "log.*", "snapshot.*", persistence.IdentityFile, persistence.AcceptedEpochFile, persistence.MembershipFile)
+	if slices.ContainsFunc(w.servers, func(s *server) bool { return !s.serving() || !s.hasAllData() }) {
+		return false
+	}
+	w.trace.say("world", "no server can read %s", pattern)
+	for _, s := range w.servers {
+		s.kill("is killed")
+	}
+	w.unreadable = pattern
+	for _, s := range w.servers {
+		s.start()
+	}
+	w.pass(w.between(0, 3*time.Second))
+	w.unreadable = ""
+	for _, s := range w.servers {
+		if s.life != nil {
+			s.life.fs.Clear()
+		}
+	}
+	return true
+}
+
+// hideFiles makes the files unreadable that hideFromAll has chosen.
+func (w *World) hideFiles(fs *disk.FaultFS) {
+	if w.unreadable != "" {
+		fs.Inject(disk.Fault{Op: disk.OpRead, Pattern: w.unreadable, Err: syscall.EIO})
+	}
+}
+
+// files returns the paths of the files in a subdirectory of the server's own directory, apart from those that no start reads.
+func (s *server) files(subdirectory string) (paths []string) {
+	dir := path.Join(troupeDir, subdirectory)
+	names, _ := s.disk.ReadDir(dir)
+	for _, name := range names {
+		info, err := s.disk.Stat(path.Join(dir, name))
+		if err == nil && !info.IsDir && info.Size > 0 && !strings.HasPrefix(name, "kept.") && !strings.HasSuffix(name, disk.TempSuffix) {
+			paths = append(paths, path.Join(dir, name))
+		}
+	}
+	return paths
+}
+
+// anyFile prefers the newest snapshot and the newest segment. It returns "" if the chosen directory is empty.
+func (s *server) anyFile() string {
+	r, subdirectory := s.w.rand, pick(s.w.rand, "", "log", "snapshots")
+	files := s.files(subdirectory)
+	switch {
+	case len(files) == 0:
+		return ""
+	case subdirectory != "" && r.IntN(2) == 0:
+		return files[len(files)-1]
+	}
+	return pick(r, files...)
+}
+
+// damageFile damages a file, and reports whether it has. After a crash, nothing proves how long the log was. If the server has crashed or
+// may crash, damage to the log's end that looks like an unfinished write is therefore left out.
+func (s *server) damageFile(file string, crashed bool) bool {
+	w := s.w
+	data, _ := disk.ReadSmallFile(s.disk, file, 1<<30)
+	used := len(bytes.TrimRight(data, "\x00"))
+	if used == 0 {
+		return false
+	}
+	d := pick(w.rand, damages...)
+	data = d.apply(w.rand, data, used)
+	kind, _, _ := strings.Cut(path.Base(file), ".")
+	if crashed && kind == "log" {
+		damaged := s.disk.CrashClone(nil)
+		if overwrite(damaged, file, data) != nil || losesSilently(s.disk, damaged) {
+			w.stats.add("L6: damage that looks like an unfinished write was left out")
+			return false
+		}
+	}
+	if err := overwrite(s.disk, file, data); err != nil {
+		w.fail("harness", "%v", err)
+	}
+	w.trace.say(s.name, "%s %s", file, d.name)
+	w.stats.add(fmt.Sprintf("L6: %s %s", kind, d.name))
+	s.damaged, s.unverified, s.emptied = true, 2, s.emptied || s.life == nil
+	return true
+}
+
+// overwrite durably changes a file in place, or deletes it if data is nil.
+func overwrite(m *disk.MemFS, file string, data []byte) error {
+	if data == nil {
+		return errors.Join(m.Remove(file), m.SyncDir(path.Dir(file)))
+	}
+	f, err := m.OpenRW(file)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt(data, 0)
+	return errors.Join(err, f.Truncate(int64(len(data))), f.Sync(), f.Close())
+}
+
+// losesSilently reports whether the damaged disk loads without an error, but with a shorter history.
+func losesSilently(intact, damaged *disk.MemFS) bool {
+	last := func(m *disk.MemFS) (messages.Zxid, error) {
+		stopped, err := persistence.Inspect(m.CrashClone(nil), dataDir, "", func(string) {})
+		if err != nil {
+			return 0, err
+		}
+		return stopped.Last, stopped.Close()
+	}
+	had, _ := last(intact)
+	has, err := last(damaged)
+	return err == nil && has < had
+}

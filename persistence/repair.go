@@ -1,0 +1,189 @@
+package persistence
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+)
+
+// ErrRepairable marks an error of a member's store that Store.Repair resolves. See StoreOptions.Repairable.
+var ErrRepairable = errors.New("the data can be copied from another member")
+
+// repairableError adds ErrRepairable to an error without changing its text.
+type repairableError struct{ error }
+
+func (e repairableError) Unwrap() []error { return []error{e.error, ErrRepairable} }
+
+// repairable marks an error from reading this server's files, if a leader's data may replace them. That is not so for data that no ensemble
+// has adopted.
+func (s *Store) repairable(err error) error {
+	d := s.dir
+	if err == nil || !s.o.Repairable || errors.Is(err, disk.ErrFiles) {
+		return err
+	}
+	id, _, _ := readIdentity(s.o.FS, d.EpochDir)
+	neverMember := !id.Member && !s.promised() && d.MayVote()
+	if kind, _, _ := s.readOrigin(); kind == standaloneOrigin || (neverMember && s.hasHistory()) {
+		return err
+	}
+	return repairableError{err}
+}
+
+// open validates the directory and loads its identity. Damage that a repair can resolve is recorded instead of returned.
+func (s *Store) open() error {
+	missing := s.dir.missing
+	if missing != nil {
+		missing = s.repairable(missing)
+		if !errors.Is(missing, ErrRepairable) {
+			return missing
+		}
+	}
+	err := s.loadIdentity()
+	if err != nil && !errors.Is(err, ErrRepairable) {
+		return err
+	}
+	s.openDamage = errors.Join(missing, err)
+	return nil
+}
+
+// Reopen repeats the checks of OpenStore if they have found repairable damage. Its error is never ErrRepairable; the next Recover reports
+// the damage that remains.
+func (s *Store) Reopen() error {
+	if s.openDamage == nil {
+		return nil
+	}
+	if s.dir.missing != nil {
+		if err := s.dir.validate(); err != nil {
+			return err
+		}
+	}
+	return s.open()
+}
+
+// smallFileChecks lists the small files that a member reads when it loads its data.
+func (s *Store) smallFileChecks() []smallFileCheck {
+	return []smallFileCheck{
+		{AcceptedEpochFile, func() error { _, err := s.Epoch(AcceptedEpochFile); return err }},
+		{CurrentEpochFile, func() error { _, err := s.Epoch(CurrentEpochFile); return err }},
+		{originName, func() error { _, _, err := s.readOrigin(); return err }},
+		{RecoveryFile, func() error { _, err := s.StoredRecovery(); return err }},
+		{logEndName, func() error { _, err := s.dir.readLogEnd(); return err }},
+	}
+}
+
+type smallFileCheck struct {
+	name string
+	read func() error
+}
+
+// checkRepairable returns the damage that keeps a member from loading its data, apart from that in its snapshots and its log.
+func (s *Store) checkRepairable() error {
+	if s.openDamage != nil || !s.o.Repairable {
+		return s.openDamage
+	}
+	for _, c := range s.smallFileChecks() {
+		if err := c.read(); err != nil {
+			return s.repairable(err)
+		}
+	}
+	return nil
+}
+
+// Repair moves this member's history and its damaged files aside, and turns the directory into a new one that does not vote until it has
+// synchronized. The caller must know of a leader that was elected without this server, and the log must be closed. The argument cause is
+// the error with ErrRepairable, and renewal must be random.
+//
+// After a crash at any step, the directory is either unchanged or does not vote, and whatever it still loads is a prefix of its history.
+func (s *Store) Repair(cause error, renewal uint64) error {
+	s.closeKeptLog()
+	d := s.dir
+	prefix, err := d.nextKeptPrefix()
+	if err == nil {
+		err = d.distrust()
+	}
+	if err == nil {
+		err = s.renewIdentity(prefix, renewal)
+	}
+	if err == nil {
+		err = s.moveHistoryAside(prefix)
+	}
+	if err != nil {
+		return fmt.Errorf("repair the data directory: %w", err)
+	}
+	d.Fresh, d.missing, s.openDamage = true, nil, nil
+	s.noteRepair(Repair{
+		Problem: problemOf(cause), Action: "this server copies the data from its leader, and does not vote until then",
+		Kept: path.Join(d.LogDir, prefix+"*") + " " + path.Join(d.SnapshotDir, prefix+"*"),
+	})
+	return nil
+}
+
+// problemOf describes damage without the remedy for an operator.
+func problemOf(err error) string {
+	if damage, ok := errors.AsType[*disk.DamageError](err); ok {
+		return fmt.Sprintf("%s is damaged at byte %d: %s", damage.File, damage.Offset, damage.What)
+	}
+	for _, missing := range []error{ErrSnapshotMissing, ErrLogMissing} {
+		if errors.Is(err, missing) {
+			return missing.Error()
+		}
+	}
+	return err.Error()
+}
+
+// renewIdentity gives the directory an id that no ensemble has admitted.
+func (s *Store) renewIdentity(prefix string, renewal uint64) error {
+	if s.identityErr != nil {
+		if err := s.dir.moveAsideIfExists(prefix, path.Join(s.dir.EpochDir, IdentityFile)); err != nil {
+			return err
+		}
+		s.identityErr = nil
+	}
+	id := s.Identity().renewed(renewal)
+	id.Member = false
+	return s.SetIdentity(id)
+}
+
+// moveHistoryAside moves the newest files first. An intact acceptedEpoch stays, and so does an intact membership.
+func (s *Store) moveHistoryAside(prefix string) error {
+	d := s.dir
+	snapshots, segments, err := d.list()
+	if err != nil {
+		return err
+	}
+	var files []string
+	for _, segment := range slices.Backward(segments) {
+		files = append(files, segment.Path)
+	}
+	for _, snapshot := range snapshots {
+		files = append(files, snapshot.Path)
+	}
+	membership := smallFileCheck{MembershipFile, func() error { _, _, err := s.Membership(); return err }}
+	for _, c := range append(s.smallFileChecks(), membership) {
+		if (c.name != AcceptedEpochFile && c.name != MembershipFile) || c.read() != nil {
+			files = append(files, path.Join(d.EpochDir, c.name))
+		}
+	}
+	for _, file := range files {
+		if err := d.moveAsideIfExists(prefix, file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *DataDir) moveAsideIfExists(prefix, file string) error {
+	if !exists(d.fs, file) {
+		return nil
+	}
+	return d.moveAside(prefix, file)
+}
+
+// wasRenewed reports whether a repair or a move has given the directory a new id. It has then belonged to an ensemble.
+func (d *DataDir) wasRenewed() bool {
+	id, _, _ := readIdentity(d.fs, d.EpochDir)
+	return id.Renewal != 0 && uint64(id.Directory) == d.DatabaseID^id.Renewal
+}
