@@ -14,6 +14,7 @@
 //	         faults_disk: what disks lose although it was to be durable
 //	liveness a healthy majority must serve while (faults_permanent) the other machines stay faulty; device: disks that block
 //	shared   most or all disks are full, stalled or slow, and the ensemble must not make that worse
+//	damage   files are damaged while an intact quorum remains, and members must repair them
 //	failover the leader fails with requests in flight (failover_faults, failover_clients), and connections must survive (failover_checks)
 //	         leaderless: when a server must be silent; xids: clients that restart them
 //	themes   fault profiles: runs that repeat a few kinds of faults
@@ -51,6 +52,10 @@
 // TestSharedFaults fills, stalls or slows the disks of all members or of a majority, with and without writes (shared.go). Readers must keep
 // their connections, and no member may start an election, except for transfers to disks that fill later. The disks then recover one after
 // the other, sometimes all but one, and writes must resume within a bound. TestPlantedBugsInSharedFaults shows that the checks can fail.
+//
+// TestDamage flips bits in files, zeroes, shortens and deletes them, on running and on stopped servers (damage.go). It also restarts all
+// servers while they cannot read one kind of file. No acknowledged write may be lost, and all members must serve in the end.
+// TestPlantedBugInRepair shows that a member that cuts its log and votes is found.
 //
 // # Failover
 //

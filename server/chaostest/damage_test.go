@@ -148,7 +148,7 @@ func (e *ensemble) writeNodes(m *servertest.Member, paths []string) []string {
 	defer c.Close()
 	for range 20 {
 		path := fmt.Sprintf("/n%d", len(paths))
-		_, err := c.Create(servertest.Context(e.t), path, []byte(path))
+		_, err := c.Create(servertest.Context(e.t), path, []byte(path), client.Persistent)
 		e.must(err)
 		paths = append(paths, path)
 	}

@@ -80,5 +80,6 @@ func (d *decision) rejoins(id messages.ServerID) bool {
 	if s == nil || !d.isMember(s) || !s.reportsData() || s.Members == "" || s.at.Former || d.foreign(s) || d.keepsStandalone(s) {
 		return false
 	}
-	return slices.Contains([]cluster.ExclusionKind{"", cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedDamaged}, s.Excluded)
+	temporary := []cluster.ExclusionKind{"", cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedDamaged}
+	return slices.Contains(temporary, s.Excluded)
 }
