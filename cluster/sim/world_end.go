@@ -42,7 +42,7 @@ func (w *World) probe() {
 	for _, s := range w.servers {
 		c := w.newClient(s)
 		if w.plan.leaderRefuses {
-			c.always = nil // the leader would have nobody
+			c.always = nil // the leader accepts no clients
 		}
 		c.idle = true
 		probes = append(probes, c)
@@ -63,12 +63,12 @@ func (w *World) probe() {
 	w.clients = append(w.clients, probes...)
 }
 
-// same tells whether all servers have applied all of the history.
+// same reports whether all servers have applied all of the history.
 func (w *World) same() bool {
 	return !slices.ContainsFunc(w.servers, func(s *server) bool { return s.life == nil || s.applied != w.history.last() })
 }
 
-// farewell lets everybody go and checks what is left.
+// farewell disconnects all clients and checks what is left.
 func (w *World) farewell() {
 	if w.failed() {
 		return
