@@ -75,6 +75,9 @@ type Detector struct {
 	timeout timeout
 	wakeAt  int64
 
+	alarms      int64
+	lastAlarmAt int64
+
 	linked       map[messages.ServerID]bool   // the servers that take part and whose election link is up
 	incarnations map[messages.ServerID]uint64 // of each server's newest link
 	suspicions   map[messages.ServerID]suspicion
@@ -178,7 +181,8 @@ func (d *Detector) heardFrom(id messages.ServerID, now int64) {
 		return
 	}
 	d.departure = nil
-	if silentMs := now - left.heardAt; left.incarnation == d.incarnations[id] && silentMs <= needlessFactor*left.waitedMs {
+	silentMs := now - left.heardAt
+	if left.incarnation == d.incarnations[id] && silentMs <= left.waitedMs+needlessFactor*d.o.TimeoutMs {
 		d.falseAlarm(left.waitedMs, silentMs, now)
 	}
 }
@@ -196,7 +200,7 @@ func (d *Detector) Update(e Ensemble, now int64) Output {
 	}
 	out := d.out
 	out.Status = Status{
-		TimeoutMs: d.timeout.ms, FalseAlarms: d.timeout.alarms, LastFalseAlarmMs: d.timeout.lastAlarmAt, Lapsed: out.Lease.Lapsed,
+		TimeoutMs: d.timeout.ms, FalseAlarms: d.alarms, LastFalseAlarmMs: d.lastAlarmAt, Lapsed: out.Lease.Lapsed,
 	}
 	if d.watch != nil {
 		out.Status.TimeoutMs = d.watch.waitMs()
@@ -205,8 +209,12 @@ func (d *Detector) Update(e Ensemble, now int64) Output {
 	return out
 }
 
+// falseAlarm counts a false alarm. waitedMs is the wait that has turned out to be too short, or 0 if the alarm has had no effect.
 func (d *Detector) falseAlarm(waitedMs, silentMs, now int64) {
-	d.timeout.falseAlarm(waitedMs, now)
+	if waitedMs > 0 {
+		d.timeout.grow(waitedMs, now)
+	}
+	d.alarms, d.lastAlarmAt = d.alarms+1, now
 	d.out.Events = append(d.out.Events, FalseAlarm{SilentMs: silentMs, TimeoutMs: d.timeout.ms})
 }
 

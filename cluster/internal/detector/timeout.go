@@ -1,7 +1,8 @@
 package detector
 
-// A false alarm doubles the timeout, up to syncLimit, so that an overloaded or distant ensemble settles. The timeout is halved again after
-// a calm period, in which no silence has come close to the halved value. A false alarm soon after that shows that the period was too short.
+// A false alarm that has affected a quorum doubles the timeout, up to syncLimit, so that an overloaded or distant ensemble settles. The
+// timeout is halved again after a calm period, in which no silence has come close to the halved value. A false alarm soon after that shows
+// that the period was too short.
 const (
 	minCalmMs  = 60_000
 	maxCalmMs  = 3_600_000
@@ -15,21 +16,18 @@ type timeout struct {
 	calmMs       int64 // the length of a calm period
 	calmSince    int64
 	shrunk       bool // the last change was a halving
-
-	alarms      int64
-	lastAlarmAt int64
+	grownAt      int64
 }
 
-// falseAlarm records that a wait of the given length was too short.
-func (t *timeout) falseAlarm(waitedMs, now int64) {
-	if t.shrunk && now-t.lastAlarmAt < 2*maxCalmMs {
+// grow records that a wait of the given length was too short.
+func (t *timeout) grow(waitedMs, now int64) {
+	if t.shrunk && now-t.grownAt < 2*maxCalmMs {
 		t.calmMs = min(calmGrowth*t.calmMs, maxCalmMs)
 	} else if t.shrunk {
 		t.calmMs = minCalmMs
 	}
 	t.ms = max(t.ms, min(2*waitedMs, t.maxMs))
-	t.calmSince, t.shrunk = now, false
-	t.alarms, t.lastAlarmAt = t.alarms+1, now
+	t.calmSince, t.grownAt, t.shrunk = now, now, false
 }
 
 // observe records the length of the current silence, and halves the timeout at the end of a calm period.

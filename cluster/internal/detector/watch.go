@@ -3,8 +3,8 @@ package detector
 import "github.com/troupekeeper/troupe/messages"
 
 // needlessFactor decides whether the replacement of a leader was needless: it was if that leader's process is heard again within so many
-// timeouts. After a longer silence, the election has spared the clients most of their wait.
-const needlessFactor = 4
+// configured timeouts after the departure. Otherwise the election has spared the clients a long wait.
+const needlessFactor = 3
 
 // watch is the detector's state on a server that has had a heartbeat from a leader. It outlasts the learner's role until the next one
 // begins, because the other members need this server's suspicion for their quorum.
@@ -55,8 +55,8 @@ func (w *watch) heard(at, now int64) {
 	if at <= w.heardAt {
 		return
 	}
-	if w.suspects && w.follows() {
-		w.d.falseAlarm(w.waitMs(), at-w.heardAt, now)
+	if w.suspects && w.follows() { // no quorum has agreed, so a longer timeout would prevent nothing and delay the next failover
+		w.d.falseAlarm(0, at-w.heardAt, now)
 	}
 	w.retract()
 	w.heardAt, w.pausedMs = at, min(w.pausedMs, now-at)
