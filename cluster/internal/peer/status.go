@@ -158,8 +158,12 @@ func (s *status) recentlyCutOff() bool {
 	return s.cutOffs.leader == s.Leader && s.m.in.NowUs-s.cutOffs.lastUs <= cutOffMemory*s.m.config.SyncLimit.Microseconds()
 }
 
-// noteUnsteady marks a role that starts soon after repeated timeouts with its leader.
+// noteUnsteady marks a role that starts soon after repeated timeouts with its leader. A role under another leader ends the series, because
+// a quorum has then lost the former leader too.
 func (s *status) noteUnsteady() {
+	if s.cutOffs.leader != s.Leader {
+		s.cutOffs = cutOffs{}
+	}
 	if s.cutOffs.repeated && s.recentlyCutOff() && s.Leader != s.m.config.Self {
 		s.markUnsteady(s.m.in.NowUs - s.cutOffs.firstUs)
 	}
