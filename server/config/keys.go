@@ -30,6 +30,7 @@ type keyRow struct {
 	guard    bool       // kindBool: a protection, which words that say so turn on although ZooKeeper doesn't know them
 	low      *lowRule   // numbers below min that ZooKeeper takes
 	most     float64    // kindFloat: a larger one counts as none; 0: any is taken
+	orZero   bool       // kindWhole: 0 is allowed although it is below min
 	anyWord  bool       // kindWord: an unknown word counts as none
 
 	fallback     string // default, in the form of the file
@@ -204,6 +205,7 @@ func (k *keyRow) turnedBy(w switchWord) *keyRow  { k.word = w; return k }
 func (k *keyRow) protects() *keyRow              { k.guard = true; return k }
 func (k *keyRow) withUnits() *keyRow             { k.suffixed = true; return k }
 func (k *keyRow) negated() *keyRow               { k.opposite = true; return k }
+func (k *keyRow) orOff() *keyRow                 { k.orZero = true; return k }
 func (k *keyRow) orAny() *keyRow                 { k.anyWord = true; return k }
 func (k *keyRow) noMoreThan(f float64) *keyRow   { k.most = f; return k }
 

@@ -49,9 +49,9 @@ var ensembleTimingGroup = &keyGroup{
 		keyMeasure("failover.holdClients", "5000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.HoldClients },
 			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
 				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does.").ours(),
-		keyMeasure("failover.leaderTimeout", "1000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.LeaderTimeout },
-			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. It must be "+
-				"at least 100, or 0 to wait for `syncLimit` as ZooKeeper does. `syncLimit` also applies if it is shorter.").ours(),
+		keyMeasure("failover.leaderTimeout", "1000", unitMillis, 100, func(c *Config) any { return &c.Ensemble.LeaderTimeout },
+			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. 0 waits "+
+				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter.").orOff().ours(),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
 			"Creates new sessions as local sessions, which are known only to the server that the client is connected to. A local session is not "+
 				"replicated, cannot own ephemeral nodes, and ends when its client moves to another server or its server restarts."),

@@ -202,3 +202,12 @@ func TestSuggestions(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderTimeoutRange(t *testing.T) {
+	for value, valid := range map[string]bool{"0": true, "100": true, "-1": false, "99": false, "abc": false, "2147483648": false} {
+		err := keysByName["failover.leaderTimeout"].set(Default(), value)
+		if valid != (err == nil) || (err != nil && !strings.HasSuffix(err.Error(), "allowed: 0, or 100 to 2147483647 ms")) {
+			t.Errorf("%s: got %v", value, err)
+		}
+	}
+}

@@ -299,9 +299,6 @@ func (l *loader) validateEnsemble() {
 			l.fail(limit, "must be set in an ensemble; allowed: 1 or more ticks")
 		}
 	}
-	if e.LeaderTimeout > 0 && e.LeaderTimeout < 100*time.Millisecond {
-		l.fail("failover.leaderTimeout", "is in milliseconds; allowed: 100 or more, or 0 to wait for syncLimit")
-	}
 	l.validateQuorumTLS()
 	l.validateQuorumSASL()
 	if c.Data.Dir == "" || c.Pending() {

@@ -129,7 +129,7 @@ func (k *keyRow) setWhole(target any, value string) error {
 		}
 		return errors.New("not an integer; allowed: " + k.rangeText())
 	}
-	if n < k.min || n > k.max {
+	if (n < k.min || n > k.max) && (n != 0 || !k.orZero) {
 		return errors.New("out of range; allowed: " + k.rangeText())
 	}
 	// Negative values are switches ("off", "derive it"), not measures, so the unit leaves them alone.
@@ -217,6 +217,8 @@ func (k *keyRow) rangeText() string {
 	}
 	text := fmt.Sprintf("%d to %d", k.min, k.max)
 	switch {
+	case k.orZero:
+		text = "0, or " + text
 	case k.min == k.max:
 		text = strconv.FormatInt(k.min, 10)
 	case k.max == math.MaxInt32 || k.max == math.MaxInt64:
