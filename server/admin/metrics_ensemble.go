@@ -72,7 +72,8 @@ var ensembleMetrics = []metricRow{
 		kind: prometheus.CounterValue, value: func(s *metricSources) float64 { return float64(s.status.FalseAlarms) },
 	},
 	ensembleGauge("ensemble_leader_timeout_seconds", "Current wait for a silent leader: failover.leaderTimeout, or more after false alarms. "+
-		"0 if only syncLimit applies.", func(s cluster.Status) float64 { return s.LeaderTimeout.Seconds() }),
+		"0 if this server has it turned off. Under a leader without it, syncLimit applies instead.",
+		func(s cluster.Status) float64 { return s.LeaderTimeout.Seconds() }),
 }
 
 // followingMetrics are exported only while this server follows a ZooKeeper ensemble.

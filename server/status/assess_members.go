@@ -106,7 +106,8 @@ func (a *assessment) checkMember(m *Member) {
 func (a *assessment) checkFalseAlarms(m *Member) {
 	if alarms := m.Facts.FalseAlarms; alarms != nil && alarms.LastSeconds < int64(recentFalseAlarm/time.Second) {
 		a.find(falseAlarms, Note, m.ID, "troupe help failover", "%s had a false alarm %s ago (%d since its start), and now waits %d ms for a "+
-			"silent leader: heartbeats were late, so check for overload, pauses and packet loss, or raise failover.leaderTimeout", m.name(),
+			"silent leader: a failed leader is replaced only after that time, so locks of shorter sessions may be lost. Heartbeats were late, "+
+			"so check for overload, pauses and packet loss, or raise failover.leaderTimeout", m.name(),
 			spanOfSeconds(alarms.LastSeconds), alarms.Count, alarms.TimeoutMs)
 	}
 }
@@ -127,6 +128,9 @@ func (a *assessment) checkState(m *Member) {
 		a.find(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
 	case !f.Responsive:
 		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
+	case f.LeaseLapsed && f.established() && f.Leader == m.ID:
+		a.find(leaseLapsed, Degraded, m.ID, watchCommand, "%s is the leader, but lets its clients wait, because it has lost contact with a "+
+			"quorum and may have been replaced", m.name())
 	case f.LeaseLapsed && f.established():
 		a.find(leaseLapsed, Degraded, m.ID, watchCommand, "%s lets its clients wait, because its leader, server %d, has lost contact with a "+
 			"quorum and may have been replaced", m.name(), f.Leader)
@@ -136,8 +140,8 @@ func (a *assessment) checkState(m *Member) {
 	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
 		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
 	case f.Unsteady && f.Leader == a.Leader && f.established() && !a.has(MemberBehind, m.ID):
-		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s was recently more than syncLimit behind the leader, and does not count as "+
-			"in sync yet", m.name())
+		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s has caught up, but does not count as in sync yet, because it recently "+
+			"lagged or repeatedly lost contact with the leader", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:
 		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,

@@ -43,13 +43,13 @@ type MemberOverview struct {
 var publicFindings = map[string]bool{
 	NoQuorum: true, NoLeader: true, TwoLeaders: true, OneMoreLoss: true, NoSpare: true, MemberStuck: true, MemberBehind: true,
 	NoMember: true, FollowsZooKeeper: true, ServersDisagree: true, linkDown: true, commitsStalled: true, namesUnresolved: true,
+	"repeated_elections": true,
 }
 
 // publicTexts holds the replacements. The word "it" at the start stands for the member that the finding is about.
 var publicTexts = map[string]string{
 	"connection_limit":         "it has reached maxCnxns and rejects new connections",
 	"address_connection_limit": "it rejects new connections from an address that has reached maxClientCnxns",
-	"repeated_elections":       "the ensemble has had repeated unplanned elections",
 	"backup_failing":           "it cannot save or archive backups",
 	"files_damaged":            "it has damaged files",
 	"files_repaired":           "it has repaired damaged files",

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,10 +43,19 @@ func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer i
 			f.Outage.Reason = hidden
 		}
 		for i := range f.Findings {
-			f.Findings[i].Text, f.Findings[i].Next = "it has the finding "+f.Findings[i].Code, watchCommand
+			f.Findings[i] = withoutDetails(f.Findings[i])
 		}
 	}
 	return json.NewEncoder(answer).Encode(f)
+}
+
+// withoutDetails returns a finding for a caller that is not a member, or whose link is too slow to verify it in time.
+func withoutDetails(f feature.Finding) feature.Finding {
+	if !publicFindings[f.Code] {
+		text := cmp.Or(publicTexts[f.Code], "it has the finding "+f.Code)
+		f.Text, f.Next = text+" (query that server directly for the details)", watchCommand
+	}
+	return f
 }
 
 func (c *Collector) serveStages(ctx context.Context, r *members.Request, answer io.Writer) error {
