@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -115,4 +116,33 @@ type shortTimerClock struct{ engine.Clock }
 // After implements engine.Clock.
 func (c shortTimerClock) After(_ time.Duration, f func()) engine.Timer {
 	return c.Clock.After(time.Millisecond, f)
+}
+
+// A backup that is requested while the leader is cut off comes from the next leader.
+func TestBackupDuringAFailover(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
+	env := e.Follower().Server().Env()
+	e.Isolate(e.Leader())
+	stream, err := env.Backups.Take(servertest.Context(t))
+	disktest.Must(t, err)
+	defer stream.Close()
+	_, err = file.Save(disktest.New(t, "/saved"), "/saved/file", stream, nil)
+	disktest.Must(t, err)
+}
+
+func TestLostLeadershipIsNoBackupFailure(t *testing.T) {
+	t.Parallel()
+	env := servertest.Start(t, servertest.Options{}).Members[0].Server().Env()
+	service := backup.New(backup.Options{
+		Members: members.New(members.Options{}), View: env.View, Leader: func() (messages.ServerID, bool) { return 0, false },
+	})
+	schedule := backup.NewSchedule(service, backup.ScheduleOptions{
+		FS: env.FS, Dir: "/backups", Every: config.Schedule{Interval: time.Hour}, Store: env.Store, Now: time.Now,
+		Leads: func() bool { return true }, Applied: env.View().LastZxid,
+	})
+	schedule.Check(t.Context())
+	if err := schedule.Problem(); err != nil || schedule.Failures() != 0 {
+		t.Errorf("%d failures: %v", schedule.Failures(), err)
+	}
 }

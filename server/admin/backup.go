@@ -100,7 +100,7 @@ func (a *Server) takeBackup(r *http.Request, allowIncomplete bool) (*backup.Stre
 	case allowIncomplete:
 		a.log.Warn().Err(err).Msg("failed to take a confirmed backup; sending this server's own data, marked as possibly incomplete")
 		stream, err = a.env.Backups.TakeIncomplete()
-	case a.env.Board != nil:
+	case a.env.Board != nil && errors.Is(err, backup.ErrNoLeader):
 		err = fmt.Errorf("%w. To save this server's own data, which may lack acknowledged writes: "+
 			"troupe backup save --allow-incomplete (or GET /backup?allow_incomplete)", err)
 	}

@@ -7,7 +7,9 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -29,11 +31,18 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	defer release()
 	var leaderErr error
-	if s, ok := a.env.Ensemble(); ok && s.Leader == 0 {
-		leaderErr = errors.New("the ensemble has no leader")
-	} else if ok && s.Leader != a.env.Members.Self() {
+	if _, member := a.env.Ensemble(); member {
 		var c *archive.Catalog
-		if c, leaderErr = members.Ask[*archive.Catalog](r.Context(), a.env.Members, s.Leader, backupListCall, withRanges); leaderErr == nil {
+		c, leaderErr = leadercall.Do(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*archive.Catalog, error) {
+			switch id {
+			case 0:
+				return nil, leadercall.Transient(errors.New("the ensemble has no leader"))
+			case a.env.Members.Self():
+				return a.catalog(ctx, withRanges)
+			}
+			return members.Ask[*archive.Catalog](ctx, a.env.Members, id, backupListCall, withRanges)
+		})
+		if leaderErr == nil {
 			a.writeJSON(w, http.StatusOK, c)
 			return
 		}
@@ -47,6 +56,12 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 		c.Problems = append(c.Problems, fmt.Sprintf("these are the files of server %d, not those of the leader: %v", c.Server, leaderErr))
 	}
 	a.writeJSON(w, http.StatusOK, c)
+}
+
+// leaderID returns this server's leader, or 0 if it has none.
+func (a *Server) leaderID() messages.ServerID {
+	s, _ := a.env.Ensemble()
+	return s.Leader
 }
 
 // catalog lists this server's backup.dir. It works while the server is not serving, too.

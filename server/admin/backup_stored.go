@@ -11,8 +11,10 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -72,7 +74,12 @@ func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err 
 	s, member := a.env.Ensemble()
 	remote := member && s.Leader != 0 && s.Leader != a.env.Members.Self()
 	if remote {
-		stored, err = receiveBackupFile(a.env.Members.Call(r.Context(), s.Leader, backupFileCall, name, nil))
+		stored, err = leadercall.Do(r.Context(), a.leaderID, func(ctx context.Context, id messages.ServerID) (*storedBackup, error) {
+			if id == 0 {
+				return nil, leadercall.Transient(errors.New("the ensemble has no leader"))
+			}
+			return receiveBackupFile(a.env.Members.Call(ctx, id, backupFileCall, name, nil))
+		})
 	}
 	if !remote || errors.Is(err, members.ErrEarlierRelease) {
 		stored, err = a.openStoredBackup(r.Context(), name)

@@ -129,17 +129,19 @@ func (s *Schedule) Check(ctx context.Context) {
 		return
 	}
 	err := errors.New("the backup schedule panicked; see the log")
+	failed := func() bool { return err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoLeader) } // a loss of leadership is no failure
 	defer func() {
 		if err == nil {
 			s.checked, s.checkedAt = seen, now
 			s.problem.Store(nil)
-		} else if ctx.Err() == nil {
+		} else if failed() {
 			s.failures.Add(1)
 			s.problem.Store(&err)
 			s.notBefore = now.Add(retryAfter)
 		}
 	}()
-	if err = s.check(ctx, now); err != nil && ctx.Err() == nil {
+	err = s.check(ctx, now)
+	if failed() {
 		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("scheduled backup failed; retrying in %v", retryAfter)
 	}
 }
@@ -288,7 +290,7 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
 	if err := s.prepare(fsys); err != nil {
 		return err
 	}
-	stream, err := s.service.Take(ctx)
+	stream, err := s.service.take(ctx, takeRequest{}) // the next leader has its own schedule
 	if err != nil {
 		return err
 	}

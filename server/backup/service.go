@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -70,20 +71,47 @@ type Stream struct {
 	Bytes int64 // size of the whole file
 	body  io.Closer
 
-	confirmed bool // the leader ran a quorum round
+	cancel    context.CancelFunc // may be nil
+	confirmed bool               // the leader ran a quorum round
 }
 
 // Close discards the unread data.
-func (s *Stream) Close() error { return s.body.Close() }
+func (s *Stream) Close() error {
+	if s.cancel != nil {
+		defer s.cancel()
+	}
+	return s.body.Close()
+}
 
 // ErrNoLeader indicates that no server can create a backup at the moment.
 var ErrNoLeader = errors.New("the ensemble currently has no leader or is following ZooKeeper; try again, or see `troupe status`")
 
 // Take requests from the leader a backup that contains every write acknowledged before the call. It returns once the leader has written
-// its snapshot. The error matches ErrNoLeader if no quorum confirmed the leader.
-func (s *Service) Take(ctx context.Context) (*Stream, error) { return s.take(ctx, takeRequest{}) }
+// its snapshot. It waits for an election for a few seconds. The error matches ErrNoLeader if no quorum confirmed the leader.
+func (s *Service) Take(ctx context.Context) (*Stream, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	leader := func() messages.ServerID {
+		if id, ok := s.o.Leader(); ok {
+			return id
+		}
+		return 0
+	}
+	stream, err := leadercall.Do(ctx, leader, func(ctx context.Context, _ messages.ServerID) (*Stream, error) {
+		stream, err := s.take(ctx, takeRequest{})
+		if errors.Is(err, ErrNoLeader) {
+			err = leadercall.Transient(err)
+		}
+		return stream, err
+	})
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	stream.cancel = cancel
+	return stream, nil
+}
 
-// TakeAtOnce is like Take but does not throttle the transfer. Use it when clients are about to be interrupted anyway.
+// TakeAtOnce is like Take but neither waits for an election nor throttles the transfer. Use it when clients are about to be interrupted.
 func (s *Service) TakeAtOnce(ctx context.Context) (*Stream, error) {
 	return s.take(ctx, takeRequest{AtOnce: true})
 }
@@ -177,6 +205,9 @@ func (s *Service) serveBackup(ctx context.Context, r *members.Request, answer io
 		return err
 	}
 	taken, info, err := s.snapshot(ctx)
+	if errors.Is(err, errPipelineRestarted) {
+		return unconfirmed("the leader has changed or stepped down")
+	}
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/leadercall"
 )
 
 const (
@@ -87,7 +88,7 @@ func (s *stream) Ended(reason string) {
 		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))
 		return
 	}
-	s.cancel(fmt.Errorf("%s: %s", s.peer, reason))
+	s.cancel(leadercall.Transient(fmt.Errorf("%s: %s", s.peer, reason)))
 }
 
 // connected returns the stream's voice, and reports whether its link has come up.

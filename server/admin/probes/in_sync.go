@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -125,13 +126,14 @@ func (p *Prober) Standing() (*Standing, error) {
 	found := p.standing.get(func() standingResult {
 		ctx, cancel := context.WithTimeout(context.Background(), leaderTimeout)
 		defer cancel()
-		for begun := time.Now(); ; {
+		s, err := leadercall.Do(ctx, p.leader, func(ctx context.Context, _ messages.ServerID) (*Standing, error) {
 			s, err := p.findStanding(ctx)
-			if err == nil || errors.As(err, &permanentError{}) || time.Since(begun) > settleTimeout || ctx.Err() != nil {
-				return standingResult{s, err}
+			if err != nil && !errors.As(err, &permanentError{}) {
+				err = leadercall.Transient(err)
 			}
-			<-time.After(settleBackoff)
-		}
+			return s, err
+		})
+		return standingResult{s, err}
 	})
 	return found.s, found.err
 }
@@ -139,10 +141,11 @@ func (p *Prober) Standing() (*Standing, error) {
 // permanentError is an error that a prompt retry cannot fix. Other errors usually clear shortly after a leader change.
 type permanentError struct{ error }
 
-const (
-	settleTimeout = 2 * time.Second
-	settleBackoff = 50 * time.Millisecond
-)
+// leader returns this server's leader, or 0 if it has none.
+func (p *Prober) leader() messages.ServerID {
+	s, _ := p.env.Ensemble()
+	return s.Leader
+}
 
 type standingResult struct {
 	s   *Standing
@@ -171,7 +174,7 @@ func (p *Prober) findStanding(ctx context.Context) (*Standing, error) {
 			return p.askLeader(ctx, leader)
 		}
 	}
-	return nil, permanentError{errors.New("no leader found: every running voter may be needed for a quorum")}
+	return nil, errors.New("no leader found: every running voter may be needed for a quorum")
 }
 
 func (p *Prober) askLeader(ctx context.Context, leader messages.ServerID) (*Standing, error) {

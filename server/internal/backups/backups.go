@@ -2,7 +2,6 @@ package backups
 
 import (
 	"context"
-	"errors"
 	"net"
 	"path"
 	"strconv"
@@ -73,7 +72,7 @@ func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Fin
 		return nil
 	}
 	f := feature.Finding{
-		Code: "backup_failing", Degraded: server{env}.leads() && !errors.Is(err, backup.ErrNoLeader),
+		Code: "backup_failing", Degraded: server{env}.leads(),
 		Text: "scheduled backups fail and are retried every minute: " + messages.Printable(err.Error()), Next: "troupe help backup-and-restore",
 	}
 	if bucket.IsURL(env.Config.Backup.Dir) {

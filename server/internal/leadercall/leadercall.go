@@ -1,0 +1,73 @@
+package leadercall
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+const (
+	// electionTimeout is how long new attempts start, counted from the first attempt and again from the first change of leader.
+	electionTimeout = 3 * time.Second
+	pollInterval    = 50 * time.Millisecond
+)
+
+var errReplaced = errors.New("the leader has changed; try again")
+
+type transientError struct{ error }
+
+func (e transientError) Unwrap() error { return e.error }
+
+// Transient marks an error that an election may clear. The text does not change.
+func Transient(err error) error { return transientError{err} }
+
+// Do runs call with the id that leader returns, which is 0 if no leader is known. An attempt is canceled when another leader is known. It
+// is repeated for a few seconds if its error is Transient or the leader has changed. Do returns the result of the last attempt.
+//
+// The context of a successful attempt lasts as long as ctx, so that the result may be a stream. The caller must therefore end ctx.
+func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(context.Context, messages.ServerID) (T, error)) (T, error) {
+	deadline, extended := time.Now().Add(electionTimeout), false
+	for {
+		id := leader()
+		attempt, cancel := context.WithCancelCause(ctx)
+		stop := watch(leader, id, cancel)
+		result, err := call(attempt, id)
+		stop()
+		if err == nil {
+			return result, nil
+		}
+		changed := leader() != id || errors.Is(context.Cause(attempt), errReplaced)
+		cancel(err)
+		if changed && !extended {
+			deadline, extended = time.Now().Add(electionTimeout), true
+		}
+		if (!changed && !errors.As(err, &transientError{})) || time.Now().After(deadline) {
+			return result, err
+		}
+		select {
+		case <-time.After(pollInterval):
+		case <-ctx.Done():
+			return result, err
+		}
+	}
+}
+
+// watch calls cancel if a leader other than id becomes known before stop returns.
+func watch(leader func() messages.ServerID, id messages.ServerID, cancel context.CancelCauseFunc) (stop func()) {
+	done := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(pollInterval):
+			}
+			if now := leader(); now != 0 && now != id {
+				cancel(errReplaced)
+			}
+		}
+	}()
+	return func() { done <- struct{}{} }
+}

@@ -1,0 +1,49 @@
+package leadercall
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Server 1 leads for a second. After an election of a second, the next leader answers with its id.
+func TestDo(t *testing.T) {
+	errNoLeader, errDisk := errors.New("no leader"), errors.New("disk full")
+	hangs := func(ctx context.Context) error {
+		<-ctx.Done()
+		return ctx.Err()
+	}
+	for name, c := range map[string]struct {
+		first func(context.Context) error
+		next  messages.ServerID
+		want  error
+	}{
+		"frozen":            {hangs, 2, nil},
+		"unreachable":       {func(context.Context) error { return Transient(errors.New("refused")) }, 2, nil},
+		"no quorum":         {func(context.Context) error { return Transient(errors.New("refused")) }, 0, errNoLeader},
+		"permanent failure": {func(context.Context) error { return errDisk }, 2, errDisk},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start := time.Now()
+			leader := func() messages.ServerID {
+				return []messages.ServerID{1, 0, c.next}[min(time.Since(start)/time.Second, 2)]
+			}
+			got, err := Do(t.Context(), leader, func(ctx context.Context, id messages.ServerID) (messages.ServerID, error) {
+				switch id {
+				case 0:
+					return 0, Transient(errNoLeader)
+				case 1:
+					return 0, c.first(ctx)
+				}
+				return id, nil
+			})
+			if !errors.Is(err, c.want) || (err == nil && got != c.next) {
+				t.Errorf("%s: got %d, %v", name, got, err)
+			}
+		})
+	}
+}
