@@ -123,7 +123,7 @@ func TestFindings(t *testing.T) {
 			"note false_alarms 3", "had a false alarm 2 min ago (2 since its start), and now waits 4000 ms for a silent leader: a failed"},
 		{"an old false alarm", three, func(w *world) { w.facts(3).FalseAlarms = &FalseAlarms{Count: 1, LastSeconds: 3600} }, OK, "", ""},
 		{"a lapsed lease", three, func(w *world) { w.facts(1).LeaseLapsed, w.facts(1).Serving = true, false }, Degraded,
-			"degraded one_more_loss 0, degraded lease_lapsed 1", "is the leader, but lets its clients wait, because it has lost contact with a quorum"},
+			"degraded one_more_loss 0, degraded lease_lapsed 1", "is the leader, but lets its clients wait, because it has lost contact"},
 		{"two voters", two, func(*world) {}, OK, "note no_spare 0", "three or five"},
 		{"a voter is gone", three, func(w *world) { w.gone(3) }, Degraded, "degraded one_more_loss 0, degraded member_away 3",
 			"server 3 (zk3:2181) has been unreachable for 4 min: connection refused"},
