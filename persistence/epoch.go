@@ -65,7 +65,10 @@ func checkedLine(text string) string {
 // Epoch reads one of this server's epoch files; 0 when it has never been written. name is AcceptedEpochFile or
 // CurrentEpochFile.
 func (s *Store) Epoch(name string) (uint32, error) {
-	epoch, _, err := ReadEpoch(s.o.FS, s.dir.EpochDir, name)
+	epoch, found, err := ReadEpoch(s.o.FS, s.dir.EpochDir, name)
+	if !found && s.restoreFromMemory(name) {
+		epoch, _, err = ReadEpoch(s.o.FS, s.dir.EpochDir, name)
+	}
 	return epoch, err
 }
 

@@ -94,11 +94,11 @@ func (s *Store) loadIdentity() error {
 		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
 	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}
-	case s.o.Repairable && id.AdmittedAs != 0 && !s.dir.Fresh && !s.promised() && s.hasHistory():
+	case s.o.Repairable && id.AdmittedAs != 0 && !s.dir.Fresh && s.lacksEpochs() && s.hasHistory():
 		id = id.renewed(s.o.NewDatabaseID >> 1)
 		s.noteRepair(Repair{
-			Problem: path.Join(s.dir.EpochDir, AcceptedEpochFile) + " is missing",
-			Action:  "this server may have forgotten a promise, so it does not vote until the other members have admitted it again",
+			Problem: "an epoch file in " + s.dir.EpochDir + " was missing",
+			Action:  "gave the directory a new id, which the other members must admit, because this server may have forgotten a promise",
 		})
 	}
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
@@ -108,6 +108,10 @@ func (s *Store) loadIdentity() error {
 		return err
 	}
 	return nil
+}
+
+func (s *Store) lacksEpochs() bool {
+	return !s.promised() || !exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
 }
 
 // hasHistory reports whether the directory has any transaction.

@@ -121,6 +121,9 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	if len(snapshots) == 0 && d.state == stateReady {
 		return false, nil // the directory was in use and has lost its snapshots
 	}
+	if d.wasRenewed() && exists(d.fs, path.Join(d.EpochDir, unsyncedName)) {
+		return false, nil // a repair has moved a later history aside, which a leader must replace
+	}
 	holds, err := zookeeper.Holds(d.fs, d.zookeeper.dataDir, d.zookeeper.logDir)
 	if err != nil || !holds {
 		return false, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // ErrRepairable marks an error of a member's store that Store.Repair resolves. See StoreOptions.Repairable.
@@ -18,18 +19,30 @@ type repairableError struct{ error }
 func (e repairableError) Unwrap() []error { return []error{e.error, ErrRepairable} }
 
 // repairable marks an error from reading this server's files, if a leader's data may replace them. That is not so for data that no ensemble
-// has adopted.
+// has adopted, or if dataLogDir is wrong.
 func (s *Store) repairable(err error) error {
 	d := s.dir
 	if err == nil || !s.o.Repairable || errors.Is(err, disk.ErrFiles) {
 		return err
 	}
 	id, _, _ := readIdentity(s.o.FS, d.EpochDir)
+	kind, _, originErr := s.readOrigin()
+	standalone := kind == standaloneOrigin || (originErr != nil && id.Indispensable)
 	neverMember := !id.Member && !s.promised() && d.MayVote()
-	if kind, _, _ := s.readOrigin(); kind == standaloneOrigin || (neverMember && s.hasHistory()) {
+	if standalone || (neverMember && s.hasHistory()) || d.hasOtherLog() {
 		return err
 	}
 	return repairableError{err}
+}
+
+// hasOtherLog reports whether the log directory has changed since the last run, or contains the log of another server.
+func (d *DataDir) hasOtherLog() bool {
+	end, _ := d.readLogEnd()
+	segments, _ := txnlog.ListSegments(d.fs, d.LogDir)
+	return (end.dir != "" && end.dir != d.LogDir) || slices.ContainsFunc(segments, func(segment txnlog.Segment) bool {
+		id, err := txnlog.ReadDatabaseID(d.fs, segment)
+		return err == nil && id != d.DatabaseID
+	})
 }
 
 // open validates the directory and loads its identity. Damage that a repair can resolve is recorded instead of returned.
@@ -85,11 +98,32 @@ func (s *Store) checkRepairable() error {
 		return s.openDamage
 	}
 	for _, c := range s.smallFileChecks() {
-		if err := c.read(); err != nil {
+		err := c.read()
+		if err != nil && s.restoreFromMemory(c.name) {
+			err = c.read()
+		}
+		if err != nil {
 			return s.repairable(err)
 		}
 	}
 	return nil
+}
+
+// restoreFromMemory rewrites a small file that a running server has failed to read, and reports whether it has.
+func (s *Store) restoreFromMemory(name string) bool {
+	if s.files == nil {
+		return false
+	}
+	file := path.Join(s.dir.EpochDir, name)
+	f := s.files.smallFiles()[file]
+	if f == nil {
+		return false
+	}
+	kept, err := s.rewriteSmallFile(file, f)
+	if err == nil {
+		s.noteRepair(Repair{Problem: file + " was missing, damaged or unreadable", Action: "rewrote the file from memory", Kept: kept})
+	}
+	return err == nil
 }
 
 // Repair moves this member's history and its damaged files aside, and turns the directory into a new one that does not vote until it has
@@ -115,7 +149,7 @@ func (s *Store) Repair(cause error, renewal uint64) error {
 	}
 	d.Fresh, d.missing, s.openDamage = true, nil, nil
 	s.noteRepair(Repair{
-		Problem: problemOf(cause), Action: "this server copies the data from its leader, and does not vote until then",
+		Problem: problemOf(cause), Action: "moved the history aside, to replace it with the leader's",
 		Kept: path.Join(d.LogDir, prefix+"*") + " " + path.Join(d.SnapshotDir, prefix+"*"),
 	})
 	return nil

@@ -123,12 +123,35 @@ func TestTransientReadErrorChangesNothing(t *testing.T) {
 }
 
 func TestMissingPromiseMakesTheDirectoryNew(t *testing.T) {
-	m, directory := stoppedMember(t)
-	disktest.Must(t, m.Remove(acceptedEpoch))
+	for _, file := range []string{acceptedEpoch, "data/troupe/currentEpoch"} {
+		m, directory := stoppedMember(t)
+		disktest.Must(t, m.Remove(file))
+		s, r, err := loadMember(t, m)
+		disktest.Must(t, err)
+		if id := s.Identity(); r.Tree.LastZxid() != messages.MakeZxid(1, 60) || id.Directory == directory || id.AdmittedAs != 0 || id.Trusted {
+			t.Errorf("%s: zxid %v, identity %+v", file, r.Tree.LastZxid(), id)
+		}
+	}
+}
+
+func TestRunningMemberRemembersItsSmallFiles(t *testing.T) {
+	m, _ := stoppedMember(t)
 	s, r, err := loadMember(t, m)
+	disktest.Must(t, errors.Join(err, r.Log.Close(), m.Remove(acceptedEpoch)))
+	disktest.Flip(t, m, "data/troupe/origin", 0, 1)
+	_, err = s.Resume(r.Tree, noTime, nil)
 	disktest.Must(t, err)
-	if id := s.Identity(); r.Tree.LastZxid() != messages.MakeZxid(1, 60) || id.Directory == directory || id.AdmittedAs != 0 || id.Trusted {
-		t.Errorf("zxid %v, identity %+v", r.Tree.LastZxid(), id)
+	if epoch, err := s.Epoch(AcceptedEpochFile); epoch != 7 || err != nil {
+		t.Errorf("acceptedEpoch %d, %v", epoch, err)
+	}
+}
+
+func TestLogOfAnotherServerIsNotRepairable(t *testing.T) {
+	m, _ := stoppedMember(t)
+	other := checkedLine("troupe-data version=1 database=00000000000000ab state=ready")
+	disktest.Must(t, disk.WriteFileAtomic(m, "data/troupe/format", []byte(other)))
+	if _, _, err := loadMember(t, m); !errors.Is(err, disk.ErrDamaged) || errors.Is(err, ErrRepairable) {
+		t.Errorf("recovery: %v", err)
 	}
 }
 
@@ -148,5 +171,19 @@ func TestStandaloneDataIsNotRepairable(t *testing.T) {
 		if !errors.Is(err, disk.ErrDamaged) || errors.Is(err, ErrRepairable) || !slices.Contains(names, path.Base(finishedSegment)) {
 			t.Errorf("was a member: %v; error: %v", wasMember, err)
 		}
+	}
+}
+
+// ZooKeeper's files are older than the history that the repair has moved aside, and importing them would let the member vote.
+func TestRepairedMemberDoesNotImportAgain(t *testing.T) {
+	m := disk.NewMemFS()
+	writeZooKeeperData(t, m, zookeeperTree(t, 5), 2)
+	s, r := mustOpenMember(t, m)
+	disktest.Must(t, errors.Join(r.Log.Close(), s.Repair(ErrRepairable, 0xabc0)))
+	r, err := s.Recover(noTime, nil)
+	disktest.Must(t, err)
+	disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
+	if s, r = mustOpenMember(t, m); s.MayVote() || r.Tree.LastZxid() != 0 {
+		t.Errorf("may vote %v, zxid %v", s.MayVote(), r.Tree.LastZxid())
 	}
 }

@@ -92,8 +92,8 @@ func TestGuardOneSuspicionIsNoElection(t *testing.T) {
 		e.rejoin(s[0])
 		write.succeeds()
 	})
-	if status := s[0].life.board.Status(); status.FalseAlarms != 1 || status.LeaderTimeout != 2*sceneLeaderTimeout {
-		t.Errorf("the follower reports %+v, want one false alarm and a doubled timeout", status.DetectorStatus)
+	if status := s[0].life.board.Status(); status.FalseAlarms != 1 || status.LeaderTimeout != sceneLeaderTimeout {
+		t.Errorf("the follower reports %+v, want one false alarm and an unchanged timeout", status.DetectorStatus)
 	}
 }
 

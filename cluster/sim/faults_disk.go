@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -109,5 +110,29 @@ func (w *World) unmountLog() bool {
 	}
 	s.mounted, s.disk = s.disk, stripped
 	s.startIn(w.between(0, 500*time.Millisecond))
+	s.remountIfWaiting(s.mounted)
 	return true
+}
+
+// remountIfWaiting gives a server its log back if it still waits for a leader from which it could repair itself.
+func (s *server) remountIfWaiting(mounted *disk.MemFS) {
+	s.w.later(2*time.Second, func() {
+		if s.mounted != mounted {
+			return
+		}
+		if l := s.life; l != nil && l.store.MayVote() {
+			if e := l.board.Status().Excluded; e != nil && e.Kind == cluster.ExcludedDamaged {
+				s.remount("waits without its log, which is then remounted")
+				return
+			}
+		}
+		s.remountIfWaiting(mounted)
+	})
+}
+
+func (s *server) remount(why string) {
+	s.w.stats.add("start refused without the log")
+	s.kill(why)
+	s.disk, s.mounted = s.mounted, nil
+	s.startIn(s.w.between(0, time.Second))
 }

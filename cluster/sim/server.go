@@ -374,10 +374,7 @@ func (w *World) reap() {
 			continue
 		}
 		if s.mounted != nil && errors.Is(l.fatal, persistence.ErrLogMissing) {
-			w.stats.add("start refused without the log")
-			s.kill("refuses to start without its log, which is then remounted")
-			s.disk, s.mounted = s.mounted, nil
-			s.startIn(w.between(0, time.Second))
+			s.remount("refuses to start without its log, which is then remounted")
 			continue
 		}
 		if !l.excused && !errors.Is(l.fatal, disk.ErrPowerCut) {

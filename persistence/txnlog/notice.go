@@ -44,7 +44,7 @@ const CopyRemedy = "start the server with db.autocreate=false so that it copies 
 // CutRemedy is what a person can do about damage in a log: the last resort is the command that gives up what lies
 // behind a spot. It sets the bytes aside instead of destroying them.
 func CutRemedy(file string, off int64) string {
-	return "restore the file from a copy; in an ensemble, move the troupe directory away instead and " + CopyRemedy +
+	return "restore the file from a copy; in an ensemble, start the other members instead, from which this one then repairs itself" +
 		"; as a last resort, discard the log from this offset with: troupe log check --cut " +
 		messages.ShellWord(fmt.Sprintf("%s@%d", file, off))
 }

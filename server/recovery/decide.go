@@ -284,6 +284,10 @@ func (d *decision) dataObstacle() string {
 				s.ID)
 		}
 	}
+	if d.best == nil && slices.ContainsFunc(d.states, func(s State) bool { return s.Excluded == cluster.ExcludedDamaged }) {
+		return "No server can load the ensemble's data, but the damaged servers still have their files. Run troupe status for the errors, and " +
+			"follow \"No intact copy\" in troupe help disaster-recovery"
+	}
 	if d.best == nil {
 		return "None of the surviving servers has the ensemble's data. Restore from a backup instead"
 	}

@@ -3,6 +3,7 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
@@ -31,8 +32,7 @@ const reloadInterval = 10 * time.Second
 
 // loadFailed waits for a repair, or halts if no other server could provide the data. It may wait.
 func (m *Machine) loadFailed(err error) {
-	other := func(id messages.ServerID) bool { return id != m.config.Self }
-	if !errors.Is(err, persistence.ErrRepairable) || m.following.active() || !slices.ContainsFunc(m.members.Current().Voters(), other) {
+	if !errors.Is(err, persistence.ErrRepairable) || m.following.active() || !m.mayHaveOtherVoters() {
 		m.halt(err)
 		return
 	}
@@ -41,6 +41,29 @@ func (m *Machine) loadFailed(err error) {
 	m.after(reloadInterval, reloadDue{s})
 	m.dropData()
 	m.then(s.seekLeader)
+}
+
+// mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
+func (m *Machine) mayHaveOtherVoters() bool {
+	if m.members.damage != nil && len(m.identity.Roster.Entries) > 1 {
+		return true
+	}
+	return slices.ContainsFunc(m.members.Current().Voters(), func(id messages.ServerID) bool { return id != m.config.Self })
+}
+
+// checkMissing returns an error if a server that has joined with --join has lost its stored membership. It would otherwise count votes by
+// the members of that time. A membership is stored before its transaction is logged, so a newer one in the history proves the loss.
+func (ms *membership) checkMissing() error {
+	m, current, missing := ms.m, ms.Current(), ms.missing
+	ms.missing = false
+	if !missing || !m.config.Joined || m.identity.AdmittedAs == 0 {
+		return nil
+	}
+	newest, err := messages.ParseMembership(ms.inHistory())
+	if err == nil && newest.Version > current.Version && !slices.Equal(newest.Voters(), current.Voters()) {
+		ms.damage = fmt.Errorf("%s is missing: %w", path.Join(m.config.DataDir, persistence.MembershipFile), persistence.ErrRepairable)
+	}
+	return ms.damage
 }
 
 // seekLeader may wait.
@@ -97,6 +120,7 @@ func (s *damaged) reload() {
 
 // damageReason returns the reason and the remedy for a server that waits for a repair.
 func (id *identity) damageReason() string {
-	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader. If too few of those "+
-		"are intact, run troupe recover. The error is: %v", id.m.config.Self, id.damage)
+	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader. If the files are "+
+		"only unreadable, correct that. If too few members are intact, run troupe recover; if none is, see \"No intact copy\" in troupe help "+
+		"disaster-recovery. The error is: %v", id.m.config.Self, id.damage)
 }

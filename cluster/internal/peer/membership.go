@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
 )
 
 // membership keeps this server's view of the members on disk, and makes the election, the ports and the files follow it.
@@ -18,6 +20,7 @@ type membership struct {
 	m *Machine
 
 	damage      error // why the stored membership cannot be read, or nil; the file is not overwritten until it is repaired
+	missing     bool  // no membership was stored at the start, and the history has not been compared with that yet
 	unannounced bool  // the view has changed, and the election has not been notified yet
 	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
 	unlistedLeader messages.Member
@@ -26,10 +29,10 @@ type membership struct {
 // load chooses between the configured and the stored membership. It uses the configured one if the file is damaged.
 func (ms *membership) load(files Files) {
 	m, config, stored := ms.m, &ms.m.config, files.Members
-	if !ms.isDurable(stored.Current) {
+	if !ms.isDurable(stored.Current) && !errors.Is(files.MembersErr, persistence.ErrRepairable) { // it may have been a recovered one
 		files = Files{}
 	}
-	ms.damage = files.MembersErr
+	ms.damage, ms.missing = files.MembersErr, !files.MembersFound
 	var edited bool
 	ms.MembershipView, edited = NewMembershipView(config.Self, config.Membership, files.Members, files.MembersFound)
 	if config.SeekVote && ms.isDurable(stored.Current) {
@@ -101,13 +104,17 @@ func (ms *membership) updateFiles(task Task, next func()) {
 	})
 }
 
+// inHistory returns the membership in the history, as text.
+func (ms *membership) inHistory() string {
+	if n, ok := ms.m.data.Tree.LookupString(messages.ConfigPath); ok {
+		return string(n.Data())
+	}
+	return ""
+}
+
 // compareWithLog makes a proposed membership count if and only if the log has its transaction. It may wait.
 func (ms *membership) compareWithLog() {
-	logged := ""
-	if n, ok := ms.m.data.Tree.LookupString(messages.ConfigPath); ok {
-		logged = string(n.Data())
-	}
-	if ms.Recovered(logged) {
+	if ms.Recovered(ms.inHistory()) {
 		ms.unannounced = true
 		ms.m.log(Info, "discarding a proposed reconfiguration that is not in this server's history")
 		ms.updateFiles(WithdrawFromFiles{}, func() {})

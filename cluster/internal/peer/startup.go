@@ -64,8 +64,12 @@ func (m *Machine) load(kept *tree.Shared, next func()) {
 		return
 	}
 	m.onDisk(Load{Kept: kept, Configured: m.members.Kept().Configured}, func(outcome Done) {
-		if outcome.Err != nil {
-			m.loadFailed(outcome.Err)
+		err := outcome.Err
+		if err == nil {
+			err = m.members.checkMissing()
+		}
+		if err != nil {
+			m.loadFailed(err)
 			return
 		}
 		m.identity.damage = nil
