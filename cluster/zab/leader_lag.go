@@ -63,6 +63,10 @@ type learnerLag struct {
 	slowUntil int64         // until this time, its disk counts as slow
 }
 
+// SlowDiskLimit returns the time for an fsync above which a disk is too slow for an election, in the unit of its arguments. A new term
+// takes about ten fsyncs in sequence, and must be established within initLimit.
+func SlowDiskLimit(initLimit, syncLimit int64) int64 { return min(syncLimit/2, initLimit/10) }
+
 // measureLearner updates the measurement of a learner.
 func (h *leaderHealth) measureLearner(s *learnerState, elapsed int64) {
 	l := h.leader
@@ -72,8 +76,7 @@ func (h *leaderHealth) measureLearner(s *learnerState, elapsed int64) {
 		return
 	}
 	lag.upFor += elapsed
-	// A new term takes about ten fsyncs in sequence, and must be established within initLimit.
-	switch slow := min(l.limits.SyncLimit/2, l.limits.InitLimit/10); {
+	switch slow := SlowDiskLimit(l.limits.InitLimit, l.limits.SyncLimit); {
 	case s.observer || s.acked >= lag.received:
 		lag.received, lag.since = p.last(func(x position) bool { return x.beat < s.beat }).proposed, p.now
 	case p.now-lag.since > slow:

@@ -146,6 +146,9 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	// The finding for a full disk explains its consequences itself.
 	v.InSync = a.current
 	switch {
+	case a.spares(v.Reliable) && !a.rule.Quorum(v.Remaining(a.Leader)):
+		a.find(OneMoreLoss, Degraded, 0, troubleshootingHelp, "a failure of the leader could stop writes: too few of the other voters have a "+
+			"disk that is fast enough for an election")
 	case !a.OneMoreLoss || a.spares(v.Reliable):
 	case a.spares(a.rule.Votes):
 		a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",
@@ -169,14 +172,11 @@ func (a *assessment) keptOut() string {
 	return ""
 }
 
-// cutOff describes the first running voter that is slow, or lacks a connection to the leader or to the queried server, or returns "".
+// cutOff describes the first running voter that lags, or lacks a connection to the leader or to the queried server, or returns "".
 func (a *assessment) cutOff() string {
 	for _, id := range a.rule.Voters() {
 		if a.vouched(id) {
 			return fmt.Sprintf("server %d follows the leader, but does not respond to server %d", id, a.Asked)
-		}
-		if f := a.answers[id].Facts; f != nil && f.DiskSlow {
-			return fmt.Sprintf("server %d has a very slow disk", id)
 		}
 		if f := a.answers[id].Facts; f != nil && f.Lagging {
 			return fmt.Sprintf("server %d is more than syncLimit behind the leader", id)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -27,9 +28,6 @@ type Condition struct {
 	Unlinked []int `json:"unlinked,omitempty"`
 }
 
-// fsyncsPerElection is about how many fsyncs in a row a voter needs to join a new leader: for the epochs, the history and a new log file.
-const fsyncsPerElection = 4
-
 // Condition returns this server's condition. It reads only published values, so it never blocks.
 func (env *Environment) Condition() (c Condition) {
 	stall := env.Runtime.DiskStall()
@@ -39,8 +37,8 @@ func (env *Environment) Condition() (c Condition) {
 	if !member || !s.Voter() {
 		return c
 	}
-	limit := env.Config.Session.Tick * time.Duration(min(env.Config.Ensemble.InitLimit, env.Config.Ensemble.SyncLimit))
-	c.DiskSlow = c.LastFsyncMs*fsyncsPerElection > limit.Milliseconds()
+	tick, e := env.Config.Session.Tick.Milliseconds(), &env.Config.Ensemble
+	c.DiskSlow = c.LastFsyncMs > zab.SlowDiskLimit(tick*int64(e.InitLimit), tick*int64(e.SyncLimit))
 	c.Unsteady = env.Runtime.Clock.MonoUs() < s.UnsteadyUntilUs && s.State != messages.Leading
 	for _, id := range s.Members.Voters() {
 		if contact, _ := env.Board.Contact(id); id != s.ID && !contact.Up {

@@ -84,7 +84,7 @@ func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.
 	s := &Standing{Leader: leader, NoQuorum: !rule.Quorum(v.Reliable), ConditionsChecked: true}
 	for _, one := range m.Members {
 		x := Member{ID: one.ID, Role: one.Role.String(), InStep: v.Reliable(one.ID), SafeToStop: v.Survives(one.ID)}
-		stays := func(id messages.ServerID) bool { return id != one.ID && v.Reliable(id) }
+		stays := v.Remaining(one.ID)
 		switch {
 		case x.SafeToStop:
 		case rule.Quorum(stays):
@@ -105,11 +105,11 @@ func reason(id messages.ServerID, v tolerance.Voters) string {
 	for _, other := range v.Rule.Voters() {
 		switch {
 		case other == id:
-		case v.Reliable(other):
+		case v.Remaining(id)(other):
 			left = append(left, other)
 		case !tolerance.Working(v.Conditions[other]):
 			stalled = append(stalled, other)
-		case v.Conditions[other].DiskSlow:
+		case v.Reliable(other):
 			slow = append(slow, other)
 		default:
 			missing = append(missing, other)
@@ -125,7 +125,7 @@ func reason(id messages.ServerID, v tolerance.Voters) string {
 		text += "; unreachable or lagging: " + servers(missing)
 	}
 	if len(slow) > 0 {
-		text += "; very slow disk: " + servers(slow)
+		text += "; disk too slow for an election: " + servers(slow)
 	}
 	if len(stalled) > 0 {
 		text += "; stalled disk: " + servers(stalled)

@@ -29,6 +29,10 @@ func TestJudgeConditions(t *testing.T) {
 		"an unknown condition":  {func(_ *cluster.Status, c conditions) { delete(c, 3) }, []messages.ServerID{2, 3}, "could not elect"},
 		"a stalled disk": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{DiskStalled: true} },
 			[]messages.ServerID{3}, "stalled disk: server 3"},
+		"a follower's slow disk": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{DiskSlow: true} },
+			[]messages.ServerID{2, 3}, "too slow for an election: server 3"},
+		"the leader's slow disk": {func(_ *cluster.Status, c conditions) { c[1] = command.Condition{DiskSlow: true} },
+			[]messages.ServerID{1, 2, 3}, ""},
 		"a member that has just caught up": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{Unsteady: true} },
 			[]messages.ServerID{3}, "lagging: server 3"},
 		"no link between the followers": {func(_ *cluster.Status, c conditions) { c[2] = command.Condition{Unlinked: []int{3}} },
@@ -43,6 +47,9 @@ func TestJudgeConditions(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, id := range m.Voters() {
+			if known[id].DiskSlow && !standing.member(id).InStep {
+				t.Errorf("%s: server %d is not in sync", name, id)
+			}
 			if err := standing.CheckStop(id); (err == nil) != slices.Contains(c.safe, id) || err != nil && !strings.Contains(err.Error(), c.reason) {
 				t.Errorf("%s: stopping server %d: %v; want %v to be safe, and the reason %q", name, id, err, c.safe, c.reason)
 			}

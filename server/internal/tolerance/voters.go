@@ -29,12 +29,20 @@ type Voters struct {
 // Reliable reports whether a quorum can rely on a voter.
 func (v Voters) Reliable(id messages.ServerID) bool {
 	c := v.Conditions[id]
-	return v.InSync(id) && Working(c) && !c.DiskSlow && !c.Unsteady
+	return v.InSync(id) && Working(c) && !c.Unsteady
+}
+
+// Remaining returns the voters that a quorum can rely on after the loss of a server. A slow disk only delays writes, but it may prevent the
+// election that the loss of the leader requires.
+func (v Voters) Remaining(lost messages.ServerID) func(messages.ServerID) bool {
+	return func(id messages.ServerID) bool {
+		return id != lost && v.Reliable(id) && (lost != v.Leader || !v.Conditions[id].DiskSlow)
+	}
 }
 
 // Survives reports whether writes would continue after the loss of a server.
 func (v Voters) Survives(lost messages.ServerID) bool {
-	stays := func(id messages.ServerID) bool { return id != lost && v.Reliable(id) }
+	stays := v.Remaining(lost)
 	if stays(v.Leader) {
 		return v.Rule.Quorum(stays)
 	}
