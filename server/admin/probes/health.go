@@ -132,6 +132,7 @@ var (
 	errLeaderNotServing = errors.New("this server is the leader and does not serve clients (leaderServes=no)")
 	errDiskFull         = errors.New("not enough disk space for the transaction log: writes and new sessions are rejected")
 	errFollowersFull    = errors.New("too few followers have disk space for the transaction log: writes and new sessions are rejected")
+	errFollowersStalled = errors.New("too few followers are in sync and have a disk that responds: writes and new sessions wait")
 )
 
 // Ready checks whether the server would serve any client that connects now. It never blocks.
@@ -151,7 +152,7 @@ func (p *Prober) Ready() []Check {
 		if v.Role == stage.RoleReadOnly {
 			add("quorum", true, errReadOnly)
 		} else {
-			add("quorum", followersFull(p.env.Board.Status()), errFollowersFull)
+			checks = append(checks, Check{"quorum", followersProblem(p.env.Board.Status())})
 		}
 		add("clients", v.Role == stage.RoleLeader && !p.env.Config.Ensemble.LeaderServes, errLeaderNotServing)
 	}
@@ -178,15 +179,21 @@ func (p *Prober) diskProblem() error {
 	return nil
 }
 
-// followersFull reports whether a leader rejects writes because its followers with free space are no quorum.
-func followersFull(s cluster.Status) bool {
-	if !slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.DiskFull }) {
-		return false
+// followersProblem returns an error if this server leads, and the followers that can log transactions are no quorum with it.
+func followersProblem(s cluster.Status) error {
+	if s.State != messages.Leading {
+		return nil
 	}
-	rule, err := quorum.RuleOf(s.Members)
-	return err == nil && !rule.Quorum(func(id messages.ServerID) bool {
+	logs := func(id messages.ServerID) bool { // a learner whose disk has stalled is not Synced
 		return id == s.ID || slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.ID == id && l.Synced && !l.DiskFull })
-	})
+	}
+	switch rule, err := quorum.RuleOf(s.Members); {
+	case err != nil || rule.Quorum(logs):
+		return nil
+	case slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.DiskFull }):
+		return errFollowersFull
+	}
+	return errFollowersStalled
 }
 
 func (p *Prober) whyIdle() error {

@@ -14,6 +14,8 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -142,4 +144,27 @@ func TestShared(t *testing.T) {
 		}
 		all.Wait()
 	})
+}
+
+func TestReadyLeaderNeedsFollowersThatLog(t *testing.T) {
+	m, err := messages.ParseMembership("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		state    messages.ServerState
+		learners []zab.LearnerStatus
+		want     error
+	}{
+		"a follower":        {messages.Following, nil, nil},
+		"one stalled disk":  {messages.Leading, []zab.LearnerStatus{{ID: 2}, {ID: 3, Synced: true}}, nil},
+		"two stalled disks": {messages.Leading, []zab.LearnerStatus{{ID: 2}, {ID: 3}}, errFollowersStalled},
+		"a full disk":       {messages.Leading, []zab.LearnerStatus{{ID: 2, Synced: true, DiskFull: true}}, errFollowersFull},
+	} {
+		s := cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, State: c.state, Members: m}}
+		s.Learners = c.learners
+		if got := followersProblem(s); !errors.Is(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
 }

@@ -27,7 +27,7 @@
     GET /readyz:
       help: >-
         200 while the server serves clients. The probe fails on a read-only server, on a leader with `leaderServes=no`, when the disk is
-        full or stalled, and when a request processor hangs.
+        full or stalled, on a leader with too few followers whose disks work, and when a request processor hangs.
       parameters: *verbose
     GET /safe-to-stop:
       help: >-
