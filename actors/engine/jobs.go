@@ -38,3 +38,12 @@ func (j *Jobs) Failure(job Job) error {
 	err, _ := stored.(error)
 	return err
 }
+
+// Clear forgets the failures of all jobs with a name.
+func (j *Jobs) Clear(name string) {
+	for key := range j.failures.Range {
+		if job, _ := key.(Job); job.Name == name {
+			j.failures.Delete(job)
+		}
+	}
+}

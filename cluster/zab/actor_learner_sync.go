@@ -243,6 +243,7 @@ func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
 	}
 	state := a.state
 	a.state = nil
+	a.env.Runtime.Metrics.Jobs.Clear(engine.JobSyncLearner)
 	a.env.Status.PutPhase(PhaseBroadcast)
 	if a.start.InPlace == nil {
 		a.measure()

@@ -14,6 +14,7 @@ func (a *leaderActor) publishStatus() {
 	switch {
 	case a.core.Active():
 		phase = PhaseBroadcast
+		a.env.Runtime.Metrics.Jobs.Clear(engine.JobSync)
 	case a.core.inDiscovery():
 		phase = PhaseDiscovery
 	}
