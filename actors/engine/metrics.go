@@ -120,7 +120,7 @@ type Metrics struct {
 	MaxProposalSize            atomic.Int64
 	StartLoadMs, StartReplayMs atomic.Int64
 	StartReplayed              atomic.Int64
-	LastFsync                  atomic.Int64 // duration of the log's most recent fsync, which may be the probe of an idle log
+	LastFsync                  LastFsync
 	WritesRejectedDisk         Counter
 	WritesRejectedMemory       Counter
 	DiskFull                   atomic.Bool

@@ -188,7 +188,8 @@ func (a *syncActor) probe(ctx actor.Context, idle time.Duration) {
 	if err := a.log.Probe(); err != nil {
 		a.logFailed(ctx, fmt.Errorf("failed to sync the transaction log: %w", err))
 	}
-	a.env.Metrics.LastFsync.Store(a.env.Clock.MonoUs() - before)
+	now := a.env.Clock.MonoUs()
+	a.env.Metrics.LastFsync.Probed(now-before, now)
 }
 
 func (a *syncActor) sinceSync() int64 { return a.env.Clock.MonoUs() - a.synced }
@@ -236,7 +237,7 @@ func (a *syncActor) sync(ctx actor.Context) {
 	}
 	took := a.synced - before
 	a.env.Metrics.FsyncTime.Observe(took, 1)
-	a.env.Metrics.LastFsync.Store(took)
+	a.env.Metrics.LastFsync.Wrote(took, a.synced)
 	a.env.Metrics.Timeline.Synced(a.batch, before, a.synced)
 	a.measure()
 	if took/1000 > a.slowMs {

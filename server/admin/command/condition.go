@@ -17,7 +17,7 @@ type Condition struct {
 	DiskStalled bool `json:"disk_stalled"`
 	// SnapshotsStalled is true if a snapshot write or a read hangs. The server still logs transactions, but could not take a new role.
 	SnapshotsStalled bool `json:"snapshots_stalled"`
-	// LastFsyncMs is the duration of the log's most recent fsync. An idle log is probed, so the value is at most about syncLimit old.
+	// LastFsyncMs is the duration of the log's last fsync, or of a later probe if that took longer. It is 0 after a few minutes of neither.
 	LastFsyncMs int64 `json:"last_fsync_ms,omitempty"`
 	// DiskSlow is true if that fsync took so long that the server might not complete an election in time.
 	DiskSlow bool `json:"disk_slow,omitempty"`
@@ -32,7 +32,7 @@ type Condition struct {
 func (env *Environment) Condition() (c Condition) {
 	stall := env.Runtime.DiskStall()
 	c.DiskWaitSeconds, c.DiskStalled, c.SnapshotsStalled = int64(stall.Age/time.Second), stall.Stalled, stall.BackgroundStalled
-	c.LastFsyncMs = env.Runtime.Metrics.LastFsync.Load() / 1000
+	c.LastFsyncMs = env.Runtime.Metrics.LastFsync.Longest(env.Runtime.Clock.MonoUs()) / 1000
 	s, member := env.Ensemble()
 	if !member || !s.Voter() {
 		return c
