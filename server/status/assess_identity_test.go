@@ -107,6 +107,16 @@ func TestWhenRecoveryIsSuggested(t *testing.T) {
 		"a member was seen lately":               {func(w *world) { w.survivor(90); w.answers[3].RecentContact = true }, false},
 		"a leader answers":                       {func(w *world) { w.gone(2, 3); w.facts(1).StateSeconds = 3600 }, false},
 		"a server is being refused":              {func(w *world) { w.survivor(90); w.facts(2).Refusals = []Refusal{{Server: 1}} }, false},
+		"one member has just stopped, and one is damaged": {func(w *world) {
+			w.gone(1)
+			w.answers[1].RecentContact = true
+			w.looks(2, 2)
+			w.looks(3, 90).Excluded = &Exclusion{Kind: "damaged"}
+		}, false},
+		"a majority is damaged": {func(w *world) {
+			w.gone(1)
+			w.looks(2, 2).Excluded, w.looks(3, 2).Excluded = &Exclusion{Kind: "damaged"}, &Exclusion{Kind: "damaged"}
+		}, true},
 		"the only other member has a new disk": {func(w *world) {
 			w.gone(1)
 			w.looks(2, 90)

@@ -118,7 +118,7 @@ func (a *assessment) noQuorum() {
 	next, advice := watchCommand, "start them"
 	a.Uncertain = a.rule.Quorum(a.unseen)
 	switch {
-	case a.majorityGone() || a.guardWaits():
+	case a.majorityGone() || (a.guardWaits() && !a.worthWaiting(silent)):
 		next, advice = recoverCommand, "start them, or recover without them if they are permanently lost"
 	case a.unresolved() != "":
 		advice = "restore DNS, and start them if they are not running"
@@ -136,6 +136,14 @@ func (a *assessment) noQuorum() {
 // absent voters are no quorum then, so a recovery cannot create a second leader.
 func (a *assessment) guardWaits() bool {
 	return a.Leader == 0 && a.rule.Quorum(func(id messages.ServerID) bool { return a.available(id) || a.lacksData(id) })
+}
+
+// worthWaiting reports whether the silent voters would complete a quorum that has its data, and have been missed for less than
+// recoverAfter.
+func (a *assessment) worthWaiting(silent []messages.ServerID) bool {
+	waited := slices.ContainsFunc(a.respondingVoters(), func(f *Facts) bool { return f.StateSeconds >= int64(recoverAfter/time.Second) })
+	return a.rule.Quorum(func(id messages.ServerID) bool { return !a.lacksData(id) }) &&
+		(!waited || slices.ContainsFunc(silent, func(id messages.ServerID) bool { return a.answers[id].RecentContact }))
 }
 
 // lacksData reports whether a voter has no vote only because it has lost its data.

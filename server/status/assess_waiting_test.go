@@ -94,6 +94,11 @@ func TestHeadlines(t *testing.T) {
 		}, Down, "the ensemble ids differ"},
 		"standalone data": {three, func(w *world) { w.allLook(); w.gone(1); w.facts(3).Excluded = &Exclusion{Kind: "standalone_data"} },
 			Down, "server 3 has standalone data"},
+		"all are damaged": {three, func(w *world) {
+			for id := range w.answers {
+				w.looks(id, 1).Excluded = &Exclusion{Kind: "damaged"}
+			}
+		}, Down, "servers 1, 2, 3 each have damaged files"},
 		"different lists": {three, func(w *world) { w.allLook(); w.facts(3).Membership = five + "version=0" }, Down, "membership lists differ"},
 		"a copy": {three, func(w *world) { w.allLook(); w.facts(1).Refusals = []Refusal{{Server: 3}} },
 			Down, "may be a copy"},
