@@ -148,6 +148,7 @@ type loader struct {
 	problems []Problem
 	// transient is a failure that may be the cause of the problems, or nil; see Transient.
 	transient error
+	idProblem *Problem // why the myid file, which exists, gives no id
 
 	env       map[string]string // the environment, after the files that ZooKeeper's scripts include
 	scripts   map[string]string // variable → the file of these that set it

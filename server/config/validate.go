@@ -71,7 +71,8 @@ func (l *loader) applyID() {
 		return
 	}
 	if err != nil {
-		l.problems = append(l.problems, Problem{Source: path, Text: "cannot read the file: " + err.Error()})
+		l.idProblem = &Problem{Source: path, Text: "cannot read the file: " + err.Error()}
+		l.problems = append(l.problems, *l.idProblem)
 		return
 	}
 	first, _, _ := strings.Cut(string(messages.DecodeText(text)), "\n")
@@ -79,13 +80,18 @@ func (l *loader) applyID() {
 	id, err := strconv.Atoi(first)
 	switch {
 	case err != nil || id < 0 || id > messages.MaxServerID:
+		text := fmt.Sprintf("invalid server id %.20q", first)
+		if strings.Trim(first, "\x00") == "" {
+			text = "no server id, because the line is empty or has only zero bytes"
+		}
+		text += fmt.Sprintf("; the first line must be a number from 1 to %d", messages.MaxServerID)
+		l.idProblem = &Problem{Source: path + ":1", Text: text}
 		// A server without an ensemble does not need its id; a stray file must not keep it from starting.
-		text := fmt.Sprintf("invalid server id %.20q; the first line must be a number from 1 to %d", first, messages.MaxServerID)
 		if len(c.Ensemble.Membership.Members) == 0 {
 			l.warnings = append(l.warnings, Warning{Source: path + ":1", Text: text})
 			return
 		}
-		l.problems = append(l.problems, Problem{Source: path + ":1", Text: text})
+		l.problems = append(l.problems, *l.idProblem)
 	case given && id != c.Ensemble.MyID && entry.origin.kind == originZoo && entry.origin.name != "ZOOKEEPER_SERVER_ID":
 		l.warn(entry.origin, "", fmt.Sprintf("id %d is ignored because %s contains %d and takes precedence, as in ZooKeeper's "+
 			"images", c.Ensemble.MyID, path, id))
@@ -305,6 +311,12 @@ func (l *loader) validateEnsemble() {
 		return // Where the file myid should be isn't known either, or who this server is.
 	}
 	myidPath := filepath.Join(c.Data.Dir, "myid")
+	if !e.HasID && l.idProblem != nil {
+		if !slices.Contains(l.problems, *l.idProblem) {
+			l.problems = append(l.problems, *l.idProblem)
+		}
+		return
+	}
 	if !e.HasID {
 		if len(l.problems) == 0 && !l.hasData(c.Data.Dir) {
 			l.transient = errDataDir // a volume that is not mounted yet looks the same
