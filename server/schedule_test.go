@@ -11,6 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/backup"
@@ -122,6 +124,33 @@ func TestBackupsAreSavedOnTime(t *testing.T) {
 	}
 	if asked < 10 {
 		t.Errorf("only %d moments could be asked for", asked)
+	}
+}
+
+// TestRepairLeadsToBackup damages a segment that is not archived yet. The schedule may or may not meet the damage before the repair.
+func TestRepairLeadsToBackup(t *testing.T) {
+	t.Parallel()
+	for _, met := range []bool{false, true} {
+		s := newScheduled(t, config.Schedule{Interval: time.Hour}, config.Retention{Count: 3})
+		s.checkAfter(0)
+		s.finishSegment()
+		store := s.env.Store
+		segments, err := txnlog.ListSegments(s.disk, store.Dir().LogDir)
+		disktest.Must(t, err)
+		damaged := segments[len(segments)-2].Path
+		disktest.Flip(t, s.disk, damaged, 70, 1)
+		if met {
+			s.Check(t.Context())
+		}
+		if store.CheckFile(damaged) == nil {
+			t.Fatal("the damage was not found")
+		}
+		servertest.Eventually(t, "the repair", func() bool { _, total := store.Repairs(); return total > 0 })
+		s.checkAfter(time.Second)
+		s.checkAfter(time.Second)
+		if files := s.files(); len(files) != 2 || files[1].Info.Zxid != s.env.View().LastZxid() {
+			t.Errorf("met %v: the backups are %+v", met, files)
+		}
 	}
 }
 

@@ -68,6 +68,8 @@ type Schedule struct {
 	checked   localState // before the last successful check
 	checkedAt time.Time
 	bridgedAt time.Time // of the last backup that was saved because of a gap in the archive
+	repairs   int64     // the store's number of repairs at the last check
+	repaired  bool      // a repair may have moved log files aside that were not archived
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
@@ -125,7 +127,7 @@ func (s *Schedule) Run(ctx context.Context) {
 // Check performs any backup, archiving or cleanup that is due.
 func (s *Schedule) Check(ctx context.Context) {
 	now, seen := s.o.Now(), s.observe()
-	if now.Before(s.notBefore) || s.idle(seen, now) {
+	if !s.noticeRepairs() && (now.Before(s.notBefore) || s.idle(seen, now)) {
 		return
 	}
 	err := errors.New("the backup schedule panicked; see the log")
@@ -144,6 +146,14 @@ func (s *Schedule) Check(ctx context.Context) {
 	if failed() {
 		s.o.Log.Error().Err(err).Str("folder", s.o.Dir).Msgf("scheduled backup failed; retrying in %v", retryAfter)
 	}
+}
+
+// noticeRepairs reports whether the store has repaired damage since the last call.
+func (s *Schedule) noticeRepairs() bool {
+	recent, total := s.o.Store.Repairs()
+	found := slices.ContainsFunc(recent[max(len(recent)-int(total-s.repairs), 0):], func(r persistence.Repair) bool { return !r.Routine })
+	s.repairs, s.repaired = total, s.repaired || found
+	return found
 }
 
 // localState is the part of a server's state whose changes give the schedule work.
@@ -207,6 +217,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
+	s.repaired = false
 	var pruneErr error // it must not stop the archiving
 	if s.mustPrune {
 		pruneErr = s.prune(place, scheduled(h.Backups), now)
@@ -224,8 +235,11 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 }
 
 // mustBridge reports whether a backup is needed now because the archive cannot be continued without a gap. In a directory, only a failure
-// counts as a cause: if each member has its own directory, every change of the leader leaves such a gap.
+// or a repair counts as a cause: if each member has its own directory, every change of the leader leaves such a gap.
 func (s *Schedule) mustBridge(h *lineage.History, now time.Time) (bool, error) {
+	if s.repaired && (h.Own == nil || len(h.Own.Segments) == 0 || h.Detached()) {
+		return true, nil
+	}
 	failed := s.Problem() != nil && !errors.Is(s.Problem(), errBehind)
 	if !failed && !bucket.IsURL(s.o.Dir) || !h.Detached() {
 		return false, nil
