@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/snapshot"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -65,10 +65,12 @@ func (d *damageList) problem(name string) string {
 
 func (d *damageList) has(name string) bool { return d.problem(name) != "" }
 
-func (d *damageList) attempted(err error) {
+// attempted records the result of an attempt, and reports whether it is the first of a series of failures.
+func (d *damageList) attempted(err error) (first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.failure = err
+	first, d.failure = err != nil && d.failure == nil, err
+	return first
 }
 
 // in returns the damaged files of a directory, sorted.
@@ -157,8 +159,7 @@ func (g *Guard) seal() error {
 }
 
 func (s *Store) repairEnded(err error) {
-	s.files.damage.attempted(err)
-	if err != nil {
+	if s.files.damage.attempted(err) {
 		s.o.Notice(fmt.Sprintf("failed to repair damaged files in %s; will retry: %v", s.dir.EpochDir, err))
 	}
 }
@@ -167,15 +168,16 @@ func (s *Store) repairEnded(err error) {
 // a damaged one are moved too, oldest first, because earlier releases would synchronize learners incorrectly from a log with a gap.
 func (s *Store) moveDamaged(zxid messages.Zxid, segments []txnlog.Segment) error {
 	// If the disk cannot read any file at the moment, the older files are probably intact.
-	r, err := snapshot.Open(s.device, s.snapshotPath(zxid), s.dir.DatabaseID)
-	if err != nil {
+	if err := s.readWhole(s.device, s.snapshotPath(zxid)); err != nil {
+		if errors.Is(err, disk.ErrDamaged) {
+			s.files.damage.add(s.snapshotPath(zxid), problemOf(err))
+		}
 		return err
 	}
-	_ = r.Close()
 	var files []string
 	var problem error
 	for _, name := range slices.Concat(s.files.damage.in(s.dir.SnapshotDir), s.files.damage.in(s.dir.LogDir)) {
-		found := s.CheckFile(name)
+		found := s.checkDevice(name)
 		i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
 		switch {
 		case found == nil:

@@ -190,19 +190,52 @@ func TestIntactFilesAndValidEditsAreLeftAlone(t *testing.T) {
 	if recent, _ := s.Repairs(); len(recent) > 0 || s.fault.Failed() != 1 {
 		t.Errorf("repairs %v after %d failed reads", recent, s.fault.Failed())
 	}
+	if id, ok := s.StoredID(); id != 2 || !ok {
+		t.Errorf("the stored id is %d, %v", id, ok)
+	}
 }
 
 func TestReadErrorsOfAllFilesMoveNothing(t *testing.T) {
 	s := newRunningStore(t)
+	logged := 0
+	s.o.Notice = func(text string) { logged += strings.Count(text, "failed to repair") }
 	s.fault.Inject(disk.Fault{Op: disk.OpRead, Pattern: "[ls]*", Err: syscall.EIO})
-	if s.maintain() == nil {
-		t.Error("the repair does not report its failure")
+	if err := s.maintain(); err == nil || logged != 1 {
+		t.Errorf("the repair reports %v, and has logged %d failures", err, logged)
 	}
 	s.fault.Clear()
 	disktest.Must(t, s.maintain())
 	if segments, err := txnlog.ListSegments(s.mem, s.dir.LogDir); len(segments) != 3 || s.damaged() {
 		t.Errorf("segments %v, %v; damaged: %v", segments, err, s.damaged())
 	}
+}
+
+func TestDamagedNewSnapshotReplacesNoSegment(t *testing.T) {
+	s := newRunningStore(t)
+	damageKinds["flipped"](s, finishedSegment)
+	if s.CheckFile(finishedSegment) == nil {
+		t.Fatal("the damage was not found")
+	}
+	zxid := s.r.Tree.LastZxid()
+	finish, err := s.guard.RepairDamage(s.now, zxid)
+	disktest.Must(t, errors.Join(err, s.WriteSnapshot(s.r.Tree)))
+	disktest.Flip(t, s.mem, s.snapshotPath(zxid), 500, 1)
+	finish(zxid, nil)
+	if _, failure := s.Damage(); failure == nil || len(s.dir.listKept()) > 0 {
+		t.Fatalf("failure %v, moved %v", failure, s.dir.listKept())
+	}
+	disktest.Must(t, s.maintain())
+	if s.damaged() || !s.restart(nil) {
+		t.Error("the next attempt has not repaired the files")
+	}
+}
+
+func TestCheckOfAnIntactFileUsesTheCache(t *testing.T) {
+	s := newRunningStore(t)
+	device := disk.NewFaultFS(s.mem)
+	device.Inject(disk.Fault{Op: disk.OpRead, Pattern: path.Base(finishedSegment), Err: syscall.EIO})
+	s.device = device
+	disktest.Must(t, s.CheckFile(finishedSegment))
 }
 
 func TestRepairsAreRateLimited(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 const (
 	// truncatedInfix follows the number in the name of a kept file with records that a leader's history has replaced.
 	truncatedInfix = "truncated."
-	// The limits for kept files. They do not apply to the newest number or to the newest repair.
+	// The limits for kept files. The newest repair and the newest other number always stay, and their bytes do not count.
 	maxKeptNumbers = 16
 	maxKeptBytes   = 1 << 30
 )
@@ -141,51 +141,87 @@ func (d *DataDir) listKept() (files []keptFile) {
 	return files
 }
 
-// TrimKept removes the kept files that exceed the limits, and those whose space the next log segment or snapshot needs. If full is true, an
-// operation is waiting for space, and at least one file is removed. Any goroutine may call it. It does no I/O if there are no kept files.
+// TrimKept removes the kept files that exceed the limits, and those whose space the next log segment or snapshot needs. If full is true,
+// the log has just failed to reserve space, and more is removed. Otherwise it does no I/O without kept files. Any goroutine may call it.
 func (s *Store) TrimKept(full bool) {
-	if s.files.noneKept.Swap(true) {
-		return
+	if full {
+		s.trimKept(s.dir.LogDir)
+	} else {
+		s.trimKept("")
+	}
+}
+
+// trimKept is TrimKept, and reports whether it has removed a file. failed is the directory in which a write has found no space, or "".
+func (s *Store) trimKept(failed string) (removed bool) {
+	if s.files.noneKept.Swap(true) && failed == "" {
+		return false
 	}
 	defer s.operations.End(s.operations.Begin(false)) // the log's owner may be waiting
 	files := s.dir.listKept()
 	if len(files) == 0 {
-		return
+		return false
 	}
 	s.files.noneKept.Store(false)
-	keep, numbers, bytes := 0, 0, int64(0)
+	remove := func(f keptFile) bool {
+		if s.o.FS.Remove(f.path) != nil {
+			return false
+		}
+		s.o.Notice(fmt.Sprintf("removed %s to limit the disk space of kept files", f.path))
+		removed = true
+		return true
+	}
+	var staying []keptFile
+	numbers, bytes := 0, int64(0)
 	for i, f := range files {
 		if i == 0 || f.number != files[i-1].number {
 			numbers++
 		}
-		bytes += f.size
-		if numbers <= 2 || (numbers <= maxKeptNumbers && bytes <= maxKeptBytes) {
-			keep++
+		if numbers > 2 {
+			if numbers > maxKeptNumbers || bytes+f.size > maxKeptBytes {
+				remove(f)
+				continue
+			}
+			bytes += f.size
+		}
+		staying = append(staying, f)
+	}
+	forLog, forData := s.spaceNeeded(failed)
+	for _, f := range slices.Backward(staying) {
+		short := forData
+		if path.Dir(f.path) == s.dir.LogDir {
+			short = forLog
+		}
+		if *short > 0 && f.size >= min(*short/100, minSpaceGain) && remove(f) { // a tiny file would not help, and may be a last copy
+			*short -= f.size
 		}
 	}
-	if full {
-		keep = min(keep, len(files)-1)
-	}
-	short := s.spaceNeeded()
-	for i, f := range slices.Backward(files) {
-		if (i >= keep || short > 0) && s.o.FS.Remove(f.path) == nil {
-			short -= f.size
-			s.o.Notice(fmt.Sprintf("removed %s to limit the disk space of kept files", f.path))
-		}
-	}
+	return removed
 }
 
-// spaceNeeded returns how many more bytes must be free for the log's next reservation and for another snapshot.
-func (s *Store) spaceNeeded() (bytes int64) {
+// spaceNeeded returns how many more bytes must be free on the log's disk for its next reservation, and on the data disk for another
+// snapshot. If they are the same disk, both results point to one number.
+//
+// A write that has failed may need more than that, for example for the leader's snapshot. The free space in its directory must therefore at
+// least double, which bounds the number of failed transfers.
+func (s *Store) spaceNeeded(failed string) (forLog, forData *int64) {
+	forLog, forData = new(int64), new(int64)
 	o, err := s.logOptions()
-	if err != nil {
-		return 0
+	logFree, logErr := s.o.FS.Free(s.dir.LogDir)
+	dataFree, dataErr := s.o.FS.Free(s.dir.SnapshotDir)
+	if cmp.Or(err, logErr, dataErr) != nil {
+		return forLog, forData
 	}
 	_, size := s.NewestSnapshot()
-	for _, dir := range []string{s.dir.LogDir, s.dir.SnapshotDir} {
-		if free, err := s.o.FS.Free(dir); err == nil {
-			bytes = max(bytes, o.GrowBytes+o.MinFreeBytes+size-free)
-		}
+	*forLog, *forData = o.GrowBytes+o.MinFreeBytes-logFree, size-dataFree
+	if logFree == dataFree || cmp.Or(s.o.LogDir, s.o.DataDir) == s.o.DataDir {
+		*forLog += size
+		forData = forLog
 	}
-	return bytes
+	switch failed {
+	case s.dir.LogDir:
+		*forLog = max(*forLog, logFree, 1)
+	case s.dir.SnapshotDir:
+		*forData = max(*forData, dataFree, 1)
+	}
+	return forLog, forData
 }

@@ -27,19 +27,24 @@ type Shortage struct {
 	log   *txnlog.Log
 	free  int64 // in bytes; -1 if there was no space even for a small file or the log
 	since int64 // monotonic microseconds
+	freed bool  // kept files were removed after the failure
 }
 
-// Shortage records that work has just failed with disk.ErrFull. now is in monotonic microseconds.
+// Shortage records that work has just failed with disk.ErrFull, and removes kept files to make room for the next attempt. now is in
+// monotonic microseconds.
 func (s *Store) Shortage(log *txnlog.Log, now int64) *Shortage {
 	f := &Shortage{store: s, log: log, since: now}
 	f.free = f.measure()
+	if f.free >= 0 && !f.freed { // the log has room, so a snapshot did not fit
+		f.freed = s.trimKept(s.dir.SnapshotDir)
+	}
 	return f
 }
 
 // Over reports whether the shortage may be over, so that the failed operation is worth retrying.
 func (f *Shortage) Over(now int64) bool {
 	free := f.measure()
-	return free >= 0 && (f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
+	return free >= 0 && (f.freed || f.free < 0 || free >= f.free+minSpaceGain || now-f.since >= shortageRetryUs)
 }
 
 // SaveLater is called when a member that followed in memory has disk space again. At the next Recover, Resume or Close, when no stage
@@ -64,17 +69,26 @@ func (f *Shortage) save(t *tree.Tree) error {
 		return err // these cases need the checks of a regular synchronization
 	}
 	previous, _ := f.store.NewestSnapshot()
-	if err := f.store.WriteSnapshot(t); err != nil {
+	err = f.store.WriteSnapshot(t)
+	for errors.Is(err, disk.ErrFull) && f.store.trimKept(f.store.dir.SnapshotDir) {
+		err = f.store.WriteSnapshot(t)
+	}
+	if err != nil {
 		return err
 	}
 	return f.store.resetLog(f.log, previous, last)
 }
 
 // measure returns the number of free bytes on the data disk or the log disk, whichever has fewer. It returns -1 if the log has no space
-// or a small file cannot be written.
+// or a small file cannot be written. Kept files give way to both.
 func (f *Shortage) measure() int64 {
 	fsys, dir := f.store.o.FS, f.store.dir
-	if _, err := f.log.Headroom(); errors.Is(err, disk.ErrFull) {
+	_, err := f.log.Headroom()
+	for errors.Is(err, disk.ErrFull) && f.store.trimKept(dir.LogDir) {
+		f.freed = true
+		_, err = f.log.Headroom()
+	}
+	if errors.Is(err, disk.ErrFull) {
 		return -1
 	}
 	name := path.Join(dir.EpochDir, "space"+disk.TempSuffix)
@@ -84,6 +98,7 @@ func (f *Shortage) measure() int64 {
 		disk.Discard(fsys, file, name)
 	}
 	if errors.Is(err, disk.ErrFull) {
+		f.store.trimKept(dir.SnapshotDir)
 		return -1
 	}
 	minFree := int64(math.MaxInt64 - minSpaceGain)

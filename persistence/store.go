@@ -52,7 +52,8 @@ type Store struct {
 	operations *Operations
 	repairs    repairJournal
 
-	device       disk.FS // reads past the page cache, and is not recorded in operations
+	cached       disk.FS // is not recorded in operations
+	device       disk.FS // the same, and reads past the page cache
 	written      txnlog.Extent
 	verification verification
 	repairLimit  rateLimit // belongs to the log's owner
@@ -93,7 +94,7 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	s := &Store{o: o, dir: dir, files: files, operations: recording.ops, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
 	}}
-	s.purger.removable, s.device = s.removable, disk.Uncached(recording.FS)
+	s.purger.removable, s.cached, s.device = s.removable, recording.FS, disk.Uncached(recording.FS)
 	s.prepared.Store(o.Import.Prepared)
 	s.o.Import.Prepared = nil
 	if dir.rebuilt {
@@ -140,8 +141,9 @@ func writeTree(w *snapshot.Writer, t *tree.Tree) (err error) {
 	return err
 }
 
-// CreateSnapshot begins a snapshot at a zxid.
+// CreateSnapshot begins a snapshot at a zxid, after removing the kept files whose space it probably needs.
 func (s *Store) CreateSnapshot(zxid messages.Zxid) (*snapshot.Writer, error) {
+	s.TrimKept(false)
 	return snapshot.Create(snapshot.Options{
 		FS: s.o.FS, Dir: s.dir.SnapshotDir, DatabaseID: s.dir.DatabaseID, Zxid: uint64(zxid), Compress: s.o.Compress,
 		Check: func(string) error { return s.replaceDamaged(s.snapshotPath(zxid)) },

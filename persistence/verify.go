@@ -8,7 +8,10 @@ import (
 	"math"
 	"path"
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -66,7 +69,7 @@ func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {
 		}
 		v.closeFile()
 		if !errors.Is(err, io.EOF) {
-			_ = s.CheckFile(name) // the error may be transient, or the file may have been truncated or purged in the meantime
+			_ = s.checkDevice(name) // the error may be transient, or the file may have been truncated or purged in the meantime
 		}
 		v.files = v.files[1:]
 		complete = len(v.files) == 0
@@ -77,7 +80,7 @@ func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {
 func (s *Store) continueCheck(name string, maxBytes int64) (int64, error) {
 	v := &s.verification
 	if v.open == nil {
-		check, err := s.openCheck(name)
+		check, err := s.openCheck(s.device, name)
 		if err != nil {
 			return 0, err
 		}
@@ -117,9 +120,9 @@ func (s *Store) filesToVerify(base uint64, pass int) (needed []string) {
 	return needed
 }
 
-func (s *Store) openCheck(name string) (fileCheck, error) {
+func (s *Store) openCheck(fsys disk.FS, name string) (fileCheck, error) {
 	if path.Dir(name) == s.dir.SnapshotDir {
-		r, err := snapshot.Open(s.device, name, s.dir.DatabaseID)
+		r, err := snapshot.Open(fsys, name, s.dir.DatabaseID)
 		return snapshotCheck{r}, err
 	}
 	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir) // a failure is no evidence against this file
@@ -127,7 +130,7 @@ func (s *Store) openCheck(name string) (fileCheck, error) {
 	if i < 0 {
 		return nil, fs.ErrNotExist
 	}
-	return txnlog.OpenVerifier(s.device, segments[i:], s.dir.DatabaseID, &s.written)
+	return txnlog.OpenVerifier(fsys, segments[i:], s.dir.DatabaseID, &s.written)
 }
 
 type snapshotCheck struct{ *snapshot.Reader }
@@ -143,15 +146,32 @@ func (c snapshotCheck) Step(maxBytes int64) (n int64, err error) {
 }
 
 // CheckFile verifies a whole snapshot or log segment of this store. If the file is damaged or unreadable, CheckFile requests a repair and
-// returns the problem. A file that does not exist is not an error. Any goroutine may call it.
+// returns the problem. A file that does not exist is not an error. It reads through the page cache. Any goroutine may call it.
 func (s *Store) CheckFile(name string) error {
-	check, err := s.openCheck(name)
-	if err == nil {
-		_, err = check.Step(math.MaxInt64)
-		_ = check.Close()
+	if s.readWhole(s.cached, name) == nil {
+		return nil
 	}
+	return s.checkDevice(name)
+}
+
+// readWhole returns nil if it can read and verify a whole snapshot or log segment.
+func (s *Store) readWhole(fsys disk.FS, name string) error {
+	check, err := s.openCheck(fsys, name)
+	if err != nil {
+		return err
+	}
+	defer check.Close()
+	if _, err := check.Step(math.MaxInt64); !errors.Is(err, io.EOF) {
+		return err
+	}
+	return nil
+}
+
+// checkDevice is like CheckFile, but reads past the page cache.
+func (s *Store) checkDevice(name string) error {
+	err := s.readWhole(s.device, name)
 	switch {
-	case errors.Is(err, io.EOF), errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrFiles):
+	case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrFiles):
 		return nil
 	case errors.Is(err, disk.ErrDamaged):
 		err = errors.New(problemOf(err))
@@ -160,6 +180,18 @@ func (s *Store) CheckFile(name string) error {
 	}
 	s.files.damage.add(name, err.Error())
 	return err
+}
+
+// StoredID returns the id that the file myid had at its last verification. ok is false if it had none. Any goroutine may call it, and it
+// never waits for the disk.
+func (s *Store) StoredID() (id int, ok bool) {
+	f := s.files.smallFiles()[path.Join(s.o.DataDir, myIDName)]
+	if f == nil {
+		return 0, false
+	}
+	first, _, _ := strings.Cut(string(messages.DecodeText(f.contents)), "\n")
+	id, err := strconv.Atoi(strings.TrimSpace(first))
+	return id, err == nil
 }
 
 // Suspect checks the files that may have caused an error in reading the log or a snapshot. It reports whether one of them is damaged,
@@ -176,7 +208,7 @@ func (s *Store) Suspect(err error) (damaged bool) {
 	case !errors.Is(err, io.EOF):
 		return false
 	}
-	check := func(name string) bool { return s.files.damage.has(name) || s.CheckFile(name) != nil }
+	check := func(name string) bool { return s.files.damage.has(name) || s.checkDevice(name) != nil }
 	if path.Dir(name) == s.dir.SnapshotDir {
 		return check(name)
 	}

@@ -168,7 +168,6 @@ func (a *syncActor) check(ctx actor.Context) {
 		return
 	}
 	a.checkAfter(ctx, checkInterval)
-	a.env.Store.TrimKept(a.repair.shortage != nil || (a.env.Recovery.Full != nil && !a.relieved))
 	if a.repair.needed {
 		a.repair.slow = true
 		a.beginRepair(ctx)
@@ -309,6 +308,9 @@ func (a *syncActor) roll(ctx actor.Context) {
 // available.
 func (a *syncActor) reportSpace(ctx actor.Context) {
 	room, err := a.log.Headroom()
+	if noRoom := errors.Is(err, disk.ErrFull); noRoom || len(a.waiting) > 0 {
+		a.env.Store.TrimKept(noRoom)
+	}
 	full := len(a.waiting) > 0 || (err != nil && room < headroomLow)
 	if shortage := a.env.Recovery.Full; shortage != nil { // this server is following the leader without logging
 		a.relieved = a.relieved || shortage.Over(a.env.Clock.MonoUs())

@@ -54,6 +54,7 @@ var publicTexts = map[string]string{
 	"files_damaged":            "it has damaged files",
 	"files_repaired":           "it has repaired damaged files",
 	"damage_recurs":            "it repairs damaged files repeatedly",
+	"id_changed":               "its myid file no longer has its id",
 	"log_truncated":            "it has truncated its log to match the leader",
 	"snapshot_failing":         "it cannot write snapshots",
 	"purge_failing":            "it cannot remove old snapshots and logs",

@@ -33,12 +33,14 @@ const (
 type journal interface {
 	Repairs() (recent []persistence.Repair, total int64)
 	Damage() (problems []string, failure error)
+	StoredID() (id int, ok bool)
 }
 
 // reporter adds the time to the store's repairs. It is safe for concurrent use.
 type reporter struct {
 	store journal
 	now   func() time.Duration // monotonic
+	id    *int                 // of this member; nil for a standalone server
 
 	mu                   sync.Mutex
 	seen                 int64
@@ -59,6 +61,9 @@ type entry struct {
 func Start(env *command.Environment) (feature.Parts, error) {
 	clock, rate := env.Runtime.Clock, env.Config.Data.VerifyRate
 	r := &reporter{store: env.Store, now: func() time.Duration { return time.Duration(clock.MonoUs()) * time.Microsecond }}
+	if e := env.Config.Ensemble; e.HasID && e.Distributed() {
+		r.id = &e.MyID
+	}
 	var verified, lastPassMs atomic.Int64
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "verifier", Interval: time.Second, Run: func(context.Context) {
 		r.update()
@@ -134,6 +139,10 @@ func (r *reporter) findings() (all []feature.Finding) {
 			text = problems[0] + "; the repair has failed and will be retried: " + failure.Error()
 		}
 		add("files_damaged", true, text, help)
+	}
+	if id, ok := r.store.StoredID(); ok && r.id != nil && id != *r.id {
+		add("id_changed", true, fmt.Sprintf("the file myid contains %d, but this server runs as %d; correct the file before the next start",
+			id, *r.id), help)
 	}
 	repairs, truncations := r.update()
 	now := r.now()

@@ -14,16 +14,18 @@ type fakeJournal struct {
 	repairs  []persistence.Repair
 	problems []string
 	failure  error
+	id       int
 }
 
 func (j *fakeJournal) Repairs() ([]persistence.Repair, int64) {
 	return j.repairs, int64(len(j.repairs))
 }
 func (j *fakeJournal) Damage() ([]string, error) { return j.problems, j.failure }
+func (j *fakeJournal) StoredID() (int, bool)     { return j.id, j.id != 0 }
 
 func TestFindings(t *testing.T) {
 	j, now := &fakeJournal{}, time.Duration(0)
-	r := &reporter{store: j, now: func() time.Duration { return now }}
+	r := &reporter{store: j, id: new(1), now: func() time.Duration { return now }}
 	expect := func(want ...string) {
 		t.Helper()
 		var got []string
@@ -35,6 +37,9 @@ func TestFindings(t *testing.T) {
 		}
 	}
 	expect()
+	j.id = 3
+	expect("id_changed true")
+	j.id = 1
 	j.problems, j.failure = []string{"log.1 is damaged"}, errors.New("no space")
 	expect("files_damaged true")
 	j.problems, j.repairs = nil, append(slices.Repeat([]persistence.Repair{{Routine: true}}, recurringRepairs), persistence.Repair{})
