@@ -108,7 +108,8 @@ func (w *watch) suspect(e Ensemble, now int64) {
 		s := d.suspicions[id]
 		return id == d.o.Self || e.HasNextLeader(id) || (s.Leader == w.leader && s.Term == w.term && now-s.at <= w.waitMs())
 	}
-	if d.leader == w.leader && isQuorum(e.Rules, hasLost) && d.o.Contacts.abandon(w.leader, w.heardAt) {
+	early := w.waitMs() < d.o.SyncLimitMs // otherwise the learner's own limit applies, and the lease relies on that
+	if early && d.leader == w.leader && isQuorum(e.Rules, hasLost) && d.o.Contacts.abandon(w.leader, w.heardAt) {
 		d.departure = &departure{leader: w.leader, incarnation: d.incarnations[w.leader], heardAt: w.heardAt, waitedMs: w.waitMs()}
 		d.out.Events = append(d.out.Events, Abandoned{Leader: w.leader})
 	}

@@ -127,7 +127,7 @@ func TestSuggestedCommandsResolve(t *testing.T) {
 				m.Start()
 			}
 			runInShell(t, awaitSuggestion(t, target(), c.headline, func() {
-				if len(c.wiped) < 2 { // the status first waits for the absent members
+				if len(c.wiped) == 0 {
 					skipped.Add(int64(time.Minute))
 				}
 			}))
