@@ -61,7 +61,8 @@ func (w *recordingFS) Rename(oldName, newName string) error {
 
 // Remove implements disk.FS.
 func (w *recordingFS) Remove(name string) error {
-	defer w.ops.End(w.ops.Begin(true))
+	purged := path.Ext(name) != disk.TempSuffix // a writer removes its temporary file before it creates that file again
+	defer w.ops.End(w.ops.Begin(purged || w.background(name)))
 	return w.FS.Remove(name)
 }
 
