@@ -138,9 +138,13 @@ func (a *assessment) guardWaits() bool {
 	return a.Leader == 0 && a.rule.Quorum(func(id messages.ServerID) bool { return a.available(id) || a.lacksData(id) })
 }
 
-// worthWaiting reports whether the silent voters would complete a quorum that has its data, and have been missed for less than
-// recoverAfter.
+// worthWaiting reports whether a damaged voter could repair itself once the silent voters have returned, and those have been missed for
+// less than recoverAfter. No operator has caused that situation, so a recovery must not be the first advice.
 func (a *assessment) worthWaiting(silent []messages.ServerID) bool {
+	damaged := func(f *Facts) bool { return f.Excluded != nil && f.Excluded.Kind == string(cluster.ExcludedDamaged) }
+	if !slices.ContainsFunc(a.respondingVoters(), damaged) {
+		return false
+	}
 	waited := slices.ContainsFunc(a.respondingVoters(), func(f *Facts) bool { return f.StateSeconds >= int64(recoverAfter/time.Second) })
 	return a.rule.Quorum(func(id messages.ServerID) bool { return !a.lacksData(id) }) &&
 		(!waited || slices.ContainsFunc(silent, func(id messages.ServerID) bool { return a.answers[id].RecentContact }))
