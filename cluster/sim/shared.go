@@ -235,12 +235,21 @@ func (r *sharedRun) checkElections() {
 func (r *sharedRun) checkReaders() {
 	for _, c := range r.readers {
 		switch v := c.first; {
+		case c.visit != v && r.lostInChangeOfLeader(v.s):
+			r.stats.add("reader of a full member disconnected in a change of leader")
 		case c.visit != v:
 			r.fail(sharedIsNotWorse, "%s has disconnected a reader while the disks are %s", v.s.name, r.fault.name)
 		case len(v.asked) > 0 && r.clock.us-v.asked[0].at > r.lagLimit().Microseconds():
 			r.fail(sharedIsNotWorse, "%s has not answered a read for %v while the disks are %s", v.s.name, r.lagLimit(), r.fault.name)
 		}
 	}
+}
+
+// lostInChangeOfLeader reports whether a member with a full disk has taken part in an election. If its log lacks a committed transaction
+// then, it cannot keep its clients. checkElections limits those elections.
+func (r *sharedRun) lostInChangeOfLeader(s *server) bool {
+	return r.fault.fills && slices.Contains(r.affected, s) && s.up() && s.life.board.Status().LastEnd != nil &&
+		slices.ContainsFunc(r.servers, func(other *server) bool { return other.up() && other.life.board.Status().Looking > r.searches[other] })
 }
 
 // recoverDisks ends the fault on one disk after the other, and checks that writes resume. In half of the runs one disk stays faulty, so the

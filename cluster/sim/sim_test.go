@@ -88,7 +88,7 @@ func TestLiveness(t *testing.T) {
 
 // TestSharedFaults runs seeds in which most or all disks are full, stalled or slow. It takes the same flags as TestLiveness.
 func TestSharedFaults(t *testing.T) {
-	runSeeds(t, 40, func(o sim.Options) sim.Options { return sim.WithSharedFault(o, *faults) }, 1, 2, 3, 4, 5, 6)
+	runSeeds(t, 40, func(o sim.Options) sim.Options { return sim.WithSharedFault(o, *faults) }, 1, 2, 3, 4, 1798666716154, 1798666716548)
 }
 
 // TestFailover runs seeds in which the leader fails while requests are in flight, and takes the same flags. The statistics show how many
@@ -96,7 +96,7 @@ func TestSharedFaults(t *testing.T) {
 func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 5, 6) }
 
 // TestDamage runs seeds in which files are damaged, and takes the same flags. The statistics count each kind of damage.
-func TestDamage(t *testing.T) { runSeeds(t, 20, sim.WithDamage, 1, 2, 3) }
+func TestDamage(t *testing.T) { runSeeds(t, 20, sim.WithDamage, 1, 2, 1798666715031, 1798666715742) }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.

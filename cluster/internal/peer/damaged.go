@@ -17,12 +17,15 @@ import (
 //
 //  1. It abstains, and changes none of the files. The cause may be transient or shared by all members, so it keeps trying to load them.
 //  2. It waits until the others have elected a leader. That quorum does not include this server, so it has every committed transaction.
-//  3. It moves its history aside and gives the directory a new id (persistence.Store.Repair).
+//  3. If it still cannot load its files, it moves its history aside and gives the directory a new id (persistence.Store.Repair).
 //  4. It follows the leader as a new directory, which votes only after it has synchronized. Package roster explains why it is then safe to
 //     have forgotten promises and acknowledgments.
 //
 // If too few members are intact to elect a leader, the files stay as they are for an operator.
-type damaged struct{ *Machine }
+type damaged struct {
+	*Machine
+	leaderFound bool // the files are being tried for the last time
+}
 
 // reloadDue is the timer event to try the damaged files again.
 type reloadDue struct{ state *damaged }
@@ -36,11 +39,15 @@ func (m *Machine) loadFailed(err error) {
 		m.halt(err)
 		return
 	}
-	s := &damaged{m}
+	previous, retried := m.state.(*damaged)
+	s, next := &damaged{Machine: m}, (*damaged).seekLeader
+	if retried && previous.leaderFound {
+		next = (*damaged).repair
+	}
 	m.state, m.identity.damage = s, err
 	m.after(reloadInterval, reloadDue{s})
 	m.dropData()
-	m.then(s.seekLeader)
+	m.then(func() { next(s) })
 }
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
@@ -81,7 +88,8 @@ func (s *damaged) handle(event Event) {
 		}
 	case *messages.Elected:
 		if !s.identity.barred() && e.Leader != s.config.Self {
-			s.repair()
+			s.leaderFound = true
+			s.reload()
 		}
 	default:
 		s.outdated(event)
