@@ -115,8 +115,9 @@ func (s *Store) restoreFromMemory(name string) bool {
 		return false
 	}
 	file := path.Join(s.dir.EpochDir, name)
-	f := s.files.smallFiles()[file]
-	if f == nil {
+	f, replaced := s.files.smallFiles()[file], false
+	s.files.locked(func() { replaced = f != nil && s.files.anchors[0].lost() })
+	if f == nil || replaced { // the directory may belong to another server now
 		return false
 	}
 	kept, err := s.rewriteSmallFile(file, f)

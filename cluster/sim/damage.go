@@ -245,7 +245,7 @@ func losesSilently(intact, damaged *disk.MemFS) bool {
 		}
 		return stopped.Last, stopped.Close()
 	}
-	had, _ := last(intact)
+	had, earlier := last(intact)
 	has, err := last(damaged)
-	return err == nil && has < had
+	return err == nil && (has < had || earlier != nil) // the damage may remove the evidence of an earlier one
 }

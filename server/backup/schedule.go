@@ -131,7 +131,9 @@ func (s *Schedule) Check(ctx context.Context) {
 		return
 	}
 	err := errors.New("the backup schedule panicked; see the log")
-	failed := func() bool { return err != nil && ctx.Err() == nil && !errors.Is(err, ErrNoLeader) } // a loss of leadership is no failure
+	failed := func() bool { // a loss of leadership is no failure
+		return err != nil && ctx.Err() == nil && (!errors.Is(err, ErrNoLeader) || s.o.Leads())
+	}
 	defer func() {
 		if err == nil {
 			s.checked, s.checkedAt = seen, now

@@ -58,12 +58,13 @@ func (m *Machine) mayHaveOtherVoters() bool {
 	return slices.ContainsFunc(m.members.Current().Voters(), func(id messages.ServerID) bool { return id != m.config.Self })
 }
 
-// checkMissing returns an error if a server that has joined with --join has lost its stored membership. It would otherwise count votes by
-// the members of that time. A membership is stored before its transaction is logged, so a newer one in the history proves the loss.
+// checkMissing returns an error if a server has lost the only record of its current membership. It would otherwise count votes by the
+// members that it started with. A membership is stored before its transaction is logged, so a newer one in the history proves that.
 func (ms *membership) checkMissing() error {
 	m, current, missing := ms.m, ms.Current(), ms.missing
 	ms.missing = false
-	if !missing || !m.config.Joined || m.identity.AdmittedAs == 0 {
+	onlyRecord := m.config.Joined || (m.config.Reconfig && !m.config.HasFiles)
+	if !missing || !onlyRecord || m.identity.AdmittedAs == 0 || len(m.identity.Roster.Entries) < 2 {
 		return nil
 	}
 	newest, err := messages.ParseMembership(ms.inHistory())
