@@ -110,6 +110,20 @@ func (s *Store) loadIdentity() error {
 	return nil
 }
 
+// rewriteDamagedIdentity repairs damage that has occurred since the file was read. A recovery would take the damaged text as its copy.
+func (s *Store) rewriteDamagedIdentity() error {
+	_, _, damage := readIdentity(s.o.FS, s.dir.EpochDir)
+	if s.identityErr != nil || !errors.Is(damage, disk.ErrDamaged) {
+		return nil
+	}
+	s.identityText = ""
+	if err := s.SetIdentity(s.Identity()); err != nil {
+		return err
+	}
+	s.noteRepair(Repair{Problem: problemOf(damage), Action: "rewrote the file from memory"})
+	return nil
+}
+
 func (s *Store) lacksEpochs() bool {
 	return !s.promised() || !exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
 }

@@ -167,6 +167,9 @@ func (s *Store) settle(r *Recovered) error {
 // Resume is Recover for a server that still has its tree from the role that it has just left in good order: only what
 // the log has beyond the tree is read. When the two don't fit together, everything is read from disk. kept may be nil.
 func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progress)) (*Recovered, error) {
+	if err := s.rewriteDamagedIdentity(); err != nil {
+		return nil, err
+	}
 	if kept == nil {
 		return s.Recover(clock, progress)
 	}

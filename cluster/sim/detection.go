@@ -69,6 +69,10 @@ func (l *life) stopSilence() {
 // fenceOldLeader is called when a server starts to serve as the leader. If it has left its predecessor early, that server must answer no
 // more pings and reads, because the timeouts of all sessions count from now.
 func (w *World) fenceOldLeader(next *server) {
+	const toleratedDrift = 60 // two clocks then differ by less than the lease's margin of an eighth
+	if w.plan.drift > toleratedDrift {
+		return
+	}
 	epoch := next.life.abandoned
 	for _, s := range w.servers {
 		if epoch != 0 && s != next && s.life != nil && s.life.epoch == epoch && s.life.endSilence == nil {
