@@ -28,11 +28,11 @@ type Guard struct {
 	synced  uint64 // the last synced zxid when the loss was detected
 	problem string // the first loss since the last repair; "" if there is none
 
-	repairing damageRepair
+	repairing *damageRepair
 }
 
 // Guard creates a guard for the log that Recover or Resume returned.
-func (s *Store) Guard(log *txnlog.Log) *Guard { return &Guard{store: s, log: log} }
+func (s *Store) Guard(log *txnlog.Log) *Guard { return &Guard{store: s, log: log, repairing: &damageRepair{}} }
 
 // Lost returns the path of a missing file that recovery needs, or "" if there is none. It makes a few system calls and does not
 // allocate.

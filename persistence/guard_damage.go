@@ -112,7 +112,7 @@ type damageRepair struct {
 // and applied is the tree's last zxid. If finish is not nil, the caller must take a snapshot and pass the result to finish, on the
 // goroutine that purges. An error means that the log has failed.
 func (g *Guard) RepairDamage(now int64, applied messages.Zxid) (finish func(snapshot messages.Zxid, err error), err error) {
-	s, r := g.store, &g.repairing
+	s, r := g.store, g.repairing
 	if !r.sealed {
 		if r.running.Load() || !s.damaged() || !s.repairLimit.allow(now) {
 			return nil, nil
@@ -147,7 +147,7 @@ func (g *Guard) seal() error {
 	if err := g.log.Roll(); err != nil {
 		return err
 	}
-	s, r := g.store, &g.repairing
+	s, r := g.store, g.repairing
 	segments, err := txnlog.ListSegments(s.o.FS, s.dir.LogDir)
 	r.last = g.log.LastZxid()
 	r.segments = slices.DeleteFunc(segments, func(seg txnlog.Segment) bool { return seg.First > r.last })

@@ -113,7 +113,7 @@ func (s *Store) loadIdentity() error {
 // rewriteDamagedIdentity repairs damage that has occurred since the file was read. A recovery would take the damaged text as its copy.
 func (s *Store) rewriteDamagedIdentity() error {
 	_, _, damage := readIdentity(s.o.FS, s.dir.EpochDir)
-	if s.identityErr != nil || !errors.Is(damage, disk.ErrDamaged) {
+	if rewrite := s.identityErr == nil && errors.Is(damage, disk.ErrDamaged); !rewrite {
 		return nil
 	}
 	s.identityText = ""

@@ -3,6 +3,7 @@ package server_test
 import (
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -134,12 +135,17 @@ func TestBackupDuringAFailover(t *testing.T) {
 func TestLostLeadershipIsNoBackupFailure(t *testing.T) {
 	t.Parallel()
 	env := servertest.Start(t, servertest.Options{}).Members[0].Server().Env()
+	var lost atomic.Bool
 	service := backup.New(backup.Options{
-		Members: members.New(members.Options{}), View: env.View, Leader: func() (messages.ServerID, bool) { return 0, false },
+		Members: members.New(members.Options{}), View: env.View,
+		Leader: func() (messages.ServerID, bool) {
+			lost.Store(true)
+			return 0, false
+		},
 	})
 	schedule := backup.NewSchedule(service, backup.ScheduleOptions{
 		FS: env.FS, Dir: "/backups", Every: config.Schedule{Interval: time.Hour}, Store: env.Store, Now: time.Now,
-		Leads: func() bool { return true }, Applied: env.View().LastZxid,
+		Leads: func() bool { return !lost.Load() }, Applied: env.View().LastZxid,
 	})
 	schedule.Check(t.Context())
 	if err := schedule.Problem(); err != nil || schedule.Failures() != 0 {

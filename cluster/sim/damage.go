@@ -207,7 +207,7 @@ func (s *server) damageFile(file string, crashed bool) bool {
 	d := pick(w.rand, damages...)
 	data = d.apply(w.rand, data, used)
 	kind, _, _ := strings.Cut(path.Base(file), ".")
-	if crashed && kind == "log" {
+	if (crashed || s.emptied) && (kind == "log" || kind == "snapshot") { // a damaged server has not recorded the end of its log either
 		damaged := s.disk.CrashClone(nil)
 		if overwrite(damaged, file, data) != nil || losesSilently(s.disk, damaged) {
 			w.stats.add("L6: damage that looks like an unfinished write was left out")

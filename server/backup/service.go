@@ -71,14 +71,14 @@ type Stream struct {
 	Bytes int64 // size of the whole file
 	body  io.Closer
 
-	cancel    context.CancelFunc // may be nil
-	confirmed bool               // the leader ran a quorum round
+	cancel    *context.CancelFunc // may be nil; the pointer keeps Stream comparable
+	confirmed bool                // the leader ran a quorum round
 }
 
 // Close discards the unread data.
 func (s *Stream) Close() error {
 	if s.cancel != nil {
-		defer s.cancel()
+		defer (*s.cancel)()
 	}
 	return s.body.Close()
 }
@@ -107,7 +107,7 @@ func (s *Service) Take(ctx context.Context) (*Stream, error) {
 		cancel()
 		return nil, err
 	}
-	stream.cancel = cancel
+	stream.cancel = &cancel
 	return stream, nil
 }
 

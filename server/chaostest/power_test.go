@@ -165,9 +165,7 @@ func testFullDisk(t *testing.T, pick func(e *ensemble, leader *servertest.Member
 		}
 	}
 	ended := e.emptyDisks()
-	if err := e.writeOne(ctx, "/after"); err != nil {
-		t.Fatal(err)
-	}
+	servertest.Await(t, "the members have noticed the free space", func() error { return e.writeOne(ctx, "/after") })
 	v, err := e.agree(ctx)
 	if err != nil {
 		t.Fatal(err)

@@ -187,8 +187,10 @@ func followersProblem(s cluster.Status) error {
 	logs := func(id messages.ServerID) bool { // a learner whose disk has stalled is not Synced
 		return id == s.ID || slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.ID == id && l.Synced && !l.DiskFull })
 	}
-	switch rule, err := quorum.RuleOf(s.Members); {
-	case err != nil || rule.Quorum(logs):
+	rule, err := quorum.RuleOf(s.Members)
+	hasRule := err == nil // the peer reports an invalid membership
+	switch {
+	case !hasRule || rule.Quorum(logs):
 		return nil
 	case slices.ContainsFunc(s.Learners, func(l zab.LearnerStatus) bool { return l.DiskFull }):
 		return errFollowersFull
