@@ -41,6 +41,7 @@ type sharedRun struct {
 	writing  bool
 	readers  []sharedReader
 	searches map[*server]int64 // the number of each server's elections before the fault
+	epoch    uint32            // before the fault
 }
 
 // sharedReader is a client that must keep the connection that it had before the fault.
@@ -111,6 +112,7 @@ func (r *sharedRun) connect() {
 	}
 	for _, s := range r.servers {
 		r.searches[s] = s.life.board.Status().Looking
+		r.epoch = max(r.epoch, s.life.board.Status().Epoch)
 	}
 	r.writing = true
 	r.hold(r.between(r.plan.tick, 10*r.plan.tick))
@@ -223,7 +225,11 @@ func (r *sharedRun) checkElections() {
 		if !s.up() {
 			continue // checkReaders reports that
 		}
-		elections := s.life.board.Status().Looking - r.searches[s]
+		status := s.life.board.Status()
+		elections := status.Looking - r.searches[s]
+		if r.fault.fills { // a member may search several times during one change of leader, so the terms are counted
+			elections = int64(status.Epoch) - int64(r.epoch)
+		}
 		r.stats.longest("elections while disks are "+r.fault.name, elections)
 		if elections > limit {
 			r.fail(sharedIsNotWorse, "%s has started %d elections while the disks are %s; at most %d can help",
