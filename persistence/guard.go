@@ -32,7 +32,9 @@ type Guard struct {
 }
 
 // Guard creates a guard for the log that Recover or Resume returned.
-func (s *Store) Guard(log *txnlog.Log) *Guard { return &Guard{store: s, log: log, repairing: &damageRepair{}} }
+func (s *Store) Guard(log *txnlog.Log) *Guard {
+	return &Guard{store: s, log: log, repairing: &damageRepair{}}
+}
 
 // Lost returns the path of a missing file that recovery needs, or "" if there is none. It makes a few system calls and does not
 // allocate.
