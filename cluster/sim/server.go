@@ -56,7 +56,7 @@ type server struct {
 	emptied    bool // its directory was emptied, and it has not served since, so the new directory may not be admitted yet
 	damaged    bool // a file has been damaged at some time
 	unverified int  // passes of the verification until its last damage is known to be repaired
-	vanished   bool // its machine was switched off: nobody is told
+	vanished   bool // its machine was switched off without closing its connections
 	applied    messages.Zxid
 }
 

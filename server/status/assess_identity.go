@@ -66,8 +66,7 @@ func (a *assessment) asksForRecovery() bool {
 func (a *assessment) awaitsRollCall() bool {
 	var needed, active bool
 	for _, f := range a.respondingVoters() {
-		damaged := f.Excluded != nil && f.Excluded.Kind == string(cluster.ExcludedDamaged) // only a leader can repair it
-		if damaged || (!a.available(f.ID) && !a.lacksData(f.ID)) || f.failing() != nil {
+		if f.awaitsRepair() || (!a.available(f.ID) && !a.lacksData(f.ID)) || f.failing() != nil {
 			return false
 		}
 		needed = needed || f.Excluded != nil

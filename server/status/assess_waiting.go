@@ -141,13 +141,17 @@ func (a *assessment) guardWaits() bool {
 // worthWaiting reports whether a damaged voter could repair itself once the silent voters have returned, and those have been missed for
 // less than recoverAfter. No operator has caused that situation, so a recovery must not be the first advice.
 func (a *assessment) worthWaiting(silent []messages.ServerID) bool {
-	damaged := func(f *Facts) bool { return f.Excluded != nil && f.Excluded.Kind == string(cluster.ExcludedDamaged) }
-	if !slices.ContainsFunc(a.respondingVoters(), damaged) {
+	if !slices.ContainsFunc(a.respondingVoters(), (*Facts).awaitsRepair) {
 		return false
 	}
 	waited := slices.ContainsFunc(a.respondingVoters(), func(f *Facts) bool { return f.StateSeconds >= int64(recoverAfter/time.Second) })
 	return a.rule.Quorum(func(id messages.ServerID) bool { return !a.lacksData(id) }) &&
 		(!waited || slices.ContainsFunc(silent, func(id messages.ServerID) bool { return a.answers[id].RecentContact }))
+}
+
+// awaitsRepair reports whether a member cannot load its files, which only a leader's data can repair.
+func (f *Facts) awaitsRepair() bool {
+	return f.Excluded != nil && f.Excluded.Kind == string(cluster.ExcludedDamaged)
 }
 
 // lacksData reports whether a voter has no vote only because it has lost its data.
@@ -160,7 +164,7 @@ func (a *assessment) lacksData(id messages.ServerID) bool {
 		return false
 	}
 	if f.Excluded != nil {
-		return f.Excluded.Kind == string(cluster.ExcludedNewDirectory) || f.Excluded.Kind == string(cluster.ExcludedDamaged)
+		return f.Excluded.Kind == string(cluster.ExcludedNewDirectory) || f.awaitsRepair()
 	}
 	return f.Abstains
 }

@@ -32,9 +32,10 @@ func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(c
 	for {
 		id := leader()
 		attempt, cancel := context.WithCancelCause(ctx)
-		stop := watch(leader, id, cancel)
-		result, err := call(attempt, id)
-		stop()
+		result, err := func() (T, error) {
+			defer watch(leader, id, cancel)() // also after a panic, which the admin server recovers from
+			return call(attempt, id)
+		}()
 		if err == nil {
 			return result, nil
 		}
