@@ -88,7 +88,8 @@ func TestLiveness(t *testing.T) {
 
 // TestSharedFaults runs seeds in which most or all disks are full, stalled or slow. It takes the same flags as TestLiveness.
 func TestSharedFaults(t *testing.T) {
-	runSeeds(t, 40, func(o sim.Options) sim.Options { return sim.WithSharedFault(o, *faults) }, 1, 2, 3, 4, 1798666716154, 1798666716548)
+	runSeeds(t, 40, func(o sim.Options) sim.Options { return sim.WithSharedFault(o, *faults) },
+		1, 2, 3, 4, 1798666716154, 1798666716548, 1798668071424)
 }
 
 // TestFailover runs seeds in which the leader fails while requests are in flight, and takes the same flags. The statistics show how many

@@ -215,7 +215,9 @@ func (l *Leader) lastQuorumContact() int64 {
 // keep up with the commits, and one whose slow disk is no worse than the others' may take any time.
 func (l *Leader) checkLearners(now int64) {
 	l.each(func(s *learnerState) {
-		if s.acked >= l.proposed || (s.full && s.acked >= l.committed) || s.disk.shared || s.observer || s.phase != learnerUp {
+		keepsUp := s.acked >= l.proposed || (s.full && s.acked >= l.committed)
+		// The disks are compared here, because a report since the last tick may have shown that the fault is shared.
+		if keepsUp || s.observer || s.phase != learnerUp || l.health.isShared(&s.disk.waits) {
 			s.moved = now
 		}
 		reason := ""
