@@ -116,7 +116,7 @@ func (s *damaged) repair() {
 func (s *damaged) reload() {
 	s.mustOnDisk(ReadFiles{}, func(outcome Done) {
 		files := outcome.Result.(Files)
-		if s.members.damage != nil && files.MembersErr == nil {
+		if s.members.damage != nil && files.MembersErr == nil && files.MembersFound {
 			s.members.load(files)
 			s.members.unannounced = true
 		}
