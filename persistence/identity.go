@@ -117,7 +117,11 @@ func (s *Store) rewriteDamagedIdentity() error {
 		return nil
 	}
 	s.identityText = ""
-	if err := s.SetIdentity(s.Identity()); err != nil {
+	err := s.SetIdentity(s.Identity())
+	if errors.Is(err, disk.ErrFull) { // the server still starts, and writes the file later
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	s.noteRepair(Repair{Problem: problemOf(damage), Action: "rewrote the file from memory"})

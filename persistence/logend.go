@@ -167,13 +167,20 @@ func (s *Store) compareLog(reached uint64) error {
 	if had <= reached && (end.First <= newest || end.Closed) {
 		return nil
 	}
+	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v",
+		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached))
+	if s.o.DistrustEmpty && other == "" {
+		if d.MayVote() || d.logLost { // otherwise an earlier recovery has reported it
+			s.noteRepair(Repair{Problem: err.Error(), Action: "this server will not vote until it has copied the missing data from a leader"})
+		}
+		return d.distrust()
+	}
 	remedy := "restore the missing log files or mount their disk"
 	if other != "" {
 		remedy = fmt.Sprintf("the log was in %s: move the log.* files to %s, or restore the previous dataLogDir setting", other, d.LogDir)
 	}
-	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v; %s. If the files are "+
-		"permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue without them",
-		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached), remedy, txnlog.CopyRemedy, evidence)
+	err = fmt.Errorf("%w; %s. If the files are permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue "+
+		"without them", err, remedy, txnlog.CopyRemedy, evidence)
 	if !s.o.DistrustEmpty && other != "" { // the setting is wrong, not the files
 		return err
 	}

@@ -130,9 +130,12 @@ func TestLogMissingOfNonvoter(t *testing.T) {
 			disktest.Must(t, errors.Join(m.Remove("/fast/troupe/log"), m.Remove("/data/troupe/"+logEndName)))
 		}
 		l.o.DistrustEmpty = true
-		for range 2 {
+		for start := range 2 {
 			s, r, err := l.open()
 			disktest.Must(t, err)
+			if _, total := s.Repairs(); dirExists && int(total) != 1-start {
+				t.Errorf("start %d has reported %d repairs, want one at the first start only", start, total)
+			}
 			if s.MayVote() {
 				t.Errorf("folder there %v: it votes, and has forgotten what it has acknowledged", dirExists)
 			}

@@ -204,6 +204,20 @@ tests:
         eval_time: 7m
         exp_samples: [{value: 1, labels: '{alertname="TroupeFilesRepaired"}'}, {value: 1, labels: '{alertname="TroupeFilesDamaged"}'}]
 
+  - name: a server repairs a file at its start
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x70'}
+      - {series: 'troupe_repairs_total{job="troupe",instance="a"}', values: '1x70'}
+      - {series: 'troupe_uptime_seconds{job="troupe",instance="a"}', values: '5+60x70'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{value: 1, labels: '{alertname="TroupeFilesRepaired"}'}]
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 62m
+        exp_samples: []
+
   - name: snapshots fail
     interval: 1m
     input_series:

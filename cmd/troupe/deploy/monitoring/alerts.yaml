@@ -133,7 +133,10 @@ groups:
           action: "Run troupe status, which names the file and the error. Do not stop the server, because it repairs the files from its memory"
 
       - alert: TroupeFilesRepaired
-        expr: increase(troupe_repairs_total{job="troupe"}[1h]) > 0
+        # A repair at the start ends before the first scrape, so the counter shows no increase.
+        expr: >-
+          increase(troupe_repairs_total{job="troupe"}[1h]) > 0
+          or (troupe_repairs_total{job="troupe"} > 0 and troupe_uptime_seconds{job="troupe"} < 3600)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged or missing files within the last hour."
