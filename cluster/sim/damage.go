@@ -97,7 +97,8 @@ func (w *World) damageRunning() bool {
 func (s *server) verify(l *life) {
 	l.process.After(200*time.Millisecond, func() {
 		_, complete := l.store.Verify(10*l.process.MonoUs(), 64<<10)
-		if problems, _ := l.store.Damage(); complete && len(problems) == 0 {
+		// Only the sync stage notices a deleted file, so a pass does not count while the server has no role.
+		if problems, _ := l.store.Damage(); complete && len(problems) == 0 && s.serving() {
 			s.unverified = max(s.unverified-1, 0)
 		}
 		s.verify(l)
