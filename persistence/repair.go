@@ -28,7 +28,8 @@ func (s *Store) repairable(err error) error {
 	id, _, _ := readIdentity(s.o.FS, d.EpochDir)
 	kind, _, originErr := s.readOrigin()
 	standalone := kind == standaloneOrigin || (originErr != nil && id.Indispensable)
-	neverMember := !id.Member && !s.promised() && d.MayVote()
+	hasEpoch := s.promised() || exists(s.o.FS, path.Join(d.EpochDir, CurrentEpochFile))
+	neverMember := !id.Member && !hasEpoch && d.MayVote()
 	if standalone || (neverMember && s.hasHistory()) || d.hasOtherLog() {
 		return err
 	}
