@@ -76,7 +76,8 @@ func (w *World) damageOne() bool {
 		s.startIn(w.downFor())
 	}
 	if w.rand.IntN(2) == 0 {
-		s.stop(func() { hurt(false) })
+		l := s.life
+		s.stop(func() { hurt(l.cutting) }) // the power may fail before the server has closed its log
 		return true
 	}
 	s.cutPower(false)
