@@ -122,6 +122,7 @@ func (s *server) cutWithin(writes int) {
 	l.excused, l.cutting = true, true
 	w.trace.say(s.name, "will lose power within %d writes", writes)
 	l.fs.CutPower(writes)
+	w.mayRefuse(messages.ErrNotReadOnly) // the process runs for up to a millisecond with a failed disk
 	// What the power cut leaves is decided by what was written before it. Nobody may hear of what the process did after.
 	var look func()
 	look = func() {

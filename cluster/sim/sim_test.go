@@ -98,7 +98,8 @@ func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 
 
 // TestDamage runs seeds in which files are damaged, and takes the same flags. The statistics count each kind of damage.
 func TestDamage(t *testing.T) {
-	runSeeds(t, 20, sim.WithDamage, 1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802)
+	runSeeds(t, 20, sim.WithDamage,
+		1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802, 1798675166744)
 }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
