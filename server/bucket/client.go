@@ -10,9 +10,11 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -32,9 +34,13 @@ const (
 	maxHeadBytes = 512
 )
 
+// pathStyleRefusals are the error codes with which stores demand the bucket in the host name.
+var pathStyleRefusals = []string{"SecondLevelDomainForbidden", "PathStyleDomainForbidden"}
+
 // endpoint holds what outlives an FS: the connections, the credentials and a cache. It is safe for concurrent use.
 type endpoint struct {
-	environment string
+	environment   string
+	virtualHosted atomic.Bool // the store has refused a request in path style
 
 	mu        sync.Mutex
 	client    *s3.Client      // nil before the first request and after a failure
@@ -77,7 +83,7 @@ func (e *endpoint) connect(ctx context.Context) (*s3.Client, error) {
 	if client != nil {
 		return client, nil
 	}
-	client, err := newClient(ctx)
+	client, err := newClient(ctx, e.virtualHosted.Load() || strings.EqualFold(os.Getenv("AWS_S3_ADDRESSING_STYLE"), "virtual"))
 	if err != nil {
 		return nil, fmt.Errorf("load the AWS configuration: %w", err)
 	}
@@ -110,7 +116,7 @@ func (e *endpoint) cacheHead(h head, data []byte) {
 	e.heads[h] = data
 }
 
-func newClient(ctx context.Context) (*s3.Client, error) {
+func newClient(ctx context.Context, virtualHosted bool) (*s3.Client, error) {
 	roots := fallbackRoots(x509.SystemCertPool)
 	base := awshttp.NewBuildableClient().WithTimeout(stallTimeout). // the credential providers use it as it is
 									WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
@@ -137,11 +143,32 @@ func newClient(ctx context.Context) (*s3.Client, error) {
 			Transport: transport, Timeout: requestTimeout,
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		}
-		o.UsePathStyle = o.BaseEndpoint != nil
+		o.UsePathStyle = o.BaseEndpoint != nil && !virtualHosted
+		o.HTTPSignerV4 = portableSigner{o.HTTPSignerV4}
 		// Many compatible stores reject the newer checksums. Uploads carry Content-MD5 instead, which all of them accept.
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 	}), nil
+}
+
+// portableSigner signs only what the AWS command line signs. Google Cloud Storage and some proxies change or drop the library's additions
+// before the signature is verified.
+type portableSigner struct{ s3.HTTPSignerV4 }
+
+// SignHTTP implements s3.HTTPSignerV4.
+func (s portableSigner) SignHTTP(
+	ctx context.Context, keys aws.Credentials, r *http.Request, hash, service, region string, at time.Time, o ...func(*v4.SignerOptions),
+) error {
+	for _, name := range []string{"Accept-Encoding", "Amz-Sdk-Invocation-Id", "Amz-Sdk-Request"} {
+		if value := r.Header.Get(name); value != "" {
+			r.Header.Del(name)
+			defer r.Header.Set(name, value)
+		}
+	}
+	query := r.URL.Query()
+	query.Del("x-id")
+	r.URL.RawQuery = query.Encode() // the signer makes the encoding canonical
+	return s.HTTPSignerV4.SignHTTP(ctx, keys, r, hash, service, region, at, o...)
 }
 
 // watchedConn fails when no data has moved in either direction for the timeout. A write also extends the deadline of the pending read

@@ -91,3 +91,8 @@ func errorCode(err error) string {
 	}
 	return ""
 }
+
+func isForbidden(err error) bool {
+	var response *smithyhttp.ResponseError
+	return errors.As(err, &response) && response.HTTPStatusCode() == http.StatusForbidden
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -68,9 +69,12 @@ func Mount(ctx context.Context, local disk.FS, location string) disk.FS {
 	return &mount{FS: local, ctx: ctx, endpoint: currentEndpoint(), failure: Check(location)}
 }
 
-// Failure returns the error that has made a result of Mount unusable, or nil. A missing object is not a failure. A caller that ignores
-// errors about single files must check Failure before it trusts its result.
+// Failure returns the error that has made a result of Mount or MountForReading unusable, or nil. A missing object is not a failure. A
+// caller that ignores errors about single files must check Failure before it trusts its result.
 func Failure(fsys disk.FS) error {
+	if g, ok := fsys.(*guard); ok && g.failure.Load() != nil {
+		return *g.failure.Load()
+	}
 	m, ok := fsys.(*mount)
 	if !ok {
 		return nil
@@ -135,6 +139,11 @@ func (m *mount) do(operation string, k key, request func(*s3.Client, option) err
 				o.Retryer = noRetryAfterTimeout{o.Retryer}
 			}
 		})
+	}
+	if slices.Contains(pathStyleRefusals, errorCode(err)) && client.Options().UsePathStyle {
+		m.endpoint.virtualHosted.Store(true)
+		m.endpoint.reset()
+		return m.do(operation, k, request, tolerated...)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -218,6 +227,13 @@ func (m *mount) list(dir key) (map[string]entry, error) {
 		in.ContinuationToken = page.NextContinuationToken
 	}
 	return entries, nil
+}
+
+// missing reports whether a listing proves that an object does not exist. Some stores and policies answer a read of it with status 403.
+func (m *mount) missing(c *s3.Client, k key, o option) bool {
+	page, err := c.ListObjectsV2(m.ctx, &s3.ListObjectsV2Input{Bucket: &k.bucket, Prefix: &k.path, Delimiter: new("/")}, o)
+	return err == nil && !isWebPage(page) && !aws.ToBool(page.IsTruncated) &&
+		!slices.ContainsFunc(page.Contents, func(found types.Object) bool { return aws.ToString(found.Key) == k.path })
 }
 
 // isWebPage reports whether a listing is really an HTML page, which the library parses as a listing without entries.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
@@ -129,6 +130,9 @@ func (o *object) fetch(offset int64, wanted int) error {
 			if o.size < 0 && err != nil && errorCode(err) == "InvalidRange" {
 				o.size = 0
 				return nil
+			}
+			if isForbidden(err) && o.m.missing(c, o.key, opt) {
+				return &types.NoSuchKey{Message: new("the object does not exist")}
 			}
 			if err != nil {
 				return err
