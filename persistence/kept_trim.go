@@ -198,6 +198,26 @@ func (s *Store) trimKept(failed string) (removed bool) {
 	return removed
 }
 
+// SpareBytes returns how many bytes other files may take on a disk before the next log reservation or snapshot lacks space there. The
+// result is negative if they lack space already. free returns the free bytes on that disk, by which it is recognized: mounts and subvolumes
+// can share their space without sharing a device number. shared is false if the store does not use the disk. Any goroutine may call it.
+func (s *Store) SpareBytes(free func() (int64, error)) (bytes int64, shared bool) {
+	for _, dir := range []string{s.dir.LogDir, s.dir.SnapshotDir} {
+		before, beforeErr := s.cached.Free(dir)
+		other, otherErr := free()
+		after, afterErr := s.cached.Free(dir)
+		if cmp.Or(beforeErr, otherErr, afterErr) != nil || other < min(before, after) || other > max(before, after) {
+			continue
+		}
+		forLog, forData := s.spaceNeeded("")
+		if dir == s.dir.LogDir {
+			return -*forLog, true
+		}
+		return -*forData, true
+	}
+	return 0, false
+}
+
 // spaceNeeded returns how many more bytes must be free on the log's disk for its next reservation, and on the data disk for another
 // snapshot. If they are the same disk, both results point to one number.
 //

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -69,6 +70,33 @@ func (t *Tree) setRecovery(zxid messages.Zxid, c ConfigNode) {
 		_ = t.create(&h, &messages.CreateTxn{
 			Path: messages.RecoveryPath, Data: c.recovery, ACL: messages.WorldACL(messages.PermRead), ParentCreates: parent.Creates() + 1,
 		}, &out, &OpResult{})
+	}
+}
+
+// Adopt replaces the subtree at a path with the persistent nodes that another tree has there. The path's parent must exist, and the subtree
+// must not contain built-in nodes. The tree must not be in use yet.
+func (t *Tree) Adopt(from *Tree, path string) {
+	var out Result
+	h := messages.TxnHeader{Zxid: t.zxid}
+	var old []string
+	if slot := t.find(path); slot != none {
+		t.walk(slot, func(slot uint32) { old = append(old, t.path(slot)) })
+	}
+	slices.Sort(old)
+	for _, name := range slices.Backward(old) {
+		_ = t.delete(&h, name, &out) // its children have been deleted
+	}
+	n, ok := from.LookupString(path)
+	if !ok || n.Owner().IsEphemeral() {
+		return
+	}
+	parent, _ := t.LookupString(messages.ParentPath(path))
+	h.Time = n.Stat().Mtime
+	_ = t.create(&h, &messages.CreateTxn{ // the node does not exist
+		Path: path, Data: n.Data(), ACL: n.ACL(), Owner: n.Owner(), ParentCreates: parent.Creates() + 1,
+	}, &out, &OpResult{})
+	for child := range n.Children {
+		t.Adopt(from, messages.JoinPath(path, string(child.Name())))
 	}
 }
 

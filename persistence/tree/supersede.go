@@ -15,13 +15,15 @@ import (
 type Supersession struct {
 	t           *Tree
 	source      messages.Zxid // the last transaction in the backup
+	forked      bool          // the history may have continued after source, in another ensemble
 	anticipated bool
 	changed     bool
 }
 
 // Supersede creates a Supersession for a tree that is being restored with Restore. source is the tree's last zxid before the restore.
+// For a backup of another ensemble, call Fork first, so that the counters get a margin for the later writes of that ensemble.
 func (t *Tree) Supersede(source messages.Zxid) *Supersession {
-	return &Supersession{t: t, source: source}
+	return &Supersession{t: t, source: source, forked: t.ForkedAfter(source)}
 }
 
 // anticipateBatch is the number of nodes that are looked up at a time while the live tree's writer is blocked.
@@ -112,7 +114,9 @@ func (s *Supersession) raise(slot uint32, path string, was *Tree, old uint32, ro
 	if old != none {
 		seen, survived = seen.Max(Node{was, old}.Counters()), Node{was, old}.Czxid() == n.Czxid()
 	}
-	if !s.anticipated {
+	if !s.anticipated && s.forked {
+		seen = seen.Max(n.Counters().Plus(UnknownWrites))
+	} else if !s.anticipated {
 		seen = seen.Max(n.Counters().Plus(was.Reserve(s.source, survived)))
 	}
 	next := seen.Plus(room).Above(n.NumChildren()).Max(n.Counters())

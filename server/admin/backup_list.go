@@ -46,6 +46,10 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 			a.writeJSON(w, http.StatusOK, c)
 			return
 		}
+		if a.leaderID() == a.env.Members.Self() { // a second attempt would wait for a hung location again
+			a.fail(w, http.StatusInternalServerError, leaderErr)
+			return
+		}
 	}
 	c, err := a.catalog(r.Context(), withRanges)
 	if err != nil {

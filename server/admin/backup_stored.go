@@ -111,7 +111,7 @@ func (a *Server) openStoredBackup(ctx context.Context, name string) (*storedBack
 	if dir == "" {
 		return nil, fmt.Errorf("the server %s %s, because backup.dir is not set", noSuchBackup, name)
 	}
-	f, err := bucket.Mount(ctx, a.env.FS, dir).Open(bucket.Join(dir, name))
+	f, err := bucket.MountForReading(ctx, a.env.FS, dir).Open(bucket.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s %s %s; see troupe backup list", dir, noSuchBackup, name)
 	}

@@ -48,7 +48,7 @@ func (a *Server) dataRoutes() []route {
 		reads("GET /backup", a.backupRoute),
 		reads("GET /history", a.historyRoute),
 		reads("GET /history/value", a.historyValueRoute),
-		replaces("POST /restore", a.restoreRoute, "dry_run", "at_ms", "at_zxid", "name", "progress"),
+		replaces("POST /restore", a.restoreRoute, "dry_run", "at_ms", "at_zxid", "name", "progress", "keep_users"),
 		replaces("POST /restore/subtree", a.subtreeRoute, "path", "dry_run", "at_ms", "at_zxid", "name"),
 		replaces("POST /undelete", a.undeleteRoute, "path", "as", "at", "dry_run"),
 	}

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -63,7 +64,8 @@ type Schedule struct {
 	service   *Service
 	cache     lineage.Cache
 	copier    archive.Copier
-	notBefore time.Time  // earliest time of the next attempt
+	space     space
+	failedAt  time.Time  // of the last failed check
 	mustPrune bool       // a backup has been saved, and the old ones have not been removed yet
 	checked   localState // before the last successful check
 	checkedAt time.Time
@@ -75,15 +77,26 @@ type Schedule struct {
 	failures atomic.Int64
 	listing  atomic.Int64          // when the running listing of the directory began, in Unix milliseconds; 0 if there is none
 	problem  atomic.Pointer[error] // nil unless the last check failed
+	listed   atomic.Pointer[[]lineage.Backup]
 }
 
 // NewSchedule creates a Schedule. Call Start to run it.
 func NewSchedule(s *Service, o ScheduleOptions) *Schedule { return &Schedule{o: o, service: s} }
 
-// Last returns the time of this ensemble's newest good backup. ok is false if there is none.
+// Last returns the time of this ensemble's newest good backup that is not dated in the future. ok is false if there is none.
 func (s *Schedule) Last() (at time.Time, ok bool) {
 	ms := s.last.Load()
 	return time.UnixMilli(ms), ms != 0
+}
+
+// Listed returns the backups of all ensembles that the directory had at the last check, sorted by zxid.
+func (s *Schedule) Listed() (all []file.Info) {
+	if files := s.listed.Load(); files != nil {
+		for _, f := range *files {
+			all = append(all, f.Info)
+		}
+	}
+	return all
 }
 
 // Failures returns the number of failed backups and log copies since the server started.
@@ -103,9 +116,16 @@ func (s *Schedule) Problem() error {
 	return nil
 }
 
-// Start runs the schedule as a supervised actor on the runtime's clock, until stop is called.
+// Start runs the schedule and the check of the free space as supervised actors on the runtime's clock, until stop is called.
 func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
-	return periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check}).Stop
+	schedule := periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check})
+	space := periodic.Start(rt, periodic.Options{Name: "backup-space", Interval: spaceInterval, Immediately: true, Run: s.giveWay})
+	return func() {
+		var stopping sync.WaitGroup // each may wait for a hung share
+		stopping.Go(space.Stop)
+		schedule.Stop()
+		stopping.Wait()
+	}
 }
 
 // Run runs the schedule until ctx is canceled.
@@ -127,7 +147,7 @@ func (s *Schedule) Run(ctx context.Context) {
 // Check performs any backup, archiving or cleanup that is due.
 func (s *Schedule) Check(ctx context.Context) {
 	now, seen := s.o.Now(), s.observe()
-	if !s.noticeRepairs() && (now.Before(s.notBefore) || s.idle(seen, now)) {
+	if !s.noticeRepairs() && (now.Sub(s.failedAt).Abs() < retryAfter || s.idle(seen, now)) {
 		return
 	}
 	err := errors.New("the backup schedule panicked; see the log")
@@ -141,7 +161,7 @@ func (s *Schedule) Check(ctx context.Context) {
 		} else if failed() {
 			s.failures.Add(1)
 			s.problem.Store(&err)
-			s.notBefore = now.Add(retryAfter)
+			s.failedAt = now
 		}
 	}()
 	err = s.check(ctx, now)
@@ -199,6 +219,8 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		return err
 	}
 	due, gap := s.due(h, now), false
+	cut := !due && s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid // the log after the newest backup has given way to the data
+	due = due || cut
 	if !due {
 		if gap, err = s.mustBridge(h, now); err != nil {
 			return err
@@ -219,21 +241,43 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 			return err
 		}
 	}
+	if cut {
+		if err := s.dropExtra(scheduled(h.Backups, now)); err != nil {
+			return err
+		}
+		if place, h, err = s.list(fsys); err != nil || place.Upto == lineage.Unlimited {
+			return err
+		}
+	}
 	s.repaired = false
 	var pruneErr error // it must not stop the archiving
 	if s.mustPrune {
-		pruneErr = s.prune(place, scheduled(h.Backups), now)
+		pruneErr = s.prune(place, scheduled(h.Backups, now), now)
 		s.mustPrune = pruneErr != nil
 		if place, h, err = s.list(bucket.Mount(ctx, s.o.FS, s.o.Dir)); err != nil || place.Upto == lineage.Unlimited {
 			return cmp.Or(pruneErr, err)
 		}
 	}
-	if own := scheduled(h.Backups); len(own) > 0 {
-		if _, err := s.copier.Copy(place, own[0].Info.Zxid); err != nil {
-			return fmt.Errorf("copy the transaction log: %w", err)
-		}
+	return cmp.Or(s.copyLog(place, h, now), pruneErr)
+}
+
+// copyLog archives the log since the oldest scheduled backup, except for the part that has given way to the data.
+func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Time) error {
+	own := scheduled(h.Backups, now)
+	if len(own) == 0 {
+		return nil
 	}
-	return pruneErr
+	after := own[0].Info.Zxid
+	if i := slices.IndexFunc(h.Backups, func(b lineage.Backup) bool { return b.Info.Zxid >= s.cut() }); i >= 0 {
+		after = max(after, h.Backups[i].Info.Zxid)
+	}
+	s.copier.Admit = func(size int64, last messages.Zxid) error {
+		return s.admitSegment(size, last, h.Backups[len(h.Backups)-1].Info.Zxid)
+	}
+	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoRoom) { // the next check saves a backup instead
+		return fmt.Errorf("copy the transaction log: %w", err)
+	}
+	return nil
 }
 
 // mustBridge reports whether a backup is needed now because the archive cannot be continued without a gap. In a directory, only a failure
@@ -246,7 +290,7 @@ func (s *Schedule) mustBridge(h *lineage.History, now time.Time) (bool, error) {
 	if !failed && !bucket.IsURL(s.o.Dir) || !h.Detached() {
 		return false, nil
 	}
-	if !failed && now.Sub(s.bridgedAt) < bridgeInterval {
+	if !failed && now.Sub(s.bridgedAt).Abs() < bridgeInterval {
 		return false, errBehind
 	}
 	return true, nil
@@ -261,25 +305,33 @@ func (s *Schedule) owns(h *lineage.History, url string) bool {
 	return slices.ContainsFunc(h.Archived, func(l *lineage.Log) bool { return url == bucket.Join(l.Dir, name) })
 }
 
-// list selects this ensemble's files in the directory and records the time of the newest backup. While the server is not serving, the
-// Upto field of the returned Place is lineage.Unlimited.
+// list is like open, and records the backups and the time of the newest one.
 func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 	s.listing.Store(s.o.Now().UnixMilli())
 	defer s.listing.Store(0)
-	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
-	if view := s.service.o.View(); view != nil {
-		p.Upto, p.Tree = s.o.Applied(), view.Tree
-	}
-	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: &s.cache})
+	p, h, err := s.open(fsys, &s.cache)
 	if err != nil {
 		return p, nil, err
 	}
 	newest := int64(0)
 	for _, f := range h.Backups {
-		newest = max(newest, f.Info.Time.UnixMilli())
+		if !postdated(f, s.o.Now()) {
+			newest = f.Info.Time.UnixMilli()
+		}
 	}
 	s.last.Store(newest)
+	s.listed.Store(new(h.Listed))
 	return p, h, nil
+}
+
+// open selects this ensemble's files in the directory. While the server is not serving, the Upto field of the Place is lineage.Unlimited.
+func (s *Schedule) open(fsys disk.FS, cache *lineage.Cache) (archive.Place, *lineage.History, error) {
+	p := archive.Place{FS: fsys, Backups: s.o.Dir, Store: s.o.Store, Upto: lineage.Unlimited}
+	if view := s.service.o.View(); view != nil {
+		p.Upto, p.Tree = s.o.Applied(), view.Tree
+	}
+	h, err := lineage.Open(lineage.Options{FS: p.FS, Store: p.Store, Dir: p.Backups, Upto: p.Upto, Tree: p.Tree, Cache: cache})
+	return p, h, err
 }
 
 // due reports whether a backup is due, either by the schedule or because the current timeline has none yet.
@@ -299,87 +351,4 @@ func Due(every config.Schedule, last, now time.Time) bool {
 		at = time.Date(year, month, day-1, 0, int(every.At/time.Minute), 0, 0, now.Location())
 	}
 	return last.Before(at)
-}
-
-// save takes a backup and writes it to the backup directory.
-func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
-	if err := s.prepare(fsys); err != nil {
-		return err
-	}
-	stream, err := s.service.take(ctx, takeRequest{}) // the next leader has its own schedule
-	if err != nil {
-		return err
-	}
-	defer stream.Close()
-	name := bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
-	var info file.Info
-	if bucket.IsURL(name) {
-		info, err = bucket.SaveBackup(paced{fsys}, name, stream, stream.Bytes, nil)
-		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
-			disk.Discard(fsys, nil, name)
-		}
-	} else {
-		info, err = file.Save(paced{fsys}, name, stream, nil)
-	}
-	if err != nil {
-		return err
-	}
-	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
-	return nil
-}
-
-// prepare creates the backup directory. For a bucket, it tests after a failure whether writes and reads succeed again, because every
-// attempt to save a backup leaves a snapshot on the server's disk.
-func (s *Schedule) prepare(fsys disk.FS) error {
-	if !bucket.IsURL(s.o.Dir) {
-		return disk.MkdirDurable(fsys, s.o.Dir)
-	}
-	if s.Problem() == nil {
-		return nil
-	}
-	name := "write-test-" + ownerOf(s.o.Store.EnsembleID(), s.o.Store) + disk.TempSuffix
-	if err := bucket.WriteFile(fsys, s.o.Dir, name, []byte("Troupe tests whether it can write here.\n")); err != nil {
-		return err
-	}
-	_, err := disk.ReadSmallFile(fsys, bucket.Join(s.o.Dir, name), 1<<10)
-	disk.Discard(fsys, nil, bucket.Join(s.o.Dir, name))
-	return cmp.Or(err, bucket.Failure(fsys))
-}
-
-// scheduled returns the backups that the schedule created and may therefore remove.
-func scheduled(files []lineage.Backup) (own []lineage.Backup) {
-	for _, f := range files {
-		if strings.HasPrefix(path.Base(f.Path), scheduledPrefix) {
-			own = append(own, f)
-		}
-	}
-	return own
-}
-
-// prune removes old backups and the archived log segments that no remaining backup needs. It runs after a new backup has been saved,
-// and always keeps the new backup.
-func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
-	if len(own) == 0 {
-		return nil
-	}
-	removed := 0
-	for removed < len(own)-1 && Outlived(s.o.Keep, len(own)-removed, now.Sub(own[removed].Info.Time)) {
-		if err := disk.RemoveIfExists(place.FS, own[removed].Path); err != nil {
-			return fmt.Errorf("remove an old backup: %w", err)
-		}
-		removed++
-	}
-	logs, err := place.RemoveLog(own[removed].Info.Zxid)
-	if removed+logs > 0 {
-		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("removed old backups (backup.keep)")
-	}
-	return err
-}
-
-// Outlived reports whether the oldest of count backups, which has the given age, may be removed.
-func Outlived(keep config.Retention, count int, age time.Duration) bool {
-	if keep.Count > 0 {
-		return count > keep.Count
-	}
-	return age > keep.Age
 }

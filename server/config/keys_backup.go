@@ -13,8 +13,8 @@ var backupGroup = &keyGroup{
 			"Backup schedule: either an interval with the unit m, h or d (for example 6h), or a time of day for a daily backup (for example "+
 				"03:00).").ours(),
 		keyText("backup.keep", "14", func(c *Config) any { return &c.Backup.Keep },
-			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). The newest "+
-				"backup is always kept.").ours(),
+			"Backup retention: either the number of backups to keep, or their maximum age with the unit h or d (for example 30d). With an age, "+
+				"the three newest backups are always kept. Fewer are kept if the data needs their disk space.").ours(),
 		keyBool("admin.snapshot.enabled", "true", func(c *Config) any { return &c.Admin.SnapshotEnabled },
 			"Enables ZooKeeper's snapshot command, troupe backup save and troupe history on this server. Scheduled backups are not affected."),
 		keyBool("admin.restore.enabled", "true", func(c *Config) any { return &c.Admin.RestoreEnabled },

@@ -35,12 +35,12 @@ type reader struct {
 	release func()
 	pace    pace
 
-	unavailable []string // has a note if Archive is a bucket that cannot be read
+	unavailable []string // has a note if Archive hangs, or is a bucket that cannot be read
 }
 
 func (s Source) open(ctx context.Context) (*reader, error) {
 	r := &reader{Source: s, ctx: ctx, release: lineage.Hold(s.Store, s.Archive)}
-	r.FS = bucket.Mount(ctx, s.FS, s.Archive)
+	r.FS = bucket.MountForReading(ctx, s.FS, s.Archive)
 	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree}
 	var err error
 	if r.line, err = lineage.Open(o); bucket.Failure(r.FS) != nil && ctx.Err() == nil {

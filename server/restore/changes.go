@@ -55,9 +55,9 @@ const maxCountedPaths = 1000
 // visitsPerLock is the number of nodes visited per read lock on the live tree. Writes wait while the lock is held.
 const visitsPerLock = 256
 
-// compare returns the differences between the live tree and a backup. Writes continue during the comparison.
-func compare(live *tree.Shared, backup *tree.Tree) Changes {
-	c := comparison{live: live, backup: backup, by: map[string]*Counts{}, parts: 2}
+// compare returns the differences between the live tree and a backup, except for the kept subtrees. Writes continue during the comparison.
+func compare(live *tree.Shared, backup *tree.Tree, kept ...string) Changes {
+	c := comparison{live: live, backup: backup, kept: kept, by: map[string]*Counts{}, parts: 2}
 	sessions := 0
 	live.Read(func(t *tree.Tree) { sessions = t.SessionCount() })
 	root, _ := backup.LookupString(messages.RootPath)
@@ -78,6 +78,7 @@ func compare(live *tree.Shared, backup *tree.Tree) Changes {
 type comparison struct {
 	live     *tree.Shared
 	backup   *tree.Tree
+	kept     []string
 	by       map[string]*Counts // keyed by path prefix
 	parts    int                // number of path components in a key
 	batch    []string           // paths in the backup that have not been visited yet
@@ -130,7 +131,7 @@ func (c *comparison) nextLiveOnly() string {
 }
 
 func (c *comparison) visit(live *tree.Tree, path string) {
-	if path == messages.ConfigPath {
+	if path == messages.ConfigPath || slices.ContainsFunc(c.kept, func(top string) bool { return messages.HasPathPrefix(path, top) }) {
 		return
 	}
 	if messages.HasPathPrefix(path, messages.UsersPath) && protection.StoredUsers(c.backup) == nil && protection.StoredUsers(live) != nil {

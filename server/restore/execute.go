@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
@@ -33,8 +34,8 @@ type done struct {
 // request to each server.
 const dedupWindow = 10 * time.Minute
 
-// unknownEpochs is added to a backup's epoch if this ensemble was bootstrapped from that backup. The ensemble that made the backup may
-// have kept running, and is assumed to have held at most this many elections since.
+// unknownEpochs is added to a backup's epoch if it comes from another ensemble, or if this one was bootstrapped from it. The ensemble that
+// made the backup may have kept running, and is assumed to have held at most this many elections since.
 const unknownEpochs = 10_000
 
 // spareBytes is the disk space that must remain free after everything that a restore writes.
@@ -56,10 +57,10 @@ func (s *Service) execute(ctx context.Context, q *Request, r *members.Request, p
 	if !s.leads() {
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
-	if !s.current.CompareAndSwap(nil, p) {
+	if s.current.Load() != nil || (!q.DryRun && !s.current.CompareAndSwap(nil, p)) {
 		return nil, problem(http.StatusConflict, errors.New("nothing was restored: another restore is in progress; wait for it to finish"))
 	}
-	defer s.current.Store(nil)
+	defer s.current.CompareAndSwap(p, nil)
 	begun := s.o.Clock.MonoUs()
 	outcome, err := s.steps(ctx, q, r, p)
 	if outcome != nil && !outcome.Already {
@@ -74,7 +75,21 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if err := disk.MkdirDurable(s.o.FS, s.o.Dir); err != nil {
 		return nil, unchanged(err)
 	}
-	from, err := s.source(ctx, q, r, emit)
+	hasTurn := false
+	defer func() {
+		if hasTurn {
+			<-s.turn
+		}
+	}()
+	from, err := s.source(ctx, q, r, func(phase string) error {
+		emit(&Report{Phase: phase}) // starts the heartbeats
+		select {
+		case s.turn <- struct{}{}:
+			hasTurn = true
+		case <-ctx.Done():
+		}
+		return ctx.Err()
+	})
 	if err != nil {
 		return nil, unchanged(err)
 	}
@@ -90,7 +105,21 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if view == nil {
 		return nil, problem(http.StatusServiceUnavailable, unchanged(backup.ErrNoLeader))
 	}
-	zxid := s.restoreZxid(view, info.Zxid)
+	if info.Ensemble != 0 && info.Ensemble != s.o.Store.EnsembleID() { // as in a rebuild; clients may have seen later writes there
+		restored.Fork(info.Zxid)
+	}
+	var kept []string
+	if q.KeepUsers {
+		kept = []string{messages.UsersPath, messages.LimitsPath}
+	}
+	tables := ""
+	view.Tree.Read(func(t *tree.Tree) {
+		for _, path := range kept {
+			restored.Adopt(t, path)
+		}
+		tables = tablesOf(t)
+	})
+	zxid := s.restoreZxid(view, restored)
 	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
 		Zxid: info.Zxid.String(), Time: info.Time, Nodes: info.Nodes, Ephemerals: info.Ephemerals,
 	}}
@@ -102,7 +131,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	}
 	emit(first)
 	compared := make(chan Changes, 1) // runs concurrently with the save, which takes about as long
-	go func() { compared <- compare(view.Tree, restored) }()
+	go func() { compared <- compare(view.Tree, restored, kept...) }()
 	if q.DryRun {
 		changes := <-compared
 		emit(&Report{Changes: &changes})
@@ -119,9 +148,10 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
 	}
 	emit(&Report{Phase: PhasePrepare, Saved: saved})
+	keepsTables := func(t *tree.Tree) bool { return !q.KeepUsers || tablesOf(t) == tables }
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
 	s.started.Add(1)
-	was, err := s.replace(view, restored, zxid, outcome, p)
+	was, err := s.replace(view, restored, zxid, outcome, p, keepsTables)
 	if err != nil {
 		return nil, err
 	}
@@ -184,10 +214,20 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// restoreZxid returns the zxid for the restore of a backup that ends at newest.
-func (s *Service) restoreZxid(view *actors.View, newest messages.Zxid) messages.Zxid {
+// tablesOf returns the stored users and limits in a form that can be compared.
+func tablesOf(t *tree.Tree) string {
+	text := string(protection.StoredUsers(t))
+	if limits, ok := t.LookupString(messages.LimitsTablePath); ok {
+		text += string(limits.Data())
+	}
+	return text
+}
+
+// restoreZxid returns the zxid for the restore of a backup's tree.
+func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Zxid {
+	newest := restored.LastZxid()
 	view.Tree.Read(func(t *tree.Tree) {
-		if t.ForkedAfter(newest) {
+		if t.ForkedAfter(newest) || restored.ForkedAfter(newest) {
 			newest = messages.MakeZxid(newest.Epoch()+unknownEpochs, 0)
 		}
 	})
@@ -197,14 +237,22 @@ func (s *Service) restoreZxid(view *actors.View, newest messages.Zxid) messages.
 	return persistence.RestoreZxid(s.o.Epoch(), newest)
 }
 
-// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
-func (s *Service) replace(view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress) (*tree.Tree, error) {
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected. keepsTables reports
+// whether the restored tree still has the users and limits that it must keep of a live tree.
+func (s *Service) replace(
+	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, keepsTables func(*tree.Tree) bool,
+) (*tree.Tree, error) {
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
 	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
 	defer with.Abort()
+	kept := false
+	view.Tree.Read(func(t *tree.Tree) { kept = keepsTables(t) })
+	if !kept {
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users or limits changed during the restore; try again"))
+	}
 	// Another leader may have told the caller in the meantime that nothing was restored.
 	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
 		return nil, problem(http.StatusServiceUnavailable, errLeadershipLost)

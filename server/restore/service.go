@@ -30,6 +30,8 @@ const (
 	// callSupersede is the same call as callRestore, under a name that earlier releases do not know. A leader of an earlier release must
 	// not perform the restore, because it would move counters backward.
 	callSupersede = "supersede"
+	// callKeepUsers is the same call for Request.KeepUsers, which an earlier release would ignore.
+	callKeepUsers = "restore.keep-users"
 	callRestored  = "restored"
 	callCapacity  = "restore.capacity"
 )
@@ -61,6 +63,9 @@ type Service struct {
 	o       Options
 	current atomic.Pointer[progress] // nil unless this server is performing a restore
 	started atomic.Int64
+	turn    chan struct{} // holds a token while a restore or a dry run has a tree in memory
+	uploads atomic.Int64  // numbers the files of uploaded backups
+	tidy    sync.Once     // removes the uploads that a crash has left
 	mu      sync.Mutex
 	last    done
 }
@@ -70,9 +75,10 @@ func (s *Service) Started() int64 { return s.started.Load() }
 
 // New creates a server's Service and registers its handlers for calls from other members.
 func New(o Options) *Service {
-	s := &Service{o: o}
+	s := &Service{o: o, turn: make(chan struct{}, 1)}
 	o.Members.Handle(callRestore, s.serveRestore)
 	o.Members.Handle(callSupersede, s.serveRestore)
+	o.Members.Handle(callKeepUsers, s.serveRestore)
 	o.Members.Handle(callRestored, s.serveRestored)
 	o.Members.Handle(callCapacity, s.serveCapacity)
 	return s
@@ -84,6 +90,8 @@ type Request struct {
 	Bytes  int64 `json:"bytes,omitempty"` // size of the file; 0 if unknown
 	// Once is for scripts that send the same restore to each server in turn. The restore is performed only once for all of them.
 	Once bool `json:"once,omitempty"`
+	// KeepUsers keeps the current stored users and limits on clients, instead of restoring those in the backup.
+	KeepUsers bool `json:"keep_users,omitempty"`
 	// AtMs or AtZxid selects a point in history instead of a file, by Unix milliseconds or by its last transaction.
 	AtMs   int64         `json:"at_ms,omitempty"`
 	AtZxid messages.Zxid `json:"at_zxid,omitempty"`
@@ -97,7 +105,9 @@ func (s *Service) Restore(ctx context.Context, r Request, file io.Reader, onRepo
 		return nil, problem(http.StatusServiceUnavailable, fmt.Errorf("nothing was restored: %w", backup.ErrNoLeader))
 	}
 	call := callSupersede
-	if r.DryRun {
+	if r.KeepUsers {
+		call = callKeepUsers
+	} else if r.DryRun {
 		call = callRestore
 	}
 	answer, err := s.o.Members.Call(ctx, leader, call, r, file)

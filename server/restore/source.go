@@ -31,16 +31,20 @@ type source struct {
 
 // source receives the uploaded backup, or reconstructs the requested state from the leader's archive.
 //
-// It sends no report until the whole file has arrived, because an HTTP server must read the request body before it responds.
-func (s *Service) source(ctx context.Context, q *Request, r *members.Request, emit func(*Report)) (*source, error) {
+// It sends no report until the whole file has arrived, because an HTTP server must read the request body before it responds. Before it
+// builds the tree, it calls begin, which reports the phase and waits until no other request has a tree in memory.
+func (s *Service) source(ctx context.Context, q *Request, r *members.Request, begin func(phase string) error) (*source, error) {
 	if q.AtMs != 0 || q.AtZxid != 0 {
-		emit(&Report{Phase: PhaseArchive})
+		if err := begin(PhaseArchive); err != nil {
+			return nil, err
+		}
 		return s.fromArchive(ctx, q)
 	}
 	if err := s.checkFreeSpace(q.Bytes); err != nil {
 		return nil, err
 	}
-	received := path.Join(s.o.Dir, "received"+disk.TempSuffix)
+	s.tidy.Do(s.removeUploads)
+	received := path.Join(s.o.Dir, fmt.Sprintf("%s-%d%s", uploadPrefix, s.uploads.Add(1), disk.TempSuffix))
 	defer func() { _ = disk.RemoveIfExists(s.o.FS, received) }()
 	sum, err := s.receive(received, r.Body)
 	if err != nil {
@@ -51,12 +55,26 @@ func (s *Service) source(ctx context.Context, q *Request, r *members.Request, em
 			return &source{done: o}, nil
 		}
 	}
-	emit(&Report{Phase: PhaseVerify})
+	if err := begin(PhaseVerify); err != nil {
+		return nil, err
+	}
 	restored, info, err := LoadUpload(s.o.FS, received)
 	if err != nil {
 		return nil, err
 	}
 	return &source{tree: restored, info: info, sum: sum}, nil
+}
+
+// uploadPrefix starts the names of the temporary files that hold uploaded backups.
+const uploadPrefix = "received"
+
+func (s *Service) removeUploads() {
+	names, _ := s.o.FS.ReadDir(s.o.Dir) // the upload then reports the error
+	for _, name := range names {
+		if strings.HasPrefix(name, uploadPrefix) && strings.HasSuffix(name, disk.TempSuffix) {
+			disk.Discard(s.o.FS, nil, path.Join(s.o.Dir, name))
+		}
+	}
 }
 
 // AboutSent rewrites an error so that it refers to the uploaded backup instead of the temporary file that held it.

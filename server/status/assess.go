@@ -71,6 +71,7 @@ func Assess(q Question, answers []Answer) *Report {
 	a.stages()
 	a.otherServers()
 	a.backups()
+	a.clocks()
 	a.security()
 	a.conclude()
 	return a.Report

@@ -3,6 +3,7 @@ package status
 import (
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -102,6 +103,9 @@ func (a *assessment) features(m *Member) {
 	for _, f := range m.Facts.findings {
 		if f.Code == syncFailing && (a.has(roleFails, m.ID) || a.outsider(m.ID)) {
 			continue // another finding has the same cause
+		}
+		if f.Code == notRestored && slices.ContainsFunc(a.Findings, func(x Finding) bool { return strings.HasSuffix(x.Text, f.Text) }) {
+			continue // the members share the directory
 		}
 		severity := Note
 		if f.Degraded {

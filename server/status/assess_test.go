@@ -124,6 +124,12 @@ func TestFindings(t *testing.T) {
 		{"an old false alarm", three, func(w *world) { w.facts(3).FalseAlarms = &FalseAlarms{Count: 1, LastSeconds: 3600} }, OK, "", ""},
 		{"a lapsed lease", three, func(w *world) { w.facts(1).LeaseLapsed, w.facts(1).Serving = true, false }, Degraded,
 			"degraded one_more_loss 0, degraded lease_lapsed 1", "is the leader, but lets its clients wait, because it has lost contact"},
+		{"a wrong clock on the queried server", three, func(w *world) {
+			w.facts(1).clockOffset, w.facts(2).clockOffset, w.facts(3).clockOffset = new(-time.Hour), new(time.Duration(0)), new(-time.Hour)
+		}, Degraded, "degraded clocks_differ 2", "ahead of the other members"},
+		{"a slow response, and a member without a time", three, func(w *world) {
+			w.facts(1).clockOffset, w.facts(2).clockOffset = new(-callTimeout), new(time.Duration(0))
+		}, OK, "", ""},
 		{"two voters", two, func(*world) {}, OK, "note no_spare 0", "three or five"},
 		{"a voter is gone", three, func(w *world) { w.gone(3) }, Degraded, "degraded one_more_loss 0, degraded member_away 3",
 			"server 3 (zk3:2181) has been unreachable for 4 min: connection refused"},

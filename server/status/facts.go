@@ -100,13 +100,15 @@ type Facts struct {
 	Backup       Backup        `json:"backup"`
 	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
 
-	findings []feature.Finding // of the server's features
+	findings    []feature.Finding // of the server's features
+	clockOffset *time.Duration    // how far its clock is ahead of the queried server's; nil if it runs an earlier release
 }
 
-// factsResponse is the response to callFacts. Earlier releases ignore the findings.
+// factsResponse is the response to callFacts. Earlier releases ignore the findings and the time.
 type factsResponse struct {
 	*Facts
 	Findings []feature.Finding `json:"feature_findings,omitempty"`
+	ClockMs  int64             `json:"clock_ms,omitempty"` // when the response was sent, in Unix milliseconds
 }
 
 // FalseAlarms describes the occasions on which a server's leader, or a leader's quorum, seemed to have failed but was only late.

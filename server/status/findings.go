@@ -61,6 +61,8 @@ const (
 	falseAlarms     = "false_alarms"
 	leaseLapsed     = "lease_lapsed"
 	syncFailing     = "sync_failing"
+	clocksDiffer    = "clocks_differ"
+	notRestored     = "backup_not_restored"
 )
 
 const (

@@ -29,7 +29,7 @@ const followUpTimeout = 500 * time.Millisecond
 
 // serveFacts handles callFacts. Texts that may name a node are sent only to verified members.
 func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer io.Writer) error {
-	f := factsResponse{c.Facts(ctx), feature.FindingsOf(&c.env.Features)}
+	f := factsResponse{Facts: c.Facts(ctx), Findings: feature.FindingsOf(&c.env.Features)}
 	f.Security = nil                                         // see callSecurity
 	ctx, cancel := context.WithTimeout(ctx, followUpTimeout) // a failing dial-back must not make this server appear unreachable
 	defer cancel()
@@ -46,6 +46,7 @@ func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer i
 			f.Findings[i] = withoutDetails(f.Findings[i])
 		}
 	}
+	f.ClockMs = c.env.Runtime.Clock.WallMs()
 	return json.NewEncoder(answer).Encode(f)
 }
 
@@ -126,6 +127,9 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 		return Answer{ID: id}
 	}
 	f.findings = r.Findings
+	if r.ClockMs != 0 {
+		f.clockOffset = new(time.UnixMilli(r.ClockMs).Sub(time.UnixMilli(c.env.Runtime.Clock.WallMs())))
+	}
 	if f.Outage != nil { // an earlier release sends the cause
 		f.Outage.Reason = visibility.WithoutCause(f.Outage.Reason)
 	}

@@ -61,7 +61,7 @@ func TestDirectoriesOfOtherPrograms(t *testing.T) {
 	}
 	fail(t, "ClickHouse Keeper", "list", create("snapshot_1.bin"))
 	fail(t, "or an export", "restore", create("version-2"), "--dry-run")
-	if err := checkNotKeeper(create("snapshot_1.bin", "version-2", "a.backup")); err != nil {
+	if err := checkNotKeeper(t.Context(), create("snapshot_1.bin", "version-2", "a.backup")); err != nil {
 		t.Errorf("a directory that also has backups: %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,15 +44,19 @@ func checkLocation(name string) error {
 }
 
 // checkNotKeeper returns an error if a local file or directory holds the data of ClickHouse Keeper or ZooKeeper, and no backups.
-func checkNotKeeper(name string) error {
-	names, _ := disk.OSFS{}.ReadDir(name) // empty unless it is a local directory
-	if bucket.IsURL(name) || slices.ContainsFunc(names, func(file string) bool { return strings.HasSuffix(file, archive.Suffix) }) {
+func checkNotKeeper(ctx context.Context, name string) error {
+	if bucket.IsURL(name) {
+		return nil
+	}
+	fsys := bucket.MountForReading(ctx, disk.OSFS{}, name)
+	names, _ := fsys.ReadDir(name) // empty unless it is a directory
+	if slices.ContainsFunc(names, func(file string) bool { return strings.HasSuffix(file, archive.Suffix) }) {
 		return nil
 	}
 	if slices.Contains(names, "version-2") && !slices.Contains(names, "troupe") {
 		return fmt.Errorf("%s is a data directory of ZooKeeper or an export, and has no backups: start a server with it as dataDir", name)
 	}
-	return keeperfiles.Check(disk.OSFS{}, name)
+	return cmp.Or(keeperfiles.Check(fsys, name), bucket.Failure(fsys))
 }
 
 // isDirectory reports whether an argument names a directory or a prefix in a bucket.
@@ -62,7 +67,9 @@ func isDirectory(ctx context.Context, name string) (bool, error) {
 	if bucket.IsURL(name) {
 		return bucket.IsDir(ctx, name)
 	}
-	return name != "-" && isDir(name), nil
+	fsys := bucket.MountForReading(ctx, disk.OSFS{}, name)
+	info, _ := fsys.Stat(name) // opening the file reports the error
+	return name != "-" && info.IsDir, bucket.Failure(fsys)
 }
 
 // addEnsembleFlag adds the flag that selects one of the ensembles that share a directory.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"path"
 	"strconv"
 	"strings"
@@ -80,13 +79,13 @@ func catalogSource(
 	}
 	directory := !strings.HasSuffix(args[0], archive.Suffix)
 	if !bucket.IsURL(args[0]) {
-		stat, err := os.Stat(args[0])
+		stat, err := bucket.MountForReading(ctx, disk.OSFS{}, args[0]).Stat(args[0])
 		if err != nil {
 			return nil, fmt.Errorf("list backups: %w", err)
 		}
-		directory = stat.IsDir()
+		directory = stat.IsDir
 	}
-	if err := checkNotKeeper(args[0]); err != nil {
+	if err := checkNotKeeper(ctx, args[0]); err != nil {
 		return nil, err
 	}
 	if !directory {

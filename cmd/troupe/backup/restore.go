@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,9 @@ machine has no such file, FILE may be a name that "troupe backup list" shows; th
 DIRECTORY is a backup directory or s3://BUCKET/PREFIX, possibly of another ensemble. The command rebuilds the newest state from the backups
 and archived logs there, or the state that --at selects.
 
+--keep-users keeps the current users, passwords, roles and limits on clients. Use it to undo a mistake in the data. Omit it to rebuild an
+ensemble that has lost its disks, because the new ensemble has only its first admin.
+
 --dry-run --diff also shows the first nodes that differ, with excerpts of their current and restored values.
 
 --at restores the state at a point in time instead of a file, using the leader's own logs and snapshots and the backups in backup.dir.
@@ -46,11 +50,12 @@ Exit codes: 0 restored, or previewed with --dry-run; 1 not restored, or the outc
 
 type restoreFlags struct {
 	*operate.Flags
-	dryRun bool
-	diff   bool
-	at     string
-	path   string
-	from   messages.EnsembleID
+	dryRun    bool
+	diff      bool
+	keepUsers bool
+	at        string
+	path      string
+	from      messages.EnsembleID
 }
 
 func newRestore() *cobra.Command {
@@ -62,7 +67,7 @@ func newRestore() *cobra.Command {
 		Example: `  troupe backup restore before-upgrade.backup --dry-run --server zk1:2181
   troupe backup restore before-upgrade.backup --server zk1:2181,zk2:2181
   troupe backup restore s3://backups/troupe --at 03:12 --server zk1:2181
-  troupe backup restore --at 03:12 --server zk1:2181
+  troupe backup restore --at 03:12 --keep-users --server zk1:2181
   troupe backup restore --at 03:12 --path /app --server zk1:2181`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,22 +77,18 @@ func newRestore() *cobra.Command {
 				return operate.UsageError{Err: errors.New("--diff requires --dry-run")}
 			}
 			r := &restoreRun{flags: &f, cmd: cmd, query: url.Values{}, close: func() {}}
-			if err := r.selectSource(ctx, args); err != nil {
-				return err
+			err := r.execute(ctx, args)
+			if err != nil && ctx.Err() != nil && !r.mayHaveStarted() {
+				fmt.Fprintln(cmd.ErrOrStderr(), "interrupted: nothing was restored")
+				return operate.Interrupted
 			}
-			defer r.close()
-			if err := r.warnAboutOrigin(ctx); err != nil {
-				return err
-			}
-			if f.path != "" {
-				return r.subtree(ctx, f.path)
-			}
-			return r.run(ctx)
+			return err
 		},
 	}
 	f.Flags = operate.Add(c, true)
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only show what would change")
 	c.Flags().BoolVar(&f.diff, "diff", false, "with --dry-run, also show the nodes, values and ACLs that differ")
+	c.Flags().BoolVar(&f.keepUsers, "keep-users", false, "keep the current users and limits on clients instead of restoring them")
 	c.Flags().StringVar(&f.at, "at", "", "restore the state at a point in time: 03:12, \"2026-01-31 03:12\", 2h (ago), or a zxid such as "+
 		"0x100000005")
 	c.Flags().StringVar(&f.path, "path", "", "restore only the subtree at this path")
@@ -108,6 +109,38 @@ type restoreRun struct {
 	rebuilt bool              // file is a directory, and input is a state that was rebuilt from it
 
 	ensemble string // the id of the ensemble behind port; "" if unknown
+
+	requested bool          // the request that changes the data has been sent
+	upload    *uploadReader // the body of the last request; nil if it has none
+}
+
+func (r *restoreRun) execute(ctx context.Context, args []string) error {
+	if err := r.selectSource(ctx, args); err != nil {
+		return err
+	}
+	defer r.close()
+	if err := r.warnAboutOrigin(ctx); err != nil {
+		return err
+	}
+	if r.flags.path != "" {
+		return r.subtree(ctx, r.flags.path)
+	}
+	return r.run(ctx)
+}
+
+// body returns the body of the next request, which is nil if the query selects the state. silence may be nil.
+func (r *restoreRun) body(dryRun bool, p *screen.Progress, silence *time.Timer) io.Reader {
+	r.requested = !dryRun
+	if r.input == nil {
+		return nil
+	}
+	r.upload = &uploadReader{in: io.NewSectionReader(r.input, 0, r.input.Size()), total: r.input.Size(), p: p, silence: silence}
+	return r.upload
+}
+
+// mayHaveStarted reports whether a server may have received all that it needs to change the data.
+func (r *restoreRun) mayHaveStarted() bool {
+	return r.requested && (r.upload == nil || r.upload.sent.Load() == r.upload.total)
 }
 
 func (r *restoreRun) run(ctx context.Context) (err error) {
@@ -150,6 +183,9 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	if dryRun {
 		query.Set("dry_run", "true")
 	}
+	if r.flags.keepUsers {
+		query.Set("keep_users", "true")
+	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)
 	defer p.Done()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -159,11 +195,7 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 	lost := func(err error) error {
 		return fmt.Errorf("the connection was lost (%w)", cmp.Or(context.Cause(ctx), err))
 	}
-	var body io.Reader
-	if r.input != nil {
-		body = &uploadReader{in: io.NewSectionReader(r.input, 0, r.input.Size()), total: r.input.Size(), p: p, silence: silence}
-	}
-	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, body)
+	resp, err := r.port.Do(ctx, http.MethodPost, "/restore", query, r.body(dryRun, p, silence))
 	if err != nil {
 		if err = explainRejection(err); !notStarted(err) && !dryRun {
 			err = r.unknownOutcome(lost(err))
@@ -212,10 +244,11 @@ func (r *restoreRun) request(ctx context.Context, dryRun bool) (*restore.Report,
 
 // uploadReader wraps a file and shows how much of it has been sent.
 type uploadReader struct {
-	in          io.Reader
-	sent, total int64
-	p           *screen.Progress
-	silence     *time.Timer // restarted by each read; may be nil
+	in      io.Reader
+	sent    atomic.Int64
+	total   int64
+	p       *screen.Progress
+	silence *time.Timer // restarted by each read; may be nil
 }
 
 // Read implements io.Reader.
@@ -224,11 +257,10 @@ func (s *uploadReader) Read(b []byte) (int, error) {
 		s.silence.Stop() // a slow bucket is not the server's silence
 	}
 	n, err := s.in.Read(b)
-	s.sent += int64(n)
 	if s.silence != nil {
 		s.silence.Reset(uploadSilence)
 	}
-	showBytes(s.p, "sending", s.sent, s.total)
+	showBytes(s.p, "sending", s.sent.Add(int64(n)), s.total)
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = readError{fmt.Errorf("nothing was restored: %w", err)}
 	}

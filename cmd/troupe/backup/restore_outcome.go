@@ -47,10 +47,12 @@ func notStarted(err error) bool {
 	return errors.As(err, new(*adminport.Error)) || errors.As(err, new(readError)) || errors.Is(err, connect.ErrUnchanged)
 }
 
-// explainRejection adds the remedy if a member of an earlier release has rejected a backup's name.
+// explainRejection adds the remedy if a member of an earlier release has rejected a backup's name or --keep-users.
 func explainRejection(err error) error {
 	if rejection := (*adminport.Error)(nil); errors.As(err, &rejection) && strings.Contains(rejection.Text, `no parameter "name"`) {
 		return fmt.Errorf("%w; this member runs an earlier release: use an upgraded member, or copy the file to this machine", err)
+	} else if rejection != nil && strings.Contains(rejection.Text, `no parameter "keep_users"`) {
+		return fmt.Errorf("%w; this member runs an earlier release, which lacks --keep-users: use an upgraded member", err)
 	}
 	return err
 }
@@ -74,8 +76,8 @@ func (r *restoreRun) pollOutcome(sum *restore.Report, cause error, timeout time.
 			sum.Outcome = sum.KnownOutcome()
 			return sum, nil
 		default:
-			return nil, errors.New("nothing was restored: the server performing the restore failed, and the ensemble continues with its previous " +
-				"data; try again")
+			return nil, errors.New("nothing was restored: the restore was interrupted or its server failed, and the ensemble continues with " +
+				"its previous data; try again")
 		}
 		<-pause.C
 	}
@@ -136,6 +138,9 @@ func (r *restoreRun) unknownOutcome(cause error) error {
 	what := "--at '" + r.flags.at + "'"
 	if r.file != "" {
 		what = shellQuote(r.file)
+	}
+	if r.flags.keepUsers {
+		what += " --keep-users"
 	}
 	if r.rebuilt {
 		what += " --at " + r.info.Zxid.String()

@@ -10,7 +10,6 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -261,11 +260,6 @@ func ofAnotherEnsemble(ctx context.Context, file, id string) bool {
 	}
 	defer in.Close()
 	return in.Info().Ensemble.String() != id
-}
-
-func isDir(name string) bool {
-	stat, err := os.Stat(name)
-	return err == nil && stat.IsDir()
 }
 
 // stream wraps a response body and returns a descriptive error if the download is interrupted.

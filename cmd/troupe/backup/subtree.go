@@ -52,11 +52,7 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), 0)
 	defer p.Done()
-	var body io.Reader
-	if r.input != nil {
-		body = &uploadReader{in: io.NewSectionReader(r.input, 0, r.input.Size()), total: r.input.Size(), p: p}
-	}
-	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, body)
+	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, r.body(dryRun, p, nil))
 	if err != nil {
 		return nil, err
 	}

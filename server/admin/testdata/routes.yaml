@@ -128,6 +128,7 @@
           at_zxid: without a body, restore the state at this zxid
           at_ms: without a body, restore the state at this Unix time in milliseconds
           dry_run: only report what would change
+        keep_users: keep the current users and limits on clients
         progress: stream the leader's reports as JSON lines
     POST /restore/subtree:
       help: Restores one subtree from the backup in the request body, and streams its progress as JSON lines. Sessions are kept.

@@ -47,7 +47,7 @@ type Range struct {
 // Catalog lists the backups in p.Backups. If withRanges is true, it also reads all logs to determine the ranges, because only the
 // records show where a log file ends.
 func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
-	p = p.mounted(ctx)
+	p.FS = bucket.MountForReading(ctx, p.FS, p.Backups)
 	c := &Catalog{Dir: p.Backups, Backups: []Entry{}, Problems: []string{}}
 	if p.Store != nil && p.Store.EnsembleID() != 0 {
 		c.Ensemble = p.Store.EnsembleID().String()

@@ -2,13 +2,14 @@ package archive
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
 	"io/fs"
 	"path"
+	"sync"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -18,11 +19,18 @@ import (
 
 // Copier copies finished log segments to the backup directory. It is not safe for concurrent use.
 type Copier struct {
+	// Admit is called before a segment of the given size, which ends at the zxid last, is copied to a directory. An error ends the copying.
+	// Admit may be nil.
+	Admit func(size int64, last messages.Zxid) error
+
 	cache   lineage.Cache
 	current messages.Zxid // the last transaction in the last upload of an unfinished segment
 	segment string        // the path of that segment
 	pause   int64         // the number of calls that must pass before its next upload
 }
+
+// maxHold limits how long the copying to a directory keeps the server from purging its log, because a hung share must not fill the disk.
+const maxHold = time.Minute
 
 // currentBytesPerCopy limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
 const currentBytesPerCopy = 4 << 20
@@ -38,8 +46,11 @@ const currentBytesPerCopy = 4 << 20
 // A bucket also gets the committed part of the unfinished segment, which later calls replace with a longer one. A directory does not,
 // because release 0.1.0 would never complete such a copy.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
-	if p = p.mounted(context.Background()); !bucket.IsURL(p.Backups) {
-		defer p.Store.Hold()()
+	p = p.mounted()
+	if !bucket.IsURL(p.Backups) {
+		release := sync.OnceFunc(p.Store.Hold())
+		defer release()
+		defer time.AfterFunc(maxHold, release).Stop()
 	}
 	h, err := p.open(&c.cache)
 	if err != nil {
@@ -63,6 +74,9 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		if next <= after+1 || next > p.Upto || !h.Usable(own, own.Last(i)) {
 			continue
 		}
+		if err := c.admit(p.FS, own.Segments[i], own.Last(i), to); err != nil {
+			return copied, err
+		}
 		done, err := copySegment(p, own.Segments[i], to, 0)
 		if errors.Is(err, errPurged) {
 			return copied, bucket.Failure(p.FS)
@@ -78,6 +92,18 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		err = c.copyCurrent(p, h, to, after)
 	}
 	return copied, cmp.Or(err, bucket.Failure(p.FS))
+}
+
+// admit calls Admit, unless the segment has been purged or is in the directory to already.
+func (c *Copier) admit(fsys disk.FS, s *lineage.Segment, last messages.Zxid, to string) error {
+	if c.Admit == nil || bucket.IsURL(to) {
+		return nil
+	}
+	_, copyErr := fsys.Stat(bucket.Join(to, path.Base(s.Path)))
+	if info, err := fsys.Stat(s.Path); err == nil && copyErr != nil {
+		return c.Admit(info.Size, last)
+	}
+	return nil
 }
 
 // copyCurrent uploads the committed part of the newest segment that has one, if it goes beyond the zxid after.
@@ -225,7 +251,7 @@ func RemoveLog(fsys disk.FS, backups string, upto messages.Zxid) (removed int, e
 // RemoveLog removes archived log segments that end at or before upto, the zxid of the oldest remaining backup. It keeps the files of
 // other ensembles and of abandoned branches.
 func (p Place) RemoveLog(upto messages.Zxid) (removed int, err error) {
-	p = p.mounted(context.Background())
+	p = p.mounted()
 	h, err := p.open(nil)
 	if err != nil {
 		return 0, err

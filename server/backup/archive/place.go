@@ -42,9 +42,9 @@ func ParseEnsemble(text string) (messages.EnsembleID, error) {
 	return messages.EnsembleID(id), nil
 }
 
-// mounted returns the place with a file system that can read p.Backups.
-func (p Place) mounted(ctx context.Context) Place {
-	p.FS = bucket.Mount(ctx, p.FS, p.Backups)
+// mounted returns the place with a file system that can read and change p.Backups.
+func (p Place) mounted() Place {
+	p.FS = bucket.Mount(context.Background(), p.FS, p.Backups)
 	return p
 }
 

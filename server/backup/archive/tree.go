@@ -48,14 +48,15 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 		progress = func(persistence.Progress) {}
 	}
 	defer lineage.Hold(p.Store, p.Backups)()
-	p = p.mounted(ctx)
+	local := p.FS
+	p.FS = bucket.MountForReading(ctx, local, p.Backups)
 	s, err := treeAt(ctx, p, when, progress)
 	failure := bucket.Failure(p.FS)
 	if failure == nil {
 		return s, err
 	}
 	if p.Store != nil && ctx.Err() == nil {
-		p.Backups = ""
+		p.FS, p.Backups = local, ""
 		if s, err = treeAt(ctx, p, when, progress); err == nil {
 			return s, nil
 		}

@@ -98,7 +98,7 @@ func (w *walker) next(ctx context.Context) (*step, error) {
 const maxClockSkew = 10 * time.Minute
 
 // find returns the zxid that was current at the given time: the transaction just before the first one with a later timestamp. The
-// result newest is true if there is no later transaction.
+// result newest is true if there is no later transaction. Timestamps in the future come from a wrong clock, and do not end the search.
 func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, newest bool, err error) {
 	from := -1
 	for i := range w.line.Bases {
@@ -110,23 +110,29 @@ func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, ne
 		return 0, false, w.tooOld("from that time")
 	}
 	w.log.MoveTo(w.line.Bases[from].Zxid)
-	for {
-		before := w.log.At()
+	future := max(time.Now().UnixMilli(), at.UnixMilli()) + maxClockSkew.Milliseconds()
+	for postdated := false; ; {
+		if !postdated {
+			zxid = w.log.At()
+		}
 		s, err := w.next(ctx)
 		var gap *gapError
 		switch {
 		case errors.Is(err, io.EOF):
-			return before, true, nil
+			return zxid, !postdated, nil
 		case errors.As(err, &gap):
-			b := w.beyond(before, at)
+			b := w.beyond(w.log.At(), at)
 			if b == nil {
 				return 0, false, err
 			}
 			w.log.MoveTo(b.Zxid)
+			postdated = false
 		case err != nil:
 			return 0, false, err
-		case s.timeMs() > at.UnixMilli():
-			return before, false, nil
+		case s.timeMs() > at.UnixMilli() && s.timeMs() <= future:
+			return zxid, false, nil
+		default:
+			postdated = s.timeMs() > future
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"path"
+	"slices"
 	"strconv"
 	"time"
 
@@ -61,7 +62,10 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
 	findings := func() []feature.Finding { return Findings(env, schedule) }
 	return feature.Parts{
-		Stop: schedule.Start(env.Runtime), Findings: findings, Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
+		Stop: schedule.Start(env.Runtime), Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
+		Findings: func() []feature.Finding {
+			return slices.Concat(notRestored(env, schedule.Listed()), findings(), shortened(schedule))
+		},
 	}, nil
 }
 
@@ -79,6 +83,19 @@ func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Fin
 		f.Next = "troupe help object-storage"
 	}
 	return []feature.Finding{f}
+}
+
+// shortened reports that backups or archived logs have given way to the data.
+func shortened(schedule *backup.Schedule) []feature.Finding {
+	at, ok := schedule.Shortened()
+	if !ok {
+		return nil
+	}
+	return []feature.Finding{{
+		Code: "backup_history_shortened", Next: "troupe backup list",
+		Text: "the backup history was shortened at " + stamp(at) + ": old backups or archived logs were removed, because the data needed the " +
+			"disk space; enlarge the disk or move backup.dir",
+	}}
 }
 
 // NewSchedule returns a schedule that saves the backups of env.Backups in dir. The schedule is not started.

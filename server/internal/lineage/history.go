@@ -41,6 +41,7 @@ type History struct {
 	Bases     []Base            // Backups and the server's snapshots, sorted by zxid
 	Own       *Log              // the server's log; nil without a Store
 	Archived  []*Log            // copies in the backup directory
+	Listed    []Backup          // all readable backups in the directory, sorted by zxid
 	Foreign   int               // number of backups in the directory that are not in Backups
 
 	o        Options

@@ -114,7 +114,7 @@ func (h *History) openDirectory() error {
 	}
 	h.Archived = slices.DeleteFunc(logs, func(l *Log) bool { return !owns(l.label.Ensemble, l.Directory) })
 	h.Backups = slices.DeleteFunc(slices.Clone(backups), func(b Backup) bool { return !owns(b.Info.Ensemble, b.directory) })
-	h.Foreign = len(backups) - len(h.Backups)
+	h.Listed, h.Foreign = backups, len(backups)-len(h.Backups)
 	h.shared = h.Foreign > 0 || len(unreadable) > 0 || len(h.Archived) < len(logs)
 	if h.Own != nil {
 		h.ownCopy = bucket.Join(h.o.Dir, logsName+"/"+h.Own.Directory.String())

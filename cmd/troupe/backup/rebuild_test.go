@@ -1,0 +1,132 @@
+package backup
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// The lost server has acknowledged writes after its last backup. Its clients must not see the counters decrease.
+func TestRebuildFromTheStatus(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start := func() *servertest.Member {
+		return servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys("backup.dir=" + dir)}).Members[0]
+	}
+	lost := start()
+	c := lost.Connect()
+	must[string](t)(c.Create(t.Context(), "/app", nil, client.Persistent))
+	succeed(t, "save", filepath.Join(dir, "last.backup"), "--admin", lost.AdminAddress())
+	id := must[backup.Info](t)(backup.Verify(disk.OSFS{}, filepath.Join(dir, "last.backup"))).Ensemble.String()
+	for range 5 {
+		must[messages.Stat](t)(c.Set(t.Context(), "/app", nil, -1))
+	}
+	lost.Stop()
+
+	empty := start()
+	const finding = `"code":"backup_not_restored","severity":"degraded"`
+	servertest.Eventually(t, "the status points to the backups", func() bool {
+		status := empty.HTTP("GET", "/status", "").Body
+		return strings.Contains(status, finding) && strings.Contains(status, "troupe backup restore "+dir+" --from-ensemble "+id)
+	})
+	succeed(t, "restore", dir, "--from-ensemble", id, "--yes", "--admin", empty.AdminAddress())
+	if stat := must[messages.Stat](t)(empty.Connect().Exists(t.Context(), "/app")); stat.Version <= 5 || stat.Mzxid.Epoch() < 1000 {
+		t.Errorf("the counters have no margin: %+v", stat)
+	}
+	if status := empty.HTTP("GET", "/status", "").Body; strings.Contains(status, "backup_not_restored") {
+		t.Errorf("after the restore: %s", status)
+	}
+}
+
+func TestRestoreKeepsUsersAndLimits(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "b")
+	start := func(password string) *servertest.Member {
+		initial := filepath.Join(t.TempDir(), "initial")
+		if err := os.WriteFile(initial, must[[]byte](t)(users.Initial("admin", password)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		m := servertest.Standalone(t, "users.initialFile="+initial)
+		c := m.Connect()
+		servertest.Eventually(t, "the users are stored", func() bool {
+			_, err := c.Exists(t.Context(), messages.UsersTablePath)
+			return errors.Is(err, messages.ErrNoAuth)
+		})
+		return m
+	}
+	then, now := start("old"), start("new")
+	succeed(t, "save", file, "--admin", then.AdminAddress(), "--auth", "digest:admin:old")
+	r := now.HTTP("POST", "/limits", `{"action":"add","user":"batch","block":true}`, "Authorization", "digest admin:new")
+	if r.Status != http.StatusOK {
+		t.Fatalf("add a limit: %d %s", r.Status, r.Body)
+	}
+	tables := func() (data string) {
+		current := filepath.Join(t.TempDir(), "current")
+		succeed(t, "save", current, "--admin", now.AdminAddress(), "--auth", "digest:admin:new")
+		state, _, err := backup.LoadTree(disk.OSFS{}, current, nil)
+		for _, path := range []string{messages.UsersTablePath, messages.LimitsTablePath} {
+			n, ok := must[*tree.Tree](t)(state, err).LookupString(path)
+			if !ok {
+				t.Fatalf("%s is missing", path)
+			}
+			data += string(n.Data())
+		}
+		return data
+	}
+	want, restore := tables(), []string{"restore", file, "--admin", now.AdminAddress(), "--auth", "digest:admin:new"}
+	if out := succeed(t, append(restore, "--dry-run")...); !strings.Contains(out, "--keep-users") {
+		t.Errorf("the preview does not offer to keep the users: %s", out)
+	}
+	if out := succeed(t, append(restore, "--keep-users", "--yes")...); strings.Contains(out, "users:") || tables() != want {
+		t.Errorf("the tables are %s, want %s; the output is %s", tables(), want, out)
+	}
+}
+
+func TestConcurrentPreviews(t *testing.T) {
+	t.Parallel()
+	m, file := servertest.Standalone(t), filepath.Join(t.TempDir(), "b")
+	succeed(t, "save", file, "--admin", m.AdminAddress())
+	var all sync.WaitGroup
+	for range 8 {
+		all.Go(func() {
+			if r := cmdtest.Run(t, New(), "restore", file, "--dry-run", "--admin", m.AdminAddress()); r.Err != nil {
+				t.Error(r)
+			}
+		})
+	}
+	all.Wait()
+}
+
+func TestInterruptedPreviewRestoresNothing(t *testing.T) {
+	t.Parallel()
+	received := make(chan struct{})
+	hung := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			_, _ = io.WriteString(w, "{}")
+			return
+		}
+		close(received)
+		<-r.Context().Done()
+	}))
+	defer hung.Close()
+	_, stop := cmdtest.Go(t, New(), "restore", "--at", "1h", "--admin", hung.Listener.Addr().String())
+	servertest.Receive(t, "the request", received)
+	if r := stop(); r.Err == nil || !strings.Contains(r.Output, "nothing was restored") {
+		t.Error(r)
+	}
+}

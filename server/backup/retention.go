@@ -1,0 +1,98 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+)
+
+const (
+	// minKept is the number of backups, the newest by zxid, that are kept whatever their age is.
+	minKept = 3
+	// clockTolerance is how far in the future the time of a backup may be without being ignored.
+	clockTolerance = time.Minute
+)
+
+// postdated reports whether a backup's time is in the future, so that either its server's clock was wrong or this server's clock is.
+func postdated(b lineage.Backup, now time.Time) bool { return b.Info.Time.Sub(now) > clockTolerance }
+
+// scheduled returns the backups that the schedule created and may therefore remove, sorted by zxid. Among the backups of one zxid, the
+// postdated ones count as the oldest.
+func scheduled(files []lineage.Backup, now time.Time) []lineage.Backup {
+	var own, others []lineage.Backup
+	for _, f := range files {
+		switch {
+		case !strings.HasPrefix(path.Base(f.Path), scheduledPrefix):
+		case postdated(f, now):
+			own = append(own, f)
+		default:
+			others = append(others, f)
+		}
+	}
+	own = append(own, others...)
+	slices.SortStableFunc(own, func(a, b lineage.Backup) int { return cmp.Compare(a.Info.Zxid, b.Info.Zxid) })
+	return own
+}
+
+// prune removes old backups and the archived log segments that no remaining backup needs. It runs after a new backup has been saved,
+// and always keeps the new backup.
+func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Time) error {
+	if len(own) == 0 {
+		return nil
+	}
+	removed := expired(s.o.Keep, own, now)
+	for _, b := range own[:removed] {
+		if err := disk.RemoveIfExists(place.FS, b.Path); err != nil {
+			return fmt.Errorf("remove an old backup: %w", err)
+		}
+	}
+	logs, err := place.RemoveLog(own[removed].Info.Zxid)
+	if removed+logs > 0 {
+		s.o.Log.Info().Int("backups", removed).Int("logs", logs).Msg("removed old backups (backup.keep)")
+	}
+	return err
+}
+
+// expired returns how many of the oldest backups may be removed. The clock may have jumped ahead since the previous backup, so at most one
+// backup expires that had not expired by then.
+func expired(keep config.Retention, own []lineage.Backup, now time.Time) (n int) {
+	if keep.Count > 0 {
+		return max(len(own)-keep.Count, 0)
+	}
+	for ; n < len(own)-minKept; n++ {
+		dated := slices.IndexFunc(own[n:], func(b lineage.Backup) bool { return !postdated(b, now) }) // no older than a postdated one
+		if dated < 0 || !Outlived(keep, 0, now.Sub(own[n+dated].Info.Time)) {
+			break
+		}
+		if !Outlived(keep, 0, own[len(own)-2].Info.Time.Sub(own[n+dated].Info.Time)) {
+			return n + 1
+		}
+	}
+	return n
+}
+
+// Outlived reports whether the oldest of count backups, which has the given age, may be removed.
+func Outlived(keep config.Retention, count int, age time.Duration) bool {
+	if keep.Count > 0 {
+		return count > keep.Count
+	}
+	return age > keep.Age
+}
+
+// dropExtra removes the second newest backup if it was saved ahead of the schedule. Otherwise the backups that replace a log without disk
+// space would displace all older ones.
+func (s *Schedule) dropExtra(own []lineage.Backup) error {
+	n := len(own)
+	if n < 3 || Due(s.o.Every, own[n-3].Info.Time, own[n-2].Info.Time.In(s.o.Now().Location())) {
+		return nil
+	}
+	return disk.RemoveIfExists(s.o.FS, own[n-2].Path)
+}

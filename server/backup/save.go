@@ -1,0 +1,58 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/bucket"
+)
+
+// save takes a backup and writes it to the backup directory.
+func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
+	if err := s.prepare(fsys); err != nil {
+		return err
+	}
+	stream, err := s.service.take(ctx, takeRequest{}) // the next leader has its own schedule
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	if err := s.makeRoom(stream.Bytes); err != nil {
+		return err
+	}
+	name := bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
+	var info file.Info
+	if bucket.IsURL(name) {
+		info, err = bucket.SaveBackup(paced{fsys}, name, stream, stream.Bytes, nil)
+		if err != nil && info.FileBytes > 0 { // retention would never see an unreadable object, and every retry would add one
+			disk.Discard(fsys, nil, name)
+		}
+	} else {
+		info, err = file.Save(paced{fsys}, name, stream, nil)
+	}
+	if err != nil {
+		return err
+	}
+	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
+	return nil
+}
+
+// prepare creates the backup directory. For a bucket, it tests after a failure whether writes and reads succeed again, because every
+// attempt to save a backup leaves a snapshot on the server's disk.
+func (s *Schedule) prepare(fsys disk.FS) error {
+	if !bucket.IsURL(s.o.Dir) {
+		return disk.MkdirDurable(fsys, s.o.Dir)
+	}
+	if s.Problem() == nil {
+		return nil
+	}
+	name := "write-test-" + ownerOf(s.o.Store.EnsembleID(), s.o.Store) + disk.TempSuffix
+	if err := bucket.WriteFile(fsys, s.o.Dir, name, []byte("Troupe tests whether it can write here.\n")); err != nil {
+		return err
+	}
+	_, err := disk.ReadSmallFile(fsys, bucket.Join(s.o.Dir, name), 1<<10)
+	disk.Discard(fsys, nil, bucket.Join(s.o.Dir, name))
+	return cmp.Or(err, bucket.Failure(fsys))
+}

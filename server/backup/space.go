@@ -1,0 +1,209 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/internal/lineage"
+)
+
+// A backup directory on the disk of the data gives way to the data. It leaves free the space for the next log reservation and the next
+// snapshot, and a margin for bursts of writes. Every member checks this, because a follower keeps the files from when it was the leader.
+
+const (
+	// spaceInterval is how often the free space is checked.
+	spaceInterval = time.Second
+	// marginDivisor determines the margin, which is the size of the archive divided by it.
+	marginDivisor = 3
+	// minGain is the number of bytes that are always worth removing. Fewer are removed only if they are a hundredth of what is missing.
+	minGain = 1 << 20
+	// freeingInterval is how often the free space is checked while the file system frees removed files in steps.
+	freeingInterval = 100 * time.Millisecond
+	// shortenedName is a file in the backup directory with the time of the last removal, in Unix milliseconds.
+	shortenedName = "history-shortened"
+)
+
+var errNoRoom = errors.New("backup.dir shares a disk with the data, which needs the remaining space; enlarge the disk or move backup.dir")
+
+// space is the state of the removals for lack of disk space.
+type space struct {
+	mu     sync.Mutex
+	cache  lineage.Cache
+	listed bool
+	used   int64 // at least the size of the files that may be removed, unless another server writes to the directory
+
+	cut         atomic.Uint64 // the log up to this zxid is not archived, because there was no space for it
+	shortenedAt atomic.Int64  // in Unix milliseconds; 0 if history was never shortened
+}
+
+// archivedFile is a scheduled backup or an archived log segment.
+type archivedFile struct {
+	path string
+	size int64
+	last messages.Zxid
+}
+
+func totalSize(files []archivedFile) (bytes int64) {
+	for _, f := range files {
+		bytes += f.size
+	}
+	return bytes
+}
+
+// spare returns how many bytes can be written to the backup directory before the data lacks space. The result is negative if the data
+// lacks space already. shared is false if the directory is on another disk.
+func (s *Schedule) spare() (bytes int64, shared bool) {
+	if bucket.IsURL(s.o.Dir) {
+		return 0, false
+	}
+	return s.o.Store.SpareBytes(func() (int64, error) { return s.o.FS.Free(s.o.Dir) })
+}
+
+// giveWay removes the files whose space the data needs.
+func (s *Schedule) giveWay(context.Context) {
+	if err := s.makeRoom(0); err != nil {
+		s.o.Log.Debug().Err(err).Msg("failed to remove backups to free disk space; retrying")
+	}
+}
+
+// makeRoom removes the oldest history until the data has enough space, even after a new file of the given size has been written. It
+// returns errNoRoom and removes nothing if that file cannot fit.
+func (s *Schedule) makeRoom(incoming int64) error {
+	if _, shared := s.spare(); !shared { // a hung file server must not block the lock
+		return nil
+	}
+	p := &s.space
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	spare, shared := s.spare()
+	missing := func(removed int64) int64 { return (p.used+incoming-removed)/marginDivisor + incoming - removed - spare }
+	if !shared || (p.listed && missing(0) <= 0) {
+		p.used += incoming
+		return nil
+	}
+	logs, backups, err := s.removable()
+	if err != nil {
+		return err
+	}
+	p.listed, p.used = true, totalSize(logs)+totalSize(backups)
+	var newest archivedFile
+	if n := len(backups); n > 0 {
+		newest, backups = backups[n-1], backups[:n-1]
+	}
+	if incoming > 0 && missing(p.used-newest.size) > 0 {
+		return errNoRoom
+	}
+	doomed := oldestHistory(logs, backups, newest.last, missing)
+	if lack := -spare - totalSize(doomed); lack > 0 && newest.size >= lack {
+		doomed = append(doomed, newest) // only this keeps writes from being refused
+	}
+	p.used += incoming - totalSize(doomed)
+	return s.discard(doomed, spare)
+}
+
+// oldestHistory selects files until no bytes are missing. It takes from the logs or from the old backups, whichever are larger, so that a
+// busy log does not displace small backups. Log segments after the newest backup go together, because a gap would make the rest useless.
+func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing func(removed int64) int64) (doomed []archivedFile) {
+	for {
+		lack, logBytes, backupBytes := missing(totalSize(doomed)), totalSize(logs), totalSize(backups)
+		switch {
+		case lack <= 0 || logBytes+backupBytes <= min(lack/100, minGain):
+			return doomed
+		case len(logs) == 0 || (backupBytes > logBytes && logs[0].last > backups[0].last):
+			doomed, backups = append(doomed, backups[0]), backups[1:]
+		case logs[0].last > newest:
+			slices.Reverse(logs) // a crash then leaves no gap
+			doomed, logs = append(doomed, logs...), nil
+		default:
+			doomed, logs = append(doomed, logs[0]), logs[1:]
+		}
+	}
+}
+
+// removable returns this ensemble's archived log segments and scheduled backups, oldest first. It needs no leader, because a full disk may
+// be the reason why there is none.
+func (s *Schedule) removable() (logs, backups []archivedFile, err error) {
+	if text, err := disk.ReadSmallFile(s.o.FS, bucket.Join(s.o.Dir, shortenedName), 32); err == nil && !s.space.listed {
+		ms, _ := strconv.ParseInt(string(text), 10, 64) // 0 if the file is damaged
+		s.space.shortenedAt.Store(ms)
+	}
+	_, h, err := s.open(s.o.FS, &s.space.cache)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, l := range h.Archived {
+		for i, segment := range l.Segments {
+			if info, err := s.o.FS.Stat(segment.Path); err == nil && h.Abandoned(segment.First) == nil {
+				logs = append(logs, archivedFile{segment.Path, info.Size, max(l.Last(i), segment.First)})
+			}
+		}
+	}
+	slices.SortFunc(logs, func(a, b archivedFile) int { return cmp.Compare(a.last, b.last) })
+	for _, b := range scheduled(h.Backups, s.o.Now()) {
+		backups = append(backups, archivedFile{b.Path, b.Info.FileBytes, b.Info.Zxid})
+	}
+	return logs, backups, nil
+}
+
+// discard removes files and waits until their space is free. spare is the result of Schedule.spare before the removal.
+func (s *Schedule) discard(files []archivedFile, spare int64) error {
+	if len(files) == 0 {
+		return nil
+	}
+	for _, f := range files {
+		if err := disk.RemoveIfExists(s.o.FS, f.path); err != nil {
+			s.space.listed = false
+			return fmt.Errorf("free disk space for the data: %w", err)
+		}
+		s.space.cut.Store(max(s.space.cut.Load(), uint64(f.last)))
+	}
+	s.o.Log.Warn().Int("files", len(files)).Int64("bytes", totalSize(files)).
+		Msg("removed the oldest backups or archived logs, because the data needs the disk space")
+	target := spare + totalSize(files)
+	for now, _ := s.spare(); now < target; {
+		time.Sleep(freeingInterval)
+		before := now
+		if now, _ = s.spare(); now <= before {
+			break
+		}
+	}
+	s.noteShortened()
+	return nil
+}
+
+// admitSegment makes room for the copy of a log segment that ends at a zxid. The error matches errNoRoom if the segment must be skipped.
+func (s *Schedule) admitSegment(size int64, last, newestBackup messages.Zxid) error {
+	err := s.makeRoom(size)
+	if errors.Is(err, errNoRoom) {
+		s.space.cut.Store(max(s.space.cut.Load(), uint64(last)))
+		s.noteShortened()
+	} else if err == nil && s.cut() > newestBackup {
+		err = errNoRoom // the preceding segments have been removed
+	}
+	return err
+}
+
+func (s *Schedule) cut() messages.Zxid { return messages.Zxid(s.space.cut.Load()) }
+
+func (s *Schedule) noteShortened() {
+	ms := s.o.Now().UnixMilli()
+	s.space.shortenedAt.Store(ms)
+	_ = bucket.WriteFile(s.o.FS, s.o.Dir, shortenedName, strconv.AppendInt(nil, ms, 10)) // without it, a restart ends the finding early
+}
+
+// Shortened returns when history was last given up for lack of disk space. ok is false unless retention would still keep that history.
+func (s *Schedule) Shortened() (at time.Time, ok bool) {
+	ms := s.space.shortenedAt.Load()
+	kept := max(s.o.Keep.Age, time.Duration(s.o.Keep.Count)*cmp.Or(s.o.Every.Interval, 24*time.Hour))
+	return time.UnixMilli(ms), ms != 0 && s.o.Now().Sub(time.UnixMilli(ms)).Abs() < kept
+}

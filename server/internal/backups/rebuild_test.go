@@ -1,0 +1,36 @@
+package backups
+
+import (
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+	file "github.com/troupekeeper/troupe/persistence/backup"
+)
+
+func TestPredecessor(t *testing.T) {
+	const here, elsewhere = "server.1=zk1:2888:3888\nversion=0", "server.1=other:2888:3888\nversion=0"
+	members, err := messages.ParseMembership(here)
+	if err != nil {
+		t.Fatal(err)
+	}
+	backup := func(id messages.EnsembleID, members string, at int64) file.Info {
+		return file.Info{Ensemble: id, Members: members, Time: time.Unix(at, 0)}
+	}
+	own := backup(1, here, 10)
+	for _, c := range []struct {
+		name   string
+		listed []file.Info
+		want   messages.EnsembleID
+		same   bool
+	}{
+		{"only its own", []file.Info{own}, 0, false},
+		{"the same hosts, twice", []file.Info{own, backup(2, here, 5), backup(3, here, 1), backup(4, elsewhere, 9)}, 2, true},
+		{"other hosts", []file.Info{own, backup(2, elsewhere, 5)}, 2, false},
+		{"a neighbor that is running", []file.Info{own, backup(2, elsewhere, 5), backup(2, elsewhere, 15)}, 0, false},
+	} {
+		if got, same := predecessor(c.listed, 1, members); got.Ensemble != c.want || same != c.same {
+			t.Errorf("%s: ensemble %v, same members %v", c.name, got.Ensemble, same)
+		}
+	}
+}
