@@ -30,7 +30,7 @@ create_workstation() {
 	mkdir -p $LAB/bin $LAB/work
 	cp -a /etc $LAB/etc
 	rm -rf $LAB/etc/{troupe,hosts,resolv.conf}
-	printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 zk1' '10.0.0.2 zk2' '10.0.0.3 zk3' '10.0.0.4 zk4' >$LAB/etc/hosts
+	printf '%s\n' '127.0.0.1 localhost' '10.0.0.1 zk1' '10.0.0.2 zk2' '10.0.0.3 zk3' '10.0.0.4 zk4' '10.0.0.5 zk5' >$LAB/etc/hosts
 	mount --bind $LAB/etc /etc
 	ip link set lo up
 	ip link add lab up type bridge
@@ -49,6 +49,7 @@ create_workstation() {
 	SCRIPT
 	# As under the unit, the working directory is /, and the configuration is read-only.
 	program systemctl <<-'SCRIPT'
+		[ "$1" != disable ] || { kill "$(<server.pid)"; exit; }
 		command=$(sed -n 's|^ExecStart=/usr/local/bin/||p' "$UNIT")
 		unshare --mount sh -c "mount --bind -o ro /etc/troupe /etc/troupe && cd / && exec sudo -u troupe $command" >log 2>&1 </dev/null &
 		echo $! >server.pid
@@ -96,7 +97,7 @@ serves_certificate() { # host port
 }
 
 create_workstation
-for number in 1 2 3 4; do create_host $number; done
+for number in 1 2 3 4 5; do create_host $number; done
 for section in 'Create the files' 'Install a package' 'First ensemble' 'Add an application'; do follow "$section"; done
 old=$(<billing.password)
 for host in zk1 zk2 zk3; do
@@ -125,6 +126,9 @@ for host in zk1 zk2 zk3; do
 done
 await three_scraped
 
+follow 'Change a setting'
+await three_voters
+
 kill -KILL "$(<$LAB/zk3/server.pid)"
 follow 'Replace a host'
 await three_voters
@@ -132,5 +136,11 @@ follow 'Connect clients' zk4
 as_billing "$(<billing.password)" zk4 sync /billing
 nodes=$(as_billing "$(<billing.password)" zk4 --quiet ls /billing | sed 's/-.*//' | sort | xargs)
 [ "$nodes" = 'java java python python' ] || fail "the new host has these nodes: $nodes"
+ssh zk4 grep -qx maxClientCnxns=200 /etc/troupe/zoo.cfg || fail "the new host lacks the changed setting"
+
+follow 'Add a host'
+await as_billing "$(<billing.password)" zk5 ls /billing
+follow 'Remove a host'
+await three_voters
 missed=$(page_commands <(grep -v '^<!-- ci: skip' "$page") | grep -vxFf $LAB/followed) || true
 [ -z "$missed" ] || fail "these commands of the page were not run: $missed"

@@ -30,6 +30,18 @@ type batch struct {
 	fresh []string // directories that must not exist yet
 	files []file
 	undo  []func() error
+
+	warnings []string // for the user, once the files are written
+}
+
+func (b *batch) warn(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(b.warnings, text) {
+		b.warnings = append(b.warnings, text)
+	}
+}
+
+func (b *batch) has(path string) bool {
+	return slices.ContainsFunc(b.files, func(f file) bool { return f.path == path })
 }
 
 func (b *batch) add(mode fs.FileMode, data []byte, path ...string) {

@@ -3,13 +3,11 @@ package provision
 import (
 	"bytes"
 	"crypto/rand"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -74,15 +72,24 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 		return nil, err
 	}
 	b.add(public, stored, adminDir, settingsFile)
-	return b, b.addHosts(s.Hosts, s, cas[member], shared, days, now)
+	return b, b.addHosts(s.Hosts, s, nil, cas[member], shared, days, now)
 }
 
-// addHosts adds the directories of members, which contact the hosts in s when they start.
-func (b *batch) addHosts(hosts []host, s *settings, issuer *ca, shared []file, days int, now time.Time) error {
+// addHosts adds the directories of members, which contact the hosts in s when they start. They get the settings of the existing hosts or,
+// if there are none, those in s.
+func (b *batch) addHosts(hosts []host, s *settings, existing []*hostConfig, issuer *ca, shared []file, days int, now time.Time) error {
 	for _, h := range hosts {
-		config, err := s.render("zoo.cfg", h)
+		text, err := s.render(configFile, h)
 		if err != nil {
 			return err
+		}
+		config := &hostConfig{h, public, string(text)}
+		if len(existing) > 0 {
+			config = b.inherit(h, s, existing)
+		}
+		config.setJoin(s)
+		if indexOf(s.Observers, h) >= 0 {
+			config.set("peerType", "observer")
 		}
 		keyStore, err := issuer.issue(memberSubject(h), days, now)
 		if err != nil {
@@ -93,7 +100,10 @@ func (b *batch) addHosts(hosts []host, s *settings, issuer *ca, shared []file, d
 		for _, f := range shared {
 			b.add(f.mode, f.data, string(h), f.path)
 		}
-		b.add(public, config, string(h), "zoo.cfg") // last, so that a crash leaves no directory that looks complete
+		if err := b.inheritFiles(config, existing); err != nil {
+			return err
+		}
+		b.add(config.mode, []byte(config.text), string(h), configFile) // last, so that a crash leaves no directory that looks complete
 	}
 	return nil
 }
@@ -117,100 +127,119 @@ func (b *batch) addClient(name string, issuer *ca, trustStore []byte, days int, 
 	return nil
 }
 
-// extendEnsemble returns the files that add hosts to an ensemble, and drop the replaced hosts from its lists. It also returns the paths of
-// the lists that it leaves unchanged because the user has edited them.
-func extendEnsemble(dir string, added, replaced []host, days int, now time.Time) (b *batch, edited []string, err error) {
-	old, err := loadSettings(dir)
+// A hostChange adds hosts to an ensemble, removes hosts from it, or both.
+type hostChange struct {
+	added, removed []host
+	observers      bool // the added hosts never vote
+}
+
+// changeHosts returns the files that apply a change to the ensemble in dir, and its new settings.
+func changeHosts(dir string, old *settings, c hostChange, days int, now time.Time) (*batch, *settings, error) {
+	// The added hosts contact only the remaining ones, so they can never bootstrap an ensemble among themselves.
+	remaining, err := old.without(c.removed, c.added)
 	if err != nil {
 		return nil, nil, err
 	}
-	// The added hosts contact only the existing ones, so they can never bootstrap an ensemble among themselves.
-	remaining, err := old.without(replaced, added)
+	configs, err := readConfigs(dir, remaining.Hosts)
 	if err != nil {
 		return nil, nil, err
 	}
-	issuer, err := loadCA(dir, member)
-	if err != nil {
-		return nil, nil, err
+	if c.observers {
+		remaining.Observers = append(remaining.Observers, c.added...)
 	}
-	shared := sharedFiles()
-	for i, f := range shared {
-		if shared[i].data, err = os.ReadFile(filepath.Join(dir, adminDir, f.path)); err != nil {
+	next := *remaining
+	next.Hosts = slices.Concat(remaining.Hosts, c.added)
+	next.BootstrapExpect = min(old.BootstrapExpect, next.voters())
+	remaining.BootstrapExpect = next.BootstrapExpect
+	b := &batch{dir: dir}
+	for _, config := range configs {
+		config.setJoin(&next)
+		if expected, _ := strconv.Atoi(config.get("bootstrapExpect")); expected > next.voters() && len(c.removed) > 0 {
+			config.set("bootstrapExpect", strconv.Itoa(next.voters()))
+		}
+	}
+	if len(c.added) > 0 {
+		if err := b.extend(c, remaining, configs, days, now); err != nil {
 			return nil, nil, err
 		}
 	}
-	b = &batch{dir: dir}
-	if err := b.addHosts(added, remaining, issuer, shared, days, now); err != nil {
-		return nil, nil, err
+	for _, config := range configs {
+		b.replace(config.mode, []byte(config.text), string(config.host), configFile)
 	}
-	next := *remaining
-	next.Hosts = slices.Concat(remaining.Hosts, added)
-	if err := b.updateJoinLists(remaining.Hosts, &next); err != nil {
-		return nil, nil, err
-	}
-	edited, err = b.updateLists(old, &next)
-	return b, edited, err
+	return b, &next, b.updateLists(old, &next)
 }
 
-// without returns the settings without the replaced hosts, and verifies that the added hosts are new.
-func (s *settings) without(replaced, added []host) (*settings, error) {
+// extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.
+func (b *batch) extend(c hostChange, remaining *settings, configs []*hostConfig, days int, now time.Time) error {
+	issuer, err := loadCA(b.dir, member)
+	if err != nil {
+		return err
+	}
+	shared := sharedFiles()
+	for i, f := range shared {
+		if shared[i].data, err = os.ReadFile(filepath.Join(b.dir, adminDir, f.path)); err != nil {
+			return err
+		}
+	}
+	if len(configs) == 0 {
+		b.warn("no remaining host has its zoo.cfg in %s, so the new hosts have the settings of the first troupe init: repeat your edits", b.dir)
+	}
+	return b.addHosts(c.added, remaining, configs, issuer, shared, days, now)
+}
+
+func (s *settings) voters() int { return len(s.Hosts) - len(s.Observers) }
+
+// without returns the settings without the removed hosts, and verifies that the added hosts are new.
+func (s *settings) without(removed, added []host) (*settings, error) {
 	for _, h := range added {
 		if i := indexOf(s.Hosts, h); i >= 0 {
 			return nil, fmt.Errorf("%s is already a host of this ensemble: to set up a new machine with that name, copy its existing directory "+
 				"again", s.Hosts[i])
 		}
 	}
-	for _, h := range replaced {
+	verb := "replace"
+	if len(added) == 0 {
+		verb = "remove"
+	}
+	for _, h := range removed {
 		if indexOf(s.Hosts, h) < 0 {
-			return nil, fmt.Errorf("cannot replace %s: the hosts of this ensemble are %v", h, s.Hosts)
+			return nil, fmt.Errorf("cannot %s %s: the hosts of this ensemble are %v", verb, h, s.Hosts)
 		}
 	}
 	rest := *s
-	rest.Hosts = slices.DeleteFunc(slices.Clone(s.Hosts), func(h host) bool { return indexOf(replaced, h) >= 0 })
-	if len(rest.Hosts) == 0 {
-		return nil, fmt.Errorf("cannot replace all of %v: a new host copies the data from a remaining one", s.Hosts)
+	gone := func(h host) bool { return indexOf(removed, h) >= 0 }
+	rest.Hosts, rest.Observers = slices.DeleteFunc(slices.Clone(s.Hosts), gone), slices.DeleteFunc(slices.Clone(s.Observers), gone)
+	if rest.voters() == 0 {
+		return nil, fmt.Errorf("cannot %s all of %v: a voter must remain, because it has the data", verb, removed)
 	}
 	return &rest, nil
 }
 
-var joinLine = regexp.MustCompile(`(?m)^join=[^\r\n\\]*(\r?)$`)
-
-// updateJoinLists makes the configurations of the given hosts name all hosts of next, and changes nothing else in them. A host that has
-// lost its disk waits only for the hosts that it lists. It could otherwise bootstrap a second ensemble, or wait for a replaced host.
-func (b *batch) updateJoinLists(hosts []host, next *settings) error {
-	line := "join=" + strings.Join(next.Addresses(next.ElectionPort), ",") + "$1"
-	for _, h := range hosts {
-		config, err := os.ReadFile(filepath.Join(b.dir, string(h), "zoo.cfg"))
-		if errors.Is(err, fs.ErrNotExist) { // the directory has been moved to its host
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		b.replace(public, joinLine.ReplaceAll(config, []byte(line)), string(h), "zoo.cfg")
-	}
-	return nil
+// setJoin makes a configuration name all hosts of s. A host that has lost its disk waits only for the hosts that it lists. It could
+// otherwise bootstrap a second ensemble, or wait for a replaced host.
+func (c *hostConfig) setJoin(s *settings) {
+	c.set("join", strings.Join(s.Addresses(s.ElectionPort), ","))
 }
 
-// updateLists adds the new versions of the files that list the hosts, and returns the paths of those that the user has edited.
-func (b *batch) updateLists(old, next *settings) (edited []string, err error) {
+// updateLists adds the new versions of the files that list the hosts, and warns about those that the user has edited.
+func (b *batch) updateLists(old, next *settings) error {
 	for _, f := range hostLists {
 		before, err := old.render(filepath.Base(f.path), "")
 		if err != nil {
-			return nil, err
+			return err
 		}
 		after, err := next.render(filepath.Base(f.path), "")
 		if err != nil {
-			return nil, err
+			return err
 		}
 		path := filepath.Join(b.dir, adminDir, f.path)
 		if current, err := os.ReadFile(path); err != nil || !bytes.Equal(current, before) {
-			edited = append(edited, path)
+			b.warn("%s was edited or removed, so it was not updated: change its list of hosts yourself", path)
 			continue
 		}
 		b.replace(f.mode, after, adminDir, f.path)
 	}
 	stored, err := next.encode()
 	b.replace(public, stored, adminDir, settingsFile)
-	return edited, err
+	return err
 }

@@ -27,9 +27,11 @@ the user admin, a root that only admin can change, and daily backups. The comman
 A HOST is the DNS name or the IP address at which clients and the other members reach a member. A member with an IP address
 listens only on that address, and one with a DNS name listens on all interfaces.
 
-With --add or --replace, the command writes the directories of further hosts of the ensemble in DIR, with the same settings.
-Only these flags change existing files, and only their lists of hosts: the join= line in each remaining host's zoo.cfg, the
-settings in DIR/admin, and, unless you have edited them, admin/env and the Prometheus configuration.
+With --add, --observer or --replace, the command writes the directories of further hosts of the ensemble in DIR. They get the
+settings that the zoo.cfg files of the remaining hosts in DIR have now, and the files that those settings name. With --remove, it
+drops the hosts from the ensemble's lists. Only these flags change existing files: the join= line in each remaining host's zoo.cfg,
+bootstrapExpect if fewer voters remain, the settings in DIR/admin, and, unless you have edited them, admin/env and the Prometheus
+configuration.
 
 See troupe help deployment. Exit code: 0 written; 1 failed, and nothing was changed; 2 invalid arguments.`
 
@@ -43,6 +45,8 @@ type initCommand struct {
 	out          string
 	days         int
 	add          bool
+	observer     bool
+	remove       bool
 	replace      []string
 }
 
@@ -54,7 +58,7 @@ func NewInit(alerts string) *cobra.Command {
 		Short: "Write the configuration, certificates and secrets of a secure ensemble",
 		Long:  initLong,
 		Example: "  troupe init zk1 zk2 zk3 --out prod\n  troupe init 127.0.0.11 127.0.0.12 127.0.0.13 --out demo\n" +
-			"  troupe init zk4 --out prod --replace zk3",
+			"  troupe init zk4 --out prod --replace zk3\n  troupe init --observer zk5 --out prod\n  troupe init --remove zk5 --out prod",
 		Args:              cobra.RangeArgs(1, maxHosts),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              i.run,
@@ -64,6 +68,8 @@ func NewInit(alerts string) *cobra.Command {
 	set.AddFlagSet(i.settingFlags)
 	set.StringVar(&i.out, "out", "", "`directory` to write to (required)")
 	set.BoolVar(&i.add, "add", false, "add the hosts to the ensemble in --out")
+	set.BoolVar(&i.observer, "observer", false, "like --add, but the hosts never vote; the default if --replace names only observers")
+	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the lists of hosts of the ensemble in --out")
 	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and drop this `host` from the lists of hosts")
 	addDays(set, &i.days)
 	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
@@ -84,14 +90,17 @@ func checkDays(days int) error {
 func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
 	replaced, errReplaced := parseHosts(i.replace)
-	extend := i.add || cmd.Flags().Changed("replace")
+	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
 	if err = errors.Join(err, errReplaced, i.check(extend)); err != nil {
 		return operate.UsageError{Err: err}
 	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
 	defer release()
-	if extend {
-		return i.extend(cmd, hosts, replaced)
+	switch {
+	case i.remove:
+		return i.change(cmd, hostChange{removed: hosts})
+	case extend:
+		return i.change(cmd, hostChange{added: hosts, removed: replaced, observers: i.observer})
 	}
 	return i.create(cmd, hosts)
 }
@@ -108,9 +117,11 @@ func (i *initCommand) check(extend bool) error {
 	switch {
 	case i.out == "":
 		return errors.New("--out is required: the directory to write to")
+	case i.remove && (i.add || i.observer || len(i.replace) > 0):
+		return errors.New("--remove cannot be used with --add, --observer or --replace")
 	case extend && len(changed) > 0:
-		return fmt.Errorf("--%s cannot be used with --add or --replace: an added host gets the settings in %s", changed[0],
-			filepath.Join(i.out, adminDir, settingsFile))
+		return fmt.Errorf("--%s cannot be used when hosts are added or removed: edit the zoo.cfg of each host in %s, and a new host gets the "+
+			"same settings", changed[0], i.out)
 	case set.Changed("plaintext-port") && !s.PlaintextClients:
 		return errors.New("--plaintext-port requires --plaintext-clients")
 	case s.NoBackups && set.Changed("backup-dir"):
@@ -153,41 +164,62 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 	return nil
 }
 
-func (i *initCommand) extend(cmd *cobra.Command, hosts, replaced []host) error {
-	b, edited, err := extendEnsemble(i.out, hosts, replaced, i.days, time.Now())
+func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
+	old, err := loadSettings(i.out)
+	if err != nil {
+		return err
+	}
+	if len(c.removed) > 0 && !cmd.Flags().Changed("observer") {
+		c.observers = !slices.ContainsFunc(c.removed, func(h host) bool { return indexOf(old.Observers, h) < 0 })
+	}
+	b, s, err := changeHosts(i.out, old, c, i.days, time.Now())
 	if err == nil {
 		err = b.commit()
 	}
 	if err != nil {
 		return err
 	}
-	for _, path := range edited {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s was edited or removed, so it was not updated: change its list of hosts yourself\n", path)
+	if other := otherToken(i.out, s.Hosts); other != "" && len(c.added) > 0 {
+		b.warn("the new hosts got the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory and "+
+			"to the new hosts, or they cannot join", filepath.Join(i.out, adminDir, tokenFile), other)
 	}
-	s, err := loadSettings(i.out)
-	if err != nil {
-		return err
+	if old.BootstrapExpect == 1 && len(c.added) > 0 {
+		b.warn("this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost its disk, until it has its " +
+			"new zoo.cfg")
 	}
-	if other := otherToken(i.out, s.Hosts); other != "" {
-		_, _ = fmt.Fprintf(cmd.ErrOrStderr(), "warning: the new hosts got the join token in %s, but %s is different: if the ensemble uses "+
-			"that one, copy it to admin's directory and to the new hosts, or they cannot join\n", filepath.Join(i.out, adminDir, tokenFile), other)
+	if n := s.voters(); n%2 == 0 && n != old.voters() {
+		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)
 	}
-	if s.BootstrapExpect == 1 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost "+
-			"its disk, until it has its new zoo.cfg")
+	for _, text := range b.warnings {
+		cmd.PrintErrln("warning:", text)
 	}
-	out := cmd.OutOrStdout()
-	i.printStart(out, hosts)
-	if len(replaced) > 0 {
-		fmt.Fprintf(out, "\nFirst remove the lost members:\n\n  . %s\n", i.envPath())
+	i.printChange(cmd.OutOrStdout(), c, s.voters() < old.voters())
+	return nil
+}
+
+// printChange prints the steps that apply a change to the running ensemble.
+func (i *initCommand) printChange(out io.Writer, c hostChange, fewerVoters bool) {
+	if len(c.added) > 0 {
+		i.printStart(out, c.added)
+	} else {
+		fmt.Fprintf(out, "Updated %s.\n", i.out)
 	}
-	for _, h := range replaced {
+	if len(c.removed) > 0 {
+		fmt.Fprintf(out, "\nFirst remove the old members, and stop them if they are running:\n\n  . %s\n", i.envPath())
+	}
+	for _, h := range c.removed {
 		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
 	}
-	fmt.Fprintln(out, "\nStart one host at a time; it joins the running ensemble. Check it with troupe status.")
-	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host. No restart is needed.")
+	fmt.Fprintln(out)
+	if len(c.added) > 0 {
+		fmt.Fprintln(out, "Start one host at a time; it joins the running ensemble. Check it with troupe status.")
+	}
+	restart := "No restart is needed."
+	if fewerVoters {
+		restart = "Then run troupe roll, so that the members expect fewer voters."
+	}
+	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host.", restart)
 	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))
-	return nil
 }
 
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.

@@ -31,9 +31,10 @@ const (
 	adminUser     = "admin"
 )
 
-// settings are the arguments of `troupe init`. They are stored in settingsFile, so that an added host gets the same configuration.
+// settings are the arguments of `troupe init`. They are stored in settingsFile for later changes of the hosts.
 type settings struct {
 	Hosts           []host `json:"hosts"`
+	Observers       []host `json:"observers,omitempty"` // a subset of Hosts
 	BootstrapExpect int    `json:"bootstrap_expect"`
 	// Dir is the absolute path of the admin's directory at the time of `troupe init`.
 	Dir string `json:"dir"`
