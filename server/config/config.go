@@ -64,6 +64,8 @@ type Config struct {
 	strictScripts bool
 	// pathBase is the value of paths.relativeTo.
 	pathBase string
+	// writtenBackupDir is the value of backup.dir in the file, if resolvePaths has replaced it.
+	writtenBackupDir string
 	// loose are variables of stages that nobody has told the loader of; see lateSettings.
 	loose []sourceEntry
 	// listedStages are the IDs of the stages that were passed to Load and that the stages key also lists. They are in Stages.Active.

@@ -51,6 +51,9 @@ func (l *loader) resolvePaths() {
 		if literalPath.MatchString(entry.value) {
 			l.warn(entry.origin, entry.key, literalPathRemark(full))
 		}
+		if name == "backup.dir" {
+			l.cfg.writtenBackupDir = entry.value
+		}
 		entry.value, entry.resolved = full, true
 		l.entries[name] = entry
 	}

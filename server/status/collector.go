@@ -51,6 +51,7 @@ type Collector struct {
 	actorSamples actorSamples
 	files        bounded[fileFacts]
 	posture      bounded[*Security]
+	shared       map[string]string // the settings that all members should share
 
 	mu        sync.Mutex
 	load      *load
@@ -65,7 +66,7 @@ type Collector struct {
 // Start monitors a server until Close, and handles status calls from other members. metrics returns all metrics in Prometheus format
 // and may be nil.
 func Start(env *command.Environment, metrics func() []byte) *Collector {
-	c := &Collector{env: env, metrics: metrics, course: newCourse()}
+	c := &Collector{env: env, metrics: metrics, course: newCourse(), shared: env.Config.SharedSettings()}
 	c.recorder.log.run = rand.Uint64()
 	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
 	c.loadShortfall()

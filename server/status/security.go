@@ -43,6 +43,7 @@ type Security struct {
 	RootOpen      bool              `json:"root_open"`      // the ACL of / lets every client change it; false while the server is not serving
 
 	secrets map[string]string // see config.Posture.Secrets
+	shared  map[string]string // see config.Config.SharedSettings; nil if the server runs an earlier release
 }
 
 // rootShouldBeClosed reports whether / is open although the configuration requests a closed one.
@@ -53,6 +54,7 @@ func (s *Security) rootShouldBeClosed() bool {
 type securityResponse struct {
 	Security *Security         `json:"security"`
 	Secrets  map[string]string `json:"secrets"`
+	Shared   map[string]string `json:"shared"`
 }
 
 // readSecurity returns this server's posture. It blocks while a disk hangs.
@@ -89,7 +91,7 @@ func (c *Collector) warnOpen() {
 func (c *Collector) serveSecurity(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var response securityResponse
 	if s := c.posture.start(c.readSecurity)(); s != nil && r.FromMember(ctx) {
-		response = securityResponse{s, s.secrets}
+		response = securityResponse{s, s.secrets, c.shared}
 	}
 	return json.NewEncoder(answer).Encode(response)
 }
@@ -113,7 +115,7 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 				})
 			}
 			if err == nil && r.Security != nil {
-				r.Security.secrets = r.Secrets
+				r.Security.secrets, r.Security.shared = r.Secrets, r.Shared
 				answer.Facts.Security = r.Security
 			}
 		})
@@ -142,6 +144,7 @@ func (a *assessment) security() {
 		}
 	}
 	a.compareSecurity(compared)
+	a.compareSettings(compared)
 	if slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.rootShouldBeClosed() }) {
 		a.find(rootOpen, Note, 0, securityHelp, "every client can change /, because sasl.rootUsers applies only to a new database: close /, "+
 			"/zookeeper and /zookeeper/quota with troupe cli setAcl")
@@ -183,5 +186,5 @@ func (a *assessment) compareSecurity(all []*Member) {
 
 // aboutPosture reports whether a finding would show an unauthenticated caller where the ensemble is weak.
 func (f Finding) aboutPosture() bool {
-	return slices.Contains([]string{openToNetwork, securityDiffers, reloadFailed, fileNotInUse, rootOpen}, f.Code)
+	return slices.Contains([]string{openToNetwork, securityDiffers, settingsDiffer, reloadFailed, fileNotInUse, rootOpen}, f.Code)
 }

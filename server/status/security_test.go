@@ -21,6 +21,7 @@ func TestSecurityFindings(t *testing.T) {
 		return &Security{Settings: map[string]string{"sessionRequireClientSASLAuth": value}}
 	}
 	users := func(sum string) *Security { return &Security{secrets: map[string]string{"the users": sum}} }
+	shared := func(key, value string) *Security { return &Security{shared: map[string]string{key: value}} }
 	for _, c := range []struct {
 		postures []*Security
 		code     string
@@ -29,6 +30,12 @@ func TestSecurityFindings(t *testing.T) {
 		{[]*Security{login("true"), nil, login("true")}, "", OK},
 		{[]*Security{login("true"), login("false"), nil}, securityDiffers, Degraded},
 		{[]*Security{users("a"), users("b"), users("a")}, securityDiffers, OK},
+		{[]*Security{shared("backup.dir", "/share"), {}, shared("backup.dir", "/share")}, "", OK},
+		{[]*Security{shared("backup.dir", "/share"), shared("backup.dir", "backups")}, settingsDiffer, Degraded},
+		{[]*Security{shared("backup.dir", "s3://a"), shared("backup.dir", "s3://b")}, settingsDiffer, Degraded},
+		{[]*Security{shared("backup.dir", "/a"), shared("backup.dir", "/b")}, settingsDiffer, OK},
+		{[]*Security{shared("audit.enable", "true"), shared("audit.enable", "false")}, settingsDiffer, Degraded},
+		{[]*Security{shared("tickTime", "1000"), shared("tickTime", "2000")}, settingsDiffer, OK},
 		{[]*Security{{Open: []string{"no login"}}, {Open: []string{"no login"}}}, openToNetwork, OK},
 		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
 		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
