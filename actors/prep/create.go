@@ -3,6 +3,7 @@ package prep
 import (
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -36,7 +37,8 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if !ok {
 		return nil, messages.ErrNoNode
 	}
-	if !p.allowed(r, parent.acl, messages.PermCreate) {
+	// A stored admin sets up the subtrees of applications. It gains no other access to the root, and none below it.
+	if !p.allowed(r, parent.acl, messages.PermCreate) && (parentPath != "/" || p.auth.StoredRole(r.Identities) != users.Admin) {
 		return nil, messages.ErrNoAuth
 	}
 	path := q.Path

@@ -323,3 +323,26 @@ func TestInitialUsersAreStoredOnlyOnce(t *testing.T) {
 	m.Set("dataDir=" + empty) // a tree without users, as after an import
 	restart()
 }
+
+func TestStoredAdminCreatesTopLevelNodes(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "initial")
+	text, err := users.Initial("admin", "first")
+	if err := errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	m := servertest.Start(t, servertest.Options{Keys: servertest.Keys("users.initialFile="+file, "superUser=admin", "sasl.rootUsers=admin",
+		"admin.auth=true")}).Members[0]
+	changeUser(t, m, "admin:first", "secret", "add ann --role admin --password-stdin")
+	changeUser(t, m, "admin:first", "secret", "add otto --role operator --password-stdin")
+	ann, otto := m.Connect(saslLogin("ann", "secret")), m.Connect(saslLogin("otto", "secret"))
+	options := client.CreateOptions{ACL: []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: "sasl", ID: "app"}}}}
+	for _, c := range []struct {
+		user *client.Client
+		path string
+		want error
+	}{{otto, "/app", messages.ErrNoAuth}, {ann, "/app", nil}, {ann, "/app/a", messages.ErrNoAuth}, {ann, "/zookeeper/a", messages.ErrNoAuth}} {
+		if _, err := c.user.CreateWith(t.Context(), c.path, nil, options); !errors.Is(err, c.want) {
+			t.Errorf("create %s: got %v, want %v", c.path, err, c.want)
+		}
+	}
+}
