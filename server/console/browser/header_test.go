@@ -24,7 +24,8 @@ func TestWritingTakesAClick(t *testing.T) {
 	other.see("Read-only")
 }
 
-// TestWrongPassword checks that a user who logs in with a wrong password sees an error, and can then log in and out.
+// TestWrongPassword checks that the console opens with its login form and no error. A user who logs in with a wrong password sees an
+// error, and can then log in and out.
 func TestWrongPassword(t *testing.T) {
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
@@ -32,18 +33,26 @@ func TestWrongPassword(t *testing.T) {
 	}
 	s := open(t, servertest.Options{Keys: map[string]string{"admin.viewers": "digest:" + digest.ID("vera:secret")}})
 	s.visit("/")
-	s.click("Log in")
+	s.see("Login required")
+	s.await(`document.querySelector("[role=alert]") === null`)
 	s.fill("User", "vera")
 	s.fill("Password", "wrong")
 	s.keys("\r")
 	s.see("Not authenticated")
-	// The dialog must open again even if the browser has not yet sent the close event of the previous one.
-	eval[bool](s.tab, `(document.querySelector("dialog[open] button[type=button]").click(),
-		queueMicrotask(() => document.querySelector("main button.go").click()), true)`)
-	s.await(`document.querySelector("dialog[open]") !== null && !document.body.innerText.includes("Not authenticated")`)
-	s.fill("User", "vera")
 	s.fill("Password", "secret")
 	s.keys("\r")
 	s.click("digest:vera · log out")
-	s.see("Auth info is missing")
+	s.see("Login required")
+}
+
+// The dialog must open again even if the browser has not yet sent the close event of the previous one.
+func TestLoginDialogOpensAgain(t *testing.T) {
+	s := open(t, servertest.Options{})
+	s.visit("/")
+	s.click("anonymous · log in")
+	s.await(`document.querySelector("dialog[open]") !== null`)
+	eval[bool](s.tab, `(document.querySelector("dialog[open] button[type=button]").click(),
+		queueMicrotask(() => document.querySelector("button.user").click()), true)`)
+	s.fill("User", "vera")
+	s.await(`document.querySelector("dialog[open] input").value === "vera"`)
 }

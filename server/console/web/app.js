@@ -3,7 +3,7 @@
 import { Failure, get, user, writing } from "./lib/api.js";
 import { Header } from "./lib/header.js";
 import { forgetHealth } from "./lib/health.js";
-import { LoginButton, LoginRequired } from "./lib/login.js";
+import { LoginButton, LoginForm, LoginRequired } from "./lib/login.js";
 import { follow, usePlace } from "./lib/route.js";
 import { NoQuorum, Stale, Tab } from "./lib/tab.js";
 import { Problem, useAnswer } from "./lib/widgets.js";
@@ -83,12 +83,13 @@ function App() {
     if (shown.session && me.login_schemes) return html`<${LoginRequired} me=${me} onUser=${onUser} />`;
     return html`<${shown.page} query=${place.query} me=${me} canWrite=${canWrite && me.write} />`;
   };
+  const status = error instanceof Failure ? error.status : 0;
   return html`
     <${Header} me=${me} error=${error} pages=${titles} place=${place} canWrite=${canWrite} onUser=${onUser} />
     ${me && html`<${Tab} title=${`${shown?.title ?? "Not found"} · ${me.ensemble}`} />`}
     <main tabindex="-1" key=${who}>
-      <${Problem} error=${error} />
-      ${error instanceof Failure && [401, 403].includes(error.status) && html`<p><${LoginButton} onUser=${onUser}>${user.get() ? "Log in again" : "Log in"}<//></p>`}
+      ${status === 401 ? html`<${LoginForm} onUser=${onUser} />` : html`<${Problem} error=${error} />`}
+      ${status === 403 && html`<p><${LoginButton} onUser=${onUser}>${user.get() ? "Log in again" : "Log in"}<//></p>`}
       ${me && place.page !== "overview" && html`<${Stale} />`}
       ${me && html`<${NoQuorum} me=${me} overview=${place.page === "overview"} />`}
       ${me && content(me)}

@@ -26,35 +26,58 @@ export function User({ users, onUser }) {
   return html`<button type="button" class="link dim user" title=${label} onClick=${leave}>${label}</button>`;
 }
 
-/** A button that opens the login dialog. @param {{look?: string, onUser: () => void, children?: any}} props */
-export function LoginButton({ look = "go", onUser, children }) {
-  const [asking, setAsking] = useState(false);
+/** Returns the last failure of a login, a function that submits a form with Credentials, and one that clears the failure. @param {() => void} done */
+function useLogin(done) {
   const [failure, setFailure] = useState("");
-  const close = () => {
-    setFailure("");
-    setAsking(false);
-  };
-  const login = async () => {
-    const data = new FormData(/** @type {HTMLFormElement} */ (document.querySelector("dialog[open] form")));
+  const submit = async (/** @type {HTMLFormElement} */ form) => {
+    const data = new FormData(form);
     try {
       await user.set(String(data.get("user")), String(data.get("password")));
     } catch (error) {
       setFailure(/** @type {Error} */ (error).message);
       return;
     }
+    done();
+  };
+  return { failure, submit, clear: () => setFailure("") };
+}
+
+/** The fields of a login form. Their keys preserve the typed text when a failure appears. @param {{failure: string}} props */
+function Credentials({ failure }) {
+  return html`<p class="dim">Log in with the SASL or digest password that you use as a client. The login lasts 12 hours, or until you log out.</p>
+    ${failure && html`<p key="failure" class="notice warn" role="alert">${visible(failure)}</p>`}
+    <p key="user"><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
+    <p key="password"><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>`;
+}
+
+/** A button that opens the login dialog. @param {{look?: string, onUser: () => void, children?: any}} props */
+export function LoginButton({ look = "go", onUser, children }) {
+  const [asking, setAsking] = useState(false);
+  const { failure, submit, clear } = useLogin(() => {
     close();
     onUser();
+  });
+  const close = () => {
+    clear();
+    setAsking(false);
   };
+  const login = () => submit(/** @type {HTMLFormElement} */ (document.querySelector("dialog[open] form")));
   return html`<button type="button" class=${look} onClick=${() => setAsking(true)}>${children}</button>
-    ${
-      asking &&
-      html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${close}>
-      <p class="dim">Log in with the SASL or digest password that you use as a client. The login lasts 12 hours, or until you log out.</p>
-      ${failure && html`<p class="notice warn" role="alert">${visible(failure)}</p>`}
-      <p><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
-      <p><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>
-    <//>`
-    }`;
+    ${asking && html`<${Ask} title="Log in" action="Log in" onYes=${login} onNo=${close}><${Credentials} failure=${failure} /><//>`}`;
+}
+
+/** Replaces every page while the server requires a login. @param {{onUser: () => void}} props */
+export function LoginForm({ onUser }) {
+  const { failure, submit } = useLogin(onUser);
+  const login = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    submit(/** @type {HTMLFormElement} */ (event.target));
+  };
+  return html`<form class="card" aria-label="Log in" onSubmit=${login}>
+    <header><h1>${user.get() ? "Log in again" : "Login required"}</h1></header>
+    <${Credentials} failure=${failure} />
+    <div><button class="go">Log in</button></div>
+  </form>`;
 }
 
 /**
