@@ -16,7 +16,7 @@ import (
 // The state must start with "wait", which troupe status matches.
 func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func()) {
 	c := s.config.Admin
-	if !c.Enabled || c.Port == 0 || s.config.AdminTLS.Scheme() != "http" {
+	if !c.Enabled || c.Port == 0 {
 		return func() {}
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort(c.Address, strconv.Itoa(c.Port)))
@@ -37,6 +37,11 @@ func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func
 	h := &http.Server{
 		Handler: admin.OnlyKnownNames(c, l.Addr().String(), l.Addr(), handler), ReadTimeout: 10 * time.Second, WriteTimeout: 20 * time.Second,
 	}
-	go func() { _ = h.Serve(l) }()
+	accepted, err := admin.SecureLikeAdminPort(s.config, h, l)
+	if err != nil {
+		s.log.Warn().Err(err).Msg("cannot load the certificate of the admin port; probes get no response")
+		return func() { _ = l.Close() }
+	}
+	go func() { _ = h.Serve(accepted) }()
 	return func() { _, _ = h.Close(), l.Close() } // h does not know the listener until Serve has started
 }

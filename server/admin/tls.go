@@ -15,6 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/config"
 )
 
 // portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.
@@ -145,6 +146,20 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// SecureLikeAdminPort gives an HTTP server that holds the admin port before the admin server starts the TLS settings of that port. It
+// returns the listener to serve on.
+func SecureLikeAdminPort(c *config.Config, h *http.Server, l net.Listener) (net.Listener, error) {
+	if !c.AdminTLS.Used() {
+		return l, nil
+	}
+	source, err := c.AdminTLSSource(func(error) {}) // the admin server reports the state of the files
+	if err != nil {
+		return nil, err
+	}
+	h.Handler, h.ConnContext = (&portTLS{force: c.AdminTLS.Force}).secured(h.Handler), rememberConn
+	return &tlsListener{Listener: l, settings: source.ZooKeeperServer, plain: func() {}, failed: func(net.Addr, error) {}}, nil
 }
 
 // handshakeFailed logs the client and the cause of a failed TLS handshake.

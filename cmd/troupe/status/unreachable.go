@@ -49,6 +49,10 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	for line := range strings.Lines(err.Error()) {
 		fmt.Fprintf(out, "  %s\n", messages.Printable(strings.TrimRight(line, "\n")))
 	}
+	if advice := c.secureAdvice(ctx, err); advice != "" {
+		_, _ = fmt.Fprint(out, advice)
+		return exitDown
+	}
 	running := false
 	if c.Admin == "" || c.cmd.Flags().Changed("server") { // with only --admin given, the default client port may belong to an unrelated server
 		for _, line := range c.probeClientPorts(ctx) {
@@ -63,7 +67,7 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 			"  next: troupe help security\n")
 		return exitDown
 	}
-	if running {
+	if running || errors.As(err, new(*adminport.Error)) {
 		_, _ = fmt.Fprintf(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or "+
 			"specify the admin address\n"+
 			"  next: troupe status --admin HOST:PORT%s     # admin.serverAddress and admin.serverPort in zoo.cfg\n",
@@ -72,6 +76,9 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	}
 	fmt.Fprint(out, "Check on the servers' machines whether they are running\n"+
 		"  next: systemctl status troupe             # to start it: systemctl start troupe, or troupe serve zoo.cfg\n")
+	if c.port.AnyEnsemble {
+		_, _ = fmt.Fprintln(out, "Only localhost was tried. For an ensemble from troupe init, load its file admin/env first")
+	}
 	return exitDown
 }
 

@@ -188,6 +188,10 @@ func probe(ctx context.Context, c *http.Client, server string, anyEnsemble bool)
 		Members []struct{ Client string }
 	}
 	err = p.Get(ctx, "/members", nil, &found)
+	if plain := (*Error)(nil); errors.As(err, &plain) && plain.Status == http.StatusBadRequest { // the port may accept only HTTPS
+		p.base = "https://" + net.JoinHostPort(host, DefaultPort)
+		err = p.Get(ctx, "/members", nil, &found)
+	}
 	if anyEnsemble && (err == nil || errors.As(err, new(*Error))) {
 		return p, nil
 	}

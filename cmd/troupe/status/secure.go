@@ -1,0 +1,78 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config/properties"
+)
+
+// serviceConfig is the configuration file of the packaged service. Tests replace it.
+var serviceConfig = "/etc/troupe/zoo.cfg"
+
+// memberPorts matches the end of join.address.
+var memberPorts = regexp.MustCompile(`(:\d+:\d+)?$`)
+
+// secureAdvice returns how to connect if err or this machine's service shows that a server is running and requires TLS, and otherwise "".
+func (c *command) secureAdvice(ctx context.Context, err error) string {
+	if c.UsesTLS() {
+		return ""
+	}
+	flags, running := "", errors.Is(err, client.ErrCertificate)
+	if c.port.AnyEnsemble && c.Admin == "" { // the user has named no server
+		flags = serviceFlags(ctx)
+		running = running || flags != "" || listensOnSecurePort()
+	}
+	if !running {
+		return ""
+	}
+	return fmt.Sprintf("A server is running, and it requires TLS. For an ensemble from troupe init, load its file admin/env, or specify the "+
+		"server\n  next: troupe status %s     # for the details, add --sasl-user USER\n",
+		cmp.Or(messages.Printable(flags), "--server HOST:2281 --tls-trust-store member-ca.pem"))
+}
+
+// serviceFlags returns the flags that select the TLS port of this machine's service, or "" if that port accepts no connection. It only
+// parses the configuration, because the user may not be allowed to read the secrets that it names.
+func serviceFlags(ctx context.Context) string {
+	text, _ := os.ReadFile(serviceConfig) // most machines have no such file
+	entries, _ := properties.Parse(text)
+	keys := map[string]string{}
+	for _, e := range entries {
+		keys[e.Key] = e.Value
+	}
+	if keys["secureClientPort"] == "" {
+		return ""
+	}
+	host := cmp.Or(memberPorts.ReplaceAllString(keys["join.address"], ""), keys["secureClientPortAddress"], "localhost")
+	address := net.JoinHostPort(strings.Trim(host, "[]"), keys["secureClientPort"])
+	conn, err := (&net.Dialer{Timeout: fourLetterTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return ""
+	}
+	_ = conn.Close() // nothing was sent
+	trust := cmp.Or(keys["ssl.quorum.trustStore.location"], keys["ssl.trustStore.location"], "CA.pem")
+	if !filepath.IsAbs(trust) {
+		trust = filepath.Join(filepath.Dir(serviceConfig), trust)
+	}
+	return "--server " + messages.ShellWord(address) + " --tls-trust-store " + messages.ShellWord(trust)
+}
+
+// secureListener matches a socket in Linux's table that listens on port 2281, the default of troupe init.
+var secureListener = regexp.MustCompile(`:08E9 0+:0000 0A `)
+
+// listensOnSecurePort reports whether this machine is known to have such a socket. A member may listen on one address only, so that
+// localhost does not reach it.
+func listensOnSecurePort() bool {
+	v4, _ := os.ReadFile("/proc/net/tcp") // other systems lack these files
+	v6, _ := os.ReadFile("/proc/net/tcp6")
+	return secureListener.Match(v4) || secureListener.Match(v6)
+}

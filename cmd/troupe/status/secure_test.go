@@ -1,0 +1,46 @@
+package status
+
+import (
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+)
+
+func TestAdviceForASecureServer(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	defer func(before string) { serviceConfig = before }(serviceConfig)
+	serviceConfig = filepath.Join(t.TempDir(), "zoo.cfg")
+	text := "join.address=127.0.0.1:2888:3888\nssl.quorum.trustStore.location=./member-ca.pem\nsecureClientPort=" + port
+	if err := os.WriteFile(serviceConfig, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	unnamed := &command{Flags: &operate.Flags{}, port: adminport.Options{AnyEnsemble: true}}
+	named, refused := &command{Flags: &operate.Flags{}}, errors.New("connection refused")
+	if advice := unnamed.secureAdvice(t.Context(), refused); !strings.Contains(advice, "--server "+l.Addr().String()) ||
+		!strings.Contains(advice, filepath.Join(filepath.Dir(serviceConfig), "member-ca.pem")) {
+		t.Errorf("on a member's host: %q", advice)
+	}
+	if advice := named.secureAdvice(t.Context(), refused); advice != "" {
+		t.Errorf("for another server: %q", advice)
+	}
+	if advice := named.secureAdvice(t.Context(), client.ErrCertificate); !strings.Contains(advice, "admin/env") {
+		t.Errorf("for a server with an unknown CA: %q", advice)
+	}
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if flags := serviceFlags(t.Context()); flags != "" {
+		t.Errorf("for a stopped service: %q", flags)
+	}
+}
