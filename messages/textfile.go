@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"io"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -25,6 +26,19 @@ func DecodeText(file []byte) []byte {
 	}
 	text, _ := io.ReadAll(r) // the source cannot fail, and invalid input is replaced
 	return text
+}
+
+// DecodeSecret returns a password, token or key as its user means it, whether it comes from a file, standard input or an environment
+// variable. It decodes the text like DecodeText, and removes all byte order marks at the start and all line ends at the end. A pipe in
+// PowerShell can add one of each. Spaces are part of the secret.
+//
+// The caller passes bytes for a file or a stream, and a string for a variable. A shell that copies a UTF-16 file to a variable drops the
+// NUL bytes, which leaves ASCII text after the byte order mark.
+func DecodeSecret[T string | []byte](text T) string {
+	if variable, ok := any(text).(string); ok {
+		text = T(strings.TrimPrefix(strings.TrimPrefix(variable, "\xff\xfe"), "\xfe\xff"))
+	}
+	return strings.TrimRight(strings.TrimLeft(string(DecodeText([]byte(text))), "\ufeff"), "\r\n")
 }
 
 // IsUTF16 reports whether a file is UTF-16. It checks for a byte order mark, or for a NUL byte in the first character, since text in

@@ -57,3 +57,19 @@ func TestTextReaderReturnsTheTextBeforeAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestDecodeSecret(t *testing.T) {
+	for file, want := range map[string]string{
+		"": "", "pw": "pw", "pw\n": "pw", "pw\r": "pw", "pw\r\n\r\n": "pw", "\ufeffpw\r\n": "pw", "\ufeff\ufeffpw": "pw", " p w \n": " p w ",
+		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw", "\xfe\xff\x00p\x00w": "pw", "p\x00w\x00\n\x00": "pw", "p\nw": "p\nw", "\xff\xfe\x2d\x4e": "中",
+	} {
+		if got := DecodeSecret([]byte(file)); got != want {
+			t.Errorf("the file %q is read as %q, want %q", file, got, want)
+		}
+	}
+	for variable, want := range map[string]string{"\ufeffpw\r": "pw", "\xff\xfepw\r": "pw", "\xfe\xffpw": "pw", "pä": "pä"} {
+		if got := DecodeSecret(variable); got != want {
+			t.Errorf("the variable %q is read as %q, want %q", variable, got, want)
+		}
+	}
+}

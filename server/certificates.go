@@ -8,10 +8,8 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/status"
 )
-
-// expiryWarningPeriod is how long before a certificate expires the server starts to warn.
-const expiryWarningPeriod = 30 * 24 * time.Hour
 
 // warnOfExpiry logs a warning for each of a component's certificate files that has expired or expires soon. source may be nil.
 func (s *Server) warnOfExpiry(component string, source *tlsconfig.Source) {
@@ -39,13 +37,14 @@ func (s *Server) warnOfOmitted(component string, source *tlsconfig.Source) {
 // expiryWarning returns the warning for a file, or "" if it does not expire soon.
 func expiryWarning(e tlsconfig.Expiry, now time.Time) string {
 	left := e.Ends.Sub(now)
+	due, _ := e.Margins()
 	switch {
 	case left < 0 && errors.Is(e.What, tlsconfig.ErrTrust): // members keep trusting it, but other ports do not
 		return fmt.Sprintf("%v: %s has expired: renew the file", e.What, e.File)
 	case left < 0:
 		return fmt.Sprintf("%v: %s has expired, so new connections fail: renew the file", e.What, e.File)
-	case e.What != tlsconfig.ErrCRL && left < expiryWarningPeriod: // CRLs are reissued every few days
-		return fmt.Sprintf("%v: %s expires in %d days: renew the file", e.What, e.File, left/(24*time.Hour))
+	case left < due:
+		return fmt.Sprintf("%v: %s expires in %s: renew the file", e.What, e.File, status.Span(left))
 	}
 	return ""
 }

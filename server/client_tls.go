@@ -2,7 +2,9 @@ package server
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
+	"strings"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
@@ -26,7 +28,7 @@ func (s *Server) openClientPorts() (p *clientPorts, err error) {
 		}
 		s.warnOfOmitted("listener", source)
 		s.certificates.Add("clients", source)
-		encrypt.Config = clientTLS(source, p.handshakes)
+		encrypt.Config, encrypt.Watch = clientTLS(source, p.handshakes), source.Watch
 	}
 	if address := s.config.ClientListen(); address != "" {
 		if p.plain, err = openClientPort(s.o.Listen, address); err != nil {
@@ -61,11 +63,20 @@ func clientTLS(source *tlsconfig.Source, handshakes *engine.Handshakes) *tls.Con
 		}
 		check := chosen.VerifyConnection
 		chosen.VerifyConnection = func(state tls.ConnectionState) error {
+			if len(state.PeerCertificates) > 0 && onlyForMetrics(state.PeerCertificates[0]) {
+				return errors.New("the certificate that troupe init has issued for Prometheus is valid only on the metrics port")
+			}
 			return handshakes.Outside(func() error { return check(state) }) // the check may make a network request
 		}
 		return chosen, nil
 	}
 	return c
+}
+
+// onlyForMetrics reports whether troupe init has issued a certificate for Prometheus. It comes from the CA of the clients, so only its
+// names distinguish it in the ensembles that already exist.
+func onlyForMetrics(c *x509.Certificate) bool {
+	return c.Subject.CommonName == "prometheus" && strings.HasPrefix(c.Issuer.CommonName, "Troupe client CA ")
 }
 
 // all returns the open ports, the plaintext port first.

@@ -5,6 +5,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/internal/backups"
+	"github.com/troupekeeper/troupe/server/internal/certwatch"
 	"github.com/troupekeeper/troupe/server/internal/consumers"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
@@ -35,6 +36,7 @@ func (s *Server) features() []starter {
 		consumers.Start,
 		repairs.Start,
 		jobs.Start,
+		certwatch.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

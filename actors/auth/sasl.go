@@ -90,6 +90,9 @@ func (s *SASL) Login(user, password string) (ids []messages.Identity, known bool
 		return nil, false
 	}
 	known, correct := checker.CheckPassword(user, password)
+	if known && !correct { // earlier releases stored the byte order mark of a password file, which commands no longer send
+		_, correct = checker.CheckPassword(user, "\ufeff"+password)
+	}
 	if !correct {
 		return nil, known
 	}

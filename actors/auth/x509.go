@@ -1,8 +1,11 @@
 package auth
 
 import (
+	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -10,7 +13,8 @@ import (
 // SchemeX509 is the name of the scheme that authenticates clients by their TLS certificate.
 const SchemeX509 = "x509"
 
-// X509 implements the "x509" scheme. The id is the subject of the client's certificate in Java's format; see SubjectName.
+// X509 implements the "x509" scheme. The id is the subject of the client's certificate in Java's format; see SubjectName. A
+// certificate without a subject is identified by its alternative names.
 type X509 struct {
 	Super string           // id of the superuser (X509AuthenticationProvider.superUser); empty for none
 	SAN   *AlternativeName // if not nil, the id is taken from a subject alternative name
@@ -37,15 +41,43 @@ func (x *X509) Authenticate(peer Peer, _ []byte) ([]messages.Identity, error) {
 
 func (x *X509) id(cert *x509.Certificate) (string, error) {
 	if x.SAN != nil {
-		if id, ok := x.SAN.of(cert); ok {
+		if id, ok := x.SAN.of(cert); ok && id != "" {
 			return id, nil
 		}
 	}
-	return SubjectName(cert.RawSubject)
+	id, err := SubjectName(cert.RawSubject)
+	if err == nil && id == "" {
+		id = unnamedID(cert)
+	}
+	return id, err
 }
 
-// Matches reports whether the ids are equal. The superuser matches every ACL id.
-func (x *X509) Matches(id, aclID string) bool { return id == aclID || x.Super != "" && id == x.Super }
+// unnamedPrefix starts each part of the id of a certificate without a subject. It names the extension subjectAltName in a form that is
+// valid in a distinguished name, and that SubjectName never returns.
+const unnamedPrefix = "OID.2.5.29.17="
+
+// unnamedID returns the id of a certificate without a subject: all of its alternative names, or else the hash of its key.
+func unnamedID(cert *x509.Certificate) string {
+	var parts []string
+	for kind, label := range []string{1: "email:", 2: "DNS:", 4: "dirName:", 6: "URI:", 7: "IP:", 8: "RID:"} {
+		for _, name := range alternativeNames(cert, kind) {
+			var b strings.Builder
+			escapeValue(&b, label+name)
+			parts = append(parts, unnamedPrefix+b.String())
+		}
+	}
+	if len(parts) == 0 {
+		return fmt.Sprintf("%skey:%x", unnamedPrefix, sha256.Sum256(cert.RawSubjectPublicKeyInfo))
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, "+")
+}
+
+// Matches reports whether the ids are equal. The superuser matches every ACL id. The empty ACL id, which ZooKeeper and earlier
+// releases store for a certificate without a subject, still matches all such certificates.
+func (x *X509) Matches(id, aclID string) bool {
+	return id == aclID || (x.Super != "" && id == x.Super) || (aclID == "" && strings.HasPrefix(id, unnamedPrefix))
+}
 
 // ValidID accepts the distinguished names that Java can parse.
 func (*X509) ValidID(aclID string) bool { return validName(aclID) }

@@ -125,3 +125,41 @@ func TestX509AlternativeNames(t *testing.T) {
 		}
 	}
 }
+
+func TestCertificatesWithoutASubjectHaveTheirOwnIdentities(t *testing.T) {
+	x := &X509{}
+	idOf := func(key string, names ...asn1.RawValue) string {
+		value, err := asn1.Marshal(names)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids, err := x.Authenticate(Peer{Certificate: &x509.Certificate{
+			RawSubject: []byte{0x30, 0}, RawSubjectPublicKeyInfo: []byte(key),
+			Extensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 17}, Value: value}},
+		}}, nil)
+		if err != nil || !x.ValidID(ids[0].ID) || !x.Matches(ids[0].ID, "") {
+			t.Fatalf("%v, %v", ids, err)
+		}
+		return ids[0].ID
+	}
+	name := func(kind int, text string) asn1.RawValue {
+		return asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: kind, Bytes: []byte(text)}
+	}
+	billing, host := name(6, "spiffe://a/billing"), name(2, "a")
+	seen := map[string]bool{}
+	for _, id := range []string{
+		idOf("1", billing), idOf("1", name(6, "spiffe://a/web,x+y")), idOf("1", billing, host), idOf("1", host), idOf("1", name(1, "a")),
+		idOf("1"), idOf("2"),
+	} {
+		if seen[id] {
+			t.Errorf("two certificates share the id %q", id)
+		}
+		seen[id] = true
+	}
+	if id := idOf("2", billing); id != "OID.2.5.29.17=URI:spiffe://a/billing" || idOf("2", host, billing) != idOf("1", billing, host) {
+		t.Errorf("a renewal changes the id: %q", id)
+	}
+	if x.Matches("CN=amy", "") {
+		t.Error("a certificate with a subject matches the empty id")
+	}
+}

@@ -25,6 +25,9 @@ type TLSPort struct {
 	FirstByte time.Duration
 	// Failed is called, from any goroutine, for each failed handshake. The error is ErrNoTLS if the client does not use TLS.
 	Failed func(client string, err error)
+	// Watch, if set, is called with the client's certificates after each handshake. The connection is closed when end is called, from any
+	// goroutine, and calls stop when it is closed.
+	Watch func(presented []*x509.Certificate, end func(error)) (stop func())
 }
 
 // ErrHandshakes means that too many handshakes were waiting for their clients, so the handshake that had waited longest was aborted.

@@ -49,9 +49,10 @@ type tlsTransport struct {
 	paused         bool        // paused by the actor
 	full           bool        // reading is paused because too much arrived during the handshake
 
-	conn *tls.Conn
-	wire tlsWire
-	peer *x509.Certificate
+	conn    *tls.Conn
+	wire    tlsWire
+	peer    *x509.Certificate
+	unwatch func() // see TLSPort.Watch; may be nil
 
 	plain   atomic.Bool // phase is tlsPlain
 	writing bool        // the inner transport is writing bytes that the socket did not accept
@@ -188,6 +189,9 @@ func (t *tlsTransport) handshakeDone(err error) {
 	t.phase, t.wire.direct = tlsOpen, t.writeNow
 	if shown := t.conn.ConnectionState().PeerCertificates; len(shown) > 0 {
 		t.peer = shown[0]
+		if t.port.Watch != nil {
+			t.unwatch = t.port.Watch(shown, func(err error) { t.post(func() { t.reportEnd(err) }) })
+		}
 	}
 	// All input given to the handshake earlier has been consumed or is buffered in t.conn.
 	t.wire.in, t.arrived = append(t.wire.in, t.arrived...), nil
@@ -338,6 +342,9 @@ func (t *tlsTransport) Close() {
 		}
 		if t.closing = true; t.firstByteTimer != nil {
 			t.firstByteTimer.Stop()
+		}
+		if t.unwatch != nil {
+			t.unwatch()
 		}
 		t.gone.Store(true)
 		t.rest, t.done, t.arrived = nil, nil, nil

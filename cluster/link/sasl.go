@@ -145,7 +145,7 @@ func (s *SASL) acceptPlain(c *net.TCPConn) (engine.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	return saslTransport{newTLSTransport(s.accept(&plainConn{TCPConn: c}), c), direct}, nil
+	return saslTransport{newTLSTransport(s.accept(&plainConn{TCPConn: c}), c, nil), direct}, nil
 }
 
 // saslTransport writes directly to the socket, because nothing needs to be encrypted.

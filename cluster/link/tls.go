@@ -96,7 +96,7 @@ func (n tlsNetwork) listen(address string) (engine.Acceptor, error) {
 		if n.opts.AcceptPlain {
 			return newEitherTransport(c, config, n.opts), nil
 		}
-		return newTLSTransport(n.opts.TCP.SASL.accept(tls.Server(c, config)), c), nil
+		return newTLSTransport(n.opts.TCP.SASL.accept(tls.Server(c, config)), c, n.opts.Source), nil
 	})
 }
 
@@ -116,7 +116,7 @@ func (n tlsNetwork) dial(address, resolved string, timeout time.Duration, done f
 			_ = c.Close()
 			return nil, err
 		}
-		return newTLSTransport(conn, c), nil
+		return newTLSTransport(conn, c, n.opts.Source), nil
 	}, done)
 }
 

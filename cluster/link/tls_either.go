@@ -13,7 +13,7 @@ import (
 // newEitherTransport waits for the first byte, which tells whether the other side speaks TLS. Whoever has dialled speaks
 // first.
 func newEitherTransport(tcp *net.TCPConn, config *tls.Config, o TLSOptions) *tlsTransport {
-	return newTLSTransport(o.TCP.SASL.accept(&eitherConn{TCPConn: tcp, config: config, patience: o.FirstByte}), tcp)
+	return newTLSTransport(o.TCP.SASL.accept(&eitherConn{TCPConn: tcp, config: config, patience: o.FirstByte}), tcp, o.Source)
 }
 
 // eitherConn is what its first byte says: a connection over TLS or one without.

@@ -2,18 +2,22 @@ package link
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 )
 
 // tlsTransport is an actors.Transport. Encryption has no call that writes only what fits, so everything is written by a
 // goroutine for as long as there is something to write; reading has another one.
 type tlsTransport struct {
-	conn tlsConn
-	tcp  *net.TCPConn
+	conn   tlsConn
+	tcp    *net.TCPConn
+	source *tlsconfig.Source // closes the connection if the peer's certificate is revoked; nil without TLS
 
 	mu      sync.Mutex
 	resume  chan struct{} // not nil while reading is paused
@@ -40,8 +44,22 @@ const tlsLinger = time.Second
 // tlsHandshake bounds the handshake of a connection that was accepted. The link's own deadline is shorter as a rule.
 const tlsHandshake = 10 * time.Second
 
-func newTLSTransport(conn tlsConn, tcp *net.TCPConn) *tlsTransport {
-	return &tlsTransport{conn: conn, tcp: tcp}
+func newTLSTransport(conn tlsConn, tcp *net.TCPConn, source *tlsconfig.Source) *tlsTransport {
+	return &tlsTransport{conn: conn, tcp: tcp, source: source}
+}
+
+// peerCertificates returns the certificates that the other side has presented in the handshake, or nil.
+func peerCertificates(conn tlsConn) []*x509.Certificate {
+	switch c := conn.(type) {
+	case *tls.Conn:
+		return c.ConnectionState().PeerCertificates
+	case *saslConn:
+		return peerCertificates(c.tlsConn)
+	case *eitherConn:
+		chosen, _ := c.known() // nil if the handshake has failed
+		return peerCertificates(chosen)
+	}
+	return nil
 }
 
 // Remote implements actors.Transport.
@@ -59,6 +77,8 @@ func (t *tlsTransport) Start(received func(chunk []byte, err error)) {
 
 func (t *tlsTransport) readLoop(received func(chunk []byte, err error)) {
 	err := t.handshake()
+	stop := t.source.Watch(peerCertificates(t.conn), func(error) { _ = t.tcp.Close() }) // the next handshake reports the reason
+	defer stop()
 	buf := make([]byte, tlsReadBuffer)
 	for err == nil {
 		t.awaitResume()

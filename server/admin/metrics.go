@@ -4,13 +4,13 @@ import (
 	"math"
 	"net/http"
 	"runtime"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -65,7 +65,7 @@ func (c *metricsCollector) Describe(ch chan<- *prometheus.Desc) {
 		ch <- d
 	}
 	for _, d := range []*prometheus.Desc{
-		buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, busyDesc, ensembleInfoDesc, excludedDesc,
+		buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, lifetimeDesc, busyDesc, ensembleInfoDesc, excludedDesc,
 	} {
 		ch <- d
 	}
@@ -121,14 +121,15 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 
 // collectEnds tells when certificates end.
 func (c *metricsCollector) collectEnds(ch chan<- prometheus.Metric) {
-	ends := map[[2]string]time.Time{}
+	ends := map[[2]string]tlsconfig.Expiry{}
 	for _, e := range c.env.Certificates.Expires() {
-		if key := [2]string{e.Use, e.File}; ends[key].IsZero() || e.Ends.Before(ends[key]) {
-			ends[key] = e.Ends
+		if key := [2]string{e.Use, e.File}; ends[key].Ends.IsZero() || e.Ends.Before(ends[key].Ends) {
+			ends[key] = e.Expiry
 		}
 	}
-	for key, at := range ends {
-		ch <- series(certificateDesc, prometheus.GaugeValue, float64(at.Unix()), key[0], key[1])
+	for key, e := range ends {
+		ch <- series(certificateDesc, prometheus.GaugeValue, float64(e.Ends.Unix()), key[0], key[1])
+		ch <- series(lifetimeDesc, prometheus.GaugeValue, e.Lifetime.Seconds(), key[0], key[1])
 	}
 }
 

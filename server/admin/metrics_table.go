@@ -18,6 +18,8 @@ var (
 	freeDesc        = metricDesc("disk_free_bytes", "Free space on the file system of the transaction log.")
 	certificateDesc = metricDesc("certificate_expiry_timestamp_seconds",
 		"Unix time at which the certificate, CA certificate or CRL in a file expires.", "used_for", "file")
+	lifetimeDesc = metricDesc("certificate_lifetime_seconds",
+		"Validity period of the certificate, CA certificate or CRL in a file.", "used_for", "file")
 	watchesDesc = metricDesc("watches", "Active watches of all kinds.")
 	firedDesc   = metricDesc("watches_fired", "Watches fired per change, by event type.", "event")
 	partDesc    = metricDesc("write_part_seconds", "Latency breakdown of writes from this server's clients, measured on the slowest write "+

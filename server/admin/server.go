@@ -159,7 +159,7 @@ func (a *Server) listen(key, host string, port int, h http.Handler, idle time.Du
 	h = OnlyKnownNames(a.env.Config.Admin, host, listener.Addr(), h)
 	accepted := engine.LeaveFiles(listener, a.rejected)
 	if secure != nil {
-		h, accepted = secure.secured(h), &tlsListener{accepted, secure.settings, a.env.Runtime.Metrics.InsecureAdmin.Inc, a.handshakeFailed}
+		h, accepted = secure.secured(h), &tlsListener{accepted, secure.source, a.env.Runtime.Metrics.InsecureAdmin.Inc, a.handshakeFailed}
 	}
 	idlers := newIdleConns(maxIdleConns)
 	p := &httpPort{listener: listener, secure: secure, done: make(chan struct{}), http: &http.Server{

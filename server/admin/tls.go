@@ -14,13 +14,14 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
 // portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.
 type portTLS struct {
-	settings func() *tls.Config
+	source   *tlsconfig.Source
 	force    bool // plaintext requests are rejected
 	needCert bool // a client certificate is required
 }
@@ -36,9 +37,9 @@ func (t *portTLS) scheme() string {
 // tlsListener defers TLS detection to each connection's first read, so that a slow client cannot block Accept.
 type tlsListener struct {
 	net.Listener
-	settings func() *tls.Config
-	plain    func() // called for each plaintext connection
-	failed   func(client net.Addr, err error)
+	source *tlsconfig.Source
+	plain  func() // called for each plaintext connection
+	failed func(client net.Addr, err error)
 }
 
 // Accept implements net.Listener.
@@ -56,6 +57,7 @@ type sniffConn struct {
 	net.Conn // the socket, for deadlines, addresses and Close
 	l        *tlsListener
 	chosen   atomic.Pointer[net.Conn] // nil until the first byte arrives
+	unwatch  atomic.Pointer[func()]   // nil unless a TLS handshake has succeeded
 }
 
 // tlsHandshakeByte is the first byte of a TLS handshake.
@@ -72,11 +74,12 @@ func (c *sniffConn) Read(b []byte) (int, error) {
 	}
 	var chosen net.Conn = &prefixedConn{c.Conn, first}
 	if first[0] == tlsHandshakeByte {
-		secure := tls.Server(chosen, c.l.settings())
+		secure := tls.Server(chosen, c.l.source.ZooKeeperServer())
 		if err := secure.Handshake(); err != nil {
 			c.l.failed(c.RemoteAddr(), err)
 			return 0, io.EOF // the HTTP server closes the connection silently on EOF
 		}
+		c.unwatch.Store(new(c.l.source.Watch(secure.ConnectionState().PeerCertificates, func(error) { _ = c.Conn.Close() })))
 		chosen = secure
 	} else {
 		c.l.plain()
@@ -95,6 +98,9 @@ func (c *sniffConn) Write(b []byte) (int, error) {
 
 // Close implements net.Conn. Over TLS it first sends close_notify, which tells the peer that the response was not truncated.
 func (c *sniffConn) Close() error {
+	if unwatch := c.unwatch.Load(); unwatch != nil {
+		(*unwatch)()
+	}
 	if chosen := c.chosen.Load(); chosen != nil {
 		return (*chosen).Close()
 	}
@@ -159,7 +165,7 @@ func SecureLikeAdminPort(c *config.Config, h *http.Server, l net.Listener) (net.
 		return nil, err
 	}
 	h.Handler, h.ConnContext = (&portTLS{force: c.AdminTLS.Force}).secured(h.Handler), rememberConn
-	return &tlsListener{Listener: l, settings: source.ZooKeeperServer, plain: func() {}, failed: func(net.Addr, error) {}}, nil
+	return &tlsListener{Listener: l, source: source, plain: func() {}, failed: func(net.Addr, error) {}}, nil
 }
 
 // handshakeFailed logs the client and the cause of a failed TLS handshake.
@@ -183,8 +189,8 @@ func (a *Server) adminTLS() (*portTLS, error) {
 		return nil, err
 	}
 	source.ReportOmitted(a.omitted)
-	a.env.Certificates.Add("admin", source)
-	return &portTLS{settings: source.ZooKeeperServer, force: t.Force, needCert: t.NeedClient}, nil
+	a.env.Certificates.AddHTTP("admin", source)
+	return &portTLS{source: source, force: t.Force, needCert: t.NeedClient}, nil
 }
 
 // metricsTLS returns the TLS settings of the metrics provider's HTTPS port.
@@ -195,9 +201,9 @@ func (a *Server) metricsTLS() (*portTLS, error) {
 		return nil, err
 	}
 	source.ReportOmitted(a.omitted)
-	a.env.Certificates.Add("metrics", source)
+	a.env.Certificates.AddHTTP("metrics", source)
 	force := !c.MetricsShare()
-	return &portTLS{settings: source.ZooKeeperServer, force: force, needCert: force && c.AdminTLS.MetricsNeedClient}, nil
+	return &portTLS{source: source, force: force, needCert: force && c.AdminTLS.MetricsNeedClient}, nil
 }
 
 // omitted logs a certificate in a port's truststore that is not trusted.

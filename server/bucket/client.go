@@ -120,7 +120,7 @@ func newClient(ctx context.Context, virtualHosted bool) (*s3.Client, error) {
 	roots := fallbackRoots(x509.SystemCertPool)
 	base := awshttp.NewBuildableClient().WithTimeout(stallTimeout). // the credential providers use it as it is
 									WithTransportOptions(func(t *http.Transport) { t.TLSClientConfig.RootCAs = roots })
-	cfg, err := config.LoadDefaultConfig(ctx, config.WithLogger(logging.Nop{}), config.WithHTTPClient(base),
+	cfg, err := config.LoadDefaultConfig(ctx, decodeVariables, config.WithLogger(logging.Nop{}), config.WithHTTPClient(base),
 		config.WithDefaultRegion(defaultRegion)) // the providers of role credentials need it too
 	if err != nil {
 		return nil, err

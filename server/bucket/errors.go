@@ -36,7 +36,7 @@ func (e *storeError) Unwrap() error { return e.kind }
 func describe(operation, name string, err error) *storeError {
 	text := reason(err)
 	for _, variable := range []string{"AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_CONTAINER_AUTHORIZATION_TOKEN"} {
-		if secret := os.Getenv(variable); len(secret) >= 8 { // a shorter value would match ordinary words
+		if secret := messages.DecodeSecret(os.Getenv(variable)); len(secret) >= 8 { // a shorter value would match ordinary words
 			text = strings.ReplaceAll(text, secret, "***")
 		}
 	}

@@ -153,6 +153,9 @@ func (o *Options) login(
 	}
 	if err != nil {
 		_ = conn.Close()
+		if other := o.withFallback(err); other != nil {
+			return other.login(ctx, t, limit, req, askForReasons, greeted)
+		}
 		return nil, explainAlert(t.server, err) // a server may reject a certificate after the TLS handshake
 	}
 	_ = conn.SetDeadline(time.Time{})

@@ -40,6 +40,9 @@ func DialOperator(ctx context.Context, addr string, o Options) (net.Conn, error)
 		}
 		_ = conn.Close() // the error of the login is the relevant one
 	}
+	if other := o.withFallback(err); other != nil {
+		return DialOperator(ctx, addr, *other)
+	}
 	// A plaintext port closes the connection after a TLS handshake, and a TLS port does the same after the marker.
 	if early := (*earlyEnd)(nil); errors.As(err, &early) && o.TLS != nil {
 		if mismatch := o.otherProtocol(ctx, addr); mismatch != nil {

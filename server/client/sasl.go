@@ -151,3 +151,14 @@ func (x *saslClient) explain(ctx context.Context, err error) error {
 	}
 	return &unusable{x.server, fmt.Errorf("SASL %s: %w", x.mechanism.Name(), err)}
 }
+
+// withFallback returns the options for a second attempt after err, or nil unless a mechanism that has a fallback was rejected.
+func (o *Options) withFallback(err error) *Options {
+	m, ok := o.SASL.(interface{ Fallback() sasl.Mechanism })
+	if !ok || m.Fallback() == nil || !errors.Is(err, ErrAuthFailed) {
+		return nil
+	}
+	other := *o
+	other.SASL = m.Fallback()
+	return &other
+}

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Names of environment variables. A key becomes a variable by cutting it at dots and before capital letters, joining the
@@ -69,7 +71,7 @@ func (l *loader) envEntries(prefix string) []sourceEntry {
 	}
 	var entries []sourceEntry
 	for _, name := range slices.Sorted(maps.Keys(l.env)) {
-		value := strings.TrimSpace(l.env[name])
+		value := strings.TrimSpace(messages.DecodeSecret(l.env[name]))
 		rest, ours := strings.CutPrefix(name, prefix)
 		if !ours || value == "" || quietVariables[name] || quietPrefixes.MatchString(name) {
 			continue

@@ -98,10 +98,10 @@ func bitnamiKey(rest string) string {
 func (l *loader) imageValue(name string) string {
 	if path := strings.TrimSpace(l.env[name+"_FILE"]); path != "" {
 		if text, err := l.in.readFile(path); err == nil {
-			return strings.TrimSpace(string(messages.DecodeText(text)))
+			return strings.TrimSpace(messages.DecodeSecret(text))
 		}
 	}
-	return strings.TrimSpace(l.env[name])
+	return strings.TrimSpace(messages.DecodeSecret(l.env[name]))
 }
 
 // readJVMFlagsFile sets JVMFLAGS from the file that JVMFLAGS_FILE names.
@@ -165,5 +165,5 @@ func (l *loader) fromFile(name, path string, origin sourcePlace) (value string, 
 		l.warn(origin, "", fmt.Sprintf("%s is not set because the file cannot be read: %v", name, err))
 		return "", false
 	}
-	return strings.TrimSpace(string(messages.DecodeText(text))), true
+	return strings.TrimSpace(messages.DecodeSecret(text)), true
 }

@@ -44,11 +44,12 @@ func (c *Config) JoinToken() (string, error) {
 		if err != nil {
 			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}
-		token = string(text)
+		token = messages.DecodeSecret(text)
 	} else if token == "" {
 		return "", nil
 	}
-	if token = strings.TrimSpace(token); len(token) < minJoinToken {
+	token = strings.TrimSpace(messages.DecodeSecret(token))
+	if len(token) < minJoinToken {
 		return "", c.Wrong(key, fmt.Sprintf("the token must have at least %d characters: create one with openssl rand -hex 32", minJoinToken))
 	}
 	return token, nil

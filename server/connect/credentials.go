@@ -18,6 +18,9 @@ func (r *resolver) credentials() error {
 			continue
 		}
 		for _, v := range s.get(auth) {
+			if i > 0 { // a flag is taken literally
+				v.text = messages.DecodeSecret(v.text)
+			}
 			errs = append(errs, r.credential(v, i == 0))
 		}
 		for _, v := range s.get(authFile) {
@@ -38,7 +41,7 @@ func (r *resolver) credentialFile(path string) error {
 	r.checkFile(path)
 	var errs []error
 	n := 0
-	for line := range strings.Lines(string(messages.DecodeText(text))) {
+	for line := range strings.Lines(messages.DecodeSecret(text)) {
 		n++
 		if line = strings.TrimRight(line, "\r\n"); line != "" && line[0] != '#' {
 			errs = append(errs, r.credential(value{line, fmt.Sprintf("%s:%d", path, n)}, false))

@@ -53,19 +53,30 @@ func (r *resolver) login() error {
 
 // digest creates a DIGEST-MD5 mechanism, which authenticates without sending the password.
 func (r *resolver) digest(user value) (sasl.Mechanism, error) {
-	password, err := r.saslPassword(user)
+	text, err := r.saslPassword(user)
 	if err != nil {
 		return nil, err
 	}
-	return &passwordLogin{digestmd5.NewClient(digestmd5.Clients, user.text, password), user.text, password}, nil
+	password := messages.DecodeSecret(text)
+	m := &passwordLogin{Mechanism: digestmd5.NewClient(digestmd5.Clients, user.text, password), name: user.text, password: password}
+	if strings.HasPrefix(text, "\ufeff") {
+		m.fallback = digestmd5.NewClient(digestmd5.Clients, user.text, strings.TrimRight(text, "\r\n"))
+	}
+	return m, nil
 }
 
 // passwordLogin is a SASL mechanism that keeps its password for admin ports, which do not support SASL.
 type passwordLogin struct {
 	sasl.Mechanism
 	name, password string
+	fallback       sasl.Mechanism // nil unless the password had a byte order mark
 }
 
+// Fallback returns the login that the client tries if this one is rejected, or nil. Earlier releases stored a byte order mark as a part
+// of the password, and the server cannot remove it from the hash.
+func (m *passwordLogin) Fallback() sasl.Mechanism { return m.fallback }
+
+// saslPassword returns the password as UTF-8, but before messages.DecodeSecret.
 func (r *resolver) saslPassword(user value) (string, error) {
 	for _, s := range r.sources {
 		if files := s.get(saslPrefix + withPasswordFile); len(files) > 0 {
@@ -74,7 +85,10 @@ func (r *resolver) saslPassword(user value) (string, error) {
 				return "", fmt.Errorf("%s: %w", files[0].place, err)
 			}
 			r.checkFile(files[0].text)
-			return strings.TrimRight(string(messages.DecodeText(text)), "\r\n"), nil
+			if messages.IsUTF16(text) {
+				text = messages.DecodeText(text)
+			}
+			return string(text), nil
 		}
 		if passwords := s.get(saslPrefix + withPassword); len(passwords) > 0 {
 			return passwords[0].text, nil

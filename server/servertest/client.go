@@ -45,7 +45,7 @@ func (e *Ensemble) DialClient(ctx context.Context, address string) (net.Conn, er
 	if err != nil || e.admin == nil {
 		return conn, err
 	}
-	return client.Secure(ctx, conn, address, e.admin.tls)
+	return client.Secure(ctx, conn, address, e.TLS())
 }
 
 // Word sends a four-letter word to the member and returns the response.

@@ -127,7 +127,13 @@ func (e *Ensemble) TLS() *tls.Config {
 	if e.admin == nil {
 		return nil
 	}
-	return e.admin.tls.Clone()
+	settings := e.admin.tls.Clone()
+	trusted, err := os.ReadFile(filepath.Join(e.AdminDir(), "member-ca.pem")) // troupe cert rotate-ca changes it
+	if err == nil {
+		settings.RootCAs = settings.RootCAs.Clone()
+		settings.RootCAs.AppendCertsFromPEM(trusted)
+	}
+	return settings
 }
 
 // SASL returns the login of the first admin, or nil with the plain profile. It may be called on any goroutine.

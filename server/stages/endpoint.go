@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // endpointKeys are the settings of an endpoint, apart from its timeout.
@@ -57,8 +59,8 @@ func loadEndpoint(id string, s custom.Settings, conns int) (*endpoint, error) {
 			return nil, &custom.SettingError{Key: "caFile", Problem: "a CA has no effect unless the URL starts with https://"}
 		case err != nil:
 			return nil, &custom.SettingError{Key: "caFile", Problem: "failed to read the CA certificates: " + err.Error()}
-		case !config.RootCAs.AppendCertsFromPEM(pem):
-			return nil, &custom.SettingError{Key: "caFile", Problem: file + " contains no certificate in PEM format"}
+		case !config.RootCAs.AppendCertsFromPEM(keystore.AsPEM(pem)):
+			return nil, &custom.SettingError{Key: "caFile", Problem: file + " contains no certificate in PEM or DER format"}
 		}
 	}
 	return &endpoint{url: s.Text("url"), keys: keys, client: &http.Client{
@@ -81,11 +83,11 @@ func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
 		if err != nil {
 			return nil, &custom.SettingError{Key: "secretFile", Problem: "failed to read the secret: " + err.Error()}
 		}
-		name, text = "secretFile", string(content)
+		name, text = "secretFile", messages.DecodeSecret(content)
 	}
 	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("stage %s needs a secret that consists of whsec_ and at least %d "+
 		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", id, minSecretBytes)}
-	for _, word := range strings.Fields(text) {
+	for _, word := range strings.Fields(messages.DecodeSecret(text)) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(word, "whsec_"))
 		if err != nil || len(key) < minSecretBytes {
 			return nil, invalid

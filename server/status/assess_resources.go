@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/tolerance"
@@ -175,14 +176,15 @@ func logPath(f *Facts) string {
 func (a *assessment) certificate(id messages.ServerID, name string, c Certificate) {
 	const next = "troupe help tls"
 	left := c.Ends.Sub(a.Time)
+	due, urgent := tlsconfig.Expiry{Lifetime: time.Duration(c.LifetimeSeconds) * time.Second}.Margins()
 	switch {
 	case left <= 0:
 		a.find(Expires, Degraded, id, next, "%s has expired, so %s may fail to establish new connections for %s: renew the "+
 			"file", c.File, name, c.UsedFor)
-	case c.Kind == Revocations: // CRLs are reissued every few days
-	case left <= expiresSoon:
+	case c.Kind == Revocations && c.LifetimeSeconds == 0: // it may be reissued every few days
+	case left <= urgent:
 		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
-	case left <= expiresLater:
+	case left <= due:
 		a.find(Expires, Note, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	}
 }

@@ -95,6 +95,14 @@ func codes(r *Report) string {
 	return strings.Join(all, ", ")
 }
 
+// lasting returns a certificate with the given lifetime that expires after the given time.
+func lasting(lifetime, in time.Duration, kind string) func(*world) {
+	return func(w *world) {
+		w.facts(2).Certificates = expiresIn(in, kind)
+		w.facts(2).Certificates[0].LifetimeSeconds = int64(lifetime.Seconds())
+	}
+}
+
 // expiresIn returns a certificate that expires after the given time.
 func expiresIn(in time.Duration, kind string) []Certificate {
 	return []Certificate{{UsedFor: "clients", Kind: kind, File: "/key.pem", Ends: noon.Add(in)}}
@@ -204,6 +212,10 @@ func TestFindings(t *testing.T) {
 		{"a certificate for weeks", three, func(w *world) { w.facts(2).Certificates = expiresIn(29*24*time.Hour, Trust) }, OK,
 			"note certificate_ends 2", "29 days"},
 		{"a certificate for months", three, func(w *world) { w.facts(2).Certificates = expiresIn(31*24*time.Hour, Key) }, OK, "", ""},
+		{"a short-lived certificate", three, lasting(72*time.Hour, 23*time.Hour, Key), OK, "", ""},
+		{"a late renewal", three, lasting(72*time.Hour, 8*time.Hour, Key), Degraded, "degraded certificate_ends 2", "expires in"},
+		{"a fresh CRL", three, lasting(24*time.Hour, 23*time.Hour, Revocations), OK, "", ""},
+		{"a late CRL", three, lasting(720*time.Hour, time.Hour, Revocations), Degraded, "degraded certificate_ends 2", "expires in"},
 		{"a list for a day", three, func(w *world) { w.facts(2).Certificates = expiresIn(24*time.Hour, Revocations) }, OK, "", ""},
 		{"a certificate that has ended", three, func(w *world) { w.facts(2).Certificates = expiresIn(-time.Hour, Key) }, Degraded,
 			"degraded certificate_ends 2", "has expired"},

@@ -51,7 +51,9 @@ func (c *Collector) readFiles() (f fileFacts) {
 		}
 	}
 	for _, e := range c.env.Certificates.Expires() {
-		f.certificates = append(f.certificates, Certificate{UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC()})
+		f.certificates = append(f.certificates, Certificate{
+			UsedFor: e.Use, Kind: kindOf(e.What), File: e.File, Ends: e.Ends.UTC(), LifetimeSeconds: int64(e.Lifetime / time.Second),
+		})
 	}
 	return f
 }

@@ -206,6 +206,8 @@ type Certificate struct {
 	Kind    string    `json:"kind"`
 	File    string    `json:"file"`
 	Ends    time.Time `json:"ends"`
+	// LifetimeSeconds is the validity period, to which the warnings are relative. It is 0 if the member runs an earlier release.
+	LifetimeSeconds int64 `json:"lifetime_seconds,omitempty"`
 }
 
 // Backup is the state of a server's scheduled backups.

@@ -86,8 +86,6 @@ const (
 	// maxOpenFilesRatio is the fraction of the file descriptor limit that may be in use before it is reported. One wave of reconnecting
 	// clients can use up the remaining descriptors.
 	maxOpenFilesRatio = 0.85
-	// Expiring certificates are reported this early because getting a new certificate can take an organization two weeks.
-	expiresSoon, expiresLater = 14 * 24 * time.Hour, 30 * 24 * time.Hour
 	// backupLate is how late a backup may be. A backup takes time, and a new leader may start it over.
 	backupLate = time.Hour
 	// firstBackupLate is how long after startup an ensemble may be without a backup. The first one starts within seconds.

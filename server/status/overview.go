@@ -54,6 +54,7 @@ var publicTexts = map[string]string{
 	"backup_history_shortened": "it has shortened the backup history to free disk space",
 	notRestored:                "it has backups of an earlier ensemble that were not restored; see troupe backup restore",
 	clocksDiffer:               "it has a different time than the other members",
+	"certificate_rejected":     "it has a certificate that other members may reject",
 	"files_damaged":            "it has damaged files",
 	"files_repaired":           "it has repaired damaged files",
 	"damage_recurs":            "it repairs damaged files repeatedly",

@@ -63,6 +63,9 @@ func (c *Collector) readSecurity() *Security {
 	if c.env.Auth != nil && c.env.View() != nil { // a member that is not serving is expected to be out of date
 		p.Secrets["the stored users"] = c.env.Auth.StoredUsers().Refresh().Fingerprint()
 	}
+	for use, sum := range c.env.Certificates.Truststores() {
+		p.Secrets["the CAs and CRLs in the truststore for "+use] = sum
+	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
 	if view := c.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = protection.OpenRoot(t) })

@@ -12,7 +12,8 @@ type Options struct {
 	// Key is the keystore with this side's certificate chain and private key. It is optional for a client.
 	Key Store
 	// Trust is the truststore. It contains the CAs that may issue the peer's certificate, or the peer certificates themselves. If it is
-	// not set, a client trusts the system's CAs.
+	// not set, a client trusts the system's CAs. A PEM truststore may also contain CRLs, which reject only the certificates that they
+	// list, and never expire.
 	Trust Store
 	// MinVersion and MaxVersion limit the TLS version. Zero means TLS 1.2 and the highest supported version, respectively.
 	MinVersion, MaxVersion uint16

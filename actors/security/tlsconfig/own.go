@@ -2,11 +2,13 @@ package tlsconfig
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
 )
@@ -24,13 +26,40 @@ func (s *Source) CheckOwn(host string) error {
 	return s.checkNames(keys[0].Leaf, []string{host})
 }
 
-// checkTrusted verifies a key's chain against the source's own truststore.
+// checkTrusted verifies a key's chain against the source's own truststore and CRL files. It uses no network.
 func (s *Source) checkTrusted(key tls.Certificate) error {
 	chain, err := x509.ParseCertificates(slices.Concat(key.Certificate...))
-	if err == nil {
-		_, err = s.verify(tls.ConnectionState{PeerCertificates: chain}, certpath.Server)
+	if err != nil {
+		return err
 	}
-	return err
+	chains, err := s.verify(tls.ConnectionState{PeerCertificates: chain}, certpath.Server)
+	switch {
+	case err != nil:
+		return err
+	case s.o.CRL || s.o.OCSP:
+		return checkListed(chains, s.localLists())
+	}
+	return s.checkRevoked(context.Background(), chains)
+}
+
+// check returns why the member's truststore or CRLs reject its certificate. A truststore that has never accepted a certificate of this
+// member proves nothing if it lists the peers' own certificates instead of CAs. An expired certificate is left to Expires.
+func (m *member) check() error {
+	s := m.source
+	keys := s.keys(certpath.Server)
+	if len(keys) == 0 || time.Now().After(keys[0].Leaf.NotAfter) {
+		return nil
+	}
+	err := s.checkTrusted(keys[0])
+	if err == nil {
+		m.accepted.Store(true)
+		return nil
+	}
+	listsPeers := selfIssued(keys[0].Leaf) || slices.ContainsFunc(s.trust.get().all, func(c *x509.Certificate) bool { return !c.IsCA })
+	if listsPeers && !m.accepted.Load() {
+		return nil
+	}
+	return fmt.Errorf("its own certificate in %s is not valid with the truststore %s: %w", s.o.Key, s.o.Trust, err)
 }
 
 // checkNames checks that c names one of hosts, unless host name verification is disabled.

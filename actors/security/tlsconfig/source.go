@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,8 @@ type Source struct {
 	lookup  func(ctx context.Context, address string) ([]string, error)
 	reverse *dns.Cache                  // of lookup; nil unless the peers are members
 	omitted atomic.Pointer[func(error)] // see ReportOmitted
+	borrows atomic.Pointer[Uses]        // see Uses.AddHTTP
+	open    sync.Map                    // the keys are the *openConn values of Watch
 }
 
 // New loads the files. If the keystore or truststore is at fault, the error wraps ErrKey or ErrTrust and names the file.
@@ -200,12 +203,4 @@ func (s *Source) ClientAt(ctx context.Context, host string, remote net.Addr) *tl
 		return s.checkRevoked(ctx, chains)
 	}
 	return c
-}
-
-// checkRevoked checks the verified certificate chains for revocation.
-func (s *Source) checkRevoked(ctx context.Context, chains [][]*x509.Certificate) error {
-	if s.revoked == nil || len(chains) == 0 {
-		return nil
-	}
-	return s.revoked.Check(ctx, chains, s.lists.get())
 }

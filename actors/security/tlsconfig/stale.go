@@ -11,12 +11,7 @@ type StaleFile struct {
 
 // Stale checks the files of all sources, and returns those whose current contents are not in use.
 func (u *Uses) Stale() (all []StaleFile) {
-	if u == nil {
-		return nil
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	for _, one := range u.list {
+	for _, one := range u.all() {
 		s := one.source
 		for _, f := range []struct {
 			name  string

@@ -1,15 +1,19 @@
 package tlsconfig
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -20,7 +24,7 @@ type Store struct {
 	Type string
 	// Password protects the file and its private keys. Empty means none.
 	Password string
-	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. A trailing newline is ignored.
+	// PasswordPath is the path of a file that contains the password. It takes precedence over Password. See messages.DecodeSecret.
 	PasswordPath string
 	// KeyPath is the path of a PEM file with the private key, if the key is not in Path.
 	KeyPath string
@@ -42,7 +46,7 @@ func (s Store) password(f files) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("password file: %w", err)
 	}
-	return strings.TrimSuffix(strings.TrimSuffix(string(messages.DecodeText(text)), "\n"), "\r"), nil
+	return messages.DecodeSecret(text), nil
 }
 
 func (s Store) read(f files) (keystore.Contents, error) {
@@ -61,13 +65,17 @@ func (s Store) read(f files) (keystore.Contents, error) {
 		if err != nil {
 			return keystore.Contents{}, err
 		}
-		file = append(append(messages.DecodeText(file), '\n'), messages.DecodeText(key)...)
+		file = append(append(keystore.AsPEM(file), '\n'), keystore.AsPEM(key)...)
 	}
 	password, err := s.password(f)
 	if err != nil {
 		return keystore.Contents{}, fmt.Errorf("%s: %w", s, err)
 	}
 	c, err := keystore.Parse(file, password)
+	// A password from a variable is decoded only now, because the file may have been created with the same variable.
+	if decoded := messages.DecodeSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
+		c, err = keystore.Parse(file, decoded)
+	}
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", s, err)
 	}
@@ -136,7 +144,9 @@ type authorities struct {
 	anchors certpath.Anchors  // the same certificates as in pool
 	last    *x509.Certificate // the certificate that expires last
 	all     []*x509.Certificate
-	omitted []error // one error for each certificate of the file that is not trusted
+	lists   []*revocation.List // the CRLs in the file
+	sum     [sha256.Size]byte  // identifies the certificates and CRLs, in any order
+	omitted []error            // one error for each certificate of the file that is not trusted
 }
 
 func (s Store) readAuthorities(f files) (a authorities, err error) {
@@ -148,11 +158,22 @@ func (s Store) readAuthorities(f files) (a authorities, err error) {
 		return a, err
 	}
 	a.pool, a.anchors, a.all = x509.NewCertPool(), certpath.NewAnchors(c.Trusted), c.Trusted
+	parts := slices.Clone(c.CRLs)
 	for _, cert := range c.Trusted {
+		parts = append(parts, cert.Raw)
 		a.pool.AddCert(cert)
 		if a.last == nil || cert.NotAfter.After(a.last.NotAfter) {
 			a.last = cert
 		}
+	}
+	slices.SortFunc(parts, bytes.Compare)
+	a.sum = sha256.Sum256(slices.Concat(parts...))
+	for _, der := range c.CRLs {
+		lists, err := revocation.ParseLists(der)
+		if err != nil {
+			c.Omitted = append(c.Omitted, fmt.Errorf("a CRL is unusable, so it revokes nothing: %w", err))
+		}
+		a.lists = append(a.lists, lists...)
 	}
 	for _, err := range c.Omitted {
 		a.omitted = append(a.omitted, fmt.Errorf("%s: %w", s, err))

@@ -31,7 +31,7 @@ func TestPasswordFiles(t *testing.T) {
 	dir := t.TempDir()
 	for text, opens := range map[string]bool{
 		password: true, password + "\n": true, password + "\r\n": true, "\ufeff" + password: true,
-		password + "\n\n": false, password + " ": false, "": false,
+		password + "\n\n": true, password + " ": false, "": false,
 	} {
 		store := tlsconfig.Store{Path: stores + "java.jks", PasswordPath: write(t, dir, "password", text), Password: "wrong"}
 		if !opens {

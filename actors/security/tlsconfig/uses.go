@@ -2,6 +2,8 @@ package tlsconfig
 
 import (
 	"crypto/tls"
+	"encoding/hex"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -16,8 +18,9 @@ type Uses struct {
 }
 
 type member struct {
-	source *Source
-	hosts  func() []string
+	source   *Source
+	hosts    func() []string
+	accepted atomic.Bool // its truststore has accepted its own certificate at some time
 }
 
 type use struct {
@@ -54,19 +57,56 @@ func (u *Uses) Add(name string, source *Source) {
 // function hosts returns this member's own hosts, and must be safe for concurrent use.
 func (u *Uses) AddMember(name string, source *Source, hosts func() []string) {
 	if u != nil && source != nil {
-		u.member.Store(&member{source, hosts})
+		m := &member{source: source, hosts: hosts}
+		_ = m.check() // only records whether the certificate is accepted; Check returns the error
+		u.member.Store(m)
 		u.Add(name, source)
 	}
 }
 
-// Expires returns the expiry times of all files in use, grouped by purpose.
-func (u *Uses) Expires() (all []UseExpiry) {
+// AddHTTP is like Add, for the source of an HTTP port. That port also rejects the certificates that the other ports know to be revoked.
+func (u *Uses) AddHTTP(name string, source *Source) {
+	if u != nil && source != nil {
+		source.borrows.Store(u)
+		u.Add(name, source)
+	}
+}
+
+func (u *Uses) all() []use {
 	if u == nil {
 		return nil
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, one := range u.list {
+	return slices.Clone(u.list)
+}
+
+// Check reloads changed truststores and CRLs, and closes the connections of revoked certificates; see Source.Watch. It returns why the
+// truststore of the connections between members rejects this member's own certificate, or nil.
+func (u *Uses) Check() error {
+	for _, one := range u.all() {
+		one.source.endRevoked()
+	}
+	if u == nil || u.member.Load() == nil {
+		return nil
+	}
+	return u.member.Load().check()
+}
+
+// Truststores returns a fingerprint of the certificates and CRLs in each truststore that is in use, by purpose.
+func (u *Uses) Truststores() map[string]string {
+	sums := map[string]string{}
+	for _, one := range u.all() {
+		if trust := one.source.trust.get(); trust.pool != nil {
+			sums[one.name] = hex.EncodeToString(trust.sum[:])
+		}
+	}
+	return sums
+}
+
+// Expires returns the expiry times of all files in use, grouped by purpose.
+func (u *Uses) Expires() (all []UseExpiry) {
+	for _, one := range u.all() {
 		for _, e := range one.source.Expires() {
 			all = append(all, UseExpiry{one.name, e})
 		}

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
@@ -130,7 +130,7 @@ func complete(cmd *cobra.Command, change *users.Change, stdin bool) error {
 func readPassword(cmd *cobra.Command, name string, stdin bool) (string, error) {
 	if stdin {
 		text, err := io.ReadAll(io.LimitReader(cmd.InOrStdin(), maxInput))
-		return strings.TrimSuffix(strings.TrimSuffix(string(text), "\n"), "\r"), err
+		return messages.DecodeSecret(text), err
 	}
 	prompt := connect.AskAtTerminal()
 	if prompt == nil {

@@ -15,7 +15,8 @@
   notes:
     troupe_hidden_series: Absent if there are none.
     troupe_certificate_expiry_timestamp_seconds: Only with TLS.
-  types: {troupe_certificate_expiry_timestamp_seconds: gauge}
+    troupe_certificate_lifetime_seconds: Only with TLS.
+  types: {troupe_certificate_expiry_timestamp_seconds: gauge, troupe_certificate_lifetime_seconds: gauge}
 
 - title: Connections and sessions
   match: ^troupe_(auth|client|connection|session|tls)

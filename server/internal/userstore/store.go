@@ -58,7 +58,7 @@ func readInitial(c *config.Config) (*users.Table, error) {
 	var t *users.Table
 	text, err := os.ReadFile(c.SASL.InitialUsers)
 	if err == nil {
-		t, err = users.Parse(text)
+		t, err = users.Parse([]byte(messages.DecodeSecret(text)))
 	}
 	if err != nil {
 		return nil, c.Unusable("users.initialFile", err)

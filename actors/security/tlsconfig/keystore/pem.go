@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // pemMarker matches the first or last line of a PEM block.
@@ -33,6 +31,8 @@ func pemBlocks(text []byte) (blocks []*pem.Block) {
 		}
 		if block != nil || bytes.HasSuffix(first, []byte("CERTIFICATE-----")) {
 			blocks = append(blocks, block)
+		} else if bytes.HasSuffix(first, []byte("CRL-----")) { // the error must come from the parser of CRLs
+			blocks = append(blocks, &pem.Block{Type: "X509 CRL"})
 		}
 	}
 	return blocks
@@ -42,10 +42,12 @@ func pemBlocks(text []byte) (blocks []*pem.Block) {
 // of its certificates are trusted.
 func parsePEM(file []byte, password string) (c Contents, err error) {
 	var keys []crypto.PrivateKey
-	for i, block := range pemBlocks(messages.DecodeText(file)) {
+	for i, block := range pemBlocks(AsPEM(file)) {
 		switch {
 		case block == nil:
 			c.omit(fmt.Errorf("%w: the certificate in PEM block %d is truncated or is not valid base64", ErrDamaged, i+1))
+		case block.Type == "X509 CRL":
+			c.CRLs = append(c.CRLs, block.Bytes)
 		case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 			key, err := parsePEMKey(block, password)
 			if err != nil {

@@ -23,6 +23,8 @@ type Contents struct {
 	Skipped error
 	// Omitted has an error for each certificate that is neither trusted nor part of a key's chain. The error names the certificate.
 	Omitted []error
+	// CRLs are the DER-encoded CRLs in a PEM file.
+	CRLs [][]byte
 }
 
 // omit records a certificate that cannot be used.
@@ -57,11 +59,14 @@ const (
 	JKS    Kind = "JKS"
 )
 
-// KindOf detects the format of a file from its contents. A file that is neither JKS nor PKCS12 is assumed to be PEM.
+// KindOf detects the format of a file from its contents. A file that is neither JKS nor PKCS12 is assumed to be PEM. That includes
+// the DER files that AsPEM converts.
 func KindOf(file []byte) Kind {
 	switch {
 	case bytes.HasPrefix(file, jksMagic):
 		return JKS
+	case fromDER(file) != nil:
+		return PEM
 	case len(file) > 0 && file[0] == asn1Sequence && (!utf8.Valid(file) || !pemMarker.Match(file)): // text can start with "0"
 		return PKCS12
 	}

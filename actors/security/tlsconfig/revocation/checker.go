@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -50,6 +51,20 @@ func (c *Checker) Check(ctx context.Context, chains [][]*x509.Certificate, local
 		}
 	}
 	return err
+}
+
+// CheckListed returns an error that wraps ErrRevoked if a certificate of a verified chain is in the newest CRL of its issuer, even if that
+// CRL has expired. Unlike Checker.Check, it accepts a certificate that no CRL covers.
+func CheckListed(lists []*List, chain []*x509.Certificate, now time.Time) error {
+	for i, cert := range chain[:len(chain)-1] {
+		if !slices.ContainsFunc(lists, func(l *List) bool { return l.Has(cert) }) { // saves the verification of the signatures
+			continue
+		}
+		if revoked, _ := lookUp(lists, cert, chain[i+1], now); revoked { // an error means that the status is unknown
+			return fmt.Errorf("the certificate of %s %w", cert.Subject, ErrRevoked)
+		}
+	}
+	return nil
 }
 
 func (c *Checker) checkChain(ctx context.Context, chain []*x509.Certificate, local []*List) error {

@@ -129,6 +129,9 @@ func parseList(der []byte) (*List, error) {
 // Authority returns the DER-encoded name of the CRL's issuer.
 func (l *List) Authority() string { return string(l.signed.Body.Issuer.FullBytes) }
 
+// Since returns the CRL's thisUpdate time.
+func (l *List) Since() time.Time { return l.signed.Body.ThisUpdate }
+
 // Until returns the CRL's nextUpdate time, or the zero time if it has none.
 func (l *List) Until() time.Time { return l.signed.Body.NextUpdate }
 
@@ -195,7 +198,7 @@ func lookUp(lists []*List, c, issuer *x509.Certificate, now time.Time) (revoked 
 		if slices.ContainsFunc(applicable, func(other *List) bool { return other.replaces(l) && !other.postdated(now) }) {
 			continue
 		}
-		if l.has(c) {
+		if l.Has(c) {
 			return true, nil
 		}
 		why = l.conclusive(now)
@@ -207,7 +210,8 @@ func lookUp(lists []*List, c, issuer *x509.Certificate, now time.Time) (revoked 
 	return false, why
 }
 
-func (l *List) has(c *x509.Certificate) bool { return l.revoked[c.SerialNumber.String()] }
+// Has reports whether the CRL lists the serial number of c, whichever CA has issued c.
+func (l *List) Has(c *x509.Certificate) bool { return l.revoked[c.SerialNumber.String()] }
 
 // matches reports whether the certificate lists the CRL's distribution point. A CA that partitions its certificates among several CRLs
 // signs all those CRLs with the same key. Without this check, an attacker on the network could substitute the wrong CRL.

@@ -191,8 +191,10 @@ groups:
           action: "Run troupe backup save FILE now. Then check the leader's log to find out why scheduled backups to backup.dir fail"
 
       - alert: TroupeCertificateEnds
-        expr: troupe_certificate_expiry_timestamp_seconds{job="troupe"} - time() < 14 * 24 * 3600
-        for: 1h
+        expr: >-
+          troupe_certificate_expiry_timestamp_seconds{job="troupe"} - time() < 14 * 24 * 3600
+          unless troupe_certificate_expiry_timestamp_seconds{job="troupe"} - time() > troupe_certificate_lifetime_seconds{job="troupe"} / 8
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The certificate {{ $labels.file }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."

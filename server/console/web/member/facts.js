@@ -111,14 +111,14 @@ export function Stages({ facts }) {
 }
 
 const kinds = /** @type {Record<string, string>} */ ({ key: "Certificate", trust: "CA certificate", revocations: "CRL" });
-/** The status report mentions a certificate from this time before it expires. */
+/** The status report mentions a certificate from this time before it expires, or in the last quarter of a shorter lifetime. */
 const expiresSoonMs = 30 * 86400e3;
 
 /** @param {{facts: Facts, now: number}} props */
 export function Certificates({ facts, now }) {
-  const entry = (/** @type {import("./terms.js").Certificate} */ { kind, used_for: use, file, ends }) => {
+  const entry = (/** @type {import("./terms.js").Certificate} */ { kind, used_for: use, file, ends, lifetime_seconds: lifetime }) => {
     const left = Date.parse(ends) - now;
-    const verdict = left <= 0 ? "down" : left < expiresSoonMs ? "degraded" : "ok";
+    const verdict = left <= 0 ? "down" : left < Math.min(expiresSoonMs, (lifetime ?? Infinity) * 250) ? "degraded" : "ok";
     return html`<li>
       <span><b>${kinds[kind] ?? visible(kind)}</b> for ${visible(use)}</span>
       <${Health} verdict=${verdict}>${left <= 0 ? `expired ${span(-left)} ago` : `expires in ${span(left)}`}<//>

@@ -5,7 +5,7 @@
  * The fields of status.Facts and status.Member, including those that only this page shows. A member of an earlier release omits some.
  * @typedef {{holds: string, path: string, used_bytes: number, free_bytes: number, growth_bytes_per_hour: number | null,
  *   full_in_hours: number | null}} Disk
- * @typedef {{used_for: string, kind: string, file: string, ends: string}} Certificate
+ * @typedef {{used_for: string, kind: string, file: string, ends: string, lifetime_seconds?: number}} Certificate
  * @typedef {{host: string, release: string, commit: string, build?: string, zxid: string, epoch: number, znodes: number,
  *   outstanding_requests: number, files_open: number, files_allowed: number, reconfig_disabled?: boolean,
  *   certificates: Certificate[] | null,

@@ -1,0 +1,101 @@
+package tlsconfig
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
+)
+
+// A CRL in a PEM truststore only rejects the certificates that it lists. Unlike Options.CRLFile it needs no setting, need not cover every
+// CA, and does not expire, so it cannot stop an ensemble that its operator has left alone.
+
+// checkRevoked checks the verified certificate chains for revocation.
+func (s *Source) checkRevoked(ctx context.Context, chains [][]*x509.Certificate) error {
+	if err := checkListed(chains, s.localLists()); err != nil || len(chains) == 0 {
+		return err
+	}
+	if s.revoked != nil {
+		return s.revoked.Check(ctx, chains, s.lists.get())
+	}
+	// The other ports may have other CAs, so an unknown status is no reason to reject a caller here.
+	for _, other := range s.borrows.Load().all() {
+		if other.source.revoked == nil {
+			continue
+		}
+		if err := other.source.revoked.Check(ctx, chains, other.source.lists.get()); errors.Is(err, revocation.ErrRevoked) {
+			return err
+		}
+	}
+	return nil
+}
+
+// localLists returns the CRLs from files that apply to this source.
+func (s *Source) localLists() []*revocation.List {
+	lists := slices.Concat(s.trust.get().lists, s.lists.get())
+	for _, other := range s.borrows.Load().all() {
+		if other.source != s {
+			lists = slices.Concat(lists, other.source.trust.get().lists, other.source.lists.get())
+		}
+	}
+	return lists
+}
+
+// checkListed returns an error if each chain has a certificate that lists revoke.
+func checkListed(chains [][]*x509.Certificate, lists []*revocation.List) (err error) {
+	for _, chain := range chains {
+		if err = revocation.CheckListed(lists, chain, time.Now()); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// checkOpen returns an error if lists revoke the peer of an open connection. The connection may have outlived its certificate or its CA.
+// A new handshake would then fail anyway, so a listed serial number is enough, and the successor of a CA can close its connections.
+func (s *Source) checkOpen(presented []*x509.Certificate, lists []*revocation.List) error {
+	if !slices.ContainsFunc(lists, func(l *revocation.List) bool { return slices.ContainsFunc(presented, l.Has) }) {
+		return nil
+	}
+	chains, err := s.verify(tls.ConnectionState{PeerCertificates: presented}, certpath.Client)
+	if err != nil {
+		return err
+	}
+	return checkListed(chains, lists)
+}
+
+type openConn struct {
+	presented []*x509.Certificate
+	end       func(error)
+}
+
+// Watch registers an open connection with the certificates that its peer has presented. If a CRL from a file revokes them later,
+// Uses.Check calls end once, which must close the connection without blocking. The caller calls stop when the connection is closed.
+func (s *Source) Watch(presented []*x509.Certificate, end func(error)) (stop func()) {
+	if s == nil || len(presented) == 0 {
+		return func() {}
+	}
+	c := &openConn{presented, end}
+	s.open.Store(c, nil)
+	return func() { s.open.Delete(c) }
+}
+
+// endRevoked closes the watched connections whose certificates are revoked.
+func (s *Source) endRevoked() {
+	lists := s.localLists()
+	if len(lists) == 0 {
+		return
+	}
+	for key := range s.open.Range {
+		c := key.(*openConn)
+		if err := s.checkOpen(c.presented, lists); err != nil {
+			s.open.Delete(c)
+			c.end(err)
+		}
+	}
+}

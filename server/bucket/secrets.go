@@ -1,0 +1,34 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"os"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// decodeVariables makes the library read the keys in the environment like all other secrets, and AWS_CA_BUNDLE like all other
+// certificates. It overrides the library only if that changes a value, so the order of the credential sources stays the same.
+func decodeVariables(o *config.LoadOptions) error {
+	env, err := config.NewEnvConfig()
+	if err != nil {
+		return err
+	}
+	keys := env.Credentials
+	for _, secret := range []*string{&keys.AccessKeyID, &keys.SecretAccessKey, &keys.SessionToken} {
+		*secret = messages.DecodeSecret(*secret)
+	}
+	if keys != env.Credentials && keys.HasKeys() {
+		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return keys, nil })
+	}
+	bundle, unreadable := os.ReadFile(env.CustomCABundle) // the library reports the error
+	if unreadable == nil {
+		o.CustomCABundle = bytes.NewReader(keystore.AsPEM(bundle))
+	}
+	return nil
+}
