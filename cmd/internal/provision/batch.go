@@ -31,6 +31,7 @@ type batch struct {
 	files []file
 	undo  []func() error
 
+	obsolete []string // files that are removed after all others are written
 	warnings []string // for the user, once the files are written
 }
 
@@ -69,6 +70,9 @@ func (b *batch) commit() error {
 }
 
 func (b *batch) write() error {
+	if err := b.recordIssued(); err != nil {
+		return err
+	}
 	for _, dir := range b.fresh {
 		if _, err := os.Lstat(filepath.Join(b.dir, dir)); err == nil {
 			return fmt.Errorf("%s already exists and is never overwritten", filepath.Join(b.dir, dir))
@@ -85,6 +89,17 @@ func (b *batch) write() error {
 		if err := (disk.OSFS{}).SyncDir(filepath.Dir(path)); err != nil {
 			return err
 		}
+	}
+	for _, name := range b.obsolete {
+		path := filepath.Join(b.dir, name)
+		old, err := os.ReadFile(path)
+		if err == nil {
+			err = os.Remove(path)
+		}
+		if err != nil {
+			return err
+		}
+		b.undo = append(b.undo, func() error { return os.WriteFile(path, old, secret) })
 	}
 	return nil
 }

@@ -1,18 +1,22 @@
 package provision
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 )
 
 const (
@@ -24,6 +28,9 @@ const (
 	// maxCommonName is the limit of RFC 5280.
 	maxCommonName = 64
 )
+
+// Now is the clock by which certificates are issued. Only tests replace it.
+var Now = time.Now
 
 // A kind is the holder of a certificate: a member or a client. Each kind has its own CA.
 type kind string
@@ -64,18 +71,23 @@ func newCA(k kind, now time.Time) (*ca, []byte, error) {
 	return &ca{kind: k, cert: cert, key: key}, keyPEM, err
 }
 
-// loadCA reads a CA from the admin's directory. If the file has several certificates, the first one must belong to the key.
+// loadCA reads the CA that issues new certificates from the admin's directory.
 func loadCA(dir string, k kind) (*ca, error) {
 	certFile, keyFile := filepath.Join(dir, adminDir, k.caFile()), filepath.Join(dir, adminDir, k.caKeyFile())
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	certs, errCerts := os.ReadFile(certFile)
+	key, errKey := os.ReadFile(keyFile)
+	c, err := keystore.Parse(slices.Concat(keystore.AsPEM(certs), keystore.AsPEM(key)), "")
+	err = cmp.Or(errCerts, errKey, err)
+	if err == nil && len(c.Keys) == 0 {
+		err = cmp.Or(c.Skipped, errors.New("the files contain no private key"))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("load the %s CA from %s and %s: %w", k, certFile, keyFile, err)
 	}
-	key, ok := pair.PrivateKey.(crypto.Signer)
-	if !ok || !pair.Leaf.IsCA {
+	if !c.Keys[0].Leaf.IsCA {
 		return nil, fmt.Errorf("load the %s CA: %s is not a CA certificate", k, certFile)
 	}
-	return &ca{kind: k, cert: pair.Leaf, key: key}, nil
+	return &ca{kind: k, cert: c.Keys[0].Leaf, key: c.Keys[0].PrivateKey.(crypto.Signer)}, nil
 }
 
 // A subject is the identity in a certificate.
@@ -93,7 +105,7 @@ func memberSubject(h host, aliases ...host) subject {
 // atomically. The certificate expires no later than the CA.
 func (c *ca) issue(s subject, days int, now time.Time) ([]byte, error) {
 	if now.After(c.cert.NotAfter) {
-		return nil, fmt.Errorf("the %s CA expired on %s: see troupe help tls", c.kind, c.cert.NotAfter.Format(time.DateOnly))
+		return nil, fmt.Errorf("the %s CA expired on %s: replace it with troupe cert rotate-ca", c.kind, c.cert.NotAfter.Format(time.DateOnly))
 	}
 	key, keyPEM, err := newKey()
 	if err != nil {
@@ -132,11 +144,16 @@ func newKey() (*ecdsa.PrivateKey, []byte, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("generate a key: %w", err)
 	}
+	text, err := encodeKey(key)
+	return key, text, err
+}
+
+func encodeKey(key crypto.Signer) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("encode a key: %w", err)
+		return nil, fmt.Errorf("encode a key: %w", err)
 	}
-	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
 func certificatePEM(der []byte) []byte {

@@ -1,8 +1,8 @@
 package provision
 
 import (
+	"cmp"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,11 +16,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
 
-const certLong = `Issues and renews certificates with the CAs that troupe init created. The commands work on the files in --dir
-and contact no host. Each certificate gets a new private key, which is stored in the same PEM file.
+const certLong = `Issues, renews and revokes certificates with the CAs that troupe init created. The commands work on the files in
+--dir and contact no host. Each certificate gets a new private key, which is stored in the same PEM file.
 
 A member uses a renewed certificate for new connections as soon as its file is replaced, without a restart.
 
@@ -44,16 +45,18 @@ func (h holder) path() string {
 }
 
 type certCommand struct {
-	dir     string
-	days    int
-	aliases []string
+	dir        string
+	days       int
+	aliases    []string
+	superseded bool
+	only       string // the kind of CA to rotate; empty means both
 }
 
 // NewCert returns the cert command.
 func NewCert() *cobra.Command {
 	c := &certCommand{}
 	root := &cobra.Command{
-		Use: "cert", Short: "Issue and renew the certificates of members and clients", Long: certLong,
+		Use: "cert", Short: "Issue, renew and revoke certificates, and replace their CAs", Long: certLong,
 		Example: "  troupe cert client billing --dir prod\n  troupe cert renew zk1 --dir prod\n  troupe cert list --dir prod",
 	}
 	root.PersistentFlags().StringVar(&c.dir, "dir", ".", "`directory` that troupe init has written")
@@ -67,7 +70,7 @@ func NewCert() *cobra.Command {
 		Example: "  troupe cert member zk4 --dir prod", Args: cobra.MinimumNArgs(1), RunE: c.writing(c.issueMembers),
 	}
 	renew := &cobra.Command{
-		Use: "renew [HOST or NAME...]", Short: "Replace the certificates of the named members and clients, or of all",
+		Use: "renew [HOST or NAME...]", Short: "Replace the certificates of the named members and clients, or of all but the revoked",
 		Example: "  troupe cert renew --dir prod\n  troupe cert renew zk1 --alias zk.example.com --dir prod", RunE: c.writing(c.renew),
 		Args: cobra.ArbitraryArgs,
 	}
@@ -78,7 +81,20 @@ func NewCert() *cobra.Command {
 			sub.Flags().StringSliceVar(&c.aliases, "alias", nil, "additional DNS `name` or IP address of the members; renewals keep it")
 		}
 	}
-	root.AddCommand(clients, members, renew, &cobra.Command{
+	revoke := &cobra.Command{
+		Use: "revoke HOST or NAME or FILE...", Short: "Revoke the certificates of members and clients", Long: revokeLong,
+		Example: "  troupe cert revoke billing --dir prod\n  troupe cert revoke zk1 --superseded --dir prod",
+		Args:    cobra.MinimumNArgs(1), RunE: c.revoke,
+	}
+	revoke.Flags().BoolVar(&c.superseded, "superseded", false, "revoke only the certificates that a renewal has replaced")
+	rotate := &cobra.Command{
+		Use: "rotate-ca trust|issue|finish", Short: "Replace the CAs in three steps", Long: rotateLong,
+		Example: "  troupe cert rotate-ca trust --dir prod", Args: cobra.ExactArgs(1), ValidArgs: []string{"trust", "issue", "finish"},
+		RunE: c.rotate,
+	}
+	rotate.Flags().StringVar(&c.only, "ca", "", "replace only the CA of this `kind`: member or client")
+	addDays(rotate.Flags(), &c.days)
+	root.AddCommand(clients, members, renew, revoke, rotate, &cobra.Command{
 		Use: "list", Short: "List the certificates in the directory with their expiry dates",
 		Example: "  troupe cert list --dir prod", Args: cobra.NoArgs, RunE: c.list,
 	})
@@ -86,7 +102,7 @@ func NewCert() *cobra.Command {
 }
 
 // A planner adds the files of a subcommand to a batch, and returns the holders of the new certificates.
-type planner func(b *batch, s *settings, names []string, aliases []host) ([]holder, error)
+type planner func(b *batch, names []string, aliases []host) ([]holder, error)
 
 // writing returns a subcommand that writes the planned files and lists them.
 func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error {
@@ -100,16 +116,13 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 		if err != nil {
 			return operate.UsageError{Err: err}
 		}
-		s, err := loadSettings(c.dir)
-		if err != nil {
+		if _, err := loadSettings(c.dir); err != nil {
 			return err
 		}
-		_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
-		defer release()
 		b := &batch{dir: c.dir}
-		holders, err := plan(b, s, names, aliases)
+		holders, err := plan(b, names, aliases)
 		if err == nil {
-			err = b.commit()
+			err = commit(cmd, b, "")
 		}
 		if err == nil {
 			err = c.print(cmd, holders)
@@ -121,6 +134,28 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 	}
 }
 
+// commit writes a batch, and then prints report.
+func commit(cmd *cobra.Command, b *batch, report string) error {
+	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
+	defer release()
+	err := b.commit()
+	if err == nil {
+		fmt.Fprint(cmd.OutOrStdout(), report)
+	}
+	return err
+}
+
+// load reads what the directory records about its certificates.
+func (c *certCommand) load() (*settings, *ledger, []holder, error) {
+	s, err := loadSettings(c.dir)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	l, errLedger := loadLedger(c.dir)
+	holders, errHolders := c.holders(s)
+	return s, l, holders, errors.Join(errLedger, errHolders)
+}
+
 // checkNew returns an error if the holder has a certificate.
 func (c *certCommand) checkNew(h holder) error {
 	path := filepath.Join(c.dir, h.path())
@@ -130,7 +165,7 @@ func (c *certCommand) checkNew(h holder) error {
 	return nil
 }
 
-func (c *certCommand) issueClients(b *batch, _ *settings, names []string, _ []host) ([]holder, error) {
+func (c *certCommand) issueClients(b *batch, names []string, _ []host) ([]holder, error) {
 	issuer, err := loadCA(c.dir, client)
 	if err != nil {
 		return nil, err
@@ -149,7 +184,7 @@ func (c *certCommand) issueClients(b *batch, _ *settings, names []string, _ []ho
 		if slices.Contains(holders, h) {
 			return nil, operate.UsageError{Err: fmt.Errorf("duplicate client name %q", name)}
 		}
-		if err := errors.Join(c.checkNew(h), b.addClient(name, issuer, trustStore, c.days, time.Now())); err != nil {
+		if err := errors.Join(c.checkNew(h), b.addClient(name, issuer, trustStore, c.days, Now())); err != nil {
 			return nil, err
 		}
 		holders = append(holders, h)
@@ -157,7 +192,7 @@ func (c *certCommand) issueClients(b *batch, _ *settings, names []string, _ []ho
 	return holders, nil
 }
 
-func (c *certCommand) issueMembers(b *batch, _ *settings, names []string, aliases []host) ([]holder, error) {
+func (c *certCommand) issueMembers(b *batch, names []string, aliases []host) ([]holder, error) {
 	hosts, err := parseHosts(names)
 	if err != nil {
 		return nil, operate.UsageError{Err: err}
@@ -169,7 +204,7 @@ func (c *certCommand) issueMembers(b *batch, _ *settings, names []string, aliase
 	var holders []holder
 	for _, name := range hosts {
 		h := holder{member, string(name)}
-		keyStore, err := issuer.issue(memberSubject(name, aliases...), c.days, time.Now())
+		keyStore, err := issuer.issue(memberSubject(name, aliases...), c.days, Now())
 		if err := errors.Join(err, c.checkNew(h)); err != nil {
 			return nil, err
 		}
@@ -179,8 +214,8 @@ func (c *certCommand) issueMembers(b *batch, _ *settings, names []string, aliase
 	return holders, nil
 }
 
-func (c *certCommand) renew(b *batch, s *settings, names []string, aliases []host) ([]holder, error) {
-	holders, err := c.holders(s)
+func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder, error) {
+	_, l, holders, err := c.load()
 	if err != nil {
 		return nil, err
 	}
@@ -191,6 +226,8 @@ func (c *certCommand) renew(b *batch, s *settings, names []string, aliases []hos
 	}
 	if len(names) > 0 {
 		holders = slices.DeleteFunc(holders, func(h holder) bool { return !slices.ContainsFunc(names, h.is) })
+	} else {
+		holders = slices.DeleteFunc(holders, l.isRevoked)
 	}
 	if len(aliases) > 0 && !slices.ContainsFunc(holders, func(h holder) bool { return h.kind == member }) {
 		return nil, operate.UsageError{Err: errors.New("--alias applies only to members")}
@@ -200,7 +237,7 @@ func (c *certCommand) renew(b *batch, s *settings, names []string, aliases []hos
 		if err != nil {
 			return nil, err
 		}
-		keyStore, err := issuer.issue(c.renewedSubject(h, aliases), c.days, time.Now())
+		keyStore, err := issuer.issue(c.renewedSubject(h, aliases), c.days, Now())
 		if err != nil {
 			return nil, err
 		}
@@ -253,22 +290,30 @@ func (c *certCommand) holders(s *settings) ([]holder, error) {
 }
 
 func (c *certCommand) list(cmd *cobra.Command, _ []string) error {
-	s, err := loadSettings(c.dir)
+	_, _, holders, err := c.load()
 	if err != nil {
 		return err
 	}
-	holders, err := c.holders(s)
-	if err != nil {
-		return err
+	err = c.print(cmd, holders, member, client)
+	for _, k := range []kind{member, client} {
+		a, unusable := loadAuthority(c.dir, k) // the keys may be kept elsewhere
+		if unusable != nil || a.next == nil {
+			continue
+		}
+		step := "issue"
+		if a.switched() {
+			step = "finish"
+		}
+		fmt.Fprintf(cmd.OutOrStdout(), "The %s CA is being replaced. The next step is: troupe cert rotate-ca %s\n", k, step)
 	}
-	return c.print(cmd, holders, member, client)
+	return err
 }
 
 // print lists the certificates of holders and CAs. A keystore may have been moved to its machine, so a missing file is not an error.
 func (c *certCommand) print(cmd *cobra.Command, holders []holder, cas ...kind) error {
 	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "KIND\tNAME\tEXPIRES\tFILE")
-	var failed error
+	l, failed := loadLedger(c.dir)
 	row := func(label, name, path string) {
 		path = filepath.Join(c.dir, path)
 		expires := "no file"
@@ -277,8 +322,12 @@ func (c *certCommand) print(cmd *cobra.Command, holders []holder, cas ...kind) e
 		case err != nil:
 			expires, failed = "unreadable", errors.Join(failed, err)
 		default:
-			if expires = cert.NotAfter.Format(time.DateOnly); time.Now().After(cert.NotAfter) {
+			expires = cert.NotAfter.Format(time.DateOnly)
+			if Now().After(cert.NotAfter) {
 				expires += " (expired)"
+			}
+			if slices.ContainsFunc(l.revoked, cert.Equal) {
+				expires += " (revoked)"
 			}
 			names := []string{name}
 			for _, alias := range alternativeNames(cert) {
@@ -305,16 +354,11 @@ func readCertificate(path string) (*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type == "CERTIFICATE" {
-			cert, err := x509.ParseCertificate(block.Bytes)
-			if err != nil {
-				return nil, fmt.Errorf("read %s: %w", path, err)
-			}
-			return cert, nil
-		}
+	c, err := keystore.Parse(text, "")
+	if len(c.Trusted) == 0 {
+		return nil, fmt.Errorf("read %s: %w", path, cmp.Or(err, c.Skipped, errors.New("the file contains no PEM certificate")))
 	}
-	return nil, fmt.Errorf("read %s: the file contains no PEM certificate", path)
+	return c.Trusted[0], nil
 }
 
 func alternativeNames(cert *x509.Certificate) []host {

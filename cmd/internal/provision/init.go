@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -143,7 +141,7 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 			filepath.Join(i.out, adminDir))
 	}
 	s.Hosts, s.BootstrapExpect, s.Dir = hosts, len(hosts), admin
-	b, err := newEnsemble(i.out, s, i.alerts, i.days, time.Now())
+	b, err := newEnsemble(i.out, s, i.alerts, i.days, Now())
 	if err == nil {
 		err = b.commit()
 	}
@@ -172,7 +170,7 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	if len(c.removed) > 0 && !cmd.Flags().Changed("observer") {
 		c.observers = !slices.ContainsFunc(c.removed, func(h host) bool { return indexOf(old.Observers, h) < 0 })
 	}
-	b, s, err := changeHosts(i.out, old, c, i.days, time.Now())
+	b, s, err := changeHosts(i.out, old, c, i.days, Now())
 	if err == nil {
 		err = b.commit()
 	}
@@ -225,9 +223,10 @@ func (i *initCommand) printChange(out io.Writer, c hostChange, fewerVoters bool)
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
 func otherToken(dir string, hosts []host) string {
 	original, _ := os.ReadFile(filepath.Join(dir, adminDir, tokenFile)) // it has just been copied
+	decode := func(file []byte) string { return strings.TrimSpace(messages.DecodeSecret(file)) }
 	for _, h := range hosts {
 		path := filepath.Join(dir, string(h), tokenFile)
-		if token, err := os.ReadFile(path); err == nil && !bytes.Equal(bytes.TrimSpace(token), bytes.TrimSpace(original)) {
+		if token, err := os.ReadFile(path); err == nil && decode(token) != decode(original) {
 			return path
 		}
 	}

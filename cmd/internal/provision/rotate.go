@@ -1,0 +1,212 @@
+package provision
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+)
+
+const rotateLong = `Replaces the CAs in three steps, without a restart. After each step, copy the changed files to all hosts and
+clients, and check troupe status before you continue. You can stop after any step, and repeat each step.
+
+  trust    Creates the new CAs, and adds them to member-ca.pem and client-ca.pem.
+  issue    Renews all certificates that are not revoked. From now on, the new CAs issue all certificates.
+  finish   Removes the old CAs and their keys. Certificates from them are rejected.`
+
+var rotationSteps = map[string]string{
+	"trust": "Copy member-ca.pem and client-ca.pem to every host, and member-ca.pem to every client and to Prometheus.\n" +
+		"When all of them have the files, run: troupe cert rotate-ca issue",
+	"issue": "Copy the files of every host, of every client and of Prometheus. troupe cert list shows the certificates.\n" +
+		"When all of them have the files, run: troupe cert rotate-ca finish",
+	"finish": "Copy member-ca.pem and client-ca.pem to every host, and member-ca.pem to every client and to Prometheus.",
+}
+
+// rotationFile exists only during a rotation. It has the certificates and keys of the old CA and of the new CA, in that order.
+func (k kind) rotationFile() string { return string(k) + "-ca-rotation.key" }
+
+// An authority is the state of one kind's CAs and of their truststore.
+type authority struct {
+	kind      kind
+	current   *ca // issues new certificates
+	old, next *ca // nil except during a rotation; current is one of them
+
+	trusted []*x509.Certificate
+	crls    [][]byte
+	known   []*x509.Certificate // trusted, as it was loaded
+}
+
+func loadAuthority(dir string, k kind) (*authority, error) {
+	current, errCA := loadCA(dir, k)
+	trust, errTrust := readPEM(dir, adminDir, k.caFile())
+	rotation, errRotation := readPEM(dir, adminDir, k.rotationFile())
+	a := &authority{kind: k, current: current, trusted: slices.Clone(trust.Trusted), crls: trust.CRLs, known: trust.Trusted}
+	switch keys := rotation.Keys; {
+	case len(keys) == 2:
+		a.old, a.next = &ca{k, keys[0].Leaf, keys[0].PrivateKey.(crypto.Signer)}, &ca{k, keys[1].Leaf, keys[1].PrivateKey.(crypto.Signer)}
+	case len(rotation.Trusted) > 0:
+		errRotation = fmt.Errorf("read %s: expected the keys of two CAs", filepath.Join(dir, adminDir, k.rotationFile()))
+	}
+	return a, errors.Join(errCA, errTrust, errRotation)
+}
+
+// signers returns the CAs whose keys are available.
+func (a *authority) signers() []*ca {
+	if a.next != nil {
+		return []*ca{a.old, a.next}
+	}
+	return []*ca{a.current}
+}
+
+// switched reports whether the new CA of a rotation issues the certificates.
+func (a *authority) switched() bool { return a.next != nil && a.current.cert.Equal(a.next.cert) }
+
+func withoutCRLsOf(crls [][]byte, cas ...*x509.Certificate) [][]byte {
+	return slices.DeleteFunc(slices.Clone(crls), func(der []byte) bool {
+		lists, err := revocation.ParseLists(der)
+		return err == nil && slices.ContainsFunc(cas, func(c *x509.Certificate) bool { return lists[0].Authority() == string(c.RawSubject) })
+	})
+}
+
+// publish adds the truststore and all of its copies to a batch. A copy keeps the CAs that the user has added to it. The original is
+// written last, so that the next command completes an interrupted one. The current CA comes first, as earlier releases require.
+func (a *authority) publish(b *batch) error {
+	a.trusted = appendNew([]*x509.Certificate{a.current.cert}, a.trusted...)
+	ours := slices.Concat(a.known, a.trusted)
+	for _, parent := range []string{".", adminDir, filepath.Join(adminDir, clientsDir)} {
+		entries, err := os.ReadDir(filepath.Join(b.dir, parent))
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		for _, entry := range entries {
+			path := filepath.Join(parent, entry.Name(), a.kind.caFile())
+			if _, err := os.Stat(filepath.Join(b.dir, path)); err != nil || filepath.Dir(path) == adminDir {
+				continue
+			}
+			own, _ := readPEM(b.dir, path) // a damaged copy is repaired
+			added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
+			crls := slices.DeleteFunc(withoutCRLsOf(own.CRLs, ours...), func(der []byte) bool {
+				return slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
+			})
+			b.replace(public, encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...), path)
+		}
+	}
+	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile())
+	return nil
+}
+
+func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
+	step, kinds := args[0], []kind{member, client}
+	if c.only != "" {
+		kinds = []kind{kind(c.only)}
+	}
+	switch err := checkDays(c.days); {
+	case err != nil:
+		return operate.UsageError{Err: err}
+	case rotationSteps[step] == "":
+		return operate.UsageError{Err: fmt.Errorf("invalid step %q; allowed: trust, issue, finish", step)}
+	case kinds[0] != member && kinds[0] != client:
+		return operate.UsageError{Err: fmt.Errorf("invalid --ca %q; allowed: member, client", c.only)}
+	case step != "issue" && cmd.Flags().Changed("days"):
+		return operate.UsageError{Err: errors.New("--days applies only to the step issue")}
+	}
+	_, l, holders, err := c.load()
+	if err != nil {
+		return err
+	}
+	b := &batch{dir: c.dir}
+	for _, k := range kinds {
+		a, err := loadAuthority(c.dir, k)
+		switch {
+		case err != nil:
+		case step == "trust":
+			err = a.trustNext(b)
+		case a.next == nil:
+		case step == "issue":
+			err = c.issueAll(b, a, a.remaining(l, holders))
+		default:
+			err = a.finish(b, a.remaining(l, holders))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(b.files) == 0 && step == "issue" {
+		return errors.New("no rotation is in progress: start one with troupe cert rotate-ca trust")
+	}
+	if len(b.files) == 0 {
+		return commit(cmd, b, "No rotation is in progress.\n")
+	}
+	return commit(cmd, b, fmt.Sprintf("The step %s is done in %s. No restart is needed.\n%s\n", step, c.dir, rotationSteps[step]))
+}
+
+func (a *authority) trustNext(b *batch) error {
+	if a.next == nil {
+		next, _, err := newCA(a.kind, Now())
+		if err != nil {
+			return err
+		}
+		oldKey, errOld := encodeKey(a.current.key)
+		nextKey, errNext := encodeKey(next.key)
+		if err := errors.Join(errOld, errNext); err != nil {
+			return err
+		}
+		a.old, a.next = a.current, next
+		both := slices.Concat(certificatePEM(a.old.cert.Raw), oldKey, certificatePEM(next.cert.Raw), nextKey)
+		b.replace(secret, both, adminDir, a.kind.rotationFile())
+	}
+	a.trusted = appendNew(a.trusted, a.next.cert)
+	return a.publish(b)
+}
+
+// remaining returns the holders that still need a certificate from the new CA. They include clients whose files were moved away.
+func (a *authority) remaining(l *ledger, holders []holder) []holder {
+	holders = slices.Clone(holders)
+	for _, cert := range l.issued {
+		if h := holderOf(cert); h.kind == client && a.old.hasIssued(cert) && Now().Before(cert.NotAfter) && !slices.Contains(holders, h) {
+			holders = append(holders, h)
+		}
+	}
+	return slices.DeleteFunc(holders, func(h holder) bool {
+		certs := l.of(h)
+		return h.kind != a.kind || l.isRevoked(h) || (len(certs) > 0 && a.next.hasIssued(certs[len(certs)-1]))
+	})
+}
+
+func (c *certCommand) issueAll(b *batch, a *authority, holders []holder) error {
+	if !slices.ContainsFunc(a.trusted, a.next.cert.Equal) {
+		return errors.New("the previous step was interrupted: repeat troupe cert rotate-ca trust")
+	}
+	key, err := encodeKey(a.next.key)
+	if err != nil {
+		return err
+	}
+	a.current = a.next
+	b.replace(secret, key, adminDir, a.kind.caKeyFile())
+	for _, h := range holders {
+		keyStore, err := a.next.issue(c.renewedSubject(h, nil), c.days, Now())
+		if err != nil {
+			return err
+		}
+		b.replace(secret, keyStore, h.path())
+	}
+	return a.publish(b)
+}
+
+func (a *authority) finish(b *batch, remaining []holder) error {
+	if !a.switched() || len(remaining) > 0 {
+		return fmt.Errorf("certificates still depend on the old %s CA: run troupe cert rotate-ca issue, and install its files first", a.kind)
+	}
+	a.trusted, a.crls = slices.DeleteFunc(a.trusted, a.old.cert.Equal), withoutCRLsOf(a.crls, a.old.cert)
+	b.obsolete = append(b.obsolete, filepath.Join(adminDir, a.kind.rotationFile()))
+	return a.publish(b)
+}
