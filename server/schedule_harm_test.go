@@ -62,6 +62,32 @@ func TestArchiveGivesWayToWrites(t *testing.T) {
 	})
 }
 
+// The server purges its log between two checks. The directory must stay restorable, and catch up with one extra backup.
+func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
+	s.checkAfter(0)
+	for range 3 {
+		for range 6 {
+			s.finishSegment()
+		}
+		_, err := s.env.Store.Purge(3, "")
+		disktest.Must(t, err)
+		var state *archive.State
+		for _, wait := range []time.Duration{time.Second, time.Minute} {
+			s.checkAfter(wait)
+			state, err = archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.Latest(), nil)
+			disktest.Must(t, err)
+		}
+		if got, want := state.Tree.LastZxid(), s.env.View().LastZxid(); got != want || len(s.files()) != 2 {
+			t.Errorf("the archive ends at %v, want %v; the backups are %v", got, want, s.files())
+		}
+	}
+	if _, ok := s.Shortened(); !ok {
+		t.Error("the lost history is not reported")
+	}
+}
+
 func TestScheduleAfterAWrongClock(t *testing.T) {
 	t.Parallel()
 	const year = 365 * 24 * time.Hour

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -39,6 +40,8 @@ const (
 	followerListInterval = 10 * time.Minute
 	// bridgeInterval limits the extra backups for a store that is too slow for the log. They would otherwise displace all older backups.
 	bridgeInterval = time.Hour
+	// extraInterval limits the extra backups for a directory. Each of them replaces the previous one.
+	extraInterval = time.Minute
 )
 
 var errBehind = errors.New("the log is not archived, because the server has again purged log files before they were uploaded; the store " +
@@ -69,9 +72,10 @@ type Schedule struct {
 	mustPrune bool       // a backup has been saved, and the old ones have not been removed yet
 	checked   localState // before the last successful check
 	checkedAt time.Time
-	bridgedAt time.Time // of the last backup that was saved because of a gap in the archive
-	repairs   int64     // the store's number of repairs at the last check
-	repaired  bool      // a repair may have moved log files aside that were not archived
+	bridgedAt time.Time    // of the last backup that was saved because of a gap in the archive
+	copiedIn  *actors.View // the role in which the log was last copied to a directory
+	repairs   int64        // the store's number of repairs at the last check
+	repaired  bool         // a repair may have moved log files aside that were not archived
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
@@ -219,7 +223,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		return err
 	}
 	due, gap := s.due(h, now), false
-	cut := !due && s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid // the log after the newest backup has given way to the data
+	cut := !due && s.mustReplaceLog(h, now)
 	due = due || cut
 	if !due {
 		if gap, err = s.mustBridge(h, now); err != nil {
@@ -261,6 +265,19 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	return cmp.Or(s.copyLog(place, h, now), pruneErr)
 }
 
+// mustReplaceLog reports whether an extra backup is due because the log after the newest one cannot be archived in a directory: it has
+// given way to the data, or this leader has purged it since the last check, as it does on a small disk. No log is copied until then.
+func (s *Schedule) mustReplaceLog(h *lineage.History, now time.Time) bool {
+	if !bucket.IsURL(s.o.Dir) && s.service.stillServes(s.copiedIn) && h.Detached() {
+		s.skipUpto(s.o.Applied())
+		if _, shared := s.spare(); shared {
+			s.noteShortened()
+		}
+	}
+	last, _ := s.Last()
+	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval
+}
+
 // copyLog archives the log since the oldest scheduled backup, except for the part that has given way to the data.
 func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Time) error {
 	own := scheduled(h.Backups, now)
@@ -271,17 +288,18 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	if i := slices.IndexFunc(h.Backups, func(b lineage.Backup) bool { return b.Info.Zxid >= s.cut() }); i >= 0 {
 		after = max(after, h.Backups[i].Info.Zxid)
 	}
+	s.copiedIn = s.service.o.View()
 	s.copier.Admit = func(size int64, last messages.Zxid) error {
 		return s.admitSegment(size, last, h.Backups[len(h.Backups)-1].Info.Zxid)
 	}
-	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoRoom) { // the next check saves a backup instead
+	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoRoom) { // see mustReplaceLog
 		return fmt.Errorf("copy the transaction log: %w", err)
 	}
 	return nil
 }
 
 // mustBridge reports whether a backup is needed now because the archive cannot be continued without a gap. In a directory, only a failure
-// or a repair counts as a cause: if each member has its own directory, every change of the leader leaves such a gap.
+// or a repair counts as a cause here: if each member has its own directory, every change of the leader leaves such a gap.
 func (s *Schedule) mustBridge(h *lineage.History, now time.Time) (bool, error) {
 	if s.repaired && (h.Own == nil || len(h.Own.Segments) == 0 || h.Detached()) {
 		return true, nil

@@ -42,7 +42,8 @@ type space struct {
 	listed bool
 	used   int64 // at least the size of the files that may be removed, unless another server writes to the directory
 
-	cut         atomic.Uint64 // the log up to this zxid is not archived, because there was no space for it
+	noting      sync.Mutex    // serializes the writes of shortenedName
+	cut         atomic.Uint64 // the log up to this zxid is not archived, because it had no space or was purged too early
 	shortenedAt atomic.Int64  // in Unix milliseconds; 0 if history was never shortened
 }
 
@@ -165,7 +166,7 @@ func (s *Schedule) discard(files []archivedFile, spare int64) error {
 			s.space.listed = false
 			return fmt.Errorf("free disk space for the data: %w", err)
 		}
-		s.space.cut.Store(max(s.space.cut.Load(), uint64(f.last)))
+		s.skipUpto(f.last)
 	}
 	s.o.Log.Warn().Int("files", len(files)).Int64("bytes", totalSize(files)).
 		Msg("removed the oldest backups or archived logs, because the data needs the disk space")
@@ -183,9 +184,12 @@ func (s *Schedule) discard(files []archivedFile, spare int64) error {
 
 // admitSegment makes room for the copy of a log segment that ends at a zxid. The error matches errNoRoom if the segment must be skipped.
 func (s *Schedule) admitSegment(size int64, last, newestBackup messages.Zxid) error {
+	if s.cut() > newestBackup {
+		return errNoRoom
+	}
 	err := s.makeRoom(size)
 	if errors.Is(err, errNoRoom) {
-		s.space.cut.Store(max(s.space.cut.Load(), uint64(last)))
+		s.skipUpto(last)
 		s.noteShortened()
 	} else if err == nil && s.cut() > newestBackup {
 		err = errNoRoom // the preceding segments have been removed
@@ -195,7 +199,16 @@ func (s *Schedule) admitSegment(size int64, last, newestBackup messages.Zxid) er
 
 func (s *Schedule) cut() messages.Zxid { return messages.Zxid(s.space.cut.Load()) }
 
+// skipUpto raises the zxid that cut returns.
+func (s *Schedule) skipUpto(zxid messages.Zxid) {
+	for old := s.cut(); old < zxid; old = s.cut() {
+		s.space.cut.CompareAndSwap(uint64(old), uint64(zxid))
+	}
+}
+
 func (s *Schedule) noteShortened() {
+	s.space.noting.Lock()
+	defer s.space.noting.Unlock()
 	ms := s.o.Now().UnixMilli()
 	s.space.shortenedAt.Store(ms)
 	_ = bucket.WriteFile(s.o.FS, s.o.Dir, shortenedName, strconv.AppendInt(nil, ms, 10)) // without it, a restart ends the finding early

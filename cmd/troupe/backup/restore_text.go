@@ -34,7 +34,7 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	writeMetadataOnly(w, int64(c.Changed), c.Details)
 	if c.UsersDiffer {
 		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
-			"know an admin's password from that time, or add --keep-users to keep the current users and limits: see `troupe help users`")
+			"know an admin's password from that time. Unless you are rebuilding a lost ensemble, add --keep-users to keep the current ones")
 	}
 	warnOfOpenRoot(w, c)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)

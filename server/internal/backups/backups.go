@@ -93,8 +93,8 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 	}
 	return []feature.Finding{{
 		Code: "backup_history_shortened", Next: "troupe backup list",
-		Text: "the backup history was shortened at " + stamp(at) + ": old backups or archived logs were removed, because the data needed the " +
-			"disk space; enlarge the disk or move backup.dir",
+		Text: "the backup history was shortened at " + stamp(at) + ": old backups or logs were removed to leave disk space for the " +
+			"data; enlarge the disk or move backup.dir",
 	}}
 }
 
