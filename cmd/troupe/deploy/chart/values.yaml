@@ -328,9 +328,12 @@ sidecars: []
 scaleDownJob:
   podLabels: {}
   podAnnotations: {}
-  # If empty, a Job requests 50m of CPU and 64Mi of memory, and is limited to 256Mi.
+  # If empty, a Job requests 50m of CPU and 64Mi of memory, and is limited to 256Mi and, if the members have a CPU limit, to 250m.
   resources: {}
   # Keep this below Helm's --timeout, so that a pending Job cannot start after Helm has given up.
   activeDeadlineSeconds: 290
+  # Run the Job before a rollback. The deployer must be allowed to create Jobs and to list ResourceQuotas.
+  rollback: true
   # During a rollback, a Role lets the service account read pods and claims, and delete this release's StatefulSet, pods and Job.
+  # Set this to false if the deployer may not create Roles, as with Kubernetes' role edit.
   rbac: true

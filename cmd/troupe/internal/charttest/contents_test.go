@@ -25,6 +25,7 @@ func TestContentsOfValues(t *testing.T) {
 	var cases []struct {
 		Values     yaml.Node
 		Refused    string
+		Warns      string
 		Has, Lacks []string
 	}
 	check(t, yaml.Unmarshal([]byte(readFile(t, "testdata/contents.yaml")), &cases))
@@ -35,6 +36,13 @@ func TestContentsOfValues(t *testing.T) {
 		if (err != nil) != (c.Refused != "") || !strings.Contains(fmt.Sprint(err), c.Refused) {
 			t.Errorf("%sgot the error %v, want %q", values, err, c.Refused)
 			continue
+		}
+		if c.Warns != "" {
+			install := exec.Command("helm", "install", "zk", chart, "--dry-run=client", "--values", "-")
+			install.Stdin = strings.NewReader(string(values))
+			if notes, err := run(install); !regexp.MustCompile("Warning: .*" + regexp.QuoteMeta(c.Warns)).MatchString(notes) {
+				t.Errorf("%sthe notes lack the warning %q: %v", values, c.Warns, err)
+			}
 		}
 		for want, texts := range map[bool][]string{true: c.Has, false: c.Lacks} {
 			for _, text := range texts {

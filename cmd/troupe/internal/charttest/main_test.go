@@ -116,6 +116,7 @@ func startCluster(t *testing.T) {
 	log := startDaemon(t, "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=10.77.0.1", "--authorization-mode=RBAC",
 		"--advertise-address=10.77.0.1", "--service-cluster-ip-range=10.78.0.0/16", "--tls-cert-file="+store, "--tls-private-key-file="+store,
 		"--service-account-issuer=test", "--service-account-key-file="+store, "--service-account-signing-key-file="+store,
+		"--feature-gates=MaxUnavailableStatefulSet=true",
 		"--token-auth-file="+writeFile(t, scratch, "tokens", apiToken+",admin,admin,system:masters\n"))
 	await(t, "kube-apiserver", func() error {
 		if err := call(http.MethodGet, "/readyz", nil, nil); err != nil {

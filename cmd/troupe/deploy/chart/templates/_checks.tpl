@@ -42,7 +42,7 @@
 {{- $unavailable := ($v.updateStrategy.rollingUpdate).maxUnavailable | default 1 | toString -}}
 {{- if hasSuffix "%" $unavailable }}{{ $unavailable = div (trimSuffix "%" $unavailable | mul $v.replicaCount | add 99) 100 }}{{ end -}}
 {{- if gt (int $unavailable) 1 -}}
-  {{- fail "updateStrategy.rollingUpdate.maxUnavailable must be 1, because restarting several members together can take the quorum" -}}
+  {{- include "troupe.warn" (list . "updateStrategy.rollingUpdate.maxUnavailable is lowered to 1, because more can take the quorum") -}}
 {{- end -}}
 {{- range list (include "troupe.fullname" .) (include "troupe.headless" .) -}}
   {{- if not (regexMatch "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$" .) -}}
@@ -52,7 +52,8 @@
 {{- if and $v.nodeAffinityPreset.type (not $v.affinity) (not (and $v.nodeAffinityPreset.key $v.nodeAffinityPreset.values)) -}}
   {{- fail "nodeAffinityPreset.type requires nodeAffinityPreset.key and nodeAffinityPreset.values" -}}
 {{- end -}}
-{{- if and (eq (toString $v.podAffinityPreset) "hard") (eq (toString $v.podAntiAffinityPreset) "hard") (not $v.affinity) -}}
+{{- if and (eq (toString $v.podAffinityPreset) "hard") (eq (toString $v.podAntiAffinityPreset) "hard") (not $v.affinity)
+  (gt (int $v.replicaCount) 1) -}}
   {{- fail "podAffinityPreset and podAntiAffinityPreset cannot both be hard, because only one pod could be scheduled" -}}
 {{- end -}}
 
@@ -80,7 +81,9 @@
   {{- fail "auth.client.enabled requires a user: set auth.client.clientUser or auth.client.serverUsers" -}}
 {{- end -}}
 {{- range regexFindAll "[^,; ]+" (default $client.clientUser $client.serverUsers) -1 -}}
-  {{- if has . (list "troupe-admin" "troupe-metrics") }}{{ fail (printf "auth.client names %s, which is the chart's own user" .) }}{{ end -}}
+  {{- if and $client.enabled (or (eq . "troupe-admin") (and (eq . "troupe-metrics") (include "troupe.metricsSecret" $))) -}}
+    {{- fail (printf "auth.client names %s, which is the chart's own user" .) -}}
+  {{- end -}}
 {{- end -}}
 {{- range $kind := list "client" "quorum" -}}
   {{- $auth := get $v.auth $kind -}}
@@ -134,8 +137,9 @@ stop all members first, which keeps their volumes: kubectl delete statefulset {{
 {{- $name := include "troupe.fullname" . -}}
 {{- $namespace := include "troupe.namespace" . -}}
 {{- $running := lookup "apps/v1" "StatefulSet" $namespace $name -}}
-{{- $quorum := dig "metadata" "annotations" "troupe/quorum" "" $running -}}
-{{- $fixed := dig "metadata" "annotations" "troupe/fixed" "" (lookup "v1" "ConfigMap" $namespace $name) -}}
+{{- /* The chart 0.1 recorded a null value as an empty one. */ -}}
+{{- $quorum := dig "metadata" "annotations" "troupe/quorum" "" $running | replace "enabled= " "enabled=false " -}}
+{{- $fixed := dig "metadata" "annotations" "troupe/fixed" "" (lookup "v1" "ConfigMap" $namespace $name) | replace ",," ",3181," -}}
 {{- if and $running (not $quorum) -}}
   {{- fail (printf "the StatefulSet %s belongs to another chart, and ZooKeeper and Troupe cannot be members of one ensemble: %s" $name
     (include "troupe.fullStop" .)) -}}
@@ -149,7 +153,9 @@ stop all members first, which keeps their volumes: kubectl delete statefulset {{
 {{- end -}}
 {{- if and (include "troupe.partition" . | int) (eq .Values.updateStrategy.type "RollingUpdate") $running
   (gt (int .Values.replicaCount) (int $running.spec.replicas)) -}}
-  {{- fail "scaling up requires updateStrategy.rollingUpdate.partition=0, because the pods below it would keep the old bootstrapExpect" -}}
+  {{- $text := "scaling up requires updateStrategy.rollingUpdate.partition=0, because the pods below it would keep the old bootstrapExpect" -}}
+  {{- /* A single pod that keeps its value would bootstrap a second ensemble if it lost its volume. */ -}}
+  {{- if eq (int $running.spec.replicas) 1 }}{{ fail $text }}{{ else }}{{ include "troupe.warn" (list . $text) }}{{ end -}}
 {{- end -}}
 
 {{- $claims := list -}}

@@ -26,6 +26,12 @@
 {{- .Values.serviceAccount.name | default (ternary (include "troupe.fullname" .) "default" .Values.serviceAccount.create) -}}
 {{- end -}}
 
+{{/* Records a warning for NOTES.txt. The argument is (list $ text). */}}
+{{- define "troupe.warn" -}}
+{{- $values := (first .).Values -}}
+{{- $_ := set $values "warnings" (set (default dict $values.warnings) (last .) true) -}}
+{{- end -}}
+
 {{/* Renders a value that may contain template expressions. The argument is (list $ value). */}}
 {{- define "troupe.render" -}}
 {{- $value := index . 1 -}}

@@ -59,52 +59,67 @@ that has valueFrom is a reference of the form $(NAME).
 {{- include "troupe.overrides" (first .) | fromJson | dig (include "troupe.bareKey" (last .)) "value" "" -}}
 {{- end -}}
 
-{{/* Refuses the settings that would break the pods, or that the chart's own settings would silently replace. */}}
+{{/* Refuses the settings that would break the pods or lose a protection. It warns about those with which the pods still work. */}}
 {{- define "troupe.checkOverrides" -}}
 {{- $v := .Values -}}
 {{- $ports := $v.containerPorts -}}
 {{- $settings := include "troupe.overrides" . | fromJson -}}
 {{- $on := "true|yes|1" -}}
 {{- $wildcard := `|0\.0\.0\.0|\[?::\]?` -}}
-{{- /* A rule consists of a pattern for the keys, a pattern for their allowed values, and the reason. */ -}}
+{{- $server := first (include "troupe.pod" . | fromYaml).spec.containers -}}
+{{- $probed := false -}}
+{{- range list $server.livenessProbe $server.readinessProbe $server.startupProbe | compact -}}
+  {{- $probed = or $probed (has (toString (or .httpGet .tcpSocket dict).port) (list "http-admin" (toString $ports.adminServer))) -}}
+{{- end -}}
+{{- /* The volume of another chart may have its data in the directory that the setting names. */ -}}
+{{- $name := include "troupe.fullname" . -}}
+{{- $takeover := and (lookup "v1" "PersistentVolumeClaim" (include "troupe.namespace" .) (printf "data-%s-0" $name))
+  (not (dig "metadata" "annotations" "troupe/fixed" "" (lookup "v1" "ConfigMap" (include "troupe.namespace" .) $name))) -}}
+{{- $replacesUsers := regexMatch "TROUPE_" (print ($settings.saslusers).name ($settings.saslpasswords).name) -}}
+{{- /* A rule consists of a pattern for the keys, a pattern for their allowed values, whether it refuses other values, and the reason. */ -}}
 {{- $rules := list
-  (list `(server|group|weight)\d+|servers|dynamicconfigfile|join|joinaddress|bootstrapexpect` "" "the chart manages the members")
-  (list "myid" (eq (int $v.replicaCount) 1 | ternary "1" "") "pod N is server N+1")
-  (list "peertype" "participant" "every pod must be a voter")
-  (list "datadir" "/data/data" "the data must be on the data volume")
-  (list "saslusers|saslpasswords" "" "auth.client sets the users")
-  (list "confdir|zoocfgdir|zoocfg" "" "the server reads only the chart's zoo.cfg, to which the value configuration adds lines")
-  (list "clientport" $ports.client "containerPorts.client sets that port")
-  (list "secureclientport" $ports.tls "containerPorts.tls sets that port")
-  (list "adminserverport" $ports.adminServer "the probes use containerPorts.adminServer")
-  (list "adminenableserver" $on "the probes need the admin server, which networkPolicy closes to other pods")
-  (list "adminserveraddress|(secure)?clientportaddress" $wildcard "the port must be reachable at the pod's address")
-  (list "adminonclientport" $on "scaling down and rollbacks need operator commands on the client port")
-  (list "reconfigenabled" (print $on `|\$\(.*`) "members join by reconfiguration")
-  (list "leaderserves" $on "the leader's pod would never be ready") -}}
+  (list `(server|group|weight)\d+|servers|dynamicconfigfile` "" true "the chart manages the members")
+  (list "join|joinaddress|bootstrapexpect" "" false "the chart manages the members")
+  (list "myid" (eq (int $v.replicaCount) 1 | ternary "1" "") true "pod N is server N+1")
+  (list "peertype" "participant" true "every pod must be a voter")
+  (list "datadir" "/data/data" $takeover "the data is always in /data/data on the data volume")
+  (list "saslusers|saslpasswords" "" (or $replacesUsers (not $v.auth.client.enabled)) "auth.client sets the users")
+  (list "confdir|zoocfgdir|zoocfg" "" true "the server reads only the chart's zoo.cfg, to which the value configuration adds lines")
+  (list "clientport" $ports.client true "containerPorts.client sets that port")
+  (list "secureclientport" $ports.tls $v.tls.client.enabled "containerPorts.tls sets that port")
+  (list "adminserverport" $ports.adminServer true "the probes use containerPorts.adminServer")
+  (list "adminenableserver" $on $probed "the probes and the preStop hook need the admin server, which networkPolicy closes to other pods")
+  (list "adminserveraddress" (print $wildcard `|\$\(.*`) $probed "the probes and the preStop hook use the pod's address")
+  (list "(secure)?clientportaddress" $wildcard false "clients and Jobs use the pod's address, and commands in the pod use localhost")
+  (list "adminonclientport" $on false "scaling down and rollbacks need operator commands on the client port")
+  (list "reconfigenabled" (print $on `|\$\(.*`) true "members join by reconfiguration")
+  (list "leaderserves" $on $probed "the leader's pod never passes /readyz") -}}
 {{- if eq (dig "adminforcehttps" "value" "" $settings | lower) "true" -}}
-  {{- $rules = append $rules (list "adminneedclientauth" "false" "the probes have no client certificate") -}}
+  {{- $rules = append $rules (list "adminneedclientauth" "false" $probed "the probes and the preStop hook have no client certificate") -}}
 {{- end -}}
 {{- if not (or $v.tls.quorum.enabled $settings.sslquorumkeystorelocation $settings.tlsquorumkeystorefile) -}}
-  {{- $rules = append $rules (list "adminforcehttps|adminportunification|sslquorum" "false" "that needs the certificate of tls.quorum") -}}
+  {{- $rules = concat $rules (list
+    (list "adminforcehttps|sslquorum" "false" true "that needs the certificate of tls.quorum")
+    (list "adminportunification" "false" false "that needs the certificate of tls.quorum")) -}}
 {{- end -}}
 {{- if $v.metrics.enabled -}}
   {{- $rules = concat $rules (list
-    (list "metricsproviderhttpport" $ports.metrics "containerPorts.metrics sets that port")
-    (list "metricsproviderhttphost" $wildcard "the port must be reachable at the pod's address")
-    (list "metricsproviderclassname" ".*prometheus.*" "metrics.enabled needs the Prometheus provider")) -}}
+    (list "metricsproviderhttpport" $ports.metrics false "Prometheus scrapes containerPorts.metrics")
+    (list "metricsproviderhttphost" $wildcard false "Prometheus scrapes the pod's address")
+    (list "metricsproviderclassname" ".*prometheus.*" false "metrics.enabled needs the Prometheus provider")) -}}
 {{- end -}}
 {{- range $key, $setting := $settings -}}
   {{- range $rules -}}
     {{- if and (regexMatch (printf "^(%s)$" (first .)) $key) (not (regexMatch (printf "(?i)^(%v)$" (index . 1)) $setting.value)) -}}
-      {{- fail (printf "%s sets %s, but %s: remove that setting" $setting.source $setting.name (last .)) -}}
+      {{- $text := printf "%s sets %s, but %s: remove that setting" $setting.source $setting.name (last .) -}}
+      {{- if index . 2 }}{{ fail $text }}{{ else }}{{ include "troupe.warn" (list $ $text) }}{{ end -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
 {{- with ($settings.datalogdir).value -}}
   {{- $log := print . "/" -}}
   {{- $mounted := contains "$(" $log -}}
-  {{- range (first (include "troupe.pod" $ | fromYaml).spec.containers).volumeMounts -}}
+  {{- range $server.volumeMounts -}}
     {{- $mounted = or $mounted (and (not .readOnly) (hasPrefix (print (clean .mountPath) "/") $log)) -}}
   {{- end -}}
   {{- if not $mounted -}}

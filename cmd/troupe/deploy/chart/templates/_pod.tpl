@@ -50,7 +50,9 @@ spec:
         - --bootstrap-expect={{ .Values.replicaCount }}
         - --client-port={{ $ports.client }}
         - --admin-port={{ $ports.adminServer }}
+        {{- if not (include "troupe.override" (list . "admin.enableServer") | regexMatch "(?i)^(false|no|0)$") }}
         - --set=admin.enableServer=true
+        {{- end }}
         - --set=reconfigEnabled=true
         {{- if include "troupe.metricsSecret" . }}
         {{- $viewers := list (include "troupe.override" (list . "admin.viewers")) "sasl:troupe-metrics" | compact | join "," }}

@@ -42,14 +42,19 @@ pods show that it has one, even if they are a minority: pending pods may never h
 {{- $half := div (len $pods) 2 -}}
 {{- $ready := 0 -}}
 {{- range $pods }}{{ if .ready }}{{ $ready = add1 $ready }}{{ end }}{{ end -}}
+{{- /* Server-side apply cannot remove a field that the API server added while an earlier chart was installed. */ -}}
+{{- $running := lookup "apps/v1" "StatefulSet" (include "troupe.namespace" .) (include "troupe.fullname" .) -}}
+{{- $managers := dig "metadata" "managedFields" list $running | toJson -}}
+{{- $unowned := and (dig "spec" "updateStrategy" "rollingUpdate" "maxUnavailable" 0 $running) (not (contains "f:maxUnavailable" $managers)) -}}
+{{- $flags := $unowned | empty | ternary "" " --server-side=false" -}}
 {{- $down := list -}}
 {{- range $i, $pod := gt $ready 1 | ternary $pods list -}}
   {{- if not .ready -}}
     {{- $down = append $down .name -}}
   {{- else if and .outdated $down (ge $i (include "troupe.partition" $ | int)) (le (sub (len $pods) (len $down | add1)) $half) -}}
     {{- fail (print "restarting " .name " would take the quorum and stop all writes, because these pods are not ready: " (join ", " $down)
-      ". Repair them first. If they need this upgrade, run it with --set updateStrategy.type=OnDelete, delete them, and when they are "
-      "ready, run it again with --set updateStrategy.type=RollingUpdate") -}}
+      ". Repair them first. If they need this upgrade, run it with --set updateStrategy.type=OnDelete" $flags ", delete them, and when "
+      "they are ready, run it again with --set updateStrategy.type=RollingUpdate") -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -11,6 +11,12 @@
   metrics.service.type metrics.service.port podSecurityContext podSecurityContext.enabled containerSecurityContext
   containerSecurityContext.enabled serviceAccount livenessProbe readinessProbe readinessProbe.enabled
   updateStrategy updateStrategy.type` -}}
+{{- /* These nulls worked with the chart 0.1, and keep the effect that they had there. */ -}}
+{{- $fallbacks := dict "image.pullPolicy" "IfNotPresent" "auth.client.required" false "auth.quorum.enabled" false "tls.client.auth" "need"
+  "tls.quorum.auth" "need" "preAllocSize" 0 "maxClientCnxns" 0 "autopurge.snapRetainCount" 3 "autopurge.purgeInterval" 0
+  "backup.every" "24h" "backup.keep" "14" "backup.persistence.size" "20Gi" "containerPorts.tls" 3181 "containerPorts.metrics" 9141
+  "service.ports.tls" 3181 "networkPolicy" (dict "enabled" false "allowExternal" true "allowExternalEgress" true)
+  "networkPolicy.enabled" false "pdb.create" false "updateStrategy.type" "RollingUpdate" -}}
 {{- $maps := `global global.compatibility global.compatibility.openshift auth.internal service.nodePorts service.headless
   metrics.serviceMonitor metrics.prometheusRule startupProbe nodeAffinityPreset scaleDownJob` -}}
 {{- $stringMaps := `commonLabels commonAnnotations podLabels podAnnotations nodeSelector persistence.labels persistence.annotations
@@ -37,7 +43,11 @@
     {{- $value := index $parent $key -}}
     {{- if eq $paths $required -}}
       {{- if or (kindIs "invalid" $value) (has (toString $value) (list "" "[]")) -}}
-        {{- fail (printf "%s must not be null or empty: set it, or remove it from your values to use the default" $path) -}}
+        {{- if not (hasKey $fallbacks $path) -}}
+          {{- fail (printf "%s must not be null or empty: set it, or remove it from your values to use the default" $path) -}}
+        {{- end -}}
+        {{- $_ := set $parent $key (get $fallbacks $path) -}}
+        {{- include "troupe.warn" (list $ (printf "%s is null or empty, and counts as %s" $path (get $fallbacks $path | toJson))) -}}
       {{- end -}}
     {{- else if eq $paths $maps -}}
       {{- $_ := set $parent $key (default dict $value) -}}

@@ -10,12 +10,14 @@ rendered for the earlier revision, so that Job examines the cluster itself.
 {{- end }}
 {{- $running := lookup "apps/v1" "StatefulSet" (include "troupe.namespace" .) $name }}
 {{- $cleanup := dict "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-{{- $rbac := dig "rbac" true .Values.scaleDownJob }}
+{{- $rollback := include "troupe.hasRollbackJob" . }}
+{{- $rbac := and $rollback (dig "rbac" true .Values.scaleDownJob) | empty | not }}
 {{- $jobs := dict "rollback" (list "prepare-rollback" $name (print "--release=" .Release.Name) (print "--replicas=" .Values.replicaCount)
   (print "--release-namespace=" .Release.Namespace) (print "--namespace=" (include "troupe.namespace" .))
   (print "--image=" (include "troupe.container" . | fromYaml).image)
   (print "--partition=" (include "troupe.partition" .)) (print "--checksum=" (include "troupe.podChecksum" .))
   (print "--quorum=" (include "troupe.quorumValues" .)) (print "--ephemeral=" (not .Values.persistence.enabled))) }}
+{{- if not $rollback }}{{ $_ := unset $jobs "rollback" }}{{ end }}
 {{- $replicas := dig "spec" "replicas" 0 $running | int }}
 {{- /* A rollback without a quorum leaves voters that have no pod. Their volumes are older than the StatefulSet, which it recreates. */}}
 {{- $volume := lookup "v1" "PersistentVolumeClaim" (include "troupe.namespace" .) (printf "data-%s-%d" $name $replicas) }}
@@ -50,12 +52,13 @@ spec:
           {{- include "troupe.container" . | nindent 10 }}
           args: {{ append $args (print "--server=" (join "," $servers)) | toJson }}
           env: {{- include "troupe.adminLogin" . | nindent 12 }}
-          {{- $resources := dict "requests" (dict "cpu" "50m" "memory" "64Mi") "limits" (dict "memory" "256Mi") }}
-          {{- include "troupe.resources" (list . .Values.scaleDownJob $resources) | nindent 10 }}
+          {{- include "troupe.jobResources" . | nindent 10 }}
 {{- end }}
 {{- end }}
 {{- if $rbac }}
-{{- $annotations := merge (dict "helm.sh/hook" "pre-rollback" "helm.sh/hook-weight" "-1") $cleanup }}
+{{- /* An installation and an upgrade create and delete the Role too, which proves that the deployer may grant its rights. */}}
+{{- $events := print (include "troupe.hasCluster" . | empty | ternary "" "pre-install,pre-upgrade,") "pre-rollback" }}
+{{- $annotations := merge (dict "helm.sh/hook" $events "helm.sh/hook-weight" "-1") $cleanup }}
 {{- $metadata := include "troupe.metadata" (dict "root" . "name" (print $name "-rollback") "component" "scale-down" "annotations" $annotations) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

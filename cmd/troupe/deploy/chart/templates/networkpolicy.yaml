@@ -50,6 +50,13 @@ spec:
     - ports:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
+    {{- /* A policy applies to the port of the destination pod, and OpenShift's DNS pods listen on 5353. */}}
+    - to:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: openshift-dns}
+      ports:
+        - {port: 5353, protocol: UDP}
+        - {port: 5353, protocol: TCP}
     {{- with $policy.extraEgress }}{{ include "troupe.render" (list $ .) | nindent 4 }}{{ end }}
     {{- end }}
 {{- end }}

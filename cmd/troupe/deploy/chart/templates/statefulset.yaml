@@ -21,6 +21,13 @@ spec:
   {{- if eq $strategy.type "RollingUpdate" }}
     {{- /* Without a partition, Kubernetes recreates a pod from the previous template, which may have a lower bootstrapExpect. */}}
     {{- $_ := set $strategy "rollingUpdate" (merge (default dict $strategy.rollingUpdate) (dict "partition" 0)) }}
+    {{- /*
+    Where the feature MaxUnavailableStatefulSet is on, the API server adds this field. Server-side apply removes only the fields that the
+    chart has set, and OnDelete allows none. Other clusters drop the field, which tools that compare manifests would report.
+    */}}
+    {{- if or $strategy.rollingUpdate.maxUnavailable (include "troupe.hasCluster" .) (semverCompare ">=1.35.0-0" .Capabilities.KubeVersion.Version) }}
+      {{- $_ := set $strategy.rollingUpdate "maxUnavailable" 1 }}
+    {{- end }}
   {{- else }}
     {{- $_ := set $strategy "rollingUpdate" nil }}
   {{- end }}

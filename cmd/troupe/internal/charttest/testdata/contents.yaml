@@ -1,12 +1,12 @@
-# Values, with the reason for their refusal or with text that the manifests have and lack.
+# Values, with the reason for their refusal or warning, or with text that the manifests have and lack.
 
 # Probes and hooks
 - {values: {customLivenessProbe: {exec: {command: [/bin/bash, -c, "true"]}}}, refused: customLivenessProbe runs /bin/bash}
-- {values: {lifecycleHooks: {preStop: {exec: {command: [sleep, "5"]}}}}, refused: lifecycleHooks.preStop runs sleep}
+- {values: {lifecycleHooks: {preStop: {exec: {command: [sleep, "5"]}}}}, warns: lifecycleHooks.preStop runs sleep}
 - {values: {image: {tag: x}, initContainers: [{name: a, image: "troupe:x", command: [sh]}]}, refused: the container a runs sh}
 - {values: {customStartupProbe: {httpGet: {port: 9990}}}, refused: uses the port 9990}
-- {values: {customReadinessProbe: {tcpSocket: {port: client}}}, refused: passes without a quorum}
-- {values: {customReadinessProbe: {exec: {command: [troupe, version]}}}, refused: passes without a quorum}
+- {values: {customReadinessProbe: {tcpSocket: {port: client}}}, warns: passes without a quorum}
+- {values: {customReadinessProbe: {exec: {command: [troupe, version]}}}, warns: passes without a quorum}
 - {values: {livenessProbe: {successThreshold: 2}}, refused: successThreshold}
 - {values: {image: {hasShell: true}, lifecycleHooks: {postStart: {exec: {command: [bash]}}}}, has: [bash, /safe-to-stop]}
 - {values: {customLivenessProbe: {tcpSocket: {port: 2181}}, customStartupProbe: {exec: {command: [troupe, version]}}}, lacks: [/livez]}
@@ -40,9 +40,10 @@
 - {values: {extraVolumes: [{name: config, emptyDir: {}}]}, refused: two volumes named config}
 - {values: {dataLogDir: /data}, refused: two volumes are mounted at /data}
 - {values: {containerSecurityContext: {runAsUser: 0}}, refused: runAsNonRoot=false}
-- {values: {dnsPolicy: Default}, refused: cannot resolve}
-- {values: {updateStrategy: {rollingUpdate: {maxUnavailable: 2}}}, refused: maxUnavailable must be 1}
-- {values: {updateStrategy: {rollingUpdate: {maxUnavailable: 100%}}}, refused: maxUnavailable must be 1}
+- {values: {dnsPolicy: Default}, warns: only if the nodes resolve}
+- {values: {dnsPolicy: None}, refused: cannot resolve}
+- {values: {updateStrategy: {rollingUpdate: {maxUnavailable: 2}}}, warns: lowered to 1, has: ['"maxUnavailable":1']}
+- {values: {updateStrategy: {rollingUpdate: {maxUnavailable: 100%}}}, warns: lowered to 1, has: ['"maxUnavailable":1']}
 
 # Resources and numbers
 - {values: {}, has: ['{"limits":{"memory":"2Gi"},"requests":{"cpu":"250m","memory":"512Mi"}}']}
@@ -74,3 +75,20 @@
   has: ['up{job="zk",namespace="prod",service=~"zk-troupe-metrics|"}']
 - values: {metrics: {enabled: true, serviceMonitor: {relabelings: [{targetLabel: job, replacement: a}]}, prometheusRule: {enabled: true}}}
   has: ['up{job="a",namespace="prod"']
+
+# Values that the chart 0.1 accepted, and with which the pods work
+- {values: {configuration: admin.onClientPort=false}, warns: need operator commands}
+- {values: {extraEnvVars: [{name: ZOO_DATA_DIR, value: /bitnami/zookeeper/data}]}, warns: always in /data/data}
+- {values: {metrics: {enabled: true}, configuration: metricsProvider.httpHost=127.0.0.1}, warns: Prometheus scrapes}
+- values: {configuration: admin.enableServer=false, livenessProbe: {enabled: false}, customReadinessProbe: {tcpSocket: {port: client}}}
+  warns: need the admin server
+  lacks: [enableServer=true]
+- values: {configuration: ssl.crl.location=/conf/crl, extraVolumes: [{name: a, emptyDir: {}}], extraVolumeMounts: [{name: a, mountPath: /conf}]}
+  warns: reads no zoo.cfg
+- {values: {networkPolicy: null, pdb: {create: null}}, warns: pdb.create is null, lacks: ["kind: NetworkPolicy", PodDisruptionBudget]}
+- {values: {autopurge: {snapRetainCount: 0}, replicaCount: 1, podAffinityPreset: hard, podAntiAffinityPreset: hard}, has: [snapRetainCount=0]}
+
+# Rollbacks and DNS
+- {values: {scaleDownJob: {rollback: false}}, lacks: [helm.sh/hook]}
+- {values: {resources: {limits: {cpu: 1}}}, has: ['{"limits":{"cpu":"250m","memory":"256Mi"}']}
+- {values: {networkPolicy: {allowExternalEgress: false}}, has: [openshift-dns, "{port: 5353, protocol: UDP}"]}
