@@ -1,14 +1,15 @@
 # shellcheck shell=bash
-# Runs the commands of the page "Deployment", section by section, and checks their effects. It is the first process of new mount, network
-# and PID namespaces, which act as the workstation; everything ends with it. Each host has network, mount and UTS namespaces of its own.
+# Runs the commands of the page "Deployment" and of the runbooks, section by section, and checks their effects. It is the first process of
+# new mount, network and PID namespaces, which act as the workstation; everything ends with it. Each host has network, mount and UTS
+# namespaces of its own.
 # ssh, scp, sudo, apt and systemctl are stand-ins. The step "packages" tests the real package.
 set -euo pipefail
 [ $$ = 1 ] || { echo "run this script through .ci/run deployment"; exit 1; }
 . .ci/lib/docs.sh
-page=$PWD/cmd/troupe/manual/deployment.md
+manual=$PWD/cmd/troupe/manual
+page=$manual/deployment.md
 export UNIT=$PWD/cmd/troupe/deploy/troupe.service LAB=/run/lab
 
-ssh() { nsenter --target "$(<"$LAB/$1.pid")" --net --mount --uts --wd="$LAB/$1" env -i PATH="$PATH" UNIT="$UNIT" LAB=$LAB sh -c "${*:2}"; }
 scp() { cp "$1" "$LAB/${2%:}"; }
 python3() { "$PYTHON" "$@"; }
 fail() { tail -n 15 "$LAB"/zk?/log || true; echo "FAIL: $*"; exit 1; }
@@ -37,6 +38,9 @@ create_workstation() {
 	ip address add 10.0.0.100/24 dev lab
 	install -m 755 "$CI_TEMP/troupe" $LAB/bin
 	export PATH=$LAB/bin:$PROMETHEUS:$PATH:/usr/sbin
+	program ssh <<-'SCRIPT'
+		exec nsenter --target "$(<"$LAB/$1.pid")" --net --mount --uts --wd="$LAB/$1" env -i PATH="$PATH" UNIT="$UNIT" LAB="$LAB" sh -c "${*:2}"
+	SCRIPT
 	program sudo <<-'SCRIPT'
 		[ "$1" != -u ] || exec setpriv --reuid "$2" --regid "$2" --init-groups --no-new-privs "${@:3}"
 		exec "$@"
@@ -49,7 +53,8 @@ create_workstation() {
 	SCRIPT
 	# As under the unit, the working directory is /, and the configuration is read-only.
 	program systemctl <<-'SCRIPT'
-		[ "$1" != disable ] || { kill "$(<server.pid)"; exit; }
+		case $1 in disable | stop | restart) kill "$(<server.pid)" && tail --pid "$(<server.pid)" --sleep-interval 0.1 -f /dev/null ;; esac
+		case $1 in disable | stop) exit ;; esac
 		command=$(sed -n 's|^ExecStart=/usr/local/bin/||p' "$UNIT")
 		unshare --mount sh -c "mount --bind -o ro /etc/troupe /etc/troupe && cd / && exec sudo -u troupe $command" >log 2>&1 </dev/null &
 		echo $! >server.pid
@@ -75,16 +80,21 @@ create_host() { # number
 	ssh "$host" "ip link set lo up && ip link set eth0 up && ip address add 10.0.0.$1/24 dev eth0"
 }
 
-# follow runs the commands of a section. Like a reader, it repeats troupe status until the ensemble is healthy.
+# follow runs the commands of a section of $page. Like a reader, it repeats a check until it succeeds, and confirms a recovery.
 follow() { # heading [host-that-replaces-zk3]
 	local commands line
-	mapfile -t commands < <(page_commands <(awk -v heading="## $1" '/^## / { on = $0 == heading } on && !/^<!-- ci: skip/' "$page"))
+	mapfile -t commands < <(page_commands <(awk -v heading="$1" '/^##+ / { on = substr($0, length($1) + 2) == heading } on && !/^<!-- ci: skip/' "$page"))
 	[ ${#commands[@]} -gt 0 ] || fail "the page has no commands in the section $1"
 	for line in "${commands[@]}"; do
 		echo "$line" >>$LAB/followed
 		line=${line//zk3/${2:-zk3}}
 		echo "\$ $line"
-		if [ "$line" = 'troupe status' ]; then await troupe status; else eval "$line" || fail "$line"; fi
+		case $line in
+		'troupe status') await troupe status ;;
+		'troupe recover --dry-run') await troupe recover --dry-run ;;
+		'troupe recover') troupe recover --yes || fail "$line" ;;
+		*) eval "$line" || fail "$line" ;;
+		esac
 	done
 }
 
@@ -128,6 +138,19 @@ await three_scraped
 
 follow 'Change a setting'
 await three_voters
+
+for section in 'Upgrade or restart with troupe roll' 'Restart through a service manager' 'Restart manually'; do
+	page=$manual/rolling-upgrades.md follow "$section"
+	await three_voters
+done
+page=$manual/disaster-recovery.md follow 'Lost disk: reset a member'
+for survivors in running stopped; do
+	for host in zk2 zk3; do ssh $host 'systemctl stop troupe && rm -r /var/lib/troupe/data'; done
+	[ $survivors = running ] || ssh zk1 systemctl stop troupe
+	page=$manual/disaster-recovery.md follow "Recover with $survivors survivors"
+	for host in zk2 zk3; do ssh $host systemctl start troupe; done
+	await three_voters
+done
 
 kill -KILL "$(<$LAB/zk3/server.pid)"
 follow 'Replace a host'
