@@ -164,7 +164,7 @@ func (k *fileCheck) security(s *Server) {
 	if path := c.SASL.InitialUsers; path != "" {
 		text, err := os.ReadFile(path)
 		if err == nil {
-			_, err = users.Parse(text)
+			_, err = users.Parse([]byte(messages.DecodeSecret(text)))
 		}
 		k.key("users.initialFile", err)
 	}

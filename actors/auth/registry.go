@@ -192,6 +192,9 @@ func (r *Registry) fixEntry(entry messages.ACL, ids []messages.Identity, out *ac
 	case messages.SchemeAuth:
 		proved := false
 		for _, id := range ids {
+			if id == sharedID && slices.ContainsFunc(ids, isUnnamed) {
+				continue
+			}
 			if p := r.providers[id.Scheme]; p != nil && p.Proves() {
 				proved = true
 				if err := out.add(&r.limits, messages.ACL{Perms: entry.Perms, ID: id}); err != nil {

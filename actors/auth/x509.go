@@ -33,6 +33,9 @@ func (x *X509) Authenticate(peer Peer, _ []byte) ([]messages.Identity, error) {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	ids := []messages.Identity{{Scheme: SchemeX509, ID: id}}
+	if isUnnamed(ids[0]) {
+		ids = append(ids, sharedID)
+	}
 	if x.Super != "" && id == x.Super {
 		ids = append([]messages.Identity{{Scheme: messages.SchemeSuper}}, ids...)
 	}
@@ -56,7 +59,15 @@ func (x *X509) id(cert *x509.Certificate) (string, error) {
 // valid in a distinguished name, and that SubjectName never returns.
 const unnamedPrefix = "OID.2.5.29.17="
 
-// unnamedID returns the id of a certificate without a subject: all of its alternative names, or else the hash of its key.
+// sharedID is the identity that ZooKeeper and earlier releases give to all certificates without a subject. Those keep it as a second
+// identity, so that existing ACLs admit them under a leader of any release.
+var sharedID = messages.Identity{Scheme: SchemeX509}
+
+func isUnnamed(id messages.Identity) bool {
+	return id.Scheme == SchemeX509 && strings.HasPrefix(id.ID, unnamedPrefix)
+}
+
+// unnamedID returns the id of a certificate without a subject: its alternative names except otherName, or else the hash of its key.
 func unnamedID(cert *x509.Certificate) string {
 	var parts []string
 	for kind, label := range []string{1: "email:", 2: "DNS:", 4: "dirName:", 6: "URI:", 7: "IP:", 8: "RID:"} {
@@ -73,10 +84,9 @@ func unnamedID(cert *x509.Certificate) string {
 	return strings.Join(parts, "+")
 }
 
-// Matches reports whether the ids are equal. The superuser matches every ACL id. The empty ACL id, which ZooKeeper and earlier
-// releases store for a certificate without a subject, still matches all such certificates.
+// Matches reports whether the ids are equal. The superuser matches every ACL id.
 func (x *X509) Matches(id, aclID string) bool {
-	return id == aclID || (x.Super != "" && id == x.Super) || (aclID == "" && strings.HasPrefix(id, unnamedPrefix))
+	return id == aclID || (x.Super != "" && id == x.Super)
 }
 
 // ValidID accepts the distinguished names that Java can parse.

@@ -137,8 +137,13 @@ func TestCertificatesWithoutASubjectHaveTheirOwnIdentities(t *testing.T) {
 			RawSubject: []byte{0x30, 0}, RawSubjectPublicKeyInfo: []byte(key),
 			Extensions: []pkix.Extension{{Id: asn1.ObjectIdentifier{2, 5, 29, 17}, Value: value}},
 		}}, nil)
-		if err != nil || !x.ValidID(ids[0].ID) || !x.Matches(ids[0].ID, "") {
+		if err != nil || !x.ValidID(ids[0].ID) || ids[1] != sharedID { // a leader of an earlier release only compares the ids
 			t.Fatalf("%v, %v", ids, err)
+		}
+		r := &Registry{providers: map[string]Provider{SchemeX509: x}, limits: DefaultLimits()}
+		acl, err := r.FixACL([]messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}, ids)
+		if err != nil || len(acl) != 1 || acl[0].ID != ids[0] {
+			t.Fatalf("the scheme auth is stored as %v, %v", acl, err)
 		}
 		return ids[0].ID
 	}

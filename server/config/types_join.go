@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -45,11 +46,13 @@ func (c *Config) JoinToken() (string, error) {
 			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}
 		token = messages.DecodeSecret(text)
+		if messages.IsUTF16(text) && strings.ContainsFunc(token, func(r rune) bool { return r > unicode.MaxASCII }) {
+			token = string(text) // random bytes that only start like UTF-16
+		}
 	} else if token == "" {
 		return "", nil
 	}
-	token = strings.TrimSpace(messages.DecodeSecret(token))
-	if len(token) < minJoinToken {
+	if token = strings.TrimSpace(token); len(token) < minJoinToken {
 		return "", c.Wrong(key, fmt.Sprintf("the token must have at least %d characters: create one with openssl rand -hex 32", minJoinToken))
 	}
 	return token, nil

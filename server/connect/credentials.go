@@ -18,10 +18,15 @@ func (r *resolver) credentials() error {
 			continue
 		}
 		for _, v := range s.get(auth) {
+			literal := v.text
 			if i > 0 { // a flag is taken literally
 				v.text = messages.DecodeSecret(v.text)
 			}
 			errs = append(errs, r.credential(v, i == 0))
+			// Earlier releases hashed a line end into ACLs as a part of the password, so the client proves that identity too.
+			if proof, ok := strings.CutPrefix(literal, digestScheme+":"); ok && literal != v.text && HoldsPassword(digestScheme, proof) {
+				r.c.Auth = append(r.c.Auth, client.Auth{Scheme: digestScheme, Auth: []byte(proof)})
+			}
 		}
 		for _, v := range s.get(authFile) {
 			errs = append(errs, r.credentialFile(v.text))

@@ -87,3 +87,10 @@ func TestNobodyToAskForAPassword(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestLineEndInAVariableKeepsItsEarlierIdentity(t *testing.T) {
+	_, to, err := given{variables: map[string]string{"TROUPE_AUTH": "digest:amy:pw\n"}}.connect(t)
+	if err != nil || len(to.Auth) != 2 || string(to.Auth[0].Auth) != "amy:pw" || string(to.Auth[1].Auth) != "amy:pw\n" {
+		t.Errorf("got %+v, %v", to, err)
+	}
+}

@@ -87,7 +87,7 @@ func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
 	}
 	invalid := &custom.SettingError{Key: name, Problem: fmt.Sprintf("stage %s needs a secret that consists of whsec_ and at least %d "+
 		"random bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)", id, minSecretBytes)}
-	for _, word := range strings.Fields(messages.DecodeSecret(text)) {
+	for _, word := range strings.Fields(text) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(word, "whsec_"))
 		if err != nil || len(key) < minSecretBytes {
 			return nil, invalid

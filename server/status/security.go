@@ -27,6 +27,7 @@ const (
 	reloadFailed    = "reload_failed"
 	fileNotInUse    = "file_not_in_use"
 	rootOpen        = "root_open"
+	crlIgnored      = "crl_ignored"
 )
 
 const securityHelp = "troupe help security"
@@ -44,6 +45,7 @@ type Security struct {
 
 	secrets map[string]string // see config.Posture.Secrets
 	shared  map[string]string // see config.Config.SharedSettings; nil if the server runs an earlier release
+	revokes bool              // a truststore has a CRL
 }
 
 // rootShouldBeClosed reports whether / is open although the configuration requests a closed one.
@@ -55,6 +57,7 @@ type securityResponse struct {
 	Security *Security         `json:"security"`
 	Secrets  map[string]string `json:"secrets"`
 	Shared   map[string]string `json:"shared"`
+	Revokes  bool              `json:"revokes"`
 }
 
 // readSecurity returns this server's posture. It blocks while a disk hangs.
@@ -67,6 +70,7 @@ func (c *Collector) readSecurity() *Security {
 		p.Secrets["the CAs and CRLs in the truststore for "+use] = sum
 	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
+	s.revokes = c.env.Certificates.Revokes()
 	if view := c.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = protection.OpenRoot(t) })
 	}
@@ -94,7 +98,7 @@ func (c *Collector) warnOpen() {
 func (c *Collector) serveSecurity(ctx context.Context, r *members.Request, answer io.Writer) error {
 	var response securityResponse
 	if s := c.posture.start(c.readSecurity)(); s != nil && r.FromMember(ctx) {
-		response = securityResponse{s, s.secrets, c.shared}
+		response = securityResponse{s, s.secrets, c.shared, s.revokes}
 	}
 	return json.NewEncoder(answer).Encode(response)
 }
@@ -118,7 +122,7 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 				})
 			}
 			if err == nil && r.Security != nil {
-				r.Security.secrets, r.Security.shared = r.Secrets, r.Shared
+				r.Security.secrets, r.Security.shared, r.Security.revokes = r.Secrets, r.Shared, r.Revokes
 				answer.Facts.Security = r.Security
 			}
 		})
@@ -144,6 +148,13 @@ func (a *assessment) security() {
 		for _, file := range m.Facts.Security.NotInUse {
 			a.find(fileNotInUse, Note, m.ID, "troupe help tls", "%s has changed, but is not in use yet on %s: restart the server, and set "+
 				"client.certReload=true to avoid that in the future", file, m.name())
+		}
+	}
+	revokes := slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.revokes })
+	for _, m := range known {
+		if revokes && m.Facts.Security.shared == nil {
+			a.find(crlIgnored, Note, m.ID, "troupe help tls", "%s accepts revoked certificates, because it runs an earlier release, which "+
+				"ignores the CRLs in truststores: upgrade it", m.name())
 		}
 	}
 	a.compareSecurity(compared)
@@ -189,5 +200,5 @@ func (a *assessment) compareSecurity(all []*Member) {
 
 // aboutPosture reports whether a finding would show an unauthenticated caller where the ensemble is weak.
 func (f Finding) aboutPosture() bool {
-	return slices.Contains([]string{openToNetwork, securityDiffers, settingsDiffer, reloadFailed, fileNotInUse, rootOpen}, f.Code)
+	return slices.Contains([]string{openToNetwork, securityDiffers, settingsDiffer, reloadFailed, fileNotInUse, rootOpen, crlIgnored}, f.Code)
 }

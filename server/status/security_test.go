@@ -38,6 +38,8 @@ func TestSecurityFindings(t *testing.T) {
 		{[]*Security{shared("tickTime", "1000"), shared("tickTime", "2000")}, settingsDiffer, OK},
 		{[]*Security{{Open: []string{"no login"}}, {Open: []string{"no login"}}}, openToNetwork, OK},
 		{[]*Security{{FailedReloads: []string{"the JAAS file"}}}, reloadFailed, Degraded},
+		{[]*Security{{revokes: true, shared: map[string]string{}}, {}}, crlIgnored, OK},
+		{[]*Security{{revokes: true, shared: map[string]string{}}, {shared: map[string]string{}}}, "", OK},
 		{[]*Security{{NotInUse: []string{"key.pem"}}}, fileNotInUse, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "admin"}}}, rootOpen, OK},
 		{[]*Security{{RootOpen: true, Settings: map[string]string{"sasl.rootUsers": "unset"}}}, "", OK},

@@ -5,12 +5,14 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/internal/certpath"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 )
 
 // CheckOwn returns why a peer with the same truststore would reject this source's certificate for host, or nil. It does not check an
@@ -42,24 +44,34 @@ func (s *Source) checkTrusted(key tls.Certificate) error {
 	return s.checkRevoked(context.Background(), chains)
 }
 
-// check returns why the member's truststore or CRLs reject its certificate. A truststore that has never accepted a certificate of this
-// member proves nothing if it lists the peers' own certificates instead of CAs. An expired certificate is left to Expires.
-func (m *member) check() error {
+// Replaces, followed by the common name of a CA, is the organizational unit in the subject of that CA's successor.
+const Replaces = "replaces "
+
+// check compares the member's certificate with its truststore and CRLs. A truststore that has never accepted this certificate proves
+// little, because it may be meant only for those of the peers. An expired certificate is left to Expires.
+func (m *member) check() []Problem {
 	s := m.source
 	keys := s.keys(certpath.Server)
 	if len(keys) == 0 || time.Now().After(keys[0].Leaf.NotAfter) {
 		return nil
 	}
+	leaf, trusted := keys[0].Leaf, s.trust.get().all
 	err := s.checkTrusted(keys[0])
 	if err == nil {
-		m.accepted.Store(true)
-		return nil
+		m.accepted.Store(leaf)
+		unit := Replaces + leaf.Issuer.CommonName
+		if !slices.ContainsFunc(trusted, func(c *x509.Certificate) bool { return slices.Contains(c.Subject.OrganizationalUnit, unit) }) {
+			return nil
+		}
+		return []Problem{{Code: "ca_being_replaced", Text: fmt.Sprintf("its certificate in %s is not from the newest CA in %s: install "+
+			"the file from troupe cert rotate-ca issue before the step finish", s.o.Key, s.o.Trust)}}
 	}
-	listsPeers := selfIssued(keys[0].Leaf) || slices.ContainsFunc(s.trust.get().all, func(c *x509.Certificate) bool { return !c.IsCA })
-	if listsPeers && !m.accepted.Load() {
-		return nil
+	serious := leaf.Equal(m.accepted.Load()) || errors.Is(err, revocation.ErrRevoked)
+	if !serious && (selfIssued(leaf) || slices.ContainsFunc(trusted, func(c *x509.Certificate) bool { return !c.IsCA })) {
+		return nil // the truststore lists the peers' own certificates
 	}
-	return fmt.Errorf("its own certificate in %s is not valid with the truststore %s: %w", s.o.Key, s.o.Trust, err)
+	return []Problem{{Code: "certificate_rejected", Serious: serious, Text: fmt.Sprintf("other members may reject it after the next "+
+		"election or restart, because its own certificate in %s is not valid with the truststore %s: %v", s.o.Key, s.o.Trust, err)}}
 }
 
 // checkNames checks that c names one of hosts, unless host name verification is disabled.

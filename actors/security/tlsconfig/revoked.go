@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"slices"
 	"time"
 
@@ -17,56 +16,57 @@ import (
 
 // checkRevoked checks the verified certificate chains for revocation.
 func (s *Source) checkRevoked(ctx context.Context, chains [][]*x509.Certificate) error {
-	if err := checkListed(chains, s.localLists()); err != nil || len(chains) == 0 {
+	if err := checkListed(chains, s.localLists()); err != nil || len(chains) == 0 || s.revoked == nil {
 		return err
 	}
-	if s.revoked != nil {
-		return s.revoked.Check(ctx, chains, s.lists.get())
-	}
-	// The other ports may have other CAs, so an unknown status is no reason to reject a caller here.
-	for _, other := range s.borrows.Load().all() {
-		if other.source.revoked == nil {
-			continue
-		}
-		if err := other.source.revoked.Check(ctx, chains, other.source.lists.get()); errors.Is(err, revocation.ErrRevoked) {
-			return err
-		}
-	}
-	return nil
+	return s.revoked.Check(ctx, chains, s.lists.get())
 }
 
-// localLists returns the CRLs from files that apply to this source.
-func (s *Source) localLists() []*revocation.List {
-	lists := slices.Concat(s.trust.get().lists, s.lists.get())
+// localLists returns the CRLs from files that apply to this source, in groups. A newer CRL replaces an older one only within its group,
+// which is either one Options.CRLFile or a single CRL of a truststore.
+func (s *Source) localLists() [][]*revocation.List {
+	groups := append(slices.Clone(s.trust.get().lists), s.lists.get())
 	for _, other := range s.borrows.Load().all() {
 		if other.source != s {
-			lists = slices.Concat(lists, other.source.trust.get().lists, other.source.lists.get())
+			groups = append(append(groups, other.source.trust.get().lists...), other.source.lists.get())
 		}
 	}
-	return lists
+	return slices.DeleteFunc(groups, func(lists []*revocation.List) bool { return len(lists) == 0 })
 }
 
-// checkListed returns an error if each chain has a certificate that lists revoke.
-func checkListed(chains [][]*x509.Certificate, lists []*revocation.List) (err error) {
+// checkListed returns an error if each chain has a certificate that one of the groups revokes.
+func checkListed(chains [][]*x509.Certificate, groups [][]*revocation.List) (err error) {
 	for _, chain := range chains {
-		if err = revocation.CheckListed(lists, chain, time.Now()); err == nil {
+		for _, lists := range groups {
+			if err = revocation.CheckListed(lists, chain, time.Now()); err != nil {
+				break
+			}
+		}
+		if err == nil {
 			break
 		}
 	}
 	return err
 }
 
-// checkOpen returns an error if lists revoke the peer of an open connection. The connection may have outlived its certificate or its CA.
+// uniqueSerialBits is the length from which a serial number is taken to be random, so that no other CA has used it.
+const uniqueSerialBits = 100
+
+// checkOpen returns an error if groups revoke the peer of an open connection. The connection may have outlived its certificate or its CA.
 // A new handshake would then fail anyway, so a listed serial number is enough, and the successor of a CA can close its connections.
-func (s *Source) checkOpen(presented []*x509.Certificate, lists []*revocation.List) error {
-	if !slices.ContainsFunc(lists, func(l *revocation.List) bool { return slices.ContainsFunc(presented, l.Has) }) {
+func (s *Source) checkOpen(presented []*x509.Certificate, groups [][]*revocation.List) error {
+	if !slices.ContainsFunc(slices.Concat(groups...), func(l *revocation.List) bool {
+		return slices.ContainsFunc(presented, func(c *x509.Certificate) bool {
+			return l.Has(c) && (l.Authority() == string(c.RawIssuer) || c.SerialNumber.BitLen() >= uniqueSerialBits)
+		})
+	}) {
 		return nil
 	}
 	chains, err := s.verify(tls.ConnectionState{PeerCertificates: presented}, certpath.Client)
 	if err != nil {
 		return err
 	}
-	return checkListed(chains, lists)
+	return checkListed(chains, groups)
 }
 
 type openConn struct {

@@ -60,7 +60,7 @@ func TestRevocationAppliesToNewAndOpenConnections(t *testing.T) {
 			watch("amy", amy)
 			watch("bob", bob)
 			watch("closed", amy)()
-			if err := errors.Join(uses.Check(), admits(t, server, amy)); err != nil || ended != nil {
+			if err := admits(t, server, amy); err != nil || uses.Check() != nil || ended != nil {
 				t.Fatalf("before the revocation: %v, closed %v", err, ended)
 			}
 
@@ -69,7 +69,8 @@ func TestRevocationAppliesToNewAndOpenConnections(t *testing.T) {
 			} else {
 				ca.Write("crl", crl(time.Hour, leafOf(t, amy)))
 			}
-			if err := errors.Join(uses.Check(), uses.Check(), admits(t, server, bob)); err != nil || len(ended) != 1 || ended[0] != "amy" {
+			if err := admits(t, server, bob); err != nil || uses.Check() != nil || uses.Check() != nil ||
+				len(ended) != 1 || ended[0] != "amy" {
 				t.Errorf("after the revocation: %v, closed %v", err, ended)
 			}
 			if err := admits(t, server, amy); !errors.Is(err, revocation.ErrRevoked) {
@@ -97,8 +98,8 @@ func TestMemberChecksItsCertificateAfterEachReload(t *testing.T) {
 		rejected bool
 	}{{old, false}, {old + both, false}, {both, true}, {both + old, false}, {old + revoked, true}} {
 		ours.Write("trust", step.trust)
-		if err := uses.Check(); (err != nil) != step.rejected {
-			t.Errorf("step %d: %v", i, err)
+		if found := uses.Check(); (len(found) == 1 && found[0].Serious) != step.rejected {
+			t.Errorf("step %d: %v", i, found)
 		}
 		sums[uses.Truststores()["members"]] = true
 	}
@@ -136,5 +137,89 @@ func TestDERFiles(t *testing.T) {
 		if err := newSource(t, o).CheckOwn("localhost"); !errors.Is(err, revocation.ErrRevoked) {
 			t.Errorf("%s, with a CRL: %v", name, err)
 		}
+	}
+}
+
+func TestNewerCRLDoesNotLiftARevocationInTheTruststore(t *testing.T) {
+	ca := newIssuer(t, "ours")
+	amy, root := ca.TLS(certtest.Named("amy")), certtest.PEM("CERTIFICATE", ca.Certificate.Raw)
+	revoked := certtest.PEM("X509 CRL", ca.Revoke(&x509.RevocationList{}, leafOf(t, amy)))
+	newer := certtest.PEM("X509 CRL", ca.Revoke(&x509.RevocationList{}))
+	server := newSource(t, tlsconfig.Options{
+		Key: ca.store("server"), Trust: tlsconfig.Store{Path: ca.Write("trust", root)}, CRLFile: ca.Write("crl", newer),
+		ClientAuth: tls.RequireAndVerifyClientCert, Reload: true,
+	}).ZooKeeperServer()
+	server.SessionTicketsDisabled = false
+	client := &tls.Config{
+		InsecureSkipVerify: true, ServerName: "server", Certificates: []tls.Certificate{amy},
+		ClientSessionCache: tls.NewLRUClientSessionCache(1),
+	}
+	for _, resumed := range []bool{false, true} {
+		if err, _, seen := connect(t, server, client); err != nil || seen.DidResume != resumed {
+			t.Fatalf("error %v, resumed %t", err, seen.DidResume)
+		}
+	}
+	for _, crls := range []string{revoked, revoked + newer} {
+		ca.Write("trust", root+crls)
+		if err, _, _ := connect(t, server, client); !errors.Is(err, revocation.ErrRevoked) {
+			t.Errorf("a revoked certificate: %v", err)
+		}
+	}
+}
+
+func TestSerialNumberOfAnUnrelatedCAClosesNothing(t *testing.T) {
+	ca, other := newIssuer(t, "ours"), newIssuer(t, "other")
+	template := certtest.Named("amy")
+	template.NotAfter = time.Now().Add(-time.Minute)
+	expired, _ := ca.Issue(template)
+	trust := certtest.PEM("CERTIFICATE", ca.Certificate.Raw) + certtest.PEM("X509 CRL", other.Revoke(&x509.RevocationList{}, expired))
+	source := newSource(t, tlsconfig.Options{Key: ca.store("server"), Trust: tlsconfig.Store{Path: ca.Write("trust", trust)}})
+	var uses tlsconfig.Uses
+	uses.Add("clients", source)
+	source.Watch([]*x509.Certificate{expired}, func(err error) { t.Errorf("the connection is closed: %v", err) })
+	if found := uses.Check(); found != nil || !uses.Revokes() {
+		t.Errorf("problems %v, revokes %t", found, uses.Revokes())
+	}
+}
+
+func TestNotesAboutTruststores(t *testing.T) {
+	ours := newIssuer(t, "ours")
+	root, successor := certtest.PEM("CERTIFICATE", ours.Certificate.Raw), certtest.Named("next")
+	successor.Subject.OrganizationalUnit = []string{tlsconfig.Replaces + "ours"}
+	next, _ := ours.Issue(successor)
+	for code, trust := range map[string]string{
+		"ca_being_replaced":    root + certtest.PEM("CERTIFICATE", next.Raw),
+		"certificate_rejected": certtest.PEM("CERTIFICATE", newIssuer(t, "peers").Certificate.Raw),
+		"crl_unusable":         root + certtest.PEM("X509 CRL", []byte("damaged")),
+	} {
+		var uses tlsconfig.Uses
+		o := tlsconfig.Options{Key: ours.store("zk1"), Trust: tlsconfig.Store{Path: ours.Write("trust", trust)}, Members: true}
+		uses.AddMember("members", newSource(t, o), func() []string { return nil })
+		if found := uses.Check(); len(found) != 1 || found[0].Code != code || found[0].Serious {
+			t.Errorf("want the note %s, got %v", code, found)
+		}
+	}
+}
+
+func TestSelfSignedCertificateMayBeReplaced(t *testing.T) {
+	files := newIssuer(t, "files")
+	selfSigned := func() string {
+		ca := newIssuer(t, "zk1")
+		key, err := x509.MarshalPKCS8PrivateKey(ca.Key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return certtest.PEM("CERTIFICATE", ca.Certificate.Raw) + certtest.PEM("PRIVATE KEY", key)
+	}
+	first := selfSigned()
+	source := newSource(t, tlsconfig.Options{
+		Key: tlsconfig.Store{Path: files.Write("key", first)}, Trust: tlsconfig.Store{Path: files.Write("trust", first)},
+		Members: true, Reload: true,
+	})
+	var uses tlsconfig.Uses
+	uses.AddMember("members", source, func() []string { return nil })
+	files.Write("key", selfSigned())
+	if found := uses.Check(); found != nil || source.CheckOwn("") == nil {
+		t.Errorf("problems %v, own check %v", found, source.CheckOwn(""))
 	}
 }

@@ -74,7 +74,9 @@ func (s Store) read(f files) (keystore.Contents, error) {
 	c, err := keystore.Parse(file, password)
 	// A password from a variable is decoded only now, because the file may have been created with the same variable.
 	if decoded := messages.DecodeSecret(password); decoded != password && (err != nil || c.Skipped != nil) {
-		c, err = keystore.Parse(file, decoded)
+		if second, failed := keystore.Parse(file, decoded); failed == nil && (err != nil || second.Skipped == nil) {
+			c, err = second, nil
+		}
 	}
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", s, err)
@@ -144,9 +146,10 @@ type authorities struct {
 	anchors certpath.Anchors  // the same certificates as in pool
 	last    *x509.Certificate // the certificate that expires last
 	all     []*x509.Certificate
-	lists   []*revocation.List // the CRLs in the file
-	sum     [sha256.Size]byte  // identifies the certificates and CRLs, in any order
-	omitted []error            // one error for each certificate of the file that is not trusted
+	lists   [][]*revocation.List // the CRLs in the file, each in a group of its own
+	badCRL  error                // why one of them is unusable
+	sum     [sha256.Size]byte    // identifies the certificates and CRLs, in any order
+	omitted []error              // one error for each certificate of the file that is not trusted
 }
 
 func (s Store) readAuthorities(f files) (a authorities, err error) {
@@ -171,9 +174,11 @@ func (s Store) readAuthorities(f files) (a authorities, err error) {
 	for _, der := range c.CRLs {
 		lists, err := revocation.ParseLists(der)
 		if err != nil {
-			c.Omitted = append(c.Omitted, fmt.Errorf("a CRL is unusable, so it revokes nothing: %w", err))
+			a.badCRL = fmt.Errorf("a CRL is unusable, so it revokes nothing: %w", err)
+			c.Omitted = append(c.Omitted, a.badCRL)
+			continue
 		}
-		a.lists = append(a.lists, lists...)
+		a.lists = append(a.lists, lists)
 	}
 	for _, err := range c.Omitted {
 		a.omitted = append(a.omitted, fmt.Errorf("%s: %w", s, err))

@@ -2,7 +2,9 @@ package tlsconfig
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/hex"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -20,7 +22,7 @@ type Uses struct {
 type member struct {
 	source   *Source
 	hosts    func() []string
-	accepted atomic.Bool // its truststore has accepted its own certificate at some time
+	accepted atomic.Pointer[x509.Certificate] // the last of its own certificates that its truststore has accepted
 }
 
 type use struct {
@@ -58,7 +60,7 @@ func (u *Uses) Add(name string, source *Source) {
 func (u *Uses) AddMember(name string, source *Source, hosts func() []string) {
 	if u != nil && source != nil {
 		m := &member{source: source, hosts: hosts}
-		_ = m.check() // only records whether the certificate is accepted; Check returns the error
+		_ = m.check() // only records whether the certificate is accepted; Check returns the problems
 		u.member.Store(m)
 		u.Add(name, source)
 	}
@@ -81,16 +83,30 @@ func (u *Uses) all() []use {
 	return slices.Clone(u.list)
 }
 
-// Check reloads changed truststores and CRLs, and closes the connections of revoked certificates; see Source.Watch. It returns why the
-// truststore of the connections between members rejects this member's own certificate, or nil.
-func (u *Uses) Check() error {
+// A Problem is something that an operator should know about a server's certificate files.
+type Problem struct {
+	Code, Text string // as in a finding of the status
+	Serious    bool
+}
+
+// Check reloads changed truststores and CRLs, and closes the connections of revoked certificates; see Source.Watch. It reports unusable
+// CRLs in truststores, and a member whose own certificate does not match its truststore.
+func (u *Uses) Check() (problems []Problem) {
 	for _, one := range u.all() {
 		one.source.endRevoked()
+		if err := one.source.trust.get().badCRL; err != nil {
+			problems = append(problems, Problem{Code: "crl_unusable", Text: fmt.Sprintf("in its truststore for %s, %v", one.name, err)})
+		}
 	}
 	if u == nil || u.member.Load() == nil {
-		return nil
+		return problems
 	}
-	return u.member.Load().check()
+	return append(problems, u.member.Load().check()...)
+}
+
+// Revokes reports whether a truststore has a CRL.
+func (u *Uses) Revokes() bool {
+	return slices.ContainsFunc(u.all(), func(one use) bool { return len(one.source.trust.get().lists) > 0 })
 }
 
 // Truststores returns a fingerprint of the certificates and CRLs in each truststore that is in use, by purpose.

@@ -95,8 +95,8 @@ func TestCredentialsOfARunningEnsemble(t *testing.T) {
 		must(e.Run("cert", "rotate-ca", step))
 		servertest.Await(t, "the status is ok after the step "+step, func() error {
 			out, err := e.Run("status", "--json")
-			if strings.Contains(out, "truststore") {
-				return fmt.Errorf("a finding remains: %s", out)
+			if strings.Contains(out, "truststore") || strings.Contains(out, "ca_being_replaced") != (step == "trust") {
+				return fmt.Errorf("unexpected findings: %s", out)
 			}
 			return err
 		})

@@ -53,13 +53,13 @@ type ca struct {
 
 // newCA creates a CA, and returns it with its private key in PEM format. The name has a random part, so that the CAs of several ensembles
 // can share a truststore.
-func newCA(k kind, now time.Time) (*ca, []byte, error) {
+func newCA(k kind, now time.Time, units ...string) (*ca, []byte, error) {
 	key, keyPEM, err := newKey()
 	if err != nil {
 		return nil, nil, err
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: fmt.Sprintf("Troupe %s CA %s", k, rand.Text()[:8])},
+		Subject:   pkix.Name{CommonName: fmt.Sprintf("Troupe %s CA %s", k, rand.Text()[:8]), OrganizationalUnit: units},
 		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(caDays * day),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}

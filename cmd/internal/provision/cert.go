@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
 
@@ -141,6 +140,9 @@ func commit(cmd *cobra.Command, b *batch, report string) error {
 	err := b.commit()
 	if err == nil {
 		fmt.Fprint(cmd.OutOrStdout(), report)
+		for _, text := range b.warnings {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", text)
+		}
 	}
 	return err
 }
@@ -197,14 +199,15 @@ func (c *certCommand) issueMembers(b *batch, names []string, aliases []host) ([]
 	if err != nil {
 		return nil, operate.UsageError{Err: err}
 	}
-	issuer, err := loadCA(c.dir, member)
-	if err != nil {
+	issuer, errCA := loadCA(c.dir, member)
+	l, errLedger := loadLedger(c.dir)
+	if err := errors.Join(errCA, errLedger); err != nil {
 		return nil, err
 	}
 	var holders []holder
 	for _, name := range hosts {
 		h := holder{member, string(name)}
-		keyStore, err := issuer.issue(memberSubject(name, aliases...), c.days, Now())
+		keyStore, err := issuer.issue(l.subject(h, aliases), c.days, Now())
 		if err := errors.Join(err, c.checkNew(h)); err != nil {
 			return nil, err
 		}
@@ -237,7 +240,7 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 		if err != nil {
 			return nil, err
 		}
-		keyStore, err := issuer.issue(c.renewedSubject(h, aliases), c.days, Now())
+		keyStore, err := issuer.issue(l.subject(h, aliases), c.days, Now())
 		if err != nil {
 			return nil, err
 		}
@@ -251,14 +254,14 @@ func (h holder) is(name string) bool {
 	return h.name == name || h.kind == member && err == nil && parsed.canonical() == host(h.name).canonical()
 }
 
-// renewedSubject returns the subject for a renewal. A member keeps the names in its certificate, unless that file is lost or damaged.
-func (c *certCommand) renewedSubject(h holder, aliases []host) subject {
+// subject returns the subject of a holder's next certificate. A member keeps the names in its last one.
+func (l *ledger) subject(h holder, aliases []host) subject {
 	if h.kind == client {
 		return subject{name: h.name}
 	}
 	var kept []host
-	if old, err := readCertificate(filepath.Join(c.dir, h.path())); err == nil {
-		kept = alternativeNames(old)
+	if certs := l.of(h); len(certs) > 0 {
+		kept = alternativeNames(certs[len(certs)-1])
 	}
 	return memberSubject(host(h.name), append(kept, aliases...)...)
 }
@@ -326,7 +329,7 @@ func (c *certCommand) print(cmd *cobra.Command, holders []holder, cas ...kind) e
 			if Now().After(cert.NotAfter) {
 				expires += " (expired)"
 			}
-			if slices.ContainsFunc(l.revoked, cert.Equal) {
+			if l.listed(cert) {
 				expires += " (revoked)"
 			}
 			names := []string{name}
@@ -350,15 +353,12 @@ func (c *certCommand) print(cmd *cobra.Command, holders []holder, cas ...kind) e
 
 // readCertificate returns the first certificate in a PEM file.
 func readCertificate(path string) (*x509.Certificate, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
+	c, err := readPEM(path)
+	if len(c.Trusted) > 0 {
+		return c.Trusted[0], nil
 	}
-	c, err := keystore.Parse(text, "")
-	if len(c.Trusted) == 0 {
-		return nil, fmt.Errorf("read %s: %w", path, cmp.Or(err, c.Skipped, errors.New("the file contains no PEM certificate")))
-	}
-	return c.Trusted[0], nil
+	_, missing := os.Stat(path)
+	return nil, cmp.Or(missing, err, fmt.Errorf("read %s: the file contains no PEM certificate", path))
 }
 
 func alternativeNames(cert *x509.Certificate) []host {

@@ -16,13 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 )
 
-// Lists of certificates in the admin's directory. They only grow.
-const (
-	issuedFile  = "issued.pem"
-	revokedFile = "revoked-certificates.pem"
-)
+// issuedFile is the list of all certificates in the admin's directory. It only grows.
+const issuedFile = "issued.pem"
 
 const revokeLong = `Revokes all certificates that were issued to the named members and clients, or the certificate in a file. The command
 adds a CRL to member-ca.pem or client-ca.pem, in every directory that has that file. Copy it to each host. Within seconds, the host
@@ -82,16 +80,45 @@ func (b *batch) recordIssued() error {
 	return err
 }
 
-// A ledger has the certificates that were issued, oldest first, and those that were revoked.
+// A ledger has the certificates that were issued, oldest first, and the CRLs of both truststores, which are the only record of revocations.
 type ledger struct {
-	dir             string
-	issued, revoked []*x509.Certificate
+	dir    string
+	issued []*x509.Certificate
+	lists  []*revocation.List
 }
 
 func loadLedger(dir string) (*ledger, error) {
-	issued, errIssued := readPEM(dir, adminDir, issuedFile)
-	revoked, errRevoked := readPEM(dir, adminDir, revokedFile)
-	return &ledger{dir, issued.Trusted, revoked.Trusted}, errors.Join(errIssued, errRevoked)
+	issued, failed := readPEM(dir, adminDir, issuedFile)
+	l := &ledger{dir: dir, issued: issued.Trusted}
+	for _, k := range []kind{member, client} {
+		path := filepath.Join(dir, adminDir, k.caFile())
+		trust, err := readPEM(path)
+		failed = errors.Join(failed, err)
+		for _, der := range trust.CRLs {
+			lists, err := revocation.ParseLists(der)
+			l.lists = append(l.lists, lists...)
+			if err != nil {
+				failed = errors.Join(failed, fmt.Errorf("%s has an unusable CRL: restore the file from a host's copy: %w", path, err))
+			}
+		}
+	}
+	return l, failed
+}
+
+// listed reports whether a certificate is revoked. The serial numbers of this package are random, so the issuer does not matter.
+func (l *ledger) listed(cert *x509.Certificate) bool {
+	return slices.ContainsFunc(l.lists, func(list *revocation.List) bool { return list.Has(cert) })
+}
+
+// with returns holders, followed by those that only the ledger knows.
+func (l *ledger) with(holders []holder) []holder {
+	holders = slices.Clone(holders)
+	for _, cert := range l.issued {
+		if h := holderOf(cert); !slices.ContainsFunc(holders, func(o holder) bool { return o.kind == h.kind && o.is(h.name) }) {
+			holders = append(holders, h)
+		}
+	}
+	return holders
 }
 
 // holderOf returns the holder of a certificate that this package has issued.
@@ -120,16 +147,12 @@ func (l *ledger) of(h holder) []*x509.Certificate {
 // isRevoked reports whether the current certificate of a holder is revoked.
 func (l *ledger) isRevoked(h holder) bool {
 	certs := l.of(h)
-	return len(certs) > 0 && slices.ContainsFunc(l.revoked, certs[len(certs)-1].Equal)
+	return len(certs) > 0 && l.listed(certs[len(certs)-1])
 }
 
 // named returns the certificates that an argument of revoke selects.
 func (c *certCommand) named(l *ledger, holders []holder, name string) ([]*x509.Certificate, error) {
-	holders = slices.Clone(holders)
-	for _, cert := range l.issued {
-		holders = append(holders, holderOf(cert))
-	}
-	holders = slices.DeleteFunc(holders, func(h holder) bool { return !h.is(name) })
+	holders = slices.DeleteFunc(l.with(holders), func(h holder) bool { return !h.is(name) })
 	switch {
 	case len(holders) == 0 && !c.superseded:
 		cert, err := readCertificate(name)
@@ -166,47 +189,43 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		}
 		selected = appendNew(selected, certs...)
 	}
-	l.revoked = appendNew(l.revoked, selected...)
-	ofMember := slices.ContainsFunc(selected, func(cert *x509.Certificate) bool { return holderOf(cert).kind == member })
+	b := &batch{dir: c.dir}
+	var report bytes.Buffer
+	ofMember := false
+	for _, k := range []kind{member, client} {
+		a, err := loadAuthority(c.dir, k)
+		if err != nil {
+			return err
+		}
+		var others []*x509.Certificate
+		for _, cert := range selected {
+			issuer := l.revoker(a, cert)
+			if issuer == nil {
+				others = append(others, cert)
+				continue
+			}
+			if err := l.add(a, issuer, cert); err != nil {
+				return err
+			}
+			fmt.Fprintf(&report, "Revoked the certificate of %s %s with the serial number %X.\n", k, holderOf(cert).name, cert.SerialNumber)
+		}
+		if len(others) == len(selected) {
+			continue
+		}
+		selected, ofMember = others, ofMember || k == member
+		b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, k.caFile()) // first, so that a repeated command finds these CRLs
+		a.publish(b, l.with(holders))
+		fmt.Fprintf(&report, "Copy %s to every host. No restart is needed.\n", k.caFile())
+	}
+	if len(selected) > 0 {
+		return fmt.Errorf("nothing was revoked, because no CA in %s has issued the certificate of %s", c.dir, selected[0].Subject)
+	}
 	out := slices.DeleteFunc(slices.Clone(s.Hosts), func(h host) bool {
 		return indexOf(s.Observers, h) >= 0 || !l.isRevoked(holder{member, string(h)})
 	})
 	if ofMember && 2*len(out) >= s.voters() {
 		return fmt.Errorf("the ensemble would lose its quorum without the current certificates of %v: renew them, install the new files and "+
 			"pass --superseded, or first drop lost hosts with troupe init --remove", out)
-	}
-
-	b := &batch{dir: c.dir}
-	b.replace(public, encodePEM(l.revoked), adminDir, revokedFile)
-	var report bytes.Buffer
-	var changed []kind
-	for _, k := range []kind{member, client} {
-		a, err := loadAuthority(c.dir, k)
-		if err != nil {
-			return err
-		}
-		for _, issuer := range a.signers() {
-			certs := l.covered(a, issuer, selected)
-			if len(certs) == 0 {
-				continue
-			}
-			if err := a.list(issuer, l.covered(a, issuer, l.revoked)); err != nil {
-				return err
-			}
-			for _, cert := range certs {
-				fmt.Fprintf(&report, "Revoked the certificate of %s %s with the serial number %X.\n", k, holderOf(cert).name, cert.SerialNumber)
-			}
-			changed = append(changed, k)
-		}
-		if slices.Contains(changed, k) {
-			if err := a.publish(b); err != nil {
-				return err
-			}
-			fmt.Fprintf(&report, "Copy %s to every host. No restart is needed.\n", k.caFile())
-		}
-	}
-	if len(changed) == 0 {
-		return fmt.Errorf("nothing to revoke: none of the certificates was issued by a CA in %s", c.dir)
 	}
 	return commit(cmd, b, report.String())
 }
@@ -215,36 +234,33 @@ func (c *ca) hasIssued(cert *x509.Certificate) bool {
 	return !cert.IsCA && cert.CheckSignatureFrom(c.cert) == nil
 }
 
-// covered returns the certificates that belong in the CRL of issuer: its own, and those of the CAs that a rotation has removed. The latter
-// may still have open connections.
-func (l *ledger) covered(a *authority, issuer *ca, certs []*x509.Certificate) []*x509.Certificate {
-	return slices.DeleteFunc(slices.Clone(certs), func(cert *x509.Certificate) bool {
-		hasCA := slices.ContainsFunc(a.signers(), func(c *ca) bool { return c.hasIssued(cert) })
-		inherited := !hasCA && holderOf(cert).kind == a.kind && slices.ContainsFunc(l.issued, cert.Equal)
-		return !inherited && !issuer.hasIssued(cert)
-	})
-}
-
-// list replaces the CRL of issuer with one that lists revoked. That list only grows, so its length serves as the number of the CRL.
-func (a *authority) list(issuer *ca, revoked []*x509.Certificate) error {
-	now := Now()
-	template := &x509.RevocationList{
-		Number: big.NewInt(int64(len(revoked))), ThisUpdate: issuer.cert.NotBefore, NextUpdate: issuer.cert.NotAfter,
-	}
-	for _, cert := range revoked {
-		entry := x509.RevocationListEntry{SerialNumber: cert.SerialNumber, RevocationTime: now}
-		template.RevokedCertificateEntries = append(template.RevokedCertificateEntries, entry)
-	}
-	for _, der := range a.crls {
-		old, err := x509.ParseRevocationList(der)
-		if err == nil && old.CheckSignatureFrom(issuer.cert) == nil && old.Number != nil && old.Number.Cmp(template.Number) == 0 {
-			return nil // a repeated command leaves the file as it is
+// revoker returns the CA of a that can revoke a certificate, or nil. The current CA stands in for those that a rotation has removed,
+// because their certificates may still have open connections.
+func (l *ledger) revoker(a *authority, cert *x509.Certificate) *ca {
+	for _, issuer := range a.signers() {
+		if issuer.hasIssued(cert) {
+			return issuer
 		}
 	}
-	der, err := x509.CreateRevocationList(rand.Reader, template, issuer.cert, issuer.key)
+	if holderOf(cert).kind == a.kind && slices.ContainsFunc(l.issued, cert.Equal) {
+		return a.current
+	}
+	return nil
+}
+
+// add revokes a certificate with a CRL of its own. All CRLs of a truststore apply and none is ever replaced, so no revocation gets lost.
+func (l *ledger) add(a *authority, issuer *ca, cert *x509.Certificate) error {
+	if l.listed(cert) {
+		return nil
+	}
+	der, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{
+		Number: big.NewInt(int64(len(a.crls) + 1)), ThisUpdate: issuer.cert.NotBefore, NextUpdate: issuer.cert.NotAfter,
+		RevokedCertificateEntries: []x509.RevocationListEntry{{SerialNumber: cert.SerialNumber, RevocationTime: Now()}},
+	}, issuer.cert, issuer.key)
 	if err != nil {
 		return fmt.Errorf("sign the CRL of the %s CA: %w", a.kind, err)
 	}
-	a.crls = append(withoutCRLsOf(a.crls, issuer.cert), der)
-	return nil
+	lists, err := revocation.ParseLists(der)
+	a.crls, l.lists = append(a.crls, der), append(l.lists, lists...)
+	return err
 }

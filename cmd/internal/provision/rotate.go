@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
@@ -70,38 +71,25 @@ func (a *authority) signers() []*ca {
 // switched reports whether the new CA of a rotation issues the certificates.
 func (a *authority) switched() bool { return a.next != nil && a.current.cert.Equal(a.next.cert) }
 
-func withoutCRLsOf(crls [][]byte, cas ...*x509.Certificate) [][]byte {
-	return slices.DeleteFunc(slices.Clone(crls), func(der []byte) bool {
-		lists, err := revocation.ParseLists(der)
-		return err == nil && slices.ContainsFunc(cas, func(c *x509.Certificate) bool { return lists[0].Authority() == string(c.RawSubject) })
-	})
-}
-
-// publish adds the truststore and all of its copies to a batch. A copy keeps the CAs that the user has added to it. The original is
+// publish adds the truststore and the holders' copies to a batch. A copy keeps the CAs and CRLs that only it has. The original is
 // written last, so that the next command completes an interrupted one. The current CA comes first, as earlier releases require.
-func (a *authority) publish(b *batch) error {
+func (a *authority) publish(b *batch, holders []holder) {
 	a.trusted = appendNew([]*x509.Certificate{a.current.cert}, a.trusted...)
 	ours := slices.Concat(a.known, a.trusted)
-	for _, parent := range []string{".", adminDir, filepath.Join(adminDir, clientsDir)} {
-		entries, err := os.ReadDir(filepath.Join(b.dir, parent))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
+	for _, h := range holders {
+		path := filepath.Join(filepath.Dir(h.path()), a.kind.caFile())
+		if _, err := os.Stat(filepath.Join(b.dir, path)); err != nil {
+			continue
 		}
-		for _, entry := range entries {
-			path := filepath.Join(parent, entry.Name(), a.kind.caFile())
-			if _, err := os.Stat(filepath.Join(b.dir, path)); err != nil || filepath.Dir(path) == adminDir {
-				continue
-			}
-			own, _ := readPEM(b.dir, path) // a damaged copy is repaired
-			added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
-			crls := slices.DeleteFunc(withoutCRLsOf(own.CRLs, ours...), func(der []byte) bool {
-				return slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
-			})
-			b.replace(public, encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...), path)
-		}
+		own, _ := readPEM(b.dir, path) // a damaged copy is repaired
+		added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
+		crls := slices.DeleteFunc(own.CRLs, func(der []byte) bool {
+			_, err := revocation.ParseLists(der)
+			return err != nil || slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
+		})
+		b.replace(public, encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...), path)
 	}
 	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile())
-	return nil
 }
 
 func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
@@ -131,14 +119,16 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 		case step == "trust":
 			err = a.trustNext(b)
 		case a.next == nil:
+			continue
 		case step == "issue":
-			err = c.issueAll(b, a, a.remaining(l, holders))
+			err = c.issueAll(b, l, a, a.remaining(b, l, holders))
 		default:
-			err = a.finish(b, a.remaining(l, holders))
+			err = a.finish(b, a.remaining(b, l, holders))
 		}
 		if err != nil {
 			return err
 		}
+		a.publish(b, l.with(holders))
 	}
 	if len(b.files) == 0 && step == "issue" {
 		return errors.New("no rotation is in progress: start one with troupe cert rotate-ca trust")
@@ -151,7 +141,7 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 
 func (a *authority) trustNext(b *batch) error {
 	if a.next == nil {
-		next, _, err := newCA(a.kind, Now())
+		next, _, err := newCA(a.kind, Now(), tlsconfig.Replaces+a.current.cert.Subject.CommonName)
 		if err != nil {
 			return err
 		}
@@ -165,24 +155,34 @@ func (a *authority) trustNext(b *batch) error {
 		b.replace(secret, both, adminDir, a.kind.rotationFile())
 	}
 	a.trusted = appendNew(a.trusted, a.next.cert)
-	return a.publish(b)
+	return nil
 }
 
-// remaining returns the holders that still need a certificate from the new CA. They include clients whose files were moved away.
-func (a *authority) remaining(l *ledger, holders []holder) []holder {
-	holders = slices.Clone(holders)
-	for _, cert := range l.issued {
-		if h := holderOf(cert); h.kind == client && a.old.hasIssued(cert) && Now().Before(cert.NotAfter) && !slices.Contains(holders, h) {
-			holders = append(holders, h)
-		}
-	}
-	return slices.DeleteFunc(holders, func(h holder) bool {
+// remaining returns the holders that still need a certificate from the new CA. They include clients whose files were moved away. A member
+// that only the ledger knows gets a warning instead, because it may have been removed from the ensemble.
+func (a *authority) remaining(b *batch, l *ledger, holders []holder) []holder {
+	return slices.DeleteFunc(l.with(holders), func(h holder) bool {
 		certs := l.of(h)
-		return h.kind != a.kind || l.isRevoked(h) || (len(certs) > 0 && a.next.hasIssued(certs[len(certs)-1]))
+		if h.kind != a.kind || len(certs) == 0 {
+			return h.kind != a.kind
+		}
+		last := certs[len(certs)-1]
+		switch {
+		case l.listed(last), a.switched() && a.next.hasIssued(last):
+			return true
+		case slices.Contains(holders, h):
+			return false
+		case Now().After(last.NotAfter), !a.old.hasIssued(last) && !a.next.hasIssued(last):
+			return true
+		case h.kind == member:
+			b.warn("the member %s has no directory and gets no new certificate: if it is still in use, run troupe cert member %[1]s", h.name)
+		}
+		return h.kind == member
 	})
 }
 
-func (c *certCommand) issueAll(b *batch, a *authority, holders []holder) error {
+// issueAll writes the CA's key after the keystores, so that an interrupted step starts over.
+func (c *certCommand) issueAll(b *batch, l *ledger, a *authority, holders []holder) error {
 	if !slices.ContainsFunc(a.trusted, a.next.cert.Equal) {
 		return errors.New("the previous step was interrupted: repeat troupe cert rotate-ca trust")
 	}
@@ -190,23 +190,23 @@ func (c *certCommand) issueAll(b *batch, a *authority, holders []holder) error {
 	if err != nil {
 		return err
 	}
-	a.current = a.next
-	b.replace(secret, key, adminDir, a.kind.caKeyFile())
 	for _, h := range holders {
-		keyStore, err := a.next.issue(c.renewedSubject(h, nil), c.days, Now())
+		keyStore, err := a.next.issue(l.subject(h, nil), c.days, Now())
 		if err != nil {
 			return err
 		}
 		b.replace(secret, keyStore, h.path())
 	}
-	return a.publish(b)
+	a.current = a.next
+	b.replace(secret, key, adminDir, a.kind.caKeyFile())
+	return nil
 }
 
 func (a *authority) finish(b *batch, remaining []holder) error {
 	if !a.switched() || len(remaining) > 0 {
 		return fmt.Errorf("certificates still depend on the old %s CA: run troupe cert rotate-ca issue, and install its files first", a.kind)
 	}
-	a.trusted, a.crls = slices.DeleteFunc(a.trusted, a.old.cert.Equal), withoutCRLsOf(a.crls, a.old.cert)
+	a.trusted = slices.DeleteFunc(a.trusted, a.old.cert.Equal) // its CRLs remain as the record of who is revoked
 	b.obsolete = append(b.obsolete, filepath.Join(adminDir, a.kind.rotationFile()))
-	return a.publish(b)
+	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
 // accepted reports whether a server with a truststore accepts a keystore. Both arguments are the contents of files.
@@ -70,7 +71,8 @@ func TestCertRevoke(t *testing.T) {
 		t.Error("repeating the command changed the directory")
 	}
 	for line, problem := range map[string]string{
-		"zk2": "quorum", "nobody": "no member or client", filepath.Join(dir, "zk1", "member-ca.pem"): "nothing to revoke",
+		"zk2": "quorum", "nobody": "no member or client", filepath.Join(dir, "zk1", "member-ca.pem"): "nothing was revoked",
+		"web " + certtest.New(t, "foreign").Store(certtest.Named("amy")): "nothing was revoked",
 	} {
 		provisionIn(t, dir, "cert revoke --dir DIR "+line, 1, problem)
 	}
@@ -140,5 +142,65 @@ func TestCertRotateCA(t *testing.T) {
 		if strings.Contains(text, first["admin/member-ca.key"]) {
 			t.Errorf("%s still has the old CA's key", name)
 		}
+	}
+}
+
+// restoreFiles writes earlier contents back to files in dir.
+func restoreFiles(t *testing.T, dir string, files map[string]string, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(files[name]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestRevocationsAreNeverLifted(t *testing.T) {
+	const app = "admin/clients/app/client.pem"
+	dir := t.TempDir()
+	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app web")
+	runCert(t, dir, "cert revoke app", "cert rotate-ca trust", "cert rotate-ca issue", "cert rotate-ca finish")
+	before := runCert(t, dir, "cert renew", "cert client db")
+	if before[app] != first[app] {
+		t.Error("a revoked client is renewed after a rotation")
+	}
+	runCert(t, dir, "cert revoke web")
+	restoreFiles(t, dir, before, "admin/client-ca.pem")
+	files := runCert(t, dir, "cert revoke db")
+	for _, name := range []string{"web", "db"} {
+		if accepted(t, files["zk1/client-ca.pem"], files["admin/clients/"+name+"/client.pem"]) {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}
+
+func TestRotationWithMovedFilesAndAnInterruption(t *testing.T) {
+	const app, backup = "admin/clients/app/client.pem", "admin.bak/member-ca.pem"
+	dir := t.TempDir()
+	first := runCert(t, dir, "init zk1 zk2 zk3", "cert client app", "cert member zk9", "cert renew zk1 --alias zk.example.com")
+	remove := func(name string) error { return os.RemoveAll(filepath.Join(dir, name)) }
+	if err := errors.Join(remove("zk9"), remove("zk1/member.pem"), os.Mkdir(filepath.Join(dir, "admin.bak"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	first[backup] = first["admin/member-ca.pem"]
+	restoreFiles(t, dir, first, backup)
+	trusted := runCert(t, dir, "cert rotate-ca trust")
+	runCert(t, dir, "cert rotate-ca issue")
+	// The step has stopped after the ledger, before it has written the file of the client.
+	restoreFiles(t, dir, trusted, "admin/client-ca.key", "admin/client-ca.pem")
+	if err := remove(app); err != nil {
+		t.Fatal(err)
+	}
+	runCert(t, dir, "cert rotate-ca issue")
+	if r := cmdtest.RunWith(t, plain.newRoot(), execute, "cert", "rotate-ca", "finish", "--dir", dir); !strings.Contains(r.Stderr, "zk9") {
+		t.Errorf("no warning about a member without a directory: %v", r)
+	}
+	files := provisionedFiles(t, dir)
+	if !accepted(t, files["zk1/client-ca.pem"], files[app]) || files[backup] != first[backup] {
+		t.Error("the client has no new certificate, or the backup has changed")
+	}
+	pair, err := tls.X509KeyPair([]byte(files["zk1/member.pem"]), []byte(files["zk1/member.pem"]))
+	if err != nil || pair.Leaf.VerifyHostname("zk.example.com") != nil {
+		t.Errorf("the alias is lost (%v)", err)
 	}
 }

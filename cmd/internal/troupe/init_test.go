@@ -39,7 +39,7 @@ func provisionedFiles(t *testing.T, dir string) map[string]string {
 		if err != nil {
 			return err
 		}
-		open := strings.HasSuffix(name, "-ca.pem") || name == "admin/issued.pem" || name == "admin/revoked-certificates.pem" ||
+		open := strings.HasSuffix(name, "-ca.pem") || name == "admin/issued.pem" ||
 			slices.Contains([]string{".cfg", ".json", ".yml", ".yaml"}, filepath.Ext(name))
 		if !open && info.Mode().Perm() != 0o600 {
 			t.Errorf("%s has mode %v", name, info.Mode())

@@ -2,6 +2,7 @@ package certwatch
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -23,11 +24,11 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	findings.Store(new([]feature.Finding))
 	check := func(context.Context) {
 		var found []feature.Finding
-		if err := env.Certificates.Check(); err != nil {
-			text := "other members may reject it after the next election or restart, because " + err.Error()
-			found = []feature.Finding{{Code: "certificate_rejected", Degraded: true, Text: text, Next: "troupe help tls"}}
-			if len(*findings.Load()) == 0 {
-				env.Runtime.Log.Warn().Str("component", "peer").Err(err).Msg("other members may reject new connections of this member")
+		for _, p := range env.Certificates.Check() {
+			found = append(found, feature.Finding{Code: p.Code, Degraded: p.Serious, Text: p.Text, Next: "troupe help tls"})
+			known := slices.ContainsFunc(*findings.Load(), func(f feature.Finding) bool { return f.Code == p.Code && f.Degraded })
+			if p.Serious && !known {
+				env.Runtime.Log.Warn().Str("component", "peer").Msg("this member has a problem: " + p.Text)
 			}
 		}
 		findings.Store(&found)

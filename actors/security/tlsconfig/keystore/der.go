@@ -9,7 +9,7 @@ import (
 )
 
 // AsPEM returns the contents of a file as PEM text in UTF-8. The file is either PEM in any common text encoding, or a concatenation of
-// DER-encoded certificates, private keys, CRLs and PKCS #7 bundles.
+// DER-encoded certificates, private keys and CRLs.
 func AsPEM(file []byte) []byte {
 	if text := fromDER(file); text != nil {
 		return text
@@ -42,11 +42,6 @@ func asBlocks(der []byte) []byte {
 	}
 	kind := "CERTIFICATE"
 	switch first := fields[0]; {
-	case first.Tag == asn1.TagOID: // PKCS #7 keeps its certificates in the fourth field of its content
-		if signed := fieldsOf(fields[1].Bytes); len(signed) > 3 {
-			return fromDER(signed[3].Bytes)
-		}
-		return nil
 	case first.Tag == asn1.TagInteger && len(first.Bytes) == 1 && first.Bytes[0] <= 1: // PKCS12 has version 3
 		kind = "PRIVATE KEY"
 	case first.Tag != asn1.TagSequence:
