@@ -198,10 +198,11 @@ func (s *Store) trimKept(failed string) (removed bool) {
 	return removed
 }
 
-// SpareBytes returns how many bytes other files may take on a disk before the next log reservation or snapshot lacks space there. The
-// result is negative if they lack space already. free returns the free bytes on that disk, by which it is recognized: mounts and subvolumes
-// can share their space without sharing a device number. shared is false if the store does not use the disk. Any goroutine may call it.
-func (s *Store) SpareBytes(free func() (int64, error)) (bytes int64, shared bool) {
+// SpareBytes returns how many bytes other files may take on a disk before the next log reservation or snapshot lacks space there, and
+// before the reservation alone does. A result is negative if space is lacking already. free returns the free bytes on that disk, by which
+// it is recognized: mounts and subvolumes can share their space without sharing a device number. shared is false if the store does not use
+// the disk. Any goroutine may call it.
+func (s *Store) SpareBytes(free func() (int64, error)) (bytes, logOnly int64, shared bool) {
 	for _, dir := range []string{s.dir.LogDir, s.dir.SnapshotDir} {
 		before, beforeErr := s.cached.Free(dir)
 		other, otherErr := free()
@@ -210,12 +211,28 @@ func (s *Store) SpareBytes(free func() (int64, error)) (bytes int64, shared bool
 			continue
 		}
 		forLog, forData := s.spaceNeeded("")
-		if dir == s.dir.LogDir {
-			return -*forLog, true
+		_, size := s.NewestSnapshot()
+		written := min(s.unfinishedSnapshotBytes(), size) // it already occupies this part of the reserve
+		switch {
+		case forLog == forData:
+			return written - *forLog, size - *forLog, true
+		case dir == s.dir.LogDir:
+			return -*forLog, -*forLog, true
 		}
-		return -*forData, true
+		return written - *forData, math.MaxInt64, true
 	}
-	return 0, false
+	return 0, 0, false
+}
+
+func (s *Store) unfinishedSnapshotBytes() (bytes int64) {
+	names, _ := s.cached.ReadDir(s.dir.SnapshotDir)
+	for _, name := range names {
+		if strings.HasSuffix(name, disk.TempSuffix) {
+			info, _ := s.cached.Stat(path.Join(s.dir.SnapshotDir, name)) // empty if the snapshot has been finished
+			bytes += info.Size
+		}
+	}
+	return bytes
 }
 
 // spaceNeeded returns how many more bytes must be free on the log's disk for its next reservation, and on the data disk for another

@@ -1,7 +1,10 @@
 package server_test
 
 import (
+	"crypto/rand"
+	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,19 +14,27 @@ import (
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/backups"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// The log is several times as large as the disk. Writes must continue, the first backup must stay, and the archive must have no gap.
-func TestArchiveGivesWayToWrites(t *testing.T) {
-	t.Parallel()
+// newOnSmallDisk is like newScheduled, but leaves the Schedule to the caller.
+func newOnSmallDisk(t *testing.T, capacity int64) (*scheduled, *disk.MemFS) {
+	t.Helper()
 	memory := disk.NewMemFS()
-	memory.Capacity = 32 << 20
+	memory.Capacity = capacity
 	s := &scheduled{T: t, clock: &wallClock{Clock: engine.RealClock()}, disk: disk.NewFaultFS(memory)}
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) { o.FS, o.Clock = s.disk, s.clock }})
 	s.client, s.env = e.Connect(), e.Members[0].Server().Env()
+	return s, memory
+}
+
+// The log is several times as large as the disk. Writes must continue, the first backup must stay, and the archive must have no gap.
+func TestArchiveGivesWayToWrites(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 32<<20)
 	s.Schedule = backups.NewSchedule(s.env, backupDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
 	s.write()
 	s.checkAfter(0)
@@ -68,12 +79,9 @@ func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
 	s := newScheduled(t, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
 	s.checkAfter(0)
 	for range 3 {
-		for range 6 {
-			s.finishSegment()
-		}
-		_, err := s.env.Store.Purge(3, "")
-		disktest.Must(t, err)
+		s.purgeUncopiedLog()
 		var state *archive.State
+		var err error
 		for _, wait := range []time.Duration{time.Second, time.Minute} {
 			s.checkAfter(wait)
 			state, err = archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.Latest(), nil)
@@ -85,6 +93,186 @@ func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
 	}
 	if _, ok := s.Shortened(); !ok {
 		t.Error("the lost history is not reported")
+	}
+}
+
+// A restart between the loss of the log and the extra backup must not leave a gap either. The backup after a repair or a restore is ahead
+// of the schedule too, and must stay.
+func TestExtraBackupAfterARestart(t *testing.T) {
+	t.Parallel()
+	daily, keep := config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 5}
+	s := newScheduled(t, config.Schedule{Interval: time.Hour}, keep)
+	s.checkAfter(0)
+	s.write()
+	s.checkAfter(time.Hour)
+	s.purgeUncopiedLog()
+	s.checkAfter(time.Second)
+	s.Schedule = backups.NewSchedule(s.env, backupDir, daily, keep)
+	s.checkAfter(time.Second)
+	_, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.Latest(), nil)
+	disktest.Must(t, err)
+	s.checkAfter(time.Minute)
+	if len(s.files()) != 3 {
+		t.Errorf("the backups are %v, want the first two and an extra one", s.files())
+	}
+}
+
+func (s *scheduled) purgeUncopiedLog() {
+	s.Helper()
+	for range 6 {
+		s.finishSegment()
+	}
+	_, err := s.env.Store.Purge(3, "")
+	disktest.Must(s.T, err)
+}
+
+// share puts the backup directory on another disk.
+type share struct {
+	disk.FS
+	free   int64
+	create func() // is called for each new backup; may be nil
+}
+
+func (d *share) Free(string) (int64, error) { return d.free, nil }
+
+func (d *share) Create(name string) (disk.File, error) {
+	if d.create != nil && strings.Contains(name, "scheduled-") {
+		d.create()
+	}
+	return d.FS.Create(name)
+}
+
+// scheduleOn returns a daily schedule that reaches its directory through fsys.
+func (s *scheduled) scheduleOn(fsys disk.FS) *backup.Schedule {
+	return backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
+		FS: fsys, Dir: backupDir, Store: s.env.Store, Every: config.Schedule{Interval: 24 * time.Hour}, Keep: config.Retention{Count: 3},
+		Leads: func() bool { return true }, Applied: s.env.View().LastZxid, Now: func() time.Time { return time.UnixMilli(s.clock.WallMs()) },
+	})
+}
+
+// watchedDisk counts the queries of the free space.
+type watchedDisk struct {
+	disk.FS
+	queries atomic.Int64
+}
+
+func (d *watchedDisk) Free(dir string) (int64, error) {
+	d.queries.Add(1)
+	return d.FS.Free(dir)
+}
+
+// trim runs the check of the free space, which only a started schedule performs. Stopping the schedule waits for that check.
+func (s *scheduled) trim(d *watchedDisk) {
+	s.Helper()
+	before := d.queries.Load()
+	defer s.Start(s.env.Runtime)()
+	servertest.Eventually(s.T, "the free space is checked", func() bool { return d.queries.Load() > before })
+}
+
+func TestSlowShareGetsAPauseAndAFinding(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	s.Schedule = s.scheduleOn(&share{FS: s.disk, free: 1 << 20, create: func() { s.clock.pass(2 * time.Minute) }})
+	s.checkAfter(0)
+	s.purgeUncopiedLog()
+	s.checkAfter(5 * time.Minute)
+	if _, ok := s.Shortened(); !ok || len(s.files()) != 1 {
+		t.Errorf("shortened: %v; during the pause, the backups are %v", ok, s.files())
+	}
+	s.checkAfter(5 * time.Minute)
+	if len(s.files()) != 2 {
+		t.Errorf("after the pause, the backups are %v", s.files())
+	}
+}
+
+func TestLastBackupGivesWayOnlyToTheLog(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 64<<20)
+	data := make([]byte, 500<<10)
+	_, _ = rand.Read(data)
+	_, err := s.client.Create(t.Context(), "/large", data, client.Persistent)
+	disktest.Must(t, err)
+	watched := &watchedDisk{FS: s.disk}
+	s.Schedule = s.scheduleOn(watched)
+	s.checkAfter(0)
+	s.write() // starts the next log segment
+	spare := func() (bytes, logOnly int64) {
+		bytes, logOnly, _ = s.env.Store.SpareBytes(func() (int64, error) { return memory.Free("/") })
+		return bytes, logOnly
+	}
+	fill := func(name string, bytes int64) {
+		f, err := memory.Create(name)
+		disktest.Must(t, err)
+		disktest.Must(t, f.Truncate(bytes))
+	}
+	before, _ := spare()
+	unfinished := s.env.Store.Dir().SnapshotDir + "/next" + disk.TempSuffix
+	fill(unfinished, 256<<10)
+	if after, _ := spare(); after < before-64<<10 {
+		t.Errorf("an unfinished snapshot lowers the spare bytes from %d to %d", before, after)
+	}
+	disktest.Must(t, memory.Remove(unfinished))
+
+	// The next snapshot lacks space, but the log does not.
+	for left := before; left > -32<<10; left, _ = spare() { // the reservation shrinks with the free space
+		fill(fmt.Sprint("/filler", left), left+64<<10)
+	}
+	snapshot, _ := s.env.Store.NewestSnapshot()
+	s.clock.pass(25 * time.Hour)
+	s.Check(t.Context())
+	if now, _ := s.env.Store.NewestSnapshot(); s.Problem() == nil || now != snapshot {
+		t.Errorf("the problem is %v, and the newest snapshot has moved from %v to %v", s.Problem(), snapshot, now)
+	}
+	s.trim(watched)
+	if len(s.files()) != 1 {
+		t.Fatal("the last backup was removed although writes had space")
+	}
+	disktest.LeaveFree(t, memory, 4<<10)
+	s.trim(watched)
+	if len(s.files()) != 0 {
+		t.Error("the last backup stays although the log lacks space")
+	}
+}
+
+func TestTwoFullDisksAreNotOne(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 64<<20)
+	_, err := s.client.Create(t.Context(), "/large", make([]byte, 500<<10), client.Persistent)
+	disktest.Must(t, err)
+	watched := &watchedDisk{FS: &share{FS: s.disk}}
+	s.Schedule = s.scheduleOn(watched)
+	s.checkAfter(0)
+	s.write()
+	s.checkAfter(25 * time.Hour)
+	disktest.LeaveFree(t, memory, 0)
+	s.trim(watched)
+	if len(s.files()) != 2 {
+		t.Errorf("the backups on the other disk are %v", s.files())
+	}
+}
+
+// The clock is decades behind for one backup, and later two hours ahead for one write. Neither date is in the future during the search.
+func TestPointInTimeAfterBriefClockFaults(t *testing.T) {
+	t.Parallel()
+	const decades = 25 * 365 * 24 * time.Hour
+	s := newScheduled(t, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 5})
+	s.clock.pass(-10 * time.Hour)
+	s.checkAfter(0)
+	s.clock.pass(2 * time.Hour)
+	s.write()
+	s.clock.pass(-100 * time.Minute)
+	s.write()
+	want, at := s.env.View().LastZxid(), time.UnixMilli(s.clock.WallMs())
+	s.clock.pass(time.Minute)
+	s.write()
+	s.checkAfter(-decades)
+	s.clock.pass(decades)
+	s.write()
+	s.checkAfter(time.Minute)
+	state, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.When{Time: at}, nil)
+	disktest.Must(t, err)
+	if got := state.Tree.LastZxid(); got != want {
+		t.Errorf("the state at %v is %v, want %v", at, got, want)
 	}
 }
 
@@ -126,6 +314,29 @@ func TestPointInTimeAfterAWrongClock(t *testing.T) {
 	disktest.Must(t, err)
 	if got := state.Tree.LastZxid(); got != want {
 		t.Errorf("the state at %v is %v, want %v", at, got, want)
+	}
+}
+
+// Retention has left only backups that are newer than those of a retired neighbor, but the nodes show that the two ran side by side.
+func TestOldEnsembleIsNotToldToRestore(t *testing.T) {
+	t.Parallel()
+	dir, clock := t.TempDir(), &wallClock{Clock: engine.RealClock()}
+	old := servertest.Start(t, servertest.Options{OnDisk: true, Change: func(_ *servertest.Member, o *server.Options) { o.Clock = clock }})
+	clock.pass(-time.Hour)
+	_, err := old.Connect().Create(t.Context(), "/app", nil, client.Persistent)
+	disktest.Must(t, err)
+	clock.pass(2 * time.Hour)
+	_, err = servertest.Standalone(t).Server().Env().Backups.Save(t.Context(), disk.OSFS{}, dir+"/neighbor"+archive.Suffix, nil)
+	disktest.Must(t, err)
+	env := *old.Members[0].Server().Env()
+	settings := *env.Config
+	settings.Backup.Dir, env.Config = dir, &settings
+	parts, err := backups.StartSchedule(&env)
+	disktest.Must(t, err)
+	defer parts.Stop()
+	servertest.Eventually(t, "the first backup", func() bool { _, ok := env.LastBackup(); return ok })
+	if found := parts.Findings(); len(found) != 0 {
+		t.Errorf("the findings are %+v", found)
 	}
 }
 

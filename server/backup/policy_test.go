@@ -23,6 +23,7 @@ func TestRetentionByAgeDistrustsTheClock(t *testing.T) {
 		{"the clock has jumped ahead", []int{1, 2, 3, 4, 5, 6, 400}, 1},
 		{"the clock stays ahead", []int{1, 2, 3, 4, 5, 400, 401}, 4},
 		{"the clock has jumped back", []int{401, 402, 403, 404, 405, 1}, 0},
+		{"the clock has jumped back, after a backdated backup", []int{10, 11, -9000, 12, 13, 14, 5}, 0},
 		{"the oldest is postdated", []int{400, 1, 2, 11, 12, 13, 14}, 3},
 	} {
 		var own []lineage.Backup

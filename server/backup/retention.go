@@ -62,13 +62,14 @@ func (s *Schedule) prune(place archive.Place, own []lineage.Backup, now time.Tim
 }
 
 // expired returns how many of the oldest backups may be removed. The clock may have jumped ahead since the previous backup, so at most one
-// backup expires that had not expired by then.
+// backup expires that had not expired by then. If the clock has jumped back, none expires.
 func expired(keep config.Retention, own []lineage.Backup, now time.Time) (n int) {
 	if keep.Count > 0 {
 		return max(len(own)-keep.Count, 0)
 	}
-	for ; n < len(own)-minKept; n++ {
-		dated := slices.IndexFunc(own[n:], func(b lineage.Backup) bool { return !postdated(b, now) }) // no older than a postdated one
+	for ; n < len(own)-minKept && !postdated(own[len(own)-2], now); n++ {
+		// A postdated backup takes its age from the next backup that has a valid date.
+		dated := slices.IndexFunc(own[n:], func(b lineage.Backup) bool { return !postdated(b, now) })
 		if dated < 0 || !Outlived(keep, 0, now.Sub(own[n+dated].Info.Time)) {
 			break
 		}
@@ -87,11 +88,11 @@ func Outlived(keep config.Retention, count int, age time.Duration) bool {
 	return age > keep.Age
 }
 
-// dropExtra removes the second newest backup if it was saved ahead of the schedule. Otherwise the backups that replace a log without disk
-// space would displace all older ones.
+// dropExtra removes the second newest backup if it only replaced a log, and was saved ahead of the schedule. Otherwise such backups would
+// displace all older ones.
 func (s *Schedule) dropExtra(own []lineage.Backup) error {
 	n := len(own)
-	if n < 3 || Due(s.o.Every, own[n-3].Info.Time, own[n-2].Info.Time.In(s.o.Now().Location())) {
+	if n < 3 || own[n-2].Path != s.extra || Due(s.o.Every, own[n-3].Info.Time, own[n-2].Info.Time.In(s.o.Now().Location())) {
 		return nil
 	}
 	return disk.RemoveIfExists(s.o.FS, own[n-2].Path)

@@ -9,18 +9,23 @@ import (
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
-// save takes a backup and writes it to the backup directory.
-func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
+// save takes a backup and writes it to the backup directory. It returns the path of the file.
+func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	if err := s.prepare(fsys); err != nil {
-		return err
+		return "", err
 	}
+	_, estimate := s.o.Store.NewestSnapshot()
+	if err := s.freeSpaceFor(estimate); err != nil { // otherwise every retry would leave another snapshot on the full disk
+		return "", err
+	}
+	began := s.o.Now()
 	stream, err := s.service.take(ctx, takeRequest{}) // the next leader has its own schedule
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer stream.Close()
-	if err := s.makeRoom(stream.Bytes); err != nil {
-		return err
+	if err := s.freeSpaceFor(stream.Bytes); err != nil {
+		return "", err
 	}
 	name := bucket.Join(s.o.Dir, scheduledName(stream.Info, s.o.Store))
 	var info file.Info
@@ -33,10 +38,12 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) error {
 		info, err = file.Save(paced{fsys}, name, stream, nil)
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
+	s.savedAt = s.o.Now()
+	s.pause = min(max(extraPause*s.savedAt.Sub(began), extraInterval), bridgeInterval)
 	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
-	return nil
+	return name, nil
 }
 
 // prepare creates the backup directory. For a bucket, it tests after a failure whether writes and reads succeed again, because every

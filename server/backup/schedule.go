@@ -42,6 +42,8 @@ const (
 	bridgeInterval = time.Hour
 	// extraInterval limits the extra backups for a directory. Each of them replaces the previous one.
 	extraInterval = time.Minute
+	// extraPause is the pause before an extra backup, as a multiple of the duration of the previous backup.
+	extraPause = 4
 )
 
 var errBehind = errors.New("the log is not archived, because the server has again purged log files before they were uploaded; the store " +
@@ -76,6 +78,10 @@ type Schedule struct {
 	copiedIn  *actors.View // the role in which the log was last copied to a directory
 	repairs   int64        // the store's number of repairs at the last check
 	repaired  bool         // a repair may have moved log files aside that were not archived
+
+	savedAt time.Time     // when the last backup was finished
+	pause   time.Duration // between savedAt and an extra backup
+	extra   string        // the path of the last backup that was saved only because of a cut
 
 	last     atomic.Int64 // time of the newest good backup in Unix milliseconds; 0 if there is none
 	failures atomic.Int64
@@ -123,7 +129,7 @@ func (s *Schedule) Problem() error {
 // Start runs the schedule and the check of the free space as supervised actors on the runtime's clock, until stop is called.
 func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
 	schedule := periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check})
-	space := periodic.Start(rt, periodic.Options{Name: "backup-space", Interval: spaceInterval, Immediately: true, Run: s.giveWay})
+	space := periodic.Start(rt, periodic.Options{Name: "backup-space", Interval: spaceInterval, Immediately: true, Run: s.trimArchive})
 	return func() {
 		var stopping sync.WaitGroup // each may wait for a hung share
 		stopping.Go(space.Stop)
@@ -223,7 +229,10 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		return err
 	}
 	due, gap := s.due(h, now), false
-	cut := !due && s.mustReplaceLog(h, now)
+	if !due {
+		s.noticePurgedLog(h)
+	}
+	cut, saved := !due && s.extraDue(h, now), ""
 	due = due || cut
 	if !due {
 		if gap, err = s.mustBridge(h, now); err != nil {
@@ -235,7 +244,7 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) })
 	}
 	if due {
-		if err := s.save(ctx, fsys); err != nil {
+		if saved, err = s.save(ctx, fsys); err != nil {
 			return err
 		}
 		if s.mustPrune = true; gap {
@@ -248,6 +257,9 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	if cut {
 		if err := s.dropExtra(scheduled(h.Backups, now)); err != nil {
 			return err
+		}
+		if !s.repaired {
+			s.extra = saved
 		}
 		if place, h, err = s.list(fsys); err != nil || place.Upto == lineage.Unlimited {
 			return err
@@ -265,17 +277,18 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	return cmp.Or(s.copyLog(place, h, now), pruneErr)
 }
 
-// mustReplaceLog reports whether an extra backup is due because the log after the newest one cannot be archived in a directory: it has
-// given way to the data, or this leader has purged it since the last check, as it does on a small disk. No log is copied until then.
-func (s *Schedule) mustReplaceLog(h *lineage.History, now time.Time) bool {
+// noticePurgedLog records a cut if this leader has purged log files since the last check, before they were copied to a directory.
+func (s *Schedule) noticePurgedLog(h *lineage.History) {
 	if !bucket.IsURL(s.o.Dir) && s.service.stillServes(s.copiedIn) && h.Detached() {
 		s.skipUpto(s.o.Applied())
-		if _, shared := s.spare(); shared {
-			s.noteShortened()
-		}
+		s.noteShortened()
 	}
+}
+
+// extraDue reports whether an extra backup is due because the log after the newest one has been cut. No log is copied until then.
+func (s *Schedule) extraDue(h *lineage.History, now time.Time) bool {
 	last, _ := s.Last()
-	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval
+	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
 }
 
 // copyLog archives the log since the oldest scheduled backup, except for the part that has given way to the data.
@@ -292,7 +305,7 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	s.copier.Admit = func(size int64, last messages.Zxid) error {
 		return s.admitSegment(size, last, h.Backups[len(h.Backups)-1].Info.Zxid)
 	}
-	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoRoom) { // see mustReplaceLog
+	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoSpace) { // see extraDue
 		return fmt.Errorf("copy the transaction log: %w", err)
 	}
 	return nil
@@ -331,6 +344,7 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 	if err != nil {
 		return p, nil, err
 	}
+	s.readShortened(p.Upto)
 	newest := int64(0)
 	for _, f := range h.Backups {
 		if !postdated(f, s.o.Now()) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,11 +28,11 @@ const (
 	minGain = 1 << 20
 	// freeingInterval is how often the free space is checked while the file system frees removed files in steps.
 	freeingInterval = 100 * time.Millisecond
-	// shortenedName is a file in the backup directory with the time of the last removal, in Unix milliseconds.
-	shortenedName = "history-shortened"
+	// shortenedPrefix and the ensemble id name a file in the backup directory. It has the fields shortenedAt and cut, for restarts.
+	shortenedPrefix = "history-shortened-"
 )
 
-var errNoRoom = errors.New("backup.dir shares a disk with the data, which needs the remaining space; enlarge the disk or move backup.dir")
+var errNoSpace = errors.New("backup.dir shares a disk with the data, which needs the remaining space; enlarge the disk or move backup.dir")
 
 // space is the state of the removals for lack of disk space.
 type space struct {
@@ -42,7 +41,9 @@ type space struct {
 	listed bool
 	used   int64 // at least the size of the files that may be removed, unless another server writes to the directory
 
-	noting      sync.Mutex    // serializes the writes of shortenedName
+	separate atomic.Bool // the directory was on another disk when the two disks could last be told apart
+
+	noting      sync.Mutex    // serializes the writes of the file with shortenedPrefix
 	cut         atomic.Uint64 // the log up to this zxid is not archived, because it had no space or was purged too early
 	shortenedAt atomic.Int64  // in Unix milliseconds; 0 if history was never shortened
 }
@@ -61,32 +62,40 @@ func totalSize(files []archivedFile) (bytes int64) {
 	return bytes
 }
 
-// spare returns how many bytes can be written to the backup directory before the data lacks space. The result is negative if the data
-// lacks space already. shared is false if the directory is on another disk.
-func (s *Schedule) spare() (bytes int64, shared bool) {
+// spare is Store.SpareBytes for the backup directory. Two full disks look like one, so the previous result for shared then stands.
+func (s *Schedule) spare() (bytes, logOnly int64, shared bool) {
 	if bucket.IsURL(s.o.Dir) {
-		return 0, false
+		return 0, 0, false
 	}
-	return s.o.Store.SpareBytes(func() (int64, error) { return s.o.FS.Free(s.o.Dir) })
+	var free int64
+	var err error
+	bytes, logOnly, shared = s.o.Store.SpareBytes(func() (int64, error) {
+		free, err = s.o.FS.Free(s.o.Dir)
+		return free, err
+	})
+	if err == nil && (free > 0 || !shared) {
+		s.space.separate.Store(!shared)
+	}
+	return bytes, logOnly, shared && !s.space.separate.Load()
 }
 
-// giveWay removes the files whose space the data needs.
-func (s *Schedule) giveWay(context.Context) {
-	if err := s.makeRoom(0); err != nil {
+// trimArchive removes the files whose space the data needs.
+func (s *Schedule) trimArchive(context.Context) {
+	if err := s.freeSpaceFor(0); err != nil {
 		s.o.Log.Debug().Err(err).Msg("failed to remove backups to free disk space; retrying")
 	}
 }
 
-// makeRoom removes the oldest history until the data has enough space, even after a new file of the given size has been written. It
-// returns errNoRoom and removes nothing if that file cannot fit.
-func (s *Schedule) makeRoom(incoming int64) error {
-	if _, shared := s.spare(); !shared { // a hung file server must not block the lock
+// freeSpaceFor removes the oldest history until the data has enough space, even after a new file of the given size has been written. It
+// returns errNoSpace and removes nothing if that file cannot fit.
+func (s *Schedule) freeSpaceFor(incoming int64) error {
+	if _, _, shared := s.spare(); !shared { // a hung file server must not block the lock
 		return nil
 	}
 	p := &s.space
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	spare, shared := s.spare()
+	spare, logOnly, shared := s.spare()
 	missing := func(removed int64) int64 { return (p.used+incoming-removed)/marginDivisor + incoming - removed - spare }
 	if !shared || (p.listed && missing(0) <= 0) {
 		p.used += incoming
@@ -102,31 +111,31 @@ func (s *Schedule) makeRoom(incoming int64) error {
 		newest, backups = backups[n-1], backups[:n-1]
 	}
 	if incoming > 0 && missing(p.used-newest.size) > 0 {
-		return errNoRoom
+		return errNoSpace
 	}
-	doomed := oldestHistory(logs, backups, newest.last, missing)
-	if lack := -spare - totalSize(doomed); lack > 0 && newest.size >= lack {
-		doomed = append(doomed, newest) // only this keeps writes from being refused
+	selected := oldestHistory(logs, backups, newest.last, missing)
+	if lack := -min(logOnly, 0) - totalSize(selected); lack > 0 && newest.size >= lack {
+		selected = append(selected, newest) // only this keeps writes from being refused
 	}
-	p.used += incoming - totalSize(doomed)
-	return s.discard(doomed, spare)
+	p.used += incoming - totalSize(selected)
+	return s.discard(selected, spare)
 }
 
 // oldestHistory selects files until no bytes are missing. It takes from the logs or from the old backups, whichever are larger, so that a
 // busy log does not displace small backups. Log segments after the newest backup go together, because a gap would make the rest useless.
-func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing func(removed int64) int64) (doomed []archivedFile) {
+func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing func(removed int64) int64) (selected []archivedFile) {
 	for {
-		lack, logBytes, backupBytes := missing(totalSize(doomed)), totalSize(logs), totalSize(backups)
+		lack, logBytes, backupBytes := missing(totalSize(selected)), totalSize(logs), totalSize(backups)
 		switch {
 		case lack <= 0 || logBytes+backupBytes <= min(lack/100, minGain):
-			return doomed
+			return selected
 		case len(logs) == 0 || (backupBytes > logBytes && logs[0].last > backups[0].last):
-			doomed, backups = append(doomed, backups[0]), backups[1:]
+			selected, backups = append(selected, backups[0]), backups[1:]
 		case logs[0].last > newest:
 			slices.Reverse(logs) // a crash then leaves no gap
-			doomed, logs = append(doomed, logs...), nil
+			selected, logs = append(selected, logs...), nil
 		default:
-			doomed, logs = append(doomed, logs[0]), logs[1:]
+			selected, logs = append(selected, logs[0]), logs[1:]
 		}
 	}
 }
@@ -134,10 +143,6 @@ func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing f
 // removable returns this ensemble's archived log segments and scheduled backups, oldest first. It needs no leader, because a full disk may
 // be the reason why there is none.
 func (s *Schedule) removable() (logs, backups []archivedFile, err error) {
-	if text, err := disk.ReadSmallFile(s.o.FS, bucket.Join(s.o.Dir, shortenedName), 32); err == nil && !s.space.listed {
-		ms, _ := strconv.ParseInt(string(text), 10, 64) // 0 if the file is damaged
-		s.space.shortenedAt.Store(ms)
-	}
 	_, h, err := s.open(s.o.FS, &s.space.cache)
 	if err != nil {
 		return nil, nil, err
@@ -162,19 +167,23 @@ func (s *Schedule) discard(files []archivedFile, spare int64) error {
 		return nil
 	}
 	for _, f := range files {
+		s.skipUpto(f.last)
+	}
+	s.noteShortened() // in case of a crash; it is repeated below, because the disk may be full
+	for _, f := range files {
 		if err := disk.RemoveIfExists(s.o.FS, f.path); err != nil {
 			s.space.listed = false
 			return fmt.Errorf("free disk space for the data: %w", err)
 		}
-		s.skipUpto(f.last)
 	}
 	s.o.Log.Warn().Int("files", len(files)).Int64("bytes", totalSize(files)).
 		Msg("removed the oldest backups or archived logs, because the data needs the disk space")
 	target := spare + totalSize(files)
-	for now, _ := s.spare(); now < target; {
+	for now, _, _ := s.spare(); now < target; {
 		time.Sleep(freeingInterval)
 		before := now
-		if now, _ = s.spare(); now <= before {
+		now, _, _ = s.spare()
+		if now <= before {
 			break
 		}
 	}
@@ -182,17 +191,17 @@ func (s *Schedule) discard(files []archivedFile, spare int64) error {
 	return nil
 }
 
-// admitSegment makes room for the copy of a log segment that ends at a zxid. The error matches errNoRoom if the segment must be skipped.
+// admitSegment makes room for the copy of a log segment that ends at a zxid. The error matches errNoSpace if the segment must be skipped.
 func (s *Schedule) admitSegment(size int64, last, newestBackup messages.Zxid) error {
 	if s.cut() > newestBackup {
-		return errNoRoom
+		return errNoSpace
 	}
-	err := s.makeRoom(size)
-	if errors.Is(err, errNoRoom) {
+	err := s.freeSpaceFor(size)
+	if errors.Is(err, errNoSpace) {
 		s.skipUpto(last)
 		s.noteShortened()
 	} else if err == nil && s.cut() > newestBackup {
-		err = errNoRoom // the preceding segments have been removed
+		err = errNoSpace // the preceding segments have been removed
 	}
 	return err
 }
@@ -211,10 +220,31 @@ func (s *Schedule) noteShortened() {
 	defer s.space.noting.Unlock()
 	ms := s.o.Now().UnixMilli()
 	s.space.shortenedAt.Store(ms)
-	_ = bucket.WriteFile(s.o.FS, s.o.Dir, shortenedName, strconv.AppendInt(nil, ms, 10)) // without it, a restart ends the finding early
+	_ = bucket.WriteFile(s.o.FS, s.o.Dir, s.shortenedName(), fmt.Appendln(nil, ms, s.space.cut.Load())) // only a restart needs it
 }
 
-// Shortened returns when history was last given up for lack of disk space. ok is false unless retention would still keep that history.
+func (s *Schedule) shortenedName() string {
+	return shortenedPrefix + ownerOf(s.o.Store.EnsembleID(), s.o.Store)
+}
+
+// readShortened adopts the values that noteShortened has written before a restart or on another member. applied is Place.Upto.
+func (s *Schedule) readShortened(applied messages.Zxid) {
+	if bucket.IsURL(s.o.Dir) {
+		return
+	}
+	var ms int64
+	var cut uint64
+	text, _ := disk.ReadSmallFile(s.o.FS, bucket.Join(s.o.Dir, s.shortenedName()), 64)
+	_, _ = fmt.Sscan(string(text), &ms, &cut) // both stay 0 if the file is missing or damaged
+	if old := s.space.shortenedAt.Load(); ms > old {
+		s.space.shortenedAt.CompareAndSwap(old, ms)
+	}
+	if applied != lineage.Unlimited && messages.Zxid(cut) <= applied {
+		s.skipUpto(messages.Zxid(cut))
+	}
+}
+
+// Shortened returns when history was last removed or lost. ok is false unless retention would still keep that history.
 func (s *Schedule) Shortened() (at time.Time, ok bool) {
 	ms := s.space.shortenedAt.Load()
 	kept := max(s.o.Keep.Age, time.Duration(s.o.Keep.Count)*cmp.Or(s.o.Every.Interval, 24*time.Hour))

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 	"strings"
@@ -12,7 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/messages"
 	file "github.com/troupekeeper/troupe/persistence/backup"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/members"
@@ -52,19 +52,39 @@ func TestAvailableMemory(t *testing.T) {
 	}
 }
 
-// almostFull is a file system on which a restore may use 100 bytes.
-type almostFull struct{ disk.FS }
+// onRead is an empty reader that calls a function.
+type onRead func()
 
-func (almostFull) Free(string) (int64, error) { return spareBytes + 100, nil }
+func (f onRead) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
 
-func TestUploadOfUnknownSizeDoesNotFillTheDisk(t *testing.T) {
-	s := New(Options{FS: almostFull{disktest.New(t, "/d")}, Dir: "/d", Members: members.New(members.Options{})})
-	if _, err := s.receive("/d/fits", strings.NewReader(strings.Repeat("x", 100))); err != nil {
-		t.Error(err)
+// The second upload arrives in the middle of the first. Each has its own file, and there is space for only one of them.
+func TestUploadsShareTheFreeSpace(t *testing.T) {
+	const size = 4 << 20
+	memory := disktest.New(t, "/d")
+	memory.Capacity = spareBytes + size + size/4
+	s := New(Options{FS: memory, Dir: "/d", Members: members.New(members.Options{})})
+	upload := func(body io.Reader, received func()) error {
+		_, err := s.source(t.Context(), &Request{}, &members.Request{Body: body}, func(string) error {
+			received()
+			return io.ErrClosedPipe
+		})
+		return err
 	}
-	body := strings.NewReader(strings.Repeat("x", 1000))
-	if _, err := s.receive("/d/large", body); err == nil || statusOf(err) != http.StatusInsufficientStorage || body.Len() == 0 {
-		t.Errorf("%v, with %d bytes unread", err, body.Len())
+	half, files := strings.Repeat("x", size/2), 0
+	second := onRead(func() {
+		_ = upload(strings.NewReader("x"), func() {
+			names, _ := memory.ReadDir("/d")
+			files = len(names)
+			_, _ = s.receive("/d/other", strings.NewReader(half))
+		})
+	})
+	rest := strings.NewReader(half)
+	err := upload(io.MultiReader(strings.NewReader(half), second, rest), func() {})
+	if files != 2 || statusOf(err) != http.StatusInsufficientStorage || rest.Len() == 0 {
+		t.Errorf("%v, with %d files and %d bytes unread", err, files, rest.Len())
 	}
 }
 

@@ -99,21 +99,20 @@ func (s *Service) fromArchive(ctx context.Context, q *Request) (*source, error) 
 	return &source{tree: state.Tree, info: file.Of(state.Tree.Summary(), when.Time, s.o.Release, "")}, nil
 }
 
-// receive writes a backup to a file and returns its hash. It stops before the disk is full, because a caller need not announce the size.
+// receive writes a backup to a file and returns its hash. It checks the free space for each chunk, because a caller need not announce the
+// size, and other uploads may use the same space.
 func (s *Service) receive(name string, body io.Reader) (sum uint64, err error) {
-	free, err := s.o.FS.Free(s.o.Dir)
-	if err != nil {
-		return 0, err
-	}
 	f, err := disk.CreateFresh(s.o.FS, name)
 	if err != nil {
 		return 0, err
 	}
-	hash, limited := xxhash.New(), &io.LimitedReader{R: body, N: max(free-spareBytes, 0) + 1}
-	_, err = io.CopyBuffer(io.MultiWriter(&disk.SteadyWriter{File: f}, hash), limited, make([]byte, 256<<10))
-	if err == nil && limited.N == 0 {
-		err = problem(http.StatusInsufficientStorage, fmt.Errorf("%s has %s free, which is not enough for the uploaded backup: free up disk "+
-			"space on the leader, server %d", s.o.Dir, messages.FormatSize(free), s.o.Members.Self()))
+	hash, buffer := xxhash.New(), make([]byte, 256<<10)
+	out := io.MultiWriter(&disk.SteadyWriter{File: f}, hash)
+	for n := int64(len(buffer)); err == nil && n == int64(len(buffer)); {
+		n, err = io.CopyBuffer(out, io.LimitReader(body, n), buffer)
+		if err == nil {
+			err = s.checkFreeSpace(0)
+		}
 	}
 	return hash.Sum64(), errors.Join(err, f.Close())
 }

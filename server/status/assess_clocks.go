@@ -8,7 +8,8 @@ import (
 // maxClockDifference is how far a member's clock may be from the others. It is well above the error of the measurement, callTimeout.
 const maxClockDifference = 10 * time.Second
 
-// clocks adds a finding for each member whose clock differs from the median of all clocks.
+// clocks adds a finding for each member whose clock differs from the median of all clocks. An even number of clocks has two medians, and
+// the more distant one counts, because either half may be wrong.
 func (a *assessment) clocks() {
 	var offsets []time.Duration
 	for _, m := range a.Members {
@@ -22,6 +23,9 @@ func (a *assessment) clocks() {
 			continue
 		}
 		difference, direction := *m.Facts.clockOffset-offsets[(len(offsets)-1)/2], "ahead of"
+		if difference <= 0 {
+			difference = *m.Facts.clockOffset - offsets[len(offsets)/2]
+		}
 		if difference < 0 {
 			direction = "behind"
 		}

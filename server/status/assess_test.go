@@ -135,6 +135,9 @@ func TestFindings(t *testing.T) {
 		{"a wrong clock on the queried server", three, func(w *world) {
 			w.facts(1).clockOffset, w.facts(2).clockOffset, w.facts(3).clockOffset = new(-time.Hour), new(time.Duration(0)), new(-time.Hour)
 		}, Degraded, "degraded clocks_differ 2", "ahead of the other members"},
+		{"two clocks that differ", three, func(w *world) {
+			w.facts(1).clockOffset, w.facts(2).clockOffset = new(-time.Hour), new(time.Duration(0))
+		}, Degraded, "degraded clocks_differ 1, degraded clocks_differ 2", "the other members"},
 		{"a slow response, and a member without a time", three, func(w *world) {
 			w.facts(1).clockOffset, w.facts(2).clockOffset = new(-callTimeout), new(time.Duration(0))
 		}, OK, "", ""},

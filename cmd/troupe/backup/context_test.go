@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/restore"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -61,7 +62,7 @@ func TestDirectoriesOfOtherPrograms(t *testing.T) {
 	}
 	fail(t, "ClickHouse Keeper", "list", create("snapshot_1.bin"))
 	fail(t, "or an export", "restore", create("version-2"), "--dry-run")
-	if err := checkNotKeeper(t.Context(), create("snapshot_1.bin", "version-2", "a.backup")); err != nil {
+	if err := checkNotKeeper(disk.OSFS{}, create("snapshot_1.bin", "version-2", "a.backup")); err != nil {
 		t.Errorf("a directory that also has backups: %v", err)
 	}
 }

@@ -44,11 +44,10 @@ func checkLocation(name string) error {
 }
 
 // checkNotKeeper returns an error if a local file or directory holds the data of ClickHouse Keeper or ZooKeeper, and no backups.
-func checkNotKeeper(ctx context.Context, name string) error {
+func checkNotKeeper(fsys disk.FS, name string) error {
 	if bucket.IsURL(name) {
 		return nil
 	}
-	fsys := bucket.MountForReading(ctx, disk.OSFS{}, name)
 	names, _ := fsys.ReadDir(name) // empty unless it is a directory
 	if slices.ContainsFunc(names, func(file string) bool { return strings.HasSuffix(file, archive.Suffix) }) {
 		return nil
@@ -67,9 +66,8 @@ func isDirectory(ctx context.Context, name string) (bool, error) {
 	if bucket.IsURL(name) {
 		return bucket.IsDir(ctx, name)
 	}
-	fsys := bucket.MountForReading(ctx, disk.OSFS{}, name)
-	info, _ := fsys.Stat(name) // opening the file reports the error
-	return name != "-" && info.IsDir, bucket.Failure(fsys)
+	info, _ := disk.OSFS{}.Stat(name) // opening the file reports the error
+	return name != "-" && info.IsDir, nil
 }
 
 // addEnsembleFlag adds the flag that selects one of the ensembles that share a directory.

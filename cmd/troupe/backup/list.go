@@ -78,14 +78,15 @@ func catalogSource(
 		return nil, err
 	}
 	directory := !strings.HasSuffix(args[0], archive.Suffix)
+	fsys := bucket.MountForReading(ctx, disk.OSFS{}, args[0])
 	if !bucket.IsURL(args[0]) {
-		stat, err := bucket.MountForReading(ctx, disk.OSFS{}, args[0]).Stat(args[0])
+		stat, err := fsys.Stat(args[0])
 		if err != nil {
 			return nil, fmt.Errorf("list backups: %w", err)
 		}
 		directory = stat.IsDir
 	}
-	if err := checkNotKeeper(ctx, args[0]); err != nil {
+	if err := checkNotKeeper(fsys, args[0]); err != nil {
 		return nil, err
 	}
 	if !directory {

@@ -37,6 +37,9 @@ func TestRebuildFromTheStatus(t *testing.T) {
 		must[messages.Stat](t)(c.Set(t.Context(), "/app", nil, -1))
 	}
 	lost.Stop()
+	between := start() // the service has restarted by itself, and the operator then starts over
+	succeed(t, "save", filepath.Join(dir, "empty.backup"), "--admin", between.AdminAddress())
+	between.Stop()
 
 	empty := start()
 	const finding = `"code":"backup_not_restored","severity":"degraded"`

@@ -102,7 +102,7 @@ func (r *restoreRun) selectListed(ctx context.Context, openErr error) error {
 
 // rebuild reconstructs a state from the directory in the argument, and converts it into a backup in memory.
 func (r *restoreRun) rebuild(ctx context.Context, when archive.When) error {
-	if err := checkNotKeeper(ctx, r.file); err != nil {
+	if err := checkNotKeeper(disk.OSFS{}, r.file); err != nil {
 		return err
 	}
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), logInterval)

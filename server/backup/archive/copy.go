@@ -8,8 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"sync"
-	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -29,9 +27,6 @@ type Copier struct {
 	pause   int64         // the number of calls that must pass before its next upload
 }
 
-// maxHold limits how long the copying to a directory keeps the server from purging its log, because a hung share must not fill the disk.
-const maxHold = time.Minute
-
 // currentBytesPerCopy limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
 const currentBytesPerCopy = 4 << 20
 
@@ -48,9 +43,7 @@ const currentBytesPerCopy = 4 << 20
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	p = p.mounted()
 	if !bucket.IsURL(p.Backups) {
-		release := sync.OnceFunc(p.Store.Hold())
-		defer release()
-		defer time.AfterFunc(maxHold, release).Stop()
+		defer lineage.HoldBriefly(p.Store)() // a hung share must not fill the disk
 	}
 	h, err := p.open(&c.cache)
 	if err != nil {

@@ -49,7 +49,11 @@ func TreeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	}
 	defer lineage.Hold(p.Store, p.Backups)()
 	local := p.FS
-	p.FS = bucket.MountForReading(ctx, local, p.Backups)
+	if p.Store != nil {
+		p.FS = bucket.MountForReading(ctx, local, p.Backups)
+	} else { // there are no other files to fall back on, so a slow directory is worth waiting for
+		p.FS = bucket.Mount(ctx, local, p.Backups)
+	}
 	s, err := treeAt(ctx, p, when, progress)
 	failure := bucket.Failure(p.FS)
 	if failure == nil {

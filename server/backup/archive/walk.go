@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -97,20 +98,25 @@ func (w *walker) next(ctx context.Context) (*step, error) {
 // look in the wrong part of the history.
 const maxClockSkew = 10 * time.Minute
 
+// maxClockFault is how long the search follows timestamps that have jumped past its time, to see whether they jump back.
+const maxClockFault = time.Hour
+
 // find returns the zxid that was current at the given time: the transaction just before the first one with a later timestamp. The
-// result newest is true if there is no later transaction. Timestamps in the future come from a wrong clock, and do not end the search.
+// result newest is true if there is no later transaction. Timestamps that are in the future, or that jump ahead and then back, come from a
+// wrong clock and do not end the search.
 func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, newest bool, err error) {
-	from := -1
-	for i := range w.line.Bases {
-		if !w.line.Bases[i].Time.After(at.Add(-maxClockSkew)) || from < 0 && !w.line.Bases[i].Time.After(at) {
+	future := max(time.Now().UnixMilli(), at.UnixMilli()) + maxClockSkew.Milliseconds()
+	bases, from := withoutBackdated(w.line.Bases, future), -1
+	for i, b := range bases {
+		if !b.Time.After(at.Add(-maxClockSkew)) || (from < 0 && !b.Time.After(at)) {
 			from = i
 		}
 	}
 	if from < 0 {
 		return 0, false, w.tooOld("from that time")
 	}
-	w.log.MoveTo(w.line.Bases[from].Zxid)
-	future := max(time.Now().UnixMilli(), at.UnixMilli()) + maxClockSkew.Milliseconds()
+	w.log.MoveTo(bases[from].Zxid)
+	reached := bases[from].Time.Add(-maxClockSkew).UnixMilli() // the time of the state at zxid
 	for postdated := false; ; {
 		if !postdated {
 			zxid = w.log.At()
@@ -121,30 +127,49 @@ func (w *walker) find(ctx context.Context, at time.Time) (zxid messages.Zxid, ne
 		case errors.Is(err, io.EOF):
 			return zxid, !postdated, nil
 		case errors.As(err, &gap):
-			b := w.beyond(w.log.At(), at)
-			if b == nil {
+			i := slices.IndexFunc(bases, func(b lineage.Base) bool { return b.Zxid > w.log.At() && !b.Time.After(at) })
+			if i < 0 {
 				return 0, false, err
 			}
-			w.log.MoveTo(b.Zxid)
+			w.log.MoveTo(bases[i].Zxid)
 			postdated = false
 		case err != nil:
 			return 0, false, err
-		case s.timeMs() > at.UnixMilli() && s.timeMs() <= future:
-			return zxid, false, nil
+		case s.timeMs() > future:
+			postdated = true
+		case s.timeMs() <= at.UnixMilli():
+			postdated, reached = false, max(reached, s.timeMs())
+		case w.jumpsBack(ctx, s.timeMs(), reached, at.UnixMilli()):
+			postdated = false
 		default:
-			postdated = s.timeMs() > future
+			return zxid, false, ctx.Err()
 		}
 	}
 }
 
-// beyond returns the first snapshot or backup that has a higher zxid and was taken no later than the given time, or nil.
-func (w *walker) beyond(zxid messages.Zxid, at time.Time) *lineage.Base {
-	for i := range w.line.Bases {
-		if b := &w.line.Bases[i]; b.Zxid > zxid && !b.Time.After(at) {
-			return b
+// jumpsBack follows a step with the time ahead, and reports whether a later step has a time between from and to, which shows that the
+// clock was wrong. The walker is then at that step. Times are in Unix milliseconds.
+func (w *walker) jumpsBack(ctx context.Context, ahead, from, to int64) bool {
+	for ahead-to > maxClockSkew.Milliseconds() {
+		s, err := w.next(ctx)
+		if err != nil || s.timeMs() > ahead+maxClockFault.Milliseconds() {
+			return false
+		}
+		if s.timeMs() <= to {
+			return s.timeMs() >= from
 		}
 	}
-	return nil
+	return false
+}
+
+// withoutBackdated omits the bases that are dated long before one with a lower zxid, because a clock was behind. The time of a snapshot
+// is only that of its file, and does not count against a backup. Times after future, in Unix milliseconds, do not count at all.
+func withoutBackdated(bases []lineage.Base, future int64) []lineage.Base {
+	return slices.DeleteFunc(slices.Clone(bases), func(b lineage.Base) bool {
+		return slices.ContainsFunc(bases, func(a lineage.Base) bool {
+			return a.Zxid < b.Zxid && (a.Backup || !b.Backup) && a.Time.UnixMilli() <= future && a.Time.Sub(b.Time) > maxClockSkew
+		})
+	})
 }
 
 // timeLayout includes the time zone, because the reader may be in a different one.

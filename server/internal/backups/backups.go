@@ -85,7 +85,7 @@ func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Fin
 	return []feature.Finding{f}
 }
 
-// shortened reports that backups or archived logs have given way to the data.
+// shortened reports that backups or archived logs have given way to the data, or that a log was purged before it was copied.
 func shortened(schedule *backup.Schedule) []feature.Finding {
 	at, ok := schedule.Shortened()
 	if !ok {
@@ -93,8 +93,9 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 	}
 	return []feature.Finding{{
 		Code: "backup_history_shortened", Next: "troupe backup list",
-		Text: "the backup history was shortened at " + stamp(at) + ": old backups or logs were removed to leave disk space for the " +
-			"data; enlarge the disk or move backup.dir",
+		Text: "the backup history was shortened at " + stamp(at) + ": either old backups or logs were removed to leave disk space " +
+			"for the data (enlarge the disk or move backup.dir), or the server purged log files before they were copied (keep more " +
+			"snapshots or use a faster backup.dir)",
 	}}
 }
 

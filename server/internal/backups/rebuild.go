@@ -15,32 +15,56 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// recentLoss is how long the backups of an earlier ensemble degrade the status of an ensemble in which clients have created nodes.
-const recentLoss = 7 * 24 * time.Hour
+const (
+	// recentLoss is how long the backups of an earlier ensemble are reported by an ensemble in which clients have created nodes.
+	recentLoss = 7 * 24 * time.Hour
+	// maxSystemNodes is the number of nodes in an empty ensemble that has stored users and limits.
+	maxSystemNodes = 8
+	// sampledNodes limits the top-level nodes that are searched for the oldest creation time.
+	sampledNodes = 1000
+)
+
+// ensemble describes this ensemble for a comparison with the backups of others.
+type ensemble struct {
+	id          messages.EnsembleID
+	members     messages.Membership
+	since       time.Time // it has been running since this time or longer
+	systemNodes uint64    // a backup with more nodes has data of clients
+}
 
 // notRestored reports that this ensemble started empty next to the backups of another one, which it may have replaced. That is certain
 // enough to degrade the status if the two have a member address in common, or if an empty standalone server follows a standalone server.
 func notRestored(env *command.Environment, listed []file.Info) []feature.Finding {
-	view, id := env.View(), env.Store.EnsembleID()
-	if view == nil || id == 0 {
+	view, id, now := env.View(), env.Store.EnsembleID(), time.UnixMilli(env.Runtime.Clock.WallMs())
+	if view == nil || id == 0 || !slices.ContainsFunc(listed, func(b file.Info) bool { return b.Ensemble != id }) {
 		return nil
 	}
+	status, _ := env.Ensemble()
+	own := ensemble{id: id, members: status.Members, since: now}
 	var restored, empty bool
-	view.Tree.ReadSystem(func(t *tree.Tree) {
+	view.Tree.Read(func(t *tree.Tree) {
 		root, _ := t.LookupString(messages.RootPath)
 		quota, _ := t.LookupString(messages.QuotaPath) // a restore sets the mzxid of every node, and clients do not write to this one
 		restored, empty = t.ForkPoint() != 0 || persistence.IsRestore(quota.Mzxid()), root.NumChildren() == 1
+		own.systemNodes = uint64(min(t.Summary().Nodes, maxSystemNodes))
+		left := sampledNodes
+		root.Children(func(n tree.Node) bool { // the nodes may be older than the backups that retention has left
+			if ms := n.Stat().Ctime; ms != 0 && ms < own.since.UnixMilli() && string(n.Name()) != messages.SystemPath[1:] {
+				own.since = time.UnixMilli(ms)
+			}
+			left--
+			return left > 0
+		})
 	})
-	status, _ := env.Ensemble()
-	earlier, sameMembers := predecessor(listed, id, status.Members)
-	if restored || earlier.Ensemble == 0 {
+	earlier, sameMembers := predecessor(listed, own, now)
+	if restored || earlier.Ensemble == 0 || now.Sub(own.since) > recentLoss {
 		return nil
 	}
 	dir := env.Config.Backup.Dir
 	if full, err := filepath.Abs(dir); err == nil && !bucket.IsURL(dir) {
 		dir = full
 	}
-	recent := time.UnixMilli(env.Runtime.Clock.WallMs()).Sub(earlier.Time) < recentLoss
+	recent := now.Sub(earlier.Time) < recentLoss
 	return []feature.Finding{{
 		Code: "backup_not_restored", Degraded: sameMembers && (empty || (recent && earlier.Members != "")),
 		Text: fmt.Sprintf("this ensemble started empty, but backup.dir has backups of ensemble %v until %s; if that one has lost its disks, "+
@@ -49,21 +73,32 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 	}}
 }
 
-// predecessor returns the newest backup of the ensemble that the one with the given id and members has most likely replaced, or the zero
-// value. An ensemble with other members does not count if it has saved a backup since this one's first, because it is still running.
-func predecessor(listed []file.Info, id messages.EnsembleID, members messages.Membership) (found file.Info, sameMembers bool) {
-	first := slices.IndexFunc(listed, func(b file.Info) bool { return b.Ensemble == id })
-	running := map[messages.EnsembleID]bool{}
-	for _, b := range listed {
-		running[b.Ensemble] = running[b.Ensemble] || (first >= 0 && b.Time.After(listed[first].Time))
+// predecessor returns the newest backup of the ensemble that this one has most likely replaced, or the zero value. It prefers an ensemble
+// with data of clients, then one with the same members, then the latest. An ensemble that has run alongside this one does not count.
+// listed is sorted by zxid.
+func predecessor(listed []file.Info, own ensemble, now time.Time) (found file.Info, sameMembers bool) {
+	if i := slices.IndexFunc(listed, func(b file.Info) bool { return b.Ensemble == own.id }); i >= 0 && listed[i].Time.Before(own.since) {
+		own.since = listed[i].Time
 	}
+	excluded := map[messages.EnsembleID]bool{0: true, own.id: true}
 	for _, b := range listed {
-		same := shareAddress(b.Members, members)
-		if b.Ensemble == 0 || b.Ensemble == id || (running[b.Ensemble] && (!same || b.Members == "")) {
+		excluded[b.Ensemble] = excluded[b.Ensemble] || (b.Time.After(own.since) && !b.Time.After(now))
+	}
+	best := -1
+	for _, b := range slices.Backward(listed) {
+		if excluded[b.Ensemble] {
 			continue
 		}
-		if (same && !sameMembers) || (same == sameMembers && b.Time.After(found.Time)) {
-			found, sameMembers = b, same
+		excluded[b.Ensemble] = true // its other backups are older
+		rank, same := 0, shareAddress(b.Members, own.members)
+		if b.Nodes > own.systemNodes {
+			rank = 2
+		}
+		if same {
+			rank++
+		}
+		if rank > best || (rank == best && b.Time.After(found.Time)) {
+			found, sameMembers, best = b, same, rank
 		}
 	}
 	return found, sameMembers

@@ -17,7 +17,11 @@ func TestPredecessor(t *testing.T) {
 	backup := func(id messages.EnsembleID, members string, at int64) file.Info {
 		return file.Info{Ensemble: id, Members: members, Time: time.Unix(at, 0)}
 	}
-	own := backup(1, here, 10)
+	withData := func(b file.Info) file.Info {
+		b.Nodes = 5
+		return b
+	}
+	own, now := backup(1, here, 10), time.Unix(20, 0)
 	for _, c := range []struct {
 		name   string
 		listed []file.Info
@@ -28,8 +32,11 @@ func TestPredecessor(t *testing.T) {
 		{"the same hosts, twice", []file.Info{own, backup(2, here, 5), backup(3, here, 1), backup(4, elsewhere, 9)}, 2, true},
 		{"other hosts", []file.Info{own, backup(2, elsewhere, 5)}, 2, false},
 		{"a neighbor that is running", []file.Info{own, backup(2, elsewhere, 5), backup(2, elsewhere, 15)}, 0, false},
+		{"a running neighbor with the same names", []file.Info{own, backup(2, here, 5), backup(2, here, 15)}, 0, false},
+		{"a postdated backup", []file.Info{own, backup(2, elsewhere, 5), backup(2, elsewhere, 99)}, 2, false},
+		{"an empty ensemble in between", []file.Info{backup(3, here, 7), own, withData(backup(2, here, 5))}, 2, true},
 	} {
-		if got, same := predecessor(c.listed, 1, members); got.Ensemble != c.want || same != c.same {
+		if got, same := predecessor(c.listed, ensemble{1, members, now, 4}, now); got.Ensemble != c.want || same != c.same {
 			t.Errorf("%s: ensemble %v, same members %v", c.name, got.Ensemble, same)
 		}
 	}

@@ -62,8 +62,8 @@ type Base struct {
 	Backup bool      // false for one of the server's snapshots
 }
 
-// maxBucketHold limits how long a reader of a bucket keeps a server from purging its own files.
-const maxBucketHold = time.Minute
+// briefHold is how long HoldBriefly keeps a server from purging its own files.
+const briefHold = time.Minute
 
 // Hold keeps the files of a store, which may be nil, from being purged until release is called. If the backup directory is a bucket,
 // the hold expires, because a slow store must not fill the disk. The reader then continues with the archived copies, or reports a gap.
@@ -71,12 +71,16 @@ func Hold(store *persistence.Store, dir string) (release func()) {
 	if store == nil {
 		return func() {}
 	}
-	release = sync.OnceFunc(store.Hold())
-	if !bucket.IsURL(dir) {
-		return release
+	if bucket.IsURL(dir) {
+		return HoldBriefly(store)
 	}
-	expire := release
-	timer := time.AfterFunc(maxBucketHold, expire)
+	return sync.OnceFunc(store.Hold())
+}
+
+// HoldBriefly is like Hold, but always expires.
+func HoldBriefly(store *persistence.Store) (release func()) {
+	expire := sync.OnceFunc(store.Hold())
+	timer := time.AfterFunc(briefHold, expire)
 	return func() { timer.Stop(); expire() }
 }
 
