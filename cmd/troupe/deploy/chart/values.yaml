@@ -332,7 +332,7 @@ scaleDownJob:
   resources: {}
   # Keep this below Helm's --timeout, so that a pending Job cannot start after Helm has given up.
   activeDeadlineSeconds: 290
-  # Run the Job before a rollback. The deployer must be allowed to create Jobs and to list ResourceQuotas.
+  # Run the Job before a rollback. The deployer must be allowed to create Jobs and to list ResourceQuotas and LimitRanges.
   rollback: true
   # During a rollback, a Role lets the service account read pods and claims, and delete this release's StatefulSet, pods and Job.
   # Set this to false if the deployer may not create Roles, as with Kubernetes' role edit.

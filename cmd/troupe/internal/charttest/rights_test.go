@@ -4,6 +4,8 @@ package charttest
 
 import (
 	"fmt"
+	"net/http"
+	"os"
 	"strings"
 	"testing"
 )
@@ -14,13 +16,43 @@ func (r *release) hooks() string {
 	return mustRun(r.t, "helm", "get", "hooks", "zk", "--namespace", r.namespace)
 }
 
+// deployer is the flag that makes Helm act as the user of grantEdit.
+const deployer = "--kube-as-user=deployer"
+
+// grantEdit gives the deployer the two parts of Kubernetes' role edit.
+func (r *release) grantEdit() {
+	r.t.Helper()
+	for _, role := range []string{"aggregate-to-edit", "aggregate-to-view"} {
+		r.kubectl("create", "rolebinding", role, "--clusterrole", "system:"+role, "--user", "deployer")
+	}
+}
+
+func TestDeployerWithoutRolesUpgradesFromReleasedChart(t *testing.T) {
+	if os.Getenv("RELEASED_CHART") == "" {
+		t.Skip("RELEASED_CHART is not set")
+	}
+	r := newRelease(t)
+	r.grantEdit()
+	r.chart = os.Getenv("RELEASED_CHART")
+	await(t, "the installation", func() error { return r.tryUpgrade("replicaCount=3", deployer) })
+	r.chart = chart
+	r.upgrade("replicaCount=3", deployer)
+	r.upgrade("replicaCount=3", deployer) // the first upgrade must not turn the check on
+	notes := mustRun(t, "helm", "get", "notes", "zk", "--namespace", r.namespace)
+	if hooks := r.hooks(); !strings.Contains(hooks, "kind: Role") || !strings.Contains(notes, "scaleDownJob.rbac=false") {
+		t.Errorf("wrong hooks or notes:\n%s\n%s", hooks, notes)
+	}
+	r.kubectl("annotate", "configmap", r.name, "troupe/check-rollback=true")
+	if err := r.tryUpgrade("replicaCount=3", deployer); !strings.Contains(fmt.Sprint(err), "set scaleDownJob.rbac=false") {
+		t.Errorf("with the check, got %v", err)
+	}
+	r.upgrade("scaleDownJob.rbac=false", deployer)
+}
+
 // A deployer that could not create the hooks of a rollback learns that at the installation, and can do without them.
 func TestDeployerWithoutRoles(t *testing.T) {
 	r := newRelease(t)
-	for _, role := range []string{"aggregate-to-edit", "aggregate-to-view"} { // the two parts of the role edit
-		r.kubectl("create", "rolebinding", role, "--clusterrole", "system:"+role, "--user", "deployer")
-	}
-	const deployer = "--kube-as-user=deployer"
+	r.grantEdit()
 	await(t, "the advice to do without a Role", func() error {
 		if err := r.tryUpgrade("replicaCount=3", deployer); !strings.Contains(fmt.Sprint(err), "set scaleDownJob.rbac=false") {
 			return fmt.Errorf("got %w", err)
@@ -51,6 +83,22 @@ func TestRollbackFitsTheQuota(t *testing.T) {
 			t.Errorf("with the quota %s, the hooks are:\n%s", hard, hooks)
 		}
 		r.kubectl("delete", "quota", "team")
+	}
+}
+
+func TestRollbackJobStaysIfTheQuotaMayFit(t *testing.T) {
+	r := newRelease(t)
+	create := func(resource, name string, spec fields) {
+		object := fields{"metadata": fields{"name": name}, "spec": spec}
+		check(t, call(http.MethodPost, "/api/v1/namespaces/"+r.namespace+"/"+resource, object, nil))
+	}
+	selector := fields{"matchExpressions": []fields{{"scopeName": "PriorityClass", "operator": "In", "values": []string{"other"}}}}
+	create("resourcequotas", "scoped", fields{"hard": fields{"pods": "0"}, "scopeSelector": selector})
+	create("resourcequotas", "large", fields{"hard": fields{"limits.cpu": "1P", "memory": "1Ei", "ephemeral-storage": "1Pi"}})
+	create("limitranges", "defaults", fields{"limits": []fields{{"type": "Container", "default": fields{"cpu": "1"}}}})
+	r.upgrade("resources.limits.cpu=1,scaleDownJob.resources.limits.memory=256Mi")
+	if hooks := r.hooks(); !strings.Contains(hooks, "prepare-rollback") {
+		t.Errorf("the hooks are:\n%s", hooks)
 	}
 }
 

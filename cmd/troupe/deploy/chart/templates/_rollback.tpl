@@ -5,6 +5,15 @@
 {{- if lookup "v1" "PersistentVolumeClaim" (include "troupe.namespace" .) "" }}true{{ end -}}
 {{- end -}}
 
+{{/*
+Prints true if the deployer's rights and the quota are checked. A release that was installed without the check must remain upgradable, and
+a template cannot ask for a right without failing if it is missing.
+*/}}
+{{- define "troupe.checksRollback" -}}
+{{- $live := lookup "v1" "ConfigMap" (include "troupe.namespace" .) (include "troupe.fullname" .) -}}
+{{- if or .Release.IsInstall (dig "metadata" "annotations" "troupe/check-rollback" "" $live) }}{{ include "troupe.hasCluster" . }}{{ end -}}
+{{- end -}}
+
 {{/* The resources of a Job. A quota that makes the members limit their CPU requires the same of a Job. */}}
 {{- define "troupe.jobResources" -}}
 {{- $limits := dict "memory" "256Mi" -}}
@@ -25,14 +34,17 @@
 {{- $sum -}}
 {{- end -}}
 
-{{/* Prints the entry of a ResourceQuota that would reject the rollback Job while all members run, or nothing. */}}
+{{/*
+Prints the entry of a ResourceQuota that is certain to reject the rollback Job while all members run, or nothing. A quota with scopes may
+not apply, and the defaults of a LimitRange make the members' share of the usage unknown.
+*/}}
 {{- define "troupe.exceededQuota" -}}
 {{- $running := lookup "apps/v1" "StatefulSet" (include "troupe.namespace" .) (include "troupe.fullname" .) -}}
 {{- $exceeded := "" -}}
 {{- range $quota := (lookup "v1" "ResourceQuota" (include "troupe.namespace" .) "").items -}}
   {{- $members := (include "troupe.pod" $ | fromYaml).spec.containers -}}
   {{- $job := list (include "troupe.jobResources" $ | fromYaml) -}}
-  {{- $applies := not (regexMatch `"(Terminating|BestEffort)"` (toJson $quota.spec)) -}}
+  {{- $applies := not (or $quota.spec.scopes $quota.spec.scopeSelector) -}}
   {{- range $key, $hard := $quota.spec.hard -}}
     {{- if and $applies (regexMatch `^(count/jobs\.batch|(count/)?pods|((requests|limits)\.)?(cpu|memory|ephemeral-storage))$` $key) -}}
       {{- $member := include "troupe.quotaUse" (list $members $key) | float64 -}}
@@ -40,8 +52,9 @@
       {{- $before := include "troupe.quotaUse" (list (dig "spec" "template" "spec" "containers" list $running) $key) -}}
       {{- $used := dig "status" "used" $key 0 $quota | include "troupe.quantity" -}}
       {{- $others := dig "status" "replicas" 0 $running | mulf $before | subf $used | maxf 0 -}}
-      {{- $total := mulf $member $.Values.replicaCount | addf $others $own -}}
-      {{- $missing := and $member (not $own) (regexMatch "cpu|memory" $key) -}}
+      {{- $defaults := and (regexMatch "cpu|memory|storage" $key) (lookup "v1" "LimitRange" (include "troupe.namespace" $) "").items -}}
+      {{- $total := mulf $member $.Values.replicaCount | addf (empty $defaults | ternary $others 0) $own -}}
+      {{- $missing := and $member (not $own) (not $defaults) (regexMatch "cpu|memory" $key) -}}
       {{- if or $missing (and $own (gt $total (include "troupe.quantity" $hard | float64))) -}}
         {{- $exceeded = printf "%s in the ResourceQuota %s" $key $quota.metadata.name -}}
       {{- end -}}
@@ -53,7 +66,14 @@
 
 {{/* Prints true if this revision has a rollback Job. A lookup without permission fails, and its error quotes the name. */}}
 {{- define "troupe.hasRollbackJob" -}}
-{{- if ne (toString .Values.scaleDownJob.rollback) "false" -}}
+{{- if eq (toString .Values.scaleDownJob.rollback) "false" -}}
+{{- else if not (include "troupe.checksRollback" .) -}}
+  {{- if and (include "troupe.hasCluster" .) (dig "rbac" true .Values.scaleDownJob) -}}
+    {{- include "troupe.warn" (list . (print "a rollback creates a Role, and your right to do so was not checked. If you lack it, as with "
+      "the role edit, set scaleDownJob.rbac=false, and pass --no-hooks to roll back to a revision without that value")) -}}
+  {{- end -}}
+  true
+{{- else -}}
   {{- $namespace := include "troupe.namespace" . -}}
   {{- $_ := lookup "batch/v1" "Job" $namespace "a rollback needs a Job; to do without, set scaleDownJob.rollback=false" -}}
   {{- with include "troupe.exceededQuota" . -}}

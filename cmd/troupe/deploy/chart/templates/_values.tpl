@@ -72,7 +72,8 @@
 
 {{/* Prints a Kubernetes quantity as a number. */}}
 {{- define "troupe.quantity" -}}
-{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 -}}
+{{- $units := dict "n" 1e-9 "u" 1e-6 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18
+  "Ki" 0x400 "Mi" 0x100000 "Gi" 0x40000000 "Ti" 0x10000000000 "Pi" 0x4000000000000 "Ei" 0x1000000000000000 -}}
 {{- $unit := regexFind "[A-Za-z]*$" (toString .) -}}
 {{- if and $unit (not (hasKey $units $unit)) }}{{ fail (printf "invalid quantity %v in resources: use a unit such as Mi or Gi" .) }}{{ end -}}
 {{- mulf (toString . | trimSuffix $unit) (get $units $unit | default 1) -}}

@@ -57,7 +57,7 @@ spec:
 {{- end }}
 {{- if $rbac }}
 {{- /* An installation and an upgrade create and delete the Role too, which proves that the deployer may grant its rights. */}}
-{{- $events := print (include "troupe.hasCluster" . | empty | ternary "" "pre-install,pre-upgrade,") "pre-rollback" }}
+{{- $events := print (include "troupe.checksRollback" . | empty | ternary "" "pre-install,pre-upgrade,") "pre-rollback" }}
 {{- $annotations := merge (dict "helm.sh/hook" $events "helm.sh/hook-weight" "-1") $cleanup }}
 {{- $metadata := include "troupe.metadata" (dict "root" . "name" (print $name "-rollback") "component" "scale-down" "annotations" $annotations) }}
 ---
