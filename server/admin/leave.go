@@ -34,16 +34,12 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this server is standalone: there is no ensemble to leave", http.StatusConflict)
 		return
 	}
-	before := a.env.Board.Status().Members
 	var m messages.Membership
 	var err error
 	if host == "" {
 		m, err = join.Remove(r.Context(), a.env.Members, id)
 	} else {
-		id, m, err = join.RemoveHost(r.Context(), a.env.Members, before, host)
-	}
-	if now := a.env.Board.Status(); err != nil && now.Leader != 0 && wasRemoved(id, before, now.Members) {
-		m, err = now.Members, nil // a leader failed after it had proposed the removal, and its successor found nothing to remove
+		id, m, err = join.RemoveHost(r.Context(), a.env.Members, a.env.Board.Status().Members, host)
 	}
 	by := access.CallerOf(r.Context())
 	a.env.Audit.Operator(by.IDs, by.Address, "leave", err != nil)
@@ -53,10 +49,4 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	none := []messages.ServerID{}
 	a.writeJSON(w, http.StatusOK, Left{Removed: id, Voters: append(none, m.Voters()...), Observers: append(none, m.Observers()...)})
-}
-
-func wasRemoved(id messages.ServerID, before, now messages.Membership) bool {
-	_, was := before.Member(id)
-	_, is := now.Member(id)
-	return was && !is && len(now.Members) > 0
 }

@@ -212,7 +212,7 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	case !d.Always && (!votes || len(m.Groups) > 0 || 2*n > len(voters) || len(others) < minVoters(bootstrapExpect)):
 		return nil, nil
 	case !member:
-		return nil, finalf("server %d is not a member", d.ID)
+		return nil, notMember(d.ID)
 	case d.Address != "" && d.Address != electionAddress(who):
 		return nil, finalf("server %d has moved from %s to %s and was not removed", d.ID, d.Address, electionAddress(who))
 	case len(m.Groups) > 0:

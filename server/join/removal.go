@@ -79,7 +79,7 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 	}
 	if _, member := s.Members.Member(s.ID); !member && d.ID == s.ID { // the leader accepts departures only from members
 		if d.Always {
-			return 0, m, finalf("server %d is not a member", d.ID)
+			return 0, m, notMember(d.ID)
 		}
 		return d.ID, s.Members, nil
 	}
@@ -145,14 +145,24 @@ func RemoveHost(ctx context.Context, calls *members.Calls, m messages.Membership
 	return who.ID, left, err
 }
 
+func notMember(id messages.ServerID) error { return finalf("server %d is not a member", id) }
+
 func remove(ctx context.Context, calls *members.Calls, d Departure) (left messages.Membership, err error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
+	_, wasMember := calls.Members().Member(d.ID)
+	attempts := 0
 	err = retry(ctx, func() error {
+		attempts++
 		a, err := members.Ask[Answer](ctx, calls, calls.Self(), callLeave, d)
 		switch {
 		case err != nil:
 			return err
+		case wasMember && attempts > 1 && a.Problem == notMember(d.ID).Error():
+			// A leader failed after it had proposed the removal, and its successor has committed it. This server may not have applied it yet.
+			left = calls.Members()
+			left.Members = slices.DeleteFunc(slices.Clone(left.Members), func(m messages.Member) bool { return m.ID == d.ID })
+			return nil
 		case a.Problem != "":
 			return problem{a.Problem, a.Final}
 		}

@@ -2,8 +2,11 @@ package join
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 func voters(t *testing.T, n int) messages.Membership {
@@ -105,6 +109,33 @@ func TestReplacementKeepsTheVoters(t *testing.T) {
 	}
 	if c, err := plan(3, "old", Following); err == nil {
 		t.Errorf("a replaced server takes its id back: %+v", c)
+	}
+}
+
+func TestRemovalAcrossAFailover(t *testing.T) {
+	lost := retryablef("failed to contact the leader")
+	for name, c := range map[string]struct {
+		id      messages.ServerID
+		answers []error
+		removed bool
+	}{
+		"the first attempt was committed": {3, []error{lost, notMember(3)}, true},
+		"it was removed earlier":          {3, []error{notMember(3)}, false},
+		"it never was a member":           {9, []error{lost, notMember(9)}, false},
+		"the next leader refuses":         {3, []error{lost, finalf("no healthy quorum would remain")}, false},
+	} {
+		stale := voters(t, 3)
+		calls := members.New(members.Options{Self: 1, Members: func() messages.Membership { return stale }})
+		calls.Handle(callLeave, func(_ context.Context, _ *members.Request, w io.Writer) error {
+			answer := AnswerOf(c.id, messages.Membership{}, c.answers[0])
+			c.answers = c.answers[1:]
+			return json.NewEncoder(w).Encode(answer)
+		})
+		left, err := Remove(t.Context(), calls, c.id)
+		calls.Close()
+		if (err == nil) != c.removed || (c.removed && !slices.Equal(left.Voters(), []messages.ServerID{1, 2})) {
+			t.Errorf("%s: got %v, %v", name, left.Voters(), err)
+		}
 	}
 }
 

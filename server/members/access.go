@@ -110,7 +110,7 @@ func (c *Calls) admit(ctx context.Context, caller call.Voice, m *messages.Call) 
 // A random nonce identifies the call. It travels in the Hello's incarnation field, because 0.1 members reject frames with new fields. The
 // caller confirms a nonce once, and only together with the called server's id and a digest of the request (see claim).
 func (c *Calls) verify(ctx context.Context, caller messages.Hello, allowed audience, m *messages.Call) error {
-	known := c.members().Members
+	known := c.Members().Members
 	if allowed == currentAndFormerMembers && c.o.Former != nil {
 		known = slices.Concat(known, c.o.Former())
 	}

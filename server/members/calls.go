@@ -154,7 +154,7 @@ func (c *Calls) Self() messages.ServerID { return c.o.Self }
 // IDs returns the ids of the current members and of this server, which may not be a member, in ascending order. A standalone server has
 // the id 0.
 func (c *Calls) IDs() (ids []messages.ServerID) {
-	for _, m := range c.members().Members {
+	for _, m := range c.Members().Members {
 		ids = append(ids, m.ID)
 	}
 	if !slices.Contains(ids, c.o.Self) {
@@ -164,7 +164,8 @@ func (c *Calls) IDs() (ids []messages.ServerID) {
 	return ids
 }
 
-func (c *Calls) members() messages.Membership {
+// Members returns the membership as this server knows it.
+func (c *Calls) Members() messages.Membership {
 	if c.o.Members == nil {
 		return messages.Membership{}
 	}
@@ -175,7 +176,7 @@ func (c *Calls) members() messages.Membership {
 // caller must close the response. If the member's response is missing or incomplete, reading it fails with an error that names the
 // member. The call is canceled when ctx is done.
 func (c *Calls) Call(ctx context.Context, to messages.ServerID, name string, arguments any, body io.Reader) (io.ReadCloser, error) {
-	m, known := c.members().Member(to)
+	m, known := c.Members().Member(to)
 	if to != c.o.Self && !known {
 		return nil, fmt.Errorf("server %d is not a member", to)
 	}
@@ -240,7 +241,7 @@ func electionAddresses(m messages.Member) (all []string) {
 }
 
 func (c *Calls) self() messages.Member {
-	m, _ := c.members().Member(c.o.Self)
+	m, _ := c.Members().Member(c.o.Self)
 	return m
 }
 
