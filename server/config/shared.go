@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,11 +12,16 @@ import (
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
-// perHostKey matches the keys that may differ between members, in addition to ports and files. Every other key is compared.
+var ownKey = regexp.MustCompile(`^(myid|peerType|followZookeeperId|keeper\.availabilityZone|quorumListenOnAllIPs|join|join\.address|` +
+	`clientPortAddress|secureClientPortAddress|admin\.serverAddress|metricsProvider\.httpHost)$`)
+
+// IsOwnKey reports whether a key describes one member or its addresses, so that its value must not be copied to another member.
+func IsOwnKey(name string) bool { return ownKey.MatchString(name) }
+
+// perHostKey matches the other keys that may differ between members, in addition to ports and files. Every other key is compared.
 var perHostKey = regexp.MustCompile(`^(` + strings.Join([]string{
-	// The member's identity and addresses.
-	`myid|peerType|join(\..*)?|followZookeeperId|keeper\.availabilityZone|.*Address|.*\.httpHost|admin\.allowedHosts|quorumListenOnAllIPs`,
-	`.*Store\.type|sun\.security\.krb5\.principal|quorum\.auth\.learner\.user`,
+	// The member's names and credentials.
+	`join\..*|admin\.allowedHosts|.*Store\.type|sun\.security\.krb5\.principal|quorum\.auth\.learner\.user`,
 	// Its machine's resources, and its log.
 	`maxTreeMemory|maxClientMemory|maxUnreadBytes|verifyBytesPerSecond|preAllocSize|clientPortListenBacklog|log\..*`,
 	// Its start, and the repair of its data.
@@ -23,7 +29,7 @@ var perHostKey = regexp.MustCompile(`^(` + strings.Join([]string{
 	// Settings of observers.
 	`syncEnabled|observer\..*`,
 	// The status compares the running stages and the users separately.
-	`stages|(sasl|quorum\.auth\.server)\.users`,
+	`stages|sasl\.users`,
 }, "|") + `)$`)
 
 // SharedSettings returns the settings that all members of an ensemble should share, by key, except for those in Posture. It contains no
@@ -31,7 +37,8 @@ var perHostKey = regexp.MustCompile(`^(` + strings.Join([]string{
 func (c *Config) SharedSettings() map[string]string {
 	shared := map[string]string{}
 	for _, key := range keyTable {
-		if key.bind == nil || key.unused != "" || perHostKey.MatchString(key.name) || slices.Contains(sharedSecurityKeys, key.name) {
+		if key.bind == nil || key.unused != "" || IsOwnKey(key.name) || perHostKey.MatchString(key.name) ||
+			slices.Contains(sharedSecurityKeys, key.name) {
 			continue
 		}
 		switch value := key.format(c); {
@@ -47,12 +54,20 @@ func (c *Config) SharedSettings() map[string]string {
 			shared[key.name] = cmp.Or(hideUser(value), "unset")
 		}
 	}
-	// A relative directory is the same setting on all members, wherever their configuration files are.
+	// A relative directory is the same setting on all members, wherever their configuration files are. The service resolves it in
+	// its own directory.
 	dir := cmp.Or(c.writtenBackupDir, c.Backup.Dir)
 	if dir != "" && !strings.Contains(dir, "://") {
-		dir = filepath.Clean(dir)
+		dir = strings.TrimPrefix(filepath.Clean(dir), serviceDir("backup.dir")+"/")
 	}
 	shared["backup.dir"] = cmp.Or(hideUser(strings.TrimSuffix(dir, "/")), "unset")
 	shared["audit.enable"] = strconv.FormatBool(c.Stages.Audit || slices.Contains(c.Stages.Names, stages.AuditID))
+	for _, stage := range c.Stages.Active { // the status compares only enforcing and durable stages separately
+		if stage.ID == stages.AuditID || stage.ID == stages.AuditSessionsID {
+			for key, value := range map[string]any{"policy": stage.Policy, "limit": stage.Limit, "concurrency": stage.Concurrency} {
+				shared[stagePrefix+stage.ID+"."+key] = fmt.Sprint(value)
+			}
+		}
+	}
 	return shared
 }

@@ -32,7 +32,7 @@ func (a *assessment) compareSettings(all []*Member) {
 		case key == "audit.enable":
 			severity, consequence = Degraded, ", so the audit log is incomplete"
 		case key == "backup.dir" && slices.ContainsFunc(values, func(dir string) bool { return !isAbsolute(dir) }):
-			// Absolute paths alone may be one share at different mount points.
+			// Absolute paths alone may be one share at different mount points. A directory of the service is reported as a relative one.
 			severity, consequence = Degraded, ", so the location of the backups depends on the leader"
 		}
 		a.find(settingsDiffer, severity, 0, "troupe help deployment", "the members differ in %s (%s)%s: give all of them the same value, and "+
