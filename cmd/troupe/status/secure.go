@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
 // serviceConfig is the configuration file of the packaged service. Tests replace it.
@@ -40,8 +41,8 @@ func (c *command) secureAdvice(ctx context.Context, err error) string {
 		cmp.Or(messages.Printable(flags), "--server HOST:2281 --tls-trust-store member-ca.pem"))
 }
 
-// serviceFlags returns the flags that select the TLS port of this machine's service, or "" if that port accepts no connection. It only
-// parses the configuration, because the user may not be allowed to read the secrets that it names.
+// serviceFlags returns the flags that select a TLS port of this machine's service, or "" if none accepts a connection. It only parses the
+// configuration, because the user may not be allowed to read the secrets that it names.
 func serviceFlags(ctx context.Context) string {
 	text, _ := os.ReadFile(serviceConfig) // most machines have no such file
 	entries, _ := properties.Parse(text)
@@ -53,8 +54,18 @@ func serviceFlags(ctx context.Context) string {
 		return ""
 	}
 	host := cmp.Or(memberPorts.ReplaceAllString(keys["join.address"], ""), keys["secureClientPortAddress"], "localhost")
+	dialer := net.Dialer{Timeout: fourLetterTimeout}
 	address := net.JoinHostPort(strings.Trim(host, "[]"), keys["secureClientPort"])
-	conn, err := (&net.Dialer{Timeout: fourLetterTimeout}).DialContext(ctx, "tcp", address)
+	flag := "--server " + messages.ShellWord(address)
+	conn, err := dialer.DialContext(ctx, "tcp", address)
+	if err != nil && keys["admin.forceHttps"] == "true" { // a member that waits for its ensemble opens only the admin port
+		if own := cmp.Or(keys["admin.serverAddress"], "127.0.0.1"); !net.ParseIP(strings.Trim(own, "[]")).IsUnspecified() {
+			host = own
+		}
+		address = net.JoinHostPort(strings.Trim(host, "[]"), cmp.Or(keys["admin.serverPort"], adminport.DefaultPort))
+		flag = "--admin " + messages.ShellWord("https://"+address)
+		conn, err = dialer.DialContext(ctx, "tcp", address)
+	}
 	if err != nil {
 		return ""
 	}
@@ -63,7 +74,7 @@ func serviceFlags(ctx context.Context) string {
 	if !filepath.IsAbs(trust) {
 		trust = filepath.Join(filepath.Dir(serviceConfig), trust)
 	}
-	return "--server " + messages.ShellWord(address) + " --tls-trust-store " + messages.ShellWord(trust)
+	return flag + " --tls-trust-store " + messages.ShellWord(trust)
 }
 
 // secureListener matches a socket in Linux's table that listens on port 2281, the default of troupe init.

@@ -3,15 +3,31 @@ package status
 import (
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
+
+func TestOnlyTroupesAnswerShowsThatServersRun(t *testing.T) {
+	for text, code := range map[string]int{
+		"this port accepts only HTTPS": http.StatusBadRequest, "Bad Gateway": http.StatusBadGateway, "no such page": http.StatusNotFound,
+	} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, text, code) }))
+		r := cmdtest.Run(t, New(), "--admin", s.URL)
+		s.Close()
+		if strings.Contains(r.Stderr, "Servers are running") != (code == http.StatusBadRequest) {
+			t.Errorf("for %q: %v", text, r)
+		}
+	}
+}
 
 func TestAdviceForASecureServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -36,6 +52,13 @@ func TestAdviceForASecureServer(t *testing.T) {
 	}
 	if advice := named.secureAdvice(t.Context(), client.ErrCertificate); !strings.Contains(advice, "admin/env") {
 		t.Errorf("for a server with an unknown CA: %q", advice)
+	}
+	text += "\nsecureClientPort=0\nadmin.forceHttps=true\nadmin.serverAddress=0.0.0.0\nadmin.serverPort=" + port
+	if err := os.WriteFile(serviceConfig, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if advice := unnamed.secureAdvice(t.Context(), refused); !strings.Contains(advice, "--admin https://"+l.Addr().String()) {
+		t.Errorf("on the host of a waiting member: %q", advice)
 	}
 	if err := l.Close(); err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 			"  next: troupe help security\n")
 		return exitDown
 	}
-	if running || errors.As(err, new(*adminport.Error)) {
+	if waits, _ := waiting(err); running || waits != nil || (refused != nil && refused.Text == "this port accepts only HTTPS") {
 		_, _ = fmt.Fprintf(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or "+
 			"specify the admin address\n"+
 			"  next: troupe status --admin HOST:PORT%s     # admin.serverAddress and admin.serverPort in zoo.cfg\n",
