@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/users"
 )
 
@@ -79,13 +80,9 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 // if there are none, those in s.
 func (b *batch) addHosts(hosts []host, s *settings, existing []*hostConfig, issuer *ca, shared []file, days int, now time.Time) error {
 	for _, h := range hosts {
-		text, err := s.render(configFile, h)
+		config, err := b.newConfig(h, s, existing)
 		if err != nil {
 			return err
-		}
-		config := &hostConfig{h, public, string(text)}
-		if len(existing) > 0 {
-			config = b.inherit(h, s, existing)
 		}
 		config.setJoin(s)
 		if indexOf(s.Observers, h) >= 0 {
@@ -131,10 +128,11 @@ func (b *batch) addClient(name string, issuer *ca, trustStore []byte, days int, 
 type hostChange struct {
 	added, removed []host
 	observers      bool // the added hosts never vote
+	resized        bool // set by changeHosts if it has changed the bootstrapExpect of a remaining host
 }
 
 // changeHosts returns the files that apply a change to the ensemble in dir, and its new settings.
-func changeHosts(dir string, old *settings, c hostChange, days int, now time.Time) (*batch, *settings, error) {
+func changeHosts(dir string, old *settings, c *hostChange, days int, now time.Time) (*batch, *settings, error) {
 	// The added hosts contact only the remaining ones, so they can never bootstrap an ensemble among themselves.
 	remaining, err := old.without(c.removed, c.added)
 	if err != nil {
@@ -149,17 +147,24 @@ func changeHosts(dir string, old *settings, c hostChange, days int, now time.Tim
 	}
 	next := *remaining
 	next.Hosts = slices.Concat(remaining.Hosts, c.added)
-	next.BootstrapExpect = min(old.BootstrapExpect, next.voters())
-	remaining.BootstrapExpect = next.BootstrapExpect
+	remaining.BootstrapExpect = next.expected()
 	b := &batch{dir: dir}
 	for _, config := range configs {
 		config.setJoin(&next)
-		if expected, _ := strconv.Atoi(config.get("bootstrapExpect")); expected > next.voters() && len(c.removed) > 0 {
-			config.set("bootstrapExpect", strconv.Itoa(next.voters()))
+		before, _ := strconv.Atoi(config.get("bootstrapExpect")) // a missing value stays so
+		after := before
+		if before == old.expected() {
+			after = next.expected()
+		} else if len(c.removed) > 0 { // the user has edited it
+			after = min(before, next.voters())
+		}
+		if after != before {
+			c.resized = true
+			config.set("bootstrapExpect", strconv.Itoa(after))
 		}
 	}
 	if len(c.added) > 0 {
-		if err := b.extend(c, remaining, configs, days, now); err != nil {
+		if err := b.extend(c.added, remaining, configs, days, now); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -170,7 +175,7 @@ func changeHosts(dir string, old *settings, c hostChange, days int, now time.Tim
 }
 
 // extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.
-func (b *batch) extend(c hostChange, remaining *settings, configs []*hostConfig, days int, now time.Time) error {
+func (b *batch) extend(added []host, remaining *settings, configs []*hostConfig, days int, now time.Time) error {
 	issuer, err := loadCA(b.dir, member)
 	if err != nil {
 		return err
@@ -181,13 +186,28 @@ func (b *batch) extend(c hostChange, remaining *settings, configs []*hostConfig,
 			return err
 		}
 	}
+	for i, k := range []kind{member, client} { // sharedFiles begins with their truststores
+		a, err := loadAuthority(b.dir, k)
+		if err != nil {
+			return err
+		}
+		text, _, err := b.prevailingFile(k.caFile(), configs)
+		if err != nil {
+			return err
+		}
+		own, _ := keystore.Parse(text, "") // a damaged copy is repaired
+		shared[i].data = a.withAdditions(own)
+	}
 	if len(configs) == 0 {
 		b.warn("no remaining host has its zoo.cfg in %s, so the new hosts have the settings of the first troupe init: repeat your edits", b.dir)
 	}
-	return b.addHosts(c.added, remaining, configs, issuer, shared, days, now)
+	return b.addHosts(added, remaining, configs, issuer, shared, days, now)
 }
 
 func (s *settings) voters() int { return len(s.Hosts) - len(s.Observers) }
+
+// expected returns the generated value of bootstrapExpect: the original number of hosts, unless fewer voters remain.
+func (s *settings) expected() int { return min(s.BootstrapExpect, s.voters()) }
 
 // without returns the settings without the removed hosts, and verifies that the added hosts are new.
 func (s *settings) without(removed, added []host) (*settings, error) {

@@ -3,29 +3,33 @@ package provision
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
-// listenKeys are the addresses on which a member listens, each with the key that opens its port.
+// listenKeys pairs each address on which a member listens with the key that opens its port.
 var listenKeys = [][2]string{
 	{"secureClientPortAddress", "secureClientPort"}, {"clientPortAddress", "clientPort"}, {"admin.serverAddress", "admin.serverPort"},
 	{"metricsProvider.httpHost", "metricsProvider.className"},
 }
 
-var (
-	// ownKey matches the keys that a new host never inherits, because they describe one member.
-	ownKey = regexp.MustCompile(`^(quorumListenOnAllIPs|peerType|myid|followZookeeperId|keeper\.availabilityZone)$`)
-	// inputKey matches the keys that name a file which the server reads.
-	inputKey = regexp.MustCompile(`(\.location|File|\.passwordPath|\.login\.config|\.krb5\.conf)$`)
-)
+// inputKey matches the keys that name a file which the server reads.
+var inputKey = regexp.MustCompile(`(\.location|File|\.passwordPath|\.login\.config|\.krb5\.conf)$`)
 
-// inherit returns the configuration of a new host, with the settings of the existing hosts and its own addresses. The caller sets join.
-func (b *batch) inherit(h host, s *settings, existing []*hostConfig) *hostConfig {
+// newConfig returns the configuration of a new host, with the settings of the existing hosts and its own addresses. The caller sets join.
+func (b *batch) newConfig(h host, s *settings, existing []*hostConfig) (*hostConfig, error) {
+	if len(existing) == 0 {
+		text, err := s.render(configFile, h)
+		return &hostConfig{h, public, string(text)}, err
+	}
 	first := existing[0]
 	c := &hostConfig{h, first.mode, strings.Replace(first.text, "# Member "+string(first.host)+",", "# Member "+string(h)+",", 1)}
 	var keys []string
@@ -38,16 +42,16 @@ func (b *batch) inherit(h host, s *settings, existing []*hostConfig) *hostConfig
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {
 		switch {
-		case key == "join" || key == "join.address": // they are replaced in their lines
-		case ownKey.MatchString(key):
-			c.set(key, "")
+		case !config.IsOwnKey(key):
+			c.set(key, b.prevailing(key, existing, func(other *hostConfig) string { return b.valueFor(h, key, other, existing) }))
+		case key == "join" || key == "join.address": // they and the addresses are replaced in their lines
 		case !slices.ContainsFunc(listenKeys, func(k [2]string) bool { return k[0] == key }):
-			c.set(key, b.prevailing(key, h, existing, func(other *hostConfig) string { return other.valueFor(h, key, existing) }))
+			c.set(key, "")
 		}
 	}
 	for _, k := range listenKeys {
 		if c.get(k[1]) != "" || c.get(k[0]) != "" {
-			c.set(k[0], b.prevailing(k[0], h, existing, func(other *hostConfig) string { return b.listenAddress(h, k[0], other) }))
+			c.set(k[0], b.prevailing(k[0], existing, func(other *hostConfig) string { return b.listenAddress(h, k[0], other) }))
 		}
 	}
 	c.set("join.address", fmt.Sprintf("%s:%d:%d", h.Bracketed(), s.QuorumPort, s.ElectionPort))
@@ -57,14 +61,14 @@ func (b *batch) inherit(h host, s *settings, existing []*hostConfig) *hostConfig
 	if key := "keeper.availabilityZone"; first.get(key) != "" {
 		b.warn("%s has no %s, because it is specific to a host: add it", b.configPath(h), key)
 	}
-	return c
+	return c, nil
 }
 
 func (b *batch) configPath(h host) string { return filepath.Join(b.dir, string(h), configFile) }
 
 // prevailing returns the value that most of the existing hosts have, and warns if they differ. In a tie, a key that is set wins. The
 // warning has no values, because they may be secret.
-func (b *batch) prevailing(key string, h host, existing []*hostConfig, value func(*hostConfig) string) (best string) {
+func (b *batch) prevailing(key string, existing []*hostConfig, value func(*hostConfig) string) (best string) {
 	holders := map[string][]host{}
 	for _, c := range existing {
 		v := value(c)
@@ -74,19 +78,22 @@ func (b *batch) prevailing(key string, h host, existing []*hostConfig, value fun
 		}
 	}
 	if len(holders) > 1 {
-		b.warn("the hosts differ in %s: %s has it as %v do; check that file", key, b.configPath(h), holders[best])
+		b.warn("the hosts differ in %s, so a new host gets it from %s: check that this is right", key, holders[best][0])
 	}
 	return best
 }
 
 // valueFor returns the value of a key as it applies to another host. A value that contains the name of its own host, as in
 // dataLogDir=/logs/zk1, gets the name of the new one, unless another existing host has the same value.
-func (c *hostConfig) valueFor(h host, key string, existing []*hostConfig) string {
+func (b *batch) valueFor(h host, key string, c *hostConfig, existing []*hostConfig) string {
 	value := c.get(key)
+	name := regexp.MustCompile(`(^|[^A-Za-z0-9])` + regexp.QuoteMeta(string(c.host)) + `($|[^A-Za-z0-9])`)
+	if len(existing) == 1 && name.MatchString(value) {
+		b.warn("%s in %s contains the name %s: change it if it is specific to that host", key, b.configPath(h), c.host)
+	}
 	if len(existing) == 1 || slices.ContainsFunc(existing, func(other *hostConfig) bool { return other != c && other.get(key) == value }) {
 		return value
 	}
-	name := regexp.MustCompile(`(^|[^A-Za-z0-9])` + regexp.QuoteMeta(string(c.host)) + `($|[^A-Za-z0-9])`)
 	return name.ReplaceAllString(value, "${1}"+string(h)+"${2}")
 }
 
@@ -111,44 +118,82 @@ func (b *batch) listenAddress(h host, key string, other *hostConfig) string {
 	return generated(h)
 }
 
-// inheritFiles adds the files that a new host's configuration names and that the batch lacks, such as a JAAS file, from the directory of
-// an existing host. It never copies a keystore, which identifies that host.
+// inheritFiles adds the files that a new host's configuration names and that the batch lacks, such as a JAAS file, from the directories of
+// the existing hosts.
 func (b *batch) inheritFiles(c *hostConfig, existing []*hostConfig) error {
 	for _, e := range c.entries() {
-		name := filepath.Clean(strings.TrimPrefix(e.Value, "/etc/troupe/"))
-		target := filepath.Join(string(c.host), name)
-		if !inputKey.MatchString(e.Key) || !filepath.IsLocal(name) || name == "." || b.has(target) {
+		name := localName(e.Value)
+		if !inputKey.MatchString(e.Key) || !filepath.IsLocal(name) || name == "." {
 			continue
 		}
-		source := slices.IndexFunc(existing, func(other *hostConfig) bool {
-			_, err := os.Stat(filepath.Join(b.dir, string(other.host), name))
-			return err == nil
-		})
-		if source < 0 || strings.HasSuffix(e.Key, "keyStore.location") {
-			b.warn("%s needs the file %s for %s: add it before you start that host", c.host, name, e.Key)
-			continue
-		}
-		if err := b.copyFiles(filepath.Join(b.dir, string(existing[source].host), name), target); err != nil {
+		found, err := b.copyFiles(c.host, name, existing)
+		if err != nil {
 			return err
+		}
+		if !found {
+			b.warn("%s needs the file %s for %s: add it before you start that host", c.host, name, e.Key)
+		} else if strings.HasSuffix(e.Key, ".login.config") {
+			b.warn("%s has a copy of %s, but not of the files that it names, such as a keytab: add them", c.host, name)
 		}
 	}
 	return nil
 }
 
-// copyFiles adds a copy of a file, or of the files in a directory.
-func (b *batch) copyFiles(source, target string) error {
-	info, err := os.Stat(source)
-	if err != nil || b.has(target) {
-		return err
+// localName returns the path in a setting relative to its host's directory, if it is in that directory.
+func localName(value string) string { return filepath.Clean(strings.TrimPrefix(value, "/etc/troupe/")) }
+
+// copyFiles gives a new host a file of the existing hosts, or the files in a directory, and reports whether it has that name afterward.
+// It never copies a keystore or its password, which identify a host.
+func (b *batch) copyFiles(h host, name string, existing []*hostConfig) (found bool, err error) {
+	if b.has(filepath.Join(string(h), name)) {
+		return true, nil
 	}
-	if !info.IsDir() {
-		data, err := os.ReadFile(source)
-		b.add(info.Mode().Perm(), data, target)
-		return err
+	for _, c := range existing {
+		if b.isKeyStore(c, name) {
+			return false, nil
+		}
 	}
-	entries, err := os.ReadDir(source)
-	for _, e := range entries {
-		err = errors.Join(err, b.copyFiles(filepath.Join(source, e.Name()), filepath.Join(target, e.Name())))
+	for _, c := range existing {
+		if entries, errDir := os.ReadDir(filepath.Join(b.dir, string(c.host), name)); errDir == nil {
+			found = true
+			for _, e := range entries {
+				_, errCopy := b.copyFiles(h, filepath.Join(name, e.Name()), existing)
+				err = errors.Join(err, errCopy)
+			}
+		}
 	}
-	return err
+	if found {
+		return true, err
+	}
+	data, mode, err := b.prevailingFile(name, existing)
+	if mode != 0 {
+		b.add(mode, data, string(h), name)
+	}
+	return mode != 0, err
+}
+
+// isKeyStore reports whether a file of a host is one that its keyStore settings name, under any name.
+func (b *batch) isKeyStore(c *hostConfig, name string) bool {
+	info, err := os.Stat(filepath.Join(b.dir, string(c.host), name))
+	return err == nil && slices.ContainsFunc(c.entries(), func(e properties.Entry) bool {
+		named, err := os.Stat(filepath.Join(b.dir, string(c.host), localName(e.Value)))
+		return strings.Contains(e.Key, "keyStore.") && err == nil && os.SameFile(info, named)
+	})
+}
+
+// prevailingFile returns the contents that a file has on most of the hosts that have it, and its strictest mode, or 0 if none has it.
+func (b *batch) prevailingFile(name string, existing []*hostConfig) (data []byte, mode fs.FileMode, err error) {
+	texts, mode := map[*hostConfig]string{}, fs.ModePerm
+	var holders []*hostConfig
+	for _, c := range existing {
+		path := filepath.Join(b.dir, string(c.host), name)
+		if info, errStat := os.Stat(path); errStat == nil {
+			text, errRead := os.ReadFile(path)
+			texts[c], holders, mode, err = string(text), append(holders, c), mode&info.Mode(), errors.Join(err, errRead)
+		}
+	}
+	if len(holders) == 0 {
+		return nil, 0, nil
+	}
+	return []byte(b.prevailing("the file "+name, holders, func(c *hostConfig) string { return texts[c] })), mode, err
 }

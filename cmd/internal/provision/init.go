@@ -28,8 +28,8 @@ listens only on that address, and one with a DNS name listens on all interfaces.
 With --add, --observer or --replace, the command writes the directories of further hosts of the ensemble in DIR. They get the
 settings that the zoo.cfg files of the remaining hosts in DIR have now, and the files that those settings name. With --remove, it
 drops the hosts from the ensemble's lists. Only these flags change existing files: the join= line in each remaining host's zoo.cfg,
-bootstrapExpect if fewer voters remain, the settings in DIR/admin, and, unless you have edited them, admin/env and the Prometheus
-configuration.
+bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have edited
+them, admin/env and the Prometheus configuration.
 
 See troupe help deployment. Exit code: 0 written; 1 failed, and nothing was changed; 2 invalid arguments.`
 
@@ -170,7 +170,7 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	if len(c.removed) > 0 && !cmd.Flags().Changed("observer") {
 		c.observers = !slices.ContainsFunc(c.removed, func(h host) bool { return indexOf(old.Observers, h) < 0 })
 	}
-	b, s, err := changeHosts(i.out, old, c, i.days, Now())
+	b, s, err := changeHosts(i.out, old, &c, i.days, Now())
 	if err == nil {
 		err = b.commit()
 	}
@@ -181,9 +181,8 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 		b.warn("the new hosts got the join token in %s, but %s is different: if the ensemble uses that one, copy it to admin's directory and "+
 			"to the new hosts, or they cannot join", filepath.Join(i.out, adminDir, tokenFile), other)
 	}
-	if old.BootstrapExpect == 1 && len(c.added) > 0 {
-		b.warn("this ensemble began with one host, which would bootstrap a second, empty ensemble if it lost its disk, until it has its " +
-			"new zoo.cfg")
+	if old.expected() == 1 && len(c.added) > 0 {
+		b.warn("a host with bootstrapExpect=1 would bootstrap a second, empty ensemble if it lost its disk, until it has its new zoo.cfg")
 	}
 	if n := s.voters(); n%2 == 0 && n != old.voters() {
 		b.warn("%d voters tolerate no more failures than %d: use three or five", n, n-1)
@@ -191,12 +190,12 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	for _, text := range b.warnings {
 		cmd.PrintErrln("warning:", text)
 	}
-	i.printChange(cmd.OutOrStdout(), c, s.voters() < old.voters())
+	i.printChange(cmd.OutOrStdout(), c)
 	return nil
 }
 
 // printChange prints the steps that apply a change to the running ensemble.
-func (i *initCommand) printChange(out io.Writer, c hostChange, fewerVoters bool) {
+func (i *initCommand) printChange(out io.Writer, c hostChange) {
 	if len(c.added) > 0 {
 		i.printStart(out, c.added)
 	} else {
@@ -208,13 +207,17 @@ func (i *initCommand) printChange(out io.Writer, c hostChange, fewerVoters bool)
 	for _, h := range c.removed {
 		fmt.Fprintf(out, "  troupe leave %s\n", h.canonical())
 	}
+	for _, h := range c.removed {
+		fmt.Fprintf(out, "\nOnce %s has left, revoke its certificate and delete its directory:\n\n  troupe cert revoke %[1]s --dir %s\n"+
+			"  rm -r -- %s\n", h, messages.ShellWord(i.out), messages.ShellWord(filepath.Join(i.out, string(h))))
+	}
 	fmt.Fprintln(out)
 	if len(c.added) > 0 {
 		fmt.Fprintln(out, "Start one host at a time; it joins the running ensemble. Check it with troupe status.")
 	}
 	restart := "No restart is needed."
-	if fewerVoters {
-		restart = "Then run troupe roll, so that the members expect fewer voters."
+	if c.resized {
+		restart = "Then run troupe roll, because bootstrapExpect has changed too."
 	}
 	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host.", restart)
 	fmt.Fprintf(out, "Give Prometheus the new targets in %s.\n", filepath.Join(i.out, adminDir, prometheusDir))

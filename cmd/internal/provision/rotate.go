@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 )
@@ -71,23 +72,28 @@ func (a *authority) signers() []*ca {
 // switched reports whether the new CA of a rotation issues the certificates.
 func (a *authority) switched() bool { return a.next != nil && a.current.cert.Equal(a.next.cert) }
 
+// withAdditions returns the truststore with the CAs and CRLs that only a copy of it has.
+func (a *authority) withAdditions(own keystore.Contents) []byte {
+	ours := slices.Concat(a.known, a.trusted)
+	added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
+	crls := slices.DeleteFunc(own.CRLs, func(der []byte) bool {
+		_, err := revocation.ParseLists(der)
+		return err != nil || slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
+	})
+	return encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...)
+}
+
 // publish adds the truststore and the holders' copies to a batch. A copy keeps the CAs and CRLs that only it has. The original is
 // written last, so that the next command completes an interrupted one. The current CA comes first, as earlier releases require.
 func (a *authority) publish(b *batch, holders []holder) {
 	a.trusted = appendNew([]*x509.Certificate{a.current.cert}, a.trusted...)
-	ours := slices.Concat(a.known, a.trusted)
 	for _, h := range holders {
 		path := filepath.Join(filepath.Dir(h.path()), a.kind.caFile())
 		if _, err := os.Stat(filepath.Join(b.dir, path)); err != nil {
 			continue
 		}
 		own, _ := readPEM(b.dir, path) // a damaged copy is repaired
-		added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
-		crls := slices.DeleteFunc(own.CRLs, func(der []byte) bool {
-			_, err := revocation.ParseLists(der)
-			return err != nil || slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
-		})
-		b.replace(public, encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...), path)
+		b.replace(public, a.withAdditions(own), path)
 	}
 	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile())
 }

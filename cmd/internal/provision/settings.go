@@ -10,6 +10,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 	"unicode"
@@ -34,7 +35,7 @@ const (
 // settings are the arguments of `troupe init`. They are stored in settingsFile for later changes of the hosts.
 type settings struct {
 	Hosts           []host `json:"hosts"`
-	Observers       []host `json:"observers,omitempty"` // a subset of Hosts
+	Observers       []host `json:"observers,omitempty"` // a subset of Hosts; the stored list counts only for hosts without a zoo.cfg
 	BootstrapExpect int    `json:"bootstrap_expect"`
 	// Dir is the absolute path of the admin's directory at the time of `troupe init`.
 	Dir string `json:"dir"`
@@ -135,6 +136,15 @@ func loadSettings(dir string) (*settings, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	for _, h := range s.Hosts {
+		configs, _ := readConfigs(dir, []host{h}) // a damaged file must not prevent a renewal, or the replacement of its host
+		for _, c := range configs {
+			s.Observers = slices.DeleteFunc(s.Observers, func(o host) bool { return o == h })
+			if strings.EqualFold(strings.TrimSpace(c.get("peerType")), "observer") {
+				s.Observers = append(s.Observers, h)
+			}
+		}
 	}
 	return s, nil
 }

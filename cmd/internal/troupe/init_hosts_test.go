@@ -1,12 +1,14 @@
 package troupe
 
 import (
+	"crypto/x509"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -80,6 +82,89 @@ func TestNewHostGetsTheCurrentSettings(t *testing.T) {
 			t.Errorf("other users can read the secrets of %s: %v", host, err)
 		}
 	}
+}
+
+// appendToHosts appends text to a file of each host, and creates it if necessary. <HOST> stands for the name of each.
+func appendToHosts(t *testing.T, dir, name, text string, hosts ...string) {
+	t.Helper()
+	for _, host := range hosts {
+		path := filepath.Join(dir, host, name)
+		old, _ := os.ReadFile(path) // it may be new
+		err := os.MkdirAll(filepath.Dir(path), 0o700)
+		if err == nil {
+			err = os.WriteFile(path, append(old, strings.ReplaceAll(text, "<HOST>", host)...), 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestNewHostGetsAddedCAsButNoKeys(t *testing.T) {
+	dir, hosts := t.TempDir(), []string{"a", "b", "c"}
+	initWarnings(t, dir, "a b c")
+	ca := certtest.New(t, "company")
+	trust, err := os.ReadFile(ca.Trust())
+	if err != nil {
+		t.Fatal(err)
+	}
+	crl := certtest.PEM("X509 CRL", ca.Revoke(&x509.RevocationList{}))
+	appendToHosts(t, dir, "client-ca.pem", string(trust)+crl, hosts...)
+	for _, name := range []string{"both.p12", "tls/key.pem", "tls/password"} {
+		appendToHosts(t, dir, name, "private to <HOST>", "a")
+	}
+	appendToHosts(t, dir, "tls/list.crl", "list", hosts...)
+	appendToHosts(t, dir, "jaas.conf", "<HOST>", hosts...)
+	editHosts(t, dir, "ssl.trustStore.location=both.p12\nssl.keyStore.location=/etc/troupe/both.p12\nssl.crl.location=tls\n"+
+		"ssl.quorum.keyStore.location=tls/key.pem\nssl.keyStore.passwordPath=./tls/password\njava.security.auth.login.config=jaas.conf\n",
+		hosts...)
+	warnings := initWarnings(t, dir, "d --replace c")
+	for _, want := range []string{"needs the file both.p12", "ssl.keyStore.passwordPath", "differ in the file jaas.conf", "keytab"} {
+		if !strings.Contains(warnings, want) {
+			t.Errorf("no warning has %q:\n%s", want, warnings)
+		}
+	}
+	files := provisionedFiles(t, dir)
+	if files["d/client-ca.pem"] != files["a/client-ca.pem"] || files["d/tls/list.crl"] != "list" {
+		t.Errorf("the new host lacks a CA or a CRL:\n%s", files["d/client-ca.pem"])
+	}
+	for name, text := range files {
+		if !strings.HasPrefix(name, "a/") && strings.Contains(text, "private to") {
+			t.Errorf("%s was copied", name)
+		}
+	}
+}
+
+func TestInitWarnsAboutTheNameOfTheOnlyHost(t *testing.T) {
+	dir := t.TempDir()
+	initWarnings(t, dir, "zk1")
+	editHosts(t, dir, "dataLogDir=/logs/HOST\n", "zk1")
+	if warnings := initWarnings(t, dir, "zk2 zk3 --add"); strings.Count(warnings, "contains the name zk1") != 2 {
+		t.Errorf("wrong warnings:\n%s", warnings)
+	}
+}
+
+func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
+	dir := t.TempDir()
+	initWarnings(t, dir, "a b c")
+	initWarnings(t, dir, "d e --add")
+	editHosts(t, dir, "peerType=observer\n", "d", "e")
+	provisionIn(t, dir, "cert revoke a b --dir DIR", 1, "lose its quorum")
+	for _, step := range []struct {
+		args   string
+		expect int
+		roll   bool
+	}{{"f --replace e", 3, false}, {"--remove c", 2, true}, {"--add g", 3, true}, {"--add h", 3, false}, {"--remove h", 3, false}} {
+		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.args), "--out", dir)...)
+		if r.Err != nil || loadHost(t, dir, "a").Join.BootstrapExpect != step.expect || strings.Contains(r.Stdout, "troupe roll") != step.roll ||
+			strings.Contains(r.Stdout, "troupe cert revoke") != strings.Contains(step.args, "--re") {
+			t.Errorf("%s: %v", step.args, r)
+		}
+	}
+	if !loadHost(t, dir, "f").Join.Observer || loadHost(t, dir, "g").Join.BootstrapExpect != 3 {
+		t.Error("a new host has the wrong role or expects too few voters")
+	}
+	provisionIn(t, dir, "cert revoke h --dir DIR", 0, "")
 }
 
 func TestInitWarnsWithoutCurrentSettings(t *testing.T) {
