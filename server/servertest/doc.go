@@ -24,7 +24,7 @@
 // The clients, waits and faults work as with the plain profile, and log in as the first admin, who bypasses ACLs. For a client of your
 // own, use [Ensemble.ConfigureClient], or [Ensemble.DialClient] and [Ensemble.SASL]. Spares have no files until [Ensemble.Add] or
 // [Ensemble.Replace]. A spare gets the lowest free server id when it joins, which may differ from Member.ID. A single voter is an ensemble
-// of one, not a standalone server.
+// of one, not a standalone server. Members run from the output of troupe init itself, unless [Member.Deploy] gives them a copy.
 //
 // The profile does not need root. Without separate hosts, it needs the loopback addresses 127.0.48.x, or the test is skipped.
 //
@@ -36,6 +36,8 @@
 //
 // Members in the test's process count a stall of that process as at most a quarter of a second, so one stall expires none of their longer
 // timeouts. Clients and contexts use real time.
+//
+// On Linux, the processes of a Calendar have a wall clock that the test can advance by years, so that certificates and backups age.
 //
 // # Faults
 //

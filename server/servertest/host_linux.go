@@ -139,3 +139,11 @@ func mountTmpfs(path string, bytes int64) error {
 	}
 	return nil
 }
+
+// resizeTmpfs changes the capacity of a file system that mountTmpfs has mounted.
+func resizeTmpfs(path string, bytes int64) error {
+	if err := unix.Mount("tmpfs", path, "tmpfs", unix.MS_REMOUNT, fmt.Sprintf("size=%d", bytes)); err != nil {
+		return fmt.Errorf("resize the file system at %s to %d bytes: %w", path, bytes, err)
+	}
+	return nil
+}

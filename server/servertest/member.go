@@ -25,6 +25,8 @@ type Member struct {
 	run      atomic.Pointer[instance] // nil while the member is stopped
 	paused   atomic.Bool
 	isolated bool
+	deployed bool
+	limited  string  // is where LimitDisk has mounted a file system
 	volume   *volume // holds DataDir if the power can fail
 	mounts   *host   // has mounted the volume if the member has no separate host
 }
@@ -61,8 +63,16 @@ func (m *Member) Dir() string {
 	return filepath.Join(m.e.dir, strconv.Itoa(m.ID))
 }
 
+// HostDir returns the directory with the files that the member's process uses. It is Dir unless Deploy has been called.
+func (m *Member) HostDir() string {
+	if m.deployed {
+		return filepath.Join(m.e.dir, "hosts", m.IP())
+	}
+	return m.Dir()
+}
+
 // DataDir returns the default value of the key dataDir.
-func (m *Member) DataDir() string { return filepath.Join(m.Dir(), "data") }
+func (m *Member) DataDir() string { return filepath.Join(m.HostDir(), "data") }
 
 // IP returns the address of the member's host. With Production, it differs between the members, and is their host name in troupe init.
 func (m *Member) IP() string { return m.e.network.ip(m) }

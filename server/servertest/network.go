@@ -69,9 +69,9 @@ func (m *Member) LimitDisk(bytes int64) {
 	mount := m.DataDir()
 	prepare := func() error { return os.WriteFile(filepath.Join(mount, "myid"), fmt.Appendln(nil, m.MyID), 0o644) }
 	if m.e.options.Profile == Production {
-		mount = filepath.Join(m.Dir(), "disk")
+		mount = filepath.Join(m.HostDir(), "disk")
 		prepare = func() error {
-			return errors.Join(linkToNewDir(m.DataDir(), mount), linkToNewDir(filepath.Join(m.Dir(), "backups"), mount))
+			return errors.Join(linkToNewDir(m.DataDir(), mount), linkToNewDir(filepath.Join(m.HostDir(), "backups"), mount))
 		}
 	}
 	err := os.MkdirAll(mount, 0o755)
@@ -80,7 +80,16 @@ func (m *Member) LimitDisk(bytes int64) {
 	if err != nil {
 		m.e.t.Skipf("this test needs a small file system: %v", err)
 	}
+	m.limited = mount
 	m.OnHost(func() { err = prepare() })
+	m.e.must(err)
+}
+
+// ResizeDisk changes the capacity that LimitDisk has set, even while the member runs. The files on the disk must fit.
+func (m *Member) ResizeDisk(bytes int64) {
+	m.e.t.Helper()
+	var err error
+	m.OnHost(func() { err = resizeTmpfs(m.limited, bytes) })
 	m.e.must(err)
 }
 

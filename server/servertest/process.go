@@ -34,7 +34,7 @@ func startProcess(m *Member) (instance, error) {
 	defer log.Close()
 	p := &process{m: m, cmd: exec.Command(argv[0], argv[1:]...), stopCode: m.Program.stopCode, exited: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = m.Dir(), log, log
-	p.cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}
+	p.cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + m.Dir()}, m.Program.env...)
 	if m.e.options.Profile == Production {
 		p.cmd.Env = append(p.cmd.Env, fmt.Sprint("GOMAXPROCS=", productionProcs))
 	}

@@ -87,6 +87,28 @@ func (e *Ensemble) Replace(old, spare *Member) {
 	e.runInit([]*Member{spare}, "--replace", old.IP())
 }
 
+// Deploy copies the named files, or all, from Dir to HostDir, as an operator copies them to a host. After the first call, which must
+// precede the member's first start, a change in Dir has no effect until it is deployed.
+func (m *Member) Deploy(names ...string) {
+	m.e.t.Helper()
+	m.deployed = true
+	m.e.must(os.MkdirAll(m.HostDir(), 0o755))
+	if len(names) == 0 {
+		entries, err := os.ReadDir(m.Dir())
+		m.e.must(err)
+		for _, entry := range entries {
+			if filepath.Join(m.Dir(), entry.Name()) != m.logFile() {
+				names = append(names, entry.Name())
+			}
+		}
+	}
+	for _, name := range names {
+		text, err := os.ReadFile(filepath.Join(m.Dir(), name))
+		m.e.must(err)
+		m.e.must(os.WriteFile(filepath.Join(m.HostDir(), name), text, 0o600))
+	}
+}
+
 func (e *Ensemble) runInit(members []*Member, flags ...string) {
 	e.t.Helper()
 	if e.options.Profile != Production {
@@ -96,7 +118,7 @@ func (e *Ensemble) runInit(members []*Member, flags ...string) {
 	for _, m := range members {
 		args = append(args, m.IP())
 	}
-	_, err := e.runTroupe(nil, args)
+	_, err := e.runTroupe(e.options.Program.env, args)
 	e.must(err)
 	for _, m := range members {
 		m.setKeys(e.options.Keys)
@@ -128,6 +150,7 @@ func (e *Ensemble) TLS() *tls.Config {
 		return nil
 	}
 	settings := e.admin.tls.Clone()
+	settings.Time = e.options.Program.now
 	trusted, err := os.ReadFile(filepath.Join(e.AdminDir(), "member-ca.pem")) // troupe cert rotate-ca changes it
 	if err == nil {
 		settings.RootCAs = settings.RootCAs.Clone()
@@ -157,7 +180,8 @@ func (e *Ensemble) Env() []string {
 	if err != nil {
 		e.t.Fatalf("load admin/env: %v\n%s", err, out)
 	}
-	return slices.DeleteFunc(strings.Split(string(out), "\n"), func(line string) bool { return !strings.HasPrefix(line, "TROUPE_") })
+	env := slices.DeleteFunc(strings.Split(string(out), "\n"), func(line string) bool { return !strings.HasPrefix(line, "TROUPE_") })
+	return append(env, e.options.Program.env...)
 }
 
 // Run runs a command of the binary in Options.Program with Env, on the host of the test's clients. It returns the standard output even if

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // Program is a server that runs as a process.
@@ -18,6 +19,8 @@ type Program struct {
 	command  func(m *Member) ([]string, error)
 	keys     map[string]string // override defaultKeys
 	stopCode int               // the exit code after SIGTERM
+	env      []string          // further variables for the server and its commands
+	now      func() time.Time  // the clock of the processes; nil is the real one
 }
 
 // Troupe returns the server of this source tree.
@@ -31,7 +34,8 @@ func TroupeAt(binary string) *Program {
 	return &Program{
 		binary: binary,
 		command: func(m *Member) ([]string, error) {
-			return append([]string{binary, "serve", m.ConfigFile(), "--log-level", "info", "--log-format", "json"}, m.Flags...), nil
+			config := filepath.Join(m.HostDir(), "zoo.cfg")
+			return append([]string{binary, "serve", config, "--log-level", "info", "--log-format", "json"}, m.Flags...), nil
 		},
 	}
 }
