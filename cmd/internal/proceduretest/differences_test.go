@@ -79,6 +79,13 @@ func (o *operator) status(servers ...*servertest.Member) string {
 	for _, m := range servers {
 		addresses = append(addresses, m.Address())
 	}
+	if o.e.SeparateHosts() == nil {
+		out, err := o.e.Run("status", "--server", strings.Join(addresses, ","))
+		if err != nil {
+			return err.Error() // it includes the output
+		}
+		return out
+	}
 	return cmdtest.Command(o.t, o.target.binary, "status", "--server", strings.Join(addresses, ",")).Env(o.e.Env()...).Run().Output
 }
 

@@ -27,5 +27,9 @@
 // The rollbacks need the binaries of earlier versions, which the flags -released and -without-identities name. ZooKeeper runs the same
 // steps without a change of version. A kill does not discard unsynced data; server/killtest and the simulation cover that.
 //
+// TestEnsembleLastsForYears (years_test.go) takes one ensemble from troupe init through the runbooks of the manual, while an application
+// writes and the clock advances by more than three years. After each step, and within the steps, troupe status must have exactly the
+// expected verdict and findings. The test ignores -binary, because it needs the build of servertest.NewCalendar. Its full disks need root.
+//
 // The tests in bucket_test.go keep backups in a real S3 server, SeaweedFS, which the flag -weed names. The CI step bucket runs them.
 package proceduretest

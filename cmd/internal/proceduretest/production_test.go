@@ -54,8 +54,8 @@ func hasFiles(m *servertest.Member) bool {
 	return err == nil
 }
 
-// listHosts creates the files of new machines with troupe init. That command cannot drop a host without adding one, or list a host again,
-// so the operator edits the key join in those cases.
+// listHosts creates the files of new machines with troupe init. To drop a host without adding one, or to list a host again with its old
+// files, the operator edits the key join.
 func (o *operator) listHosts(before, after []*servertest.Member) {
 	o.t.Helper()
 	dropped := slices.DeleteFunc(slices.Clone(before), func(m *servertest.Member) bool { return slices.Contains(after, m) })
@@ -149,7 +149,7 @@ func (o *operator) awaitVoters(n int) {
 
 // runbooks use Troupe's own commands, so they run only with the production profile.
 var runbooks = []procedure{
-	{name: "runbooks in sequence", voters: 3, steps: func(o *operator) {
+	{name: "restore, roll, clone and recover", voters: 3, steps: func(o *operator) {
 		o.troupe("serve", "--check", o.machine(1).ConfigFile())
 		backup, saved := filepath.Join(o.t.TempDir(), "saved.backup"), slices.Clone(o.written)
 		o.troupe("backup", "save", backup)
