@@ -234,6 +234,32 @@ func TestLastBackupGivesWayOnlyToTheLog(t *testing.T) {
 	}
 }
 
+func TestBackupFitsAfterNodesAreDeleted(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 64<<20)
+	data := make([]byte, 500<<10)
+	_, _ = rand.Read(data)
+	_, err := s.client.Create(t.Context(), "/large", data, client.Persistent)
+	disktest.Must(t, err)
+	s.Schedule = s.scheduleOn(s.disk)
+	s.checkAfter(0)
+	disktest.Must(t, s.client.Delete(t.Context(), "/large", -1))
+	for { // the log's reservation shrinks with the free space
+		left, _, _ := s.env.Store.SpareBytes(func() (int64, error) { return memory.Free("/") })
+		if left < 700<<10 {
+			break
+		}
+		f, err := memory.Create(fmt.Sprint("/filler", left))
+		disktest.Must(t, err)
+		disktest.Must(t, f.Truncate(left-650<<10))
+	}
+	s.clock.pass(25 * time.Hour)
+	s.Check(t.Context())
+	if err := s.Problem(); err != nil {
+		t.Errorf("a backup of the small tree has failed: %v", err)
+	}
+}
+
 func TestTwoFullDisksAreNotOne(t *testing.T) {
 	t.Parallel()
 	s, memory := newOnSmallDisk(t, 64<<20)

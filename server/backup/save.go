@@ -6,6 +6,7 @@ import (
 
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -14,8 +15,7 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	if err := s.prepare(fsys); err != nil {
 		return "", err
 	}
-	_, estimate := s.o.Store.NewestSnapshot()
-	if err := s.freeSpaceFor(estimate); err != nil { // otherwise every retry would leave another snapshot on the full disk
+	if err := s.freeSpaceFor(s.estimate()); err != nil { // otherwise every retry would leave another snapshot on the full disk
 		return "", err
 	}
 	began := s.o.Now()
@@ -44,6 +44,18 @@ func (s *Schedule) save(ctx context.Context, fsys disk.FS) (string, error) {
 	s.pause = min(max(extraPause*s.savedAt.Sub(began), extraInterval), bridgeInterval)
 	s.o.Log.Info().Str("file", name).Stringer("zxid", info.Zxid).Int64("bytes", info.FileBytes).Msg("backup saved and verified")
 	return name, nil
+}
+
+// nodeBytes is about the size of a node in a snapshot, without its path and its value.
+const nodeBytes = 100
+
+// estimate returns the expected size of a backup. The newest snapshot may be much larger if nodes have been deleted since.
+func (s *Schedule) estimate() int64 {
+	_, bytes := s.o.Store.NewestSnapshot()
+	if view := s.service.o.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) { bytes = min(bytes, t.Summary().DataSize+int64(t.Summary().Nodes)*nodeBytes) })
+	}
+	return bytes
 }
 
 // prepare creates the backup directory. For a bucket, it tests after a failure whether writes and reads succeed again, because every

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
@@ -111,10 +112,12 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	if q.KeepUsers {
 		kept = []string{messages.UsersPath, messages.LimitsPath}
 	}
+	tables := ""
 	view.Tree.Read(func(t *tree.Tree) {
 		for _, path := range kept {
 			restored.Adopt(t, path)
 		}
+		tables = tablesOf(t)
 	})
 	zxid := s.restoreZxid(view, restored)
 	first := &Report{Phase: PhaseCompare, Warnings: optional(warnings), Backup: &Backup{
@@ -145,9 +148,10 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 		return nil, unchanged(fmt.Errorf("failed to save the current data first: %w", err))
 	}
 	emit(&Report{Phase: PhasePrepare, Saved: saved})
+	keepsTables := func(t *tree.Tree) bool { return !q.KeepUsers || tablesOf(t) == tables }
 	outcome := &Outcome{BackupZxid: info.Zxid.String(), Saved: *saved}
 	s.started.Add(1)
-	was, err := s.replace(view, restored, zxid, outcome, p)
+	was, err := s.replace(view, restored, zxid, outcome, p, keepsTables)
 	if err != nil {
 		return nil, err
 	}
@@ -210,6 +214,15 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
+// tablesOf returns the stored users and limits in a form that can be compared.
+func tablesOf(t *tree.Tree) string {
+	text := string(protection.StoredUsers(t))
+	if limits, ok := t.LookupString(messages.LimitsTablePath); ok {
+		text += string(limits.Data())
+	}
+	return text
+}
+
 // restoreZxid returns the zxid for the restore of a backup's tree.
 func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Zxid {
 	newest := restored.LastZxid()
@@ -224,14 +237,22 @@ func (s *Service) restoreZxid(view *actors.View, restored *tree.Tree) messages.Z
 	return persistence.RestoreZxid(s.o.Epoch(), newest)
 }
 
-// replace replaces the data. Once started, it runs to completion even if the caller has disconnected.
-func (s *Service) replace(view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress) (*tree.Tree, error) {
+// replace replaces the data. Once started, it runs to completion even if the caller has disconnected. keepsTables reports
+// whether the restored tree still has the users and limits that it must keep of a live tree.
+func (s *Service) replace(
+	view *actors.View, restored *tree.Tree, zxid messages.Zxid, outcome *Outcome, p *progress, keepsTables func(*tree.Tree) bool,
+) (*tree.Tree, error) {
 	outcome.Zxid, outcome.Nodes = zxid.String(), restored.Summary().Nodes-restored.EphemeralCount()
 	with, err := s.o.Store.PrepareReplacementOf(view.Tree, restored, zxid)
 	if err != nil {
 		return nil, fmt.Errorf("nothing was restored: %w", err)
 	}
 	defer with.Abort()
+	kept := false
+	view.Tree.Read(func(t *tree.Tree) { kept = keepsTables(t) })
+	if !kept {
+		return nil, problem(http.StatusConflict, errors.New("nothing was restored: the users or limits changed during the restore; try again"))
+	}
 	// Another leader may have told the caller in the meantime that nothing was restored.
 	if now := s.o.View(); now == nil || now.Generation != view.Generation || !p.advance(preparing, replacing) {
 		return nil, problem(http.StatusServiceUnavailable, errLeadershipLost)
