@@ -166,8 +166,9 @@ type report struct {
 	}
 }
 
-// realTimeNotes depend on the speed of the machine. For example, the elections that the test causes are only minutes apart in real time.
-var realTimeNotes = []string{"false_alarms", "repeated_elections", status.SlowFsync}
+// realTimeNotes depend on timing that the test does not control. Its elections are only minutes apart in real time, and a leader that it
+// kills may have logged a write that was never acknowledged.
+var realTimeNotes = []string{"false_alarms", "log_truncated", "repeated_elections", status.SlowFsync}
 
 // codes returns the sorted codes of the findings, without realTimeNotes.
 func (r report) codes() (codes []string) {
