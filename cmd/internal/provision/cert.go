@@ -83,13 +83,13 @@ func NewCert() *cobra.Command {
 	revoke := &cobra.Command{
 		Use: "revoke HOST or NAME or FILE...", Short: "Revoke the certificates of members and clients", Long: revokeLong,
 		Example: "  troupe cert revoke billing --dir prod\n  troupe cert revoke zk1 --superseded --dir prod",
-		Args:    cobra.MinimumNArgs(1), RunE: c.revoke,
+		Args:    cobra.MinimumNArgs(1), RunE: locked(&c.dir, c.revoke),
 	}
 	revoke.Flags().BoolVar(&c.superseded, "superseded", false, "revoke only the certificates that a renewal has replaced")
 	rotate := &cobra.Command{
 		Use: "rotate-ca trust|issue|finish", Short: "Replace the CAs in three steps", Long: rotateLong,
 		Example: "  troupe cert rotate-ca trust --dir prod", Args: cobra.ExactArgs(1), ValidArgs: []string{"trust", "issue", "finish"},
-		RunE: c.rotate,
+		RunE: locked(&c.dir, c.rotate),
 	}
 	rotate.Flags().StringVar(&c.only, "ca", "", "replace only the CA of this `kind`: member or client")
 	addDays(rotate.Flags(), &c.days)
@@ -105,7 +105,7 @@ type planner func(b *batch, names []string, aliases []host) ([]holder, error)
 
 // writing returns a subcommand that writes the planned files and lists them.
 func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error {
-	return func(cmd *cobra.Command, names []string) error {
+	return locked(&c.dir, func(cmd *cobra.Command, names []string) error {
 		err := checkDays(c.days)
 		var aliases []host
 		for _, text := range c.aliases {
@@ -130,7 +130,7 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 			fmt.Fprintln(cmd.OutOrStdout(), "\nCopy each file to the machine that uses it. A member needs no restart.")
 		}
 		return err
-	}
+	})
 }
 
 // commit writes a batch, and then prints report.
@@ -218,7 +218,7 @@ func (c *certCommand) issueMembers(b *batch, names []string, aliases []host) ([]
 }
 
 func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder, error) {
-	_, l, holders, err := c.load()
+	s, l, holders, err := c.load()
 	if err != nil {
 		return nil, err
 	}
@@ -246,7 +246,24 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 		}
 		b.replace(secret, keyStore, h.path())
 	}
+	b.checkMembers(s, holders)
 	return holders, nil
+}
+
+// checkMembers warns about the members whose directories do not match the list of hosts. The batch must have all of its files.
+func (b *batch) checkMembers(s *settings, holders []holder) {
+	for _, h := range holders {
+		isHost := indexOf(s.Hosts, host(h.name)) >= 0
+		switch _, err := os.Stat(filepath.Join(b.dir, h.name, member.caFile())); {
+		case h.kind != member:
+		case isHost && err != nil:
+			b.warn("the host %s has no truststores in %s: give it member-ca.pem and client-ca.pem from %s", h.name,
+				filepath.Join(b.dir, h.name), filepath.Join(b.dir, adminDir))
+		case !isHost && b.has(h.path()):
+			b.warn("%s got a new member certificate, but is not a host of this ensemble: if it was removed or replaced, run troupe cert "+
+				"revoke %[1]s and delete %s", h.name, filepath.Join(b.dir, h.name))
+		}
+	}
 }
 
 func (h holder) is(name string) bool {

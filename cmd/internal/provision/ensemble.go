@@ -176,6 +176,13 @@ func changeHosts(dir string, old *settings, c *hostChange, days int, now time.Ti
 
 // extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.
 func (b *batch) extend(added []host, remaining *settings, configs []*hostConfig, days int, now time.Time) error {
+	for _, h := range added {
+		dir := filepath.Join(b.dir, string(h))
+		if _, err := os.Lstat(dir); err == nil {
+			return fmt.Errorf("%s already exists and is never overwritten: if it is left from a removed host, run troupe cert revoke %s; "+
+				"then move the directory out of %s and repeat this command", dir, h, b.dir)
+		}
+	}
 	issuer, err := loadCA(b.dir, member)
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ func NewInit(alerts string) *cobra.Command {
 			"  troupe init zk4 --out prod --replace zk3\n  troupe init --observer zk5 --out prod\n  troupe init --remove zk5 --out prod",
 		Args:              cobra.RangeArgs(1, maxHosts),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE:              i.run,
+		RunE:              locked(&i.out, i.run),
 	}
 	i.settingFlags = i.settings.flags()
 	set := c.Flags()
@@ -140,7 +140,7 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 		return fmt.Errorf("%s already exists and is never overwritten: choose another --out, or pass --add to add hosts to that ensemble",
 			filepath.Join(i.out, adminDir))
 	}
-	s.Hosts, s.BootstrapExpect, s.Dir = hosts, len(hosts), admin
+	s.Hosts, s.BootstrapExpect, s.Dir, s.RecordsIssued = hosts, len(hosts), admin, true
 	b, err := newEnsemble(i.out, s, i.alerts, i.days, Now())
 	if err == nil {
 		err = b.commit()
@@ -190,12 +190,12 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	for _, text := range b.warnings {
 		cmd.PrintErrln("warning:", text)
 	}
-	i.printChange(cmd.OutOrStdout(), c)
+	i.printChange(cmd.OutOrStdout(), c, s.voters())
 	return nil
 }
 
 // printChange prints the steps that apply a change to the running ensemble.
-func (i *initCommand) printChange(out io.Writer, c hostChange) {
+func (i *initCommand) printChange(out io.Writer, c hostChange, voters int) {
 	if len(c.added) > 0 {
 		i.printStart(out, c.added)
 	} else {
@@ -216,7 +216,10 @@ func (i *initCommand) printChange(out io.Writer, c hostChange) {
 		fmt.Fprintln(out, "Start one host at a time; it joins the running ensemble. Check it with troupe status.")
 	}
 	restart := "No restart is needed."
-	if c.resized {
+	switch {
+	case c.resized && voters < 3:
+		restart = "Then run troupe roll --force, because bootstrapExpect has changed too. With fewer than three voters, writes stop briefly."
+	case c.resized:
 		restart = "Then run troupe roll, because bootstrapExpect has changed too."
 	}
 	fmt.Fprintln(out, "The join= line in the zoo.cfg of each earlier host has changed: copy that file to its host.", restart)

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
@@ -22,11 +23,13 @@ import (
 // issuedFile is the list of all certificates in the admin's directory. It only grows.
 const issuedFile = "issued.pem"
 
-const revokeLong = `Revokes all certificates that were issued to the named members and clients, or the certificate in a file. The command
+const revokeLong = `Revokes all recorded certificates of the named members and clients, or the certificate in a file. The command
 adds a CRL to member-ca.pem or client-ca.pem, in every directory that has that file. Copy it to each host. Within seconds, the host
 rejects the certificates on all ports and closes their connections. It needs no restart, and the revocation never expires.
 
-To replace a certificate whose key has leaked, run troupe cert renew NAME, install the new file, and revoke NAME with --superseded.`
+To replace a certificate whose key has leaked, run troupe cert renew NAME, install the new file, and revoke NAME with --superseded.
+
+Release 0.2 kept no record of the certificates that it replaced. They stay valid until you revoke a copy of the file or replace the CAs.`
 
 // readPEM returns the contents of a file. A missing file is empty.
 func readPEM(path ...string) (keystore.Contents, error) {
@@ -191,6 +194,7 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 	}
 	b := &batch{dir: c.dir}
 	var report bytes.Buffer
+	revoked := selected
 	ofMember := false
 	for _, k := range []kind{member, client} {
 		a, err := loadAuthority(c.dir, k)
@@ -207,10 +211,14 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 			if err := l.add(a, issuer, cert); err != nil {
 				return err
 			}
-			fmt.Fprintf(&report, "Revoked the certificate of %s %s with the serial number %X.\n", k, holderOf(cert).name, cert.SerialNumber)
+			fmt.Fprintf(&report, "Revoked the certificate of %s %s with the serial number %X.\n", k, displayName(cert), cert.SerialNumber)
 		}
 		if len(others) == len(selected) {
 			continue
+		}
+		if !s.RecordsIssued && len(a.signers()[0].cert.Subject.OrganizationalUnit) == 0 { // only a CA from a rotation has a unit
+			b.warn("release 0.2 has written %s and kept no record of certificates: those that it has replaced, or whose files are gone, "+
+				"stay valid until you revoke a copy of the file or run troupe cert rotate-ca", c.dir)
 		}
 		selected, ofMember = others, ofMember || k == member
 		b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, k.caFile()) // first, so that a repeated command finds these CRLs
@@ -218,7 +226,7 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		fmt.Fprintf(&report, "Copy %s to every host. No restart is needed.\n", k.caFile())
 	}
 	if len(selected) > 0 {
-		return fmt.Errorf("nothing was revoked, because no CA in %s has issued the certificate of %s", c.dir, selected[0].Subject)
+		return fmt.Errorf("nothing was revoked, because no CA in %s has issued the certificate of %s", c.dir, displayName(selected[0]))
 	}
 	out := slices.DeleteFunc(slices.Clone(s.Hosts), func(h host) bool {
 		return indexOf(s.Observers, h) >= 0 || !l.isRevoked(holder{member, string(h)})
@@ -227,7 +235,24 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		return fmt.Errorf("the ensemble would lose its quorum without the current certificates of %v: renew them, install the new files and "+
 			"pass --superseded, or first drop lost hosts with troupe init --remove", out)
 	}
-	return commit(cmd, b, report.String())
+	b.checkMembers(s, holders)
+	return commit(cmd, b, l.installFirst(l.with(holders), revoked)+report.String())
+}
+
+// installFirst returns advice for the holders that have a valid successor of a revoked certificate, because they may not use it yet.
+func (l *ledger) installFirst(holders []holder, revoked []*x509.Certificate) (text string) {
+	for _, h := range holders {
+		owns := func(cert *x509.Certificate) bool { return holderOf(cert).kind == h.kind && h.is(holderOf(cert).name) }
+		if slices.ContainsFunc(revoked, owns) && len(l.of(h)) > 0 && !l.isRevoked(h) {
+			text += fmt.Sprintf("First install %s, before you copy any truststore. Otherwise the %s %s is locked out.\n",
+				filepath.Join(l.dir, h.path()), h.kind, h.name)
+		}
+	}
+	return text
+}
+
+func displayName(cert *x509.Certificate) string {
+	return cmp.Or(holderOf(cert).name, cert.Subject.String(), "(no subject)")
 }
 
 func (c *ca) hasIssued(cert *x509.Certificate) bool {

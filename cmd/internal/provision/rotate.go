@@ -113,11 +113,12 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	case step != "issue" && cmd.Flags().Changed("days"):
 		return operate.UsageError{Err: errors.New("--days applies only to the step issue")}
 	}
-	_, l, holders, err := c.load()
+	s, l, holders, err := c.load()
 	if err != nil {
 		return err
 	}
 	b := &batch{dir: c.dir}
+	switched := true
 	for _, k := range kinds {
 		a, err := loadAuthority(c.dir, k)
 		switch {
@@ -135,6 +136,7 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		a.publish(b, l.with(holders))
+		switched = switched && a.switched()
 	}
 	if len(b.files) == 0 && step == "issue" {
 		return errors.New("no rotation is in progress: start one with troupe cert rotate-ca trust")
@@ -142,7 +144,12 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 	if len(b.files) == 0 {
 		return commit(cmd, b, "No rotation is in progress.\n")
 	}
-	return commit(cmd, b, fmt.Sprintf("The step %s is done in %s. No restart is needed.\n%s\n", step, c.dir, rotationSteps[step]))
+	b.checkMembers(s, holders)
+	advice := rotationSteps[step]
+	if step == "trust" && switched {
+		advice = "The step issue is done too. " + rotationSteps["issue"]
+	}
+	return commit(cmd, b, fmt.Sprintf("The step %s is done in %s. No restart is needed.\n%s\n", step, c.dir, advice))
 }
 
 func (a *authority) trustNext(b *batch) error {

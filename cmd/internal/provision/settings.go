@@ -54,6 +54,8 @@ type settings struct {
 	OpenRoot         bool   `json:"open_root"`
 	NoBackups        bool   `json:"no_backups"`
 	BackupDir        string `json:"backup_dir"`
+
+	RecordsIssued bool `json:"records_issued,omitempty"` // issuedFile has existed from the start; release 0.2 does not write it
 }
 
 type portFlag struct {

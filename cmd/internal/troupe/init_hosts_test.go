@@ -157,6 +157,7 @@ func TestInitCountsTheVotersInTheConfigurations(t *testing.T) {
 	}{{"f --replace e", 3, false}, {"--remove c", 2, true}, {"--add g", 3, true}, {"--add h", 3, false}, {"--remove h", 3, false}} {
 		r := cmdtest.RunWith(t, plain.newRoot(), execute, append(strings.Fields("init "+step.args), "--out", dir)...)
 		if r.Err != nil || loadHost(t, dir, "a").Join.BootstrapExpect != step.expect || strings.Contains(r.Stdout, "troupe roll") != step.roll ||
+			strings.Contains(r.Stdout, "roll --force") != (step.expect == 2) ||
 			strings.Contains(r.Stdout, "troupe cert revoke") != strings.Contains(step.args, "--re") {
 			t.Errorf("%s: %v", step.args, r)
 		}
