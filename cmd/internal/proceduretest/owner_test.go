@@ -103,13 +103,13 @@ func (o *owner) push(files ...string) {
 	}
 }
 
-// pushTruststores requires that the status notices when only one host has the new truststores.
-func (o *owner) pushTruststores() {
+// pushTruststores requires that the status notices when only one host has the new truststores. The notes are expected too.
+func (o *owner) pushTruststores(notes ...string) {
 	o.t.Helper()
 	o.members()[0].Deploy("member-ca.pem", "client-ca.pem")
-	o.expect(status.OK, truststoresDiffer)
+	o.expect(status.OK, append([]string{truststoresDiffer}, notes...)...)
 	o.push("member-ca.pem", "client-ca.pem")
-	o.expect(status.OK)
+	o.expect(status.OK, notes...)
 }
 
 // pushCertificates waits until the members present their new certificates.
@@ -238,14 +238,14 @@ func (o *owner) pass(d time.Duration, verdict status.Severity, codes ...string) 
 	}
 }
 
-// elect kills the leader and starts it again, so that all members must authenticate each other again.
-func (o *owner) elect() {
+// elect kills the leader and starts it again, so that all members must authenticate each other again. The notes are expected too.
+func (o *owner) elect(notes ...string) {
 	o.t.Helper()
 	leader := o.e.Leader().ID
 	o.kill(leader)
-	o.expectServing(status.Degraded, memberIsDown...)
+	o.expectServing(status.Degraded, slices.Concat(memberIsDown, notes)...)
 	o.start(leader)
-	o.expectServing(status.OK)
+	o.expectServing(status.OK, notes...)
 }
 
 // lead transfers the leadership to a member.

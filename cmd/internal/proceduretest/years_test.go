@@ -26,6 +26,7 @@ import (
 const (
 	settingsDiffer    = "settings_differ"
 	truststoresDiffer = "security_differs"
+	caBeingReplaced   = "ca_being_replaced"
 	historyShortened  = "backup_history_shortened"
 	notRestored       = "backup_not_restored"
 )
@@ -177,8 +178,8 @@ func (o *owner) renewCertificates() {
 func (o *owner) rotateCAs() {
 	earlier := o.certificate(o.machine(1))
 	o.shell("troupe cert rotate-ca trust --dir prod")
-	o.pushTruststores()
-	o.elect()
+	o.pushTruststores(caBeingReplaced)
+	o.elect(caBeingReplaced)
 	o.shell("troupe cert rotate-ca issue --dir prod")
 	o.pushCertificates()
 	o.pass(2*month, status.OK)
