@@ -46,7 +46,7 @@ type assessment struct {
 // Assess builds a report from the members' responses.
 func Assess(q Question, answers []Answer) *Report {
 	a := &assessment{
-		Report: &Report{Time: q.Now, Asked: q.Asked, Findings: []Finding{}, Members: []Member{}},
+		Report: &Report{Time: q.Now, Asked: q.Asked, Revision: revision, Findings: []Finding{}, Members: []Member{}},
 		q:      q, members: q.Members, answers: map[messages.ServerID]Answer{},
 	}
 	for _, answer := range answers {

@@ -171,7 +171,7 @@ func (a *assessment) lacksData(id messages.ServerID) bool {
 
 // remedy returns the command for an ensemble whose voters all respond, but too few can vote.
 func (a *assessment) remedy() string {
-	if a.asksForRecovery() || a.guardWaits() && slices.ContainsFunc(a.rule.Voters(), a.available) {
+	if a.asksForRecovery() || (a.guardWaits() && slices.ContainsFunc(a.ids(), a.available)) { // an observer's data is sufficient
 		return recoverCommand
 	}
 	return inspectCommand(a.rule.Voters()[slices.IndexFunc(a.rule.Voters(), func(id messages.ServerID) bool { return !a.available(id) })])

@@ -177,3 +177,29 @@ func TestRollCall(t *testing.T) {
 		}
 	}
 }
+
+func TestReportOfALaterReleaseIsPreferred(t *testing.T) {
+	w := newWorld(t, three)
+	later, earlier := w.assess(t), w.assess(t)
+	earlier.Revision = 0
+	if !later.BetterInformed(earlier) || earlier.BetterInformed(later) || later.Overview().Revision != later.Revision {
+		t.Error("the revision does not decide between equally informed reports")
+	}
+	w.silent(3)
+	if w.assess(t).BetterInformed(earlier) {
+		t.Error("the revision outweighs a member's response")
+	}
+}
+
+func TestRecoveryFromAnObserver(t *testing.T) {
+	for _, intact := range []bool{true, false} {
+		w := newWorld(t, three+"server.4=zk4:2888:3888:observer;2181\n")
+		w.allLook()
+		w.facts(4).Abstains = !intact
+		m, _ := messages.ParseMembership(w.members)
+		answers := []Answer{{ID: 1, Unjoined: true}, {ID: 2, Unjoined: true}, {ID: 3, Unjoined: true}, *w.answers[4]}
+		if r := Assess(Question{Asked: 4, Now: noon, Members: m}, answers); (r.Findings[0].Next == recoverCommand) != intact {
+			t.Errorf("intact %v, next %q:\n%s", intact, r.Findings[0].Next, texts(r))
+		}
+	}
+}

@@ -14,6 +14,7 @@ type Overview struct {
 	Reduced      bool              `json:"reduced"` // always true
 	Verdict      Severity          `json:"verdict"`
 	Uncertain    bool              `json:"uncertain"`
+	Revision     int               `json:"revision,omitempty"`
 	Summary      string            `json:"summary"`
 	Time         time.Time         `json:"time"`
 	Asked        messages.ServerID `json:"asked"`
@@ -144,7 +145,7 @@ func (r *Report) Overview() *Overview {
 	o := &Overview{
 		Reduced: true, Verdict: r.Verdict, Summary: a.Summary, Time: r.Time, Asked: r.Asked, Leader: r.Leader, Voters: r.Voters,
 		VotersInStep: r.VotersInStep, Writable: r.Writable, OneMoreLoss: r.OneMoreLoss, Findings: a.Findings, Members: []MemberOverview{},
-		Uncertain: r.Uncertain,
+		Uncertain: r.Uncertain, Revision: r.Revision,
 	}
 	for _, m := range r.Members {
 		o.Members = append(o.Members, MemberOverview{

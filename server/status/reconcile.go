@@ -99,7 +99,8 @@ func (a *assessment) mayBeQuorum(ids []messages.ServerID) bool {
 }
 
 // BetterInformed reports whether r says more about the ensemble than another server's report. A server that sees writes being accepted
-// knows more than one that does not, and so does a server that reaches the leader, or that reaches more members.
+// knows more than one that does not, and so does a server that reaches the leader, or that reaches more members. Among
+// equals, a later release knows more.
 func (r *Report) BetterInformed(other *Report) bool {
 	return slices.Compare(r.knowledge(), other.knowledge()) > 0
 }
@@ -121,7 +122,7 @@ func (r *Report) knowledge() []int {
 			}
 		}
 	}
-	return []int{writable, min(answered, 1), certain, leader, answered}
+	return []int{writable, min(answered, 1), certain, leader, answered, r.Revision}
 }
 
 // compare reports how another server's report contradicts this one.

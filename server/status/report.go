@@ -17,6 +17,9 @@ const (
 	Down     Severity = "down"     // no write can commit; but see Report.Uncertain
 )
 
+// revision is the value of Report.Revision. Increment it in each release that adds kinds of findings.
+const revision = 1
+
 // Report is the health status of an ensemble or a standalone server.
 type Report struct {
 	Verdict Severity          `json:"verdict"` // ok, degraded or down
@@ -27,6 +30,8 @@ type Report struct {
 	Uncertain bool `json:"uncertain"`
 	// Reduced is true if the caller has no role, so that only the fields of an Overview are set.
 	Reduced bool `json:"reduced,omitempty"`
+	// Revision is higher if the queried server knows more kinds of findings. It is 0 if that server runs an earlier release.
+	Revision int `json:"revision,omitempty"`
 
 	EnsembleID     string `json:"ensemble_id"`     // 16 hexadecimal digits; empty if no responding member has one
 	ExpectedVoters int    `json:"expected_voters"` // the highest number that any member expects, or 0
