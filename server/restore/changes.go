@@ -143,7 +143,11 @@ func (c *comparison) visit(live *tree.Tree, path string) {
 	case isNow && wasThen:
 		if !same(now, then) {
 			c.at(path).Changed++
-			c.details.Change(path, contentOf(path, now), contentOf(path, then))
+			current, restored := contentOf(path, now), contentOf(path, then)
+			if path == messages.UsersTablePath && !bytes.Equal(now.Data(), then.Data()) { // contentOf hides the difference
+				current.Data, restored.Data = []byte("(the current users)"), []byte("(different users, passwords or roles)")
+			}
+			c.details.Change(path, current, restored)
 		}
 	case isNow:
 		c.at(path).Deleted++

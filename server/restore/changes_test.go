@@ -69,7 +69,8 @@ func TestChangesReportOtherUsers(t *testing.T) {
 		return tr
 	}
 	for backup, want := range map[*tree.Tree]bool{with("ann"): false, with("bob"): true, treeOf(t): false} {
-		if got := compare(tree.NewShared(with("ann")), backup); got.UsersDiffer != want || got.Deleted != 0 {
+		got := compare(tree.NewShared(with("ann")), backup)
+		if got.UsersDiffer != want || got.Deleted != 0 || got.Details.MetadataOnly != 0 {
 			t.Errorf("the backup has the users %q, and the changes are %+v", protection.StoredUsers(backup), got)
 		}
 	}

@@ -95,8 +95,12 @@ func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 	if out := succeed(t, append(restore, "--dry-run")...); !strings.Contains(out, "--keep-users") {
 		t.Errorf("the preview does not offer to keep the users: %s", out)
 	}
-	if out := succeed(t, append(restore, "--keep-users", "--yes")...); strings.Contains(out, "users:") || tables() != want {
+	out := succeed(t, append(restore, "--keep-users", "--yes")...)
+	if strings.Contains(out, "users:") || tables() != want {
 		t.Errorf("the tables are %s, want %s; the output is %s", tables(), want, out)
+	}
+	if _, undo, _ := strings.Cut(out, "to undo the restore"); !strings.Contains(undo, " --keep-users") {
+		t.Errorf("the undo command does not keep the users: %s", out)
 	}
 }
 

@@ -172,7 +172,11 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 		} else {
 			warnOfOpenRoot(w, result.Changes)
 		}
-		writeOutcome(w, result.Outcome, operate.Target(r.cmd))
+		undoFlags := operate.Target(r.cmd)
+		if r.flags.keepUsers {
+			undoFlags = " --keep-users" + undoFlags
+		}
+		writeOutcome(w, result.Outcome, undoFlags)
 	})
 }
 

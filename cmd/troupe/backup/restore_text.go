@@ -132,7 +132,7 @@ func excerptText(e *preview.Excerpt) string {
 	return text
 }
 
-func writeOutcome(w io.Writer, o *restore.Outcome, target string) {
+func writeOutcome(w io.Writer, o *restore.Outcome, undoFlags string) {
 	fmt.Fprintf(w, "restored the state after transaction %s; new transactions start above %s\n", o.BackupZxid, o.Zxid)
 	if o.Saved.File == "" {
 		return
@@ -145,5 +145,5 @@ func writeOutcome(w io.Writer, o *restore.Outcome, target string) {
 		where += ", so run the next command on that machine or with a copy of the file"
 	}
 	fmt.Fprintf(w, "the previous data is saved in %s%s; to undo the restore: troupe backup restore "+
-		"%s%s\n", o.Saved.File, where, shellQuote(o.Saved.File), target)
+		"%s%s\n", o.Saved.File, where, shellQuote(o.Saved.File), undoFlags)
 }
