@@ -361,7 +361,7 @@ func (l *Stream) Ended(err error) string {
 	if err != nil {
 		text = fmt.Sprintf("the connection to %s failed: %v", who, err)
 	}
-	if l.dialled && l.phase == linkGreets && len(l.in) == 0 {
+	if l.dialled && l.phase == linkGreets && len(l.in) == 0 && !errors.Is(err, errNotAccepted) {
 		text += zooKeeperHint
 	}
 	if len(l.in) > 0 {

@@ -13,6 +13,9 @@ const (
 	noTLSHere  = "the other side uses TLS, but this server does not: sslQuorum must be the same on all servers"
 )
 
+// errNotAccepted means that the other side has sent a TLS alert.
+var errNotAccepted = errors.New("the other side does not accept this server")
+
 // tlsWords adds the likely cause to an error from package tls.
 func tlsWords(err error) error {
 	var record tls.RecordHeaderError
@@ -21,7 +24,11 @@ func tlsWords(err error) error {
 	case errors.As(err, &record):
 		return fmt.Errorf("%s (%w)", noTLSThere, err)
 	case strings.Contains(err.Error(), "remote error: tls:"):
-		return fmt.Errorf("the other side does not accept this server: %w; see its log for the reason", err)
+		advice := "see its log for the reason"
+		if strings.Contains(err.Error(), "certificate") {
+			advice = "check that its truststore has the CA of this server's certificate, and " + advice
+		}
+		return fmt.Errorf("%w: %w; %s", errNotAccepted, err, advice)
 	}
 	return err
 }

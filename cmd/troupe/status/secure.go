@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
@@ -25,6 +26,10 @@ var memberPorts = regexp.MustCompile(`(:\d+:\d+)?$`)
 
 // secureAdvice returns how to connect if err or this machine's service shows that a server is running and requires TLS, and otherwise "".
 func (c *command) secureAdvice(ctx context.Context, err error) string {
+	if errors.Is(err, revocation.ErrRevoked) {
+		return "A server is running, but its certificate is revoked. Install the renewed member.pem on its host\n" +
+			"  next: troupe help tls     # troupe cert renew issues the file\n"
+	}
 	if c.UsesTLS() {
 		return ""
 	}

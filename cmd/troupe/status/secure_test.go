@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/client"
@@ -52,6 +53,9 @@ func TestAdviceForASecureServer(t *testing.T) {
 	}
 	if advice := named.secureAdvice(t.Context(), client.ErrCertificate); !strings.Contains(advice, "admin/env") {
 		t.Errorf("for a server with an unknown CA: %q", advice)
+	}
+	if advice := named.secureAdvice(t.Context(), errors.Join(refused, revocation.ErrRevoked)); !strings.Contains(advice, "member.pem") {
+		t.Errorf("for a server with a revoked certificate: %q", advice)
 	}
 	text += "\nsecureClientPort=0\nadmin.forceHttps=true\nadmin.serverAddress=0.0.0.0\nadmin.serverPort=" + port
 	if err := os.WriteFile(serviceConfig, []byte(text), 0o600); err != nil {
