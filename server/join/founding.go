@@ -61,6 +61,9 @@ func (b *Bootstrap) progress(list []founder) string {
 	for _, f := range list {
 		addresses = append(addresses, electionAddress(f.line))
 	}
+	if len(list) > b.Expect {
+		return fmt.Sprintf("found %d servers (bootstrapExpect is %d): [%s]", len(list), b.Expect, strings.Join(addresses, ", "))
+	}
 	return fmt.Sprintf("found %d of %d servers (bootstrapExpect): [%s]", len(list), b.Expect, strings.Join(addresses, ", "))
 }
 
