@@ -198,6 +198,18 @@ func (s *Store) trimKept(failed string) (removed bool) {
 	return removed
 }
 
+// OnFullLog sets the function that FreeSpace calls, or removes it if f is nil. It should delete files that matter less than writes.
+func (s *Store) OnFullLog(f func()) { s.freeSpace.Store(&f) }
+
+// FreeSpace removes what can be spared. The log's owner calls it before it starts to reject writes for lack of space.
+func (s *Store) FreeSpace() {
+	s.TrimKept(true)
+	if f := s.freeSpace.Load(); f != nil && *f != nil {
+		defer s.operations.End(s.operations.Begin(false))
+		(*f)()
+	}
+}
+
 // SpareBytes returns how many bytes other files may take on a disk before the next log reservation or snapshot lacks space there, and
 // before the reservation alone does. A result is negative if space is lacking already. free returns the free bytes on that disk, by which
 // it is recognized: mounts and subvolumes can share their space without sharing a device number. shared is false if the store does not use

@@ -51,6 +51,7 @@ type Store struct {
 	retention  retention
 	operations *Operations
 	repairs    repairJournal
+	freeSpace  atomic.Pointer[func()] // see OnFullLog
 
 	cached       disk.FS // is not recorded in operations
 	device       disk.FS // the same, and reads past the page cache

@@ -73,6 +73,33 @@ func TestArchiveGivesWayToWrites(t *testing.T) {
 	})
 }
 
+// Another program takes the free space long before the next periodic check. The log must then get the archive's space itself.
+func TestArchiveGivesWayBetweenTwoChecks(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 256<<20)
+	watched := &watchedDisk{FS: s.disk}
+	s.Schedule = s.scheduleOn(watched)
+	s.write()
+	s.checkAfter(0)
+	write := func(megabytes int) {
+		for range 2 * megabytes {
+			_, err := s.client.Set(t.Context(), "/n1", make([]byte, 512<<10), -1)
+			disktest.Must(t, err)
+		}
+	}
+	write(32)
+	s.finishSegment()
+	s.checkAfter(10 * time.Second)
+	before := watched.queries.Load()
+	defer s.Start(s.env.Runtime)()
+	servertest.Eventually(t, "the free space is checked", func() bool { return watched.queries.Load() > before })
+	disktest.LeaveFree(t, memory, 1<<20)
+	write(8)
+	if _, ok := s.Shortened(); !ok {
+		t.Error("the writes did not need the archive's space")
+	}
+}
+
 // The server purges its log between two checks. The directory must stay restorable, and catch up with one extra backup.
 func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
 	t.Parallel()

@@ -308,6 +308,10 @@ func (a *syncActor) roll(ctx actor.Context) {
 // available.
 func (a *syncActor) reportSpace(ctx actor.Context) {
 	room, err := a.log.Headroom()
+	if errors.Is(err, disk.ErrFull) && room < headroomLow && !a.full {
+		a.env.Store.FreeSpace()
+		room, err = a.log.Headroom()
+	}
 	if noRoom := errors.Is(err, disk.ErrFull); noRoom || len(a.waiting) > 0 {
 		a.env.Store.TrimKept(noRoom)
 	}

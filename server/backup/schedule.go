@@ -130,7 +130,9 @@ func (s *Schedule) Problem() error {
 func (s *Schedule) Start(rt *engine.Runtime) (stop func()) {
 	schedule := periodic.Start(rt, periodic.Options{Name: "backup-schedule", Interval: checkInterval, Immediately: true, Run: s.Check})
 	space := periodic.Start(rt, periodic.Options{Name: "backup-space", Interval: spaceInterval, Immediately: true, Run: s.trimArchive})
+	s.o.Store.OnFullLog(s.trimForLog)
 	return func() {
+		s.o.Store.OnFullLog(nil)
 		var stopping sync.WaitGroup // each may wait for a hung share
 		stopping.Go(space.Stop)
 		schedule.Stop()

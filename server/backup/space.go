@@ -41,6 +41,7 @@ type space struct {
 	listed bool
 	used   int64 // at least the size of the files that may be removed, unless another server writes to the directory
 
+	shared   atomic.Bool // the last result of Schedule.spare
 	separate atomic.Bool // the directory was on another disk when the two disks could last be told apart
 
 	noting      sync.Mutex    // serializes the writes of the file with shortenedPrefix
@@ -76,7 +77,16 @@ func (s *Schedule) spare() (bytes, logOnly int64, shared bool) {
 	if err == nil && (free > 0 || !shared) {
 		s.space.separate.Store(!shared)
 	}
-	return bytes, logOnly, shared && !s.space.separate.Load()
+	shared = shared && !s.space.separate.Load()
+	s.space.shared.Store(shared)
+	return bytes, logOnly, shared
+}
+
+// trimForLog is trimArchive for a burst that fills the disk between two checks. The log waits for it, so it never touches another disk.
+func (s *Schedule) trimForLog() {
+	if s.space.shared.Load() {
+		s.trimArchive(context.Background())
+	}
 }
 
 // trimArchive removes the files whose space the data needs.
