@@ -25,6 +25,7 @@ func TestSuggestionsParse(t *testing.T) {
 	t.Parallel()
 	var lines []string
 	literal := regexp.MustCompile(`"troupe ([a-z][^"]*)"`)
+	samples := strings.NewReplacer("%d", "3", "--from-ensemble %v", "--from-ensemble 5f1c0e9a7b3d2c48")
 	for _, dir := range []string{"../../../server/status", "../../../server/internal"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
@@ -32,7 +33,7 @@ func TestSuggestionsParse(t *testing.T) {
 			}
 			text, err := os.ReadFile(path)
 			for _, match := range literal.FindAllStringSubmatch(string(text), -1) {
-				lines = append(lines, strings.ReplaceAll(match[1], "%d", "3"))
+				lines = append(lines, samples.Replace(match[1]))
 			}
 			return err
 		})

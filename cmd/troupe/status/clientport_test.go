@@ -50,14 +50,13 @@ func TestClientPortWithTLS(t *testing.T) {
 		"secureClientPort=0", "secureClientPortAddress=127.0.0.1", "client.portUnification=true", "ssl.clientAuth=want",
 		"ssl.keyStore.location="+ca.Store(certtest.Named("server", "127.0.0.1")), "ssl.trustStore.location="+ca.Trust(),
 		"admin.auth=true", "X509AuthenticationProvider.superUser=CN=ann")
-	const degraded = 1 // test certificates expire within an hour
 	ann := ca.Store(certtest.Named("ann"))
 	for _, address := range []string{m.Address(), m.Server().SecureClientAddress()} {
 		args := []string{"--server", address, "--tls-trust-store", ca.Trust()}
-		if out := awaitStatus(t, degraded, append(args, "--tls-key-store", ann)...); !strings.Contains(out, "disk free") {
+		if out := awaitStatus(t, 0, append(args, "--tls-key-store", ann)...); !strings.Contains(out, "disk free") {
 			t.Errorf("with a certificate at %s: %s", address, out)
 		}
-		if out := awaitStatus(t, degraded, args...); !strings.Contains(out, loginHint) || strings.Contains(out, ".pem") {
+		if out := awaitStatus(t, 0, args...); !strings.Contains(out, loginHint) || strings.Contains(out, ".pem") {
 			t.Errorf("without a certificate at %s: %s", address, out)
 		}
 	}
