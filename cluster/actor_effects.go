@@ -64,7 +64,13 @@ func (a *peerActor) perform(ctx actor.Context, effect peer.Effect) {
 		o := m.Actors.Conn
 		o.RejectReason = e.Reason
 		links := stage.Links{Commands: m.Commands, LastZxid: func() messages.Zxid { return 0 }}
-		a.send(ctx, peer.Listeners, connection.Serve{Links: links, Options: o, Auth: m.Auth})
+		for _, l := range m.Listeners {
+			if e.ExceptInProcess && l == m.InProcess {
+				ctx.Send(l, connection.Serve{Links: a.roles.pipeline.Links, Options: m.Actors.Conn, Auth: m.Auth})
+			} else {
+				ctx.Send(l, connection.Serve{Links: links, Options: o, Auth: m.Auth})
+			}
+		}
 	case peer.SuspendClients:
 		a.send(ctx, peer.Listeners, m.suspension(e.Limits))
 

@@ -83,6 +83,7 @@ type Options struct {
 	Auth      *auth.Registry
 	Store     *persistence.Store
 	Listeners []*actor.PID
+	InProcess *actor.PID // the one of Listeners whose clients are in this process, and exempt from LeaderRefuses; may be nil
 	// The ports for the other servers are opened before anything else, so that a port in use is told first.
 	QuorumAcceptor   engine.Acceptor
 	ElectionAcceptor engine.Acceptor

@@ -189,7 +189,7 @@ func (s *Server) startPeer() (err error) {
 		ObserverReconnectDelay: e.ObserverReconnectDelay, ObserverElectionDelay: e.ObserverElectionDelay,
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
 		Actors: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
-		Board: s.board, Joined: c.Join.Joined, Moved: s.o.moved,
+		InProcess: s.loopbackListener, Board: s.board, Joined: c.Join.Joined, Moved: s.o.moved,
 		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
 	}

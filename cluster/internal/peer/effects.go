@@ -115,7 +115,10 @@ type (
 	// AdmitClients connects new clients to the running pipeline.
 	AdmitClients struct{ ReadOnly bool }
 	// RejectClients gives new clients no session, for the given reason. They may still send four-letter words.
-	RejectClients struct{ Reason string }
+	RejectClients struct {
+		Reason          string
+		ExceptInProcess bool // the clients in this process, such as services, are admitted
+	}
 	// SuspendClients keeps the connected clients and new handshakes waiting for a leader.
 	SuspendClients struct{ Limits HoldLimits }
 )

@@ -72,7 +72,7 @@ func (g *gate) reopen(was, role stage.Role, epoch uint32) {
 // admit must precede publishView, so that a client that sees the view and connects is served.
 func (g *gate) admit(role stage.Role) {
 	if role == stage.RoleLeader && g.m.config.LeaderRefuses {
-		g.m.emit(RejectClients{"this server is the leader and does not serve clients (leaderServes)"})
+		g.m.emit(RejectClients{Reason: "this server is the leader and does not serve clients (leaderServes)", ExceptInProcess: true})
 		return
 	}
 	g.m.emit(AdmitClients{})
@@ -103,7 +103,7 @@ func (g *gate) close(disconnect, rejection string) {
 	if disconnect != "" {
 		g.m.send(Listeners, connection.Hold{Reason: disconnect})
 	}
-	g.m.emit(RejectClients{rejection})
+	g.m.emit(RejectClients{Reason: rejection})
 }
 
 // shutDown disconnects all clients permanently.
@@ -147,7 +147,7 @@ func (g *gate) holdClients(contactMs int64) {
 	m := g.m
 	if m.config.HoldClients <= 0 {
 		m.send(Listeners, connection.Hold{Reason: reasonLooking})
-		m.emit(RejectClients{reasonLooking})
+		m.emit(RejectClients{Reason: reasonLooking})
 		return
 	}
 	m.emit(SuspendClients{HoldLimits{Limit: m.config.HoldClients, Silent: time.Duration(m.nowMs()-contactMs) * time.Millisecond}})
