@@ -42,6 +42,7 @@ func (s *Server) features() []starter {
 		s.startAdmin,
 		atStop(s.transferLeadership), // precedes the closing of any port, so that the others need not wait for a timeout
 		s.startMembership,            // leaves the ensemble first, while this server still votes and its leader can commit the change
+		atStop(s.stopServices),       // while this server still has its role, so that a service can finish its writes
 		atStop(s.audit.Stopping),     // records the request to stop even if a later step hangs
 	}
 }

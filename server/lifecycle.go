@@ -5,6 +5,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/persistence"
 )
 
@@ -29,6 +30,7 @@ func (s *Server) stop() {
 		s.client.Close()
 	}
 	abandoned := s.stopRole()
+	s.flushStages(custom.AwaitStopped)
 	s.stopActor(s.diskMonitor)
 	s.ports.close()
 	s.stopActor(s.commands)

@@ -152,9 +152,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.ownFeed(active)
 	s.audit = stages.NewAuditTrail(active, o.Log, o.Clock)
-	for _, stage := range active {
-		s.options.Stages = append(s.options.Stages, stage)
-	}
+	s.enableStages(active)
 	if o.Config.Ensemble.Distributed() || len(o.Config.Follow.Servers) > 0 {
 		s.board = &cluster.StatusBoard{}
 	}

@@ -6,11 +6,29 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // stageSessionsTimeout is how long a server that stops waits for the sessions of its stages to close. Closing needs a quorum.
 const stageSessionsTimeout = 2 * time.Second
+
+// stageFlushTimeout is how long a server that stops waits for its services, and later for its other stages.
+const stageFlushTimeout = 5 * time.Second
+
+// flushStages gives stages a bounded time to finish their work. stop is custom.StopServices or custom.AwaitStopped.
+func (s *Server) flushStages(stop func(context.Context, *engine.Runtime) []string) {
+	if s.runtime == nil || len(s.options.Stages) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), stageFlushTimeout)
+	defer cancel()
+	for _, id := range stop(ctx, s.runtime) {
+		s.log.Warn().Dur("after", stageFlushTimeout).Msgf("stage %s did not stop in time and was abandoned; its buffered work may be lost", id)
+	}
+}
+
+func (s *Server) stopServices() { s.flushStages(custom.StopServices) }
 
 // dialForStage is the server's custom.Dialer.
 func (s *Server) dialForStage(ctx context.Context, remote string, ids []messages.Identity) (io.ReadWriteCloser, error) {
@@ -35,6 +53,16 @@ func (s *Server) closeStageSessions() {
 			s.log.Warn().Dur("after", stageSessionsTimeout).
 				Msg("failed to close the sessions of the stages before shutdown; their ephemeral nodes remain until the sessions expire")
 			return
+		}
+	}
+}
+
+// enableStages adds the stages to the pipeline, and logs their warnings.
+func (s *Server) enableStages(active []custom.Active) {
+	for _, stage := range active {
+		s.options.Stages = append(s.options.Stages, stage)
+		if stage.Warning != "" {
+			s.log.Warn().Msg(stage.Warning)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"encoding/binary"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -62,6 +63,10 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 		}
 		a.core.concurrency, a.core.limit, a.core.pace.on = st.Concurrency, st.Limit.Microseconds(), st.Actor == nil
 		a.core.shared = st.Place == stage.BeforeRequest || st.Place == stage.BeforePrep || st.Place == stage.BeforeReply
+		a.core.pace.perItem = st.codec != nil || st.decoder != nil
+		var random [8]byte
+		env.FillRandom(random[:])
+		a.core.serials = binary.BigEndian.Uint64(random[:])
 		a.place = newPlace(a, index)
 		return a
 	}

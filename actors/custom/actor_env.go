@@ -32,6 +32,8 @@ type Env struct {
 	stats  *Stats
 	runner *runner
 	tree   *tree.Borrower
+
+	decoders []*plainDecoder // see Plain
 }
 
 // startInstance starts a new instance of the stage. The runner calls its New, which may block.
@@ -46,7 +48,7 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 	r := &runner{
 		dispatcher: d, release: release, instance: a.instance, tell: func(msg any) { root.Send(self, msg) }, clock: a.env.Clock,
 	}
-	r.rt, r.load = a.env.Runtime, &a.stats.load
+	r.rt, r.load, r.exited = a.env.Runtime, &a.stats.load, hubOf(a.env.Runtime).track(a.stage)
 	r.loop, _ = a.env.Dispatchers.Shared().(*engine.Loop)
 	r.applying = a.env.Tree.Applying
 	a.runner, r.life = r, a.beginSessions(self)
@@ -72,6 +74,7 @@ func (a *wrapperActor) customEnv(r *runner) *Env {
 	return &Env{
 		ID: a.stage.ID, Place: a.stage.Place, Role: a.env.Role, Server: a.env.Options.SessionServer, Settings: a.stage.Settings,
 		Log: a.env.Log, Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r, tree: a.borrowTree(),
+		decoders: a.plainDecoders(),
 	}
 }
 

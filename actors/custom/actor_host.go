@@ -21,6 +21,7 @@ type host struct {
 	env       *Env
 	directory *directory
 	family    *family.Family
+	exited    func()       // see hub.track
 	actor     actor.Actor  // set before the family starts
 	running   atomic.Int32 // the parts that have not exited: the family and the call to Spec.Actor
 	submitted atomic.Int32 // operations of the stage's own session that have no answer yet
@@ -42,6 +43,7 @@ func (a *wrapperActor) startActor(env *Env) {
 	h := &host{spec: a.stage, env: env, directory: directoryOf(a.env), held: map[uint64]uint64{}}
 	h.family = family.New(a.env.Runtime, "stage."+a.stage.ID, h)
 	h.running.Store(1)
+	h.exited = hubOf(a.env.Runtime).track(a.stage)
 	r.host = h
 	h.family.Call(func() { r.tell(&callResult{instance: r.instance, kind: callNew}) })
 	blocked := h.directory.open(h)
@@ -74,6 +76,9 @@ func (h *host) stop(failed bool) {
 	h.mu.Lock()
 	h.held, h.released = nil, nil
 	h.mu.Unlock()
+	if failed {
+		h.exited()
+	}
 	h.directory.close(h, failed)
 	h.family.Stop()
 }
@@ -152,6 +157,7 @@ func (h *host) Failed(err error, stack []byte) {
 func (h *host) Exited() {
 	if h.running.Add(-1) == 0 {
 		h.directory.exited(h)
+		h.exited()
 	}
 }
 

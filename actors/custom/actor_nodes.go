@@ -53,12 +53,10 @@ func (e *Env) viewAt(item *Item, zxid messages.Zxid) View {
 	return v
 }
 
-// Repeated reports whether the stage may have received this request before, on this or another member. The earlier result has been
-// discarded, so the stage must decide again, but should not repeat a side effect.
+// Repeated reports whether this member suspects that the stage has received the request before.
 //
-// A request is repeated at BeforeProposal if another write of its batch is rejected or ends the batch, at any hook point after the stage
-// has panicked or timed out, and at BeforePrep and BeforeProposal after a change of leader. The new leader recognizes only the repeated
-// requests of its own clients. Session and Request().Ticket identify a write on any leader.
+// Deprecated: Use RequestKey. After a change of leader, Repeated is false for repeated writes of other members' clients, and true for
+// writes that the previous leader never received, so a stage that relies on it both repeats and loses side effects.
 func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.request.Repeated }
 
 // EndBatch makes this write the last one of its batch at BeforeProposal. The stage must still release the later items, but need not check

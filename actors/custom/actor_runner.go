@@ -24,6 +24,7 @@ import (
 type runner struct {
 	dispatcher actor.Dispatcher
 	release    func()
+	exited     func()        // see hub.track; nil if the calls are not those of a stage
 	tell       func(msg any) // sends to the wrapper
 	rt         *engine.Runtime
 	load       *loadMeter // nil if the calls are not those of a stage
@@ -201,6 +202,14 @@ func (r *runner) end(closing bool) {
 	if r.life != nil {
 		r.life.end()
 	}
+	r.stop(closing)
+}
+
+// stop is like end, but leaves the instance's sessions open.
+func (r *runner) stop(closing bool) {
+	if !closing {
+		r.untrack()
+	}
 	if r.host != nil {
 		r.host.stop(!closing)
 	}
@@ -217,6 +226,7 @@ func (r *runner) end(closing bool) {
 		defer func() {
 			_ = recover()
 			r.release()
+			r.untrack()
 			r.tell(&callResult{instance: r.instance, kind: callEnd})
 		}()
 		if c, ok := r.stage.(Closer); ok && closing {
@@ -224,4 +234,10 @@ func (r *runner) end(closing bool) {
 		}
 	}}
 	r.schedule()
+}
+
+func (r *runner) untrack() {
+	if r.exited != nil {
+		r.exited()
+	}
 }

@@ -27,7 +27,7 @@ func (servicePlace) check()                       {}
 type lifetime struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-	access context.Context // ends with ctx, or when the server starts to stop
+	access context.Context // ends with the instance, or at CloseSessions; it outlasts ctx only after StopServices
 	revoke context.CancelFunc
 	fenced chan struct{} // closed when no write of an earlier instance can follow a write of this one
 	dialed atomic.Bool   // the instance may have sessions of the Go client
@@ -36,6 +36,7 @@ type lifetime struct {
 
 // end must be called on the wrapper's goroutine.
 func (l *lifetime) end() {
+	l.revoke() // first, so that no write succeeds after ctx has ended
 	l.cancel()
 	if ended := l.ended; ended != nil {
 		l.ended = nil
@@ -94,16 +95,17 @@ func (e *Env) Dialer(super bool) (context.Context, func(context.Context) (io.Rea
 type hub struct {
 	dialer atomic.Pointer[Dialer]
 
-	mu       sync.Mutex
-	wrappers map[*actor.PID]chan struct{}
-	stopping bool
+	mu         sync.Mutex
+	wrappers   map[*actor.PID]chan struct{}
+	activities map[*activity]bool
+	stopping   bool
 }
 
 // serverStopping tells a wrapper to close its stage's sessions.
 type serverStopping struct{}
 
 func hubOf(rt *engine.Runtime) *hub {
-	return engine.Shared(rt, func() *hub { return &hub{wrappers: map[*actor.PID]chan struct{}{}} })
+	return engine.Shared(rt, func() *hub { return &hub{wrappers: map[*actor.PID]chan struct{}{}, activities: map[*activity]bool{}} })
 }
 
 // register adds a wrapper. It returns false if the server is stopping.

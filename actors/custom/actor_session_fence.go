@@ -62,7 +62,7 @@ func (f *sessionFence) add(id messages.SessionID) {
 func (a *wrapperActor) beginSessions(self *actor.PID) *lifetime {
 	f, life := &a.fence, &lifetime{fenced: make(chan struct{})}
 	life.ctx, life.cancel = context.WithCancel(context.Background())
-	life.access, life.revoke = context.WithCancel(life.ctx)
+	life.access, life.revoke = context.WithCancel(context.Background())
 	life.ended = func() { a.endSessions(life) }
 	if f.life == nil {
 		f.self, f.closed = self, make(chan struct{})

@@ -62,6 +62,7 @@ func (p *proposalPlace) take(_ actor.Context, msg any) bool {
 			continue
 		}
 		shown := p.present(Item{request: item.Request, txn: item.Txn, conns: p.a.env.Conns, endsBatch: item.EndsBatch, pending: pending})
+		shown.serial = uint64(item.Request.Received) // a request that is validated again is a new entry, but keeps this time
 		p.a.core.take(entry{item: shown, index: item.Index})
 	}
 	return true

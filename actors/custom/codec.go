@@ -24,6 +24,10 @@ type Codec struct {
 	Help string // see Spec
 	Path string // default of the key stage.<id>.path, the subtree whose values are encoded; empty means "/"
 	Keys []Key  // additional settings
+	// Concurrency is the number of requests that are encoded, and of replies that are decoded, at a time. A value above 1 declares that the
+	// functions are safe for concurrent calls; stage.<id>.concurrency then overrides the number. Otherwise the calls into one instance never
+	// overlap, whatever that key specifies. Sessions take turns in either case.
+	Concurrency int
 	// Validate checks the settings when the server starts; see Spec. It may be nil.
 	Validate func(Settings) error
 	// New returns the two directions. It is called for each instance, which uses one of them, and again after a failure.
@@ -52,10 +56,12 @@ const decoderSuffix = "-replies"
 // Spec returns the stage that runs the codec.
 func (c Codec) Spec() Spec {
 	path := Key{Name: pathKey, Kind: KeyPath, Default: cmp.Or(c.Path, messages.RootPath), Help: "Root of the encoded subtree."}
-	return Spec{
+	s := Spec{
 		ID: c.ID, Help: c.Help, Place: BeforePrep, Keys: append([]Key{path}, c.Keys...), Validate: c.Validate, Values: true, Subtrees: true,
-		Filter: codecFilter(messages.OpCreate, messages.OpSetData), New: c.newEncoder, codec: &c,
+		Filter: codecFilter(messages.OpCreate, messages.OpSetData), Concurrency: c.Concurrency, codec: &c,
 	}
+	c.runIn(&s, messages.ErrBadArguments, c.newEncoder)
+	return s
 }
 
 func codecFilter(ops ...messages.OpCode) func(Settings) Filter {
@@ -90,10 +96,17 @@ func (s *Spec) checkPolicy(configured FailurePolicy) error {
 	return nil
 }
 
-// WithDecoders returns the stages together with the instance at BeforeReply of each Codec.
+// WithDecoders returns the stages together with the instance at BeforeReply of each Codec. It returns an error, or sets Active.Warning,
+// if a codec keeps another stage from working.
 //
 // Server plumbing: stages do not use it.
 func WithDecoders(stages []Active) ([]Active, error) {
+	stages = slices.Clone(stages)
+	for i := range stages {
+		if err := checkCodecOrder(stages, i); err != nil {
+			return nil, err
+		}
+	}
 	var decoders []Active
 	for _, place := range []Place{BeforePrep, BeforeRequest} {
 		for _, s := range slices.Backward(stages) {
@@ -103,7 +116,8 @@ func WithDecoders(stages []Active) ([]Active, error) {
 			if slices.ContainsFunc(stages, func(other Active) bool { return other.ID == s.ID+decoderSuffix }) {
 				return nil, fmt.Errorf("duplicate stage id %s: stage %s needs it for decoding", s.ID+decoderSuffix, s.ID)
 			}
-			s.ID, s.Place, s.New, s.Filter, s.codec = s.ID+decoderSuffix, BeforeReply, s.codec.newDecoder, codecFilter(messages.OpGetData), nil
+			s.ID, s.Place, s.Filter, s.codec, s.decoder = s.ID+decoderSuffix, BeforeReply, codecFilter(messages.OpGetData), nil, s.codec
+			s.decoder.runIn(&s.CustomStage, messages.ErrSystemError, s.decoder.newDecoder)
 			decoders = append(decoders, s)
 		}
 	}
@@ -121,10 +135,10 @@ func (c *Codec) transforms(env *Env) (encode, decode Transform, err error) {
 	return encode, decode, err
 }
 
-func (c *Codec) newEncoder(env *Env) (Stage, error) {
+func (c *Codec) newEncoder(env *Env) (itemTransform, error) {
 	encode, _, err := c.transforms(env)
 	root := env.Settings.Text(pathKey)
-	return transformEach(messages.ErrBadArguments, func(item *Item) error {
+	return func(item *Item) error {
 		if restoresStored(item.sent()) {
 			return nil
 		}
@@ -142,7 +156,7 @@ func (c *Codec) newEncoder(env *Env) (Stage, error) {
 			item.ReplaceData(k, data)
 		}
 		return nil
-	}), err
+	}, err
 }
 
 // mayBecome reports whether appending a sequence number to prefix can produce path.
@@ -151,9 +165,9 @@ func mayBecome(prefix, path string) bool {
 	return len(path) >= len(prefix)+minDigits && addsSequence(path, prefix)
 }
 
-func (c *Codec) newDecoder(env *Env) (Stage, error) {
+func (c *Codec) newDecoder(env *Env) (itemTransform, error) {
 	_, decode, err := c.transforms(env)
-	return transformEach(messages.ErrSystemError, func(item *Item) error {
+	return func(item *Item) error {
 		for k, v := range item.Values() {
 			data, err := decode.apply(v.Path, v.Data)
 			if err != nil {
@@ -162,18 +176,5 @@ func (c *Codec) newDecoder(env *Env) (Stage, error) {
 			item.ReplaceValue(k, data)
 		}
 		return nil
-	}), err
-}
-
-// transformEach returns a stage that rejects the items for which f fails. The code is used unless the error wraps its own.
-func transformEach(code messages.ErrCode, f func(*Item) error) Stage {
-	return StageFunc(func(batch []Item) []Item {
-		for i := range batch {
-			if err := f(&batch[i]); err != nil {
-				own, _ := errors.AsType[messages.ErrCode](err)
-				batch[i].Reject(cmp.Or(own, code), err.Error())
-			}
-		}
-		return batch
-	})
+	}, err
 }

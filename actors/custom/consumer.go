@@ -25,7 +25,10 @@ type Consumer struct {
 	ID   string // see Spec
 	Help string // see Spec
 	Path string // default of the key stage.<id>.path, the subtree whose changes are processed; empty means "/"
-	Keys []Key  // additional settings; every consumer has the keys path, batch and retainMiB
+	Keys []Key  // additional settings; every consumer has the keys path, batch, retainMiB and plainValues
+	// PlainValues is the default of the key stage.<id>.plainValues. If that is true, the consumer receives the values that clients read
+	// instead of the form that a Codec has stored. A value that cannot be decoded is an error of the consumer.
+	PlainValues bool
 
 	// Process handles the commits. Set either Process or New.
 	Process ProcessFunc
@@ -141,7 +144,7 @@ func (c Consumer) Spec() Spec {
 	}
 	return Spec{
 		ID: c.ID, Help: c.Help, Place: stage.AfterCommit, Roles: []stage.Role{stage.RoleStandalone, stage.RoleLeader},
-		Policy: PassOn, Limit: time.Minute, Keys: append(keys, c.Keys...), New: c.newStage, consumer: &c,
+		Policy: PassOn, Limit: time.Minute, Keys: slices.Concat(keys, c.plainKeys(), c.Keys), New: c.newStage, consumer: &c,
 	}
 }
 
@@ -170,6 +173,9 @@ func (c *Consumer) newStage(env *Env) (Stage, error) {
 	}
 	if process == nil {
 		return nil, errors.New("the Consumer's New returned a nil function")
+	}
+	if c.plainKeys() != nil && env.Settings.Bool(plainKey) {
+		process = env.withPlainValues(process)
 	}
 	env.runner.process = process
 	return StageFunc(func(batch []Item) []Item { return batch }), nil // consumerPlace passes it no items

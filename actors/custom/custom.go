@@ -54,7 +54,8 @@ func (f StageFunc) Handle(batch []Item) []Item { return f(batch) }
 
 // A Stage may also implement these optional interfaces. Their methods are called under the same rules as Handle.
 type (
-	// Closer is a stage that needs to clean up. Close is called when the pipeline stops, but not after a failure.
+	// Closer is a stage that needs to clean up. Close is called when the instance stops, but not after a failure. A server that is
+	// shutting down waits up to five seconds for it, as it does for an actor that handles Stopping.
 	Closer interface{ Close() }
 	// Resumer is an AfterCommit stage that keeps track of its own position. It receives the transactions after the zxid that ResumeAfter
 	// returns, from the log on disk if necessary. A stage that is not a Resumer starts with the transactions committed after it started.
@@ -109,6 +110,7 @@ type Spec struct {
 
 	consumer *Consumer // set by Consumer.Spec
 	codec    *Codec    // set by Codec.Spec
+	decoder  *Codec    // replaces codec in the instance at BeforeReply
 }
 
 var stageID = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
@@ -173,6 +175,7 @@ func (s Spec) RunsOn(r stage.Role) bool {
 type Active struct {
 	CustomStage // an alias of Spec
 	Settings    Settings
+	Warning     string // why the stage may not work together with the others; set by WithDecoders
 }
 
 // StageID implements stage.Custom.

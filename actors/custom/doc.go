@@ -43,11 +43,12 @@
 // # Work with items
 //
 // An [Item] is a request, a transaction or a reply. [Item.Accesses] lists the paths that it reads or writes, [Item.Changes] has the
-// details of its writes, and [Item.Reject] makes it fail with a code and a reason. The [Env] provides everything else:
+// details of its writes, and [Item.Reject] makes it fail with a code and a reason. A stage can receive a request again, so
+// deduplicate side effects by [Item.RequestKey]. The [Env] provides everything else:
 //
 //   - Timers: [Env.SendAfter] for an actor, [Env.After] and [Env.Run] for a function.
 //   - Other actors: [Env.Send] and [Env.Request].
-//   - Reading: [Env.Committed], [Env.TreeAfter], [Env.Read], [Env.LastZxid] and [Env.History].
+//   - Reading: [Env.Committed], [Env.TreeAfter], [Env.Read], [Env.LastZxid] and [Env.History]. [Env.Plain] decodes a stored value.
 //   - Writing: [Env.Create], [Env.Set], [Env.Delete] and [Env.Submit], which report an [Answer]. See also [Env.StatePath].
 //   - Monitoring: [Env.Counter], [Env.Gauge], [Env.Histogram], [Env.ReportFailure] and Env.Log.
 //
@@ -68,7 +69,7 @@
 // # Server plumbing
 //
 // The API for stages ends here. The remaining names are exported only because other packages of the server need them, and each is marked
-// "Server plumbing": [Active], [Board], [BoardOf], [CloseSessions], [CustomStage], [Dialer], [IsBuiltIn], [Metric], [MetricsOf],
-// [NeededReads], [NewReplies], [RegisterBuiltIn], [Registered], [ReplacesValue], [Replies], [SetDialer], [TellCommitted], [WithDecoders],
-// and the methods of Spec. actors/DESIGN.md explains how the server runs a stage.
+// "Server plumbing": [Active], [AwaitStopped], [Board], [BoardOf], [CloseSessions], [CustomStage], [Dialer], [IsBuiltIn], [Metric],
+// [MetricsOf], [NeededReads], [NewReplies], [RegisterBuiltIn], [Registered], [ReplacesValue], [Replies], [SetDialer], [StopServices],
+// [TellCommitted], [WithDecoders], and the methods of Spec. actors/DESIGN.md explains how the server runs a stage.
 package custom

@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"fmt"
+
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
 	"github.com/troupekeeper/troupe/messages"
@@ -9,6 +11,7 @@ import (
 // Item is a request, a transaction or a reply, depending on the hook point. A stage can reject an item or replace its values.
 type Item struct {
 	seq     uint64 // 0: the item didn't come from a wrapper
+	serial  uint64 // identifies an item whose request has no request id; see RequestKey
 	verdict messages.ErrCode
 	reason  string
 	request *messages.Request
@@ -55,7 +58,27 @@ func (i *Item) Session() messages.SessionID {
 	return i.txn.Header.Session
 }
 
-// Conn returns the client's connection, or 0 if the client is connected to another server.
+// RequestKey returns an opaque text that identifies the request, for deduplicating side effects. A stage can receive a request several
+// times: after a panic or a timeout, when a write is validated again, and on a new leader. The key is the same each time, on any member,
+// and no other request has it. A multi is one request. A client's own retry is a new request, and so is the server's next attempt to
+// expire a session or to delete a container.
+//
+// A client's write has the same key at BeforePrep, BeforeProposal and BeforeReply; do not compare other keys between stages. At
+// AfterCommit the key identifies the transaction. Each Part has its own key, as has each transaction of a node that an import creates.
+func (i *Item) RequestKey() string {
+	switch r := i.request; {
+	case r == nil:
+		return fmt.Sprintf("t%x-%x", uint64(i.txn.Header.Zxid), i.txn.Header.Time) // zxids can repeat after a restore
+	case r.Ticket == 0:
+		return fmt.Sprintf("r%x-%x", uint64(r.Session), i.serial)
+	case r.Op == messages.OpPut && i.reply == nil && i.txn != nil && i.txn.Ticket == 0: // the first of two transactions
+		return fmt.Sprintf("p%x-%x", uint64(r.Session), uint64(r.Ticket))
+	default: // unlike the xid, the request id is the server's, and a resubmitted request keeps it
+		return fmt.Sprintf("w%x-%x", uint64(r.Session), uint64(r.Ticket))
+	}
+}
+
+// Conn returns the client's connection. It is 0 at AfterCommit, and if the client is connected to another server.
 func (i *Item) Conn() messages.ConnID {
 	if i.request != nil && i.request.Origin == 0 {
 		return i.request.Conn
@@ -63,7 +86,9 @@ func (i *Item) Conn() messages.ConnID {
 	return 0
 }
 
-// Client returns the client's address as ip:port. It is empty if the client has disconnected or is connected to another server.
+// Client returns the client's address as ip:port, or stage:<id> for the request of a stage. Empty means unknown: at AfterCommit, for the
+// server's own requests, after the client has disconnected, and at BeforePrep and BeforeProposal for the clients and stages of other
+// members. Use it only for logging. A rule needs HasIdentity or Principals, which include the client's IP address on every member.
 func (i *Item) Client() string {
 	if i.conns == nil || i.Conn() == 0 {
 		return ""

@@ -33,13 +33,15 @@ func (i *Item) Path() string {
 
 // Change describes a write to one node: the requested change for a request, and the resulting change for a transaction.
 type Change struct {
-	Op        messages.OpCode // create, delete, setData, setACL or check
-	Path      string
-	Data      []byte         // of create and setData; shared: don't change it
-	ACL       []messages.ACL // of create and setACL
-	Version   int32          // for a request the expected version, for a transaction the new one
+	Op      messages.OpCode // create, delete, setData, setACL or check
+	Path    string
+	Data    []byte         // of create and setData; shared: don't change it
+	ACL     []messages.ACL // of create and setACL
+	Version int32          // for a request the expected version, for a transaction the new one
+	// Ephemeral is set for a create of an ephemeral node, and for a delete in the transaction that ends a session. For any other change,
+	// including a client's delete, false means unknown, because neither requests nor transactions record it: use View.Node.
 	Ephemeral bool
-	Container bool
+	Container bool // like Ephemeral, for a create, and for the server's request to delete a container or a TTL node
 	// Sequential is set for a request that appends a sequence number to Path.
 	Sequential bool
 	// TTL is the time to live of the node that a create makes, or 0 if the node has none.

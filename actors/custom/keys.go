@@ -257,8 +257,10 @@ func setting[T any](s Settings, name string) T {
 func (s Active) SharedSettings() map[string]string {
 	shared := map[string]string{}
 	for _, k := range s.Keys {
-		if !k.PerMember {
-			shared[k.Name] = fmt.Sprint(s.Settings.values[k.Name])
+		value := s.Settings.values[k.Name]
+		unset := k.Name == plainKey && value == any(false) // members of earlier releases lack this key, and behave the same
+		if !k.PerMember && !unset {
+			shared[k.Name] = fmt.Sprint(value)
 		}
 	}
 	return shared

@@ -25,6 +25,8 @@ type wrapper struct {
 	limit       int64            // see Spec.Limit; microseconds
 	shared      bool             // the ordering keys are sessions or connections, and each gets only a share of the stage
 
+	serials uint64 // a random number from which Item.serial counts, so that other wrappers and processes use other values
+
 	state   wrapperState
 	last    uint64  // sequence number of the last entry
 	backlog []entry // entries waiting for the stage, after those in turns
@@ -100,6 +102,7 @@ func (w *wrapper) take(e entry) {
 	e.n = w.last
 	if e.msg == nil {
 		e.item.seq, e.size = e.n, e.item.size()
+		e.item.serial = w.serials + cmp.Or(e.item.serial, e.n)
 	}
 	switch {
 	case w.state == stateOff, w.state == stateFailed:

@@ -225,6 +225,7 @@ func (w *wrapper) skipEndedBatch() {
 // item. Like TCP's slow start, it starts small after an idle period and grows while full batches return in time.
 type pace struct {
 	on         bool  // false for an actor, which releases its items one by one
+	perItem    bool  // the stage is a Codec, which gains nothing from a large batch, so a call takes about slowCallUs at most
 	size       int   // maximum number of items in a batch
 	items      int   // number of items in the current call, or 0 once the call has been measured
 	returnedAt int64 // when the last call returned
@@ -234,12 +235,18 @@ type pace struct {
 const (
 	firstBatch = 16
 	slowCallUs = 50_000
+
+	maxCodecBatch = 32   // bounds the wait of other sessions when slow items follow quick ones
+	codecTurnsUs  = 1000 // sessions take turns after a call that took this long
 )
 
 // batchSize returns the maximum number of items in the next batch.
 func (p *pace) batchSize(now, limit int64) int {
 	if !p.on {
 		return maxBatch
+	}
+	if p.perItem {
+		return max(p.size, 1)
 	}
 	if p.size == 0 || p.size > firstBatch && now-p.returnedAt > limit/checksPerLimit {
 		p.size = firstBatch
@@ -253,7 +260,10 @@ func (p *pace) returned(now, since, limit int64) {
 		return
 	}
 	took := now - since
+	slow := took >= slowCallUs
 	switch {
+	case p.perItem:
+		p.size, slow = min(p.items*slowCallUs/int(max(took, 1)), 2*max(p.size, 1), maxCodecBatch), took >= codecTurnsUs
 	case took >= limit:
 		p.size = max(p.items/2, 1)
 	case p.items < p.size:
@@ -262,5 +272,5 @@ func (p *pace) returned(now, since, limit int64) {
 	default:
 		p.size = min(p.size+p.size/8, maxBatch)
 	}
-	p.items, p.returnedAt, p.slow = 0, now, took >= slowCallUs
+	p.items, p.returnedAt, p.slow = 0, now, slow
 }

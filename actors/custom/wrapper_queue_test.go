@@ -114,3 +114,41 @@ func TestAGapWaitsForEarlierTransactions(t *testing.T) {
 		t.Errorf("the position is %v while a transaction waits for the stage", p.shown)
 	}
 }
+
+// A burst may follow quick items, and its items may be too quick to make a single call slow.
+func TestSessionsTakeTurnsInACodec(t *testing.T) {
+	for _, perItem := range []int64{500, 20_000, 300_000} {
+		w, now := pacedWrapper(), int64(1)
+		w.pace.perItem = true
+		add := func(n int, session messages.SessionID) {
+			for range n {
+				w.take(entry{item: Item{request: &messages.Request{Session: session}}, key: uint64(session)})
+			}
+		}
+		call := func(perItem int64) []Item {
+			batch := w.next(now)
+			now += perItem * int64(len(batch))
+			if err := w.handled(batch); err != nil {
+				t.Fatal(err)
+			}
+			return batch
+		}
+		add(5000, 1)
+		for calls := 0; w.waiting() > 0; calls++ {
+			call(1)
+			if calls > 200 {
+				t.Fatal("quick items are not batched")
+			}
+		}
+		add(600, 1)
+		if n := len(call(perItem)); n > maxCodecBatch {
+			t.Errorf("%d µs for each item: the first slow call had %d items", perItem, n)
+		}
+		add(1, 2)
+		next := slices.Concat(call(perItem), call(perItem))
+		at := slices.IndexFunc(next, func(i Item) bool { return i.Session() == 2 })
+		if took := perItem * int64(len(next)); at < 0 || at > 1 || took > 2*max(slowCallUs, perItem) {
+			t.Errorf("%d µs for each item: the other session's item was number %d, in two calls of %d µs", perItem, at, took)
+		}
+	}
+}

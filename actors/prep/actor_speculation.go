@@ -24,7 +24,8 @@ type speculatingActor struct {
 	requestOf  []int // for each transaction, the index of its request in items
 	rejected   map[int]stage.ValidationItem
 	savepoint  savepoint
-	changes    int // number of changes in the overlay before the batch
+	changes    int   // number of changes in the overlay before the batch
+	stampedUs  int64 // the last time that add has given to a request
 
 	// A stage can end a batch early. The window then shrinks to the size of that batch, and doubles with each full batch that is not ended
 	// early. The work that is discarded therefore stays proportional to the work that is kept.
@@ -123,7 +124,13 @@ func (a *speculatingActor) add(m *messages.Requests) {
 		m = &messages.Requests{Items: m.Items[:n], Sent: m.Sent}
 	}
 	a.queued(m)
-	a.items = append(a.items, m.Items...)
+	for _, r := range m.Items {
+		if r.Ticket == 0 && r.Received == 0 { // the server's own requests have no id, so the stages recognize them by a unique time
+			a.stampedUs = max(a.stampedUs+1, a.env.Clock.MonoUs())
+			r.Received = a.stampedUs
+		}
+		a.items = append(a.items, r)
+	}
 }
 
 // requeue puts requests at the front of the waiting messages.

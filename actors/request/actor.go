@@ -62,6 +62,8 @@ func NewStage(env *stage.Env) actor.Actor {
 	if env.Role != stage.RoleStandalone {
 		a.core.InEnsemble(a.firstRequest())
 		a.openLocally()
+	} else if len(env.Options.Stages) > 0 { // request ids are part of Item.RequestKey, and sessions outlive a restart
+		a.core.lastRequest = a.firstRequest()
 	}
 	return a
 }

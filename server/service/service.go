@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"net"
 	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
@@ -15,9 +18,12 @@ import (
 // Run returns the Spec.New of a stage that calls f on its own goroutine, with a connection from Dial. The Place of the stage must be
 // custom.Service.
 //
-// ctx is Env.Lifetime, and f should return when it ends. The server does not wait for that. If f returns an error or panics before then,
-// the stage fails, and the server calls f again after a delay, with a new connection. If f returns nil, the connection is closed, and f
-// is not called again until the server creates a new instance, for example after it has become the leader.
+// ctx is Env.Lifetime, and f should return when it ends. A server that is shutting down waits up to five seconds for that, and conn keeps
+// working meanwhile. After a change of role, conn is cut immediately.
+//
+// If f returns an error or panics before ctx ends, or if there is no session within stage.<id>.limit, the stage fails, and the server calls
+// f again after a delay, with a new connection. If f returns nil, the connection is closed, and f is not called again until the server
+// creates a new instance, for example after it has become the leader.
 func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) func(*custom.Env) (custom.Stage, error) {
 	return func(env *custom.Env) (custom.Stage, error) {
 		if env.Place != custom.Service {
@@ -26,12 +32,37 @@ func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) 
 		if _, _, err := env.Dialer(true); err != nil {
 			return nil, err
 		}
-		go run(env, f)
-		return custom.StageFunc(func(batch []custom.Item) []custom.Item { return batch }), nil
+		r := &runner{returned: make(chan struct{})}
+		go r.run(env, f)
+		return r, nil
 	}
 }
 
-func run(env *custom.Env, f func(context.Context, *custom.Env, *client.Conn) error) {
+// closeTimeout keeps a function that ignores its context from occupying the stage's dispatcher. It exceeds the wait of a shutdown.
+const closeTimeout = time.Minute
+
+// runner is the stage that Run creates.
+type runner struct {
+	claimed  atomic.Bool // the function has been called, or Close has come first and it never will be
+	returned chan struct{}
+}
+
+// Handle implements custom.Stage. A service receives no items.
+func (*runner) Handle(batch []custom.Item) []custom.Item { return batch }
+
+// Close implements custom.Closer. It waits for the function, so that a shutdown does too.
+func (r *runner) Close() {
+	if r.claimed.Swap(true) {
+		select {
+		case <-r.returned:
+		case <-time.After(closeTimeout):
+		}
+	}
+}
+
+func (r *runner) run(env *custom.Env, f func(context.Context, *custom.Env, *client.Conn) error) {
+	signalReturn := sync.OnceFunc(func() { close(r.returned) })
+	defer signalReturn()
 	ctx, err := env.Lifetime(), errors.New("the service called runtime.Goexit")
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -42,12 +73,19 @@ func run(env *custom.Env, f func(context.Context, *custom.Env, *client.Conn) err
 			env.Fail(err)
 		}
 	}()
+	limit := env.Settings.Duration("limit")
+	timeout := env.Clock.After(limit, func() {
+		env.Fail(fmt.Errorf("the service has not started: its server has not given it a session within %v (stage.%s.limit)", limit, env.ID))
+	})
 	conn, dialErr := Dial(env, client.Options{})
-	if dialErr != nil {
+	timeout.Stop()
+	if dialErr != nil || r.claimed.Swap(true) {
 		err = dialErr
 		return
 	}
-	if err = f(ctx, env, conn); err == nil {
+	err = f(ctx, env, conn)
+	signalReturn()
+	if err == nil {
 		_ = conn.Close() // a session that cannot be closed expires
 	}
 }

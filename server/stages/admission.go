@@ -49,6 +49,10 @@ func Admission() custom.Spec {
 				Name: "concurrency", Kind: custom.KeyWhole, Default: strconv.Itoa(admissionConcurrency), Min: 1, Max: maxAdmissionConcurrency,
 				Help: "Maximum number of requests in progress.",
 			},
+			{
+				Name: "plainValues", Kind: custom.KeyBool, Default: "false",
+				Help: "Decodes the old and the restored values that a codec has encoded. The stage must precede the codec.",
+			},
 		}),
 		Filter: func(s custom.Settings) custom.Filter {
 			return custom.Filter{
@@ -137,7 +141,7 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 	nodes, growth, unchecked := oldNodes{env: a.env}, 0, false
 	for i := range writes {
 		w := &writes[i]
-		response, err := a.ask(ctx, newAdmissionRequest(item, writes, i, nodes.get(w)))
+		response, err := a.ask(ctx, item, writes, i, &nodes)
 		switch {
 		case err == nil:
 		case errors.Is(ctx.Err(), context.Canceled): // the stage is stopping
@@ -176,8 +180,18 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 	return messages.ErrOK, ""
 }
 
-// ask sends one request to the admission server.
-func (a *admission) ask(ctx context.Context, request *admissionRequest) (admissionResponse, error) {
+// ask sends the request for writes[i] to the admission server.
+func (a *admission) ask(ctx context.Context, item *custom.Item, writes []admissionWrite, i int, old *oldNodes) (admissionResponse, error) {
+	node, err := old.get(&writes[i])
+	if err != nil {
+		return admissionResponse{}, err
+	}
+	if w := &writes[i]; w.stored && writesValue(&w.Change) {
+		if w.Data, err = old.plain(w.Path, w.Data); err != nil {
+			return admissionResponse{}, err
+		}
+	}
+	request := newAdmissionRequest(item, writes, i, node)
 	startUs := a.env.Clock.MonoUs()
 	defer func() { a.duration.Observe(float64(a.env.Clock.MonoUs()-startUs) / 1e6) }()
 	return request.send(ctx, a.env, a.endpoint.Load())

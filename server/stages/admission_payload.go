@@ -29,6 +29,7 @@ type admissionRequest struct {
 	Identities []admissionIdentity `json:"identities"`
 	Session    string              `json:"session"`
 	Xid        int32               `json:"xid"`
+	RequestKey string              `json:"request_key"`
 
 	ACL        []admissionACL  `json:"acl,omitempty"`
 	Ephemeral  bool            `json:"ephemeral,omitempty"`
@@ -62,7 +63,7 @@ func newAdmissionRequest(item *custom.Item, writes []admissionWrite, i int, old 
 	w := &writes[i]
 	r := &admissionRequest{
 		Operation: w.Op.String(), Path: w.Path, Value: w.Data, Identities: []admissionIdentity{}, Restored: w.stored,
-		Session: item.Session().String(), Xid: item.Request().Xid,
+		Session: item.Session().String(), Xid: item.Request().Xid, RequestKey: item.RequestKey(),
 	}
 	if w.Op == messages.OpCreate {
 		r.Ephemeral, r.Sequential, r.Container, r.TTLMs = w.Ephemeral, w.Sequential, w.Container, w.TTL.Milliseconds()

@@ -82,7 +82,7 @@ type oldNodes struct {
 }
 
 // get returns the node that a write changes, or nil if it does not exist.
-func (o *oldNodes) get(w *admissionWrite) *oldNode {
+func (o *oldNodes) get(w *admissionWrite) (_ *oldNode, err error) {
 	node, ok := o.written[w.Path]
 	if w.Sequential {
 		node = nil
@@ -92,9 +92,20 @@ func (o *oldNodes) get(w *admissionWrite) *oldNode {
 				node = &oldNode{bytes.Clone(n.Data()), n.Version()}
 			}
 		})
+		if node != nil {
+			node.data, err = o.plain(w.Path, node.data)
+		}
 	}
 	o.last = node
-	return node
+	return node, err
+}
+
+// plain returns a stored value in the form that the admission server receives.
+func (o *oldNodes) plain(path string, stored []byte) ([]byte, error) {
+	if !o.env.Settings.Bool("plainValues") {
+		return stored, nil
+	}
+	return o.env.Plain(path, stored)
 }
 
 // apply records the effect of the write that was last passed to get.

@@ -16,7 +16,7 @@ import (
 // paths that it applies to. The stage rejects invalid values and invalid schemas with ErrBadArguments and a reason.
 //
 // The stage runs at BeforeProposal, so it receives only writes that have passed the ACL and version checks, in their final order and with
-// the final names of sequential nodes.
+// the final names of sequential nodes. It decodes the values and the schemas that a codec has encoded.
 func Schema() custom.Spec {
 	return custom.Spec{
 		ID: "schema", Place: custom.BeforeProposal, Policy: custom.Refuse, Limit: 30 * time.Second,
@@ -47,7 +47,8 @@ type schemaStage struct {
 	budget    *budget
 	clients   clientLimits
 	rules     *ruleSet
-	compiled  bool // the current write has compiled a stored schema, for which its client does not pay
+	loadErr   error // a schema could not be decoded, so the paths that it applies to are unknown
+	compiled  bool  // the current write has compiled a stored schema, for which its client does not pay
 	validated interface{ Inc() }
 
 	// The rules change only through writes that this stage passes, but it is not notified whether such a write is accepted. It therefore
@@ -74,7 +75,11 @@ func newSchemaStage(env *custom.Env) (custom.Stage, error) {
 func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
 	if epoch := batch[0].Zxid().Epoch(); s.stale || epoch != s.epoch {
 		s.epoch, s.stale = epoch, s.env.LastZxid() < s.changed
-		s.load()
+		if s.loadErr = s.load(); s.loadErr != nil {
+			s.stale = true
+			s.env.ReportFailure(s.loadErr)
+			s.env.Narrow()
+		}
 		if !s.stale {
 			s.narrow()
 		}
@@ -100,12 +105,15 @@ func (s *schemaStage) Handle(batch []custom.Item) []custom.Item {
 }
 
 // load reads the rules from the tree. It keeps the compiled schemas of the nodes that have not changed.
-func (s *schemaStage) load() {
+func (s *schemaStage) load() (err error) {
 	rules := map[string]*rule{}
 	for _, n := range s.env.Children(s.dir) {
 		if n.Ephemeral {
 			s.env.Log.Warn().Str("path", n.Path).Msg("ignoring an ephemeral node among the schemas")
 			continue
+		}
+		if n.Data, err = s.env.Plain(n.Path, n.Data); err != nil {
+			return err
 		}
 		r := s.rules.byNode[n.Path]
 		if r == nil || !bytes.Equal(r.source, n.Data) {
@@ -119,6 +127,7 @@ func (s *schemaStage) load() {
 		rules[n.Path] = r
 	}
 	s.rules = newRuleSet(rules)
+	return nil
 }
 
 // narrow lets the writes that no schema can match bypass the stage. The server compares each write with every path, so the index of the
@@ -210,7 +219,7 @@ func (s *schemaStage) checkRule(item *custom.Item, c *custom.Change) (*rule, err
 		return nil, fmt.Errorf("%s is a container or has a TTL, so it could be deleted with its ACL; recreate it as a persistent node", s.dir)
 	}
 	s.budget.left = min(s.budget.left, s.budget.perWrite) // the schema must also compile later, without the rest of this multi
-	if err := s.budget.allow(len(c.Data)); err != nil {
+	if err := s.decode(c); err != nil {
 		return nil, err
 	}
 	r := parseRule(c.Path, c.Data)
@@ -226,15 +235,26 @@ func (s *schemaStage) checkRule(item *custom.Item, c *custom.Change) (*rule, err
 	return r, r.compile(s.budget)
 }
 
+// decode replaces a change's value by the one that clients read, and adds the steps for its bytes to the budget.
+func (s *schemaStage) decode(c *custom.Change) (err error) {
+	if c.Data, err = s.env.Plain(c.Path, c.Data); err != nil {
+		return err
+	}
+	return s.budget.allow(len(c.Data))
+}
+
 // expires reports whether the server may delete a node without a client's request.
 func expires(n custom.Node) bool { return n.Ephemeral || n.Container || n.TTL > 0 }
 
 // checkValue validates a value against all schemas that match its path.
 func (s *schemaStage) checkValue(matches []binding, c *custom.Change, creates bool) error {
+	if s.loadErr != nil {
+		return errors.New("a stored schema cannot be decoded; repair the codec, or replace the schema (the leader's log has the cause)")
+	}
 	if len(matches) == 0 {
 		return nil
 	}
-	if err := s.budget.allow(len(c.Data)); err != nil {
+	if err := s.decode(c); err != nil {
 		return err
 	}
 	s.validated.Inc()
