@@ -15,6 +15,10 @@ const (
 	LimitsTablePath = LimitsPath + "/table"
 )
 
+// CodecsPath is the parent of the nodes that record which codec owns which subtree. They are protected like the stored users, and exist
+// once a leader has run a codec.
+const CodecsPath = SystemPath + "/codecs"
+
 // UserStore returns the identity with which a server writes the stored users and limits. An ACL that consists of this identity excludes
 // everyone else, including superusers. No client can authenticate as it or put it into an ACL, on any release of Troupe or ZooKeeper, so
 // that ACL also proves that a server has created the node.

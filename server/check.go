@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -16,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
+	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // check implements serve --check and the check before a restart. It writes nothing to disk and opens no port.
@@ -70,8 +74,12 @@ type fileCheck struct {
 func fileProblems(o Options, strict bool) []config.Problem {
 	c := o.Config
 	k := &fileCheck{c: c}
-	_, err := c.ActiveStages(o.Stages)
+	active, err := c.ActiveStages(o.Stages)
 	k.add(err)
+	if err == nil {
+		k.codecs(active)
+		k.add(checkAuditFiles(c, active, strict))
+	}
 	k.security(&Server{o: o, config: c})
 	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
 	if c.Data.LogDir != c.Data.Dir {
@@ -102,6 +110,42 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		k.add(checkRestore(&o))
 	}
 	return k.problems
+}
+
+// codecs checks that the stages include the codecs which the running server has found recorded.
+func (k *fileCheck) codecs(active []custom.Active) {
+	for _, record := range startcheck.RequiredCodecs() {
+		if record.MissingFrom(active) {
+			k.add(errors.New(record.Problem()))
+		}
+	}
+}
+
+// checkAuditFiles returns an error if the audit log cannot be opened. Unless strict is true, it ignores a stage with the policy pass,
+// without which the server works. The stage's Validate cannot do this, because the result depends on the user and the data directories.
+func checkAuditFiles(c *config.Config, active []custom.Active, strict bool) error {
+	isFile := func(k custom.Key) bool { return k.Name == stages.AuditFileKey && k.Kind == custom.KeyText }
+	for _, s := range active {
+		audits := (s.ID == stages.AuditID || s.ID == stages.AuditSessionsID) && slices.ContainsFunc(s.Keys, isFile)
+		if !audits || (!strict && s.Policy == custom.PassOn) || s.Settings.Text(stages.AuditFileKey) == "" {
+			continue
+		}
+		file := s.Settings.Text(stages.AuditFileKey)
+		err := startcheck.Appendable(file)
+		if err != nil && (!errors.Is(err, fs.ErrNotExist) || !createsDirectory(c, filepath.Dir(file))) {
+			return c.Wrong("stage."+s.ID+"."+stages.AuditFileKey, err.Error())
+		}
+	}
+	return nil
+}
+
+// createsDirectory reports whether a directory is a data directory or one of its ancestors, which a start creates.
+func createsDirectory(c *config.Config, dir string) bool {
+	return slices.ContainsFunc([]string{c.Data.Dir, c.Data.LogDir}, func(data string) bool {
+		dir, _ := filepath.Abs(dir) // without a working directory, the checks of the data directories fail
+		data, _ = filepath.Abs(data)
+		return strings.HasPrefix(data+"/", dir+"/")
+	})
 }
 
 // checkRestore returns an error if the backup or the backup directory of --restore cannot be opened.

@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/internal/backups"
 	"github.com/troupekeeper/troupe/server/internal/certwatch"
+	"github.com/troupekeeper/troupe/server/internal/codecs"
 	"github.com/troupekeeper/troupe/server/internal/consumers"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
@@ -34,6 +35,7 @@ func (s *Server) features() []starter {
 		userstore.Start,
 		limits.Start,
 		consumers.Start,
+		codecs.Start,
 		repairs.Start,
 		jobs.Start,
 		certwatch.Start,

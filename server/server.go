@@ -185,6 +185,9 @@ func (s *Server) start() (err error) {
 	if err != nil {
 		return err
 	}
+	if err := checkAuditFiles(s.config, s.activeStages(), false); err != nil {
+		return err
+	}
 	// Ports come first: the commonest mistake is a second server, and the error should name the port.
 	if s.client, err = s.openClientPorts(); err != nil {
 		return err

@@ -16,12 +16,16 @@ const plainKey = "plainValues"
 
 // Plain returns the value that clients read, given the stored value of a node: it applies each Codec whose subtree contains the path, and
 // returns other values unchanged. It does not modify stored. Use it for values from the tree, from transactions and from the history.
+// It fails if the node belongs to a recorded codec that this server lacks.
 //
 // Plain blocks while the codec works, so do not call it inside Read. Each instance of a stage gets its own instance of the codec.
 //
 // At BeforeRequest and BeforePrep, Item.Changes already has plain values unless a codec precedes the stage. A stage that depends on that
 // can declare a KeyBool named plainValues: if it is true, the server does not start with the wrong order.
 func (e *Env) Plain(path string, stored []byte) (data []byte, err error) {
+	if err := e.checkCodecs(path); err != nil {
+		return nil, err
+	}
 	data = stored
 	for _, d := range e.decoders {
 		if !messages.HasPathPrefix(path, d.stage.Settings.Text(pathKey)) || messages.HasPathPrefix(path, messages.SystemPath) {

@@ -29,6 +29,8 @@ type Consumer struct {
 	// PlainValues is the default of the key stage.<id>.plainValues. If that is true, the consumer receives the values that clients read
 	// instead of the form that a Codec has stored. A value that cannot be decoded is an error of the consumer.
 	PlainValues bool
+	// Validate checks the settings when the server starts; see Spec. It may be nil.
+	Validate func(Settings) error
 
 	// Process handles the commits. Set either Process or New.
 	Process ProcessFunc
@@ -144,7 +146,8 @@ func (c Consumer) Spec() Spec {
 	}
 	return Spec{
 		ID: c.ID, Help: c.Help, Place: stage.AfterCommit, Roles: []stage.Role{stage.RoleStandalone, stage.RoleLeader},
-		Policy: PassOn, Limit: time.Minute, Keys: slices.Concat(keys, c.plainKeys(), c.Keys), New: c.newStage, consumer: &c,
+		Policy: PassOn, Limit: time.Minute, Keys: slices.Concat(keys, c.plainKeys(), c.Keys), Validate: c.Validate,
+		New: c.newStage, consumer: &c,
 	}
 }
 

@@ -118,12 +118,12 @@ func setUpPosition(t *tree.Tree, id string, position messages.Zxid, users []mess
 func isWorld(entry messages.ACL) bool { return entry.ID.Scheme == messages.SchemeWorld }
 
 // FirstRequests returns the writes that a new leader must pass to prep before those of any client: they create the consumer's position
-// node, so that no commit can precede the node.
+// node, so that no commit can precede the node, or they record the codec.
 //
 // Server plumbing: stages do not use it.
 func (s Active) FirstRequests(env *stage.Env) (requests []messages.Request) {
 	if s.consumer != nil && s.RunsOn(env.Role) {
 		env.Tree.ReadSystem(func(t *tree.Tree) { requests = setUpPosition(t, s.ID, firstPosition(t), env.Options.Prep.RootACL) })
 	}
-	return requests
+	return append(requests, s.recordRequests(env, false)...)
 }

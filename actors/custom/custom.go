@@ -105,7 +105,8 @@ type Spec struct {
 	// actor panics, escalates a failure or stops. At AfterCommit, the actor may implement Resumer, Gapper and Skipper.
 	Actor func(env *Env) (actor.Actor, error)
 	// Validate checks the settings when the server starts, in addition to the checks of each Key. It may be nil. It should return a
-	// *SettingError, which names the key.
+	// *SettingError, which names the key. It is called in every role, and also by "serve --check" next to a running server, whereas New
+	// and Actor are not. It should therefore read the files that they need, but must not write or depend on another service.
 	Validate func(Settings) error
 
 	consumer *Consumer // set by Consumer.Spec

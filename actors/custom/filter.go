@@ -136,11 +136,13 @@ func (m *matcher) item(r *messages.Request, txn *messages.Proposal) bool {
 	return m.request(r) || m.txn(txn)
 }
 
-// writesUsers reports whether a transaction is the server's own write of the stored users or limits.
+// writesUsers reports whether a transaction is the server's own write of the stored users, limits or codec records.
 func writesUsers(body messages.TxnBody) bool {
 	switch t := body.(type) {
 	case *messages.SetDataTxn:
-		return t.Path == messages.UsersTablePath || t.Path == messages.LimitsTablePath
+		return t.Path == messages.UsersTablePath || t.Path == messages.LimitsTablePath || messages.HasPathPrefix(t.Path, messages.CodecsPath)
+	case *messages.CreateTxn:
+		return messages.IsUserStoreACL(t.ACL)
 	case *messages.MultiTxn:
 		if len(t.Ops) > 0 {
 			first, ok := t.Ops[0].Body.(*messages.CreateTxn)

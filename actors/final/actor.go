@@ -47,6 +47,7 @@ func NewStage(env *stage.Env) actor.Actor {
 		a.core.reader.lists = a.reads.lists
 	}
 	a.core.reader.lists.setCapacity(env.Options.Conn.OutputBudget / 2)
+	a.core.reader.codecs = custom.NewCodecGuard(env)
 	a.core.keeper, a.core.options = env.Options.Keeper, env.Options
 	a.core.panicked = func(r *messages.Request, reason any) { env.RequestPanicked(stage.NameFinal, r, reason) }
 	a.core.completer.onLeader = custom.NeededWrites(env.Options.Stages)

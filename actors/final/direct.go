@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -63,6 +64,7 @@ func (d *DirectReads) Exclude(needed func(*messages.Request) bool) {
 type directReader struct {
 	reader    *reader
 	estimator estimator
+	codecs    custom.CodecGuard // has no stages, so it finds the reads of all encoded values
 	state     connState
 	items     []messages.Request
 	n         int
@@ -112,7 +114,7 @@ func (r *directReader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
 		q := &r.items[r.n]
-		if !direct(q) {
+		if !direct(q) || r.codecs.Refusal(t, q) != nil {
 			return
 		}
 		if next := r.items[r.n:]; r.n%tree.PrefetchGroup == 0 {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -20,6 +21,7 @@ type reader struct {
 	watches *watchSet // nil for direct reads, which set no watch
 	lists   *listCache
 	orders  orderCache
+	codecs  *custom.CodecGuard // nil for direct reads, which leave encoded values to the pipeline
 
 	hint     tree.Hint // for the path of the current request
 	scratch  []byte    // for encoding child lists
@@ -43,6 +45,12 @@ func (rd *reader) hasCached() bool { return len(rd.orders.kept) > 0 || !rd.lists
 // answer encodes the reply to a request that does not change the tree.
 func (rd *reader) answer(c *connState, r *messages.Request) {
 	defer rd.replies.failOnPanic(c, r, markOf(c))
+	if rd.codecs != nil {
+		if by := rd.codecs.Refusal(rd.tree, r); by != nil {
+			rd.replies.reject(c, r, messages.ErrSystemError, by)
+			return
+		}
+	}
 	d := jute.NewDecoder(r.Body)
 	if rd.keeper.Enabled() && rd.keeperRead(c, r, &d) {
 		return

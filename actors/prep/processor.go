@@ -26,6 +26,8 @@ type Processor struct {
 
 	neverUsedMs int64 // see stage.SweepOptions.NeverUsed
 
+	refusal func(*tree.Tree, *messages.Request) *messages.Rejection // see custom.CodecGuard; may be nil
+
 	// See contain.go.
 	panicked  func(r *messages.Request, reason any) // called when a request causes a panic; if nil, the panic is not recovered
 	applied   messages.Zxid                         // the tree has applied at least the transactions up to this zxid
@@ -152,6 +154,11 @@ func (p *Processor) validate(r *messages.Request) {
 	if r.Op == messages.OpSync || r.Fresh && r.Op.IsRead() {
 		p.sync(r)
 		return
+	}
+	if p.refusal != nil {
+		if by := p.refusal(p.pending.tree, r); by != nil {
+			r = new(stage.RejectedBy(r, messages.ErrSystemError, by))
+		}
 	}
 	p.zxid, p.time, p.granted, p.removed = p.next(), p.now, 0, 0
 	var body messages.TxnBody

@@ -80,7 +80,9 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 		return code
 	}
 	admin := auth.IsSuper(r.Identities) || p.auth.Listed(p.opts.Admins, r.Identities) || p.auth.StoredRole(r.Identities) == users.Admin
-	if !fromServer(r) && !admin || messages.HasPathPrefix(q.Path, messages.UsersPath) || messages.HasPathPrefix(q.Path, messages.LimitsPath) {
+	reserved := messages.HasPathPrefix(q.Path, messages.UsersPath) || messages.HasPathPrefix(q.Path, messages.LimitsPath) ||
+		messages.HasPathPrefix(q.Path, messages.CodecsPath)
+	if reserved || (!fromServer(r) && !admin) {
 		return messages.ErrNoAuth
 	}
 	creates := q.Mode == jute.PutNew || q.Mode == jute.PutReplace

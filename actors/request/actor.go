@@ -8,10 +8,12 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper/txn"
 )
 
@@ -21,6 +23,7 @@ type requestActor struct {
 	core *Processor
 	kept *persistent
 
+	codecs *custom.CodecGuard
 	ledger *sessionLedger // nil without maxClientMemory
 
 	throttle *throttle    // nil if the number of requests in the pipeline is unlimited
@@ -49,7 +52,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	if next := k.nextSession.Load(); uint64(next) > uint64(first) {
 		first = messages.SessionID(next)
 	}
-	a := &requestActor{env: env, core: New(env.Password, first, passwords(env)), kept: k}
+	a := &requestActor{env: env, core: New(env.Password, first, passwords(env)), kept: k, codecs: custom.NewCodecGuard(env)}
 	a.core.longest, a.core.keeper = env.Options.Prep.TxnLimit(), env.Options.Keeper
 	a.core.notify = runsStagesBeforePrep(env)
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
@@ -159,6 +162,25 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	default:
 		a.throttled(ctx)
 	}
+}
+
+// guardCodecs rejects the writes whose codec this server lacks, because the leader may run a release that ignores the record of codecs.
+// Otherwise prep checks them.
+func (a *requestActor) guardCodecs(items []messages.Request) {
+	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleStandalone {
+		return
+	}
+	first := slices.IndexFunc(items, func(r messages.Request) bool { return r.Op.IsWrite() })
+	if first < 0 {
+		return
+	}
+	a.env.Tree.ReadSystem(func(t *tree.Tree) {
+		for i := first; i < len(items); i++ {
+			if by := a.codecs.Refusal(t, &items[i]); by != nil {
+				items[i] = stage.RejectedBy(&items[i], messages.ErrSystemError, by)
+			}
+		}
+	})
 }
 
 // changeLeader handles the steps of a change of leader. Before each step, the requests that were read so far go to the commit processor.

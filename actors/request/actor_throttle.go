@@ -33,6 +33,7 @@ func (a *requestActor) requests(m *messages.Requests) {
 	if a.env.Role == stage.RoleFollower || a.env.Role == stage.RoleObserver {
 		a.env.Metrics.LearnerQueue.Observe(int64(len(m.Items)), 1)
 	}
+	a.guardCodecs(m.Items)
 	if a.throttle == nil || strings.HasPrefix(a.env.Conns.Remote(m.Items[0].Conn), stage.RemotePrefix) {
 		a.core.Requests(m.Items)
 	} else {

@@ -17,6 +17,7 @@ type exempt struct {
 var mustDiffer = []exempt{
 	{pathNames(messages.ConfigPath), Everything, true}, // lists the service's own members; absent in 3.4
 	{pathNames(messages.ConsumersPath), Everything, true},
+	{pathNames(messages.CodecsPath), Everything, true},
 	{pathNames(messages.UsersPath), Everything, true},
 	{pathNames(messages.LimitsPath), Everything, true},
 	{pathNames(messages.SystemPath), Cversion | Pzxid, false}, // these reflect the creation of the nodes above

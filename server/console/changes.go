@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/internal/codecs"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
@@ -160,11 +161,17 @@ func (s *Service) describe(ctx context.Context, root string, b burst, known auth
 			}
 		}
 		for _, c := range changes {
-			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok && (replaced[c.Path] || custom.ReplacesValue(s.env.Stages, c.Path)) {
+			if i, ok := at[change{c.Zxid, c.Path, c.Change}]; ok && (replaced[c.Path] || s.hidesValue(c.Path)) {
 				line.Changes[i].Text, line.Changes[i].Cut, line.Changes[i].Bytes = "", false, 0
 			}
 		}
 	})
 	known.annotate(ctx, s, line.Changes)
 	return line
+}
+
+// hidesValue reports whether a client of this server would not receive the stored value of a node.
+func (s *Service) hidesValue(path string) bool {
+	return custom.ReplacesValue(s.env.Stages, path) ||
+		slices.ContainsFunc(codecs.Recorded(s.env), func(c custom.CodecRecord) bool { return messages.HasPathPrefix(path, c.Path) })
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/clients"
@@ -42,7 +41,7 @@ func (s *Service) label(r *Request, path string, places []clients.Place) {
 	if v == nil || s.missingSchemes(r.Caller) != nil {
 		return
 	}
-	hidden := func(p clients.Place) bool { return custom.ReplacesValue(s.env.Stages, messages.JoinPath(path, p.Name)) }
+	hidden := func(p clients.Place) bool { return s.hidesValue(messages.JoinPath(path, p.Name)) }
 	if slices.ContainsFunc(places, hidden) { // a client would not receive the stored values
 		return
 	}

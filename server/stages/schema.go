@@ -37,7 +37,8 @@ func Schema() custom.Spec {
 				Paths: []string{s.Text("root"), s.Text("node")},
 			}
 		},
-		New: newSchemaStage,
+		Validate: validateSchemaSettings,
+		New:      newSchemaStage,
 	}
 }
 
@@ -64,11 +65,14 @@ func newSchemaStage(env *custom.Env) (custom.Stage, error) {
 		budget: &budget{perWrite: env.Settings.Whole("steps") * step}, validated: env.Counter("validated"),
 		clients: clientLimits{perSecond: env.Settings.Whole("clientSteps") * step, paidAt: map[clientKey]int64{}},
 	}
-	if s.dir == "" || s.root == "" || messages.HasPathPrefix(s.root, s.dir) {
-		return nil, fmt.Errorf("invalid stage.schema.node %q or stage.schema.root %q: both must be set, and the root must be outside the node",
-			s.dir, s.root)
-	}
 	return s, nil
+}
+
+func validateSchemaSettings(s custom.Settings) error {
+	if messages.HasPathPrefix(s.Text("root"), s.Text("node")) {
+		return &custom.SettingError{Key: "root", Problem: "the root must be outside stage.schema.node, which is " + s.Text("node")}
+	}
+	return nil
 }
 
 // Handle implements custom.Stage.

@@ -26,19 +26,18 @@ var webhookKeys = slices.Concat(endpointKeys, []custom.Key{
 // Webhook returns the stage that posts committed changes to a URL, at least once and in order. Its requests are signed according to the
 // Standard Webhooks specification.
 func Webhook() custom.Spec {
-	spec := custom.Consumer{
+	return custom.Consumer{
 		ID:   WebhookID,
 		Help: "Posts the committed changes under a path to a URL as signed JSON, at least once and in order.",
 		Keys: webhookKeys,
 		New: func(env *custom.Env) (custom.ProcessFunc, error) {
 			return (&webhook{env: env}).process, nil
 		},
+		Validate: func(s custom.Settings) error {
+			_, err := loadEndpoint(WebhookID, s, 1)
+			return err
+		},
 	}.Spec()
-	spec.Validate = func(s custom.Settings) error {
-		_, err := loadEndpoint(WebhookID, s, 1)
-		return err
-	}
-	return spec
 }
 
 type webhook struct {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/bench/cli"
+	"github.com/troupekeeper/troupe/cmd/internal/codeccmd"
 	"github.com/troupekeeper/troupe/cmd/internal/consumercmd"
 	"github.com/troupekeeper/troupe/cmd/internal/ensemble"
 	"github.com/troupekeeper/troupe/cmd/internal/job"
@@ -89,7 +90,7 @@ func (p Program) newRoot() *cobra.Command {
 		newSnapshotCommand())
 	group("Operate (migration)", moving.NewImport(), moving.NewExport(), moving.NewCompare(), takeover.New())
 	group("Program", wrap.NewLock(addTarget), wrap.NewRegister(addTarget))
-	group("Extend", newstage.New(), consumercmd.New())
+	group("Extend", newstage.New(), consumercmd.New(), codeccmd.New())
 	group("Reference", p.newVersionCommand())
 	root.AddCommand(rollback.New())
 	addHelp(root, manual{p.Manual})

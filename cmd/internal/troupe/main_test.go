@@ -3,6 +3,7 @@ package troupe
 import (
 	"flag"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
@@ -11,7 +12,12 @@ import (
 // The CI step "long" sets this flag.
 var longFlag = flag.Bool("long", false, "run all cases of TestFullOutput and TestSuggestedCommandsResolve, not a sample")
 
-func TestMain(m *testing.M) { cmdtest.Main(m, plain.Run) }
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) == codecBuildName {
+		os.Exit(codecBuild.Run(os.Args[1:]))
+	}
+	cmdtest.Main(m, plain.Run)
+}
 
 // plain is the program without custom stages.
 var (

@@ -50,6 +50,7 @@ var operations = []operation{
 	{"limit add --path /unused --rate 5", `limited path /unused`, 0, ownerAllowed},
 	{"limit remove --all", `removed all limits`, 0, ownerAllowed},
 	{"consumer skip none --yes", `no durable consumer`, 1, ownerAllowed},
+	{"codec retire none --yes", `no codec with the id`, 1, ownerAllowed},
 	{"recover --dry-run", `leader`, 1, ownerAllowed},
 	{"takeover --dry-run", `no Troupe server is following ZooKeeper`, 1, ownerAllowed},
 	{"roll --yes", `all servers were restarted and are in sync`, 0, ownerAllowed},

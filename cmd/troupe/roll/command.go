@@ -22,6 +22,9 @@ const long = `Restarts the members one at a time: unready members first and the 
 restarts. A member restarts only when it is safe to stop and the previous member is back in sync. If a member does not come back, or
 another member is missing, the rolling restart stops. The exit code is 0 only if every member has restarted and is in sync at the end.
 
+It also stops if a stage of a restarted member is down. A member with stages that run only on a leader takes over the leadership after
+its restart, to try them. A member refuses a binary that lacks a codec which the ensemble uses.
+
 Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. To restart members in
 another way, specify a command with --hook. It runs in a shell with the environment variables MEMBER_ID, MEMBER_HOST and
 MEMBER_CLIENT (the client address, as host:port).
@@ -43,7 +46,8 @@ func New() *cobra.Command {
 	}
 	flags := operate.Add(cmd, true)
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the order and whether each member is safe to stop; change nothing")
-	cmd.Flags().BoolVar(&force, "force", false, "restart members even if that interrupts writes, as in a two-member ensemble")
+	cmd.Flags().BoolVar(&force, "force", false,
+		"restart members even if that interrupts writes, as in a two-member ensemble, or a stage is down")
 	cmd.Flags().StringVar(&hook, "hook", "", "shell command that restarts a member")
 	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -80,6 +80,7 @@ func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool
 	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
 }
 
-func (e *ensemble) moveLeader(ctx context.Context) error {
-	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", nil, nil) })
+func (e *ensemble) moveLeader(ctx context.Context, to messages.ServerID) error {
+	query := url.Values{"to": {strconv.Itoa(int(to))}}
+	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", query, nil) })
 }

@@ -29,14 +29,14 @@ const reportInterval = 15 * time.Second
 type members interface {
 	plan(ctx context.Context) (*probes.Plan, error)
 	restart(ctx context.Context, id messages.ServerID, force bool) error
-	moveLeader(ctx context.Context) error // transfers leadership to any other member
+	moveLeader(ctx context.Context, to messages.ServerID) error // 0 selects any other member
 }
 
 // roller restarts the members of an ensemble one at a time.
 type roller struct {
 	ensemble members
 	hook     string        // "" if members restart themselves
-	force    bool          // restart even if that interrupts writes
+	force    bool          // restart even if that interrupts writes or a stage is down
 	wait     time.Duration // timeout for each member
 	interval time.Duration // time between polls
 	now      func() time.Time
@@ -76,6 +76,7 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 		if one, err = r.restartOne(context.WithoutCancel(ctx), *m); err == nil {
 			done = append(done, one)
 			all[m.ID] = true
+			err = r.tryStages(context.WithoutCancel(ctx), all, m.ID)
 		}
 	}
 	summary := fmt.Sprintf("%d of %d servers were restarted", len(done), len(all))
@@ -125,8 +126,8 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 	})
 	if err == nil && m != nil && leads {
 		fmt.Fprintf(r.out, "server %d is the leader: transferring leadership\n", m.ID)
-		if err = r.ensemble.moveLeader(ctx); err != nil && r.force {
-			err = nil
+		if err = r.ensemble.moveLeader(ctx, 0); err == nil || r.force {
+			_, err = r.awaitStages(ctx, all)
 		}
 	}
 	return m, err
@@ -177,7 +178,7 @@ func find(plan *probes.Plan, id messages.ServerID) (probes.Planned, error) {
 func unreachable(m probes.Planned) bool { return m.StartedMs == 0 && !m.EarlierRelease }
 
 func inSync(plan *probes.Plan, m probes.Planned) bool {
-	return m.InStep || len(plan.Members) == 1 && m.Ready
+	return m.InStep || (len(plan.Members) == 1 && serves(m))
 }
 
 func (r *roller) restartOne(ctx context.Context, m probes.Planned) (restarted, error) {
@@ -234,7 +235,7 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 		case now.StartedMs == before.StartedMs,
 			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // the member was unreachable, but did not restart
 			return errors.New("it has not restarted")
-		case !now.Ready:
+		case !serves(now):
 			return errors.New(now.NotReady)
 		case !inSync(plan, now):
 			return errors.New("it is lagging behind the other members")

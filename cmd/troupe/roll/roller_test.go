@@ -2,6 +2,7 @@ package roll
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,9 +63,9 @@ func (f *fakeMembers) began(id messages.ServerID) {
 	}
 }
 
-func (f *fakeMembers) moveLeader(context.Context) error {
+func (f *fakeMembers) moveLeader(_ context.Context, to messages.ServerID) error {
 	f.did = append(f.did, "move")
-	f.now.Leader = 2
+	f.now.Leader = cmp.Or(to, 2)
 	return nil
 }
 

@@ -24,6 +24,8 @@ const (
 	stageTimeout = 5 * time.Second
 	// recoveryTimeout is how long a recovery may go without progress. It allows for a large record or a temporarily slow disk.
 	recoveryTimeout = 30 * time.Second
+	// alternativeTimeout is how long a readiness probe waits for other members. Kubernetes allows a probe one second by default.
+	alternativeTimeout = 500 * time.Millisecond
 )
 
 // Live checks whether this server is alive. While the server is serving, each pipeline stage must process a probe message in time. The
@@ -159,11 +161,15 @@ func (p *Prober) Ready() []Check {
 	return append(checks, Check{"disk", p.diskProblem()})
 }
 
-// ReadyAndResponsive is like Ready, but also fails if a stage of the pipeline hangs, in which case it takes as long as Live.
+// ReadyAndResponsive is like Ready, but also fails if a stage of the pipeline hangs, in which case it takes as long as Live. It also
+// fails if a custom stage is down and refuses requests.
 func (p *Prober) ReadyAndResponsive() []Check {
 	checks := p.Ready()
 	if Failed(checks) {
 		return checks
+	}
+	if err := p.stageReadiness(); err != nil {
+		return append(checks, Check{"stages", err})
 	}
 	return append(checks, slices.DeleteFunc(slices.Clone(p.Live()), func(c Check) bool { return c.Err == nil })...)
 }

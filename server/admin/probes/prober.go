@@ -20,6 +20,8 @@ type Prober struct {
 	timeout  time.Duration // timeout for an actor to process a probe message
 	live     shared[[]Check]
 	standing shared[standingResult]
+
+	alternative shared[bool] // see hasAlternative
 }
 
 // The names of the calls between members.
@@ -94,6 +96,8 @@ type process struct {
 	NotReady  string            `json:"not_ready,omitempty"` // the reason, if it is not ready
 	Host      string            `json:"host,omitempty"`      // the machine's host name
 	Client    string            `json:"client,omitempty"`    // the address that it listens on for clients
+
+	Stages StageState `json:"stages,omitempty"`
 }
 
 func (p *Prober) process() process {
@@ -112,6 +116,10 @@ func (p *Prober) process() process {
 		if c.Err != nil && x.Ready {
 			x.Ready, x.NotReady = false, c.Err.Error()
 		}
+	}
+	if x.Ready { // any release of troupe roll then stops at a stage that is down
+		x.Stages, x.NotReady = p.stageState()
+		x.Ready = x.NotReady == ""
 	}
 	return x
 }

@@ -35,6 +35,8 @@ type Planned struct {
 	EarlierRelease bool `json:"earlier_release"`
 	// NotReady explains why the member is not ready or did not respond.
 	NotReady string `json:"not_ready,omitempty"`
+	// Stages is empty unless the member serves clients. A stage that is starting or down makes Ready false.
+	Stages StageState `json:"stages,omitempty"`
 }
 
 // Plan queries all members and returns the restart order.
@@ -63,7 +65,7 @@ func (p *Prober) planned(one members.Answer[process], s *Standing, unknown error
 	x := Planned{
 		Member: Member{ID: one.ID, Role: messages.Participant.String()}, Ready: one.Value.Ready, NotReady: one.Value.NotReady,
 		StartedMs: one.Value.StartedMs, UptimeMs: one.Value.UptimeMs, Release: one.Value.Release, Commit: one.Value.Commit,
-		EarlierRelease: errors.Is(one.Err, members.ErrEarlierRelease),
+		EarlierRelease: errors.Is(one.Err, members.ErrEarlierRelease), Stages: one.Value.Stages,
 	}
 	if one.Err != nil {
 		x.NotReady = one.Err.Error()

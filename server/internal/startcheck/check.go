@@ -3,6 +3,7 @@ package startcheck
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,11 +13,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/actors/custom"
 )
 
 const (
 	// variable requests a check. Its name also identifies the binaries that support the check, so it must never change.
 	variable = "TROUPE_CHECK_START"
+	// codecsVariable lists the codecs that the checked binary must run, as JSON. Its name also identifies the binaries that read it.
+	codecsVariable = "TROUPE_CHECK_CODECS"
 	// confirmation is the output of a successful check. Other releases search for this text.
 	confirmation = "the arguments and the configuration are valid"
 	// filesConfirmation follows confirmation if the binary has also loaded the files that the configuration names.
@@ -41,6 +46,12 @@ func Request() error { return os.Setenv(variable, byOperator) }
 // ByOperator reports whether an operator has requested the check. Such a check also fails for problems that would not prevent a start.
 func ByOperator() bool { return os.Getenv(variable) == byOperator }
 
+// RequiredCodecs returns the codecs that the server which has requested this check has found recorded.
+func RequiredCodecs() (list []custom.CodecRecord) {
+	_ = json.Unmarshal([]byte(os.Getenv(codecsVariable)), &list) // an operator's check has no list
+	return list
+}
+
 // Confirm reports a successful check on w, which is the process's standard output.
 func Confirm(w io.Writer) error {
 	_, err := fmt.Fprintln(w, confirmation+filesConfirmation)
@@ -54,6 +65,7 @@ type Command struct {
 	Translated []string // the arguments without the program's name, and with an image's start command translated to serve
 	// CheckWithSelf means that this process is a server with these arguments, so its own binary can check what an earlier release cannot.
 	CheckWithSelf bool
+	Codecs        []custom.CodecRecord // the binary must run these
 }
 
 // Check returns an error if the binary would not start a server. It returns nil for a binary that cannot be checked.
@@ -66,13 +78,17 @@ func (c Command) Check(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	if err := c.checkEarlierCodecs(ctx); err != nil {
+		return err
+	}
 	if !mentions(c.Path, variable) {
 		if err := c.checkEarlierRelease(ctx, readBuildInfo(c.Path)); err != nil || readBuildInfo(c.Path) == nil {
 			return err
 		}
 		return c.checkFiles(ctx)
 	}
-	r, err := c.run(ctx, c.Args[1:], variable+"=1")
+	codecs, _ := json.Marshal(c.Codecs) // strings cannot fail
+	r, err := c.run(ctx, c.Args[1:], variable+"=1", codecsVariable+"="+string(codecs))
 	switch {
 	case err != nil:
 		return err
@@ -83,6 +99,25 @@ func (c Command) Check(ctx context.Context) error {
 			"manually or with troupe roll --hook", c.Path)
 	case !strings.Contains(r.stdout.String(), filesConfirmation):
 		return c.checkFiles(ctx)
+	}
+	return nil
+}
+
+// checkEarlierCodecs checks that a release which ignores the record of codecs lists them among its stages.
+func (c Command) checkEarlierCodecs(ctx context.Context) (err error) {
+	if len(c.Codecs) == 0 || mentions(c.Path, codecsVariable) || readBuildInfo(c.Path) == nil {
+		return nil
+	}
+	r := &result{}
+	if mentions(c.Path, variable) { // still earlier releases have no codecs
+		if r, err = c.run(ctx, []string{"version"}); err != nil {
+			return err
+		}
+	}
+	for _, record := range c.Codecs {
+		if !strings.Contains(r.stdout.String(), "\n"+record.ID+" ") {
+			return fmt.Errorf("%s cannot replace this server, which keeps running: %s", c.Path, record.Problem())
+		}
 	}
 	return nil
 }

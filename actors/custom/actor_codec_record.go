@@ -1,0 +1,46 @@
+package custom
+
+import (
+	"errors"
+
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// NewCodecGuard returns a guard for the stages of a server, which logs its refusals.
+//
+// Server plumbing: stages do not use it.
+func NewCodecGuard(env *stage.Env) *CodecGuard {
+	g := &CodecGuard{refused: func(c CodecRecord) {
+		engine.Limited(env.Runtime).On(&env.Log, zerolog.ErrorLevel, "missing codec "+c.ID).Msg("refused a request: " + c.Problem())
+	}}
+	for _, s := range env.Options.Stages {
+		if active, ok := s.(Active); ok {
+			g.stages = append(g.stages, active)
+		}
+	}
+	return g
+}
+
+// recordCodec records a codec ahead of a write that it has encoded, if it was retired or a full disk has prevented its record.
+func (a *wrapperActor) recordCodec() {
+	if requests := a.stage.recordRequests(a.env, true); len(requests) > 0 {
+		a.env.System.Root.Send(a.env.Custom.BeforePrep[len(a.env.Custom.BeforePrep)-1], &messages.Requests{Items: requests})
+	}
+}
+
+// checkCodecs returns an error if the value of a node belongs to a codec that this server lacks.
+func (e *Env) checkCodecs(path string) error {
+	var recorded []CodecRecord
+	e.env.Tree.ReadSystem(func(t *tree.Tree) { recorded = RecordedCodecs(t) })
+	for _, c := range recorded {
+		if c.encodes(Access{Op: messages.OpGetData, Path: path}) && c.MissingFrom(NewCodecGuard(e.env).stages) {
+			return errors.New(c.Problem())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package codeccmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// result is the JSON document of server/internal/codecs.
+type result struct {
+	ID    string   `json:"id"`
+	Paths []string `json:"paths"`
+}
+
+// New returns the codec command.
+func New() *cobra.Command {
+	c := &cobra.Command{
+		Use: "codec", Short: "Retire a codec, so that servers without it serve its subtree",
+		Long:    "An ensemble records which codec stores the values of which subtree. See `troupe help stage-values`.",
+		Example: "  troupe codec retire encrypt", Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return operate.UsageError{Err: fmt.Errorf("unknown command %q: use retire", args[0])}
+			}
+			return cmd.Help()
+		},
+	}
+	c.AddCommand(newRetire())
+	return c
+}
+
+func newRetire() *cobra.Command {
+	c := &cobra.Command{
+		Use: "retire ID", Short: "Remove the record that a codec owns a subtree", Args: cobra.ExactArgs(1),
+		Long: "Lets servers without the codec serve its subtree. No value is converted, so their clients receive the stored form. Export the\n" +
+			"subtree first, as `troupe help stage-values` explains. If the codec encodes another write, it is recorded again. Requires the\n" +
+			"admin role.",
+		Example: "  troupe codec retire encrypt",
+	}
+	f := operate.Add(c, true)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		o, err := f.HTTP(cmd)
+		if err != nil {
+			return err
+		}
+		if err := f.Confirm(cmd, "Retire the codec "+args[0]+"? Servers without it will serve its values in the stored form."); err != nil {
+			return err
+		}
+		ctx, stop := operate.Context(cmd)
+		defer stop()
+		response, err := admincall.Do(ctx, o, admincall.Request{
+			Feature: "retiring a codec", Method: http.MethodPost, Path: "/codecs/" + url.PathEscape(args[0]) + "/retire",
+		})
+		if err != nil {
+			return err
+		}
+		defer func() { _ = response.Body.Close() }()
+		var r result
+		if err := json.NewDecoder(response.Body).Decode(&r); err != nil {
+			return err
+		}
+		return f.Print(cmd, r, func(w io.Writer) {
+			fmt.Fprintf(w, "retired the codec %s, which owned %s\n", args[0], messages.Printable(strings.Join(r.Paths, ", ")))
+		})
+	}
+	return c
+}

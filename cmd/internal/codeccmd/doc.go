@@ -1,0 +1,2 @@
+// Package codeccmd implements `troupe codec`, which retires a codec that an ensemble has recorded.
+package codeccmd

@@ -1,0 +1,70 @@
+package roll
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/probes"
+)
+
+// serves reports whether a member is ready, apart from its stages.
+func serves(m probes.Planned) bool { return m.Ready || m.Stages != "" }
+
+// tryStages returns an error unless the stages of the restarted members run. Stages that run only on a leader cannot start elsewhere, so
+// the member that has just restarted takes over the leadership, and gives it back if they fail.
+func (r *roller) tryStages(ctx context.Context, all progress, id messages.ServerID) error {
+	plan, err := r.awaitStages(ctx, all)
+	if plan == nil || err != nil {
+		return err
+	}
+	if m, err := find(plan, id); err != nil || m.Stages != probes.StagesUntried {
+		return err
+	}
+	fmt.Fprintf(r.out, "server %d has stages that run only on a leader: transferring leadership to it\n", id)
+	if err := r.ensemble.moveLeader(ctx, id); err != nil { // some voters can never lead
+		fmt.Fprintf(r.out, "warning: those stages were not tried: %v\n", err)
+		return nil
+	}
+	if _, err = r.awaitStages(ctx, all); err != nil {
+		fmt.Fprintf(r.out, "transferring leadership back to server %d\n", plan.Leader)
+		return errors.Join(err, r.ensemble.moveLeader(ctx, plan.Leader))
+	}
+	return nil
+}
+
+// awaitStages waits until the restarted members are ready in two consecutive polls, because a service may fail just after its start. It
+// returns the last plan. With --force it does nothing and returns nil.
+func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Plan, err error) {
+	if r.force {
+		return nil, nil
+	}
+	failures, settled := 0, false
+	err = r.until(ctx, func() (err error) {
+		if plan, err = r.ensemble.plan(ctx); err != nil {
+			return err
+		}
+		before := settled
+		settled = false
+		for _, m := range plan.Members {
+			if !all[m.ID] || m.Ready || unreachable(m) { // the next step reports a member that is missing
+				continue
+			}
+			err := fmt.Errorf("server %d was restarted, but %s", m.ID, m.NotReady)
+			if m.Stages == probes.StagesDown {
+				failures++
+			}
+			if failures >= absenceChecks {
+				return final(fmt.Errorf("%w\nIts log has the cause. To continue although a stage is down, use --force", err))
+			}
+			return err
+		}
+		settled = true
+		if !before {
+			return errors.New("the stages have only just started")
+		}
+		return nil
+	})
+	return plan, err
+}

@@ -1,0 +1,121 @@
+package probes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/codecs"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// StageState is the state of all custom stages of a member. It is empty if they all run, or if the member's release does not report it.
+type StageState string
+
+// The states. With StagesStarting and StagesDown, the member would be ready but for a stage.
+const (
+	StagesStarting StageState = "starting" // a stage has not started yet
+	StagesDown     StageState = "down"     // a stage has failed or keeps failing, or a recorded codec is missing
+	StagesUntried  StageState = "untried"  // the stages run, but there are others that start only when the member leads
+)
+
+// stageProblem returns why a stage does not work although it runs in the given role, or "". The text omits the stage's error, which may
+// name nodes.
+func (p *Prober) stageProblem(s *custom.Active, role custom.Role) (StageState, string) {
+	if !s.RunsOn(role) {
+		return "", ""
+	}
+	status := p.stageStatus(s.ID)
+	switch {
+	case status.State == "up":
+		return "", ""
+	case status.State != "failed" && status.LastFailureMs == 0:
+		return StagesStarting, "stage " + s.ID + " is starting"
+	}
+	return StagesDown, "stage " + s.ID + " has failed; see `troupe status`"
+}
+
+func (p *Prober) stageStatus(id string) custom.Status {
+	for _, stats := range custom.BoardOf(p.env.Runtime).All() {
+		if stats.ID == id {
+			return stats.Status()
+		}
+	}
+	return custom.Status{}
+}
+
+// stageState returns the state of this server's stages, and the reason if it is StagesStarting or StagesDown.
+func (p *Prober) stageState() (state StageState, reason string) {
+	v := p.env.View()
+	if v == nil {
+		return StagesStarting, "the server is not serving requests"
+	}
+	if missing := codecs.Missing(p.env); len(missing) > 0 {
+		return StagesDown, "the recorded codec " + missing[0].ID + " is missing or has another path; see `troupe help stage-values`"
+	}
+	for i := range p.env.Stages {
+		s := &p.env.Stages[i]
+		_, codec := s.Codec() // its decoding half has called the same constructor
+		switch found, text := p.stageProblem(s, v.Role); {
+		case found == StagesDown:
+			return found, text
+		case found == StagesStarting:
+			state, reason = found, text
+		case s.RunsOn(v.Role) && p.stageStatus(s.ID).UnstableUntilMs > p.env.Runtime.Clock.WallMs():
+			return StagesDown, "stage " + s.ID + " keeps failing; see `troupe status`"
+		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
+			state = StagesUntried
+		}
+	}
+	return state, reason
+}
+
+// refusal returns an error if a stage is down and therefore refuses its operations on all paths. `total` reports whether that leaves no
+// request that this server can serve.
+func (p *Prober) refusal() (total bool, err error) {
+	v := p.env.View()
+	for i := range p.env.Stages {
+		s := &p.env.Stages[i]
+		if v == nil || s.Policy != custom.Refuse || s.Place == custom.AfterCommit || s.Place == custom.Service {
+			continue
+		}
+		var f custom.Filter
+		if s.Filter != nil {
+			f = s.Filter(s.Settings)
+		}
+		state, text := p.stageProblem(s, v.Role)
+		if state == "" || (len(f.Paths) > 0 && !slices.Contains(f.Paths, messages.RootPath)) {
+			continue
+		}
+		err = errors.New(text)
+		if len(f.Ops) == 0 && (s.Place == custom.BeforeRequest || (s.Place == custom.BeforeReply && !s.Values)) {
+			return true, err
+		}
+	}
+	return false, err
+}
+
+// stageReadiness returns an error if clients should avoid this server because of a stage. A server that still serves some requests gives
+// way only to a member that serves all, so that a cause which all members share, such as an outside service, leaves them ready.
+func (p *Prober) stageReadiness() error {
+	total, err := p.refusal()
+	if err == nil || total {
+		return err
+	}
+	if p.env.Members == nil || !p.alternative.get(p.hasAlternative) {
+		return nil
+	}
+	return fmt.Errorf("%w. Another member can serve the clients", err)
+}
+
+// hasAlternative reports whether another member is ready, and has no stage that refuses requests.
+func (p *Prober) hasAlternative() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), alternativeTimeout)
+	defer cancel()
+	return slices.ContainsFunc(members.AskAll[process](ctx, p.env.Members, processCall, nil), func(other members.Answer[process]) bool {
+		return other.Err == nil && other.ID != p.env.Members.Self() && other.Value.Ready
+	})
+}

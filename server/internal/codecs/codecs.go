@@ -1,0 +1,82 @@
+package codecs
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/systemnode"
+)
+
+const writeTimeout = 20 * time.Second
+
+// Recorded returns the records in this server's tree, or nil while it has none.
+func Recorded(env *command.Environment) (list []custom.CodecRecord) {
+	if v := env.View(); v != nil {
+		v.Tree.ReadSystem(func(t *tree.Tree) { list = custom.RecordedCodecs(t) })
+	}
+	return list
+}
+
+// Missing returns the records whose codec this server lacks.
+func Missing(env *command.Environment) []custom.CodecRecord {
+	return slices.DeleteFunc(Recorded(env), func(c custom.CodecRecord) bool { return !c.MissingFrom(env.Stages) })
+}
+
+type service struct{ env *command.Environment }
+
+// Start starts the feature.
+func Start(env *command.Environment) (feature.Parts, error) {
+	s := service{env}
+	return feature.Parts{
+		Routes:   []feature.Route{{Pattern: "POST /codecs/{id}/retire", Need: access.Admin, Handler: s.retire}},
+		Findings: s.findings,
+	}, nil
+}
+
+func (s service) findings() (list []feature.Finding) {
+	for _, c := range Missing(s.env) {
+		list = append(list, feature.Finding{
+			Code: "codec_missing", Degraded: true, Next: "troupe help stage-values",
+			Text: "the codec " + c.ID + " is missing or has another path, so the values in its subtree are refused: use a build with the codec",
+		})
+	}
+	return slices.Compact(list)
+}
+
+func (s service) retire(w http.ResponseWriter, r *http.Request) {
+	id, caller := r.PathValue("id"), access.CallerOf(r.Context())
+	paths, known := []string{}, []string{}
+	for _, c := range Recorded(s.env) {
+		known = append(known, c.ID)
+		if c.ID == id {
+			paths = append(paths, c.Path)
+		}
+	}
+	if len(paths) == 0 && s.env.View() != nil {
+		http.Error(w, fmt.Sprintf("no codec with the id %.64q is recorded; the recorded codecs are %q", id, known), http.StatusConflict)
+		return
+	}
+	if len(paths) == 0 {
+		http.Error(w, "this server is not serving requests; see `troupe status`", http.StatusServiceUnavailable)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), writeTimeout)
+	defer cancel()
+	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/" + id}
+	err := table.Write(ctx, s.env, caller.Address, func([]byte, bool) ([]byte, error) { return []byte{}, nil })
+	s.env.Audit.Operator(caller.IDs, caller.Address, "retire codec "+id, err != nil)
+	if err != nil {
+		http.Error(w, "failed to retire the codec: "+err.Error()+"; see `troupe status`", http.StatusServiceUnavailable)
+		return
+	}
+	feature.WriteJSON(&s.env.Runtime.Log, w, http.StatusOK, map[string]any{"id": id, "paths": paths})
+}
