@@ -36,7 +36,7 @@ type Job struct {
 	Signals <-chan os.Signal
 	// OnLeftovers is called if the command has exited and Run must wait for other processes, with their IDs if known. It may be nil.
 	OnLeftovers func(Processes)
-	// OnDaemons is called if Run has then waited for ten grace periods only for processes outside the command's group. It may be nil.
+	// OnDaemons is called if Run has then waited for two seconds only for processes outside the command's group. It may be nil.
 	OnDaemons func(Processes)
 }
 

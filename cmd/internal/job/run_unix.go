@@ -25,8 +25,8 @@ const (
 	watchdogTimeout = 5 * time.Second
 	// watchdogDelay is how long after its time for SIGKILL the watchdog may take to report, before troupe kills the job itself.
 	watchdogDelay = 100 * time.Millisecond
-	// daemonGraces is the number of grace periods before OnDaemons is called.
-	daemonGraces = 10
+	// daemonDelay is the time before OnDaemons is called.
+	daemonDelay = 2 * time.Second
 )
 
 // Run runs the job and returns when it has ended. If the command cannot be executed, the error is a *StartError. If processes
@@ -180,7 +180,7 @@ func (s *supervisor) supervise(others <-chan os.Signal) (Result, error) {
 			}
 			s.note(r)
 			if s.leftovers && s.tree.group == 0 && !s.LeaveDaemons && s.OnDaemons != nil {
-				daemons = time.After(daemonGraces * s.Grace)
+				daemons = time.After(daemonDelay)
 			}
 		}
 	}

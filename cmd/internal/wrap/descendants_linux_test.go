@@ -160,7 +160,7 @@ func TestCommandKilledWhileTheWatchdogIsSuspendedCountsAsLost(t *testing.T) {
 func TestDaemonThatKeepsTheLockIsReportedWithoutATerminal(t *testing.T) {
 	f := setUp(t, 1)
 	f.need("setsid true")
-	p := f.script("lock --grace 10ms /l", "exec 3<&0; setsid cat <&3 & echo $!")
+	p := f.script("lock /l", "exec 3<&0; setsid cat <&3 & echo $!")
 	p.Stderr.Await(f, fmt.Sprintf("(pid %d)", p.number()))
 	f.check(p.Stdin.Close())
 	p.exits(0, "--leave-daemons")
