@@ -199,12 +199,19 @@ func (h *Hold) deleteNode(ctx context.Context) error {
 // grant turns a participant that has reached its turn into a holder. The list that showed its turn may have come from a server that is
 // cut off from the leader, so the node is checked again after the leader has confirmed the session.
 func (h *Hold) grant(ctx context.Context) error {
-	closeLease, err := h.session.Lease(ctx)
-	if err != nil {
+	if err := h.openLease(ctx); err != nil {
 		return err
 	}
-	context.AfterFunc(h.removed, closeLease)
 	return h.verify(ctx)
+}
+
+// openLease is the first half of grant. The caller must check the node afterward.
+func (h *Hold) openLease(ctx context.Context) error {
+	closeLease, err := h.session.Lease(ctx)
+	if err == nil {
+		context.AfterFunc(h.removed, closeLease)
+	}
+	return err
 }
 
 // verify returns an error unless the node exists, belongs to the session, and the hold has not ended.

@@ -16,6 +16,9 @@ import (
 // has none: consumers in other languages delete its items without a lock.
 const pinPrefix = "ack-"
 
+// maxRereadBytes is the size up to which Ack downloads an item again in order to save a request. A multiRead cannot read only a Stat.
+const maxRereadBytes = 16 << 10
+
 // Ack removes the item from the queue. It fails with the cause of Context if that has ended, and with ErrNodeDeleted if the item or its
 // lock was deleted. If the error wraps ErrUnknownOutcome, the item may have been removed; after any other error, this call has not removed
 // it. After an error, call Ack again or call Release.
@@ -95,14 +98,8 @@ func (it *Item) consume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	stat, err := s.Exists(ctx, it.Path())
-	if errors.Is(err, client.ErrNoAuth) {
-		_, stat, err = s.ACL(ctx, it.Path()) // needs only PermAdmin
-	}
-	if err := it.checkItem(stat, err); err != nil {
-		return err
-	}
-	if _, err := it.checkLock(ctx); err != nil {
+	stat, err := it.checkNodes(ctx)
+	if err != nil {
 		return err
 	}
 	ops := []client.Op{client.DeleteOp(it.hold.node, client.AnyVersion), client.DeleteOp(it.lock(), client.AnyVersion)}
@@ -132,6 +129,23 @@ func (it *Item) consume(ctx context.Context) error {
 		return fmt.Errorf("another client changed the item, so it stays in the queue: %w", err)
 	}
 	return err
+}
+
+// checkNodes returns the item's Stat, or an error unless both the item and the lock are those of this delivery.
+func (it *Item) checkNodes(ctx context.Context) (client.Stat, error) {
+	if it.stat.DataLength <= maxRereadBytes {
+		if r := it.readTogether(ctx); r != nil {
+			return r[1].Stat, it.checkItem(r[1].Stat, nil)
+		}
+	}
+	stat, err := it.hold.session.Exists(ctx, it.Path())
+	if errors.Is(err, client.ErrNoAuth) {
+		_, stat, err = it.hold.session.ACL(ctx, it.Path()) // needs only PermAdmin
+	}
+	if err = it.checkItem(stat, err); err == nil {
+		_, err = it.checkLock(ctx)
+	}
+	return stat, err
 }
 
 func (it *Item) pin() string { return it.Path() + "/" + pinPrefix + it.id }

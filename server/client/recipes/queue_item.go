@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -75,10 +76,10 @@ func (q *Queue) reserve(ctx context.Context, s *client.Client, name string, list
 	it.hold = newHold(ctx, s, q.layout.lock(it.claimPrefix()+it.id), it.giveBack)
 	err := it.createLock(ctx)
 	if err == nil {
-		err = it.confirm(ctx)
+		err = it.hold.openLease(ctx)
 	}
 	if err == nil {
-		err = it.read(ctx, listed)
+		err = it.confirm(ctx, listed)
 	}
 	it.busy.leave()
 	if err == nil {
@@ -123,17 +124,40 @@ func (it *Item) createLock(ctx context.Context) error {
 	})
 }
 
-// confirm deletes the claims of earlier deliveries, and grants the hold.
-func (it *Item) confirm(ctx context.Context) error {
-	h := it.hold
-	err := it.deleteLeftovers(ctx, it.queue.layout.locks, it.claimPrefix(), func(node string) bool { return node == h.node })
+// confirm deletes the claims of earlier deliveries, checks the nodes of this one, and reads the item.
+func (it *Item) confirm(ctx context.Context, listed messages.Zxid) error {
+	h, layout := it.hold, it.queue.layout
+	if r := it.readTogether(ctx, client.ChildrenOp(layout.locks)); r != nil && h.public.Err() == nil {
+		lock, item, names := r[0], r[1], r[2].Children
+		claims := slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, it.claimPrefix()) })
+		if len(claims) == 1 && layout.lock(claims[0]) == h.node {
+			h.token = int64(lock.Stat.Czxid)
+			return it.accept(ctx, item.Data, item.Stat, listed)
+		}
+	}
+	err := it.deleteLeftovers(ctx, layout.locks, it.claimPrefix(), func(node string) bool { return node == h.node })
 	if err == nil {
-		err = h.grant(ctx)
+		err = h.verify(ctx)
 	}
 	if err == nil {
 		h.token, err = it.checkLock(ctx)
 	}
+	if err == nil {
+		err = it.read(ctx, listed)
+	}
 	return err
+}
+
+// readTogether reads the lock, the item and further nodes with one request, and returns the results in that order. It returns nil if
+// any read fails or the lock belongs to another delivery. The caller then reads the nodes separately, which identifies the cause.
+func (it *Item) readTogether(ctx context.Context, more ...client.Op) []client.OpResult {
+	ops := append([]client.Op{client.GetOp(it.lock()), client.GetOp(it.Path())}, more...)
+	r, err := it.hold.session.MultiRead(ctx, ops...)
+	failed := func(result client.OpResult) bool { return result.Err != messages.ErrOK }
+	if err != nil || len(r) != len(ops) || slices.ContainsFunc(r, failed) || !it.isOwnLock(r[0].Data, r[0].Stat) {
+		return nil
+	}
+	return r
 }
 
 // deleteLeftovers deletes the children of parent whose names have the prefix, except those to keep. It deletes nothing if this delivery
@@ -189,7 +213,13 @@ func (it *Item) read(ctx context.Context, listed messages.Zxid) error {
 		return it.skip(client.Stat{}, err)
 	case err != nil:
 		return err
-	case stat.Czxid > listed: // the name has been reused, so older items may be missing from the listing
+	}
+	return it.accept(ctx, data, stat, listed)
+}
+
+// accept decodes the item's node.
+func (it *Item) accept(ctx context.Context, data []byte, stat client.Stat, listed messages.Zxid) error {
+	if stat.Czxid > listed { // the name has been reused, so older items may be missing from the listing
 		it.queue.backlog.forget()
 		return errUnavailable
 	}

@@ -312,3 +312,39 @@ func TestPinThatWasNeverCreatedDoesNotPreventRelease(t *testing.T) {
 	f.ok(item.Release(f.ctx))
 	f.consume(q, "a")
 }
+
+func TestBusyQueueTakesFiveRequestsPerItem(t *testing.T) {
+	inBothLayouts(t, func(f *fixture, opts ...recipes.Option) {
+		var requests atomic.Int64
+		hooks := client.Hooks{Request: func(messages.OpCode, time.Duration, client.Outcome, error) { requests.Add(1) }}
+		q := recipes.NewQueue(f.ensemble.Dial(f.T, client.Options{Timeout: time.Minute, Hooks: hooks}).Conn, "/q", opts...)
+		const items = 100
+		f.put(q, slices.Repeat([]string{"a"}, items)...)
+		// The cheapest item excludes the listings, and the watches of an item that is held for long.
+		cheapest := int64(1 << 30)
+		for range items {
+			requests.Store(0)
+			f.consume(q, "a")
+			cheapest = min(cheapest, requests.Load())
+		}
+		if cheapest > 5 {
+			f.Fatalf("an item costs %d requests, want 5", cheapest)
+		}
+	})
+}
+
+func TestAckFailsIfAnotherLibraryHasTakenTheItem(t *testing.T) {
+	f := newFixture(t)
+	c, arm := f.dialIntercepted()
+	q := recipes.NewQueue(c.Conn, "/q")
+	f.put(q, "a")
+	item := f.take(q, "a")
+	lock := "/q-locks/" + path.Base(item.Path())
+	arm(1, func() {
+		f.purge(lock)
+		f.create(lock, "curator", client.Ephemeral) // other libraries leave the claim in place
+	})
+	f.fails(item.Ack(f.ctx), recipes.ErrNodeDeleted)
+	f.wantData(lock, "curator")
+	f.wantLen(q, 1)
+}
