@@ -160,7 +160,7 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 		}
 		if !response.allowed {
 			a.env.Counter("denied").Inc()
-			return messages.ErrBadArguments, response.reason
+			return response.code, response.reason
 		}
 		if response.value != nil && writesValue(&w.Change) {
 			if growth += len(response.value) - len(w.Data); growth > maxAdmissionGrowth {

@@ -92,6 +92,7 @@ func newAdmissionRequest(item *custom.Item, writes []admissionWrite, i int, old 
 // admissionResponse is a valid response of the admission server.
 type admissionResponse struct {
 	allowed bool
+	code    messages.ErrCode // of a denial
 	reason  string
 	value   []byte // nil keeps the value
 }
@@ -127,6 +128,10 @@ func parseAdmissionResponse(text []byte) (r admissionResponse, err error) {
 	case "false":
 		if json.Unmarshal(fields["reason"], &r.reason) != nil || r.reason == "" {
 			r.reason = deniedReason
+		}
+		r.code = messages.ErrBadArguments
+		if string(fields["code"]) == `"NoAuth"` {
+			r.code = messages.ErrNoAuth
 		}
 	case "true":
 		if value := fields["value"]; value != nil && (value[0] == '[' || json.Unmarshal(value, &r.value) != nil) {

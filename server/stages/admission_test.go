@@ -175,13 +175,18 @@ func TestAdmissionDeniesAndReplaces(t *testing.T) {
 	for value, reason := range map[string]string{
 		"bad":                "bad value",
 		`{"allowed": false}`: "the admission server has denied the write",
-		`{"allowed": false, "reason": 5, "value": "!"}`: "the admission server has denied the write",
+		`{"allowed": false, "code": "OK", "reason": "x"}`: "x",
+		`{"allowed": false, "reason": 5, "value": "!"}`:   "the admission server has denied the write",
 	} {
 		wantCode(t, c.Set("/app", value), messages.ErrBadArguments)
 		if by := c.Rejection(); by == nil || by.Stage != "admission" || by.Reason != reason {
 			t.Errorf("%s: the rejection is %+v", value, by)
 		}
 		expectValue(t, c, "/app", "1")
+	}
+	wantCode(t, c.Set("/app", `{"allowed": false, "code": "NoAuth", "reason": "not yours"}`), messages.ErrNoAuth)
+	if by := c.Rejection(); by == nil || by.Reason != "not yours" {
+		t.Errorf("the rejection with NoAuth is %+v", by)
 	}
 	for value, want := range map[string]string{
 		`{"allowed": true, "value": "AP8="}`: "\x00\xff",
