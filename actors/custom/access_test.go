@@ -95,3 +95,20 @@ func TestChangesOfAMultiFollowTheFlags(t *testing.T) {
 		t.Errorf("changes: %+v", c)
 	}
 }
+
+func TestWithin(t *testing.T) {
+	for _, test := range []struct {
+		path  string
+		scope Scope
+		want  bool
+	}{
+		{"/t/b1", ScopeNode, true}, {"/t/b1/c", ScopeNode, true}, {"/t/b10", ScopeNode, false}, {"/t", ScopeChildren, false},
+		{"/t/b1", ScopeSubtree, true}, {"/", ScopeSubtree, false}, {"/t/b1", ScopeSequential, false}, {"/t/b", ScopeSequential, false},
+		{"/t/b1/", ScopeSequential, true}, {"/t/b1/c", ScopeSequential, true}, {"/t/b1", ScopeEphemerals, false},
+		{"/t/b1/", ScopeEphemerals, true},
+	} {
+		if a := (Access{Path: test.path, Scope: test.scope}); a.Within("/t/b1") != test.want || !a.Within("/") {
+			t.Errorf("%s with scope %d is within /t/b1: %v, within /: %v", test.path, test.scope, a.Within("/t/b1"), a.Within("/"))
+		}
+	}
+}

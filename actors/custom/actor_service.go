@@ -59,9 +59,8 @@ func (e *Env) Fail(err error) {
 // Server plumbing: stages do not use it.
 type Dialer func(ctx context.Context, remote string, ids []messages.Identity) (io.ReadWriteCloser, error)
 
-// ErrNoClient means that the server cannot connect the Go client to a stage, because it is simulated.
-var ErrNoClient = errors.New("a simulated server, such as that of stagetest, cannot serve the Go client: " +
-	"test the stage with clienttest.Start and clienttest.WithStages")
+// ErrNoClient means that the server cannot connect the Go client to a stage, because it is simulated. The servers of stagetest can.
+var ErrNoClient = errors.New("this simulated server cannot serve the Go client: test the stage with stagetest or clienttest")
 
 // Dialer returns a function that opens connections for this instance's sessions, as the super user or without an identity. The context
 // ends when the instance may no longer use them. The error is nil or ErrNoClient.

@@ -50,6 +50,15 @@ func (a Access) Touches(root string) bool {
 	return false
 }
 
+// Within reports whether the access covers nothing but the node at root and its descendants. Use it for a rule that allows access only
+// there. Comparing paths is not enough: a sequential create of /t/bob makes /t/bob0000000001, which is outside /t/bob.
+func (a Access) Within(root string) bool {
+	if a.Scope == ScopeSequential || a.Scope == ScopeEphemerals { // Path is only the start of a path
+		return root == messages.RootPath || strings.HasPrefix(a.Path, root+"/")
+	}
+	return messages.HasPathPrefix(a.Path, root)
+}
+
 // addsSequence reports whether path may be prefix followed by a sequence number.
 func addsSequence(path, prefix string) bool {
 	rest, ok := strings.CutPrefix(path, prefix)

@@ -49,6 +49,14 @@ func (s *Server) Connect() *Client {
 	return c
 }
 
+// ConnectAs is like Connect for a client that has proved the identities, as if by SASL or a certificate. Stages see them as verified,
+// unless their scheme is digest, and ACLs apply to them. The client has no other identity, not even that of its address.
+func (s *Server) ConnectAs(ids ...messages.Identity) *Client {
+	s.acceptor.identities = append([]messages.Identity{}, ids...)
+	defer func() { s.acceptor.identities = nil }()
+	return s.Connect()
+}
+
 // Dial requests a session and does not wait for the reply.
 func (s *Server) Dial() *Client {
 	if !s.running() {

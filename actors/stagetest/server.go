@@ -42,6 +42,7 @@ type Server struct {
 type instance struct {
 	process  *process
 	net      *actortest.Network // for clients
+	acceptor acceptor
 	rt       *engine.Runtime
 	view     atomic.Pointer[actors.View]
 	settings stage.Options
@@ -123,7 +124,7 @@ func (s *Server) assemble() error {
 	if err != nil {
 		return err
 	}
-	if s.auth, err = auth.NewRegistry(auth.IP{}, digest); err != nil {
+	if s.auth, err = auth.NewRegistry(auth.IP{}, digest, &auth.SASL{}, &auth.X509{}); err != nil {
 		return err
 	}
 	s.store, err = persistence.OpenStore(persistence.StoreOptions{
@@ -132,7 +133,9 @@ func (s *Server) assemble() error {
 	if err != nil {
 		return err
 	}
-	s.listener, err = s.rt.System.Root.SpawnNamed(connection.NewListener(s.rt, s.net, connection.ListenerOptions{}), "listener")
+	s.acceptor.Acceptor = s.net
+	custom.SetDialer(s.rt, s.instance.dialForStage)
+	s.listener, err = s.rt.System.Root.SpawnNamed(connection.NewListener(s.rt, &s.acceptor, connection.ListenerOptions{}), "listener")
 	return err
 }
 
@@ -161,7 +164,7 @@ func (s *Server) Pass(d time.Duration) { s.pass(d) }
 // Await runs the server until done reports true, and ends the test if that does not happen. It advances the clock by up to a
 // minute, and waits in real time for goroutines that a stage has started. what describes the condition for the failure message.
 func (s *Server) Await(what string, done func() bool) {
-	if !s.await(done) && !s.passUntil(time.Minute-s.holdTime(), done) {
+	if !s.await(done) && !s.passUntil(time.Minute-s.holdTime(), done) && !s.awaitGoClients(done) {
 		s.fail("timed out waiting until %s", what)
 	}
 }

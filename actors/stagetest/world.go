@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -20,6 +21,8 @@ const (
 	goroutineTimeout = time.Second
 	// goroutineHeadStart is the real time that such goroutines get before the clock advances, so that sessions do not expire needlessly.
 	goroutineHeadStart = 5 * time.Millisecond
+	// goClientTimeout is the additional real time that Await gives to a stage with a Go client, whose retries take real time.
+	goClientTimeout = 10 * time.Second
 )
 
 // world is what the servers of one test share: the clock, the queue of steps, and the stages.
@@ -32,7 +35,8 @@ type world struct {
 	wake    chan struct{} // signals that a step was queued, possibly by a stage's own goroutine
 	fatal   error
 
-	usesGoroutines bool // a wait in real time has succeeded
+	usesGoroutines bool        // a wait in real time has succeeded
+	hasGoClients   atomic.Bool // a stage has connected the Go client
 	deliveries     deliveries
 }
 
@@ -86,10 +90,13 @@ func (w *world) passUntil(limit time.Duration, done func() bool) bool {
 // the timeout. It returns the last result of done.
 func (w *world) awaitGoroutines(timeout time.Duration, done func() bool) bool {
 	deadline := time.After(10 * timeout) // A goroutine that sends periodically must not keep the test waiting.
+	idle := time.NewTimer(timeout)
+	defer idle.Stop()
 	for {
 		w.settle()
 		select {
 		case <-w.wake:
+			idle.Reset(timeout)
 			continue
 		default:
 		}
@@ -98,12 +105,27 @@ func (w *world) awaitGoroutines(timeout time.Duration, done func() bool) bool {
 		}
 		select {
 		case <-w.wake:
+			idle.Reset(timeout)
 			continue
-		case <-time.After(timeout):
+		case <-time.After(time.Millisecond): // A goroutine can fulfill the condition without causing a step.
+			continue
+		case <-idle.C:
 		case <-deadline:
 		}
 		return false
 	}
+}
+
+// awaitGoClients is the last resort of Await. It returns false immediately if no stage has a Go client.
+func (w *world) awaitGoClients(done func() bool) bool {
+	deadline := time.Now().Add(goClientTimeout)
+	for w.hasGoClients.Load() && time.Now().Before(deadline) {
+		if w.awaitGoroutines(goroutineHeadStart, done) {
+			return true
+		}
+		w.pass(goroutineHeadStart) // A request may be waiting for a timer of the server.
+	}
+	return false
 }
 
 // await waits until done reports true. The stages get nearly all the time for which they may hold an item, and then their goroutines

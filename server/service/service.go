@@ -91,7 +91,7 @@ func (r *runner) run(env *custom.Env, f func(context.Context, *custom.Env, *clie
 }
 
 // Dial connects the Go client to the stage's own server, and waits until it has a session or the instance stops. The connection is closed
-// when the instance stops or fails. In a simulated server, Dial returns custom.ErrNoClient.
+// when the instance stops or fails.
 //
 // The client is the super user, which no ACL restricts. If opts.Auth is set, it has only those identities instead. Its requests pass all
 // stages, including the calling one, with the client address "stage:<id>". A stage at a hook point must therefore not wait for the client

@@ -386,13 +386,11 @@ func TestMetrics(t *testing.T) {
 
 func TestMisuseIsExplained(t *testing.T) {
 	t.Parallel()
-	for place, want := range map[custom.Place]string{custom.Service: "clienttest.WithStages", custom.AfterCommit: "needs the Place"} {
-		spec, _ := probe(t, nil)
-		spec.Place = place
-		s := stagetest.New(t, stagetest.Options{}, spec)
-		s.Await("the failure "+want, func() bool {
-			status, _ := s.Status(spec.ID)
-			return strings.Contains(status.LastFailure, want)
-		})
-	}
+	spec, _ := probe(t, nil)
+	spec.Place = custom.AfterCommit
+	s := stagetest.New(t, stagetest.Options{}, spec)
+	s.Await("the stage has failed", func() bool {
+		status, _ := s.Status(spec.ID)
+		return strings.Contains(status.LastFailure, "needs the Place")
+	})
 }
