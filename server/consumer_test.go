@@ -136,3 +136,47 @@ func TestConsumerIsNotifiedOfARestore(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotRepairsTheGapOfARestore(t *testing.T) {
+	t.Parallel()
+	seen := make(chan string, 100)
+	spec := custom.Consumer{ID: "sink", Path: "/app", Snapshot: true, Process: func(_ context.Context, commits []custom.Commit) error {
+		for _, commit := range commits {
+			switch {
+			case commit.Gap != nil:
+				seen <- "gap"
+			case commit.SnapshotStart:
+				seen <- "start"
+			case commit.SnapshotEnd:
+				seen <- "end"
+			default:
+				seen <- commit.Changes[0].Path
+			}
+		}
+		return nil
+	}}.Spec()
+	until := func(last string) string {
+		var got []string
+		for !slices.Contains(got, last) {
+			got = append(got, servertest.Receive(t, "the consumer receives "+last, seen))
+		}
+		return strings.Join(got, " ")
+	}
+	leader := servertest.Start(t, servertest.Options{Voters: 1, Keys: servertest.Keys(superDigest), Stages: []custom.Spec{spec}}).Leader()
+	create := func(path string) {
+		if _, err := leader.Connect().Create(t.Context(), path, nil, client.Persistent); err != nil {
+			t.Fatal(err)
+		}
+		until(path)
+	}
+	until("end")
+	create("/app")
+	backup := get(leader, "/backup").Body
+	create("/app/undone")
+	if r := post(leader, "/restore", backup); r.Status != 200 {
+		t.Fatalf("%d %s", r.Status, r.Body)
+	}
+	if got := until("end"); !strings.HasSuffix(got, "gap start /app end") {
+		t.Errorf("received %q after the restore", got)
+	}
+}

@@ -48,6 +48,8 @@ type consumerRun struct {
 	batch  []Commit // the batch that is being processed or retried
 	cursor logCursor
 
+	snapshot *consumerSnapshot // nil unless a snapshot is due, or the consumer has not accepted its end
+
 	storing string       // the text that is being written to the node; empty if none
 	busy    bool         // a call, a read of the log or a backoff is in progress
 	timer   engine.Timer // for the call's limit, the backoff or storeTimeout
@@ -90,10 +92,14 @@ func (p *consumerPlace) start(self *actor.PID) {
 		p.report(p.node.err)
 		return
 	}
+	if p.node.snapshot || (!p.node.exists && p.a.stage.consumer.Snapshot) {
+		r.snapshot = &consumerSnapshot{}
+	}
 	p.store(r.queue.end)
 	var origin messages.Zxid
 	p.a.env.Tree.ReadSystem(func(t *tree.Tree) { r.queue.timelines, origin = timelinesOf(t), originOf(t) })
 	switch {
+	case r.snapshot != nil:
 	case r.queue.end < origin: // the position is that of the backup's ensemble, so it has no meaning in this log
 		r.queue.addGap(origin, GapRewound)
 	case r.queue.end < p.skipped.To:
@@ -149,7 +155,8 @@ func (p *consumerPlace) take(_ actor.Context, msg any) bool {
 func (p *consumerPlace) applied(items []*messages.Proposal) {
 	written := false
 	for _, txn := range items {
-		if r := p.run; r != nil && r.queue.end >= p.history.last && r.queue.end < txn.Header.Zxid && !r.queue.full() {
+		// A snapshot takes its commits from the log. It ends only when the queue is empty, which new commits could prevent forever.
+		if r := p.run; r != nil && r.snapshot == nil && r.queue.end >= p.history.last && r.queue.end < txn.Header.Zxid && !r.queue.full() {
 			r.queue.add(txn)
 		}
 		changes, positions := consumerChanges(txn, p.root)
@@ -195,7 +202,7 @@ func (p *consumerPlace) nodeWritten() {
 func (p *consumerPlace) readNode() {
 	existed := p.node.exists
 	p.a.env.Tree.ReadSystem(func(t *tree.Tree) {
-		if p.node = readPosition(t, p.a.stage.ID); existed && !p.node.exists {
+		if p.node = readPosition(t, p.a.stage); existed && !p.node.exists {
 			p.first = p.history.last
 			if parent, ok := t.LookupString(consumersPath); ok {
 				p.first = parent.Pzxid() // the deletion
@@ -205,6 +212,9 @@ func (p *consumerPlace) readNode() {
 }
 
 func (p *consumerPlace) position() messages.Zxid {
+	if r := p.run; r != nil && r.snapshot != nil && r.snapshot.scan != nil {
+		return r.snapshot.from // the log must be retained from there
+	}
 	if !p.node.exists {
 		return p.first
 	}
@@ -217,6 +227,11 @@ func (p *consumerPlace) advance() {
 	switch {
 	case r == nil || r.busy || r.storing != "":
 	case len(r.queue.commits) > 0:
+		p.process()
+	case r.snapshot != nil && !r.snapshot.scanned:
+		p.readSnapshot()
+	case r.snapshot != nil && r.queue.end >= r.snapshot.to:
+		r.queue.push(Commit{Zxid: r.queue.end, TimeMs: p.a.env.Clock.WallMs(), SnapshotEnd: true}, 0)
 		p.process()
 	case r.queue.end < p.history.last:
 		p.readLog()
@@ -240,9 +255,10 @@ func (p *consumerPlace) storeIdle() {
 // store writes the position, and repeats the write until nodeWritten sees it. The write bypasses the stages at BeforePrep.
 func (p *consumerPlace) store(position messages.Zxid) {
 	r, env, id := p.run, p.a.env, p.a.stage.ID
-	r.storing = position.String()
+	text := positionText(position, r.snapshot != nil)
+	r.storing = text
 	var requests []messages.Request
-	env.Tree.ReadSystem(func(t *tree.Tree) { requests = setUpPosition(t, id, position, env.Options.Prep.RootACL) })
+	env.Tree.ReadSystem(func(t *tree.Tree) { requests = setUpPosition(t, p.a.stage, text, env.Options.Prep.RootACL) })
 	if p.node.exists {
 		set := jute.SetDataRequest{Path: positionPath(id), Data: []byte(r.storing), Version: p.node.version}
 		requests = append(requests, messages.Request{Op: messages.OpSetData, Body: set.Append(nil)})
@@ -251,7 +267,7 @@ func (p *consumerPlace) store(position messages.Zxid) {
 		env.System.Root.Send(env.Custom.BeforePrep[len(env.Custom.BeforePrep)-1], &messages.Requests{Items: requests})
 	}
 	r.timer = p.after(storeTimeout, func() {
-		if r.storing == position.String() && !r.busy {
+		if r.storing == text && !r.busy {
 			p.report(fmt.Errorf("failed to store the position in %s within %v: check the quorum, the free disk space, and whether a stage "+
 				"rejects the write", positionPath(id), storeTimeout))
 			stopTimer(&r.timer)

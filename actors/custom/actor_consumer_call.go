@@ -90,6 +90,13 @@ func (p *consumerPlace) processed(result RetryError) {
 	}
 	p.forgetFailure()
 	position := r.queue.finish(len(r.batch))
+	switch first := r.batch[0]; {
+	case first.SnapshotEnd:
+		r.snapshot = nil
+	case first.Gap != nil && first.GapCause != GapSkipped && p.a.stage.consumer.Snapshot:
+		r.snapshot, r.cursor = &consumerSnapshot{}, logCursor{}
+		r.queue = commitQueue{root: p.root, end: r.queue.end, timelines: r.queue.timelines}
+	}
 	r.batch, r.busy, r.backoff = nil, false, 0
 	p.recovered()
 	p.store(position)

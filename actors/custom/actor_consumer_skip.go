@@ -60,10 +60,10 @@ func (p *consumerPlace) skipBatch(to messages.Zxid) error {
 	return nil
 }
 
-// setFailing records the batch that an admin may skip. The notice of a gap cannot be skipped, because the consumer must receive it.
+// setFailing records the batch that an admin may skip. A gap or a part of a snapshot cannot be skipped: the consumer must receive it.
 func (p *consumerPlace) setFailing(batch []Commit) {
 	var from, to messages.Zxid
-	if p.failing = nil; len(batch) > 0 && batch[0].Gap == nil {
+	if p.failing = nil; len(batch) > 0 && batch[0].Gap == nil && p.run.snapshot == nil {
 		for i := range batch {
 			p.failing = append(p.failing, batch[i].Zxid)
 		}

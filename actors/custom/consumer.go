@@ -32,6 +32,10 @@ type Consumer struct {
 	// Validate checks the settings when the server starts; see Spec. It may be nil.
 	Validate func(Settings) error
 
+	// Snapshot makes a new consumer start with the nodes that its subtree already has; see Commit.SnapshotStart. It receives another
+	// snapshot after each Gap, unless the cause is GapSkipped.
+	Snapshot bool
+
 	// Process handles the commits. Set either Process or New.
 	Process ProcessFunc
 	// New returns the ProcessFunc of a consumer that needs settings or other services. It is called whenever this server starts to lead,
@@ -63,18 +67,24 @@ func (e *RetryError) Error() string { return fmt.Sprint(e.Err) }
 // Unwrap returns Err.
 func (e *RetryError) Unwrap() error { return e.Err }
 
-// Commit is a committed transaction that changes the consumer's subtree, or the notice of a gap.
+// Commit is a committed transaction that changes the consumer's subtree, the notice of a gap, or a part of a snapshot.
 type Commit struct {
 	Zxid    messages.Zxid // identifies the commit; it is the same in every delivery
 	TimeMs  int64         // the leader's wall clock, in milliseconds since 1970
 	Session messages.SessionID
 	Changes []Change // only the changes in the subtree
 	// Gap is nil unless transactions are unavailable or undone. The Commit then has no other fields but Zxid, GapCause and Timeline, and is
-	// the only one in its batch. A consumer that maintains a copy of the data must read the subtree again.
+	// the only one in its batch. A consumer that maintains a copy of the data must read the subtree again, or set Consumer.Snapshot.
 	Gap      *Gap
 	GapCause GapCause
 	// Timeline is the id of the commit's timeline; see Timelines. Zxids increase within a timeline, but a new one may reuse them.
 	Timeline messages.Zxid
+
+	// SnapshotStart and SnapshotEnd mark the commits, without changes, that enclose a snapshot. At the start, the consumer must discard its
+	// copy, even if an earlier snapshot is incomplete. It then receives a create for each node, parents first, all with the Zxid of the start.
+	// The commits that were made meanwhile follow, and may create a node that the copy has, or change or delete one that it lacks. At the end,
+	// the copy equals the subtree as of the end's Zxid.
+	SnapshotStart, SnapshotEnd bool
 }
 
 // Gap is a range of zxids (After, To] whose transactions the consumer does not receive.

@@ -18,10 +18,22 @@ import (
 // the leader cannot overwrite an operator's change.
 const consumersPath = messages.ConsumersPath
 
+// snapshotText replaces the position until the consumer has accepted a complete snapshot. A member that does not know this text waits and
+// reports an invalid position, so it cannot skip the snapshot.
+const snapshotText = "snapshot"
+
 // recoveryTxns is the number of transactions that `troupe recover` writes.
 const recoveryTxns = 2
 
 func positionPath(id string) string { return consumersPath + "/" + id }
+
+// positionText returns the value of a position node. snapshot means that a snapshot is due or in progress.
+func positionText(position messages.Zxid, snapshot bool) string {
+	if snapshot {
+		return snapshotText
+	}
+	return position.String()
+}
 
 // positionNode is the state of a consumer's position node.
 type positionNode struct {
@@ -29,12 +41,14 @@ type positionNode struct {
 	text     string
 	version  int32
 	mzxid    messages.Zxid
+	snapshot bool          // the text is snapshotText
 	position messages.Zxid // 0 if err is set
 	err      error         // the text is invalid
 }
 
-func readPosition(t *tree.Tree, id string) positionNode {
-	node, ok := t.LookupString(positionPath(id))
+func readPosition(t *tree.Tree, s *Active) positionNode {
+	path := positionPath(s.ID)
+	node, ok := t.LookupString(path)
 	if !ok {
 		return positionNode{}
 	}
@@ -43,12 +57,14 @@ func readPosition(t *tree.Tree, id string) positionNode {
 	digits, prefixed := strings.CutPrefix(text, "0x")
 	n, err := strconv.ParseUint(digits, 16, 64)
 	switch {
+	case text == snapshotText && s.consumer.Snapshot:
+		p.position, p.snapshot = p.mzxid, true
 	case text == "now" && persistence.IsRestore(p.mzxid):
 		p.position = p.mzxid - 1 // the consumer must receive the restore as a gap
 	case text == "now":
 		p.position = p.mzxid
 	case err != nil || !prefixed || messages.Zxid(n) > p.mzxid:
-		p.err = fmt.Errorf("invalid position %.40q in %s: set the node to \"now\" or to a zxid from 0x0 to %v", text, positionPath(id), p.mzxid)
+		p.err = fmt.Errorf("invalid position %.40q in %s: set the node to \"now\" or to a zxid from 0x0 to %v", text, path, p.mzxid)
 	default:
 		p.position = pastPositionWrites(t, messages.Zxid(n))
 	}
@@ -83,7 +99,7 @@ func firstPosition(t *tree.Tree) messages.Zxid {
 
 // setUpPosition returns the requests that create a position node and its parent, or take them over if a client has created them. Every
 // client may read them. Only the super user and the given users may write.
-func setUpPosition(t *tree.Tree, id string, position messages.Zxid, users []messages.ACL) (requests []messages.Request) {
+func setUpPosition(t *tree.Tree, s *Active, text string, users []messages.ACL) (requests []messages.Request) {
 	acl := messages.WorldACL(messages.PermRead)
 	for _, entry := range users {
 		if !isWorld(entry) {
@@ -95,7 +111,7 @@ func setUpPosition(t *tree.Tree, id string, position messages.Zxid, users []mess
 		requests = append(requests, messages.Request{Op: op, Body: body})
 	}
 	for _, r := range []jute.CreateRequest{
-		{Path: consumersPath, Data: []byte{}, ACL: acl}, {Path: positionPath(id), Data: []byte(position.String()), ACL: acl},
+		{Path: consumersPath, Data: []byte{}, ACL: acl}, {Path: positionPath(s.ID), Data: []byte(text), ACL: acl},
 	} {
 		switch node, ok := t.LookupString(r.Path); {
 		case ok && node.Owner() != 0 && node.NumChildren() == 0: // it would expire, and an ephemeral parent can have no children
@@ -106,7 +122,7 @@ func setUpPosition(t *tree.Tree, id string, position messages.Zxid, users []mess
 		case slices.ContainsFunc(node.ACL(), foreign):
 			protect := jute.SetACLRequest{Path: r.Path, ACL: acl, Version: -1}
 			add(messages.OpSetACL, protect.Append(nil))
-			if r.Path != consumersPath && readPosition(t, id).err != nil {
+			if r.Path != consumersPath && readPosition(t, s).err != nil {
 				reset := jute.SetDataRequest{Path: r.Path, Data: r.Data, Version: node.Version()}
 				add(messages.OpSetData, reset.Append(nil))
 			}
@@ -123,7 +139,9 @@ func isWorld(entry messages.ACL) bool { return entry.ID.Scheme == messages.Schem
 // Server plumbing: stages do not use it.
 func (s Active) FirstRequests(env *stage.Env) (requests []messages.Request) {
 	if s.consumer != nil && s.RunsOn(env.Role) {
-		env.Tree.ReadSystem(func(t *tree.Tree) { requests = setUpPosition(t, s.ID, firstPosition(t), env.Options.Prep.RootACL) })
+		env.Tree.ReadSystem(func(t *tree.Tree) {
+			requests = setUpPosition(t, &s, positionText(firstPosition(t), s.consumer.Snapshot), env.Options.Prep.RootACL)
+		})
 	}
 	return append(requests, s.recordRequests(env, false)...)
 }

@@ -28,6 +28,9 @@ type commitQueue struct {
 
 func (q *commitQueue) full() bool { return len(q.commits) >= maxQueued || q.bytes >= maxQueuedBytes }
 
+// lessThanBatch reports whether the commits are too few and too small to fill the largest batch.
+func (q *commitQueue) lessThanBatch() bool { return !q.full() && q.bytes < maxBatchBytes }
+
 // add appends the transaction that follows q.end.
 func (q *commitQueue) add(txn *messages.Proposal) {
 	zxid := txn.Header.Zxid
@@ -43,11 +46,13 @@ func (q *commitQueue) add(txn *messages.Proposal) {
 		q.skipped = q.skipped || !positions
 		return
 	}
-	q.commits = append(q.commits, Commit{
-		Zxid: zxid, TimeMs: txn.Header.Time, Session: txn.Header.Session, Changes: changes, Timeline: timeline,
-	})
-	q.sizes = append(q.sizes, len(txn.Encoded))
-	q.bytes += len(txn.Encoded)
+	q.push(Commit{Zxid: zxid, TimeMs: txn.Header.Time, Session: txn.Header.Session, Changes: changes}, len(txn.Encoded))
+}
+
+// push appends a commit that keeps the given number of bytes in memory, and sets its timeline.
+func (q *commitQueue) push(c Commit, size int) {
+	c.Timeline = q.timelines.Of(c.Zxid)
+	q.commits, q.sizes, q.bytes = append(q.commits, c), append(q.sizes, size), q.bytes+size
 }
 
 // extend appends a queue that starts at q.end.
@@ -63,12 +68,11 @@ func (q *commitQueue) addGap(to messages.Zxid, cause GapCause) {
 	if persistence.IsRestore(to) {
 		q.timelines = q.timelines.with(fork{start: to})
 	}
-	timeline := q.timelines.Of(to)
-	if timeline > q.end {
+	if q.timelines.Of(to) > q.end {
 		cause = GapRewound
 	}
-	q.commits = append(q.commits, Commit{Zxid: to, Timeline: timeline, Gap: &Gap{After: q.end, To: to}, GapCause: cause})
-	q.sizes, q.end = append(q.sizes, 0), to
+	q.push(Commit{Zxid: to, Gap: &Gap{After: q.end, To: to}, GapCause: cause}, 0)
+	q.end = to
 }
 
 // batch returns a copy of the oldest commits: at least one, and at most limit. The queue must not be empty.
