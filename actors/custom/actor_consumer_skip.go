@@ -63,7 +63,8 @@ func (p *consumerPlace) skipBatch(to messages.Zxid) error {
 // setFailing records the batch that an admin may skip. A gap or a part of a snapshot cannot be skipped: the consumer must receive it.
 func (p *consumerPlace) setFailing(batch []Commit) {
 	var from, to messages.Zxid
-	if p.failing = nil; len(batch) > 0 && batch[0].Gap == nil && p.run.snapshot == nil {
+	p.failing = nil
+	if len(batch) > 0 && batch[0].Gap == nil && p.run.snapshot == nil {
 		for i := range batch {
 			p.failing = append(p.failing, batch[i].Zxid)
 		}

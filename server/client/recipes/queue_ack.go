@@ -142,7 +142,8 @@ func (it *Item) checkNodes(ctx context.Context) (client.Stat, error) {
 	if errors.Is(err, client.ErrNoAuth) {
 		_, stat, err = it.hold.session.ACL(ctx, it.Path()) // needs only PermAdmin
 	}
-	if err = it.checkItem(stat, err); err == nil {
+	err = it.checkItem(stat, err)
+	if err == nil {
 		_, err = it.checkLock(ctx)
 	}
 	return stat, err
