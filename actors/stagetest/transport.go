@@ -21,18 +21,32 @@ const pingInterval = 500 * time.Millisecond
 type acceptor struct {
 	engine.Acceptor
 	accepted   func(engine.Transport)
+	backlog    []engine.Transport  // stages that have connected before Start
 	identities []messages.Identity // of the client that is connecting; nil for an ordinary client
 }
 
 // Start implements engine.Acceptor.
 func (a *acceptor) Start(accepted func(engine.Transport), failed func(error)) {
 	a.accepted = accepted
+	for _, t := range a.backlog {
+		accepted(t)
+	}
+	a.backlog = nil
 	a.Acceptor.Start(func(t engine.Transport) {
 		if a.identities != nil {
 			t = &identified{t, a.identities}
 		}
 		accepted(t)
 	}, failed)
+}
+
+// acceptStage passes a stage's connection to the listener, which may start later than the stage.
+func (a *acceptor) acceptStage(t engine.Transport) {
+	if a.accepted == nil {
+		a.backlog = append(a.backlog, t)
+		return
+	}
+	a.accepted(t)
 }
 
 // identified is a transport whose client has already proved its identities. The server uses transports as map keys.
@@ -49,7 +63,7 @@ func (in *instance) dialForStage(ctx context.Context, remote string, ids []messa
 	in.process.world.hasGoClients.Store(true)
 	t := &stageTransport{process: in.process, remote: remote, in: jute.Splitter{Limit: 1 << 30}, out: jute.Splitter{Limit: 1 << 30}}
 	t.conn = relay.New("", "", func(event any) { t.step(func() { t.fromClient(ctx, event) }) })
-	t.step(func() { in.acceptor.accepted(&identified{t, ids}) })
+	t.step(func() { in.acceptor.acceptStage(&identified{t, ids}) })
 	context.AfterFunc(ctx, func() { _ = t.conn.Close() })
 	return t.conn, nil
 }
