@@ -21,9 +21,9 @@ import (
 // ctx is Env.Lifetime, and f should return when it ends. A server that is shutting down waits up to five seconds for that, and conn keeps
 // working meanwhile. After a change of role, conn is cut immediately.
 //
-// If f returns an error or panics before ctx ends, or if there is no session within stage.<id>.limit, the stage fails, and the server calls
-// f again after a delay, with a new connection. If f returns nil, the connection is closed, and f is not called again until the server
-// creates a new instance, for example after it has become the leader.
+// If f returns an error or panics before ctx ends, the stage fails, and the server calls f again after a delay, with a new connection. If f
+// returns nil, the connection is closed, and f is not called again until the server creates a new instance, for example after it has
+// become the leader. While the service waits for its session, it reports a failure after each stage.<id>.limit.
 func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) func(*custom.Env) (custom.Stage, error) {
 	return func(env *custom.Env) (custom.Stage, error) {
 		if env.Place != custom.Service {
@@ -39,7 +39,7 @@ func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) 
 }
 
 // closeTimeout keeps a function that ignores its context from occupying the stage's dispatcher. It exceeds the wait of a shutdown.
-const closeTimeout = time.Minute
+const closeTimeout = 10 * time.Second
 
 // runner is the stage that Run creates.
 type runner struct {
@@ -73,12 +73,8 @@ func (r *runner) run(env *custom.Env, f func(context.Context, *custom.Env, *clie
 			env.Fail(err)
 		}
 	}()
-	limit := env.Settings.Duration("limit")
-	timeout := env.Clock.After(limit, func() {
-		env.Fail(fmt.Errorf("the service has not started: its server has not given it a session within %v (stage.%s.limit)", limit, env.ID))
-	})
+	r.reportWaiting(env)
 	conn, dialErr := Dial(env, client.Options{})
-	timeout.Stop()
 	if dialErr != nil || r.claimed.Swap(true) {
 		err = dialErr
 		return
@@ -88,6 +84,18 @@ func (r *runner) run(env *custom.Env, f func(context.Context, *custom.Env, *clie
 	if err == nil {
 		_ = conn.Close() // a session that cannot be closed expires
 	}
+}
+
+// reportWaiting reports failures until the function has been called. The instance keeps waiting, because a restart would only delay it.
+// The timer uses real time, as the client does: the clock of a test can outrun the service's goroutine.
+func (r *runner) reportWaiting(env *custom.Env) {
+	interval := min(env.Settings.Duration("limit"), time.Minute) // rarer failures would not make the status degraded
+	time.AfterFunc(interval, func() {
+		if !r.claimed.Load() && env.Lifetime().Err() == nil {
+			env.ReportFailure(errors.New("the service has not started: its server has not given it a session yet"))
+			r.reportWaiting(env)
+		}
+	})
 }
 
 // Dial connects the Go client to the stage's own server, and waits until it has a session or the instance stops. The connection is closed

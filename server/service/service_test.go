@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -25,7 +26,10 @@ import (
 
 var leaderOnly = []custom.Role{custom.RoleLeader}
 
-// instance is one call of a service's function. The function ignores its context, and runs the next function from exit to end.
+// steadyLeader keeps a stall of the machine from changing the leader, which would replace the instance that a test holds.
+const steadyLeader = "failover.leaderTimeout=0"
+
+// instance is one call of a service's function. The function runs the next function from exit to end.
 type instance struct {
 	ctx  context.Context
 	env  *custom.Env
@@ -34,7 +38,7 @@ type instance struct {
 }
 
 // probe returns a service that hands each of its instances to the test.
-func probe(t *testing.T, roles []custom.Role) (custom.Spec, chan instance) {
+func probe(roles []custom.Role) (custom.Spec, chan instance) {
 	instances := make(chan instance, 64)
 	run := func(ctx context.Context, env *custom.Env, conn *client.Conn) error {
 		i := instance{ctx, env, conn, make(chan func() error, 1)}
@@ -42,16 +46,21 @@ func probe(t *testing.T, roles []custom.Role) (custom.Spec, chan instance) {
 		select {
 		case f := <-i.exit:
 			return f()
-		case <-t.Context().Done():
-			return nil
+		case <-ctx.Done():
+			return ctx.Err() // not nil, so that closing the session is left to the server
 		}
 	}
 	return custom.Spec{ID: "probe", Place: custom.Service, Roles: roles, New: service.Run(run)}, instances
 }
 
 func start(t *testing.T, o servertest.Options, roles []custom.Role) (*servertest.Ensemble, func() instance) {
-	spec, instances := probe(t, roles)
+	spec, instances := probe(roles)
 	o.Stages = append(o.Stages, spec)
+	if o.Voters > 1 {
+		keys := servertest.Keys(steadyLeader)
+		maps.Copy(keys, o.Keys)
+		o.Keys = keys
+	}
 	return servertest.Start(t, o), func() instance { return servertest.Receive(t, "an instance of the service", instances) }
 }
 
@@ -273,7 +282,7 @@ func TestStopWithoutQuorumIsBounded(t *testing.T) {
 
 func TestRestrictionsOfClientPortsDoNotApply(t *testing.T) {
 	t.Parallel()
-	spec, instances := probe(t, nil)
+	spec, instances := probe(nil)
 	e := servertest.New(t, servertest.Options{Stages: []custom.Spec{spec}, Keys: servertest.Keys(
 		"maxClientCnxns=1", "maxCnxns=1", "enforce.auth.enabled=true", "enforce.auth.schemes=digest",
 	)})
@@ -386,7 +395,7 @@ func TestMetrics(t *testing.T) {
 
 func TestMisuseIsExplained(t *testing.T) {
 	t.Parallel()
-	spec, _ := probe(t, nil)
+	spec, _ := probe(nil)
 	spec.Place = custom.AfterCommit
 	s := stagetest.New(t, stagetest.Options{}, spec)
 	s.Await("the stage has failed", func() bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -27,22 +29,33 @@ func TestServiceRunsOnALeaderWithoutClients(t *testing.T) {
 	first.requireStopped(t)
 }
 
-func TestServiceWithoutASessionFails(t *testing.T) {
+func TestServiceReportsTheWaitForItsSession(t *testing.T) {
 	t.Parallel()
-	spec, _ := probe(t, nil)
+	var allowed atomic.Bool
 	deny := custom.Spec{ID: "deny", Place: custom.BeforePrep, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 			for i := range batch {
-				if batch[i].Client() == "stage:probe" {
+				if batch[i].Client() == "stage:probe" && !allowed.Load() {
 					batch[i].Reject(messages.ErrSystemError, "")
 				}
 			}
 			return batch
 		}), nil
 	}}
-	keys := servertest.Keys("stage.probe.limit=500")
-	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{spec, deny}, Keys: keys, Panics: true})
-	e.Leader().AwaitLog("its server has not given it a session")
+	spec, instances := probe(nil)
+	create, starts := spec.New, 0
+	spec.New = func(env *custom.Env) (custom.Stage, error) { starts++; return create(env) }
+	s := stagetest.New(t, stagetest.Options{StageSettings: map[string]map[string]string{spec.ID: {"limit": "100"}}}, spec, deny)
+	servertest.Eventually(t, "the service keeps reporting its wait", func() bool {
+		s.Settle()
+		status, _ := s.Status(spec.ID)
+		return status.UnstableUntilMs > 0 && strings.Contains(status.LastFailure, "has not given it a session")
+	})
+	allowed.Store(true)
+	s.Await("the function is called", func() bool { return len(instances) > 0 })
+	if starts != 1 {
+		t.Errorf("%d instances have started, want 1", starts)
+	}
 }
 
 func TestServiceWritesDuringShutdown(t *testing.T) {
@@ -56,7 +69,7 @@ func TestServiceWritesDuringShutdown(t *testing.T) {
 		return nil
 	}
 	spec := custom.Spec{ID: "flush", Place: custom.Service, Roles: leaderOnly, New: service.Run(run)}
-	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{spec}})
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{spec}, Keys: servertest.Keys(steadyLeader)})
 	servertest.Receive(t, "the start of the service", started)
 	e.AwaitLinks()
 	e.Leader().Stop()
@@ -73,8 +86,9 @@ func (c blockedCloser) Close() { c.close() }
 
 func TestShutdownWaitsForStagesForABoundedTime(t *testing.T) {
 	t.Parallel()
-	block := func() { <-t.Context().Done() }
+	block, created := func() { <-t.Context().Done() }, make(chan struct{}, 8)
 	function := custom.Spec{ID: "function", Place: custom.AfterCommit, New: func(*custom.Env) (custom.Stage, error) {
+		created <- struct{}{}
 		return blockedCloser{func(batch []custom.Item) []custom.Item { return batch }, block}, nil
 	}}
 	worker := custom.Spec{ID: "worker", Place: custom.BeforePrep, Actor: func(env *custom.Env) (actor.Actor, error) {
@@ -88,7 +102,8 @@ func TestShutdownWaitsForStagesForABoundedTime(t *testing.T) {
 		}), nil
 	}}
 	m := servertest.Start(t, servertest.Options{Stages: []custom.Spec{function, worker}}).Leader()
-	m.Connect()
+	m.Connect() // the request passes the worker
+	servertest.Receive(t, "the start of the function", created)
 	m.Stop()
 	m.AwaitLog("stage function did not stop in time")
 	m.AwaitLog("stage worker did not stop in time")
@@ -122,12 +137,16 @@ func TestCodecIsConcurrentOnlyIfItDeclaresThat(t *testing.T) {
 			return transform(), transform(), nil
 		}}.Spec()
 		e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{codec}, Keys: servertest.Keys("stage.codec.concurrency=4")})
-		c, ctx := e.Connect(), servertest.Context(t)
-		var calls sync.WaitGroup
+		ctx := servertest.Context(t)
+		var created, calls sync.WaitGroup
+		created.Add(requests)
 		for n := range requests {
+			c := e.Connect() // on a shared connection, a held reply would keep other replies from their client
 			calls.Go(func() {
 				path := "/" + strconv.Itoa(n)
 				_, createErr := c.Create(ctx, path, []byte(path), client.Persistent)
+				created.Done()
+				created.Wait()
 				if data, _, err := c.Get(ctx, path); string(data) != path {
 					t.Errorf("Concurrency %d: %s has %q: %v, %v", declared, path, data, createErr, err)
 				}
