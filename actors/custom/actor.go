@@ -47,6 +47,7 @@ type wrapperActor struct {
 	own        ownSession
 	fence      sessionFence
 
+	shutDown    bool  // StopServices has stopped the service, so no further instance starts
 	replacing   bool  // the instance has panicked or timed out, and the next one starts as soon as its calls have returned
 	unexplained error // a panic of an Ordered stage whose cause is being searched for
 }

@@ -39,12 +39,12 @@ func (p *consumerPlace) process() {
 	stats.Shown.Add(int64(len(batch)))
 	runner.do(callOther, func() ([]Item, error) {
 		defer cancel(nil)
-		err := errStillRunning
+		size, err := len(batch), errStillRunning
 		if ctx.Err() == nil && stats.processing.CompareAndSwap(false, true) {
 			defer stats.processing.Store(false)
 			stats.load.processing(runner.clock.MonoUs())
 			defer stats.load.processing(0)
-			err = callConsumer(ctx, runner.process, batch)
+			size, err = callConsumer(ctx, runner, batch, limit)
 		}
 		var retry RetryError
 		if e, ok := errors.AsType[*RetryError](err); ok && e != nil {
@@ -54,22 +54,28 @@ func (p *consumerPlace) process() {
 			retry.Err = context.Cause(ctx)
 		}
 		notify(func() {
-			returned = true
+			returned, r.batch = true, r.batch[:size]
 			p.processed(retry)
 		})
 		return nil, nil
 	})
 }
 
-// callConsumer adds the range of the batch to a panic, so that an operator can skip the batch.
-func callConsumer(ctx context.Context, process ProcessFunc, batch []Commit) error {
+// callConsumer returns the number of commits that its result concerns; the others remain queued. It adds the range of the batch to a
+// panic, so that an operator can skip the batch.
+func callConsumer(ctx context.Context, r *runner, batch []Commit, limit time.Duration) (size int, err error) {
 	first, last := batch[0].Zxid, batch[len(batch)-1].Zxid
 	defer func() {
 		if reason := recover(); reason != nil {
 			panic(fmt.Sprintf("%v (while processing the commits from %v to %v)", reason, first, last))
 		}
 	}()
-	return process(ctx, batch)
+	if r.decoder != nil {
+		if batch, err = r.decoder.plainCommits(ctx, batch, limit); err != nil {
+			return 1, err
+		}
+	}
+	return len(batch), r.process(ctx, batch)
 }
 
 // processed continues after a call, which has succeeded if result.Err is nil.

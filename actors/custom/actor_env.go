@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -34,11 +35,12 @@ type Env struct {
 	tree   *tree.Borrower
 
 	decoders []*plainDecoder // see Plain
+	guard    *sync.Mutex     // see callback
 }
 
 // startInstance starts a new instance of the stage. The runner calls its New, which may block.
 func (a *wrapperActor) startInstance(ctx actor.Context) {
-	if a.postponeRestart() {
+	if a.shutDown || a.postponeRestart() {
 		return
 	}
 	a.instance++
@@ -81,7 +83,7 @@ func (a *wrapperActor) customEnv(r *runner) *Env {
 // Run calls f soon, but never during another call into the stage or while its actor handles a message. The items that f returns are
 // released. f is not called after the stage has stopped or failed.
 func (e *Env) Run(f func() []Item) {
-	e.runner.do(callOther, func() ([]Item, error) { return f(), nil })
+	e.runner.do(callOther, func() ([]Item, error) { return e.callback(f), nil })
 }
 
 // After calls Run with f after the time d on the server's clock.

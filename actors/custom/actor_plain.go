@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -42,7 +43,7 @@ func (e *Env) Plain(path string, stored []byte) (data []byte, err error) {
 type plainDecoder struct {
 	stage Active
 
-	mu     sync.Mutex // also held during a call, unless the codec is concurrent
+	mu     sync.Mutex // also held during a callback, and during a call unless the codec is concurrent
 	decode Transform  // nil until the first use
 }
 
@@ -62,7 +63,7 @@ func (d *plainDecoder) apply(caller *Env, path string, data []byte) ([]byte, err
 	defer unlock()
 	if d.decode == nil {
 		env := *caller
-		env.ID, env.Place, env.Settings, env.decoders = d.stage.ID, d.stage.Place, d.stage.Settings, nil
+		env.ID, env.Place, env.Settings, env.decoders, env.guard = d.stage.ID, d.stage.Place, d.stage.Settings, nil, &d.mu
 		_, decode, err := d.stage.decoder.transforms(&env)
 		if err != nil {
 			return nil, err
@@ -73,6 +74,24 @@ func (d *plainDecoder) apply(caller *Env, path string, data []byte) ([]byte, err
 		unlock()
 	}
 	return d.decode.apply(path, data)
+}
+
+// callback calls f, which the stage has passed to Env. The callbacks of a plainDecoder use the runner of the stage that calls Plain, so
+// only the guard keeps them from overlapping the calls from that stage's other goroutines.
+func (e *Env) callback(f func() []Item) []Item {
+	if e.guard != nil {
+		e.guard.Lock()
+		defer e.guard.Unlock()
+	}
+	return f()
+}
+
+// mayQuotePlain reports whether the reason of a rejection could quote a value that a codec keeps out of the server's files. A stage at
+// BeforeProposal can check such a value only after decoding it.
+func (a *wrapperActor) mayQuotePlain(i *Item) bool {
+	return a.stage.Place == BeforeProposal && slices.ContainsFunc(a.plainDecoders(), func(d *plainDecoder) bool {
+		return slices.ContainsFunc(i.Accesses(), func(access Access) bool { return access.Touches(d.stage.Settings.Text(pathKey)) })
+	})
 }
 
 // checkCodecOrder checks whether stages[i] receives writes in the form that it needs. Only a stage that has requested plain values
@@ -88,9 +107,12 @@ func checkCodecOrder(stages []Active, i int) error {
 		if c.codec == nil || !filter.touches(Access{Path: c.Settings.Text(pathKey), Scope: ScopeSubtree}) {
 			continue
 		}
-		follows := (c.Place == s.Place && k < i) || (c.Place == BeforeRequest && s.Place == BeforePrep)
+		follows, remedy := c.Place == s.Place && k < i, fmt.Sprintf("put %s before %s in the setting stages", s.ID, c.ID)
+		if c.Place == BeforeRequest && s.Place == BeforePrep {
+			follows, remedy = true, "give the codec the Place BeforePrep, and "+remedy
+		}
 		problem := fmt.Sprintf("stage %s receives the writes in %s after stage %s has encoded them, so it can neither check nor replace "+
-			"their values: put %[1]s before %[3]s in the setting stages", s.ID, c.Settings.Text(pathKey), c.ID)
+			"their values: %s", s.ID, c.Settings.Text(pathKey), c.ID, remedy)
 		switch {
 		case follows && wanted:
 			return fmt.Errorf("stage.%s.%s: %s", s.ID, plainKey, problem)
@@ -115,29 +137,23 @@ func (c *Consumer) plainKeys() []Key {
 	}}
 }
 
-// withPlainValues returns a ProcessFunc that decodes the commits for process. A commit that cannot be decoded fails alone, so that an
-// admin who skips it loses no other.
-func (e *Env) withPlainValues(process ProcessFunc) ProcessFunc {
-	return func(ctx context.Context, commits []Commit) error {
-		plain := make([]Commit, 0, len(commits))
-		for i, commit := range commits {
-			if ctx.Err() != nil { // the codec is too slow for a batch of this size
-				return &RetryError{Err: ctx.Err(), Failed: max(i/2, 1)}
-			}
-			var err error
-			if commit.Changes, err = e.plainChanges(commit.Changes); err == nil {
-				plain = append(plain, commit)
-				continue
-			}
-			if i > 0 {
-				if err := process(ctx, plain); err != nil {
-					return err
-				}
-			}
-			return &RetryError{Err: err, Done: i, Failed: 1}
+// plainCommits decodes the first commits of a batch, and leaves most of the call's limit to the consumer. It stops before a commit that
+// cannot be decoded, and fails only if that is the first one, so that an admin who skips it loses no other.
+func (e *Env) plainCommits(ctx context.Context, batch []Commit, limit time.Duration) (plain []Commit, err error) {
+	untilUs := e.Clock.MonoUs() + limit.Microseconds()/10
+	for _, commit := range batch {
+		if commit.Changes, err = e.plainChanges(commit.Changes); err != nil {
+			break
 		}
-		return process(ctx, plain)
+		plain = append(plain, commit)
+		if ctx.Err() != nil || e.Clock.MonoUs() >= untilUs {
+			break
+		}
 	}
+	if len(plain) == 0 {
+		return nil, err
+	}
+	return plain, nil
 }
 
 func (e *Env) plainChanges(stored []Change) (changes []Change, err error) {

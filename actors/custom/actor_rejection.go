@@ -29,7 +29,7 @@ func (a *wrapperActor) logRejections(items []*Item) {
 		if path := i.Path(); path != "" {
 			line.Str("path", messages.Printable(path[:min(len(path), maxLoggedPath)]))
 		}
-		if reason := a.rejection(i).Reason; reason != "" {
+		if reason := a.rejection(i).Reason; reason != "" && !a.mayQuotePlain(i) {
 			line.Str("reason", messages.Printable(reason))
 		}
 		line.Msg(text)

@@ -45,6 +45,7 @@ type runner struct {
 
 	stage   Stage       // used by one call at a time
 	process ProcessFunc // set if the stage is a Consumer
+	decoder *Env        // set if the stage is a Consumer that receives plain values
 	host    *host       // replaces stage if the stage is an actor
 	life    *lifetime   // nil if the calls are not those of a stage
 

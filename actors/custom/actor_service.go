@@ -86,7 +86,7 @@ func (e *Env) Dialer(super bool) (context.Context, func(context.Context) (io.Rea
 		if super {
 			ids = stageIdentities()
 		}
-		return (*dial)(life.access, stage.RemotePrefix+e.ID, ids)
+		return (*dial)(life.access, stage.RemotePrefix+e.stats.ID, ids) // a plainDecoder's sessions belong to its caller
 	}, nil
 }
 

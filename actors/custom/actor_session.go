@@ -40,6 +40,9 @@ func (e *Env) Submit(op messages.OpCode, body []byte, done func(Answer) []Item) 
 }
 
 func (e *Env) submit(m *stageSubmit) {
+	if done := m.done; done != nil && e.guard != nil {
+		m.done = func(answer Answer) []Item { return e.callback(func() []Item { return done(answer) }) }
+	}
 	if h := e.runner.host; h != nil {
 		if m.done = h.submit(m.done); m.done == nil {
 			return

@@ -82,6 +82,7 @@ func AwaitStopped(ctx context.Context, rt *engine.Runtime) (late []string) {
 
 func (a *wrapperActor) stopService() {
 	if a.stage.Place == Service && a.runner != nil {
+		a.shutDown = true
 		a.runner.life.cancel()
 		a.runner.stop(true)
 	}

@@ -30,7 +30,9 @@ type Codec struct {
 	Concurrency int
 	// Validate checks the settings when the server starts; see Spec. It may be nil.
 	Validate func(Settings) error
-	// New returns the two directions. It is called for each instance, which uses one of them, and again after a failure.
+	// New returns the two directions. It is called for each instance, which uses one of them, and again after a failure. Each stage that
+	// calls Env.Plain, such as schema, has a further instance, which stops and fails with that stage. Instances run concurrently, so state
+	// that they share needs a lock.
 	New func(env *Env) (encode, decode Transform, err error)
 }
 

@@ -188,7 +188,7 @@ func (c *Consumer) newStage(env *Env) (Stage, error) {
 		return nil, errors.New("the Consumer's New returned a nil function")
 	}
 	if c.plainKeys() != nil && env.Settings.Bool(plainKey) {
-		process = env.withPlainValues(process)
+		env.runner.decoder = env
 	}
 	env.runner.process = process
 	return StageFunc(func(batch []Item) []Item { return batch }), nil // consumerPlace passes it no items

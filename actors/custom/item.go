@@ -69,7 +69,7 @@ func (i *Item) RequestKey() string {
 	switch r := i.request; {
 	case r == nil:
 		return fmt.Sprintf("t%x-%x", uint64(i.txn.Header.Zxid), i.txn.Header.Time) // zxids can repeat after a restore
-	case r.Ticket == 0:
+	case r.Ticket == 0 || i.Part(): // the parts of a linearizable read share its request id
 		return fmt.Sprintf("r%x-%x", uint64(r.Session), i.serial)
 	case r.Op == messages.OpPut && i.reply == nil && i.txn != nil && i.txn.Ticket == 0: // the first of two transactions
 		return fmt.Sprintf("p%x-%x", uint64(r.Session), uint64(r.Ticket))

@@ -117,3 +117,17 @@ func TestRequestKeyIgnoresXids(t *testing.T) {
 		}
 	}
 }
+
+func TestPartsOfALinearizableReadHaveTheirOwnKeys(t *testing.T) {
+	keys := map[string]bool{}
+	s := stagetest.New(t, stagetest.Options{}, ruleAt(custom.BeforeReply, "/", func(_ *custom.Env, item *custom.Item) {
+		if item.Part() || item.Op() == messages.OpMultiRead {
+			item.Request().Ticket = 1 // as in a linearizable read; each reply has its own copy of the request
+			keys[item.RequestKey()] = true
+		}
+	}))
+	mustDo(t, s.Connect(), messages.OpMultiRead, jute.AppendMulti(nil, []jute.MultiOp{getOf("/a"), getOf("/b")}))
+	if len(keys) != 3 {
+		t.Errorf("a request and its two parts have the keys %v", keys)
+	}
+}

@@ -45,7 +45,8 @@ var ensembleTimingGroup = &keyGroup{
 		keyMeasure("electionAlg", "3", valueUnit{}, 3, func(c *Config) any { return &c.Ensemble.ElectionAlg },
 			"Leader election algorithm. Only 3 (fast leader election) exists.").upTo(3),
 		keyBool("leaderServes", "yes", func(c *Config) any { return &c.Ensemble.LeaderServes },
-			"Whether the leader accepts client connections. If set to `no`, the leader answers only four-letter words.").turnedBy(onlyNo),
+			"Whether the leader accepts client connections. If set to `no`, its client port answers only four-letter words. "+
+				"Its console, admin commands and stages still get sessions.").turnedBy(onlyNo),
 		keyMeasure("failover.holdClients", "5000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.HoldClients },
 			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
 				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does.").ours(),

@@ -30,7 +30,10 @@ const (
 const (
 	deniedReason      = "the admission server has denied the write"
 	unavailableReason = "the write could not be checked, because the request to the admission server failed"
+	undecodableReason = "the write could not be checked, because a stored value cannot be decoded (the leader's log has the cause)"
 )
+
+var errUndecodable = errors.New("cannot give the admission server a plain value")
 
 // Admission returns the stage that asks an HTTP server whether each write below a path is allowed. The server may also replace the value.
 //
@@ -149,6 +152,9 @@ func (a *admission) review(item *custom.Item, writes []admissionWrite) (messages
 		case errors.Is(err, errResponseTooLarge):
 			a.failed(err)
 			return messages.ErrBadArguments, "the response of the admission server is too large"
+		case errors.Is(err, errUndecodable) && !mayPass:
+			a.failed(err)
+			return messages.ErrSystemError, undecodableReason
 		case ctx.Err() != nil && i > 0:
 			return messages.ErrBadArguments, fmt.Sprintf("only %d of the %d operations could be checked within stage.%s.limit: use a smaller "+
 				"multi, or deleteall with a smaller -b", i, len(writes), a.env.ID)

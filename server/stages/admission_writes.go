@@ -2,6 +2,7 @@ package stages
 
 import (
 	"bytes"
+	"fmt"
 	"path"
 	"strings"
 
@@ -105,7 +106,11 @@ func (o *oldNodes) plain(path string, stored []byte) ([]byte, error) {
 	if !o.env.Settings.Bool("plainValues") {
 		return stored, nil
 	}
-	return o.env.Plain(path, stored)
+	data, err := o.env.Plain(path, stored)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errUndecodable, err)
+	}
+	return data, nil
 }
 
 // apply records the effect of the write that was last passed to get.

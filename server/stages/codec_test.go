@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
@@ -39,6 +40,33 @@ func TestSchemaChecksEncodedValues(t *testing.T) {
 	down.Store(false)
 	wantCode(t, c.Set("/a", `"x"`), invalid)
 	wantCode(t, c.Set("/a", "-3"), accepted)
+}
+
+func TestReasonsAboutEncodedValuesAreNotLogged(t *testing.T) {
+	for path, logged := range map[string]bool{"/a": false, "/other": true} {
+		var log strings.Builder
+		o := stagetest.Options{Log: &log, StageSettings: map[string]map[string]string{"hex": {"path": path}}}
+		c := withIntegerRule(t, stagetest.New(t, o, stages.Schema(), hexCodec(new(atomic.Bool))).Connect())
+		wantCode(t, c.Set("/a", `{"alice":1,"alice":2}`), invalid)
+		if r := c.Rejection(); r == nil || !strings.Contains(r.Reason, "alice") {
+			t.Errorf("codec at %s: the client received %+v", path, r)
+		}
+		if !strings.Contains(log.String(), "schema rejected a request") || strings.Contains(log.String(), "alice") != logged {
+			t.Errorf("codec at %s: the log is %s", path, &log)
+		}
+	}
+}
+
+func TestAdmissionExplainsAnUndecodableValue(t *testing.T) {
+	var down atomic.Bool
+	o := hookOptions(t, &admitter{}, map[string]string{"plainValues": "true"})
+	c := stagetest.New(t, o, stages.Admission(), hexCodec(&down)).Connect()
+	wantCode(t, c.Create("/app", "a"), accepted)
+	down.Store(true)
+	wantCode(t, c.Delete("/app"), messages.ErrSystemError)
+	if r := c.Rejection(); r == nil || !strings.Contains(r.Reason, "cannot be decoded") {
+		t.Errorf("got the rejection %+v", r)
+	}
 }
 
 func TestAdmissionReceivesPlainValuesOnRequest(t *testing.T) {
