@@ -51,7 +51,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 // checkRestart returns an error if the binary that a restart would execute cannot take over this process's command line.
 func (s *Server) checkRestart(ctx context.Context) error {
 	command := startcheck.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
-	command.Codecs = codecs.Recorded(s.env)
+	command.Codecs = codecs.Required(s.env)
 	if translated, err := serveargs.FromImage(os.Args[1:]); err == nil {
 		command.Translated = translated
 	}

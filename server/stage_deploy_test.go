@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,9 +11,15 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/codecs"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -63,16 +70,80 @@ func TestAFailedStageLeavesMembersReadyForReads(t *testing.T) {
 	}
 }
 
-// A member whose codec has another path lacks the recorded one.
-func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
+func TestAFailedStageMovesClientsOnlyToABetterVoter(t *testing.T) {
 	t.Parallel()
+	for name, place := range map[string]custom.Place{"all voters": custom.BeforeRequest, "the leader": custom.BeforePrep} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1, Stages: []custom.Spec{{
+				ID: "rule", Place: place, Roles: []custom.Role{custom.RoleLeader, custom.RoleFollower},
+				Filter: func(custom.Settings) custom.Filter { return custom.Filter{Ops: custom.WriteOps()} },
+				New:    func(*custom.Env) (custom.Stage, error) { return nil, errors.New("the service is down") },
+			}}})
+			e.AwaitLinks()
+			awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
+			awaitPlanned(t, e.Members[2], func(p probes.Planned) bool { return p.Ready })
+			if r := e.Leader().HTTP("GET", "/readyz", ""); r.Status != http.StatusOK {
+				t.Error(r)
+			}
+		})
+	}
+}
+
+// awaitPlanned waits until a member's entry in the plan of a rolling restart satisfies a condition.
+func awaitPlanned(t *testing.T, m *servertest.Member, want func(probes.Planned) bool) {
+	t.Helper()
+	servertest.Eventually(t, "the plan has the state of "+m.String(), func() bool {
+		var plan probes.Plan
+		err := json.Unmarshal([]byte(m.HTTP("GET", "/restart", "").Body), &plan)
+		return err == nil && slices.ContainsFunc(plan.Members, func(p probes.Planned) bool { return int(p.ID) == int(m.ID) && want(p) })
+	})
+}
+
+func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("leaderServes=no"), Stages: []custom.Spec{{
+		ID: "rule", Place: custom.BeforePrep, Policy: custom.PassOn,
+		New: func(*custom.Env) (custom.Stage, error) { return nil, errors.New("the service is down") },
+	}, reversingCodec()}})
+	follower := e.Follower()
+	awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
+	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Stages == probes.StagesUntried })
+	follower.Set("stage.reverse.path=/") // as the leader, it would record this path
+	follower.Restart()
+	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Ready && p.Stages == "" })
+}
+
+func TestAServerWithoutATreeRequiresItsCodecs(t *testing.T) {
+	t.Parallel()
+	active, err := config.Default().ActiveStages([]custom.Spec{reversingCodec()})
+	got := codecs.Required(&command.Environment{Stages: active, View: func() *actors.View { return nil }})
+	if err != nil || !slices.Equal(got, []custom.CodecRecord{{ID: "reverse", Path: "/secret"}}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func reversingCodec() custom.Spec {
 	reverse := func(_ string, data []byte) ([]byte, error) {
 		slices.Reverse(data)
 		return data, nil
 	}
-	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{custom.Codec{
+	return custom.Codec{
 		ID: "reverse", Path: "/secret", New: func(*custom.Env) (encode, decode custom.Transform, err error) { return reverse, reverse, nil },
-	}.Spec()}})
+	}.Spec()
+}
+
+// encodedRecord is the body of a request.
+type encodedRecord []byte
+
+func (r encodedRecord) Append(dst []byte) []byte { return append(dst, r...) }
+
+// A member whose codec has another path lacks the recorded one.
+func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{
+		Voters: 3, Stages: []custom.Spec{reversingCodec()}, Keys: servertest.Keys("keeper.compatible=true"),
+	})
 	ctx, leader, lacking := t.Context(), e.Leader(), e.Follower()
 	must := func(_ any, err error) {
 		t.Helper()
@@ -103,6 +174,27 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 	refused(without.Multi(ctx, client.CreateOp("/free", nil, o), client.CreateOp("/secret/a", nil, o)))
 	must(without.Create(ctx, "/free", nil, client.Persistent))
 	must(without.Exists(ctx, "/secret"))
+	refused(without.MultiRead(ctx, client.GetOp("/free"), client.GetOp("/secret")))
+	visit := func(*client.Walked) error { return nil }
+	refused(nil, without.Walk(ctx, "/", client.WalkOptions{Data: true}, visit))
+	must(nil, without.Walk(ctx, "/secret", client.WalkOptions{}, visit))
+	send := func(op messages.OpCode, body []byte) error {
+		call := without.Send(op, encodedRecord(body))
+		if err := call.Wait(ctx); err != nil {
+			return fmt.Errorf("%w: %v", err, call.Rejection)
+		}
+		return nil
+	}
+	watches := jute.SetWatches{Data: []string{"/secret"}, Exist: []string{"/lock"}, Child: []string{"/"}}
+	must(nil, send(messages.OpSetWatches, watches.Append(nil, messages.OpSetWatches)))
+	list := jute.ListRequest{Path: []byte("/"), WithData: true}
+	refused(nil, send(messages.OpFilteredListWithStats, list.Append(nil, messages.OpFilteredListWithStats)))
+	create := jute.CreateRequest{Path: "/secret/a", ACL: messages.WorldACL(messages.PermAll)}
+	refused(nil, send(messages.OpCreateIfNotExists, create.Append(nil, messages.OpCreateIfNotExists)))
+	servertest.Eventually(t, "the member is not ready", func() bool {
+		r := lacking.HTTP("GET", "/readyz", "")
+		return r.Status == http.StatusServiceUnavailable && strings.Contains(r.Body, "codec reverse")
+	})
 	if r := leader.HTTP("GET", "/status", ""); !strings.Contains(r.Body, "codec_missing") {
 		t.Errorf("the status is %s", r.Body)
 	}

@@ -11,19 +11,34 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// NewCodecGuard returns a guard for the stages of a server, which logs its refusals.
+// NewCodecGuard returns a function that returns and logs why a server must refuse a request for lack of a codec, or returns nil. One
+// goroutine at a time may call it. If env is nil, it lacks every codec and logs nothing.
 //
 // Server plumbing: stages do not use it.
-func NewCodecGuard(env *stage.Env) *CodecGuard {
-	g := &CodecGuard{refused: func(c CodecRecord) {
-		engine.Limited(env.Runtime).On(&env.Log, zerolog.ErrorLevel, "missing codec "+c.ID).Msg("refused a request: " + c.Problem())
-	}}
+func NewCodecGuard(env *stage.Env) func(*tree.Tree, *messages.Request) *messages.Rejection {
+	var g codecGuard
+	if env != nil {
+		g.stages = activeStages(env)
+	}
+	return func(t *tree.Tree, r *messages.Request) *messages.Rejection {
+		c := g.lacks(t, r)
+		if c == nil {
+			return nil
+		}
+		if env != nil {
+			engine.Limited(env.Runtime).On(&env.Log, zerolog.ErrorLevel, "missing codec "+c.ID).Msg("refused a request: " + c.Problem())
+		}
+		return messages.NewRejection(c.ID, c.Problem())
+	}
+}
+
+func activeStages(env *stage.Env) (list []Active) {
 	for _, s := range env.Options.Stages {
 		if active, ok := s.(Active); ok {
-			g.stages = append(g.stages, active)
+			list = append(list, active)
 		}
 	}
-	return g
+	return list
 }
 
 // recordCodec records a codec ahead of a write that it has encoded, if it was retired or a full disk has prevented its record.
@@ -38,7 +53,7 @@ func (e *Env) checkCodecs(path string) error {
 	var recorded []CodecRecord
 	e.env.Tree.ReadSystem(func(t *tree.Tree) { recorded = RecordedCodecs(t) })
 	for _, c := range recorded {
-		if c.encodes(Access{Op: messages.OpGetData, Path: path}) && c.MissingFrom(NewCodecGuard(e.env).stages) {
+		if c.encodes(Access{Op: messages.OpGetData, Path: path}) && c.MissingFrom(activeStages(e.env)) {
 			return errors.New(c.Problem())
 		}
 	}

@@ -104,34 +104,36 @@ func (s Active) recordRequests(env *stage.Env, revive bool) (list []messages.Req
 	return list
 }
 
-// CodecGuard finds the requests that read or write a value whose codec a server lacks. One goroutine at a time may use it. The zero value
-// lacks every codec.
-//
-// Server plumbing: stages do not use it.
-type CodecGuard struct {
+// codecGuard finds the requests that read or write a value whose codec a server lacks.
+type codecGuard struct {
 	stages  []Active
-	refused func(CodecRecord) // may be nil
-	zxid    messages.Zxid     // the state of the tree for which `missing` is valid
+	zxid    messages.Zxid // the state of the tree for which `missing` is valid
 	missing []CodecRecord
 }
 
-// Refusal returns why the server must refuse a request, or nil. It reads only the nodes at /zookeeper.
-func (g *CodecGuard) Refusal(t *tree.Tree, r *messages.Request) *messages.Rejection {
+// lacks returns the record of a missing codec that a request needs, or nil. It reads only the nodes at /zookeeper.
+func (g *codecGuard) lacks(t *tree.Tree, r *messages.Request) *CodecRecord {
+	op := r.Op.Base()
+	// setWatches reveals no value, and clients would not notice that its rejection has lost all their watches.
+	if op == messages.OpSetWatches || op == messages.OpExists || op == messages.OpGetChildren || op == messages.OpPing {
+		return nil
+	}
 	if zxid := t.LastZxid(); zxid != g.zxid {
 		g.zxid, g.missing = zxid, slices.DeleteFunc(RecordedCodecs(t), func(c CodecRecord) bool { return !c.MissingFrom(g.stages) })
 	}
 	if len(g.missing) == 0 {
 		return nil
 	}
-	accesses, _ := requestAccesses(r)
-	for _, c := range g.missing {
-		if !slices.ContainsFunc(accesses, c.encodes) {
-			continue
+	var accesses []Access
+	if op == messages.OpGetData { // a direct read must not allocate
+		accesses = []Access{{Op: op, Path: nodePath(jute.PeekPath(r.Body))}}
+	} else {
+		accesses, _ = requestAccesses(r)
+	}
+	for i, c := range g.missing {
+		if slices.ContainsFunc(accesses, c.encodes) {
+			return &g.missing[i]
 		}
-		if g.refused != nil {
-			g.refused(c)
-		}
-		return messages.NewRejection(c.ID, c.Problem())
 	}
 	return nil
 }

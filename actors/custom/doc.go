@@ -71,6 +71,6 @@
 // The API for stages ends here. The remaining names are exported only because other packages of the server need them, and each is marked
 // "Server plumbing": [Active], [AwaitStopped], [Board], [BoardOf], [CloseSessions], [CustomStage], [Dialer], [IsBuiltIn], [Metric],
 // [MetricsOf], [NeededReads], [NewReplies], [RegisterBuiltIn], [Registered], [ReplacesValue], [Replies], [SetDialer], [StopServices],
-// [TellCommitted], [WithDecoders], [CodecGuard], [CodecRecord], [NewCodecGuard], [RecordedCodecs], and the methods of Spec.
+// [TellCommitted], [WithDecoders], [CodecRecord], [NewCodecGuard], [RecordedCodecs], and the methods of Spec.
 // actors/DESIGN.md explains how the server runs a stage.
 package custom

@@ -46,7 +46,7 @@ func NewDirectReads(t *tree.Shared, reg *auth.Registry, rt *engine.Runtime) *Dir
 		env := &environment{tree: t.Own(), auth: reg, metrics: rt.Metrics}
 		env.panicked = func(r *messages.Request, reason any) { rt.RequestPanicked("connection", r, reason) }
 		rd := newReader(env, d.lists)
-		return &directReader{reader: rd, estimator: newEstimator(rd)}
+		return &directReader{reader: rd, estimator: newEstimator(rd), codecs: custom.NewCodecGuard(nil)}
 	}
 	return d
 }
@@ -64,7 +64,7 @@ func (d *DirectReads) Exclude(needed func(*messages.Request) bool) {
 type directReader struct {
 	reader    *reader
 	estimator estimator
-	codecs    custom.CodecGuard // has no stages, so it finds the reads of all encoded values
+	codecs    func(*tree.Tree, *messages.Request) *messages.Rejection // finds the reads of all encoded values
 	state     connState
 	items     []messages.Request
 	n         int
@@ -114,7 +114,7 @@ func (r *directReader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
 		q := &r.items[r.n]
-		if !direct(q) || r.codecs.Refusal(t, q) != nil {
+		if !direct(q) || r.codecs(t, q) != nil {
 			return
 		}
 		if next := r.items[r.n:]; r.n%tree.PrefetchGroup == 0 {

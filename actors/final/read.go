@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -21,7 +20,7 @@ type reader struct {
 	watches *watchSet // nil for direct reads, which set no watch
 	lists   *listCache
 	orders  orderCache
-	codecs  *custom.CodecGuard // nil for direct reads, which leave encoded values to the pipeline
+	codecs  func(*tree.Tree, *messages.Request) *messages.Rejection // see custom.NewCodecGuard; nil for direct reads
 
 	hint     tree.Hint // for the path of the current request
 	scratch  []byte    // for encoding child lists
@@ -46,7 +45,7 @@ func (rd *reader) hasCached() bool { return len(rd.orders.kept) > 0 || !rd.lists
 func (rd *reader) answer(c *connState, r *messages.Request) {
 	defer rd.replies.failOnPanic(c, r, markOf(c))
 	if rd.codecs != nil {
-		if by := rd.codecs.Refusal(rd.tree, r); by != nil {
+		if by := rd.codecs(rd.tree, r); by != nil {
 			rd.replies.reject(c, r, messages.ErrSystemError, by)
 			return
 		}

@@ -51,7 +51,7 @@ func newPrepActor(env *stage.Env) *prepActor {
 	a.core = New(env.Options.Prep, env.Auth, env.Tree.LastZxid(), a.overQuota)
 	a.core.OnLimit(env.LogLimit)
 	a.core.pending.pace = pace{size: cmp.Or(env.Options.StepSize, steps.DefaultSize), pause: a.pause, aside: a.aside}
-	a.core.panicked, a.core.refusal = a.panicked, custom.NewCodecGuard(env).Refusal
+	a.core.panicked, a.core.refusal = a.panicked, custom.NewCodecGuard(env)
 	a.core.neverUsedMs = env.Options.Sweep.NeverUsed.Milliseconds()
 	a.core.timeClose = func() (ended func()) {
 		began := env.Clock.MonoUs()

@@ -26,7 +26,7 @@ type Processor struct {
 
 	neverUsedMs int64 // see stage.SweepOptions.NeverUsed
 
-	refusal func(*tree.Tree, *messages.Request) *messages.Rejection // see custom.CodecGuard; may be nil
+	refusal func(*tree.Tree, *messages.Request) *messages.Rejection // see custom.NewCodecGuard; may be nil
 
 	// See contain.go.
 	panicked  func(r *messages.Request, reason any) // called when a request causes a panic; if nil, the panic is not recovered

@@ -23,7 +23,8 @@ type requestActor struct {
 	core *Processor
 	kept *persistent
 
-	codecs *custom.CodecGuard
+	codecs func(*tree.Tree, *messages.Request) *messages.Rejection // see custom.NewCodecGuard
+
 	ledger *sessionLedger // nil without maxClientMemory
 
 	throttle *throttle    // nil if the number of requests in the pipeline is unlimited
@@ -167,16 +168,16 @@ func (a *requestActor) Receive(ctx actor.Context) {
 // guardCodecs rejects the writes whose codec this server lacks, because the leader may run a release that ignores the record of codecs.
 // Otherwise prep checks them.
 func (a *requestActor) guardCodecs(items []messages.Request) {
-	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleStandalone {
-		return
-	}
-	first := slices.IndexFunc(items, func(r messages.Request) bool { return r.Op.IsWrite() })
-	if first < 0 {
+	isWrite := func(r messages.Request) bool { return r.Op.IsWrite() }
+	if a.env.Role == stage.RoleLeader || a.env.Role == stage.RoleStandalone || !slices.ContainsFunc(items, isWrite) {
 		return
 	}
 	a.env.Tree.ReadSystem(func(t *tree.Tree) {
-		for i := first; i < len(items); i++ {
-			if by := a.codecs.Refusal(t, &items[i]); by != nil {
+		for i := range items {
+			if !items[i].Op.IsWrite() {
+				continue
+			}
+			if by := a.codecs(t, &items[i]); by != nil {
 				items[i] = stage.RejectedBy(&items[i], messages.ErrSystemError, by)
 			}
 		}

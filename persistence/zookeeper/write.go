@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"math"
@@ -123,6 +124,11 @@ func (s *snapshotWriter) acls() {
 func (s *snapshotWriter) node(path []byte, n tree.Node) {
 	record := recordOf(n)
 	if messages.IsUserStoreACL(n.ACL()) {
+		if messages.HasPathPrefix(string(path), messages.CodecsPath) {
+			for root := range bytes.Lines(n.Data()) {
+				s.o.Report.Encoded.add(bytes.TrimSuffix(root, []byte("\n")))
+			}
+		}
 		return // ZooKeeper cannot use stored users, and would show their secrets to its superuser
 	}
 	switch string(path) {

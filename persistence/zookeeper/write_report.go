@@ -93,6 +93,8 @@ type Report struct {
 	Largest int
 	// Orphans lists the ephemeral nodes whose session has ended. They are omitted from the snapshot.
 	Orphans Paths
+	// Encoded lists the subtrees whose values are in the stored form of a codec. The record of the codecs is omitted from the snapshot.
+	Encoded Paths
 }
 
 func (r *Report) addSession(t *tree.Tree, id messages.SessionID) {

@@ -98,3 +98,18 @@ func TestOwnersThatTheReleaseDoesNotKnow(t *testing.T) {
 		}
 	}
 }
+
+func TestReportListsEncodedSubtrees(t *testing.T) {
+	tr, acl := tree.New(), []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
+	for i, node := range [][2]string{{"", ""}, {"/hex", "/a\n/b c\n"}, {"/retired", ""}} {
+		create := &messages.CreateTxn{Path: messages.CodecsPath + node[0], Data: []byte(node[1]), ACL: acl, ParentCreates: int32(i + 1)}
+		if err := tr.Apply(&messages.TxnHeader{Zxid: messages.Zxid(i + 1)}, create, &tree.Result{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var r Report
+	written(t, tr, WriteOptions{Report: &r})
+	if got := strings.Join(r.Encoded.First, ","); got != "/a,/b c" {
+		t.Errorf("the encoded subtrees are %q", got)
+	}
+}

@@ -42,8 +42,8 @@ func newRetire() *cobra.Command {
 	c := &cobra.Command{
 		Use: "retire ID", Short: "Remove the record that a codec owns a subtree", Args: cobra.ExactArgs(1),
 		Long: "Lets servers without the codec serve its subtree. No value is converted, so their clients receive the stored form. Export the\n" +
-			"subtree first, as `troupe help stage-values` explains. If the codec encodes another write, it is recorded again. Requires the\n" +
-			"admin role.",
+			"subtree first, as `troupe help stage-values` explains. Stop its clients too: the codec is recorded again if the leader\n" +
+			"encodes a later write. Requires the admin role.",
 		Example: "  troupe codec retire encrypt",
 	}
 	f := operate.Add(c, true)

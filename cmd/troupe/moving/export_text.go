@@ -48,6 +48,10 @@ func (d *exported) fill(e *exportRun, s state) {
 	}
 	d.owners(e.release)
 	d.sizes(e.release)
+	if r.Encoded.Count > 0 {
+		d.warn("a server without the codec will serve the encoded form of the values in %s; see `troupe help stage-values`",
+			listPaths(&r.Encoded))
+	}
 	if r.Strangers > 0 {
 		d.warn("%d of %s will expire and lose their ephemeral nodes because ZooKeeper will not accept their passwords. Sessions opened after "+
 			"you set session.passwords=zookeeper survive an export", r.Strangers, operate.Count(r.Sessions, "session"))

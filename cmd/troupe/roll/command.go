@@ -22,8 +22,8 @@ const long = `Restarts the members one at a time: unready members first and the 
 restarts. A member restarts only when it is safe to stop and the previous member is back in sync. If a member does not come back, or
 another member is missing, the rolling restart stops. The exit code is 0 only if every member has restarted and is in sync at the end.
 
-It also stops if a stage of a restarted member is down. A member with stages that run only on a leader takes over the leadership after
-its restart, to try them. A member refuses a binary that lacks a codec which the ensemble uses.
+It also stops if a stage of a restarted member is down. A member with stages that run only on a leader, such as schema, admission or a
+consumer, takes over the leadership after each restart, to try them. A member refuses a binary that lacks a codec which the ensemble uses.
 
 Each member shuts down gracefully and re-executes the binary at its original path, with the same arguments. To restart members in
 another way, specify a command with --hook. It runs in a shell with the environment variables MEMBER_ID, MEMBER_HOST and
@@ -34,7 +34,7 @@ The address of any one member is enough. Ctrl-C stops the rolling restart once t
 // New returns the roll command.
 func New() *cobra.Command {
 	var hook string
-	var dry, force bool
+	var dry, force, ignoreStages bool
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "roll",
@@ -46,8 +46,8 @@ func New() *cobra.Command {
 	}
 	flags := operate.Add(cmd, true)
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the order and whether each member is safe to stop; change nothing")
-	cmd.Flags().BoolVar(&force, "force", false,
-		"restart members even if that interrupts writes, as in a two-member ensemble, or a stage is down")
+	cmd.Flags().BoolVar(&force, "force", false, "restart members even if that interrupts writes, as in a two-member ensemble")
+	cmd.Flags().BoolVar(&ignoreStages, "ignore-stages", false, "continue if a stage is down, and do not transfer leadership to try stages")
 	cmd.Flags().StringVar(&hook, "hook", "", "shell command that restarts a member")
 	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -59,7 +59,7 @@ func New() *cobra.Command {
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		r := &roller{
 			ensemble: &ensemble{flags: flags, cmd: cmd}, hook: hook, force: force, wait: wait, interval: pollInterval, now: time.Now,
-			out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(),
+			out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
 		}
 		if flags.JSON {
 			r.out = cmd.ErrOrStderr()

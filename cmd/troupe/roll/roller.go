@@ -36,12 +36,14 @@ type members interface {
 type roller struct {
 	ensemble members
 	hook     string        // "" if members restart themselves
-	force    bool          // restart even if that interrupts writes or a stage is down
+	force    bool          // restart even if that interrupts writes
 	wait     time.Duration // timeout for each member
 	interval time.Duration // time between polls
 	now      func() time.Time
 	out      io.Writer
 	waits    io.Writer // receives the reasons for long waits
+
+	ignoreStages bool // continue although a stage is down
 }
 
 // restarted describes a member that has restarted and is back in sync.

@@ -34,10 +34,10 @@ func (r *roller) tryStages(ctx context.Context, all progress, id messages.Server
 	return nil
 }
 
-// awaitStages waits until the restarted members are ready in two consecutive polls, because a service may fail just after its start. It
-// returns the last plan. With --force it does nothing and returns nil.
+// awaitStages waits until the stages of the restarted members run in two consecutive polls, because a service may fail just after its
+// start. It returns the last plan. With --ignore-stages it does nothing and returns nil.
 func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Plan, err error) {
-	if r.force {
+	if r.ignoreStages {
 		return nil, nil
 	}
 	failures, settled := 0, false
@@ -48,7 +48,9 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 		before := settled
 		settled = false
 		for _, m := range plan.Members {
-			if !all[m.ID] || m.Ready || unreachable(m) { // the next step reports a member that is missing
+			// Readiness alone does not tell: a leader with leaderServes=no is never ready.
+			pending := m.Stages == probes.StagesStarting || m.Stages == probes.StagesDown || (!m.Ready && !inSync(plan, m))
+			if !all[m.ID] || !pending || unreachable(m) { // the next step reports a member that is missing
 				continue
 			}
 			err := fmt.Errorf("server %d was restarted, but %s", m.ID, m.NotReady)
@@ -56,7 +58,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 				failures++
 			}
 			if failures >= absenceChecks {
-				return final(fmt.Errorf("%w\nIts log has the cause. To continue although a stage is down, use --force", err))
+				return final(fmt.Errorf("%w\nIts log has the cause. To continue although a stage is down, use --ignore-stages", err))
 			}
 			return err
 		}

@@ -9,15 +9,19 @@ import (
 
 func TestStagesOfRestartedMembers(t *testing.T) {
 	const up, down, untried = "", probes.StagesDown, probes.StagesUntried
+	const usual = "restart 3 false, restart 2 false, move, restart 1 false"
 	for name, c := range map[string]struct {
 		follower, leader probes.StageState // of a restarted member
-		force, fails     bool
+		change           func(*roller)
+		fails            bool
 		want             string
 	}{
-		"down":             {down, down, false, true, "restart 3 false"},
-		"down on a leader": {untried, down, false, true, "restart 3 false, move, move"},
-		"up on a leader":   {untried, up, false, false, "restart 3 false, move, restart 2 false, move, restart 1 false, move"},
-		"forced":           {down, down, true, false, "restart 3 false, restart 2 false, move, restart 1 false"},
+		"down":             {down, down, nil, true, "restart 3 false"},
+		"down on a leader": {untried, down, nil, true, "restart 3 false, move, move"},
+		"up on a leader":   {untried, up, nil, false, "restart 3 false, move, restart 2 false, move, restart 1 false, move"},
+		"none":             {up, up, nil, false, usual},
+		"forced":           {down, down, func(r *roller) { r.force = true }, true, "restart 3 false"},
+		"ignored":          {down, down, func(r *roller) { r.ignoreStages = true }, false, usual},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake(3)
@@ -31,10 +35,10 @@ func TestStagesOfRestartedMembers(t *testing.T) {
 					default:
 						m.Stages = c.follower
 					}
-					m.Ready = m.Stages != down
+					m.Ready = m.Stages != down && m.ID != f.now.Leader // as with leaderServes=no
 				}
 			}
-			_, err := f.roll(t.Context(), func(r *roller) { r.force = c.force })
+			_, err := f.roll(t.Context(), c.change)
 			if got := strings.Join(f.did, ", "); got != c.want || (err != nil) != c.fails || (c.fails && f.now.Leader != 1) {
 				t.Errorf("did %q, want %q; server %d leads; error: %v", got, c.want, f.now.Leader, err)
 			}

@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -103,7 +104,7 @@ type process struct {
 func (p *Prober) process() process {
 	x := process{
 		StartedMs: p.started.UnixMilli(), UptimeMs: max(time.Since(p.started).Milliseconds(), 1),
-		Release: p.env.Build.Version, Commit: p.env.Build.Commit, Ready: true,
+		Release: p.env.Build.Version, Commit: p.env.Build.Commit,
 	}
 	x.Host, _ = os.Hostname() // empty on failure
 	if p.env.ClientAddress != nil {
@@ -112,15 +113,18 @@ func (p *Prober) process() process {
 	if s, member := p.env.Ensemble(); member && s.State != messages.Looking {
 		x.Leader = s.Leader
 	}
+	runsStages := true
 	for _, c := range p.Ready() {
-		if c.Err != nil && x.Ready {
-			x.Ready, x.NotReady = false, c.Err.Error()
+		if c.Err != nil {
+			x.NotReady = cmp.Or(x.NotReady, c.Err.Error())
+			runsStages = runsStages && errors.Is(c.Err, errLeaderNotServing)
 		}
 	}
-	if x.Ready { // any release of troupe roll then stops at a stage that is down
-		x.Stages, x.NotReady = p.stageState()
-		x.Ready = x.NotReady == ""
+	if runsStages {
+		state, reason := p.stageState()
+		x.Stages, x.NotReady = state, cmp.Or(reason, x.NotReady)
 	}
+	x.Ready = x.NotReady == "" // any release of troupe roll therefore stops at a stage that is down
 	return x
 }
 

@@ -35,7 +35,7 @@ type Planned struct {
 	EarlierRelease bool `json:"earlier_release"`
 	// NotReady explains why the member is not ready or did not respond.
 	NotReady string `json:"not_ready,omitempty"`
-	// Stages is empty unless the member serves clients. A stage that is starting or down makes Ready false.
+	// Stages is empty if the member is unready for another reason than leaderServes=no. A stage that is starting or down makes Ready false.
 	Stages StageState `json:"stages,omitempty"`
 }
 

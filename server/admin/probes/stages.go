@@ -53,9 +53,11 @@ func (p *Prober) stageState() (state StageState, reason string) {
 	if v == nil {
 		return StagesStarting, "the server is not serving requests"
 	}
-	if missing := codecs.Missing(p.env); len(missing) > 0 {
-		return StagesDown, "the recorded codec " + missing[0].ID + " is missing or has another path; see `troupe help stage-values`"
+	if err := p.missingCodec(); err != nil {
+		return StagesDown, err.Error()
 	}
+	// As the leader, this server would record a new codec, and the members that have not restarted yet would refuse its subtree.
+	mayLead := v.Role == custom.RoleFollower && len(codecs.Unrecorded(p.env)) == 0
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
 		_, codec := s.Codec() // its decoding half has called the same constructor
@@ -66,20 +68,27 @@ func (p *Prober) stageState() (state StageState, reason string) {
 			state, reason = found, text
 		case s.RunsOn(v.Role) && p.stageStatus(s.ID).UnstableUntilMs > p.env.Runtime.Clock.WallMs():
 			return StagesDown, "stage " + s.ID + " keeps failing; see `troupe status`"
-		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
+		case state == "" && mayLead && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
 			state = StagesUntried
 		}
 	}
 	return state, reason
 }
 
-// refusal returns an error if a stage is down and therefore refuses its operations on all paths. `total` reports whether that leaves no
-// request that this server can serve.
+func (p *Prober) missingCodec() error {
+	if missing := codecs.Missing(p.env); len(missing) > 0 {
+		return fmt.Errorf("the recorded codec %s is missing or has another path; see `troupe help stage-values`", missing[0].ID)
+	}
+	return nil
+}
+
+// refusal returns an error if a codec is missing, or a stage is down and therefore refuses its operations on all paths. `total` reports
+// whether that leaves no request that this server can serve. The leader's hook points do not count: they affect all members' clients alike.
 func (p *Prober) refusal() (total bool, err error) {
-	v := p.env.View()
+	v, err := p.env.View(), p.missingCodec()
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
-		if v == nil || s.Policy != custom.Refuse || s.Place == custom.AfterCommit || s.Place == custom.Service {
+		if v == nil || s.Policy != custom.Refuse || (s.Place != custom.BeforeRequest && s.Place != custom.BeforeReply) {
 			continue
 		}
 		var f custom.Filter
@@ -91,7 +100,7 @@ func (p *Prober) refusal() (total bool, err error) {
 			continue
 		}
 		err = errors.New(text)
-		if len(f.Ops) == 0 && (s.Place == custom.BeforeRequest || (s.Place == custom.BeforeReply && !s.Values)) {
+		if len(f.Ops) == 0 && (s.Place == custom.BeforeRequest || !s.Values) {
 			return true, err
 		}
 	}
@@ -111,11 +120,14 @@ func (p *Prober) stageReadiness() error {
 	return fmt.Errorf("%w. Another member can serve the clients", err)
 }
 
-// hasAlternative reports whether another member is ready, and has no stage that refuses requests.
+// hasAlternative reports whether another voter is ready, and has no stage that refuses requests. An observer may not run the stage, or
+// serve only another site.
 func (p *Prober) hasAlternative() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), alternativeTimeout)
 	defer cancel()
+	s, _ := p.env.Ensemble()
 	return slices.ContainsFunc(members.AskAll[process](ctx, p.env.Members, processCall, nil), func(other members.Answer[process]) bool {
-		return other.Err == nil && other.ID != p.env.Members.Self() && other.Value.Ready
+		m, listed := s.Members.Member(other.ID)
+		return listed && m.Role == messages.Participant && other.Err == nil && other.ID != s.ID && other.Value.Ready
 	})
 }

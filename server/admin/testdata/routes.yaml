@@ -27,7 +27,8 @@
     GET /readyz:
       help: >-
         200 while the server serves clients. The probe fails on a read-only server, on a leader with `leaderServes=no`, when the disk is
-        full or stalled, on a leader with too few followers whose disks work, and when a request processor hangs.
+        full or stalled, on a leader with too few followers whose disks work, when a request processor hangs, and in some cases when
+        [a stage is down or a codec is missing](rolling-upgrades.md#if-a-stage-is-down).
       parameters: *verbose
     GET /safe-to-stop:
       help: >-

@@ -31,6 +31,25 @@ func Missing(env *command.Environment) []custom.CodecRecord {
 	return slices.DeleteFunc(Recorded(env), func(c custom.CodecRecord) bool { return !c.MissingFrom(env.Stages) })
 }
 
+// Unrecorded returns this server's codecs that Recorded does not list.
+func Unrecorded(env *command.Environment) (list []custom.CodecRecord) {
+	recorded := Recorded(env)
+	for _, s := range env.Stages {
+		if own, ok := s.Codec(); ok && !slices.Contains(recorded, own) {
+			list = append(list, own)
+		}
+	}
+	return list
+}
+
+// Required returns the codecs that a binary needs to replace this server. Without a tree, any codec that it runs may be recorded.
+func Required(env *command.Environment) []custom.CodecRecord {
+	if env.View() == nil {
+		return Unrecorded(env)
+	}
+	return Recorded(env)
+}
+
 type service struct{ env *command.Environment }
 
 // Start starts the feature.
@@ -53,6 +72,10 @@ func (s service) findings() (list []feature.Finding) {
 }
 
 func (s service) retire(w http.ResponseWriter, r *http.Request) {
+	if s.env.View() == nil {
+		http.Error(w, "this server is not serving requests; see `troupe status`", http.StatusServiceUnavailable)
+		return
+	}
 	id, caller := r.PathValue("id"), access.CallerOf(r.Context())
 	paths, known := []string{}, []string{}
 	for _, c := range Recorded(s.env) {
@@ -61,12 +84,8 @@ func (s service) retire(w http.ResponseWriter, r *http.Request) {
 			paths = append(paths, c.Path)
 		}
 	}
-	if len(paths) == 0 && s.env.View() != nil {
-		http.Error(w, fmt.Sprintf("no codec with the id %.64q is recorded; the recorded codecs are %q", id, known), http.StatusConflict)
-		return
-	}
 	if len(paths) == 0 {
-		http.Error(w, "this server is not serving requests; see `troupe status`", http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprintf("no codec with the id %.64q is recorded; the recorded codecs are %q", id, known), http.StatusConflict)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), writeTimeout)
