@@ -363,19 +363,6 @@ func (s *Server) startStandalone() (err error) {
 	}
 }
 
-// ownFeed gives this server a change feed of its own, if its stage runs.
-func (s *Server) ownFeed(list []custom.Active) {
-	for i := range list {
-		if active := &list[i]; active.ID == stages.FeedID {
-			s.feed = stages.NewFeed()
-			active.New = s.feed.Stage().New
-		}
-	}
-}
-
-// Feed is this server's change feed, nil unless the key stages names the stage feed.
-func (s *Server) Feed() *stages.Feed { return s.feed }
-
 // fatal notes the first error that the server can't go on after.
 func (s *Server) fatal(err error) {
 	s.log.Error().Err(err).Msg("fatal error; the server cannot continue")

@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/stages"
 )
 
 // stageSessionsTimeout is how long a server that stops waits for the sessions of its stages to close. Closing needs a quorum.
@@ -76,3 +77,16 @@ func (s *Server) activeStages() (list []custom.Active) {
 	}
 	return list
 }
+
+// ownFeed gives this server a change feed of its own, if its stage runs.
+func (s *Server) ownFeed(list []custom.Active) {
+	for i := range list {
+		if active := &list[i]; active.ID == stages.FeedID {
+			s.feed = stages.NewFeed()
+			active.New = s.feed.Stage().New
+		}
+	}
+}
+
+// Feed is this server's change feed, nil unless the key stages names the stage feed.
+func (s *Server) Feed() *stages.Feed { return s.feed }
