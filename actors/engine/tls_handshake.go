@@ -28,6 +28,9 @@ type TLSPort struct {
 	// Watch, if set, is called with the client's certificates after each handshake. The connection is closed when end is called, from any
 	// goroutine, and calls stop when it is closed.
 	Watch func(presented []*x509.Certificate, end func(error)) (stop func())
+
+	negotiate Negotiate     // if set, it replaces Config and AcceptPlain; see Negotiation
+	timeout   time.Duration // of negotiate
 }
 
 // ErrHandshakes means that too many handshakes were waiting for their clients, so the handshake that had waited longest was aborted.
@@ -164,13 +167,17 @@ func (h *Handshakes) Outside(fn func() error) error {
 
 // runHandshake is the body of the handshake goroutine.
 func (t *tlsTransport) runHandshake() {
+	var unread []byte
 	err := net.ErrClosed
-	if !t.gone.Load() {
+	switch {
+	case t.port.negotiate != nil:
+		unread, err = t.runNegotiation()
+	case !t.gone.Load():
 		t.conn = tls.Server(&t.wire, t.port.Config)
 		err = t.conn.Handshake()
 	}
 	t.port.Handshakes.leave()
-	t.post(func() { t.handshakeDone(err) })
+	t.post(func() { t.handshakeDone(unread, err) })
 }
 
 // await hands the goroutine's output to the connection and sleeps until more input arrives.

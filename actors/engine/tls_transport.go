@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"io"
+	"os"
 	"sync/atomic"
 	"time"
 )
@@ -102,6 +103,11 @@ func (t *tlsTransport) Start(received func(chunk []byte, err error)) {
 	if limit := t.port.FirstByte; limit > 0 {
 		t.firstByteTimer = time.AfterFunc(limit, func() { t.post(t.firstByteTimedOut) })
 	}
+	t.do(func() {
+		if t.phase == tlsOpen && !t.closing { // a dialed connection has completed its handshake
+			t.open(nil)
+		}
+	})
 	t.inner.Start(func(chunk []byte, err error) {
 		if t.loop != nil {
 			t.take(chunk, err)
@@ -139,7 +145,11 @@ func (t *tlsTransport) take(chunk []byte, err error) {
 }
 
 func (t *tlsTransport) firstByteTimedOut() {
-	if t.phase == tlsFirstByte && !t.closing {
+	switch {
+	case t.phase != tlsFirstByte:
+	case t.port.negotiate != nil:
+		t.reportEnd(os.ErrDeadlineExceeded)
+	default:
 		t.reportEnd(errFirstByteTimeout)
 	}
 }
@@ -153,7 +163,7 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 	case t.endReported: // the wait for the first byte has already timed out
 	case len(chunk) == 0:
 		t.reportEnd(t.endErr)
-	case chunk[0] == RecordHandshake:
+	case chunk[0] == RecordHandshake || t.port.negotiate != nil:
 		t.phase = tlsHandshaking
 		t.running.Store(true)
 		t.port.Handshakes.running.Add(1)
@@ -174,7 +184,7 @@ const RecordHandshake = 22
 
 var errFirstByteTimeout = errors.New("timed out waiting for the client's first byte (ssl.handshakeDetectionTimeoutMillis)")
 
-func (t *tlsTransport) handshakeDone(err error) {
+func (t *tlsTransport) handshakeDone(unread []byte, err error) {
 	t.running.Store(false)
 	t.port.Handshakes.running.Add(-1)
 	t.wire.await = nil
@@ -186,16 +196,28 @@ func (t *tlsTransport) handshakeDone(err error) {
 		t.fail(err)
 		return
 	}
+	// All input given to the handshake earlier has been consumed or is buffered in t.conn.
+	t.wire.in, t.arrived = append(t.wire.in, t.arrived...), nil
+	t.unblock()
+	if t.conn == nil {
+		t.continuePlain(unread)
+		return
+	}
 	t.phase, t.wire.direct = tlsOpen, t.writeNow
+	t.open(unread)
+}
+
+// `open` starts to use a TLS connection after its handshake, which has already decrypted the bytes in `unread`.
+func (t *tlsTransport) open(unread []byte) {
 	if shown := t.conn.ConnectionState().PeerCertificates; len(shown) > 0 {
 		t.peer = shown[0]
 		if t.port.Watch != nil {
 			t.unwatch = t.port.Watch(shown, func(err error) { t.post(func() { t.reportEnd(err) }) })
 		}
 	}
-	// All input given to the handshake earlier has been consumed or is buffered in t.conn.
-	t.wire.in, t.arrived = append(t.wire.in, t.arrived...), nil
-	t.unblock()
+	if len(unread) > 0 {
+		t.received(unread, nil)
+	}
 	t.decrypt()
 	t.pump()
 }

@@ -2,6 +2,7 @@ package link
 
 import (
 	"errors"
+	"io"
 	"sync/atomic"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -199,7 +200,10 @@ func (a *linkActor) open(ctx actor.Context) {
 	self, root, t := ctx.Self(), a.rt.System.Root, a.transport
 	t.Start(func(chunk []byte, err error) {
 		if len(chunk) == 0 {
-			root.Send(self, linkEnded{err})
+			if errors.Is(err, io.EOF) { // the other side has closed the connection during its handshake
+				err = nil
+			}
+			root.Send(self, linkEnded{tlsWords(err)})
 			return
 		}
 		if a.ahead.Add(int64(len(chunk))) >= linkReadAhead {

@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -10,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/pack"
@@ -131,116 +131,66 @@ func readSASLReply(r io.Reader) (state byte, token []byte, err error) {
 	return state, token, err
 }
 
-// accept wraps conn so that the dialer is authenticated before anything else is read.
-func (s *SASL) accept(conn tlsConn) tlsConn {
+// acceptPlain is the handshake of an accepted connection without TLS; see engine.Negotiate.
+func (s *SASL) acceptPlain(wire net.Conn, _ byte) (*tls.Conn, []byte, error) {
+	unread, err := s.accept(wire)
+	return nil, unread, err
+}
+
+// accept authenticates the dialer. If the dialer does not use SASL and need not, it returns the bytes that it has read to find that out.
+func (s *SASL) accept(conn net.Conn) (unread []byte, err error) {
 	if s == nil {
-		return conn
-	}
-	return &saslConn{tlsConn: conn, config: s}
-}
-
-// acceptPlain is like accept, for a connection without TLS.
-func (s *SASL) acceptPlain(c *net.TCPConn) (engine.Transport, error) {
-	direct, err := engine.NewTCPTransport(c)
-	if err != nil {
-		return nil, err
-	}
-	return saslTransport{newTLSTransport(s.accept(&plainConn{TCPConn: c}), c, nil), direct}, nil
-}
-
-// saslTransport writes directly to the socket, because nothing needs to be encrypted.
-type saslTransport struct {
-	*tlsTransport
-	direct engine.Transport
-}
-
-// TryWrite implements engine.Transport.
-func (t saslTransport) TryWrite(b []byte) (int, error) {
-	if t.isClosed() {
-		return 0, net.ErrClosed
-	}
-	return t.direct.TryWrite(b)
-}
-
-// saslConn is an accepted connection that authenticates the dialer during its handshake.
-type saslConn struct {
-	tlsConn
-	config *SASL
-	first  []byte // bytes already read from a dialer that does not use SASL
-}
-
-// Read implements net.Conn.
-func (c *saslConn) Read(b []byte) (int, error) {
-	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
-		return n, nil
-	}
-	return c.tlsConn.Read(b)
-}
-
-// Handshake implements tlsConn.
-func (c *saslConn) Handshake() error {
-	if err := c.tlsConn.Handshake(); err != nil {
-		return err
+		return nil, nil
 	}
 	first := make([]byte, len(saslGreeting))
-	n, err := io.ReadFull(c.tlsConn, first)
+	n, err := io.ReadFull(conn, first)
 	switch {
 	case err != nil && !errors.Is(err, io.ErrUnexpectedEOF):
-		return err
+		return nil, err
 	case string(first) == saslGreeting:
-		return c.check()
-	case c.config.Required:
+		return nil, s.check(conn)
+	case s.Required:
 		const reason = "SASL authentication is required (quorum.auth.serverRequireSasl=true): set quorum.auth.learnerRequireSasl=true on the " +
 			"connecting server"
 		refusal, _ := pack.Encode(nil, &messages.HelloRefused{Reason: reason}) // cannot fail
-		return c.refuse(refusal, errors.New("rejected the connecting server: "+reason))
+		_, _ = conn.Write(refusal)
+		return nil, errors.New("rejected the connecting server: " + reason)
 	}
-	c.first = first[:n]
-	return nil
+	return first[:n], nil
 }
 
-func (c *saslConn) check() error {
-	e, err := c.config.Server.Start("")
+func (s *SASL) check(conn net.Conn) error {
+	e, err := s.Server.Start("")
 	if err != nil {
-		return c.reject(err)
+		return rejectSASL(conn, err)
 	}
 	for range maxSASLSteps - 1 {
-		token, err := readToken(c.tlsConn)
+		token, err := readToken(conn)
 		if err != nil {
 			return err
 		}
 		reply, done, err := e.Step(token)
-		if err == nil && done && c.config.Admit != nil {
-			err = c.config.Admit(e.User())
+		if err == nil && done && s.Admit != nil {
+			err = s.Admit(e.User())
 		}
 		if err != nil {
-			return c.reject(err)
+			return rejectSASL(conn, err)
 		}
 		state := saslContinue
 		if done {
 			state = saslDone
 		}
-		if _, err := c.Write(appendToken([]byte{state}, reply)); err != nil || done {
+		if _, err := conn.Write(appendToken([]byte{state}, reply)); err != nil || done {
 			return err
 		}
 	}
-	return c.reject(errors.New("too many steps in the SASL exchange"))
+	return rejectSASL(conn, errors.New("too many steps in the SASL exchange"))
 }
 
-func (c *saslConn) reject(reason error) error {
-	return c.refuse(appendToken([]byte{saslRefused}, []byte(reason.Error())), fmt.Errorf("rejected the connecting server: %w", reason))
-}
-
-// refuse sends the reason and then drains the connection, because closing a connection that has unread input can discard the data that
-// was just written.
-func (c *saslConn) refuse(answer []byte, reason error) error {
-	_, _ = c.Write(answer)
-	_ = c.CloseWrite()
-	_ = c.SetReadDeadline(time.Now().Add(tlsLinger))
-	_, _ = io.Copy(io.Discard, c.tlsConn)
-	return reason
+// rejectSASL sends the reason to the dialer, and returns the error for this side.
+func rejectSASL(conn net.Conn, reason error) error {
+	_, _ = conn.Write(appendToken([]byte{saslRefused}, []byte(reason.Error())))
+	return fmt.Errorf("rejected the connecting server: %w", reason)
 }
 
 // beginsAsSASL reports whether a connection to a server without SASL starts with saslGreeting. The first bytes may arrive one by one.

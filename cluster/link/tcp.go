@@ -37,13 +37,27 @@ func NewTCP(o TCPOptions) Network {
 
 type tcpNetwork struct{ opts TCPOptions }
 
+// handshakeTimeout limits TLS and SASL on an accepted connection. The link's own HelloTimeout is usually shorter.
+const handshakeTimeout = 10 * time.Second
+
 func (n tcpNetwork) listen(address string) (engine.Acceptor, error) {
-	return engine.ListenTCPFor("other servers", address, func(c *net.TCPConn) (engine.Transport, error) {
-		n.opts.apply(c)
-		if n.opts.SASL != nil {
-			return n.opts.SASL.acceptPlain(c)
+	return n.opts.listen(address, func(t engine.Transport) engine.Transport {
+		if n.opts.SASL == nil {
+			return t
 		}
-		return engine.NewTCPTransport(c)
+		return engine.Negotiation{FirstByte: handshakeTimeout, Timeout: handshakeTimeout}.Accept(t, n.opts.SASL.acceptPlain)
+	})
+}
+
+// listen accepts connections with these options, and passes each of them through wrap.
+func (o TCPOptions) listen(address string, wrap func(engine.Transport) engine.Transport) (engine.Acceptor, error) {
+	return engine.ListenTCPFor("other servers", address, func(c *net.TCPConn) (engine.Transport, error) {
+		o.apply(c)
+		t, err := engine.NewTCPTransport(c)
+		if err != nil {
+			return nil, err
+		}
+		return wrap(t), nil
 	})
 }
 

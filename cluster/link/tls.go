@@ -1,8 +1,10 @@
 package link
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -91,13 +93,29 @@ func (o TLSOptions) source() (*tlsconfig.Source, error) {
 
 func (n tlsNetwork) listen(address string) (engine.Acceptor, error) {
 	config := n.opts.Source.ZooKeeperServer()
-	return engine.ListenTCPFor("other servers", address, func(c *net.TCPConn) (engine.Transport, error) {
-		n.opts.TCP.apply(c)
-		if n.opts.AcceptPlain {
-			return newEitherTransport(c, config, n.opts), nil
-		}
-		return newTLSTransport(n.opts.TCP.SASL.accept(tls.Server(c, config)), c, n.opts.Source), nil
+	negotiation := engine.Negotiation{FirstByte: handshakeTimeout, Timeout: handshakeTimeout, Watch: n.opts.Source.Watch}
+	if n.opts.AcceptPlain {
+		negotiation.FirstByte = cmp.Or(n.opts.FirstByte, handshakeTimeout)
+	}
+	return n.opts.TCP.listen(address, func(t engine.Transport) engine.Transport {
+		return negotiation.Accept(t, func(wire net.Conn, first byte) (*tls.Conn, []byte, error) { return n.accept(config, wire, first) })
 	})
+}
+
+// accept is the handshake of an accepted connection; see engine.Negotiate.
+func (n tlsNetwork) accept(config *tls.Config, wire net.Conn, first byte) (*tls.Conn, []byte, error) {
+	if n.opts.AcceptPlain && first != recordHandshake {
+		return n.opts.TCP.SASL.acceptPlain(wire, first)
+	}
+	conn := tls.Server(wire, config)
+	if err := conn.Handshake(); err != nil {
+		if errors.As(err, &tls.RecordHeaderError{}) {
+			_, _ = wire.Write(notEncrypted)
+		}
+		return nil, nil, err
+	}
+	unread, err := n.opts.TCP.SASL.accept(conn)
+	return conn, unread, err
 }
 
 func (n tlsNetwork) dial(address, resolved string, timeout time.Duration, done func(engine.Transport, error)) {
@@ -106,21 +124,17 @@ func (n tlsNetwork) dial(address, resolved string, timeout time.Duration, done f
 		return
 	}
 	dialTCP(address, resolved, timeout, n.opts.TCP, func(ctx context.Context, c *net.TCPConn) (engine.Transport, error) {
-		conn, err := n.greet(ctx, address, c)
-		if err != nil {
-			err = fmt.Errorf("TLS: %w", tlsWords(err))
-		} else {
-			err = n.opts.TCP.SASL.dial(ctx, address, conn)
-		}
-		if err != nil {
-			_ = c.Close()
-			return nil, err
-		}
-		return newTLSTransport(conn, c, n.opts.Source), nil
+		return engine.Negotiation{Watch: n.opts.Source.Watch}.Dial(c, func(wire net.Conn) (*tls.Conn, error) {
+			conn, err := n.greet(ctx, address, wire)
+			if err != nil {
+				return nil, fmt.Errorf("TLS: %w", tlsWords(err))
+			}
+			return conn, n.opts.TCP.SASL.dial(ctx, address, conn)
+		})
 	}, done)
 }
 
-func (n tlsNetwork) greet(ctx context.Context, address string, c *net.TCPConn) (*tls.Conn, error) {
+func (n tlsNetwork) greet(ctx context.Context, address string, c net.Conn) (*tls.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
