@@ -16,7 +16,7 @@ func TestEnsemblesWithStages(t *testing.T) {
 
 // TestStageAbilities runs seeds with stages that reject, count, replace values and write, and takes the flags of TestEnsembles.
 func TestStageAbilities(t *testing.T) {
-	runSeeds(t, 4, sim.WithAbilities, 2, 3)
+	runSeeds(t, 4, sim.WithAbilities, 2, 3, 5640461199688)
 	o := sim.WithAbilities(sim.Options{Seed: 1, Moves: 300})
 	r := sim.Run(o)
 	sameAgain(t, o, &r)

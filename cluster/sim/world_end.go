@@ -15,6 +15,11 @@ func (w *World) calm() {
 	w.trace.say("world", "all faults end")
 	w.chaos = false
 	w.heal()
+	if len(w.servers) > 3 {
+		// All servers share one processor, and heartbeats grow with the square of their number. On the slowest processor, they leave
+		// too little time for requests, so that speed counts as a fault here.
+		w.plan.stepCost = min(w.plan.stepCost, 50)
+	}
 	w.await("all members serve", w.plan.waitTimeout(), func() bool {
 		return !slices.ContainsFunc(w.servers, func(s *server) bool { return !s.serving() && w.belongs(s) })
 	})
