@@ -69,7 +69,7 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 		Code: "backup_not_restored", Degraded: sameMembers && (empty || (recent && earlier.Members != "")),
 		Text: fmt.Sprintf("this ensemble started empty, but backup.dir has backups of ensemble %v until %s; if that one has lost its disks, "+
 			"stop the clients and run troupe backup restore (see troupe help disaster-recovery)", earlier.Ensemble, stamp(earlier.Time)),
-		Next: fmt.Sprintf("troupe backup restore %s --from-ensemble %v", dir, earlier.Ensemble),
+		Next: fmt.Sprintf("troupe backup restore %s --from-ensemble %v", messages.ShellWord(dir), earlier.Ensemble),
 	}}
 }
 
