@@ -52,7 +52,7 @@ type wrapperActor struct {
 	unexplained error // a panic of an Ordered stage whose cause is being searched for
 }
 
-// Wrapper implements stage.Custom.
+// Wrapper is low-level server plumbing. It implements stage.Custom.
 func (s Active) Wrapper(index int) func(env *stage.Env) actor.Actor { return newWrapper(&s, index) }
 
 // newWrapper makes the wrapper of a stage, which is the index-th of its place.

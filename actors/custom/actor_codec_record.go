@@ -11,10 +11,8 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// NewCodecGuard returns a function that returns and logs why a server must refuse a request for lack of a codec, or returns nil. One
-// goroutine at a time may call it. If env is nil, it lacks every codec and logs nothing.
-//
-// Server plumbing: stages do not use it.
+// NewCodecGuard is low-level server plumbing. It returns a function that returns and logs why a server must refuse a request for lack of a
+// codec, or returns nil. One goroutine at a time may call it. If env is nil, it lacks every codec and logs nothing.
 func NewCodecGuard(env *stage.Env) func(*tree.Tree, *messages.Request) *messages.Rejection {
 	var g codecGuard
 	if env != nil {

@@ -272,9 +272,7 @@ func (p *tapPlace) check() {
 	}
 }
 
-// TellCommitted sends the transactions that final has applied to the stages AfterCommit.
-//
-// Server plumbing: stages do not use it.
+// TellCommitted is low-level server plumbing. It sends the transactions that final has applied to the stages AfterCommit.
 func TellCommitted(ctx actor.Context, stages []*actor.PID, items []messages.Delivery) {
 	if len(stages) == 0 {
 		return

@@ -25,9 +25,9 @@ func (e *Env) Timelines() (all Timelines) {
 	return all
 }
 
-// SkipBatch replaces the commits of a Consumer's failing batch, up to the one with the given zxid, by a Gap. It fails unless the batch
-// has such a commit; see ConsumerStatus.FailingTo. The position moves once the consumer has accepted the Gap. If this server stops leading
-// before that, the next leader retries the commits.
+// SkipBatch is low-level server plumbing. It replaces the commits of a Consumer's failing batch, up to the one with the given zxid, by a
+// Gap. It fails unless the batch has such a commit; see ConsumerStatus.FailingTo. The position moves once the consumer has accepted the
+// Gap. If this server stops leading before that, the next leader retries the commits.
 //
 // done receives the result and must not block. It is not called if the server's pipeline stops first.
 func (s *Stats) SkipBatch(to messages.Zxid, done func(error)) {

@@ -96,8 +96,9 @@ func (e *Env) After(d time.Duration, f func() []Item) engine.Timer {
 // counters; further names, and names that cannot be metric labels, share the counter "(others)".
 func (e *Env) Counter(name string) *engine.Counter { return e.stats.counter(name) }
 
-// Read calls f with a view of this server's tree, which does not change during the call. f must not keep a Node, or the bytes that Data
-// returns or EachChild yields: copy them. It may keep what ACL returns. After the stage has stopped, Read may return without calling f.
+// Read is low-level: use the View from Committed, unless several reads must see one state. It calls f with a view of this server's tree,
+// which does not change during the call. f must not keep a Node, or the bytes that Data returns or EachChild yields: copy them. It may keep
+// what ACL returns. After the stage has stopped, Read may return without calling f.
 //
 // f holds no lock, and may call any method of Env; a nested read may see a later state. Keep f short. A write waits for it for 20 ms, or
 // up to a second in a large tree. The server then copies the tree in order to continue, logs a warning and counts it in slow_reads.

@@ -2,10 +2,8 @@ package custom
 
 import "sync"
 
-// Load is the work of a stage, as measured while engine.Runtime.Inspected is true. Times are in microseconds. The difference between two
-// readings of a total is valid if the inspection lasted from one to the other.
-//
-// Server plumbing: stages do not use it.
+// Load is low-level server plumbing. It is the work of a stage, as measured while engine.Runtime.Inspected is true. Times are in
+// microseconds. The difference between two readings of a total is valid if the inspection lasted from one to the other.
 type Load struct {
 	Calls  int64 // total of calls into the stage
 	CallUs int64 // total duration of these calls
@@ -42,10 +40,8 @@ func (m *loadMeter) update(now int64, change func()) Load {
 	return m.total
 }
 
-// Load returns the stage's work up to now, which is in monotonic microseconds. It also asks the wrapper to publish its state, because
-// that is outdated at the start of an inspection. It does not wait for the wrapper or the stage.
-//
-// Server plumbing: stages do not use it.
+// Load is low-level server plumbing. It returns the stage's work up to now, which is in monotonic microseconds. It also asks the wrapper to
+// publish its state, because that is outdated at the start of an inspection. It does not wait for the wrapper or the stage.
 func (s *Stats) Load(now int64) Load {
 	var refresh func()
 	var since int64

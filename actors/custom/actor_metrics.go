@@ -120,16 +120,14 @@ func (e *Env) metric(m Metric, err error) Metric {
 	return m
 }
 
-// Metric is a gauge or a histogram that a stage has registered.
-//
-// Server plumbing: stages do not use it.
+// Metric is low-level server plumbing. It is a gauge or a histogram that a stage has registered.
 type Metric struct {
 	Stage, Name, Help string
 	Gauge             *Gauge     // nil for a histogram
 	Histogram         *Histogram // nil for a gauge
 }
 
-// FullName returns the name in /metrics. No metric of the server has this prefix.
+// FullName is low-level server plumbing. It returns the name in /metrics. No metric of the server has this prefix.
 func (m Metric) FullName() string {
 	return "troupe_custom_" + strings.ReplaceAll(m.Stage, "-", "_") + "_" + m.Name
 }
@@ -180,9 +178,7 @@ func (r *metrics) register(m Metric) (Metric, error) {
 	return m, nil
 }
 
-// MetricsOf returns the gauges and histograms of a server's stages.
-//
-// Server plumbing: stages do not use it.
+// MetricsOf is low-level server plumbing. It returns the gauges and histograms of a server's stages.
 func MetricsOf(rt *engine.Runtime) []Metric {
 	r := metricsOf(rt)
 	r.mu.Lock()

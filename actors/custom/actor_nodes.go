@@ -15,8 +15,9 @@ type Node struct {
 	TTL       time.Duration // 0 if the node has no time to live
 }
 
-// Children returns copies of the children of a node, sorted by path. It returns nil if the node has no children or does not exist. It does
-// not check ACLs. The pipeline waits while the data is copied, so use it for a stage's own configuration and not for large directories.
+// Children is low-level: use the View from Committed or TreeAfter. It returns copies of the children of a node, sorted by path. It returns
+// nil if the node has no children or does not exist. It does not check ACLs. The pipeline waits while the data is copied, so use it for a
+// stage's own configuration and not for large directories.
 //
 // When called for a batch at BeforeProposal, Children also reflects the writes of earlier batches that are not committed yet. It does not
 // reflect the writes of the current batch, because a stage may still reject them. See Item.EndBatch and TreeAfter.

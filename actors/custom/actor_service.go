@@ -53,19 +53,15 @@ func (e *Env) Fail(err error) {
 	e.runner.do(callOther, func() ([]Item, error) { return nil, err })
 }
 
-// Dialer opens an in-process connection for the client address remote, with the given identities. After ctx has ended, no write to the
-// connection may succeed.
-//
-// Server plumbing: stages do not use it.
+// Dialer is low-level server plumbing. It opens an in-process connection for the client address remote, with the given identities. After
+// ctx has ended, no write to the connection may succeed.
 type Dialer func(ctx context.Context, remote string, ids []messages.Identity) (io.ReadWriteCloser, error)
 
 // ErrNoClient means that the server cannot connect the Go client to a stage, because it is simulated. The servers of stagetest can.
 var ErrNoClient = errors.New("this simulated server cannot serve the Go client: test the stage with stagetest or clienttest")
 
-// Dialer returns a function that opens connections for this instance's sessions, as the super user or without an identity. The context
-// ends when the instance may no longer use them. The error is nil or ErrNoClient.
-//
-// Server plumbing: stages use service.Dial.
+// Dialer is low-level server plumbing: stages use service.Dial. It returns a function that opens connections for this instance's sessions,
+// as the super user or without an identity. The context ends when the instance may no longer use them. The error is nil or ErrNoClient.
 func (e *Env) Dialer(super bool) (context.Context, func(context.Context) (io.ReadWriteCloser, error), error) {
 	dial, life := hubOf(e.env.Runtime).dialer.Load(), e.runner.life
 	if dial == nil {
@@ -121,15 +117,11 @@ func (h *hub) unregister(wrapper *actor.PID) {
 	delete(h.wrappers, wrapper)
 }
 
-// SetDialer lets the stages of a server use the Go client.
-//
-// Server plumbing: stages do not use it.
+// SetDialer is low-level server plumbing. It lets the stages of a server use the Go client.
 func SetDialer(rt *engine.Runtime, dial Dialer) { hubOf(rt).dialer.Store(&dial) }
 
-// CloseSessions ends the work of the services and closes the sessions of all stages, before a server stops. Each of the channels is closed
-// when the sessions of one stage have left the tree. It does not depend on the code of any stage.
-//
-// Server plumbing: stages do not use it.
+// CloseSessions is low-level server plumbing. It ends the work of the services and closes the sessions of all stages, before a server
+// stops. Each of the channels is closed when the sessions of one stage have left the tree. It does not depend on the code of any stage.
 func CloseSessions(rt *engine.Runtime) (closed []<-chan struct{}) {
 	h := hubOf(rt)
 	h.mu.Lock()

@@ -27,11 +27,11 @@ type Answer struct {
 	Rejection *messages.Rejection // the custom stage that rejected the operation, and its reason; nil if no stage did
 }
 
-// Submit has an operation done in the stage's own session; the first call opens that session. body is the record that a
-// client would send. The session may do everything, whatever the ACLs say. done is called with the outcome like the stage's
-// other methods, and may return items that the stage has kept; it may be nil. Operations happen in the order of the calls.
-// Stages BeforePrep and later places see these operations like all others, this stage too. On this member,
-// Item.Client begins with "stage:".
+// Submit is low-level: use Create, Set or Delete if they suffice. It has an operation done in the stage's own session; the first call opens
+// that session. body is the record that a client would send. The session may do everything, whatever the ACLs say. done is called with the
+// outcome like the stage's other methods, and may return items that the stage has kept; it may be nil. Operations happen in the order of
+// the calls. Stages BeforePrep and later places see these operations like all others, this stage too. On this member, Item.Client begins
+// with "stage:".
 //
 // The session is closed when this instance of the stage stops or fails. Its operations that have no answer by then are either executed
 // before the first operation of the next instance, or not at all. Later calls are ignored.

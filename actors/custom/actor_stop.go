@@ -58,10 +58,8 @@ func (h *hub) await(ctx context.Context, selected func(*Active) bool) (late []st
 	return slices.Compact(late)
 }
 
-// StopServices stops the services of a server that is shutting down, and waits for them until ctx ends. Their connections keep working
-// until CloseSessions. It returns the IDs of the services that have not stopped.
-//
-// Server plumbing: stages do not use it.
+// StopServices is low-level server plumbing. It stops the services of a server that is shutting down, and waits for them until ctx ends.
+// Their connections keep working until CloseSessions. It returns the IDs of the services that have not stopped.
 func StopServices(ctx context.Context, rt *engine.Runtime) (late []string) {
 	h := hubOf(rt)
 	h.mu.Lock()
@@ -72,10 +70,8 @@ func StopServices(ctx context.Context, rt *engine.Runtime) (late []string) {
 	return h.await(ctx, func(s *Active) bool { return s.Place == Service })
 }
 
-// AwaitStopped waits until the stages of a stopped pipeline have finished Close and their actors have exited, or until ctx ends. It
-// returns the IDs of the stages that have not. Instances that have failed do not count.
-//
-// Server plumbing: stages do not use it.
+// AwaitStopped is low-level server plumbing. It waits until the stages of a stopped pipeline have finished Close and their actors have
+// exited, or until ctx ends. It returns the IDs of the stages that have not. Instances that have failed do not count.
 func AwaitStopped(ctx context.Context, rt *engine.Runtime) (late []string) {
 	return hubOf(rt).await(ctx, func(*Active) bool { return true })
 }

@@ -71,10 +71,8 @@ func (list matchers) item(r *messages.Request, txn *messages.Proposal) bool {
 	return false
 }
 
-// NeededReads returns a function that reports whether one of the stages must receive a read or its reply, on a
-// server with the given role. It returns nil if none of the stages is at a hook point that reads pass.
-//
-// Server plumbing: stages do not use it.
+// NeededReads is low-level server plumbing. It returns a function that reports whether one of the stages must receive a read or its reply,
+// on a server with the given role. It returns nil if none of the stages is at a hook point that reads pass.
 func NeededReads(stages []stage.Custom, role stage.Role) func(*messages.Request) bool {
 	list := matchersOf(stages, func(s stage.Custom) bool {
 		return (s.StagePlace() == stage.BeforeRequest || s.StagePlace() == stage.BeforeReply) && s.RunsOn(role)
@@ -85,9 +83,8 @@ func NeededReads(stages []stage.Custom, role stage.Role) func(*messages.Request)
 	return func(r *messages.Request) bool { return r.Op != messages.OpPing && list.item(r, nil) }
 }
 
-// NeededWrites returns a function that reports whether one of the stages receives a write at BeforePrep on the leader.
-//
-// Server plumbing: stages do not use it.
+// NeededWrites is low-level server plumbing. It returns a function that reports whether one of the stages receives a write at BeforePrep on
+// the leader.
 func NeededWrites(stages []stage.Custom) func(*messages.Request) bool {
 	list := matchersOf(stages, func(s stage.Custom) bool { return s.StagePlace() == stage.BeforePrep && s.RunsOn(stage.RoleLeader) })
 	return func(r *messages.Request) bool { return list.item(r, nil) }

@@ -98,10 +98,8 @@ func (s *Spec) checkPolicy(configured FailurePolicy) error {
 	return nil
 }
 
-// WithDecoders returns the stages together with the instance at BeforeReply of each Codec. It returns an error, or sets Active.Warning,
-// if a codec keeps another stage from working.
-//
-// Server plumbing: stages do not use it.
+// WithDecoders is low-level server plumbing. It returns the stages together with the instance at BeforeReply of each Codec. It returns an
+// error, or sets Active.Warning, if a codec keeps another stage from working.
 func WithDecoders(stages []Active) ([]Active, error) {
 	stages = slices.Clone(stages)
 	for i := range stages {

@@ -15,14 +15,10 @@ import (
 // /zookeeper/codecs/<id> lists the roots of a codec's subtrees, one on each line. An empty node means that an admin has retired the codec.
 // The nodes have the ACL of the stored users, which no client can use or forge on any release.
 
-// CodecRecord states that the values of a subtree are stored in the form of a codec.
-//
-// Server plumbing: stages do not use it.
+// CodecRecord is low-level server plumbing. It states that the values of a subtree are stored in the form of a codec.
 type CodecRecord struct{ ID, Path string }
 
-// RecordedCodecs returns the records of the codecs that have not been retired.
-//
-// Server plumbing: stages do not use it.
+// RecordedCodecs is low-level server plumbing. It returns the records of the codecs that have not been retired.
 func RecordedCodecs(t *tree.Tree) (list []CodecRecord) {
 	parent, ok := t.LookupString(messages.CodecsPath)
 	if !ok || !messages.IsUserStoreACL(parent.ACL()) {
@@ -39,7 +35,8 @@ func RecordedCodecs(t *tree.Tree) (list []CodecRecord) {
 	return list
 }
 
-// Codec returns the record that the stage needs, and reports whether the stage is the encoding half of a Codec.
+// Codec is low-level server plumbing. It returns the record that the stage needs, and reports whether the stage is the encoding half of a
+// Codec.
 func (s Active) Codec() (record CodecRecord, ok bool) {
 	if s.codec == nil {
 		return record, false
@@ -52,7 +49,8 @@ func (c CodecRecord) covers(other CodecRecord) bool {
 	return c.ID == other.ID && messages.HasPathPrefix(other.Path, c.Path)
 }
 
-// MissingFrom reports whether none of the stages is the codec, with a path that includes the recorded subtree.
+// MissingFrom is low-level server plumbing. It reports whether none of the stages is the codec, with a path that includes the recorded
+// subtree.
 func (c CodecRecord) MissingFrom(stages []Active) bool {
 	return !slices.ContainsFunc(stages, func(s Active) bool {
 		own, ok := s.Codec()
@@ -60,7 +58,7 @@ func (c CodecRecord) MissingFrom(stages []Active) bool {
 	})
 }
 
-// Problem explains why a server without the codec cannot serve the subtree.
+// Problem is low-level server plumbing. It explains why a server without the codec cannot serve the subtree.
 func (c CodecRecord) Problem() string {
 	return fmt.Sprintf("the values in %s are stored by the codec %s, which this build lacks or runs with another path; "+
 		"use a build with the codec, or see `troupe codec retire --help`", c.Path, c.ID)

@@ -133,10 +133,8 @@ func setUpPosition(t *tree.Tree, s *Active, text string, users []messages.ACL) (
 
 func isWorld(entry messages.ACL) bool { return entry.ID.Scheme == messages.SchemeWorld }
 
-// FirstRequests returns the writes that a new leader must pass to prep before those of any client: they create the consumer's position
-// node, so that no commit can precede the node, or they record the codec.
-//
-// Server plumbing: stages do not use it.
+// FirstRequests is low-level server plumbing. It returns the writes that a new leader must pass to prep before those of any client: they
+// create the consumer's position node, so that no commit can precede the node, or they record the codec.
 func (s Active) FirstRequests(env *stage.Env) (requests []messages.Request) {
 	if s.consumer != nil && s.RunsOn(env.Role) {
 		env.Tree.ReadSystem(func(t *tree.Tree) {

@@ -87,10 +87,11 @@ type Spec struct {
 	// Filter returns the operations and paths that the stage needs. Other items bypass the stage at almost no cost. If Filter is nil,
 	// the stage receives every item.
 	Filter func(s Settings) Filter
-	// Subtrees declares that a stage at BeforeRequest or BeforePrep checks Item.Accesses or Item.Subtrees, or has no rule that depends on the
-	// nodes there. It then receives one item for each request. Otherwise the server protects the nodes that the Filter selects: the stage
-	// also receives the parts of a read of several nodes (see Item.Part), and clients must replace walks and pages by plain reads. ClickHouse
-	// Keeper's recursive removal deletes only a node without children, and a listing that is recursive or has values or Stats is rejected.
+	// Subtrees declares that a stage at BeforeRequest or BeforePrep checks Item.Accesses, or has no rule that depends on the nodes below a
+	// request's path. It then receives one item for each request. Otherwise the server protects the nodes that the Filter selects: the
+	// stage also receives the parts of a read of several nodes (see Item.Part), and clients must replace walks and pages by plain reads.
+	// ClickHouse Keeper's recursive removal deletes only a node without children, and a listing that is recursive or has values or Stats is
+	// rejected.
 	Subtrees bool
 	// Values declares that the stage replaces values, and that no request may succeed without that: stage.<id>.policy cannot be set to
 	// pass, unless Policy is PassOn. At BeforeReply, the stage then receives only the replies that contain a value in its Filter (see
@@ -116,9 +117,7 @@ type Spec struct {
 
 var stageID = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
-// Check returns an error if the Spec is invalid.
-//
-// Server plumbing: stages do not use it.
+// Check is low-level server plumbing. It returns an error if the Spec is invalid.
 func (s *Spec) Check() error {
 	switch {
 	case !stageID.MatchString(s.ID):
@@ -156,10 +155,8 @@ func (s *Spec) Check() error {
 	return nil
 }
 
-// RunsOn reports whether the stage runs on a server with the given role. The hook points next to prep exist only on a leader or a
-// standalone server.
-//
-// Server plumbing: stages do not use it.
+// RunsOn is low-level server plumbing. It reports whether the stage runs on a server with the given role. The hook points next to prep
+// exist only on a leader or a standalone server.
 func (s Spec) RunsOn(r stage.Role) bool {
 	if (s.Place == stage.BeforePrep || s.Place == stage.BeforeProposal) && r != stage.RoleStandalone && r != stage.RoleLeader {
 		return false
@@ -170,17 +167,15 @@ func (s Spec) RunsOn(r stage.Role) bool {
 	return s.Roles == nil || slices.Contains(s.Roles, r) || r == stage.RoleStandalone && slices.Contains(s.Roles, stage.RoleLeader)
 }
 
-// Active is a stage together with the settings that a server runs it with.
-//
-// Server plumbing: stages do not use it.
+// Active is low-level server plumbing. It is a stage together with the settings that a server runs it with.
 type Active struct {
 	CustomStage // an alias of Spec
 	Settings    Settings
 	Warning     string // why the stage may not work together with the others; set by WithDecoders
 }
 
-// StageID implements stage.Custom.
+// StageID is low-level server plumbing. It implements stage.Custom.
 func (s Active) StageID() string { return s.ID }
 
-// StagePlace implements stage.Custom.
+// StagePlace is low-level server plumbing. It implements stage.Custom.
 func (s Active) StagePlace() stage.Place { return s.Place }

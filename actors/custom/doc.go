@@ -1,36 +1,26 @@
-// Package custom is the API for user-written pipeline stages. A stage inspects requests, transactions or replies as they pass through
-// the server. It can reject them, delay them, replace their values, or follow committed transactions. "troupe new-stage NAME" creates a
-// module to start from, and "troupe help custom-actors" is the tutorial.
+// Package custom is the API for user-written pipeline stages. Start by choosing a form:
+//
+//	To                                                        Use this form                       troupe help
+//	reject, delay or log requests with a quick check          a function (Spec.New, StageFunc)    custom-actors
+//	do the same with blocking calls, workers or timers        an actor (Spec.Actor)               custom-actors
+//	store a subtree's values encrypted or compressed          a Codec                             stage-values
+//	send every change to another system, or keep a mirror     a Consumer                          durable-consumers
+//	run a background job with the Go client                   a Service (package server/service)  stage-services
+//
+// "troupe new-stage NAME" creates a module to start from, and the directory cmd/examples contains stages to copy.
 //
 // # Describe a stage
 //
-// A [Spec] describes a stage. Pass it to cmd.Main, which is a complete troupe, or to server.Options. Alternatively, [Register] makes it
-// available to the setting "stages". Its [Place] is the hook point in the pipeline:
-//
-//	clients → connection → [BeforeRequest] → request ─┬→ [BeforePrep] → prep ⇄ [BeforeProposal], then log and quorum
-//	                                                  └→ commit → final ─┬→ [AfterCommit]
-//	clients ← connection ← [BeforeReply] ←───────────────────────────────┘
-//
-// A [Filter] selects the operations and paths that the stage needs. Each [Key] defines a setting, which the stage reads from [Settings].
-//
-// # Choose a form
-//
-//   - An actor (Spec.Actor) is an ordinary protoactor actor. It receives each [Batch] and its own messages, spawns and supervises
-//     children, and calls [Env.Release] when an item is done, in any order.
-//   - A function (Spec.New, with a [StageFunc] or another [Stage]) is the short and fast form. It returns the items that may continue.
-//   - A [Consumer] processes each [Commit] at least once, in order, on one member. Use it for a webhook or a mirror.
-//   - A [Codec] stores the values of a subtree in another form, for example encrypted.
-//   - A [Service] has no hook point. Package server/service gives it the Go client.
-//
-// This function rejects all writes at and below /frozen. The examples of [Batch], [Env.SendAfter] and [Env.Send] show actors.
+// Each form results in a [Spec]: set its fields for a [StageFunc], an actor or a [Service], or call [Codec.Spec] or [Consumer.Spec]. Pass
+// it to cmd.Main, which is a complete troupe. This function rejects all writes at and below /frozen:
 //
 //	var frozen = custom.Spec{
 //		ID: "frozen", Place: custom.BeforePrep,
 //		New: func(env *custom.Env) (custom.Stage, error) {
 //			return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 //				for i := range batch {
-//					for _, c := range batch[i].Changes() {
-//						if messages.HasPathPrefix(c.Path, "/frozen") {
+//					for _, a := range batch[i].Accesses() {
+//						if a.Write && a.Touches("/frozen") {
 //							batch[i].Reject(messages.ErrNoAuth, "this subtree is read-only")
 //						}
 //					}
@@ -40,37 +30,43 @@
 //		},
 //	}
 //
+// An actor is an ordinary protoactor actor. It receives each [Batch], and calls [Env.Release] when an item is done, in any order. The
+// examples of [Batch], [Env.SendAfter] and [Env.Send] show actors. The [Place] of a function or an actor is its hook point:
+//
+//	clients → connection → [BeforeRequest] → request ─┬→ [BeforePrep] → prep ⇄ [BeforeProposal], then log and quorum
+//	                                                  └→ commit → final ─┬→ [AfterCommit]
+//	clients ← connection ← [BeforeReply] ←───────────────────────────────┘
+//
+// A [Filter] selects the operations and paths that the stage needs. Each [Key] defines a setting, which the stage reads from [Settings].
+//
 // # Work with items
 //
-// An [Item] is a request, a transaction or a reply. [Item.Accesses] lists the paths that it reads or writes, [Item.Changes] has the
-// details of its writes, and [Item.Reject] makes it fail with a code and a reason. A stage can receive a request again, so
-// deduplicate side effects by [Item.RequestKey]. The [Env] provides everything else:
+// An [Item] is a request, a transaction or a reply. The [Env] provides everything else.
 //
-//   - Timers: [Env.SendAfter] for an actor, [Env.After] and [Env.Run] for a function.
-//   - Other actors: [Env.Send] and [Env.Request].
-//   - Reading: [Env.Committed], [Env.TreeAfter], [Env.Read], [Env.LastZxid] and [Env.History]. [Env.Plain] decodes a stored value.
-//   - Writing: [Env.Create], [Env.Set], [Env.Delete] and [Env.Submit], which report an [Answer]. See also [Env.StatePath].
-//   - Monitoring: [Env.Counter], [Env.Gauge], [Env.Histogram], [Env.ReportFailure] and Env.Log.
+//   - Get the paths: [Item.Accesses], with [Access.Touches] to forbid a subtree and [Access.Within] to allow only one.
+//   - Get the values that are written: [Item.Changes].
+//   - Read the tree: a [View], from [Env.Committed], or from [Env.TreeAfter] to include the writes in flight.
+//   - Identify the client: [Item.HasIdentity].
+//   - Reject a request: [Item.Reject].
+//   - Deduplicate a side effect: [Item.RequestKey], because a stage can receive a request again.
+//   - Write nodes: [Env.Create], [Env.Set] and [Env.Delete].
+//   - Set a timer: [Env.SendAfter] for an actor, [Env.After] for a function.
+//   - Export metrics: [Env.Counter], [Env.Gauge] and [Env.Histogram].
 //
 // A function stage may implement [Closer]. At AfterCommit, functions and actors may implement [Resumer], [Gapper] and [Skipper].
 //
 // # Failures
 //
-// Whatever a stage does, the items that pass it stay complete, in order and unchanged, except that rejected items are answered with an
-// error. A stage receives at most Spec.Concurrency items at a time, or [MostHeld], and further items wait. A panic or a timeout costs only
-// the item that caused it, and the [FailurePolicy] decides what happens to that item. A stage that fails as a whole is restarted, and the
-// policy applies to all items until it works again.
+// Whatever a stage does, the items that pass it stay complete and in order. A stage receives at most Spec.Concurrency items at a time,
+// and further items wait. A panic or a timeout costs only the item that caused it, and the [FailurePolicy] decides what happens to that
+// item. A stage that fails as a whole is restarted, and the policy applies to all items until it works again.
 //
 // # Test a stage
 //
-// Package stagetest runs a server or an ensemble inside a test, and has a conformance suite. It reports a stage's [Status], [Stats] and
-// each recent [Rejection]. The directory cmd/examples contains stages to copy.
+// Package stagetest runs a server or an ensemble inside a test, and has a conformance suite. It reports a stage's [Status].
 //
-// # Server plumbing
+// # Low-level names
 //
-// The API for stages ends here. The remaining names are exported only because other packages of the server need them, and each is marked
-// "Server plumbing": [Active], [AwaitStopped], [Board], [BoardOf], [CloseSessions], [CustomStage], [Dialer], [IsBuiltIn], [Metric],
-// [MetricsOf], [NeededReads], [NewReplies], [RegisterBuiltIn], [Registered], [ReplacesValue], [Replies], [SetDialer], [StopServices],
-// [TellCommitted], [WithDecoders], [CodecRecord], [NewCodecGuard], [RecordedCodecs], and the methods of Spec.
-// actors/DESIGN.md explains how the server runs a stage.
+// Skip every name whose comment starts with "is low-level". It is either a second way to do one of the tasks above, or server plumbing,
+// which is exported only because other packages of the server need it. actors/DESIGN.md explains how the server runs a stage.
 package custom

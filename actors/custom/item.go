@@ -42,7 +42,8 @@ type replySeen struct {
 	shown  []int              // indexes of the values that the current stage receives; nil unless it has Spec.Values
 }
 
-// Op is the client's operation. For one of ClickHouse Keeper's operations it is the ZooKeeper operation with the same effect.
+// Op is low-level: use Accesses to get the operations of an item. It is the client's operation. For one of ClickHouse Keeper's operations
+// it is the ZooKeeper operation with the same effect.
 func (i *Item) Op() messages.OpCode {
 	if i.request != nil {
 		return i.request.Op
@@ -96,8 +97,8 @@ func (i *Item) Client() string {
 	return i.conns.Remote(i.Conn())
 }
 
-// Identities returns the client's identities as ACLs compare them. Do not modify or log them. The user name in a digest identity proves
-// nothing without the hash that follows it, so use HasIdentity or Principals for authorization.
+// Identities is low-level: use HasIdentity or Principals. It returns the client's identities as ACLs compare them. Do not modify or log
+// them. The user name in a digest identity proves nothing without the hash that follows it.
 func (i *Item) Identities() []messages.Identity {
 	if i.request != nil {
 		return i.request.Identities
@@ -113,10 +114,12 @@ func (i *Item) Own() bool {
 	return i.txn.Header.Session == 0
 }
 
-// Request is the client's request; nil at AfterCommit. It must not be changed. Keeper's operations are translated as for Op.
+// Request is low-level: use Accesses and Changes, which decode the request. It is the client's request; nil at AfterCommit. It must not be
+// changed. Keeper's operations are translated as for Op.
 func (i *Item) Request() *messages.Request { return i.request }
 
-// Txn is the transaction; nil before there is one, and for a reply that belongs to none. It must not be changed.
+// Txn is low-level: use Accesses and Changes, which decode the transaction. It is the transaction; nil before there is one, and for a reply
+// that belongs to none. It must not be changed.
 func (i *Item) Txn() *messages.Proposal { return i.txn }
 
 // Zxid is the transaction's zxid, or the one in the reply; 0 before there is one.

@@ -8,7 +8,8 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// Path is the path that a request names, for a multi or multiRead the first one; "" if there is none. A rule should use Accesses.
+// Path is low-level: use Accesses to get the paths of an item. It is the path that a request names, for a multi or multiRead the first one;
+// "" if there is none.
 func (i *Item) Path() string {
 	if i.txn != nil || i.request.Op.IsWrite() {
 		if list := i.Changes(); len(list) > 0 {
@@ -57,7 +58,8 @@ func (i *Item) Changes() []Change {
 	return requestChanges(i.request)
 }
 
-// TxnChanges lists the nodes that a transaction changes. It returns nil for a change of the stored users.
+// TxnChanges is low-level: use Item.Changes. It lists the nodes that a transaction changes. It returns nil for a change of the stored
+// users.
 func TxnChanges(p *messages.Proposal) []Change {
 	if writesUsers(p.Body) {
 		return nil
@@ -68,8 +70,8 @@ func TxnChanges(p *messages.Proposal) []Change {
 	return txnChanges(nil, p.Body)
 }
 
-// RequestChanges lists what the request of an item asks for, even if there is a transaction by now. It is nil if the item
-// has no request.
+// RequestChanges is low-level: use Item.Changes. It lists what the request of an item asks for, even if there is a transaction by now. It
+// is nil if the item has no request.
 func RequestChanges(i *Item) []Change {
 	if i.request == nil {
 		return nil

@@ -18,7 +18,9 @@ type translation struct {
 }
 
 // Subtrees returns the paths at and below which the request may delete, read or watch nodes that neither Path nor Changes names. For a
-// stage that declares Spec.Subtrees, these include the paths of a multiRead or setWatches that its Filter selects. See also Accesses.
+// stage that declares Spec.Subtrees, these include the paths of a multiRead or setWatches that its Filter selects.
+//
+// Deprecated: Use Accesses, whose Scope reports the same.
 func (i *Item) Subtrees() (list []string) {
 	if i.keeper != nil {
 		list = slices.Clip(i.keeper.subtrees)

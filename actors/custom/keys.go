@@ -52,7 +52,7 @@ func (k *Key) check() error {
 	return nil
 }
 
-// Range describes the allowed values.
+// Range is low-level server plumbing. It describes the allowed values.
 func (k *Key) Range() string {
 	unit := ""
 	switch k.Kind {
@@ -137,9 +137,7 @@ var (
 	}
 )
 
-// AllKeys lists the keys of a stage, beginning with those that every stage has.
-//
-// Server plumbing: stages do not use it.
+// AllKeys is low-level server plumbing. It lists the keys of a stage, beginning with those that every stage has.
 func (s *Spec) AllKeys() []Key {
 	policy, limit := policyKey, limitKey
 	policy.Default = s.Policy.String()
@@ -178,10 +176,8 @@ type SettingError struct{ Key, Problem string }
 // Error implements error.
 func (e *SettingError) Error() string { return e.Key + ": " + e.Problem }
 
-// Configure returns the stage with its settings, given as texts by key name. Absent keys have their defaults. An invalid
-// setting is reported as a SettingError; any other error means that the stage's Filter is invalid.
-//
-// Server plumbing: stages do not use it.
+// Configure is low-level server plumbing. It returns the stage with its settings, given as texts by key name. Absent keys have their
+// defaults. An invalid setting is reported as a SettingError; any other error means that the stage's Filter is invalid.
 func (s Spec) Configure(texts map[string]string) (Active, error) {
 	active := Active{CustomStage: s, Settings: Settings{values: map[string]any{}}}
 	known := map[string]bool{}
@@ -252,8 +248,8 @@ func setting[T any](s Settings, name string) T {
 	return value
 }
 
-// SharedSettings returns the settings that all members of an ensemble should agree on, as text by key name: the values of the Spec's
-// Keys, except those marked PerMember. The values may be secrets.
+// SharedSettings is low-level server plumbing. It returns the settings that all members of an ensemble should agree on, as text by key
+// name: the values of the Spec's Keys, except those marked PerMember. The values may be secrets.
 func (s Active) SharedSettings() map[string]string {
 	shared := map[string]string{}
 	for _, k := range s.Keys {

@@ -18,9 +18,7 @@ var registry = struct {
 // or the program has already registered the ID.
 func Register(s Spec) { register(registry.own, s) }
 
-// RegisterBuiltIn is like Register, for the stages that are in every build.
-//
-// Server plumbing: stages do not use it.
+// RegisterBuiltIn is low-level server plumbing. It is like Register, for the stages that are in every build.
 func RegisterBuiltIn(s Spec) { register(registry.builtIn, s) }
 
 func register(stages map[string]Spec, s Spec) {
@@ -35,9 +33,7 @@ func register(stages map[string]Spec, s Spec) {
 	stages[s.ID] = s
 }
 
-// IsBuiltIn reports whether id names a built-in stage that no registered stage replaces.
-//
-// Server plumbing: stages do not use it.
+// IsBuiltIn is low-level server plumbing. It reports whether id names a built-in stage that no registered stage replaces.
 func IsBuiltIn(id string) bool {
 	registry.mu.Lock()
 	defer registry.mu.Unlock()
@@ -46,9 +42,7 @@ func IsBuiltIn(id string) bool {
 	return builtIn && !replaced
 }
 
-// Registered lists the registered stages by ID.
-//
-// Server plumbing: stages do not use it.
+// Registered is low-level server plumbing. It lists the registered stages by ID.
 func Registered() []Spec {
 	registry.mu.Lock()
 	defer registry.mu.Unlock()

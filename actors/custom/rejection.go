@@ -34,10 +34,9 @@ func newRejection(i *Item, wallMs int64) Rejection {
 	return r
 }
 
-// Nodes returns the operation, path and requested ACL for each node that the request names. The server uses them to decide which callers
-// may see the reason. known is false for a multiRead and for a very large multi, whose nodes are not recorded.
-//
-// Server plumbing: stages do not use it.
+// Nodes is low-level server plumbing. It returns the operation, path and requested ACL for each node that the request names. The server
+// uses them to decide which callers may see the reason. known is false for a multiRead and for a very large multi, whose nodes are not
+// recorded.
 func (r Rejection) Nodes() (nodes []Change, known bool) {
 	if r.nodes == nil {
 		return nil, false

@@ -1,8 +1,7 @@
 package custom
 
-// CustomStage is an alias of Spec. It is kept so that the embedded field of Active is still named CustomStage.
-//
-// Server plumbing: stages do not use it.
+// CustomStage is low-level server plumbing. It is an alias of Spec. It is kept so that the embedded field of Active is still named
+// CustomStage.
 //
 // Deprecated: use Spec.
 type CustomStage = Spec

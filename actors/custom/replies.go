@@ -21,9 +21,8 @@ func replyCode(frame []byte) messages.ErrCode {
 
 func replyZxid(frame []byte) messages.Zxid { return messages.Zxid(binary.BigEndian.Uint64(frame[8:])) }
 
-// Replies collects the final stage's replies for the custom stages at BeforeReply, and decides which messages must pass their wrappers.
-//
-// Server plumbing: stages do not use it.
+// Replies is low-level server plumbing. It collects the final stage's replies for the custom stages at BeforeReply, and decides which
+// messages must pass their wrappers.
 type Replies struct {
 	Conns *engine.ConnTable
 	Txn   *messages.Proposal // the transaction being answered, or nil
@@ -38,9 +37,7 @@ type Replies struct {
 	last     messages.ConnID          // the most recent key of selected, or 0
 }
 
-// NewReplies returns a Replies that collects only the replies that a stage at BeforeReply needs.
-//
-// Server plumbing: stages do not use it.
+// NewReplies is low-level server plumbing. It returns a Replies that collects only the replies that a stage at BeforeReply needs.
 func NewReplies(conns *engine.ConnTable, stages []stage.Custom) *Replies {
 	filters := func(values bool) matchers {
 		return matchersOf(stages, func(s stage.Custom) bool {
@@ -96,7 +93,7 @@ const replyPiece = 64
 // replyHeaderSize is the size of a frame's length, xid, zxid and error code.
 const replyHeaderSize = 4 + 4 + 8 + 4
 
-// See adds a reply to the collected replies if a stage needs it. The frame must include its length prefix.
+// See is low-level server plumbing. It adds a reply to the collected replies if a stage needs it. The frame must include its length prefix.
 func (w *Replies) See(r *messages.Request, frame []byte, nowUs int64) {
 	var values *replyvalues.Reply
 	if collector := replyvalues.CollectorOf(w.Values); collector != nil {
@@ -148,7 +145,7 @@ func (w *Replies) add(r *messages.Request, seen replySeen) {
 	}
 }
 
-// Flush inserts the collected replies ahead of the frames in out.
+// Flush is low-level server plumbing. It inserts the collected replies ahead of the frames in out.
 func (w *Replies) Flush(out messages.Outbox) messages.Outbox {
 	if w.seen == nil {
 		return out
@@ -160,9 +157,9 @@ func (w *Replies) Flush(out messages.Outbox) messages.Outbox {
 	return out
 }
 
-// Bypass returns the connection to which a message of the final stage can be sent directly. It returns nil if the message is not for a
-// connection, or must pass the wrappers: it contains a collected reply, or an earlier message for the same connection is still there.
-// The caller must call Bypass once for each message, in the order of sending.
+// Bypass is low-level server plumbing. It returns the connection to which a message of the final stage can be sent directly. It returns nil
+// if the message is not for a connection, or must pass the wrappers: it contains a collected reply, or an earlier message for the same
+// connection is still there. The caller must call Bypass once for each message, in the order of sending.
 func (w *Replies) Bypass(s messages.Send) *actor.PID {
 	if s.Slot != messages.SlotConn {
 		return nil
@@ -184,10 +181,8 @@ func (w *Replies) Bypass(s messages.Send) *actor.PID {
 	return nil
 }
 
-// ReplacesValue reports whether one of the stages may replace the value of a node in replies. A page that shows values to ordinary users
-// without reading them as a client must then omit the value.
-//
-// Server plumbing: stages do not use it.
+// ReplacesValue is low-level server plumbing. It reports whether one of the stages may replace the value of a node in replies. A page that
+// shows values to ordinary users without reading them as a client must then omit the value.
 func ReplacesValue(stages []Active, path string) bool {
 	return !messages.HasPathPrefix(path, messages.SystemPath) && slices.ContainsFunc(stages, func(s Active) bool {
 		return s.Values && s.Place == stage.BeforeReply && new(newMatcher(s.filter())).contains(path)

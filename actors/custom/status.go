@@ -11,9 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// Board has the status of all custom stages of a server. Any goroutine may read it.
-//
-// Server plumbing: stages do not use it.
+// Board is low-level server plumbing. It has the status of all custom stages of a server. Any goroutine may read it.
 type Board struct {
 	mu    sync.Mutex
 	order []*Stats
@@ -77,9 +75,7 @@ type Rejection struct {
 // refusalsKept is how many of them a stage's status has.
 const refusalsKept = 5
 
-// BoardOf returns the board of a server.
-//
-// Server plumbing: stages do not use it.
+// BoardOf is low-level server plumbing. It returns the board of a server.
 func BoardOf(rt *engine.Runtime) *Board { return engine.Shared(rt, func() *Board { return &Board{} }) }
 
 // of finds or makes the statistics of a stage.
@@ -96,7 +92,7 @@ func (b *Board) of(s *Active) *Stats {
 	return stats
 }
 
-// All lists the stages that have run on this server since its start, in the order of their configuration.
+// All is low-level server plumbing. It lists the stages that have run on this server since its start, in the order of their configuration.
 func (b *Board) All() []*Stats {
 	b.mu.Lock()
 	defer b.mu.Unlock()
