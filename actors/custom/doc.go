@@ -3,9 +3,9 @@
 //	To                                                        Use this form                       troupe help
 //	reject, delay or log requests with a quick check          a function (Spec.New, StageFunc)    custom-actors
 //	do the same with blocking calls, workers or timers        an actor (Spec.Actor)               custom-actors
-//	store a subtree's values encrypted or compressed          a Codec                             stage-values
-//	send every change to another system, or keep a mirror     a Consumer                          durable-consumers
-//	run a background job with the Go client                   a Service (package server/service)  stage-services
+//	store a subtree's values encrypted or compressed          a Codec                             stage-rules
+//	send every change to another system, or keep a mirror     a Consumer                          consumers-and-services
+//	run a background job with the Go client                   a Service (package server/service)  consumers-and-services
 //
 // "troupe new-stage NAME" creates a module to start from, and the directory cmd/examples contains stages to copy.
 //

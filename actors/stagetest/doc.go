@@ -8,5 +8,5 @@
 // partition. The servers run the real pipeline, election and replication code. Their disks and network are in memory, and they run on
 // the test's goroutine with a clock that the test advances, so a test needs no port or directory and has the same result in each run.
 //
-// The manual page testing-stages has examples.
+// The manual page custom-builds has examples.
 package stagetest

@@ -113,7 +113,7 @@ func (v *valueRoutes) holds(path string) {
 	})
 }
 
-// TestRoutesThatReturnValues checks the table in stage-values.md.
+// TestRoutesThatReturnValues checks the table "Routes that return replaced values" in stage-rules.md.
 func TestRoutesThatReturnValues(t *testing.T) {
 	t.Parallel()
 	ctx, commits := servertest.Context(t), make(chan string, 1)

@@ -19,8 +19,8 @@ var frozen = custom.Spec{
 		path := env.Settings.Text("path")
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 			for i := range batch {
-				for _, c := range batch[i].Changes() {
-					if messages.HasPathPrefix(c.Path, path) {
+				for _, a := range batch[i].Accesses() {
+					if a.Write && a.Touches(path) {
 						batch[i].Reject(messages.ErrNoAuth, path+" is read-only")
 					}
 				}

@@ -51,7 +51,7 @@ func TestJanitor(t *testing.T) {
 }
 
 func TestTheManualShowsTheProgram(t *testing.T) {
-	page, err := os.ReadFile("../../troupe/manual/stage-services.md")
+	page, err := os.ReadFile("../../troupe/manual/consumers-and-services.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestTheManualShowsTheProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(page), "```go\n"+string(program)+"```") {
-		t.Error("the manual page stage-services does not contain the current cmd/examples/janitor/main.go")
+		t.Error("the manual page consumers-and-services does not contain the current cmd/examples/janitor/main.go")
 	}
 	if n := strings.Count(string(program), "\n"); n > 60 {
 		t.Errorf("the program has %d lines, want at most 60", n)

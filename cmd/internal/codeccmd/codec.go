@@ -25,7 +25,7 @@ type result struct {
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "codec", Short: "Retire a codec, so that servers without it serve its subtree",
-		Long:    "An ensemble records which codec stores the values of which subtree. See `troupe help stage-values`.",
+		Long:    "An ensemble records which codec stores the values of which subtree. See `troupe help custom-builds`.",
 		Example: "  troupe codec retire encrypt", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -42,7 +42,7 @@ func newRetire() *cobra.Command {
 	c := &cobra.Command{
 		Use: "retire ID", Short: "Remove the record that a codec owns a subtree", Args: cobra.ExactArgs(1),
 		Long: "Lets servers without the codec serve its subtree. No value is converted, so their clients receive the stored form. Export the\n" +
-			"subtree first, as `troupe help stage-values` explains. Stop its clients too: the codec is recorded again if the leader\n" +
+			"subtree first, as `troupe help custom-builds` explains. Stop its clients too: the codec is recorded again if the leader\n" +
 			"encodes a later write. Requires the admin role.",
 		Example: "  troupe codec retire encrypt",
 	}

@@ -34,7 +34,7 @@ func (r result) commits() string {
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "consumer", Short: "Skip the failing batch of a durable consumer, such as the webhook",
-		Long:    "Operates the durable consumers, which `troupe status` lists among the stages. See `troupe help durable-consumers`.",
+		Long:    "Operates the durable consumers, which `troupe status` lists among the stages. See `troupe help consumers-and-services`.",
 		Example: "  troupe consumer skip webhook", Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {

@@ -106,6 +106,8 @@ func TestOldTopicNames(t *testing.T) {
 		"operating": "# Manual", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom stages",
 		"words": "# Glossary", "clients": "# Client programming", "console": "# Web console", "differences": "# Differences from ZooKeeper",
 		"shell": "# CLI", "console-monitoring": "# Web console", "go-queue": "# Go recipes", "stage-actors": "# Custom stages",
+		"stage-values": "# Rules, values", "testing-stages": "# Testing and deploying", "webhook": "# Built-in stages",
+		"durable-consumers": "# Consumers and services", "stage-services": "# Consumers and services",
 	} {
 		if page, err := helpOutput(t, "help", old); err != nil || !strings.HasPrefix(page, title) {
 			t.Errorf("help %s prints %.40q, %v; want %q", old, page, err, title)

@@ -49,7 +49,7 @@ func (d *exported) fill(e *exportRun, s state) {
 	d.owners(e.release)
 	d.sizes(e.release)
 	if r.Encoded.Count > 0 {
-		d.warn("a server without the codec will serve the encoded form of the values in %s; see `troupe help stage-values`",
+		d.warn("a server without the codec will serve the encoded form of the values in %s; see `troupe help custom-builds`",
 			listPaths(&r.Encoded))
 	}
 	if r.Strangers > 0 {

@@ -77,7 +77,7 @@ func (p *Prober) stageState() (state StageState, reason string) {
 
 func (p *Prober) missingCodec() error {
 	if missing := codecs.Missing(p.env); len(missing) > 0 {
-		return fmt.Errorf("the recorded codec %s is missing or has another path; see `troupe help stage-values`", missing[0].ID)
+		return fmt.Errorf("the recorded codec %s is missing or has another path; see `troupe help custom-builds`", missing[0].ID)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@
 
 - title: Stages and durable consumers
   intro: |
-    These metrics exist for each configured stage. A stage's [own gauges and histograms](stage-services.md) are named
+    These metrics exist for each configured stage. A stage's [own gauges and histograms](custom-actors.md#metrics) are named
     `troupe_custom_<id>_<name>`, and are absent while the stage is off.
   match: ^troupe_(consumer|custom|stage)
   notes:

@@ -162,10 +162,10 @@
         after: resume after this zxid, unless the header `Last-Event-ID` has one
         timeline: the timeline of that zxid, or `any`
     POST /consumers/{id}/skip:
-      help: Skips the failing batch of the [durable consumer](durable-consumers.md) with this stage id.
+      help: Skips the failing batch of the [durable consumer](consumers-and-services.md) with this stage id.
       parameters: {to: the last zxid to skip (required except in a dry run), dry_run: only report what would be skipped}
     POST /codecs/{id}/retire:
-      help: Retires the [codec](stage-values.md#enable-or-remove-a-codec-in-an-ensemble) with this stage id.
+      help: Retires the [codec](custom-builds.md#enable-or-remove-a-codec-in-an-ensemble) with this stage id.
 
 # A command's description is its Help field. An entry here adds to it.
 - title: Admin commands

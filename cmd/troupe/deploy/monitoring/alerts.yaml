@@ -267,7 +267,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The consumer {{ $labels.stage }} has missed commits that were not in the log of {{ $labels.instance }}."
-          action: "Resynchronize the receiver from the current tree. See troupe help durable-consumers"
+          action: "Resynchronize the receiver from the current tree. See troupe help consumers-and-services"
 
       - alert: TroupeLargeValue
         expr: max by (namespace, job) (troupe_large_value_max_bytes{job="troupe"}) > 0
