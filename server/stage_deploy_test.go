@@ -205,6 +205,9 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 	must(get())
 	must(with.Set(ctx, "/secret", []byte("def"), -1)) // records the codec again
 	refused(get())
+	if r := lacking.HTTP("GET", "/readyz", ""); r.Status != http.StatusOK {
+		t.Errorf("a member that has yet to receive a new codec must stay ready: %v", r)
+	}
 
 	must(nil, leader.Server().MoveLeader(ctx, messages.ServerID(lacking.ID)))
 	e.AwaitServing()

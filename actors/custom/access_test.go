@@ -109,6 +109,8 @@ func TestWithin(t *testing.T) {
 	} {
 		if a := (Access{Path: test.path, Scope: test.scope}); a.Within("/t/b1") != test.want || !a.Within("/") {
 			t.Errorf("%s with scope %d is within /t/b1: %v, within /: %v", test.path, test.scope, a.Within("/t/b1"), a.Within("/"))
+		} else if a.Within("") {
+			t.Errorf("%s with scope %d is within the empty root", test.path, test.scope)
 		}
 	}
 }

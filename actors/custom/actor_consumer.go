@@ -155,7 +155,7 @@ func (p *consumerPlace) take(_ actor.Context, msg any) bool {
 func (p *consumerPlace) applied(items []*messages.Proposal) {
 	written := false
 	for _, txn := range items {
-		// A snapshot takes its commits from the log. It ends only when the queue is empty, which new commits could prevent forever.
+		// New commits are not queued during a snapshot, because they could keep the queue from ever becoming empty. They come from the log.
 		if r := p.run; r != nil && r.snapshot == nil && r.queue.end >= p.history.last && r.queue.end < txn.Header.Zxid && !r.queue.full() {
 			r.queue.add(txn)
 		}
@@ -165,6 +165,9 @@ func (p *consumerPlace) applied(items []*messages.Proposal) {
 	}
 	if written {
 		p.nodeWritten()
+		for _, txn := range items {
+			p.restartSnapshotIfRequested(txn)
+		}
 	}
 	if !p.node.exists && !p.a.stage.RunsOn(p.a.env.Role) {
 		p.first = p.history.last // the leader does not have this stage

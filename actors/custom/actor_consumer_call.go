@@ -114,6 +114,9 @@ func (p *consumerPlace) batchError(err error) error {
 	if gap := batch[0].Gap; gap != nil {
 		return fmt.Errorf("failed to process the notice of the gap from %v to %v: %w", gap.After, gap.To, err)
 	}
+	if p.run.snapshot != nil {
+		return fmt.Errorf("failed to process a part of the snapshot: %w; %s", err, p.snapshotRemedy())
+	}
 	return fmt.Errorf("failed to process the commits from %v to %v: %w", batch[0].Zxid, batch[len(batch)-1].Zxid, err)
 }
 

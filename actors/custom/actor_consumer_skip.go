@@ -45,6 +45,9 @@ func (p *consumerPlace) acceptSkips(self *actor.PID) {
 }
 
 func (p *consumerPlace) skipBatch(to messages.Zxid) error {
+	if p.run != nil && p.run.snapshot != nil {
+		return errors.New("a part of a snapshot cannot be skipped; " + p.snapshotRemedy())
+	}
 	if len(p.failing) == 0 {
 		return errNoFailingBatch
 	}

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -42,6 +43,24 @@ func (p *consumerPlace) readSnapshot() {
 		})
 		return nil, nil
 	})
+}
+
+// snapshotRemedy is the advice for a snapshot that keeps failing. Retries use the queued copies, so repairing a node is not enough.
+func (p *consumerPlace) snapshotRemedy() string {
+	return "if a node is the cause, repair it and run: troupe set " + positionPath(p.a.stage.ID) + " " + snapshotText
+}
+
+// restartSnapshotIfRequested starts the snapshot again if a client has written the position node in txn. The node's text cannot show such
+// a write, because this server writes the same text after every batch.
+func (p *consumerPlace) restartSnapshotIfRequested(txn *messages.Proposal) {
+	r := p.run
+	if r == nil || r.snapshot == nil || r.snapshot.scan == nil || txn.Header.Session == 0 {
+		return
+	}
+	path := positionPath(p.a.stage.ID)
+	if slices.ContainsFunc(TxnChanges(txn), func(c Change) bool { return c.Op == messages.OpSetData && c.Path == path }) {
+		p.start(r.self)
+	}
 }
 
 // read takes one short step, and adds the nodes that it finds to q.

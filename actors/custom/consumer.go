@@ -69,7 +69,7 @@ func (e *RetryError) Unwrap() error { return e.Err }
 
 // Commit is a committed transaction that changes the consumer's subtree, the notice of a gap, or a part of a snapshot.
 type Commit struct {
-	Zxid    messages.Zxid // identifies the commit; it is the same in every delivery
+	Zxid    messages.Zxid // identifies the commit, and is the same in every delivery; the nodes of a snapshot share one
 	TimeMs  int64         // the leader's wall clock, in milliseconds since 1970
 	Session messages.SessionID
 	Changes []Change // only the changes in the subtree

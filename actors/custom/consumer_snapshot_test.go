@@ -99,7 +99,7 @@ func TestSnapshotIsExactAtItsEndDespiteConcurrentWrites(t *testing.T) {
 		churn(s.Connect(), random, model, 120)
 		m.credit = 0
 		superuser(s).Set(positionNode, "snapshot")
-		if p := progress(s, "sink"); p.LastError == "" || p.FailingTo != 0 {
+		if p := progress(s, "sink"); !strings.Contains(p.LastError, "troupe set "+positionNode+" snapshot") || p.FailingTo != 0 {
 			t.Errorf("a failing snapshot must be reported, but not be skippable: %+v", p)
 		}
 		history := map[messages.Zxid]map[string]string{}
@@ -147,6 +147,24 @@ func TestSnapshotStartsAgainOnlyUntilItHasEnded(t *testing.T) {
 	wantCopy(t, m.nodes, model)
 	if m.starts != 2 {
 		t.Errorf("%d snapshots, want 2", m.starts)
+	}
+}
+
+// The leader keeps writing the same text to the position node, so the request must not pass for one of those writes.
+func TestSnapshotStartsAgainWhenRequestedInTheMiddle(t *testing.T) {
+	m := &mirror{credit: -1}
+	s := stagetest.New(t, stagetest.Options{Settings: map[string]string{"batch": "2"}}, m.spec(t))
+	s.Connect().Create("/app", "")
+	createNodes(t, s.Connect(), "/app/n", 60)
+	for step := range 8 {
+		admin, starts, ends := superuser(s), m.starts, m.ends
+		admin.Set(positionNode, "snapshot")
+		s.Await("a part of the snapshot", func() bool { return m.starts > starts && len(m.nodes) > 2*step })
+		admin.Set(positionNode, "snapshot")
+		s.Pass(time.Minute)
+		if m.starts != starts+2 || m.ends == ends {
+			t.Fatalf("step %d: %d starts and %d ends, want 2 starts and an end", step, m.starts-starts, m.ends-ends)
+		}
 	}
 }
 

@@ -51,8 +51,12 @@ func (a Access) Touches(root string) bool {
 }
 
 // Within reports whether the access covers nothing but the node at root and its descendants. Use it for a rule that allows access only
-// there. Comparing paths is not enough: a sequential create of /t/bob makes /t/bob0000000001, which is outside /t/bob.
+// there. Comparing paths is not enough: a sequential create of /t/bob makes /t/bob0000000001, which is outside /t/bob. Nothing is
+// within an empty root, so a rule that finds no root for a client allows nothing.
 func (a Access) Within(root string) bool {
+	if root == "" {
+		return false
+	}
 	if a.Scope == ScopeSequential || a.Scope == ScopeEphemerals { // Path is only the start of a path
 		return root == messages.RootPath || strings.HasPrefix(a.Path, root+"/")
 	}

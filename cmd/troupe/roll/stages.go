@@ -27,9 +27,14 @@ func (r *roller) tryStages(ctx context.Context, all progress, id messages.Server
 		fmt.Fprintf(r.out, "warning: those stages were not tried: %v\n", err)
 		return nil
 	}
-	if _, err = r.awaitStages(ctx, all); err != nil {
-		fmt.Fprintf(r.out, "transferring leadership back to server %d\n", plan.Leader)
-		return errors.Join(err, r.ensemble.moveLeader(ctx, plan.Leader))
+	return r.checkNewLeader(ctx, all, plan.Leader)
+}
+
+// checkNewLeader waits for the stages after a transfer of leadership. If they fail, the previous leader takes over again.
+func (r *roller) checkNewLeader(ctx context.Context, all progress, previous messages.ServerID) error {
+	if _, err := r.awaitStages(ctx, all); err != nil {
+		fmt.Fprintf(r.out, "transferring leadership back to server %d\n", previous)
+		return errors.Join(err, r.ensemble.moveLeader(ctx, previous))
 	}
 	return nil
 }
@@ -48,7 +53,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 		before := settled
 		settled = false
 		for _, m := range plan.Members {
-			// Readiness alone does not tell: a leader with leaderServes=no is never ready.
+			// Ready is not enough: a leader with leaderServes=no is never ready.
 			pending := m.Stages == probes.StagesStarting || m.Stages == probes.StagesDown || (!m.Ready && !inSync(plan, m))
 			if !all[m.ID] || !pending || unreachable(m) { // the next step reports a member that is missing
 				continue

@@ -19,6 +19,7 @@ func TestStagesOfRestartedMembers(t *testing.T) {
 		"down":             {down, down, nil, true, "restart 3 false"},
 		"down on a leader": {untried, down, nil, true, "restart 3 false, move, move"},
 		"up on a leader":   {untried, up, nil, false, "restart 3 false, move, restart 2 false, move, restart 1 false, move"},
+		"with a new codec": {up, down, nil, true, "restart 3 false, restart 2 false, move, move"},
 		"none":             {up, up, nil, false, usual},
 		"forced":           {down, down, func(r *roller) { r.force = true }, true, "restart 3 false"},
 		"ignored":          {down, down, func(r *roller) { r.ignoreStages = true }, false, usual},

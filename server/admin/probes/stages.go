@@ -53,7 +53,7 @@ func (p *Prober) stageState() (state StageState, reason string) {
 	if v == nil {
 		return StagesStarting, "the server is not serving requests"
 	}
-	if err := p.missingCodec(); err != nil {
+	if err := missingCodec(codecs.Missing(p.env)); err != nil {
 		return StagesDown, err.Error()
 	}
 	// As the leader, this server would record a new codec, and the members that have not restarted yet would refuse its subtree.
@@ -75,8 +75,8 @@ func (p *Prober) stageState() (state StageState, reason string) {
 	return state, reason
 }
 
-func (p *Prober) missingCodec() error {
-	if missing := codecs.Missing(p.env); len(missing) > 0 {
+func missingCodec(missing []custom.CodecRecord) error {
+	if len(missing) > 0 {
 		return fmt.Errorf("the recorded codec %s is missing or has another path; see `troupe help custom-builds`", missing[0].ID)
 	}
 	return nil
@@ -85,7 +85,8 @@ func (p *Prober) missingCodec() error {
 // refusal returns an error if a codec is missing, or a stage is down and therefore refuses its operations on all paths. `total` reports
 // whether that leaves no request that this server can serve. The leader's hook points do not count: they affect all members' clients alike.
 func (p *Prober) refusal() (total bool, err error) {
-	v, err := p.env.View(), p.missingCodec()
+	// A codec that was recorded after this server's start is being rolled out. Kubernetes may stop a rollout while old pods are not ready.
+	v, err := p.env.View(), missingCodec(codecs.MissingSince(p.env, p.started))
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
 		if v == nil || s.Policy != custom.Refuse || (s.Place != custom.BeforeRequest && s.Place != custom.BeforeReply) {

@@ -31,6 +31,21 @@ func Missing(env *command.Environment) []custom.CodecRecord {
 	return slices.DeleteFunc(Recorded(env), func(c custom.CodecRecord) bool { return !c.MissingFrom(env.Stages) })
 }
 
+// MissingSince returns the records of Missing that already existed at the given time.
+func MissingSince(env *command.Environment, since time.Time) []custom.CodecRecord {
+	v := env.View()
+	if v == nil {
+		return nil
+	}
+	return slices.DeleteFunc(Missing(env), func(c custom.CodecRecord) (later bool) {
+		v.Tree.ReadSystem(func(t *tree.Tree) {
+			node, ok := t.LookupString(messages.CodecsPath + "/" + c.ID)
+			later = !ok || node.Stat().Mtime > since.UnixMilli()
+		})
+		return later
+	})
+}
+
 // Unrecorded returns this server's codecs that Recorded does not list.
 func Unrecorded(env *command.Environment) (list []custom.CodecRecord) {
 	recorded := Recorded(env)
