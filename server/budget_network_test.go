@@ -53,7 +53,7 @@ func (r *rig) dial(address string) *meteredSocket {
 }
 
 // meteredSocket is one end of a connection. Unlike the networks of actortest and clustertest, it allocates only what a real socket
-// allocates, which is one chunk for each read.
+// allocates, which is at most one chunk for each read.
 type meteredSocket struct {
 	rig      *rig
 	peer     *meteredSocket
@@ -66,6 +66,7 @@ type meteredSocket struct {
 }
 
 func (s *meteredSocket) Remote() string                { return s.remote }
+func (s *meteredSocket) CopiesChunks() bool            { return true }
 func (s *meteredSocket) WriteRest([]byte, func(error)) { panic("TryWrite leaves no rest") }
 
 func (s *meteredSocket) Start(received func([]byte, error)) {
@@ -114,7 +115,7 @@ func (s *meteredSocket) read() {
 		s.received = nil
 		return
 	}
-	s.received(bytes.Clone(s.input.Next(socketReadBytes)), nil)
+	s.received(engine.CopyChunk(s.input.Next(socketReadBytes)), nil)
 	s.queued = false
 	s.schedule()
 }

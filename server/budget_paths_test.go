@@ -50,6 +50,7 @@ func hotPaths() []hotPath {
 			},
 		},
 		{name: "set", shapes: all, operations: hotWrites, nodes: smallTree, round: setRound(smallTree)},
+		{name: "set-1MB", shapes: []loadShape{lone}, operations: 32, round: repeated(hotSingle(hotSet("/hot", make([]byte, 1_000_000))))},
 		{name: "exists-watch+set+event", shapes: both, operations: hotWrites, nodes: smallTree, round: watchRound},
 		{
 			name: "set+persistent-event", shapes: both, operations: hotWrites, nodes: smallTree,

@@ -195,6 +195,7 @@ func (a *connActor) start(ctx actor.Context) {
 	a.awaitSession(ctx)
 	a.startLimits(self)
 	a.transport = a.rt.OnConnLoop(uint64(a.id), a.transport)
+	a.core.split.Release = engine.ChunkReleaser(a.transport)
 	a.transport.Start(func(chunk []byte, err error) {
 		if len(chunk) > 0 {
 			if a.ahead.Add(int64(len(chunk))) >= readAhead {

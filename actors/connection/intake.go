@@ -74,6 +74,8 @@ func (c *Conn) translate() bool {
 		return false
 	}
 	c.intake.translated += max(len(part), 1<<10) // even a part without requests takes time
+	// A part may share its memory with the next one.
+	c.split.Release = nil
 	c.feed(part)
 	return ok
 }

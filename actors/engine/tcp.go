@@ -184,7 +184,7 @@ func (t *tcpTransport) Remote() string { return t.remote }
 
 // readBuffers are taken when a socket is readable, and given back when the bytes have been copied, so that ten thousand idle
 // connections need none.
-var readBuffers = sync.Pool{New: func() any { b := make([]byte, 64<<10); return &b }}
+var readBuffers = sync.Pool{New: func() any { b := make([]byte, readBufferSize); return &b }}
 
 func (t *tcpTransport) Start(received func(chunk []byte, err error)) {
 	t.mu.Lock()
@@ -248,9 +248,7 @@ func (t *tcpTransport) readNow(fd uintptr) bool {
 	case err != nil:
 		t.readErr = err
 	case n > 0:
-		chunk := make([]byte, n) // with a copy right behind it this memory isn't cleared
-		copy(chunk, *buf)
-		t.chunk = chunk
+		t.chunk = CopyChunk((*buf)[:n])
 	}
 	return true
 }

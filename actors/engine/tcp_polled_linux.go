@@ -75,6 +75,9 @@ func (s *polledSocket) lend() *Loop {
 	return s.loop
 }
 
+// CopiesChunks is for ChunkReleaser.
+func (s *polledSocket) CopiesChunks() bool { return true }
+
 // Remote implements Transport.
 func (s *polledSocket) Remote() string { return s.remote }
 
@@ -155,9 +158,7 @@ func (s *polledSocket) readUntil(end bool) {
 		case s.lends:
 			s.received(buf[:n], nil)
 		default:
-			chunk := make([]byte, n) // with a copy right behind it this memory isn't cleared
-			copy(chunk, buf)
-			s.received(chunk, nil)
+			s.received(CopyChunk(buf[:n]), nil)
 		}
 	}
 	reads.Kind.Ended(began)

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"bytes"
 	"container/list"
 	"crypto/tls"
 	"crypto/x509"
@@ -123,7 +122,7 @@ func (t *tlsTransport) take(chunk []byte, err error) {
 		t.gone.Store(true)
 	}
 	if t.loop != nil && t.phase != tlsOpen { // only an open connection consumes the chunk immediately
-		chunk = bytes.Clone(chunk)
+		chunk = CopyChunk(chunk)
 	}
 	switch t.phase {
 	case tlsFirstByte:
@@ -257,7 +256,7 @@ func (t *tlsTransport) decrypt() {
 			n += more
 		}
 		if n > 0 && !t.closing {
-			t.received(append(make([]byte, 0, n), (*buf)[:n]...), nil)
+			t.received(CopyChunk((*buf)[:n]), nil)
 		}
 	}
 	t.wire.in = nil

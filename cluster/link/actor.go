@@ -242,6 +242,9 @@ func (a *linkActor) read(ctx actor.Context, chunk []byte) {
 	}
 	was := a.core.phase
 	msgs, err := a.core.Bytes(chunk)
+	if release := engine.ChunkReleaser(a.transport); release != nil {
+		release(chunk) // messages share no memory with it
+	}
 	a.beginLongFrame()
 	a.resume()
 	if was == linkGreets && a.core.phase != linkGreets {

@@ -3,6 +3,7 @@ package link
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -79,8 +80,8 @@ const (
 	helloLimit = 1 << 10
 	// reasonLimit keeps a rejection below helloLimit.
 	reasonLimit = 500
-	// keepLinkBuffer is the largest buffer that a link keeps when it is empty.
-	keepLinkBuffer = 1 << 20
+	// keepLinkBuffer is the largest buffer that a link keeps when it is empty. A message with a value of 1 MiB fits.
+	keepLinkBuffer = 1<<20 + linkPiece
 	// linkPiece is how much output makes a piece, and keepPieces how many empty buffers for such are kept.
 	linkPiece  = 256 << 10
 	keepPieces = 4
@@ -221,7 +222,11 @@ func (l *Stream) frame(chunk []byte) (msg any, rest []byte, err error) {
 
 // fill moves bytes from the chunk to the frame that has begun, until that has size bytes.
 func (l *Stream) fill(size int, chunk []byte) (rest []byte) {
-	n := min(max(size-len(l.in), 0), len(chunk))
+	missing := max(size-len(l.in), 0)
+	if l.phase == linkRuns && size < longFrameBytes { // growing with each chunk would allocate five times as much
+		l.in = slices.Grow(l.in, missing)
+	}
+	n := min(missing, len(chunk))
 	l.in = append(l.in, chunk[:n]...)
 	return chunk[n:]
 }

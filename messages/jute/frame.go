@@ -40,6 +40,9 @@ const (
 type Splitter struct {
 	// Limit is the longest frame in bytes, without the length prefix; 0 means DefaultFrameLimit.
 	Limit int
+	// Release, if set, receives the pieces of a large frame after they have been copied. No frame refers to them or to their capacity,
+	// provided that each chunk was fed with a capacity that belongs to it alone.
+	Release func(piece []byte)
 
 	// Runs of whole frames with their prefixes that are not handed out yet, the first one and those behind it; each is a
 	// chunk's or one put together. Mostly there is one, so it needs no list.
@@ -189,11 +192,15 @@ func (s *Splitter) keep(chunk []byte) {
 
 // join puts a frame together whose last bytes have come.
 func (s *Splitter) join(end []byte) []byte {
-	parts := s.parts
-	s.parts, s.kept = nil, 0
-	start := s.carry
-	s.carry = nil
-	return bytes.Join(append([][]byte{start}, append(parts, end)...), nil) // which doesn't clear its memory first
+	pieces := append([][]byte{s.carry}, append(s.parts, end)...)
+	s.carry, s.parts, s.kept = nil, nil, 0
+	frame := bytes.Join(pieces, nil) // which doesn't clear its memory first
+	if s.Release != nil {
+		for _, piece := range pieces[:len(pieces)-1] { // other frames may follow in the last chunk
+			s.Release(piece)
+		}
+	}
+	return frame
 }
 
 // hold starts a carried-over frame at an offset of a chunk. Unless the frame has most of the chunk it is a copy, so that a

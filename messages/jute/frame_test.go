@@ -200,6 +200,33 @@ func TestSplitterIdleHoldsNothing(t *testing.T) {
 	}
 }
 
+// The owner of a released piece may overwrite it up to its capacity without changing any frame.
+func TestSplitterReleasesOnlyUnusedMemory(t *testing.T) {
+	sizes := rapid.OneOf(rapid.IntRange(1, 20), rapid.IntRange(keepChunk-8, 4*keepChunk))
+	released := 0
+	rapid.Check(t, func(t *rapid.T) {
+		var want, got [][]byte
+		for i := range rapid.IntRange(1, 6).Draw(t, "frames") {
+			want = append(want, bytes.Repeat([]byte{byte(i + 1)}, 3*sizes.Draw(t, "a third of a frame")))
+		}
+		s := Splitter{Release: func(piece []byte) {
+			released++
+			clear(piece[:cap(piece)])
+		}}
+		for stream := framed(want...); len(stream) > 0; {
+			n := min(sizes.Draw(t, "chunk"), len(stream))
+			if err := s.Feed(append(make([]byte, 0, 4*keepChunk), stream[:n]...)); err != nil {
+				t.Fatal(err)
+			}
+			stream, got = stream[n:], append(got, drain(&s)...)
+		}
+		sameFrames(t, got, want)
+	})
+	if released == 0 {
+		t.Error("no piece was released")
+	}
+}
+
 func FuzzSplitter(f *testing.F) {
 	f.Add(framed([]byte("one"), nil, []byte{}, []byte("four")), []byte{1, 4, 9})
 	f.Add(framed(make([]byte, 300), []byte("x")), []byte{255, 3})
