@@ -3,6 +3,7 @@ package actors_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -139,5 +140,83 @@ func TestWritesAreRefusedUntilLostFilesCanBeWritten(t *testing.T) {
 	p.disk.Capacity = 0
 	p.pass(2 * time.Second)
 	c.mustCreate("/after")
+	mustSurvive(t, p.disk, "/before", "/after")
+}
+
+// lookupCounter counts the calls that look up a file or directory.
+type lookupCounter struct {
+	*disk.MemFS
+	calls int
+}
+
+func (f *lookupCounter) Probe(name string) disk.Probe {
+	probe := f.MemFS.Probe(name)
+	return func() (int64, bool) {
+		f.calls++
+		return probe()
+	}
+}
+
+func (f *lookupCounter) Stat(name string) (disk.FileInfo, error) {
+	f.calls++
+	return f.MemFS.Stat(name)
+}
+
+func (f *lookupCounter) ReadDir(dir string) ([]string, error) {
+	f.calls++
+	return f.MemFS.ReadDir(dir)
+}
+
+// segmentFiller is a value of which only one fits into a log segment.
+var segmentFiller = strings.Repeat("x", 600<<10)
+
+func (c *client) fillSegments(path string, n int) {
+	c.p.t.Helper()
+	for range n {
+		if r := c.call(messages.OpSetData, setRequest(path, segmentFiller, -1)); r.err != messages.ErrOK {
+			c.p.t.Fatalf("set %s: %v", path, r)
+		}
+	}
+}
+
+func TestLookupsOfAWriteDoNotGrowWithTheLog(t *testing.T) {
+	fs := &lookupCounter{MemFS: disk.NewMemFS()}
+	p := newPipeline(t, pipelineOptions{disk: fs.MemFS, fs: fs})
+	c := p.connect(nil)
+	lookups := func(path string) int {
+		p.pass(50 * time.Millisecond)
+		fs.calls = 0
+		c.mustCreate(path)
+		return fs.calls
+	}
+	short := lookups("/short")
+	c.fillSegments("/short", 20)
+	if long := lookups("/long"); long != short || short == 0 {
+		t.Errorf("a write takes %d lookups with one log segment, and %d with 20", short, long)
+	}
+}
+
+func TestLostOlderSegmentIsRepairedDuringWrites(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{})
+	c := p.connect(nil)
+	c.mustCreate("/before")
+	c.fillSegments("/before", 3)
+	disktest.RemoveAll(t, p.disk, firstSegment)
+	for i := range 10 {
+		c.mustCreate(fmt.Sprint("/after", i))
+		p.pass(100 * time.Millisecond)
+	}
+	mustSurvive(t, p.disk, "/before", "/after0", "/after9")
+}
+
+// The batch starts in a deleted segment, and ends in a new one that is intact.
+func TestEverySegmentOfABatchIsChecked(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{})
+	c := p.connect(nil)
+	c.mustCreate("/before")
+	c.fillSegments("/before", 1)
+	disktest.RemoveAll(t, p.disk, firstSegment)
+	c.ask(messages.OpCreate, createRequest("/after", 0))
+	c.fillSegments("/before", 1)
 	mustSurvive(t, p.disk, "/before", "/after")
 }

@@ -1,6 +1,7 @@
 package actors_test
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
@@ -33,6 +34,7 @@ type pipeline struct {
 	time     engine.Clock // what the pipeline sees of it
 	net      *actortest.Network
 	disk     *disk.MemFS
+	fs       disk.FS // if not nil, the store reaches the disk through it
 	rt       *engine.Runtime
 	view     atomic.Pointer[actors.View]
 	options  stage.Options
@@ -48,6 +50,7 @@ type pipeline struct {
 type pipelineOptions struct {
 	seed     uint64 // 0: first come, first served
 	disk     *disk.MemFS
+	fs       disk.FS // if not nil, the store reaches the disk through it
 	set      func(*stage.Options)
 	wrap     func(name string, inner actor.Actor) actor.Actor
 	acceptor engine.Acceptor // nil: the network in memory
@@ -68,7 +71,7 @@ func (c *busyClock) MonoUs() int64 {
 
 func newPipeline(t testing.TB, o pipelineOptions) *pipeline {
 	t.Helper()
-	p := &pipeline{t: t, steps: actortest.NewSteps(), clock: actortest.NewClock(), disk: o.disk, wrap: o.wrap, sasl: o.sasl}
+	p := &pipeline{t: t, steps: actortest.NewSteps(), clock: actortest.NewClock(), disk: o.disk, fs: o.fs, wrap: o.wrap, sasl: o.sasl}
 	if o.seed != 0 {
 		p.steps = actortest.NewSeeded(o.seed)
 	}
@@ -119,7 +122,7 @@ func (p *pipeline) start(seed uint64) {
 		p.t.Fatal(err)
 	}
 	p.store, err = persistence.OpenStore(persistence.StoreOptions{
-		FS: p.disk, DataDir: "data", LogDir: "data", NewDatabaseID: 1, SegmentBytes: 1 << 20,
+		FS: cmp.Or[disk.FS](p.fs, p.disk), DataDir: "data", LogDir: "data", NewDatabaseID: 1, SegmentBytes: 1 << 20,
 	})
 	if err != nil {
 		p.t.Fatal(err)

@@ -36,10 +36,14 @@ func (s *Store) Guard(log *txnlog.Log) *Guard {
 	return &Guard{store: s, log: log, repairing: &damageRepair{}}
 }
 
-// Lost returns the path of a missing file that recovery needs, or "" if there is none. It makes a few system calls and does not
-// allocate.
-func (g *Guard) Lost() string {
-	name, segment := g.store.files.lost()
+// Lost returns the path of a missing file that recovery needs, or "" if there is none. It makes a system call for each file and does
+// not allocate.
+func (g *Guard) Lost() string { return g.LostFrom(0) }
+
+// LostFrom is like Lost, but skips the log segments that end before the given zxid. For a recent zxid, the number of system calls does
+// not depend on the length of the log.
+func (g *Guard) LostFrom(zxid messages.Zxid) string {
+	name, segment := g.store.files.lost(uint64(zxid))
 	if current := g.log.Lost(); current != "" {
 		name, segment = current, true
 	}

@@ -181,12 +181,16 @@ func (t *trackedFS) keep(name string) {
 }
 
 // lost returns the path of a needed file that is missing, or "" if there is none, and reports whether it is a log segment. Segments are
-// checked first.
-func (t *trackedFS) lost() (name string, segment bool) {
+// checked first, except those that end before the zxid from.
+func (t *trackedFS) lost(from uint64) (name string, segment bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if i := slices.IndexFunc(t.segments, (*trackedFile).lost); i >= 0 {
-		return t.segments[i].path, true
+	segments := t.segments
+	for len(segments) > 1 && segments[1].zxid <= from {
+		segments = segments[1:]
+	}
+	if i := slices.IndexFunc(segments, (*trackedFile).lost); i >= 0 {
+		return segments[i].path, true
 	}
 	if t.base != nil && t.base.lost() {
 		return t.base.path, false

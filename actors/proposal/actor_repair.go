@@ -29,11 +29,10 @@ const (
 	maxHeldBytes = 16 << 20
 	// heldOverhead estimates the bytes that a decoded transaction takes in addition to its encoding.
 	heldOverhead = 256
-	// fullCheckUs is the minimum interval, in microseconds, between checks of all files required for recovery. Batches in between check
-	// only the current log segment.
+	// fullCheckUs is the minimum interval, in microseconds, between the checks that include the snapshot and the directories. Batches in
+	// between check only the current log segment, unless they begin in an earlier one.
 	fullCheckUs = 1000
-	// busyCheckUs replaces fullCheckUs for batches of several transactions. A check takes a system call for each log segment since the last
-	// snapshot, which would cost a busy server several percent of its CPU time.
+	// busyCheckUs replaces fullCheckUs for batches of several transactions.
 	busyCheckUs = 20_000
 )
 
@@ -110,17 +109,19 @@ func (a *syncActor) hold(items []messages.Proposal) {
 	}
 }
 
-// batchLost reports whether the batch that was just synced must not be acknowledged, because a recovery would not find it.
+// batchLost reports whether the batch that was just synced must not be acknowledged, because a recovery would not find it. It
+// leaves the log segments before the batch to the periodic check, so that a write costs the same however long the log is.
 func (a *syncActor) batchLost(ctx actor.Context) bool {
 	interval := int64(fullCheckUs)
 	if len(a.batch) > 1 {
 		interval = busyCheckUs
 	}
-	if a.synced-a.repair.checked < interval && a.log.Lost() == "" {
+	first := a.batch[0].Header.Zxid
+	if a.synced-a.repair.checked < interval && uint64(first) >= a.log.SegmentStart() && a.log.Lost() == "" {
 		return false
 	}
 	a.repair.checked = a.synced
-	return a.noticeLoss(ctx)
+	return !a.env.NoLog && a.repair.guard.LostFrom(first) != "" && a.noticeLoss(ctx)
 }
 
 // noticeLoss reports whether required files have been lost, and starts a repair if so.

@@ -14,6 +14,9 @@ func (l *Log) Lost() string {
 	return l.curPath
 }
 
+// SegmentStart returns the zxid with which the segment that was written last begins.
+func (l *Log) SegmentStart() uint64 { return l.curFirst }
+
 // Restart abandons a log that has lost files, removes the remaining segments, and starts an empty log after the given zxid. The
 // snapshot at that zxid must be durable. Restart also resets a failed log, because it does not rely on any earlier write. Unlike Reset,
 // it does not call Options.Ends. The recorded end of the log therefore stays at its old zxid, which reveals the missing records until
