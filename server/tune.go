@@ -31,10 +31,9 @@ func tuneProcessors() {
 
 // connLoops is how many goroutines read from clients, cut their bytes into requests and write to them; 0: the one of the
 // stages does. With two processors that is the cheapest: what comes in goes to the log, or back to the client, without
-// waking anybody. With more of them, system calls and parsing run beside the stages.
-func connLoops(processors int) int { return min(max(processors-3, 0)/2, maxConnLoops) }
-
-const maxConnLoops = 4
+// waking anybody. With more of them, system calls and parsing run concurrently with the stages if the load requires it. Half of the
+// CPUs remain for the stages, the log, snapshots, the garbage collector and the kernel's network processing.
+func connLoops(processors int) int { return max(processors-3, 0) / 2 }
 
 // How much garbage may collect before a collection, relative to what lives. The tree is most of what lives and holds
 // few pointers, so a collection costs about the same whatever the tree's size, and garbage of a fixed number of bytes is right. With a

@@ -38,3 +38,11 @@ func TestGarbageIsLimitedByItsBytes(t *testing.T) {
 		}
 	}
 }
+
+func TestConnectionLoopsScaleWithCPUs(t *testing.T) {
+	for cpus, want := range map[int]int{1: 0, 2: 0, 3: 1, 8: 3, 16: 7, 64: 31} {
+		if got := connLoops(cpus + 2); got != want { // see tuneProcessors
+			t.Errorf("%d CPUs have %d connection loops, want %d", cpus, got, want)
+		}
+	}
+}

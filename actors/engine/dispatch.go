@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -24,6 +26,10 @@ type Loop struct {
 	asleep bool    // it waits in its poller, and must be woken
 	poll   *poller // nil: it waits for wake
 	done   chan struct{}
+	host   *Loop // the loop to which post forwards; nil if this loop runs its own work
+
+	layout *layout      // nil unless this is the stages' loop or a connection loop of a server with several loops
+	worked atomic.Int64 // nanoseconds of work that the layout has not collected yet
 
 	// These belong to the goroutine that runs the loop. Another one may take its place, see Lend.
 	batch  []func()  // taken from the queue
@@ -33,15 +39,22 @@ type Loop struct {
 	looked time.Time // when the sockets were checked while there was other work
 	loans  loans
 	reads  metric.BusyMeter // of sockets
+	runner *Loop            // the loop whose goroutine runs this loop's work: itself, or its host
+	woke   time.Time        // start of the work that is not in worked yet
 }
 
 // newPlainLoop starts a loop without a poller. Stop ends it.
 func newPlainLoop() *Loop { return newLoop(nil) }
 
 func newLoop(p *poller) *Loop {
-	l := &Loop{done: make(chan struct{}), poll: p, loans: loans{clock: RealClock()}}
-	l.wake = sync.NewCond(&l.mu)
+	l := unstartedLoop(p)
 	go l.run()
+	return l
+}
+
+func unstartedLoop(p *poller) *Loop {
+	l := &Loop{done: make(chan struct{}), poll: p, loans: loans{clock: RealClock()}}
+	l.wake, l.runner = sync.NewCond(&l.mu), l
 	return l
 }
 
@@ -58,6 +71,10 @@ func (l *Loop) post(fn func()) bool {
 	if l.closed {
 		l.mu.Unlock()
 		return false
+	}
+	if l.host != nil {
+		defer l.mu.Unlock() // nothing may be forwarded after leaveHost
+		return l.host.post(fn)
 	}
 	l.queue = append(l.queue, fn)
 	l.unlockAndWake()
@@ -96,6 +113,7 @@ func (l *Loop) Stop() {
 	l.mu.Lock()
 	l.closed = true
 	l.unlockAndWake()
+	l.leaveHost()
 }
 
 // Done is closed when the goroutine has ended.
@@ -129,6 +147,7 @@ func (l *Loop) looks() bool {
 
 // run continues where the previous goroutine has stopped.
 func (l *Loop) run() {
+	l.woke = time.Now()
 	for over := false; !over; {
 		for l.at < len(l.batch) {
 			fn := l.batch[l.at]
@@ -145,6 +164,7 @@ func (l *Loop) run() {
 		case idle && !l.poll.unfinished():
 			l.sleep()
 		case idle || l.looks():
+			l.countWork()
 			l.poll.look()
 		}
 		l.turns++
@@ -199,6 +219,7 @@ func (l *Loop) take(last []func()) (batch []func(), over bool) {
 
 // sleep waits for sockets, and for anybody who queues something.
 func (l *Loop) sleep() {
+	l.countWork()
 	l.mu.Lock()
 	l.asleep = len(l.queue) == 0 && len(l.last) == 0 && !l.closed
 	asleep := l.asleep
@@ -207,6 +228,7 @@ func (l *Loop) sleep() {
 		return
 	}
 	ready := l.poll.wait()
+	l.endWait()
 	l.mu.Lock()
 	l.asleep = false // must come before serve: what the sockets cause is queued by this goroutine itself
 	l.mu.Unlock()
@@ -257,16 +279,20 @@ type loops struct {
 }
 
 // NewLoops starts a loop for the stages, and as many as given for connections; with none of those, connections share the
-// stages' loop. stop ends all loops once their actors have stopped.
+// stages' loop. They also do so while the load is light. stop ends all loops once their actors have stopped.
 func NewLoops(conns int) (d Dispatchers, stop func()) {
-	l := &loops{shared: newLoop(newPoller())}
+	l := &loops{shared: unstartedLoop(newPoller())}
 	for range conns {
-		l.conns = append(l.conns, newLoop(newPoller()))
+		l.conns = append(l.conns, unstartedLoop(newPoller()))
+	}
+	all := append(slices.Clip(l.conns), l.shared) // a host must stop after its guests
+	setLayout(l.shared, all)
+	for _, loop := range all {
+		go loop.run()
 	}
 	return l, func() {
-		l.shared.Stop()
-		for _, c := range l.conns {
-			c.Stop()
+		for _, loop := range all {
+			loop.Stop()
 		}
 	}
 }

@@ -13,14 +13,15 @@ import (
 // While the actor's turns are short, they run on the loop that the stages share. Switching to another thread and back would take longer
 // than the fsync, and with two CPUs there is little else to do in the meantime. A turn starts when the shared loop is otherwise idle,
 // so that the turn includes all writes that can share one fsync. If a turn unexpectedly takes long, the loop continues on another
-// goroutine; see Lend. When turns are long on average, or the shared loop has enough other work, the actor runs on its own loop.
+// goroutine; see Lend. When turns are long on average, the shared loop has enough other work, or the layout is spread, the actor runs on
+// its own loop.
 type briefDispatcher struct {
 	shared, own *Loop
 	busy        func() bool // reports whether the shared loop has enough other work
 	turn        func()      // set by the first call to Schedule; a mailbox always passes the same function
 	lent        func()
 	average     atomic.Int64 // moving average of the turn duration, in nanoseconds
-	apart       bool         // the current turn runs on the actor's own loop
+	apart       bool         // the shared loop was busy at the last call to Schedule
 }
 
 const (
@@ -35,16 +36,21 @@ const (
 func (d *briefDispatcher) Schedule(fn func()) {
 	if d.turn == nil {
 		d.turn = func() { d.timed(fn) }
-		d.lent = func() { d.shared.lend(d.turn) }
+		d.lent = func() {
+			d.shared.countWork()
+			d.shared.lend(d.turn)
+			d.shared.endWait()
+		}
 	}
-	d.apart = d.average.Load() > int64(briefTurn) || d.busy()
+	d.apart = d.busy()
 	d.resume()
 }
 
 // resume is like Schedule, but schedules a follow-up turn in which the actor finishes work that it has started. The follow-up turn runs
 // after all work that the previous turn queued on the loop.
 func (d *briefDispatcher) resume() {
-	if d.apart || !d.shared.postLast(d.lent) {
+	apart := d.apart || d.average.Load() > int64(briefTurn) || d.shared.layout.isSpread()
+	if apart || !d.shared.postLast(d.lent) {
 		d.own.Schedule(d.turn)
 	}
 }
@@ -63,20 +69,25 @@ func (d *briefDispatcher) Throughput() int { return throughput }
 var _ actor.Dispatcher = (*briefDispatcher)(nil)
 
 // The shared loop must not wait for the disk while it is busy. It counts as busy if more than busyOutstanding requests are unanswered,
-// if clients are pipelining requests, or if connections have directly answered more than busyReads reads since the previous turn.
+// if clients are pipelining requests, or if connections have directly answered more than busyReads reads since the previous turn. A server
+// with connection loops has a CPU to spare for the disk, so it uses the lower limit spareOutstanding.
 const (
-	busyOutstanding = 64
-	busyReads       = 2
+	busyOutstanding  = 64
+	spareOutstanding = 8
+	busyReads        = 2
 )
 
 // busy returns a function that reports whether the shared loop is busy. The function is not safe for concurrent use.
 func (rt *Runtime) busy() func() bool {
-	last := int64(0)
+	last, limit := int64(0), busyOutstanding
+	if rt.Dispatchers.Conn(0) != rt.Dispatchers.Shared() {
+		limit = spareOutstanding
+	}
 	return func() bool {
 		reads := rt.directReads.Load()
 		more := reads - last
 		last = reads
-		return more > busyReads || rt.Outstanding() > int64(min(rt.Conns.Len(), busyOutstanding))
+		return more > busyReads || rt.Outstanding() > int64(min(rt.Conns.Len(), limit))
 	}
 }
 
@@ -84,8 +95,8 @@ func (rt *Runtime) busy() func() bool {
 // enough other work.
 func (l *loops) Brief(name string, busy func() bool) (actor.Dispatcher, func()) {
 	own, release := l.Pinned(name)
-	if len(l.conns) > 0 {
-		return own, release // there are enough CPUs for both loops
+	if len(l.conns) > 0 && l.shared.layout == nil {
+		return own, release // the loops are always spread
 	}
 	return &briefDispatcher{shared: l.shared, own: own.(*Loop), busy: busy}, release
 }

@@ -28,7 +28,7 @@ const (
 // limited time, once. Lend returns false, and doesn't call f, if the loop has been stopped.
 //
 // Go's scheduler does the same with a processor whose thread is in a system call.
-func (l *Loop) Lend(f func()) bool { return l.post(func() { l.lend(f) }) }
+func (l *Loop) Lend(f func()) bool { return l.post(func() { l.runner.lend(f) }) }
 
 // RunLong schedules a long computation on a dispatcher, with Lend if that is a loop. f may therefore run in parallel with any actor.
 func RunLong(d actor.Dispatcher, f func()) {

@@ -28,8 +28,8 @@ func (rt *Runtime) PinnedProps(name string, producer func() actor.Actor) *actor.
 	return rt.propsWith(groupKey{kind: name}, d, release, nil, producer)
 }
 
-// BriefProps are PinnedProps for an actor that blocks mostly for a short time only. If there are few processors it takes its turns on
-// the stages' loop as long as they are short.
+// BriefProps are PinnedProps for an actor that blocks mostly for a short time only. With few CPUs or a light load, it takes its turns
+// on the stages' loop as long as they are short.
 func (rt *Runtime) BriefProps(name string, producer func() actor.Actor) *actor.Props {
 	brief, ok := rt.Dispatchers.(interface {
 		Brief(name string, busy func() bool) (actor.Dispatcher, func())
@@ -70,9 +70,9 @@ func (rt *Runtime) propsWith(key groupKey, d actor.Dispatcher, release func(), i
 // busyTime is that of a kind of actor, one of which has the dispatcher d.
 func (rt *Runtime) busyTime(kind string, d actor.Dispatcher, own bool) *metric.BusyTime {
 	loop := metric.LoopConnections
-	_, brief := d.(*briefDispatcher)
+	brief, _ := d.(*briefDispatcher)
 	switch {
-	case brief:
+	case brief != nil && brief.shared.layout == nil:
 		loop = metric.LoopStages // for most of its turns
 	case own:
 		loop = metric.LoopOwn

@@ -4,7 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// ConnProps returns the props for the actor of connection number n. The actor must not block. On a server with dedicated connection
+// ConnProps returns the props for the actor of connection number n. The actor must not block. On a loaded server with connection
 // loops, its socket writes do not delay the stages.
 func (rt *Runtime) ConnProps(name string, n uint64, producer func() actor.Actor) *actor.Props {
 	return rt.PropsOn(name, rt.Dispatchers.Conn(n), producer)

@@ -3,6 +3,7 @@ package engine
 import (
 	"os"
 	"runtime"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -28,6 +29,7 @@ type poller struct {
 	sockets   map[int32]*polledSocket
 	acceptors map[int32]*polledAcceptor // by their keys, which are negative and never used again
 	lastKey   int32
+	guests    []*poller       // of the loops that this loop hosts
 	more      []*polledSocket // sockets with more to read, as the last read has filled the buffer
 	others    int32           // how many loops may keep a processor while they wait, see wait
 	events    [128]unix.EpollEvent
@@ -164,18 +166,37 @@ func (p *poller) serve(n int) {
 			s.ready(e.Events)
 		} else if a := p.acceptors[e.Fd]; a != nil {
 			a.ready()
+		} else if at := slices.IndexFunc(p.guests, func(g *poller) bool { return int32(g.epoll) == e.Fd }); at >= 0 {
+			p.guests[at].serve(p.guests[at].watch(0))
 		}
 	}
 }
 
+// addGuest makes p serve the sockets of another poller, whose epoll instance is readable while it has events.
+func (p *poller) addGuest(guest *poller) error {
+	p.guests = append(p.guests, guest)
+	return unix.EpollCtl(p.epoll, unix.EPOLL_CTL_ADD, guest.epoll, &unix.EpollEvent{Events: unix.EPOLLIN, Fd: int32(guest.epoll)})
+}
+
+// removeGuest undoes addGuest, also one that has failed.
+func (p *poller) removeGuest(guest *poller) {
+	p.guests = slices.DeleteFunc(p.guests, func(g *poller) bool { return g == guest })
+	_ = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, guest.epoll, nil)
+}
+
 // unfinished tells whether a socket has more to read.
-func (p *poller) unfinished() bool { return len(p.more) > 0 }
+func (p *poller) unfinished() bool {
+	return len(p.more) > 0 || slices.ContainsFunc(p.guests, (*poller).unfinished)
+}
 
 func (p *poller) readMore() {
 	now := p.more
 	p.more = nil
 	for _, s := range now {
 		s.read()
+	}
+	for _, guest := range p.guests {
+		guest.readMore()
 	}
 }
 

@@ -18,6 +18,9 @@ func (p *poller) wait() int        { return 0 }
 func (p *poller) serve(int)        {}
 func (p *poller) end()             {}
 
+func (p *poller) addGuest(*poller) error { return nil }
+func (p *poller) removeGuest(*poller)    {}
+
 func onLoop(t Transport, _ *Loop) Transport { return t }
 
 func acceptOnLoop(a Acceptor, _ *Loop) Acceptor { return a }
