@@ -222,18 +222,19 @@ func (c *Conn) credentials(h jute.RequestHeader, d *jute.Decoder) (out messages.
 	return out
 }
 
-func (c *Conn) initRequest(r *messages.Request, h jute.RequestHeader, body []byte, nowUs int64) {
-	r.Conn, r.Session, r.Xid, r.Op, r.Body = c.id, c.session, h.Xid, h.Op, body
-	r.Identities, r.Fresh, r.Keeper, r.Received = c.identities, c.linearizable, c.keeper, nowUs
+func (c *Conn) newRequest(h jute.RequestHeader, body []byte, nowUs int64) messages.Request {
+	return messages.Request{
+		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: body,
+		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
+	}
 }
 
-// enqueue adds a zero request to the next batch. The caller fills it in place, which avoids two copies.
-func (c *Conn) enqueue() *messages.Request {
+// enqueue adds a request to the next batch.
+func (c *Conn) enqueue(r messages.Request) {
 	if c.batch == nil {
 		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
 	}
-	c.batch.Items = append(c.batch.Items, messages.Request{})
-	return &c.batch.Items[len(c.batch.Items)-1]
+	c.batch.Items = append(c.batch.Items, r)
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {

@@ -71,11 +71,9 @@ func (d *Decoder) take(n int) []byte {
 
 // Int reads a 32-bit integer.
 func (d *Decoder) Int() int32 {
-	if rest := d.Rest(); len(rest) >= 4 && d.err == nil { // take is too large to be inlined
-		d.pos += 4
-		return int32(binary.BigEndian.Uint32(rest))
+	if b := d.take(4); b != nil {
+		return int32(binary.BigEndian.Uint32(b))
 	}
-	d.take(4) // records the error
 	return 0
 }
 

@@ -3,7 +3,6 @@ package tree
 import (
 	"encoding/binary"
 	"strings"
-	"unsafe"
 )
 
 // PrefetchGroup is the maximum number of paths per call to Prefetch. The data for that many paths fits in the L1 cache.
@@ -218,25 +217,14 @@ func touchPlaces(places []*place) (sum uint32) {
 }
 
 //go:noinline
-func touchLines(lines []*byte) (sum byte) {
-	for _, p := range lines {
-		sum += *p
-	}
-	return sum
-}
-
-// touchNodes collects the addresses first, because the CPU overlaps more loads when few instructions separate them.
-func (t *Tree) touchNodes(found []*place) {
-	const nodeLines = 2 // a node may span two cache lines
-	var room [PrefetchGroup * (nodeLines + prefetchEntry/cacheLine)]*byte
-	lines := room[:0]
+func (t *Tree) touchNodes(found []*place) (sum uint32) {
 	for _, p := range found {
 		nd := t.nodes.at(p.slot)
-		lines = append(lines, (*byte)(unsafe.Pointer(&nd.czxid)), (*byte)(unsafe.Pointer(&nd.meta)))
+		sum += uint32(nd.czxid) + uint32(nd.meta) // a node may span two cache lines
 		entry := t.arena.bytes(p.ref1 - 1)
 		for at := 0; at < min(len(entry), prefetchEntry); at += cacheLine {
-			lines = append(lines, &entry[at])
+			sum += uint32(entry[at])
 		}
 	}
-	touchLines(lines)
+	return sum
 }
