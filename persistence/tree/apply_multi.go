@@ -24,10 +24,15 @@ func (t *Tree) applyMulti(h *messages.TxnHeader, m *messages.MultiTxn, out *Resu
 // applyOps applies the operations in [from, to).
 func (t *Tree) applyOps(h *messages.TxnHeader, m *messages.MultiTxn, from, to int, out *Result) error {
 	out.Ops, out.Changes = slices.Grow(out.Ops, len(m.Ops)-from), slices.Grow(out.Changes, len(m.Ops)-from)
+	var hints Hints
+	if len(m.Ops) <= PrefetchGroup {
+		hints = t.check.hints
+	}
 	for i := from; i < to; i++ {
 		if (i-from)%PrefetchGroup == 0 && len(m.Ops) > maxReusedStates && t.replayer == nil { // the check has left few nodes in the cache
-			t.Prefetch(to-i, func(j int) string { return messages.TxnPath(m.Ops[i+j].Body) })
+			hints = t.Prefetch(to-i, func(j int) string { return messages.TxnPath(m.Ops[i+j].Body) })
 		}
+		t.expected = hints[(i-from)%PrefetchGroup]
 		item := &m.Ops[i]
 		op := OpResult{Op: item.Op}
 		if item.Body != nil {
@@ -46,7 +51,8 @@ func (t *Tree) applyOps(h *messages.TxnHeader, m *messages.MultiTxn, from, to in
 type multiCheck struct {
 	index  []int32 // hash table with linear probing; a bucket holds a position in states plus 1, or 0
 	states []pathState
-	parent int // position of the parent that was used last; the operations of a multi often affect siblings
+	parent int   // position of the parent that was used last; the operations of a multi often affect siblings
+	hints  Hints // for the group of operations that was checked last
 }
 
 type pathState struct {
@@ -82,8 +88,9 @@ func (c *multiCheck) run(t *Tree, m *messages.MultiTxn, from, to int) (err error
 	}()
 	for i := from; i < to; i++ {
 		if i%PrefetchGroup == 0 {
-			t.Prefetch(len(m.Ops)-i, func(j int) string { return messages.TxnPath(m.Ops[i+j].Body) })
+			c.hints = t.Prefetch(len(m.Ops)-i, func(j int) string { return messages.TxnPath(m.Ops[i+j].Body) })
 		}
+		t.expected = c.hints[i%PrefetchGroup]
 		if err := c.op(t, m.Ops[i].Body); err != nil {
 			return fmt.Errorf("operation %d of %d: %w", i, len(m.Ops), err)
 		}

@@ -108,6 +108,26 @@ func TestOutdatedHints(t *testing.T) {
 	}
 }
 
+// A multi uses the hints of its check, although its own operations have given the slot to another node.
+func TestOutdatedHintsInAMulti(t *testing.T) {
+	tr, paths := dirTree(t, 2*prefetchNodes)
+	acl := messages.WorldACL(messages.PermAll)
+	multi := &messages.MultiTxn{Ops: []messages.MultiOp{
+		{Op: messages.OpDelete, Body: &messages.DeleteTxn{Path: paths[0]}},
+		{Op: messages.OpCreate, Body: &messages.CreateTxn{Path: "/other", Data: []byte("other"), ACL: acl}},
+		{Op: messages.OpCreate, Body: &messages.CreateTxn{Path: paths[0], ACL: acl}},
+		{Op: messages.OpSetData, Body: &messages.SetDataTxn{Path: paths[0], Data: []byte("new")}},
+	}}
+	if err := tr.Apply(&messages.TxnHeader{Zxid: tr.LastZxid() + 1}, multi, &Result{}); err != nil {
+		t.Fatal(err)
+	}
+	for path, want := range map[string]string{paths[0]: "new", "/other": "other"} {
+		if n, ok := tr.LookupString(path); !ok || string(n.Data()) != want {
+			t.Errorf("%s does not have the value %q", path, want)
+		}
+	}
+}
+
 func BenchmarkLookupsInGroups(b *testing.B) {
 	for _, n := range []int{5000, 10_000, 100_000, benchNodes} {
 		t, paths := dirTree(b, n)
