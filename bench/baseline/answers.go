@@ -21,17 +21,26 @@ var be = binary.BigEndian
 // receive answers every request that has arrived on a connection. io.EOF says
 // that the client is gone.
 func (b *BareServer) receive(c *bareConn) error {
-	n, err := socket.Read(c.fd, b.input)
-	if errors.Is(err, socket.ErrAgain) {
-		return nil
+	for {
+		n, err := c.read(b.input)
+		if errors.Is(err, socket.ErrAgain) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if n == 0 {
+			return io.EOF
+		}
+		// The poller does not see input that TLS has already read from the socket.
+		if err := b.answerInput(c, b.input[:n]); err != nil || c.tls == nil || c.tls.Drained() {
+			return err
+		}
 	}
-	if err != nil {
-		return err
-	}
-	if n == 0 {
-		return io.EOF
-	}
-	rest := b.input[:n]
+}
+
+// answerInput answers the complete requests in new input, and keeps the remainder.
+func (b *BareServer) answerInput(c *bareConn, rest []byte) error {
 	if len(c.in) > 0 {
 		c.in = append(c.in, rest...)
 		rest = c.in

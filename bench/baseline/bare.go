@@ -3,6 +3,7 @@
 package baseline
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -45,6 +46,9 @@ type BareServer struct {
 	ephemerals        map[uint64][]*bareNode // by session
 	sessions, changes uint64                 // counts so far
 	result            []byte                 // reused for the record of a reply
+
+	tls     *tls.Config // nil for plaintext
+	records []byte      // reused for encrypted output
 }
 
 // bareConn is one connection.
@@ -59,7 +63,8 @@ type bareConn struct {
 	out       []byte   // answers not sent yet
 	queue     [][]byte // unsent output that precedes out
 	session   uint64
-	notified  uint64 // the last change for which the connection received an event
+	notified  uint64   // the last change for which the connection received an event
+	tls       *bareTLS // nil for plaintext
 }
 
 const (
@@ -78,9 +83,14 @@ var errBareRequest = errors.New("the bare server does not support this request")
 // which is removed at the end. With a keyspace of zero keys, the server instead
 // stores the nodes that its clients create, as workloads require.
 func StartBare(dir string, keys keyspace.Keyspace) (*BareServer, error) {
+	return StartBareTLS(dir, keys, nil)
+}
+
+// StartBareTLS is like [StartBare], but the server accepts only TLS connections, unless config is nil.
+func StartBareTLS(dir string, keys keyspace.Keyspace, config *tls.Config) (*BareServer, error) {
 	b := &BareServer{
 		listener: -1, keys: keys, values: make([][]byte, keys.Count), watchers: make(map[uint32][]*bareConn),
-		input: make([]byte, bareInputBytes), done: make(chan struct{}),
+		input: make([]byte, bareInputBytes), done: make(chan struct{}), tls: config,
 	}
 	if keys.Count == 0 {
 		b.nodes, b.ephemerals = map[string]*bareNode{"": {}}, make(map[uint64][]*bareNode)
@@ -179,7 +189,7 @@ func (b *BareServer) look() error {
 		if e.Readable {
 			if err := b.receive(c); err != nil {
 				b.drop(c)
-				if !errors.Is(err, io.EOF) && !errors.Is(err, unix.ECONNRESET) {
+				if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, unix.ECONNRESET) {
 					return err
 				}
 			}
@@ -215,14 +225,22 @@ func (b *BareServer) accept() {
 		if err != nil {
 			return
 		}
-		if unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1) != nil || b.poll.Add(fd, false) != nil {
+		c := &bareConn{fd: fd}
+		err = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
+		if err == nil && b.tls != nil {
+			c.tls, err = b.handshake(fd)
+		}
+		if err != nil || b.poll.Add(fd, false) != nil {
 			socket.Close(fd)
 			continue
 		}
 		for len(b.conns) <= fd {
 			b.conns = append(b.conns, nil)
 		}
-		b.conns[fd] = &bareConn{fd: fd}
+		b.conns[fd] = c
+		if c.tls != nil && b.receive(c) != nil { // The handshake may have read the first request too.
+			b.drop(c)
+		}
 	}
 }
 
@@ -255,7 +273,7 @@ func (b *BareServer) flush(c *bareConn) {
 		b.drop(c)
 		return
 	}
-	more := len(c.out) > 0 || len(c.queue) > 0
+	more := len(c.out) > 0 || len(c.queue) > 0 || (c.tls != nil && c.tls.blocked)
 	if more != c.wantWrite {
 		c.wantWrite = more
 		if b.poll.Modify(c.fd, more) != nil {
@@ -286,6 +304,9 @@ func replaceValue(old, value []byte) []byte {
 
 // send writes output with one system call.
 func (c *bareConn) send() error {
+	if c.tls != nil {
+		return c.sendSecured()
+	}
 	if len(c.queue) == 0 {
 		n, err := socket.Write(c.fd, c.out)
 		c.out = c.out[:copy(c.out, c.out[n:])]
@@ -305,11 +326,16 @@ func (c *bareConn) send() error {
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {
 		return socket.ErrAgain
 	}
-	for n > 0 && n >= len(c.queue[0]) {
+	c.consume(n)
+	return err
+}
+
+// consume removes n bytes from the front of the queue, and the empty parts that follow them.
+func (c *bareConn) consume(n int) {
+	for len(c.queue) > 0 && n >= len(c.queue[0]) {
 		n, c.queue = n-len(c.queue[0]), c.queue[1:]
 	}
 	if n > 0 {
 		c.queue[0] = c.queue[0][n:]
 	}
-	return err
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/compare"
 	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/load"
-	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/bench/orphan"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/bench/subject"
 	"github.com/troupekeeper/troupe/server/userfile"
@@ -32,6 +32,9 @@ type compareFlags struct {
 	troupe    string
 	arguments []string
 	baseline  string
+	zooKeeper string
+	from      string
+	tls       bool
 	only      string
 	out       string
 	noInstall bool
@@ -43,10 +46,10 @@ type compareFlags struct {
 func compareCommand() *cobra.Command {
 	f := &compareFlags{cfg: compare.DefaultConfig()}
 	c := &cobra.Command{
-		Use: "compare", Short: "Compare Troupe with Debian's ZooKeeper on this machine", Args: noResultFiles,
-		Long: `Compare Troupe with Debian's ZooKeeper on this machine. The two servers run alternately, one
+		Use: "compare", Short: "Compare Troupe with ZooKeeper on this machine", Args: noResultFiles,
+		Long: `Compare Troupe with ZooKeeper on this machine. The two servers run alternately, one
 at a time, with the same configuration file. The report shows ratios and their spread.
-If ZooKeeper is missing and the command runs as root, ZooKeeper is installed with apt-get.
+Without --zookeeper, Debian's ZooKeeper is used; as root, it is installed with apt-get if missing.
 With --ensemble 3, each runs as three servers on this machine, with clients on all of them.
 The fill is then smaller, startup is not measured, and the leader is killed a few times.
 It is also frozen a few times, which looks like a failed machine to the other members.
@@ -60,6 +63,9 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
+		if f.from != "" {
+			return f.printSaved(c)
+		}
 		f.forEnsemble(c)
 		return f.run(c)
 	}
@@ -86,6 +92,9 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set.StringSliceVar(&f.cfg.Workloads, "workloads", compare.StandardWorkloads(),
 		"comma-separated names of bundled workloads or workload files, or none")
 	set.BoolVar(&f.cfg.WorkloadsOnly, "workloads-only", false, "run only the warm-up and the workloads")
+	set.StringVar(&f.cfg.Rows, "rows", "", "measure only the rows whose names match this regular expression")
+	set.BoolVar(&f.tls, "tls", false, "use TLS on the client, quorum and election ports, with certificates from troupe init")
+	set.StringVar(&f.from, "from", "", "print the tables of this saved results.json instead of measuring; only --goals applies")
 	set.BoolVar(&f.goals, "goals", false, "also show the Troupe project's own performance goals and whether they are reached")
 	addDirFlag(set, &f.cfg.Dir)
 	set.StringVarP(&f.out, "out", "o", "bench-compare", "directory for the raw results, the table and the server logs")
@@ -111,6 +120,7 @@ func (f *compareFlags) bindSubjects(set *pflag.FlagSet) {
 	set.Lookup("troupe").DefValue = "" // keeps the path out of generated documentation
 	set.StringSliceVar(&f.arguments, "troupe-arg", nil, "additional arguments for troupe serve")
 	set.StringVar(&f.only, "only", "", "measure only one server: zookeeper or troupe")
+	set.StringVar(&f.zooKeeper, "zookeeper", "", "directory with the jars of a ZooKeeper release and its dependencies (default: Debian's)")
 	set.BoolVar(&f.noInstall, "no-install", false, "do not install ZooKeeper if it is missing")
 	set.BoolVarP(&f.quiet, "quiet", "q", false, "do not show progress")
 }
@@ -163,6 +173,16 @@ func (f *compareFlags) run(c *cobra.Command) error {
 	var err error
 	if f.cfg.LogDir, err = f.folder(c, files...); err != nil {
 		return err
+	}
+	remove, err := useScratchDir(&f.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	defer remove()
+	if f.tls {
+		if f.cfg.TLS, err = subject.NewTLS(f.troupe, filepath.Join(f.cfg.Dir, "tls")); err != nil {
+			return err
+		}
 	}
 	comparisons, failed := f.compare(ctx)
 	clear()
@@ -244,19 +264,28 @@ func (f *compareFlags) compare(ctx context.Context) ([]*compare.Comparison, erro
 	return all, nil
 }
 
-// subjects finds the servers, and installs ZooKeeper if need be.
+// findZooKeeper installs Debian's ZooKeeper if necessary.
+func (f *compareFlags) findZooKeeper() (subject.Subject, error) {
+	if f.zooKeeper != "" {
+		return subject.ZooKeeperIn(f.zooKeeper)
+	}
+	peer, err := subject.ZooKeeper()
+	if errors.Is(err, subject.ErrNoZooKeeper) && !f.noInstall {
+		if err = subject.InstallZooKeeper(f.cfg.Say); err == nil {
+			peer, err = subject.ZooKeeper()
+		}
+	}
+	return peer, err
+}
+
+// subjects finds the servers.
 func (f *compareFlags) subjects() error {
 	only := strings.ToLower(f.only)
 	if only != "" && only != "troupe" && only != "zookeeper" {
 		return wrongUse(fmt.Errorf("invalid --only %q: must be zookeeper or troupe", f.only))
 	}
 	if only != "troupe" {
-		peer, err := subject.ZooKeeper()
-		if errors.Is(err, subject.ErrNoZooKeeper) && !f.noInstall {
-			if err = subject.InstallZooKeeper(f.cfg.Say); err == nil {
-				peer, err = subject.ZooKeeper()
-			}
-		}
+		peer, err := f.findZooKeeper()
 		if err != nil {
 			return err
 		}
@@ -280,36 +309,24 @@ func (f *compareFlags) subjects() error {
 	return nil
 }
 
-// report prints the tables, and writes them, the raw results, the page and the
-// picture into the folder.
-func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Comparison) error {
-	var failed error
-	for _, comparison := range comparisons {
-		comparison.HideGoals = !f.goals
-		if f.goals && comparison.Verdict == load.VerdictPassed && len(comparison.Goals()) == 0 {
-			comparison.Conclude(errors.New("no goal was checked: goals need the loads of two servers, standalone or with --ensemble 3"), false)
-		}
-		for _, g := range comparison.Goals() {
-			if f.goals && !g.Reached() {
-				comparison.Conclude(fmt.Errorf("goal missed: %s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)
-			}
-		}
-		prefix := ""
-		if f.both && comparison.Ensemble > 0 {
-			prefix = "ensemble-"
-		}
-		failed = errors.Join(failed, writeResult(c, filepath.Join(f.out, prefix+"table.txt"), userfile.Text, comparison.WriteText),
-			writeJSON(c, filepath.Join(f.out, prefix+"results.json"), comparison))
-	}
-	html, png := filepath.Join(f.out, "results.html"), filepath.Join(f.out, "results.png")
-	failed = errors.Join(failed, writePage(c, page.OfComparisons(comparisons...), html, png))
-	for _, comparison := range comparisons { // last, because standard output may be closed or blocked
-		failed = errors.Join(failed, comparison.WriteTextWithin(c.OutOrStdout(), screen.Width(c.OutOrStdout())))
-	}
-	return failed
-}
-
 func addDirFlag(set *pflag.FlagSet, dir *string) {
 	set.StringVar(dir, "dir", os.TempDir(), "directory for the servers' data, on the disk that you want to measure (default: $TMPDIR or /tmp)")
 	set.Lookup("dir").DefValue = "" // keeps the path out of generated documentation
+}
+
+// useScratchDir replaces *dir with the absolute path of a new subdirectory, which is removed even if this process is killed.
+func useScratchDir(dir *string) (remove func(), err error) {
+	scratch, err := filepath.Abs(*dir)
+	if err == nil {
+		scratch, err = os.MkdirTemp(scratch, "troupe-bench-*")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create a directory for the servers' data: %w", err)
+	}
+	*dir = scratch
+	dismiss := orphan.GuardDir(scratch)
+	return func() {
+		_ = os.RemoveAll(scratch)
+		dismiss()
+	}, nil
 }

@@ -84,6 +84,11 @@ func (f *growFlags) run(c *cobra.Command) error {
 	if f.cfg.LogDir, err = f.find.folder(c, "growth.json", "growth.html", "growth.png"); err != nil {
 		return err
 	}
+	remove, err := useScratchDir(&f.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	defer remove()
 	growth, failed := grow.Run(ctx, f.cfg)
 	clear()
 	if growth == nil {

@@ -48,7 +48,7 @@ func TestInvalidSchedulesAreUsageErrors(t *testing.T) {
 
 func TestMissedRateFailsTheRun(t *testing.T) {
 	t.Parallel()
-	out, err := execute("echo", "--rate", "1e8", "-w", "1", "-d", "200ms", "--warmup", "0s", "-q")
+	out, err := execute("echo", "--rate", "1e8", "-w", "1", "-d", "1s", "--warmup", "0s", "-q")
 	if err == nil || !strings.Contains(err.Error(), "rate was not reached") || !strings.Contains(out, "-w 1") {
 		t.Errorf("%v: %s", err, out)
 	}

@@ -12,10 +12,18 @@ import (
 
 // Mode returns a server's mode as reported by the four-letter word srvr: "leader", "follower", "standalone", "observer" or "read-only".
 func Mode(address string, timeout time.Duration) (string, error) {
+	return new(Access).Mode(address, timeout)
+}
+
+// Mode is like the function [Mode], but uses TLS if that is configured.
+func (a *Access) Mode(address string, timeout time.Duration) (string, error) {
 	const answerMax = 64 << 10
 	conn, err := net.DialTimeout("tcp", address, timeout)
 	if err != nil {
 		return "", fmt.Errorf("connect to %s: %w", address, err)
+	}
+	if conn, err = a.secure(conn, address, timeout); err != nil {
+		return "", err
 	}
 	defer conn.Close()
 	if err = conn.SetDeadline(time.Now().Add(timeout)); err == nil {

@@ -60,7 +60,9 @@ type Comparison struct {
 	// earlier releases have neither.
 	Freezes      []Kill `json:"freezes,omitempty"`
 	FreezeTiming string `json:"freeze_timing,omitempty"`
-	// HideGoals omits the project's goals from the text and from the HTML report.
+	// TLS is true if all servers used TLS on all ports.
+	TLS bool `json:"tls,omitempty"`
+	// HideGoals omits the project's goals, and the verdict of a run that has passed, from the text and from the HTML report.
 	HideGoals bool `json:"-"`
 }
 
@@ -69,6 +71,7 @@ type comparer struct {
 	cfg       Config
 	out       *Comparison
 	workloads []*workload.Workload
+	selected  selection
 	failures  []error // of single rows; the comparison continues after them
 }
 
@@ -86,13 +89,21 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.WorkloadsOnly || cfg.KillsOnly {
-		cfg.IdleSessions, cfg.FillKeys = 0, 0
+	selected, err := selectRows(cfg.Rows, workloads)
+	if err != nil {
+		return nil, err
 	}
-	c := &comparer{cfg: cfg, workloads: workloads, out: &Comparison{
+	workloads = slices.DeleteFunc(workloads, func(w *workload.Workload) bool { return !selected[w.Name] })
+	if len(workloads) == 0 {
+		cfg.Workloads = nil
+	}
+	if cfg.WorkloadsOnly || cfg.KillsOnly || !selected.needsFill(cfg.Ensemble > 1) {
+		cfg.FillKeys = 0
+	}
+	c := &comparer{cfg: cfg, workloads: workloads, selected: selected, out: &Comparison{
 		Began:   time.Now().UTC().Format(time.RFC3339),
 		Machine: usage.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
-		Commits: make(map[string]string), Warmup: cfg.warmup(),
+		Commits: make(map[string]string), Warmup: cfg.warmup(), TLS: cfg.TLS != nil,
 	}}
 	if c.several() {
 		c.out.Ensemble = cfg.Ensemble
@@ -111,6 +122,9 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 		c.out.Workloads = append(c.out.Workloads, w.Name)
 	}
 	err = c.all(ctx)
+	if err == nil && len(c.failures) == 0 && len(c.out.Tables()[0].Rows) == 0 {
+		err = fmt.Errorf("nothing was measured: the other settings exclude all rows that match %q", cfg.Rows)
+	}
 	interrupted := err != nil && ctx.Err() != nil
 	c.out.Outcome = load.NewOutcome(errors.Join(c.failures...), interrupted)
 	if !interrupted || errors.Is(err, wire.ErrWrongAnswer) {
@@ -122,7 +136,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 // round measures each subject once, and the limits of the machine before and after them.
 func (c *comparer) round(ctx context.Context, round int) error {
 	type step = func(context.Context, int) error
-	steps := []step{c.ceilings, c.disk, c.fillCeilings, c.workloadCeilings, c.turns, c.halfCeiling}
+	steps := []step{c.echoCeilings, c.ceilings, c.disk, c.fillCeilings, c.workloadCeilings, c.turns, c.halfCeiling}
 	switch {
 	case c.cfg.WorkloadsOnly:
 		steps = []step{c.workloadCeilings, c.turns}
@@ -154,7 +168,7 @@ func (c *comparer) all(ctx context.Context) error {
 			return err
 		}
 	}
-	if c.cfg.FillKeys == 0 || c.several() {
+	if c.cfg.FillKeys == 0 || c.several() || (c.cfg.Rounds > 0 && !c.selected.any(restartMeasures...)) {
 		return nil
 	}
 	if err := c.snapshotCeiling(ctx); err != nil {
@@ -169,15 +183,9 @@ func (c *comparer) all(ctx context.Context) error {
 	return nil
 }
 
-// turn measures one subject once, the memory of idle sessions on servers of their own.
+// turn measures one subject once.
 func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error {
 	who := fmt.Sprintf("round %d, %s", round, s.Name)
-	if c.cfg.IdleSessions > 0 {
-		idle := func(_ *subject.Servers, cfg load.Config) error { return c.idle(ctx, s, cfg, round) }
-		if err := c.again(ctx, who+", idle sessions", func() error { return c.withServers(ctx, s, idle) }); err != nil {
-			return err
-		}
-	}
 	return c.withServers(ctx, s, func(servers *subject.Servers, cfg load.Config) error {
 		if err := c.again(ctx, who+", warm-up", func() error { return c.warmUp(ctx, cfg) }); err != nil {
 			return err
@@ -246,6 +254,9 @@ func (c *comparer) loadWarmup(cfg load.Config) time.Duration {
 
 // measure runs one measure under load and keeps its figures.
 func (c *comparer) measure(ctx context.Context, m loadMeasure, cfg load.Config, subject string, round int) error {
+	if !c.selected[m.name] {
+		return nil
+	}
 	r, err := c.tryMeasure(ctx, m, cfg)
 	if err == nil {
 		c.keep(m, subject, round, r)
@@ -291,7 +302,7 @@ func (c *comparer) run(ctx context.Context, cfg load.Config, scenario load.Scena
 
 // layout says how many servers a subject has, and where.
 func (c *comparer) layout() subject.Layout {
-	return subject.Layout{Servers: max(1, c.cfg.Ensemble), Observers: c.cfg.Observers, Dir: c.cfg.Dir, LogDir: c.cfg.LogDir}
+	return subject.Layout{Servers: max(1, c.cfg.Ensemble), Observers: c.cfg.Observers, Dir: c.cfg.Dir, LogDir: c.cfg.LogDir, TLS: c.cfg.TLS}
 }
 
 // withServers runs a function with fresh servers on empty folders.
@@ -304,7 +315,7 @@ func (c *comparer) withServers(ctx context.Context, s subject.Subject, use func(
 // config is what all runs against some servers have in common.
 func (c *comparer) config(addresses []string, pids []int) load.Config {
 	cfg := load.DefaultConfig()
-	cfg.Servers, cfg.Keys, cfg.ServerPIDs = addresses, c.cfg.Keys, pids
+	cfg.Servers, cfg.Keys, cfg.ServerPIDs, cfg.Access = addresses, c.cfg.Keys, pids, c.cfg.TLS.Access()
 	return cfg
 }
 

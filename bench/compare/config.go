@@ -45,6 +45,10 @@ type Config struct {
 	WorkloadsOnly bool
 	// KillsOnly skips all measurements except the leader kills and freezes, which require an ensemble. The servers are still warmed up.
 	KillsOnly bool
+	// Rows is a regular expression that selects rows by name; "" selects all. A row that the same measurement yields is included too.
+	Rows string
+	// TLS secures all ports of the subjects and of the bare server. Nil means plaintext.
+	TLS *subject.TLS
 	// Dir holds the servers' data. Each run uses its own subdirectory, which is removed afterwards. LogDir receives the servers' output.
 	Dir, LogDir string
 	// Say is called with each status line. Progress has the same meaning as in [load.Config].
@@ -98,7 +102,11 @@ func (c Config) Validate() error {
 	case c.WorkloadsOnly && len(c.Workloads) == 0:
 		return errors.New("nothing to measure: only workloads are requested, but none is selected")
 	}
-	if _, err := loadWorkloads(c.Workloads); err != nil {
+	workloads, err := loadWorkloads(c.Workloads)
+	if err != nil {
+		return err
+	}
+	if _, err := selectRows(c.Rows, workloads); err != nil {
 		return err
 	}
 	return c.Keys.Validate()

@@ -45,6 +45,9 @@ func (c *comparer) disk(ctx context.Context, round int) error {
 // they leave it with servers that are not.
 func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, round int) error {
 	for _, m := range append(ensembleMeasures(c.cfg.Watchers), halfMeasure(0)) {
+		if !c.selected[m.name] {
+			continue
+		}
 		if m.name == measureHalf {
 			m = halfMeasure(c.peak(round)) // which is known by now
 		}
@@ -53,7 +56,7 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 			return err
 		}
 	}
-	if used := usage.Take(servers.PIDs()); used.ServerErr == nil { // unknown but on Linux
+	if used := usage.Take(servers.PIDs()); used.ServerErr == nil && c.selected[measureMemory] { // unknown but on Linux
 		c.add(measureMemory, servers.Subject.Name, round, float64(used.Server.RSSBytes)/(1<<20), nil)
 	}
 	idle := func() error {

@@ -61,15 +61,20 @@ func TestEveryRowIsComparedWithTheBaseline(t *testing.T) {
 			c.addRounds(measure, c.Subjects[i], v)
 		}
 	}
+	c.addRounds("multi", BareSubject, 1.5)
 	want := []string{
 		"set w32 c8 x A 8.00 >= 6 reached",
-		"multi speed, x A 2.00 >= 2.5 missed",
+		"multi speed, x bare 0.75 >= 0.8 missed",
 		"set w32 c8 better, x Baseline 0.80 >= 1 missed",
 		"set w1 c1, median better, x Baseline 1.50 >= 1 reached",
 		"multi better, x Baseline 1.50 >= 1 reached",
 	}
 	if got := goalLines(t, c); !slices.Equal(got, want) {
 		t.Errorf("goals are %q, want %q", got, want)
+	}
+	c.TLS = true
+	if got := goalLines(t, c); !slices.Equal(got, want) {
+		t.Errorf("with TLS, goals are %q, want %q", got, want)
 	}
 	wantLines(t, textOf(t, c), "set w32 c8 ops/s 100 1,000 800 8.00 x -")
 	c.Subjects = c.Subjects[1:]

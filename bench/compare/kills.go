@@ -93,7 +93,7 @@ type killSeries struct {
 // outages measures each kind of leader failure that is selected.
 func (c *comparer) outages(ctx context.Context, servers *subject.Servers, round int) error {
 	for _, f := range leaderFailures {
-		if f.count(c.cfg) == 0 {
+		if f.count(c.cfg) == 0 || !c.selected.any(f.first, f.all, f.longest) {
 			continue
 		}
 		if err := c.failLeaders(ctx, f, servers, round); err != nil {

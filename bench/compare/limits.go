@@ -5,6 +5,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -42,20 +43,24 @@ func echoMeasures() []loadMeasure {
 // gets, but for the one at half load, which needs a rate.
 func bareMeasures(watchers int) []loadMeasure { return standaloneMeasures(watchers) }
 
-// ceilings measures the limits that are known before the subjects.
-func (c *comparer) ceilings(ctx context.Context, round int) error {
+// echoCeilings measures the echo server, which does not support TLS.
+func (c *comparer) echoCeilings(ctx context.Context, round int) error {
+	if c.cfg.TLS != nil {
+		return nil
+	}
 	echo, err := baseline.StartEcho()
 	if err != nil {
 		return err
 	}
+	defer echo.Stop()
 	cfg := c.config([]string{echo.Address()}, nil)
 	cfg.ServerInside = true
-	err = c.limitsOf(ctx, cfg, EchoSubject, round, echoMeasures())
-	echo.Stop()
-	if err != nil {
-		return err
-	}
-	err = c.withBare(c.cfg.Keys, func(cfg load.Config) error {
+	return c.limitsOf(ctx, cfg, EchoSubject, round, echoMeasures())
+}
+
+// ceilings measures the limits that are known before the subjects.
+func (c *comparer) ceilings(ctx context.Context, round int) error {
+	err := c.withBare(c.cfg.Keys, func(cfg load.Config) error {
 		if err := c.limitsOf(ctx, cfg, BareSubject, round, bareMeasures(c.cfg.Watchers)); err != nil {
 			return err
 		}
@@ -150,7 +155,11 @@ func (c *comparer) withFilledBare(ctx context.Context, use func(cfg load.Config,
 // withBare runs a function with a bare server, whose file is where the subjects
 // have their data.
 func (c *comparer) withBare(keys keyspace.Keyspace, use func(load.Config) error) error {
-	b, err := baseline.StartBare(c.cfg.Dir, keys)
+	var secure *tls.Config
+	if c.cfg.TLS != nil {
+		secure = c.cfg.TLS.Config
+	}
+	b, err := baseline.StartBareTLS(c.cfg.Dir, keys, secure)
 	if err != nil {
 		return err
 	}
@@ -198,7 +207,7 @@ func (c *Comparison) limits(row reportRow, view reportTable) map[int]float64 {
 // limitNotes returns lines that name the rows that cannot have a limit, and those in which a subject is better than the limit.
 func (c *Comparison) limitNotes() (lines []string) {
 	impossible := []string{
-		measureMemory, measureIdleMemory, measureFillMemory, measureStartMemory, measureSnapshot, measureStart, measureLongStart,
+		measureMemory, measureFillMemory, measureStartMemory, measureSnapshot, measureStart, measureLongStart,
 		measureOutageAny, measureOutageAll, measureOutageLongest, measureFrozenAny, measureFrozenAll, measureFrozenLongest,
 	}
 	var missing bool

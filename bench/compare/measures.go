@@ -16,12 +16,13 @@ const (
 	measureSets        = "set w32 c8"
 	measureFilledSets  = "set w32 c8, filled tree"
 	measureLoneSet     = "set w1 c1, median"
+	measureLeaderSet   = "set w1 c1 at the leader, median"
 	measureChurn       = "churn c64"
 )
 
 // Names of the measures that are not a steady load.
 const (
-	measureIdleMemory   = "idle session, memory"
+	measureIdleMemory   = "idle session, memory" // only in the files of 0.1 and 0.2
 	measureIdleCPU      = "idle sessions, server CPU"
 	measureFill         = "create w64 c8"
 	measureFillMemory   = "znode, memory after fill"
@@ -127,7 +128,7 @@ func ensembleMeasures(watchers int) []loadMeasure {
 	set := &all[len(all)-1]
 	set.inSyncs = measureSetInSyncs
 	leader := *set
-	leader.name, leader.leader, leader.inSyncs = "set w1 c1 at the leader, median", true, measureLeaderInSyncs
+	leader.name, leader.leader, leader.inSyncs = measureLeaderSet, true, measureLeaderInSyncs
 	return append(append(all, leader), sessionMeasures(watchers)...)
 }
 
@@ -177,7 +178,7 @@ func reportRows() []reportRow {
 		{"get w1 c1, median", "us", true, "echo w1 c1, median", ""},
 		{measureLoneSet, "us", true, "echo w1 c1, median", ""},
 		{measureSetInSyncs, unitSyncs, true, "echo w1 c1, median", measureLoneSet},
-		{"set w1 c1 at the leader, median", "us", true, "echo w1 c1, median", measureLoneSet},
+		{measureLeaderSet, "us", true, "echo w1 c1, median", measureLoneSet},
 		{measureLeaderInSyncs, unitSyncs, true, "echo w1 c1, median", measureLoneSet},
 		{measureChurn, "sessions/s", false, "", ""},
 		{measureStorm, "ms", true, "", ""},
@@ -190,7 +191,6 @@ func reportRows() []reportRow {
 		{measureFrozenAll, "ms", true, "", ""},
 		{measureFrozenLongest, "ms", true, "", ""},
 		{measureMemory, "MiB", true, "", ""},
-		{measureIdleMemory, "KiB", true, "", ""},
 		{measureIdleCPU, "% of a core", true, "", ""},
 		{measureFill, "ops/s", false, "", ""},
 		{measureFilledSets, "ops/s", false, "", ""},

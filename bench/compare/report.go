@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
 )
 
@@ -188,7 +189,7 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 	for _, line := range c.Lead() {
 		fmt.Fprintln(w, line)
 	}
-	if c.Verdict != "" {
+	if c.Verdict != "" && (c.Verdict != load.VerdictPassed || !c.HideGoals) {
 		fmt.Fprintln(w, "verdict:", c.Verdict)
 	}
 	for _, failure := range c.Failures {
@@ -218,6 +219,9 @@ func (c *Comparison) Lead() []string {
 	lines = append(lines, commit.Lines(c.Subjects, c.Versions, c.Commits)...)
 	if c.Warmup != nil {
 		lines = append(lines, "load generator and bare server: commit "+cmp.Or(c.Commit, commit.Unknown), c.Warmup.text())
+	}
+	if c.TLS {
+		lines = append(lines, "TLS on all ports, without logins; the limit is the bare server with TLS, which performs one handshake at a time")
 	}
 	if c.Ensemble > 0 {
 		lines = append(lines, fmt.Sprintf(

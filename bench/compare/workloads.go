@@ -127,13 +127,14 @@ func phasesForeign(s Sample) (cores float64, ok bool) {
 	return used / seconds, true
 }
 
-// standardWorkloads lists the workloads of a default comparison. The speedup is the goal on one server, relative to the first subject.
+// standardWorkloads lists the workloads of a default comparison, with their goals on one server. The speedup is relative to the first
+// subject, in plaintext. Where the bare server itself is not much faster than ZooKeeper, the goal is a share of its speed instead.
 var standardWorkloads = []struct {
-	name    string
-	speedup float64
+	name            string
+	speedup, ofBare float64
 }{
-	{"registry-start", 1.5}, {"registry-rollout", 1.5}, {"reconnect", 2.5}, {"large-state", 1.6},
-	{"multi", 2.5}, {"wide-list", 5.3}, {"sessions-end", 6.5}, {"cache-load", 7.9},
+	{"registry-start", 0, 0.8}, {"registry-rollout", 1.5, 0}, {"reconnect", 2.5, 0}, {"large-state", 1.6, 0},
+	{"multi", 0, 0.8}, {"wide-list", 5.3, 0}, {"sessions-end", 6.5, 0}, {"cache-load", 7.9, 0},
 }
 
 // StandardWorkloads returns the names of the bundled workloads that troupe bench compare runs by default, for [Config.Workloads].
@@ -149,11 +150,15 @@ func StandardWorkloads() []string {
 func (c *Comparison) workloadGoals() []Goal {
 	var goals []Goal
 	for _, name := range c.Workloads {
-		bound := 1.0
+		other, bound := c.Subjects[0], 1.0
 		if i := slices.Index(StandardWorkloads(), name); i >= 0 && c.Ensemble == 0 {
-			bound = standardWorkloads[i].speedup
+			if w := standardWorkloads[i]; w.ofBare > 0 {
+				other, bound = BareSubject, w.ofBare
+			} else if !c.TLS {
+				bound = w.speedup
+			}
 		}
-		goals = append(goals, c.times(name, c.Subjects[0], "speed, x ", true).atLeast(bound))
+		goals = append(goals, c.times(name, other, "speed, x ", true).atLeast(bound))
 	}
 	return goals
 }

@@ -76,23 +76,12 @@ const (
 	usualWindow   = 32
 )
 
-// connections load with one request outstanding on each connection, and hold as
-// many idle sessions.
+// connections load with one request outstanding on each connection.
 func (g *grower) connections(ctx context.Context, run *curveRun) error {
 	return g.each(ctx, run, func(ctx context.Context, n int) error {
 		return g.with(ctx, run, 1, func(cfg load.Config) error {
 			if err := scenario.Prepare(ctx, cfg); err != nil {
 				return err
-			}
-			idle := cfg
-			idle.Sessions, idle.Warmup = n, 0
-			r, err := g.run(ctx, idle, scenario.Idle())
-			if err != nil {
-				return err
-			}
-			const enough = 100 // sessions, to be seen in pages of memory
-			if r.Server != nil && n >= enough {
-				g.add(run, n, "memory per idle session", "KiB", float64(r.Server.RSSAfter-r.Server.RSSBefore)/1024/float64(n), r)
 			}
 			cfg.Sessions, cfg.Window = n, 1
 			return g.rates(ctx, run, cfg, n)

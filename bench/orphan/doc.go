@@ -1,4 +1,4 @@
-// Package orphan stops the servers that a command has started if that command is killed or crashes.
+// Package orphan stops the servers that a command has started, and can remove their data, if that command is killed or crashes.
 //
 // Each server has a guard: a shell that reads from a pipe whose other end only the command holds. The kernel closes that end however
 // the command dies. Linux's parent-death signal cannot replace the guard. macOS lacks it, a paused server cannot handle SIGTERM, the

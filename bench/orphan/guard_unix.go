@@ -28,7 +28,21 @@ kill -s KILL -- "-$1"`
 // SIGKILL after the timeout. Call dismiss as soon as the process has exited, because its ID may be reused. It has no effect if the
 // shell cannot be started, as in an image without one.
 func guard(pid int, timeout time.Duration) (dismiss func()) {
-	cmd := exec.Command(shell, "-c", guardScript, "guard", strconv.Itoa(pid), strconv.Itoa(int(timeout/time.Second)))
+	return startGuard(guardScript, strconv.Itoa(pid), strconv.Itoa(int(timeout/time.Second)))
+}
+
+// removeScript waits for the end of its input, and then removes the directory $1. It tries again if a server that is stopping adds a file.
+const removeScript = `read -r line
+for wait in 1 2 4 8 16 32; do
+	sleep "$wait"
+	rm -rf -- "$1" && exit
+done`
+
+// GuardDir removes a directory with its contents if the calling process dies before it calls dismiss. It has no effect without a shell.
+func GuardDir(dir string) (dismiss func()) { return startGuard(removeScript, dir) }
+
+func startGuard(script string, arguments ...string) (dismiss func()) {
+	cmd := exec.Command(shell, append([]string{"-c", script, "guard"}, arguments...)...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // signals to the caller's group or from its terminal must not reach the guard
 	_, err := cmd.StdinPipe()                            // cmd keeps the pipe open until Wait
 	if err != nil || cmd.Start() != nil {

@@ -30,6 +30,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		if c.Ensemble > 0 {
 			name = fmt.Sprintf("%d servers", c.Ensemble)
 		}
+		if c.TLS {
+			name += " with TLS"
+		}
 		tables := c.Tables()
 		bars := barsOf(c, name, tables[0])
 		p.Picture = append(p.Picture, bars)
@@ -61,6 +64,9 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		"ratio above 1 means that the last server is better than the first. The limit is the result that a minimal server achieved with " +
 		"the same load in the same run. The minimal server only sends replies and makes each batch of writes durable with one fsync. " +
 		"It has no ACL checks, no replication and no replayable log."}
+	if outcome.Verdict == load.VerdictPassed && all[0].HideGoals {
+		outcome.Verdict = ""
+	}
 	p.SetOutcome(outcome)
 	return p
 }

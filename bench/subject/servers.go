@@ -29,6 +29,8 @@ type Layout struct {
 	Servers, Observers int
 	// Dir is where the servers keep their data, LogDir gets their output.
 	Dir, LogDir string
+	// TLS secures all ports. Nil means plaintext.
+	TLS *TLS
 }
 
 // Servers are those of one subject, each with a folder of its own.
@@ -66,7 +68,7 @@ func Start(ctx context.Context, of Subject, l Layout, home string) (*Servers, er
 	if err != nil {
 		return nil, err
 	}
-	s := &Servers{Subject: of, Home: home, logDir: l.LogDir, Members: newMembers(ports), release: release}
+	s := &Servers{Subject: of, Home: home, logDir: l.LogDir, Members: newMembers(ports, l.TLS), release: release}
 	for i := range l.Observers {
 		s.Members[len(s.Members)-1-i].Observer = true
 	}
@@ -83,11 +85,11 @@ func Start(ctx context.Context, of Subject, l Layout, home string) (*Servers, er
 }
 
 // newMembers gives each server three of the ports.
-func newMembers(ports []int) []Member {
+func newMembers(ports []int, t *TLS) []Member {
 	members := make([]Member, len(ports)/3)
 	for i := range members {
 		p := ports[3*i:]
-		members[i] = Member{ID: i + 1, ClientPort: p[0], QuorumPort: p[1], ElectionPort: p[2]}
+		members[i] = Member{ID: i + 1, ClientPort: p[0], QuorumPort: p[1], ElectionPort: p[2], TLS: t}
 	}
 	return members
 }
@@ -132,7 +134,7 @@ func (s *Servers) logPath(i int) string {
 func (s *Servers) Await(ctx context.Context) (leader int, err error) {
 	deadline := time.Now().Add(upLimit)
 	for i, m := range s.Members {
-		up := func(ctx context.Context) error { return awaitUp(ctx, m.address(), time.Until(deadline)) }
+		up := func(ctx context.Context) error { return awaitUp(ctx, m, time.Until(deadline)) }
 		if err := s.processes[i].await(ctx, up); err != nil {
 			return 0, fmt.Errorf("server %d of %d: %w; see %s", m.ID, len(s.Members), err, s.logPath(i))
 		}
@@ -152,7 +154,8 @@ func (s *Servers) Await(ctx context.Context) (leader int, err error) {
 func (s *Servers) Leader() (int, error) {
 	found := -1
 	for i, m := range s.Members {
-		mode, err := client.Mode(m.address(), 2*time.Second)
+		access := m.TLS.Access()
+		mode, err := access.Mode(m.address(), 2*time.Second)
 		switch {
 		case err != nil:
 			return 0, err
@@ -248,9 +251,10 @@ func (s *Servers) TimeStart(ctx context.Context, cfg load.Config, key uint32, li
 }
 
 // awaitUp waits until a server opens a session.
-func awaitUp(ctx context.Context, address string, limit time.Duration) error {
+func awaitUp(ctx context.Context, m Member, limit time.Duration) error {
 	return retry(ctx, time.Now().Add(limit), func() error {
-		c, err := client.Dial(address, 2*time.Second)
+		c := &client.Client{Access: m.TLS.Access()}
+		err := c.Dial(m.address(), 2*time.Second)
 		if err == nil {
 			c.Close()
 		}

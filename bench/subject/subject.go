@@ -42,6 +42,8 @@ type Member struct {
 	QuorumPort, ElectionPort int
 	// Observer is true for a non-voting member.
 	Observer bool
+	// TLS secures all three ports. Nil means plaintext.
+	TLS *TLS
 }
 
 // address returns the member's client address.

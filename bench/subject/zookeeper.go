@@ -5,6 +5,7 @@ package subject
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,7 +33,7 @@ var ErrNoZooKeeper = errors.New("no ZooKeeper installation found")
 // WriteConfig writes the configuration that every subject gets, unchanged:
 // ZooKeeper's defaults with fsync on, without the admin server and without a
 // limit on connections from one address. In an ensemble the members listen for
-// clients where its server.N lines say.
+// clients where its server.N lines say, unless they use TLS.
 func WriteConfig(home string, members []Member, at int) (string, error) {
 	data := filepath.Join(home, "data")
 	if err := os.MkdirAll(data, 0o755); err != nil {
@@ -41,16 +42,22 @@ func WriteConfig(home string, members []Member, at int) (string, error) {
 	text := fmt.Sprintf("%s\ndataDir=%s\nmaxClientCnxns=0\nadmin.enableServer=false\nforceSync=yes\n", tickTime, data)
 	// Java's default of 50 is below the number of connections that a load opens at once, and TCP repeats a dropped one only after a second.
 	text += "clientPortListenBacklog=4096\n"
-	if len(members) == 1 {
-		text += fmt.Sprintf("clientPort=%d\nclientPortAddress=127.0.0.1\n", members[at].ClientPort)
-	} else {
+	if own := members[at]; own.TLS != nil {
+		text += own.TLS.settings(own.ClientPort)
+	} else if len(members) == 1 {
+		text += fmt.Sprintf("clientPort=%d\nclientPortAddress=127.0.0.1\n", own.ClientPort)
+	}
+	if len(members) > 1 {
 		text += initLimit + "\n" + syncLimit + "\n"
 		for _, m := range members {
 			part := ""
 			if m.Observer {
 				part = ":observer"
 			}
-			text += fmt.Sprintf("server.%d=127.0.0.1:%d:%d%s;127.0.0.1:%d\n", m.ID, m.QuorumPort, m.ElectionPort, part, m.ClientPort)
+			if m.TLS == nil {
+				part += ";" + m.address()
+			}
+			text += fmt.Sprintf("server.%d=127.0.0.1:%d:%d%s\n", m.ID, m.QuorumPort, m.ElectionPort, part)
 		}
 		if err := os.WriteFile(filepath.Join(data, "myid"), fmt.Appendln(nil, members[at].ID), 0o644); err != nil {
 			return "", fmt.Errorf("write myid: %w", err)
@@ -74,27 +81,54 @@ func ZooKeeper() (Subject, error) {
 		return Subject{}, fmt.Errorf("%w: %w; install it with `apt-get install %s`",
 			ErrNoZooKeeper, err, strings.Join(zooKeeperPackages, " "))
 	}
+	version := firstLine("dpkg-query", "--show", "--showformat=${Version}", "zookeeper")
+	const codecJar = "/usr/share/java/netty-codec.jar" // TLS needs it, but the manifest of Debian's jar omits it.
+	return zooKeeper(java, version, append([]string{zooKeeperJar, codecJar}, zooKeeperLogJars...)), nil
+}
+
+// ZooKeeperIn is like [ZooKeeper], but runs the release whose jars, including its dependencies, are in a directory.
+func ZooKeeperIn(dir string) (Subject, error) {
+	java, errJava := exec.LookPath("java")
+	dir, errDir := filepath.Abs(dir)
+	if err := errors.Join(errJava, errDir); err != nil {
+		return Subject{}, fmt.Errorf("%w: %w", ErrNoZooKeeper, err)
+	}
+	jars, _ := fs.Glob(os.DirFS(dir), "zookeeper-[0-9]*.jar") // The pattern is valid.
+	if len(jars) != 1 {
+		return Subject{}, fmt.Errorf("%w: %s must contain one file zookeeper-VERSION.jar, but has %d", ErrNoZooKeeper, dir, len(jars))
+	}
+	version := strings.TrimSuffix(strings.TrimPrefix(jars[0], "zookeeper-"), ".jar")
+	return zooKeeper(java, version, []string{filepath.Join(dir, "*")}), nil
+}
+
+// zooKeeperLogging has the files that limit log4j and Logback to warnings. Without its file, Logback would log every request.
+var zooKeeperLogging = map[string]string{
+	"log4j.properties": "log4j.rootLogger=WARN, CONSOLE\nlog4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender\n" +
+		"log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout\n" +
+		"log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} %-5p %c: %m%n\n",
+	"logback.xml": `<configuration><appender name="CONSOLE" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%d %p %c: %m%n` +
+		`</pattern></encoder></appender><root level="WARN"><appender-ref ref="CONSOLE"/></root></configuration>`,
+}
+
+func zooKeeper(java, version string, jars []string) Subject {
 	return Subject{
-		Name:    "ZooKeeper",
-		Version: firstLine("dpkg-query", "--show", "--showformat=${Version}", "zookeeper") + ", " + firstLine(java, "-version"),
+		Name: "ZooKeeper", Version: version + ", " + firstLine(java, "-version"),
 		Command: func(home string, members []Member, at int) ([]string, error) {
 			config, err := WriteConfig(home, members, at)
 			if err != nil {
 				return nil, err
 			}
-			logging := "log4j.rootLogger=WARN, CONSOLE\nlog4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender\n" +
-				"log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout\n" +
-				"log4j.appender.CONSOLE.layout.ConversionPattern=%d{ISO8601} %-5p %c: %m%n\n"
-			if err := os.WriteFile(filepath.Join(home, "log4j.properties"), []byte(logging), 0o644); err != nil {
-				return nil, fmt.Errorf("write the logging configuration: %w", err)
+			for name, text := range zooKeeperLogging {
+				if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o644); err != nil {
+					return nil, fmt.Errorf("write the logging configuration: %w", err)
+				}
 			}
-			classes := append([]string{home, zooKeeperJar}, zooKeeperLogJars...)
 			return []string{
-				java, "-Xmx2g", "-Dzookeeper.jmx.log4j.disable=true", "-cp", strings.Join(classes, ":"),
-				"org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
+				java, "-Xmx2g", "-Dzookeeper.jmx.log4j.disable=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+				"-cp", home + ":" + strings.Join(jars, ":"), "org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
 			}, nil
 		},
-	}, nil
+	}
 }
 
 // InstallZooKeeper installs Debian's packages. It needs root and apt-get.

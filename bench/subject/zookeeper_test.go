@@ -21,7 +21,7 @@ func TestZooConfig(t *testing.T) {
 
 func TestZooConfigOfAnEnsemble(t *testing.T) {
 	home := t.TempDir()
-	text := zooConfig(t, home, []Member{{1, 101, 102, 103, false}, {2, 201, 202, 203, false}, {3, 301, 302, 303, true}}, 1)
+	text := zooConfig(t, home, []Member{{1, 101, 102, 103, false, nil}, {2, 201, 202, 203, false, nil}, {3, 301, 302, 303, true, nil}}, 1)
 	for _, want := range []string{
 		"tickTime=2000", "initLimit=10", "syncLimit=5", "server.1=127.0.0.1:102:103;127.0.0.1:101",
 		"server.3=127.0.0.1:302:303:observer;127.0.0.1:301",
@@ -35,6 +35,17 @@ func TestZooConfigOfAnEnsemble(t *testing.T) {
 	}
 	if id, err := os.ReadFile(filepath.Join(home, "data", "myid")); err != nil || string(id) != "2\n" {
 		t.Errorf("myid: %q, %v", id, err)
+	}
+}
+
+func TestZooConfigWithTLSHasNoPlaintextPort(t *testing.T) {
+	secure := &TLS{keyStore: "/key.pem", trustStore: "/ca.pem"}
+	for _, ports := range [][]int{{101, 102, 103}, {101, 102, 103, 201, 202, 203}} {
+		text := zooConfig(t, t.TempDir(), newMembers(ports, secure), 0)
+		if !strings.Contains(text, "secureClientPort=101\n") || !strings.Contains(text, "sslQuorum=true\n") ||
+			strings.Contains(text, "clientPort=") || strings.Contains(text, ";") {
+			t.Errorf("a port does not use TLS:\n%s", text)
+		}
 	}
 }
 

@@ -21,6 +21,7 @@ func (r *Run) addComparison(c *compare.Comparison) {
 	r.addMachine(c.Machine)
 	r.addSubjects(c.Subjects, c.Versions, c.Notes)
 	r.set("compare", "servers", max(1, c.Ensemble))
+	r.set("compare", "TLS", c.TLS)
 	r.addKillLoad(c)
 	for _, line := range c.Warnings() {
 		r.warnings = append(r.warnings, strings.TrimPrefix(line, "warning: "))

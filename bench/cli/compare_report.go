@@ -1,0 +1,74 @@
+//go:build unix
+
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/userfile"
+)
+
+// report prints the tables, and writes them, the raw results, the page and the
+// picture into the results directory.
+func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Comparison) error {
+	var failed error
+	for _, comparison := range comparisons {
+		f.judge(comparison)
+		prefix := ""
+		if f.both && comparison.Ensemble > 0 {
+			prefix = "ensemble-"
+		}
+		failed = errors.Join(failed, writeResult(c, filepath.Join(f.out, prefix+"table.txt"), userfile.Text, comparison.WriteText),
+			writeJSON(c, filepath.Join(f.out, prefix+"results.json"), comparison))
+	}
+	html, png := filepath.Join(f.out, "results.html"), filepath.Join(f.out, "results.png")
+	failed = errors.Join(failed, writePage(c, page.OfComparisons(comparisons...), html, png))
+	for _, comparison := range comparisons { // last, because standard output may be closed or blocked
+		failed = errors.Join(failed, comparison.WriteTextWithin(c.OutOrStdout(), screen.Width(c.OutOrStdout())))
+	}
+	return failed
+}
+
+// judge applies --goals to a comparison.
+func (f *compareFlags) judge(comparison *compare.Comparison) {
+	comparison.HideGoals = !f.goals
+	if f.goals && comparison.Verdict == load.VerdictPassed && len(comparison.Goals()) == 0 {
+		comparison.Conclude(errors.New("no goal was checked: goals need the loads of two servers, standalone or with --ensemble 3"), false)
+	}
+	for _, g := range comparison.Goals() {
+		if f.goals && !g.Reached() {
+			comparison.Conclude(fmt.Errorf("goal missed: %s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)
+		}
+	}
+}
+
+// printSaved prints the tables of the file in --from.
+func (f *compareFlags) printSaved(c *cobra.Command) error {
+	saved, err := readResults(c, f.from, func(name string, in io.Reader) (*compare.Comparison, error) {
+		var saved compare.Comparison
+		if err := json.NewDecoder(in).Decode(&saved); err != nil || len(saved.Samples) == 0 {
+			return nil, errors.Join(fmt.Errorf("read %s: it holds no results of troupe bench compare", name), err)
+		}
+		return &saved, nil
+	})
+	if err != nil {
+		return err
+	}
+	f.judge(saved)
+	var text strings.Builder
+	_ = saved.WriteTextWithin(&text, screen.Width(c.OutOrStdout())) // A Builder does not fail.
+	_, err = io.WriteString(c.OutOrStdout(), messages.PrintableLines(text.String()))
+	return unlessPipeClosed(err)
+}

@@ -1,0 +1,98 @@
+//go:build unix
+
+package compare
+
+import (
+	"bufio"
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// compareCommand returns a command that measures the given rows of Troupe briefly.
+func compareCommand(t *testing.T, rows string, more ...string) *exec.Cmd {
+	t.Helper()
+	arguments := []string{"bench", "compare", "--only=troupe", "--rounds=1", "--warmup=0s", "--load-warmup=0s", "--measure=100ms"}
+	return exec.CommandContext(t.Context(), servertest.Binary(t), slices.Concat(arguments, []string{"--rows", rows}, more)...)
+}
+
+func TestEnsembleWithTLS(t *testing.T) {
+	t.Parallel()
+	out, data := t.TempDir(), t.TempDir()
+	output, err := compareCommand(t, "^set w32 c8$", "--tls", "--ensemble=3", "--out", out, "--dir", data).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, output)
+	}
+	for file, want := range map[string]string{"table.txt": "TLS on all ports", "results.html": "3 servers with TLS"} {
+		text, err := os.ReadFile(filepath.Join(out, file))
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q: %v", file, want, err)
+		}
+		for _, unwanted := range []string{"verdict:", "Verdict:", "goal", measureMix} {
+			if strings.Contains(string(text), unwanted) {
+				t.Errorf("%s contains %q", file, unwanted)
+			}
+		}
+	}
+	if left, _ := os.ReadDir(data); len(left) > 0 {
+		t.Errorf("%v remain", left)
+	}
+	output, err = compareCommand(t, "", "--goals", "--from", filepath.Join(out, "results.json")).CombinedOutput()
+	for _, want := range []string{"TLS on all ports", measureSets, "no goal was checked"} {
+		if err != nil || !strings.Contains(string(output), want) {
+			t.Errorf("the saved results lack %q: %v\n%s", want, err, output)
+		}
+	}
+}
+
+func TestKilledCommandLeavesNoData(t *testing.T) {
+	t.Parallel()
+	data := t.TempDir()
+	cmd := compareCommand(t, "^set w32 c8$", "--rounds=100", "--out", t.TempDir(), "--dir", data)
+	pipe, err := cmd.StderrPipe()
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		t.Fatal(err)
+	}
+	for lines := bufio.NewScanner(pipe); lines.Scan() && !strings.HasPrefix(lines.Text(), "  Troupe"); {
+		t.Log(lines.Text())
+	}
+	before, _ := os.ReadDir(data)
+	if err := cmd.Process.Kill(); err != nil || cmd.Wait() == nil || len(before) == 0 {
+		t.Fatalf("kill: %v, files: %v", err, before)
+	}
+	deadline := time.After(2 * time.Minute)
+	for left := before; len(left) > 0; left, _ = os.ReadDir(data) {
+		select {
+		case <-deadline:
+			t.Fatalf("%v remain", left)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+func TestSelectedRowsIncludeWhatTheyRequire(t *testing.T) {
+	for pattern, want := range map[string][]string{
+		"^get w32":         {"echo w32 c8", "get w32 c8"},
+		"half load":        {measureMix, measureHalf},
+		"leader, in fdata": {"echo w1 c1, median", measureLeaderInSyncs, measureLeaderSet, measureLoneSet},
+	} {
+		s, err := selectRows(pattern, nil)
+		got := slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(name string) bool { return name == "" || !s[name] })
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s selects %q, want %q: %v", pattern, got, want, err)
+		}
+	}
+	for _, pattern := range []string{"(", "no such row"} {
+		if _, err := selectRows(pattern, nil); err == nil {
+			t.Errorf("%s is accepted", pattern)
+		}
+	}
+}

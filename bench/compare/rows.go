@@ -1,0 +1,48 @@
+//go:build unix
+
+package compare
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/troupekeeper/troupe/bench/internal/workload"
+)
+
+// restartMeasures are the rows of fillAndStart.
+var restartMeasures = []string{measureFillMemory, measureSnapshotTail, measureSnapshot, measureStartMemory, measureStart, measureLongStart}
+
+// selection holds the names of the measures to take.
+type selection map[string]bool
+
+// selectRows returns the measures that the rows whose names match the pattern require.
+func selectRows(pattern string, workloads []*workload.Workload) (selection, error) {
+	matcher, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, fmt.Errorf("invalid pattern of rows: %w", err)
+	}
+	rows, s := reportRows(), make(selection)
+	for _, w := range workloads {
+		rows = append(rows, workloadRow(w.Name))
+	}
+	for _, row := range rows {
+		if matcher.MatchString(row.measure) {
+			s[row.measure], s[row.echo], s[row.bare] = true, true, true
+		}
+	}
+	if len(s) == 0 {
+		return nil, fmt.Errorf("nothing to measure: no row matches %q; see troupe help comparing", pattern)
+	}
+	s[measureMix] = s.any(measureMix, measureHalf)
+	s[measureLeaderSet] = s.any(measureLeaderSet, measureLeaderInSyncs)
+	return s, nil
+}
+
+func (s selection) any(measures ...string) bool {
+	return slices.ContainsFunc(measures, func(measure string) bool { return s[measure] })
+}
+
+func (s selection) needsFill(ensemble bool) bool {
+	return s[measureFill] || (!ensemble && (s[measureFilledSets] || s.any(restartMeasures...)))
+}
