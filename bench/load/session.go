@@ -275,6 +275,9 @@ func (s *Session) read(b []byte) (n int, more bool, err error) {
 		return n, false, err
 	}
 	n, err = s.secured.Read(b)
+	if n > 0 && err != nil { // With TLS 1.2, the last reply can arrive together with the end of the connection.
+		return n, true, nil //nolint:nilerr // The next read returns the error again.
+	}
 	return n, err == nil && !s.raw.Drained(), err
 }
 
