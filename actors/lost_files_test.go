@@ -191,6 +191,7 @@ func TestLookupsOfAWriteDoNotGrowWithTheLog(t *testing.T) {
 	}
 	short := lookups("/short")
 	c.fillSegments("/short", 20)
+	c.mustCreate("/second") // the first write of a segment also checks the previous one
 	if long := lookups("/long"); long != short || short == 0 {
 		t.Errorf("a write takes %d lookups with one log segment, and %d with 20", short, long)
 	}
@@ -207,6 +208,17 @@ func TestLostOlderSegmentIsRepairedDuringWrites(t *testing.T) {
 		p.pass(100 * time.Millisecond)
 	}
 	mustSurvive(t, p.disk, "/before", "/after0", "/after9")
+}
+
+// The batch begins a new segment, which is intact but follows a gap.
+func TestSegmentBeforeABatchIsChecked(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{})
+	c := p.connect(nil)
+	c.mustCreate("/before")
+	c.fillSegments("/before", 1)
+	disktest.RemoveAll(t, p.disk, firstSegment)
+	c.fillSegments("/before", 1)
+	mustSurvive(t, p.disk, "/before")
 }
 
 // The batch starts in a deleted segment, and ends in a new one that is intact.

@@ -74,7 +74,7 @@ func (c *Conn) translate() bool {
 		return false
 	}
 	c.intake.translated += max(len(part), 1<<10) // even a part without requests takes time
-	// A part may share its memory with the next one.
+	// A part may share its memory with the next one, so the splitter must not release it.
 	c.split.Release = nil
 	c.feed(part)
 	return ok

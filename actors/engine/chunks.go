@@ -18,8 +18,8 @@ func CopyChunk(b []byte) []byte {
 	return chunk
 }
 
-// ChunkReleaser returns the function that takes back a chunk of t to which nothing refers anymore. It returns nil unless t has a method
-// CopiesChunks that returns true, which promises that its chunks come from CopyChunk.
+// ChunkReleaser returns the function that takes back a chunk of t, once, when nothing refers to it anymore. It returns nil unless t has a
+// method CopiesChunks that returns true, which promises that its chunks come from CopyChunk.
 func ChunkReleaser(t Transport) func(chunk []byte) {
 	if c, ok := t.(interface{ CopiesChunks() bool }); ok && c.CopiesChunks() {
 		return releaseChunk

@@ -19,13 +19,13 @@ type Negotiation struct {
 	Watch func(presented []*x509.Certificate, end func(error)) (stop func())
 }
 
-// Negotiate is the handshake of an accepted connection, whose first byte is `first`. That byte can still be read from wire. It returns
-// the TLS connection on top of wire, or nil for plaintext, and the bytes that it has read beyond the handshake. Its output is sent even
-// if it returns an error.
+// Negotiate is the handshake of an accepted connection, whose first byte is `first`. That byte can still be read from wire. The
+// function returns the TLS connection on top of wire, or nil for plaintext, and the bytes that it has read beyond the handshake. Its output
+// is sent even if it returns an error.
 type Negotiate func(wire net.Conn, first byte) (secure *tls.Conn, unread []byte, err error)
 
 // Accept returns a transport that runs negotiate on another goroutine, and delivers bytes only after it has succeeded. Each connection
-// has its own handshake slot, so negotiate may wait for other services.
+// has its own handshake slot, so negotiate may wait for other services. The caller must not write before it has received bytes.
 func (n Negotiation) Accept(t Transport, negotiate Negotiate) Transport {
 	port := &TLSPort{Handshakes: NewHandshakes(0), FirstByte: n.FirstByte, Watch: n.Watch, negotiate: negotiate, timeout: n.Timeout}
 	return port.Wrap(t)

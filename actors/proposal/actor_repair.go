@@ -49,7 +49,7 @@ type repair struct {
 
 	heldBytes int           // size of syncActor.waiting
 	discarded messages.Zxid // held transactions up to this zxid were discarded
-	checked   int64         // time of the last full check, in monotonic microseconds
+	checked   int64         // time of the last check that included the snapshot, in monotonic microseconds
 }
 
 // snapshotTaken is the snapshotter's result for a repair.
@@ -110,18 +110,19 @@ func (a *syncActor) hold(items []messages.Proposal) {
 }
 
 // batchLost reports whether the batch that was just synced must not be acknowledged, because a recovery would not find it. It
-// leaves the log segments before the batch to the periodic check, so that a write costs the same however long the log is.
+// checks the segments from the one with the previous transaction. Older ones are left to the periodic check, so that a write costs the same
+// however long the log is.
 func (a *syncActor) batchLost(ctx actor.Context) bool {
 	interval := int64(fullCheckUs)
 	if len(a.batch) > 1 {
 		interval = busyCheckUs
 	}
 	first := a.batch[0].Header.Zxid
-	if a.synced-a.repair.checked < interval && uint64(first) >= a.log.SegmentStart() && a.log.Lost() == "" {
+	if a.synced-a.repair.checked < interval && uint64(first) > a.log.SegmentStart() && a.log.Lost() == "" {
 		return false
 	}
 	a.repair.checked = a.synced
-	return !a.env.NoLog && a.repair.guard.LostFrom(first) != "" && a.noticeLoss(ctx)
+	return !a.env.NoLog && a.repair.guard.LostFrom(first-1) != "" && a.noticeLoss(ctx)
 }
 
 // noticeLoss reports whether required files have been lost, and starts a repair if so.

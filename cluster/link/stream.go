@@ -223,7 +223,8 @@ func (l *Stream) frame(chunk []byte) (msg any, rest []byte, err error) {
 // fill moves bytes from the chunk to the frame that has begun, until that has size bytes.
 func (l *Stream) fill(size int, chunk []byte) (rest []byte) {
 	missing := max(size-len(l.in), 0)
-	if l.phase == linkRuns && size < longFrameBytes { // growing with each chunk would allocate five times as much
+	// Growing with each chunk would allocate five times as much. A header alone must not allocate the size that it announces.
+	if l.phase == linkRuns && size < longFrameBytes && len(l.in)+len(chunk) >= size/32 {
 		l.in = slices.Grow(l.in, missing)
 	}
 	n := min(missing, len(chunk))

@@ -41,7 +41,7 @@ type Splitter struct {
 	// Limit is the longest frame in bytes, without the length prefix; 0 means DefaultFrameLimit.
 	Limit int
 	// Release, if set, receives the pieces of a large frame after they have been copied. No frame refers to them or to their capacity,
-	// provided that each chunk was fed with a capacity that belongs to it alone.
+	// provided that each chunk was fed with a capacity that belongs to it alone. The pieces include the splitter's own buffers.
 	Release func(piece []byte)
 
 	// Runs of whole frames with their prefixes that are not handed out yet, the first one and those behind it; each is a
