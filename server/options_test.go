@@ -21,7 +21,7 @@ func TestEnforcedSchemeMustExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = `flag --enforce.auth.schemes: enforce.auth.schemes = "sasl,x509"`
+	const want = `command line: enforce.auth.schemes = "sasl,x509"`
 	if _, err := authRegistry(c, nil); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the error is %v", err)
 	}

@@ -75,7 +75,7 @@ type Config struct {
 // Warning is a remark about the configuration that does not keep the server from starting: an unknown key, a key that
 // this version does not use, a value that was replaced by a similar one.
 type Warning struct {
-	Source string // "zoo.cfg:12", "environment ZOO_TICK_TIME", "flag --tickTime"; "" when the whole is meant
+	Source string // "zoo.cfg:12", "environment ZOO_TICK_TIME", "flag --data-dir", "command line"; "" when the whole is meant
 	Key    string // the key as written, "" when the whole is meant
 	Text   string // what is remarkable and what to do about it
 }

@@ -170,7 +170,7 @@ func (l *loader) packedEntries(rest, value string, origin sourcePlace) []sourceE
 	return entries
 }
 
-// flagEntries takes the command line. A flag may be spelled as the key or in lower case with dashes.
+// flagEntries takes the command line. A name is a key, which may be in lower case with dashes, or a flag with its two leading dashes.
 func (l *loader) flagEntries() []sourceEntry {
 	var entries []sourceEntry
 	for _, name := range slices.Sorted(maps.Keys(l.in.flags)) {

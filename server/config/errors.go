@@ -15,7 +15,7 @@ import (
 
 // Problem is one thing in the configuration that keeps the server from starting.
 type Problem struct {
-	Source string // "zoo.cfg:12", "environment ZOO_TICK_TIME", "flag --tickTime"; "" when the whole is meant
+	Source string // "zoo.cfg:12", "environment ZOO_TICK_TIME", "flag --data-dir", "command line"; "" when the whole is meant
 	Key    string // the key as written, "" when no single key is to blame
 	Value  string // the value as written, asterisks for secrets
 	Text   string // what is wrong, and the allowed range or the remedy
@@ -123,7 +123,10 @@ func (o sourcePlace) String() string {
 	case originFile:
 		return o.name + ":" + strconv.Itoa(o.line)
 	case originFlag:
-		return "flag --" + o.name
+		if strings.HasPrefix(o.name, "--") {
+			return "flag " + o.name
+		}
+		return "command line"
 	default:
 		if o.by != "" {
 			return o.by + ": " + o.name

@@ -58,7 +58,7 @@ type namedKey struct{ flag, key, usage string }
 // settingName is the flag where the configuration knows it, so that its errors name what was typed, else the key.
 func (k namedKey) settingName() string {
 	if strings.EqualFold(strings.ReplaceAll(k.flag, "-", ""), strings.ReplaceAll(k.key, ".", "")) {
-		return k.flag
+		return "--" + k.flag
 	}
 	return k.key
 }
@@ -137,6 +137,7 @@ func (f *Flags) settings() (map[string]string, error) {
 	}
 	for _, k := range namedKeys {
 		if f.set.Changed(k.flag) {
+			delete(flags, k.flag) // --myid overrides --set myid
 			flags[k.settingName()] = *f.keys[k.key]
 		}
 	}

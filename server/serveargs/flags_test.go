@@ -3,6 +3,8 @@ package serveargs
 import (
 	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 )
 
 func TestRestartDropsRestore(t *testing.T) {
@@ -12,6 +14,25 @@ func TestRestartDropsRestore(t *testing.T) {
 	} {
 		if got := strings.Join(withoutRestore(strings.Fields(line)), " "); got != "troupe serve zoo.cfg" {
 			t.Errorf("%s restarts as %s", line, got)
+		}
+	}
+}
+
+func TestErrorsNameOnlyFlagsThatExist(t *testing.T) {
+	for line, want := range map[string]string{
+		"--set tickTime=abc":      `command line: tickTime = "abc"`,
+		"--set snap-count=abc":    `command line: snapCount = "abc"`,
+		"--admin-port abc":        `command line: admin.serverPort = "abc"`,
+		"--client-port abc":       `flag --client-port: clientPort = "abc"`,
+		"--myid abc --set myid=1": `flag --myid: myid = "abc"`,
+	} {
+		set := pflag.NewFlagSet("serve", pflag.ContinueOnError)
+		flags := Add(set)
+		if err := set.Parse(strings.Fields(line)); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := flags.Load(nil, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want %s", line, err, want)
 		}
 	}
 }
