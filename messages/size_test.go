@@ -15,3 +15,14 @@ func TestFormatSize(t *testing.T) {
 		}
 	}
 }
+
+func TestPlural(t *testing.T) {
+	for want, got := range map[string]string{
+		"0 nodes": Plural(0, "node"), "1 node": Plural(1, "node"), "1000 ephemeral nodes": Plural(int64(1000), "ephemeral node"),
+		"2 replies": Plural(uint64(2), "reply"), "2 watches": Plural(int32(2), "watch"),
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

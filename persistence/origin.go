@@ -191,7 +191,7 @@ func (s *Store) saveAside(r *Recovered) error {
 		return fmt.Errorf("save the tree in %s before the leader's data replaces it (a member that never ran standalone can be reset "+
 			"instead): %w", dataDir, err)
 	}
-	s.o.Notice(fmt.Sprintf("the leader's data replaces data that an earlier release wrote, so the previous tree was saved in %s; if this "+
+	s.o.Notice(fmt.Sprintf("the leader's data replaces data that release 0.1 wrote, so the previous tree was saved in %s; if this "+
 		"member has run standalone, start a standalone server with that dataDir to read those writes, and otherwise delete it", dataDir))
 	return s.writeOrigin(ensembleOrigin, StandaloneRun{})
 }

@@ -153,7 +153,7 @@ func (f *flags) clean(c *cobra.Command) error {
 	removed, err := conn.Remove(ctx, root)
 	progress.Done()
 	if errors.Is(err, context.Canceled) {
-		return fmt.Errorf("interrupted after deleting %d znodes", removed.Deleted)
+		return fmt.Errorf("interrupted after deleting %s", messages.Plural(removed.Deleted, "znode"))
 	}
 	if err != nil || f.quiet {
 		return err

@@ -219,9 +219,10 @@ func createRecording(c *cobra.Command, name string, force bool) (out io.Writer, 
 }
 
 func recordStatus(s record.Status) string {
-	text := fmt.Sprintf("%d requests of %d connections (%s)", s.Requests, s.Sessions, messages.FormatSize(s.Bytes))
+	text := fmt.Sprintf("%s of %s (%s)", messages.Plural(s.Requests, "request"), messages.Plural(s.Sessions, "connection"),
+		messages.FormatSize(s.Bytes))
 	if s.Dropped > 0 {
-		text += fmt.Sprintf(", %d entries dropped", s.Dropped)
+		text += fmt.Sprintf(", %s dropped", messages.Plural(s.Dropped, "entry"))
 	}
 	if s.TLS > 0 {
 		text += fmt.Sprintf(", %d TLS connections not recorded", s.TLS)
@@ -233,7 +234,7 @@ func recordStatus(s record.Status) string {
 func unservedClients(s record.Status) (text string) {
 	add := func(f record.Failures, what string) {
 		if f.Count > 0 {
-			text += fmt.Sprintf("; %d connections %s", f.Count, what)
+			text += fmt.Sprintf("; %s %s", messages.Plural(f.Count, "connection"), what)
 		}
 	}
 	add(s.Refused, "refused by the server (check maxClientCnxns)")
@@ -289,6 +290,6 @@ func followRecording(ctx context.Context, proxy *record.Proxy, done <-chan struc
 		if stopped {
 			return s
 		}
-		progress.Show("recorded %s; %d connections open%s", recordStatus(s), s.Connections, unservedClients(s))
+		progress.Show("recorded %s; %s open%s", recordStatus(s), messages.Plural(s.Connections, "connection"), unservedClients(s))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/internal/commit"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // values returns the figures of a measure for a subject, by round.
@@ -214,8 +215,8 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 // Lead says, a line each, when and where this was measured, what the subjects
 // are, what the disk takes, and what went otherwise than planned.
 func (c *Comparison) Lead() []string {
-	lines := []string{fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s; %d rounds", c.Began, c.Machine.Processors, c.Machine.Model,
-		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, c.Rounds)}
+	lines := []string{fmt.Sprintf("%s, %d CPUs (%s), %d MiB, %s %s, %s; %s", c.Began, c.Machine.Processors, c.Machine.Model,
+		c.Machine.MemoryMiB, c.Machine.OS, c.Machine.Kernel, c.Machine.Go, messages.Plural(c.Rounds, "round"))}
 	lines = append(lines, commit.Lines(c.Subjects, c.Versions, c.Commits)...)
 	if c.Warmup != nil {
 		lines = append(lines, "load generator and bare server: commit "+cmp.Or(c.Commit, commit.Unknown), c.Warmup.text())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Report is what happened while servers were killed, or were not.
@@ -58,8 +59,8 @@ func (f *Report) WriteText(w io.Writer) error {
 	if f.Interrupted {
 		ended = " (stopped early)"
 	}
-	fmt.Fprintf(&b, "%d clients performed %s writes in %.1f s%s; outages longer than %.0f ms: %d\n",
-		f.Clients, figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
+	fmt.Fprintf(&b, "%s performed %s writes in %.1f s%s; outages longer than %.0f ms: %d\n",
+		messages.Plural(f.Clients, "client"), figure.Count(float64(f.Writes)), f.Seconds, ended, f.ThresholdMS, len(f.Breaks))
 	for i, k := range f.Breaks {
 		nobody := "other clients could still write"
 		if k.NobodyMS > 0 {
@@ -72,7 +73,7 @@ func (f *Report) WriteText(w io.Writer) error {
 		fmt.Fprintf(&b, "outage %d at %.1f s, %d of %d clients: %s, %s\n", i+1, k.AtSeconds, k.Clients, f.Clients, nobody, all)
 	}
 	for _, m := range f.Messages {
-		fmt.Fprintf(&b, "%d times: %s\n", m.Count, m.Text)
+		fmt.Fprintf(&b, "%s: %s\n", messages.Plural(m.Count, "time"), m.Text)
 	}
 	if i := f.Impact; i != nil {
 		fmt.Fprintf(&b, "surviving servers: %d disconnects, %d failed requests\n", i.Surviving.Disconnects, i.Surviving.FailedRequests)

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Result is what a run measured. Names in JSON carry their unit.
@@ -115,7 +116,7 @@ func (r *Result) Err() error {
 		all = append(all, fmt.Errorf("%s: %d requests or sessions lost%s", r.Scenario, r.Lost, r.cause("lost")))
 	}
 	if r.Refused > 0 && !r.ErrorsAllowed {
-		all = append(all, fmt.Errorf("%s: %d requests refused%s", r.Scenario, r.Refused, r.cause("refused")))
+		all = append(all, fmt.Errorf("%s: %s refused%s", r.Scenario, messages.Plural(r.Refused, "request"), r.cause("refused")))
 	}
 	neverBegan := r.Sessions == 0 && len(r.Failures) > 0
 	mayBeSilent := r.passive || r.Interrupted || r.Scenario == "idle" || r.Workload != "" || neverBegan

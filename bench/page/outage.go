@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/failover"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // OfFailOver shows the outages of a run in which servers were killed.
@@ -72,7 +73,7 @@ func impactSection(f *failover.Report) Section {
 	}
 	text := []string{fmt.Sprintf("Writes in flight per client: %d. Wrong replies: %d.", f.Window, f.Impact.WrongReplies)}
 	for _, m := range f.Messages {
-		text = append(text, fmt.Sprintf("%d times: %s", m.Count, m.Text))
+		text = append(text, fmt.Sprintf("%s: %s", messages.Plural(m.Count, "time"), m.Text))
 	}
 	return Section{
 		Title: "Disconnects and failed requests",

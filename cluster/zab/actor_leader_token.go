@@ -39,7 +39,7 @@ func (a *leaderActor) refuseWithoutToken(ctx actor.Context, m link.Accepted) boo
 		what = "has neither the data directory nor the address of the member with that id"
 	}
 	reason := fmt.Sprintf("server %d %s, and has not proved that it has the join token: give it the same join.token as the members, and "+
-		"upgrade it if it runs an earlier release", id, what)
+		"upgrade it if it runs release 0.1", id, what)
 	engine.Limited(a.env.Runtime).On(&a.log, zerolog.WarnLevel, "join token").Str("remote", m.Remote).Msg("refused a learner: " + reason)
 	ctx.Send(m.Link, link.Close{Reason: reason})
 	return true

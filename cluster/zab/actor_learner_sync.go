@@ -109,7 +109,7 @@ func otherHistory(learner, leader messages.ServerID, zxid messages.Zxid) error {
 }
 
 const otherHistoryRemedy = persistence.OtherHistory + ". If the emptied members are a majority, first create an empty file named " +
-	"initialize in the dataDir of each. The same conflict arises if an earlier release has run a member standalone"
+	"initialize in the dataDir of each. The same conflict arises if release 0.1 has run a member standalone"
 
 // truncate removes what never became history. The tree is built anew from what is left (ZOOKEEPER-2355).
 func (a *learnerActor) truncate(ctx actor.Context, m *messages.Truncate) error {

@@ -34,7 +34,7 @@ func (e *establishment) endIfDigestNeeded(now int64) {
 	}
 	needsNoDigest := func(s *learnerState) bool { return s.credentials == nil || (s.moves != nil && s.moves.InPlace) }
 	if !l.quorum(needsNoDigest) {
-		const reason = "a server that is needed for a quorum has reloaded its data or runs an earlier release, so clients must reconnect"
+		const reason = "a server that is needed for a quorum has reloaded its data or runs release 0.1, so clients must reconnect"
 		l.endTerm(reason, &RoleEnded{Reason: reason, Resumable: false})
 	}
 }

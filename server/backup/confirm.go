@@ -89,7 +89,7 @@ func (s *Service) confirm(ctx context.Context, view *actors.View) error {
 // snapshot.
 func (s *Service) confirmEarlierRelease(ctx context.Context, view *actors.View) error {
 	if s.o.Sync == nil {
-		return unconfirmed("the leader runs an earlier release")
+		return unconfirmed("the leader runs an early 0.1 build")
 	}
 	return s.withConfirmTimeout(ctx, func(ctx context.Context) error {
 		err := s.o.Sync(ctx)

@@ -11,7 +11,7 @@ import (
 
 // ErrNoPut means that the server or its leader does not support Put, because it is ZooKeeper or an earlier Troupe release. Nothing was
 // changed.
-var ErrNoPut = errors.New("the leader cannot set versions and timestamps because it runs an earlier release or is not Troupe: transfer " +
+var ErrNoPut = errors.New("the leader cannot set versions and timestamps because it runs an early 0.1 build or is not Troupe: transfer " +
 	"leadership to a member that runs this release (troupe cli move-leader)")
 
 // Put creates or updates a node with explicit version counters and timestamps, such as those from a backup or another ensemble, and

@@ -263,7 +263,8 @@ func (l *loader) checkListedBootstrap() {
 	c := l.cfg
 	voters := len(c.Ensemble.Membership.Voters())
 	if voters > 0 && c.Join.BootstrapExpect > voters && !l.hasData(c.Data.Dir) {
-		l.fail("bootstrapExpect", fmt.Sprintf("the server.N lines list only %d voters, so no ensemble could start: use %d", voters, voters))
+		l.fail("bootstrapExpect",
+			fmt.Sprintf("the server.N lines list only %s, so no ensemble could start: use %d", messages.Plural(voters, "voter"), voters))
 	}
 }
 

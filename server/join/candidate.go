@@ -141,7 +141,7 @@ func (c *Candidate) enter(ctx context.Context, r Request, address, challenge str
 	a, mismatch := unseal(t, kindAnswer, request.Seal.replyChallenge(), response.Answer, response.Seal)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, finalf("the member at %s runs an earlier release that does not support --join: upgrade all members first", address)
+		return 0, m, finalf("the member at %s runs an early 0.1 build that does not support --join: upgrade all members first", address)
 	case err != nil:
 		return 0, m, err
 	case mismatch != "":
@@ -199,7 +199,7 @@ func exchange(ctx context.Context, calls *members.Calls, t token, own Presence, 
 	p, mismatch := unseal(t, kindPresence, challenge, response.Presence, response.Seal)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return Sighting{Address: address, Final: true, Problem: "runs an earlier release that does not support --join: upgrade all members first"}
+		return Sighting{Address: address, Final: true, Problem: "runs an early 0.1 build that does not support --join: upgrade all members first"}
 	case err != nil:
 		return Sighting{Address: address, Problem: address + ":" + lastPart(err), timedOut: ctx.Err() != nil}
 	case mismatch != "":
@@ -294,7 +294,7 @@ func (c *Candidate) queryAsClient(ctx context.Context, address string, silent Si
 		}
 		s := c.query(ctx, electionAddress(o))
 		if s.Final {
-			s.Problem = fmt.Sprintf("belongs to an ensemble whose server %d runs an earlier release: upgrade all members first", o.ID)
+			s.Problem = fmt.Sprintf("belongs to an ensemble whose server %d runs an early 0.1 build: upgrade all members first", o.ID)
 		}
 		if s.Final || s.wrongToken || isMember(s) {
 			return s

@@ -176,7 +176,7 @@ func (h *Host) toLeader(ctx context.Context, name string, request any, forwarded
 	a, err := members.Ask[Answer](ctx, h.Calls, s.Leader, name, request)
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		return 0, m, finalf("the leader, server %d, runs an earlier release that does not support --join: upgrade all members first", s.Leader)
+		return 0, m, finalf("the leader, server %d, runs an early 0.1 build that does not support --join: upgrade all members first", s.Leader)
 	case err != nil:
 		return 0, m, retryablef("failed to contact the leader: %v", err)
 	case a.Problem != "":

@@ -150,7 +150,7 @@ func (m *Move) step(round []Sighting, now int64) (d moveDecision) {
 	case len(missing) == 0, (enough || m.Ordered) && now-m.began >= moveListenMs:
 		d.start = true
 	default:
-		d.waits = fmt.Sprintf("servers %v respond neither at the hosts in --join nor at their stored addresses, or run an earlier release: "+
+		d.waits = fmt.Sprintf("servers %v respond neither at the hosts in --join nor at their stored addresses, or run release 0.1: "+
 			"start them. If a majority is permanently lost, stop this server and run troupe recover with its data directory", missing)
 	}
 	return d

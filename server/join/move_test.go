@@ -30,7 +30,7 @@ func TestMoveStep(t *testing.T) {
 		"a leader":           {func(s *Sighting) { s.Presence.Leader = 3 }, "enter"},
 		"no response":        {func(s *Sighting) { s.Presence = Presence{} }, "servers [2 3] respond neither"},
 		"another ensemble":   {func(s *Sighting) { s.Presence.Ensemble, s.Presence.Leader = 8, 2 }, "servers [2 3] respond neither"},
-		"an earlier release": {func(s *Sighting) { s.Presence.Place = nil }, "earlier release"},
+		"an earlier release": {func(s *Sighting) { s.Presence.Place = nil }, "release 0.1"},
 		"a lost disk":        {func(s *Sighting) { s.Presence.Excluded = true }, "servers [3] respond neither"},
 		"another token":      {func(s *Sighting) { *s = Sighting{wrongToken: true, Problem: "different join token"} }, "different join token"},
 		"the original":       {func(s *Sighting) { s.Presence.ID = 1 }, "is a copy"},

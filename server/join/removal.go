@@ -95,7 +95,7 @@ func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.Serve
 			return d.ID, s.Members, err
 		}
 		if gone, _ := Leave(s.Members, there, absent, d.ID); gone != 0 && gone != d.ID {
-			return 0, m, finalf("server %d was not removed: the leader runs an earlier release, which would also remove server %d; start or "+
+			return 0, m, finalf("server %d was not removed: the leader runs an early 0.1 build, which would also remove server %d; start or "+
 				"remove the latter server first", d.ID, gone)
 		}
 	}

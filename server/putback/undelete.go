@@ -62,8 +62,8 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 			return u.result, err
 		}
 	}
-	return u.result, fmt.Errorf("%d nodes under %s could not be restored because clients keep changing the subtree; try "+
-		"again", len(u.left), as)
+	return u.result, fmt.Errorf("%s under %s could not be restored because clients keep changing the subtree; try "+
+		"again", messages.Plural(len(u.left), "node"), as)
 }
 
 type undeletion struct {

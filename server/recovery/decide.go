@@ -279,7 +279,7 @@ func (d *decision) majorityObstacle() string {
 func (d *decision) dataObstacle() string {
 	for i := range d.states {
 		if s := &d.states[i]; s.earlier && !s.at.Former {
-			return fmt.Sprintf("Server %d runs an earlier release, which cannot report the state of its data: stop it, and start this release "+
+			return fmt.Sprintf("Server %d runs an early 0.1 build, which cannot report the state of its data: stop it, and start this release "+
 				"with its data",
 				s.ID)
 		}

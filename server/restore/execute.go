@@ -44,7 +44,7 @@ const spareBytes = 64 << 20
 // nodeBytes is the approximate size of a node in a snapshot, excluding its name and data.
 const nodeBytes = 64
 
-var errLongSequences = errors.New("the backup has sequence numbers above 2147483647, which earlier releases cannot load, and not every " +
+var errLongSequences = errors.New("the backup has sequence numbers above 2147483647, which early 0.1 builds cannot load, and not every " +
 	"member is known to run a newer one; upgrade and start all members first")
 
 func (s *Service) leads() bool {

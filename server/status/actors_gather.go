@@ -61,7 +61,7 @@ func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error
 	}
 	switch {
 	case errors.Is(err, members.ErrEarlierRelease):
-		a = UnknownActors(id, fmt.Sprintf("Server %d runs an earlier release, which does not report its actors. Upgrade it to see them.", id))
+		a = UnknownActors(id, fmt.Sprintf("Server %d runs an early 0.1 build, which does not report its actors. Upgrade it to see them.", id))
 		a.Earlier = true
 	case err != nil || a == nil:
 		problem := members.Problem(cmp.Or(err, io.ErrUnexpectedEOF), actorsTimeout)

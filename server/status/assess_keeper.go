@@ -28,7 +28,7 @@ const (
 
 var blockerTexts = map[string]string{
 	blockerNotSeen: "is not known to support them: start it with this release and keeper.compatible=true, or remove it from the ensemble",
-	blockerEarlier: "last ran an earlier release: upgrade it and set keeper.compatible=true",
+	blockerEarlier: "last ran an early 0.1 build: upgrade it and set keeper.compatible=true",
 	blockerNotSet:  "last ran without keeper.compatible=true: set the key and restart that server",
 }
 

@@ -11,7 +11,7 @@ import (
 func TestKeeperFlagsOff(t *testing.T) {
 	for want, features := range map[string]messages.Features{
 		"server 3 is not known to support them":            0,
-		"server 3 last ran an earlier release":             messages.FeatureSeen,
+		"server 3 last ran an early 0.1 build":             messages.FeatureSeen,
 		"server 3 last ran without keeper.compatible=true": messages.FeatureSeen | messages.FeatureKeeperRelease,
 	} {
 		w := newWorld(t, three)

@@ -77,7 +77,7 @@ func (a *assessment) checkMember(m *Member) {
 	switch {
 	case m.Earlier:
 		a.find(EarlierRelease, Note, m.ID, "troupe help rolling-upgrades",
-			"%s runs an earlier release that cannot report its status: upgrade it too", m.name())
+			"%s runs an early 0.1 build that cannot report its status: upgrade it too", m.name())
 	case a.answers[m.ID].Unjoined:
 		a.find(MemberExcluded, Degraded, m.ID, watchCommand, "%s does not vote: it has lost its data, and waits for a leader to admit its new "+
 			"data directory", m.name())
@@ -93,8 +93,8 @@ func (a *assessment) checkMember(m *Member) {
 		a.find(MemberSilent, Degraded, m.ID, inspectCommand(m.ID), "%s does not respond%s", m.name(), because(m.Problem))
 	}
 	if m.LagSeconds != nil && m.State != Away && *m.LagSeconds >= int64(maxLag/time.Second) {
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s is %s (%d transactions) behind the leader", m.name(),
-			spanOfSeconds(*m.LagSeconds), *m.LagZxids)
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s is %s (%s) behind the leader", m.name(),
+			spanOfSeconds(*m.LagSeconds), messages.Plural(*m.LagZxids, "transaction"))
 	}
 	if m.Facts != nil {
 		a.checkState(m)

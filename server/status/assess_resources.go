@@ -142,8 +142,8 @@ func (a *assessment) disks(f *Facts, name string) {
 		case d.FreeBytes < minDiskFree:
 			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
 		case d.FreeInodes < min(minFreeInodes, d.Inodes/10):
-			a.find(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %d inodes left, and each new snapshot or log file needs one",
-				name, d.Path, d.FreeInodes)
+			a.find(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %s left, and each new snapshot or log file needs one",
+				name, d.Path, messages.Plural(d.FreeInodes, "inode"))
 		case hours != nil && *hours <= fullLater:
 			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}

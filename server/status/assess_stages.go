@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // stages adds the findings about each member's stages, and about differences between the members.
@@ -54,8 +55,8 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		a.find(ConsumerFailing, Degraded, m.ID, next, "stage %s on %s cannot process commits and is retrying: fix the cause of its last error%s",
 			s.ID, m.name(), s.skipAdvice())
 	case c.LagSeconds >= int64(maxConsumerLag/time.Second):
-		a.find(ConsumerBehind, Degraded, m.ID, next, "stage %s on %s is %s (%d commits) behind: speed up its receiver, or raise "+
-			"stage.%s.batch", s.ID, m.name(), spanOfSeconds(c.LagSeconds), c.Lag, s.ID)
+		a.find(ConsumerBehind, Degraded, m.ID, next, "stage %s on %s is %s (%s) behind: speed up its receiver, or raise "+
+			"stage.%s.batch", s.ID, m.name(), spanOfSeconds(c.LagSeconds), messages.Plural(c.Lag, "commit"), s.ID)
 	}
 	if c.LastGap != nil {
 		severity, age, expiry := Note, max(a.Time.Sub(*c.LastGap), 0), ""

@@ -49,7 +49,7 @@ func (a *assessment) compareStages(ids []string) {
 	a.compareOrder(all)
 	if len(unknown) > 0 {
 		slices.SortFunc(unknown, func(x, y *Member) int { return cmp.Compare(x.ID, y.ID) })
-		a.find(StagesUnknown, Note, 0, "troupe help rolling-upgrades", "the stages of %s cannot be compared, because an earlier release "+
+		a.find(StagesUnknown, Note, 0, "troupe help rolling-upgrades", "the stages of %s cannot be compared, because an early 0.1 build "+
 			"does not report all of them: finish the upgrade", servers(slices.Compact(unknown)))
 	}
 }

@@ -184,7 +184,7 @@ func TestFindings(t *testing.T) {
 			f.ID, f.ClientAddress = 9, "zk9:2181"
 			w.answers[9] = &Answer{ID: 9, Facts: &f}
 		}, Degraded, "degraded no_member 9", "server 9 (zk9:2181) is not a member"},
-		{"an earlier release", three, func(w *world) { w.earlier(3) }, OK, "note earlier_release 3", "earlier release"},
+		{"an earlier release", three, func(w *world) { w.earlier(3) }, OK, "note earlier_release 3", "early 0.1 build"},
 		{"an earlier release that is gone", three, func(w *world) { w.gone(2); w.earlier(3) }, Degraded,
 			"degraded one_more_loss 0, degraded member_away 2, note earlier_release 3", "one more failure would stop writes"},
 		{"a leader of an earlier release", three, func(w *world) { w.earlier(1) }, OK, "note earlier_release 1", ""},

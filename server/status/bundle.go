@@ -154,7 +154,7 @@ func (b *bundle) member(p part) {
 	}
 	why := members.Problem(p.err, callTimeout)
 	if errors.Is(p.err, members.ErrEarlierRelease) {
-		why = "it runs an earlier release that does not support bundles"
+		why = "it runs an early 0.1 build that does not support bundles"
 	}
 	b.add(dir+"MISSING.txt", "some files are missing: "+why, []byte(why+"\n"))
 }

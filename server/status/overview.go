@@ -76,7 +76,7 @@ var publicTexts = map[string]string{
 	"session_memory_low":       "it is running out of memory for sessions",
 	"session_memory_full":      "it refuses new sessions for lack of memory",
 	"watcher_disconnected":     "it has disconnected a client with too many watches",
-	lacksUsers:                 "it runs an earlier release",
+	lacksUsers:                 "it runs release 0.1",
 
 	NotServing:       "it is not serving clients",
 	LeaderSilent:     "it is the leader and does not respond to the queried server, but other members still follow it",
@@ -94,7 +94,7 @@ var publicTexts = map[string]string{
 	DigestMismatch:   "it has different data and serves no clients",
 	SecondLeader:     "it was removed by a recovery but still serves clients",
 	PeerRefused:      "it is refused by another member",
-	EarlierRelease:   "it runs an earlier release",
+	EarlierRelease:   "it runs an early 0.1 build",
 	LogFull:          "it has a full disk and accepts no writes",
 	DiskLow:          "it is low on disk space",
 	DiskFillsUp:      "it is running out of disk space",

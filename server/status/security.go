@@ -117,8 +117,8 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 			// The call and stored users were introduced in the same release.
 			if errors.Is(err, members.ErrEarlierRelease) && c.env.Auth.StoredUsers().Table() != nil {
 				answer.Facts.findings = append(answer.Facts.findings, feature.Finding{
-					Code: lacksUsers, Next: "troupe help upgrading-from-0.1",
-					Text: "stored users cannot log in, because this member runs an earlier release: upgrade it",
+					Code: lacksUsers, Next: "troupe help upgrading",
+					Text: "stored users cannot log in, because this member runs release 0.1: upgrade it",
 				})
 			}
 			if err == nil && r.Security != nil {
@@ -153,8 +153,8 @@ func (a *assessment) security() {
 	revokes := slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.revokes })
 	for _, m := range known {
 		if revokes && m.Facts.Security.shared == nil {
-			a.find(crlIgnored, Note, m.ID, "troupe help tls", "%s accepts revoked certificates, because it runs an earlier release, which "+
-				"ignores the CRLs in truststores: upgrade it", m.name())
+			a.find(crlIgnored, Note, m.ID, "troupe help tls", "%s accepts revoked certificates, because it runs release 0.2 or earlier, "+
+				"which ignores the CRLs in truststores: upgrade it", m.name())
 		}
 	}
 	a.compareSecurity(compared)

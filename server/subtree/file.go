@@ -117,7 +117,7 @@ func (f *File) check(ctx context.Context) error {
 	case !headed:
 		return f.fail(0, fmt.Errorf(`not an export: the first line must be {"format":%q}`, format))
 	case !ended:
-		return f.fail(0, fmt.Errorf(`%w. If these %d nodes are all, add the line {"nodes":%d}`, ErrCutShort, f.Count, f.Count))
+		return f.fail(0, fmt.Errorf(`%w. If no node is missing, add the line {"nodes":%d}`, ErrCutShort, f.Count))
 	case first != 0 && missing == "", f.Count == 0:
 		return f.fail(first, fmt.Errorf(`path: the exported node itself is missing: add a line {"path":%q}`, topPath))
 	case first != 0:
@@ -144,7 +144,7 @@ func (f *File) sort(ctx context.Context) error {
 // fails if lines were added or removed by hand. It is needed only before deleting nodes that are not in the file.
 func (f *File) Whole() error {
 	if f.Denied > 0 {
-		return f.fail(0, fmt.Errorf("%w: %d nodes and their descendants are missing", ErrPart, f.Denied))
+		return f.fail(0, fmt.Errorf("%w: it lacks %s, with descendants", ErrPart, messages.Plural(f.Denied, "node")))
 	}
 	if f.Says == f.Count {
 		return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Heading returns the column names for [Step.Row].
@@ -73,8 +74,8 @@ func (r *Report) Page() *page.Page {
 	}
 	if len(r.Steps) > 0 {
 		first := r.Steps[0].Result
-		p.Lead = append(p.Lead, fmt.Sprintf("%s: %d connections to %s, steps of %.1f s from %s",
-			first.Scenario, first.Sessions, strings.Join(first.Servers, ", "), first.Seconds, first.Began))
+		p.Lead = append(p.Lead, fmt.Sprintf("%s: %s to %s, steps of %.1f s from %s",
+			first.Scenario, messages.Plural(first.Sessions, "connection"), strings.Join(first.Servers, ", "), first.Seconds, first.Began))
 	}
 	p.Sections = []page.Section{{Title: "Chart", Drawings: []chart.Drawing{r.chart()}}, {Title: "Steps", Tables: []page.Table{table}}}
 	return p

@@ -55,7 +55,7 @@ func Files(files []File) ([]*load.Result, error) {
 		}
 		_ = m.Judge() // The failures are also in the result.
 		if slices.ContainsFunc(parts, saved.ThresholdsUnknown) {
-			m.MergeNotes = append(m.MergeNotes, "warning: a file comes from an earlier release, which does not record whether the workload met "+
+			m.MergeNotes = append(m.MergeNotes, "warning: a file comes from release 0.1, which does not record whether the workload met "+
 				"its thresholds; check the exit code of each generator")
 			if m.Verdict == load.VerdictPassed {
 				m.Verdict = ""
@@ -137,7 +137,7 @@ func combine(parts []*load.Result) *load.Result {
 		note("the generators used different windows; the largest is shown")
 	}
 	if slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Definition != m.Definition }) {
-		note("warning: a file comes from an earlier release, which does not record the whole load; check that the loads were the same")
+		note("warning: a file comes from release 0.1, which does not record the whole load; check that the loads were the same")
 	}
 	m.Series = mergeSeries(parts, total)
 	addUsage(m, parts)

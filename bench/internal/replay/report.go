@@ -84,13 +84,14 @@ func (r *Report) Text() string {
 		}
 	}
 	s := &r.Replay
-	line(true, "the recording has %d requests in %.1f s; nodes that existed before it: %d", s.Requests, s.Seconds, s.InitialNodes)
+	line(true, "the recording has %s in %.1f s; nodes that existed before it: %d", messages.Plural(s.Requests, "request"), s.Seconds,
+		s.InitialNodes)
 	line(s.Adjustments > 0, "writes added for changes that the proxy did not see (other clients, containers, TTLs): %d", s.Adjustments)
 	line(s.Expired > 0, "sessions that expired in the recording and were closed instead: %d", s.Expired)
 	for _, reason := range slices.Sorted(maps.Keys(s.Skipped)) {
 		line(true, "skipped %d: %s", s.Skipped[reason], reason)
 	}
-	line(true, "checked %d replies and %d watch events; differences: %d", r.checked, s.Events, r.Wrong)
+	line(true, "checked %s and %s; differences: %d", messages.Plural(r.checked, "reply"), messages.Plural(s.Events, "watch event"), r.Wrong)
 	return b.String()
 }
 
@@ -103,7 +104,7 @@ func (r *Report) failures() (err error) {
 	}
 	fail(r.Wrong > 0, "%d results differ from the recording; later differences may follow from the first", r.Wrong)
 	refused, codes := itemize(r.Replay.Refusals)
-	fail(refused > 0, "the server refused %d requests: %s", refused, codes)
+	fail(refused > 0, "the server refused %s: %s", messages.Plural(refused, "request"), codes)
 	skipped, reasons := itemize(r.Replay.Skipped)
 	fail(2*skipped > r.Replay.Requests, "most requests were skipped (%d of %d): %s", skipped, r.Replay.Requests, reasons)
 	fail(r.Replay.Dropped > r.Replay.Requests, "the recorder dropped most entries (%d, with %d requests left)", r.Replay.Dropped,
@@ -119,7 +120,7 @@ func itemize(counts map[string]int64) (sum int64, list string) {
 	})
 	for i, name := range names {
 		sum += counts[name]
-		names[i] = fmt.Sprintf("%d times %s", counts[name], name)
+		names[i] = fmt.Sprintf("%s %s", messages.Plural(counts[name], "time"), name)
 	}
 	return sum, strings.Join(names, "; ")
 }
@@ -134,7 +135,7 @@ func (t *tally) addWarnings(r *Report) {
 	s := &r.Replay
 	skipped, _ := itemize(s.Skipped)
 	warn(skipped > 0, "%d of %d recorded requests cannot be replayed and were skipped", skipped, s.Requests)
-	warn(s.Dropped > 0, "the recording lacks %d entries, because the recorder could not write fast enough", s.Dropped)
+	warn(s.Dropped > 0, "the recording lacks %s, because the recorder could not write fast enough", messages.Plural(s.Dropped, "entry"))
 	warn(s.Truncated, "the recording is truncated and has no end mark: it was cut, or the recorder was killed, failed or is still running")
 	warn(s.LagSeconds >= 1, "requests were sent up to %.1f s late; the server or this machine did not keep up with --speed", s.LagSeconds)
 	warn(s.WaitSeconds >= 1, "the longest wait for the server was %.1f s, for %s", s.WaitSeconds, t.waitedFor)

@@ -257,7 +257,7 @@ func TestEveryFailureIsInTheResults(t *testing.T) {
 		"phase u: lost":      {oneClient + "phases: [" + measured + ", " + unmeasured + "]", inTurn(messages.OpSetData, loseReply)},
 		"before phase p":     {tenSets, inTurn(messages.OpSync, refuse)},
 		"on-error: continue": {tenSets, inTurn(messages.OpSetData, loseRequest)},
-		"1 requests refused": {tenSets, inTurn(messages.OpSetData, refuse)},
+		"1 request refused":  {tenSets, inTurn(messages.OpSetData, refuse)},
 		"jute.maxbuffer":     {strings.Replace(tenSets, "[set]", "[{op: set, size: 2MB}]", 1), inTurn(messages.OpSetData)},
 		"threshold not met":  {carryOn + tenSets + "thresholds: [{error-rate: 5%}]", inTurn(messages.OpSetData, refuse)},
 		"every get failed": {

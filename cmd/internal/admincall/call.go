@@ -38,7 +38,7 @@ func Do(ctx context.Context, o adminport.Options, r Request) (*http.Response, er
 		if e := (*adminport.Error)(nil); !errors.As(err, &e) || e.Status != http.StatusNotFound {
 			return response, err
 		}
-		unsupported := fmt.Errorf("%s does not support %s: if it runs an earlier release, upgrade it or name an upgraded member", port, r.Feature)
+		unsupported := fmt.Errorf("%s does not support %s: if it runs 0.2 or earlier, upgrade it or name an upgraded member", port, r.Feature)
 		servers, _, err := client.ParseServers(o.Servers)
 		i := slices.Index(servers, port.String())
 		if err != nil || i < 0 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 )
 
@@ -166,7 +167,7 @@ func (e *ensemble) draw() {
 
 // introduce tells, once all serve, what a newcomer needs to know.
 func (e *ensemble) introduce() {
-	fmt.Fprintf(e.out, "\n  Troupe %s, an ensemble of %d servers on this machine\n\n", server.Version, len(e.processes))
+	fmt.Fprintf(e.out, "\n  Troupe %s, an ensemble of %s on this machine\n\n", server.Version, messages.Plural(len(e.processes), "server"))
 	fmt.Fprintf(e.out, "  clients  %s\n", e.layout.connectString())
 	fmt.Fprintf(e.out, "  data     %s (includes each server's log)\n", e.layout.Folder)
 	fmt.Fprintf(e.out, "  connect  troupe cli --server %s    (or zkCli, Curator, Kazoo …)\n", e.layout.connectString())

@@ -219,7 +219,7 @@ func send(cmd *cobra.Command, f *operate.Flags, c *change, done string) error {
 	}
 	r, err := request(cmd, f, http.MethodPost, body)
 	if c.KeepAlive && errors.As(err, new(operate.UsageError)) {
-		return fmt.Errorf("%w (a server of an earlier release rejects --keep-alive, and always sends these replies)", err)
+		return fmt.Errorf("%w (a server of release 0.2 rejects --keep-alive, and always sends these replies)", err)
 	}
 	if err != nil {
 		return err

@@ -50,9 +50,9 @@ func notStarted(err error) bool {
 // explainRejection adds the remedy if a member of an earlier release has rejected a backup's name or --keep-users.
 func explainRejection(err error) error {
 	if rejection := (*adminport.Error)(nil); errors.As(err, &rejection) && strings.Contains(rejection.Text, `no parameter "name"`) {
-		return fmt.Errorf("%w; this member runs an earlier release: use an upgraded member, or copy the file to this machine", err)
+		return fmt.Errorf("%w; this member runs release 0.1: use an upgraded member, or copy the file to this machine", err)
 	} else if rejection != nil && strings.Contains(rejection.Text, `no parameter "keep_users"`) {
-		return fmt.Errorf("%w; this member runs an earlier release, which lacks --keep-users: use an upgraded member", err)
+		return fmt.Errorf("%w; this member runs release 0.2 or earlier, which lacks --keep-users: use an upgraded member", err)
 	}
 	return err
 }

@@ -20,17 +20,18 @@ func writePlan(w io.Writer, plan *restore.Report) {
 		if !b.Time.IsZero() {
 			fmt.Fprintf(w, ", %s", localTime(b.Time))
 		}
-		fmt.Fprintf(w, ": %d nodes; %d ephemeral nodes are omitted\n", b.Nodes, b.Ephemerals)
+		fmt.Fprintf(w, ": %s, without %s\n", messages.Plural(b.Nodes, "node"), messages.Plural(b.Ephemerals, "ephemeral node"))
 	}
 	c := plan.Changes
 	if c == nil {
 		return
 	}
 	if len(c.Subtrees) == 0 {
-		fmt.Fprintf(w, "nothing to add, change or delete: the data already matches; %d sessions would expire\n", c.Sessions)
+		fmt.Fprintf(w, "nothing to add, change or delete: the data already matches; %s would expire\n", messages.Plural(c.Sessions, "session"))
 		return
 	}
-	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; %d sessions expire\n", c.Added, c.Changed, c.Deleted, c.Sessions)
+	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; %s to expire\n", c.Added, c.Changed, c.Deleted,
+		messages.Plural(c.Sessions, "session"))
 	writeMetadataOnly(w, int64(c.Changed), c.Details)
 	if c.UsersDiffer {
 		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
@@ -65,7 +66,7 @@ func writeMetadataOnly(w io.Writer, changed int64, d *preview.Details) {
 // of nodes are printed only with --diff, even in JSON.
 func (r *restoreRun) printDryRun(result any, d *preview.Details, total int64, summary func(io.Writer)) error {
 	if d == nil && r.flags.diff {
-		fmt.Fprintln(r.cmd.ErrOrStderr(), "warning: --diff is not available, because a server runs an earlier release")
+		fmt.Fprintln(r.cmd.ErrOrStderr(), "warning: --diff is not available, because a server runs an early 0.1 build")
 	} else if d != nil && !r.flags.diff {
 		*d = preview.Details{MetadataOnly: d.MetadataOnly}
 	}
@@ -96,7 +97,7 @@ func writeDiff(w io.Writer, d *preview.Details, total int64) {
 		}
 	}
 	if unlisted > 0 {
-		fmt.Fprintf(w, "and %d more nodes; --path limits the comparison to a subtree\n", unlisted)
+		fmt.Fprintf(w, "and %s; --path limits the comparison to a subtree\n", messages.Plural(unlisted, "more node"))
 	}
 }
 

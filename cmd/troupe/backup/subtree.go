@@ -73,16 +73,15 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 }
 
 func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
-	verb := "were"
+	verb := "added"
 	if s.DryRun {
-		verb = "would be"
+		verb = "would be added"
 	}
-	fmt.Fprintf(w, "Under %s, %d nodes %s added, %d changed and %d "+
-		"deleted.\n", messages.Printable(s.Path), s.Added, verb, s.Changed, s.Deleted)
+	fmt.Fprintf(w, "Under %s, %s %s, %d changed and %d deleted.\n",
+		messages.Printable(s.Path), operate.Count(s.Added, "node"), verb, s.Changed, s.Deleted)
 	writeMetadataOnly(w, s.Changed, s.Details)
 	if s.Kept > 0 {
-		fmt.Fprintf(w, "%d nodes that are not in the backup are kept, because they are ephemeral nodes or ancestors of ephemeral "+
-			"nodes.\n", s.Kept)
+		fmt.Fprintf(w, "Ephemeral nodes and their ancestors are kept although they are not in the backup: %d.\n", s.Kept)
 	}
 	for _, part := range s.Subtrees {
 		if part.Added+part.Changed+part.Deleted > 0 {

@@ -1,12 +1,6 @@
 package operate
 
-import (
-	"fmt"
+import "github.com/troupekeeper/troupe/messages"
 
-	"github.com/dustin/go-humanize/english"
-)
-
-// Count formats a count with an English noun, such as "1 node" or "2 nodes". name is the singular form.
-func Count[N int | int64](n N, name string) string {
-	return fmt.Sprintf("%d %s", n, english.PluralWord(int(n), name, ""))
-}
+// Count is messages.Plural. name is the singular form.
+func Count[N int | int64](n N, name string) string { return messages.Plural(n, name) }

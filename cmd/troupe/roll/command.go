@@ -141,7 +141,7 @@ func printPlan(w io.Writer, cmd *cobra.Command, plan *probes.Plan) {
 // version returns the release and commit that a member reports.
 func version(m probes.Planned) string {
 	if m.EarlierRelease {
-		return "an earlier release"
+		return "an early 0.1 build"
 	}
 	return strings.TrimSpace(m.Release + " " + m.Commit)
 }

@@ -233,7 +233,7 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 		case unreachable(now):
 			return errors.New(now.NotReady)
 		case now.StartedMs == 0 && before.StartedMs == 0:
-			return errors.New("it still runs an earlier release, which does not report whether it has restarted")
+			return errors.New("it still runs an early 0.1 build, which does not report whether it has restarted")
 		case now.StartedMs == before.StartedMs,
 			before.StartedMs == 0 && now.UptimeMs > r.now().Sub(begun).Milliseconds(): // the member was unreachable, but did not restart
 			return errors.New("it has not restarted")

@@ -67,7 +67,7 @@ func (c *command) fetchActors(ctx context.Context, member string) (*status.Actor
 	err = port.Get(ctx, "/actors", url.Values{"member": {cmp.Or(member, "self")}}, a)
 	var response *adminport.Error
 	if errors.As(err, &response) && response.Status == http.StatusNotFound {
-		a = status.UnknownActors(0, fmt.Sprintf("The server at %s runs an earlier release, which does not report actors. "+
+		a = status.UnknownActors(0, fmt.Sprintf("The server at %s runs an early 0.1 build, which does not report actors. "+
 			"Upgrade it, or select an upgraded member with --server.", response.Port))
 		a.Earlier, err = true, nil
 	}

@@ -38,7 +38,7 @@ func TestActorsOfAnEarlierRelease(t *testing.T) {
 	}))
 	defer earlier.Close()
 	r := cmdtest.Run(t, New(), "--admin", earlier.URL, "--actors", "--json")
-	if r.Code != 1 || !strings.Contains(r.Stdout, `"earlier": true`) || !strings.Contains(r.Stdout, "runs an earlier release") {
+	if r.Code != 1 || !strings.Contains(r.Stdout, `"earlier": true`) || !strings.Contains(r.Stdout, "runs an early 0.1 build") {
 		t.Error(r)
 	}
 }

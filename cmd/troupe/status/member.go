@@ -133,12 +133,14 @@ func details(r *status.Report, m *status.Member) (rows [][2]string) {
 	}
 	add("up", "%s, %s for %s", seconds(f.UptimeSeconds), f.State, seconds(f.StateSeconds))
 	add("zxid", "%s", f.Zxid)
-	add("data", "%d znodes, %s; %d ephemerals, %d sessions", f.Znodes, messages.FormatSize(f.DataBytes), f.Ephemerals, f.Sessions)
-	watches := "?"
+	add("data", "%s, %s; %s, %s", operate.Count(f.Znodes, "znode"), messages.FormatSize(f.DataBytes),
+		operate.Count(f.Ephemerals, "ephemeral"), operate.Count(f.Sessions, "session"))
+	watches := "? watches"
 	if f.Watches != nil {
-		watches = fmt.Sprint(*f.Watches)
+		watches = operate.Count(*f.Watches, "watch")
 	}
-	add("clients", "%d connections, %s watches, %d outstanding requests", f.Connections, watches, f.OutstandingRequests)
+	add("clients", "%s, %s, %s", operate.Count(f.Connections, "connection"), watches,
+		operate.Count(f.OutstandingRequests, "outstanding request"))
 	writes, reads := f.Load.Writes, f.Load.Reads
 	add("load", "%s · %s", rate("writes", writes.PerSecond, writes.P99Millis), rate("reads", reads.PerSecond, reads.P99Millis))
 	for _, d := range f.Disks {

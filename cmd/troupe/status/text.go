@@ -99,13 +99,13 @@ func behind(r *status.Report, m status.Member) string {
 	case m.LagZxids == nil || m.ID == r.Leader && m.ID != 0:
 		return "-"
 	case m.State == status.Away:
-		return fmt.Sprintf("%d writes", *m.LagZxids)
+		return messages.Plural(*m.LagZxids, "write")
 	case *m.LagSeconds == 0 && m.State == status.Looking: // the leader may never have learned its position
 		return "-"
 	case *m.LagSeconds == 0:
 		return "in sync"
 	}
-	return fmt.Sprintf("%s, %d writes", status.Span(time.Duration(*m.LagSeconds)*time.Second), *m.LagZxids)
+	return fmt.Sprintf("%s, %s", status.Span(time.Duration(*m.LagSeconds)*time.Second), messages.Plural(*m.LagZxids, "write"))
 }
 
 func orDash(text string) string {

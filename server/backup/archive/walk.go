@@ -178,7 +178,8 @@ const timeLayout = time.DateTime + " MST"
 func (w *walker) tooOld(what string) error {
 	others := ""
 	if n := w.line.Foreign; n > 0 {
-		others = fmt.Sprintf("; %d backups in %s are not part of this ensemble's history, and can be restored only by name", n, w.place.Backups)
+		others = fmt.Sprintf("; %s in %s, outside this ensemble's history, can be restored only by name", messages.Plural(n, "backup"),
+			w.place.Backups)
 	}
 	if len(w.line.Bases) == 0 {
 		return errors.New("there is no backup and no snapshot" + others)

@@ -107,7 +107,7 @@ func (s service) forward(ctx context.Context, q request) (result, error) {
 	defer cancel()
 	answer, err := members.Ask[result](ctx, s.env.Members, leader, skipCall, q)
 	if errors.Is(err, members.ErrEarlierRelease) {
-		return result{Refused: "the leader runs an earlier release: upgrade it, or use `troupe cli move-leader`"}, nil
+		return result{Refused: "the leader runs release 0.1: upgrade it, or use `troupe cli move-leader`"}, nil
 	}
 	return answer, err
 }

@@ -108,7 +108,7 @@ func (s *store) write(ctx context.Context, address string, c *change) error {
 		return refusal{errors.New("this server follows ZooKeeper, which cannot store limits: they are available after `troupe takeover`")}
 	}
 	if errors.Is(err, messages.ErrInvalidACL) {
-		return refusal{errors.New("the leader runs an earlier release and cannot store limits: upgrade it, or move the leadership")}
+		return refusal{errors.New("the leader runs release 0.1 and cannot store limits: upgrade it, or move the leadership")}
 	}
 	return err
 }
@@ -138,7 +138,7 @@ func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
 	for _, a := range answers {
 		switch {
 		case errors.Is(a.Err, members.ErrEarlierRelease):
-			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d runs an earlier release and does not enforce limits: upgrade it", a.ID))
+			r.Warnings = append(r.Warnings, fmt.Sprintf("server %d runs release 0.1 and does not enforce limits: upgrade it", a.ID))
 		case errors.Is(a.Err, context.DeadlineExceeded):
 			r.Warnings = append(r.Warnings,
 				fmt.Sprintf("server %d has not confirmed the limits within %v, and applies them when it is in sync", a.ID, memberTimeout))

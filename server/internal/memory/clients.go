@@ -70,7 +70,7 @@ func (p pressure) finding() feature.Finding {
 			p.plural, used, limit, p.plural, state)
 		return f
 	}
-	holds, refused := fmt.Sprintf("the address %s has opened %d sessions", h.Address, h.Count), "its new "+p.plural
+	holds, refused := "the address "+h.Address+" has opened "+messages.Plural(h.Count, "session"), "its new "+p.plural
 	switch {
 	case h.Session != 0:
 		holds = fmt.Sprintf("the client %s (session %v) has watches on %d paths", h.Address, h.Session, h.Count)

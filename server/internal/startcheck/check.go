@@ -159,7 +159,7 @@ func (c Command) checkEarlierRelease(ctx context.Context, info *debug.BuildInfo)
 	case err != nil || r.code != exitUsage:
 		return err
 	case !slices.Contains(c.Translated, "serve"):
-		return fmt.Errorf("%s is an earlier release that needs the argument serve; restart the server with that argument, "+
+		return fmt.Errorf("%s is an early 0.1 build that needs the argument serve; restart the server with that argument, "+
 			"manually or with troupe roll --hook", c.Path)
 	case info.Path != module+"/cmd/troupe":
 		return fmt.Errorf("%s does not have the subcommand serve, which started this server; rebuild it with cmd.Main", c.Path)

@@ -287,5 +287,5 @@ func whyNotInSync(m *takeover.Member, followed *takeover.Following) string {
 	case f.Leader != followed.Leader:
 		return "follows " + f.Leader
 	}
-	return fmt.Sprintf("is %d transactions behind", f.Behind)
+	return fmt.Sprintf("is %s behind", messages.Plural(f.Behind, "transaction"))
 }

@@ -208,7 +208,7 @@ func (env *Env) printUsage(d *duJSON, exact bool) {
 		}
 		return "+" + size(n)
 	}
-	env.printf("%s: %s in %d nodes", messages.OneLine(d.Path), size(d.Bytes), d.Nodes)
+	env.printf("%s: %s in %s", messages.OneLine(d.Path), size(d.Bytes), operate.Count(d.Nodes, "node"))
 	if d.Grown != nil {
 		env.printf(", %s and %s nodes since the backup", grown(d.Grown.Bytes), signed(d.Grown.Nodes))
 	}

@@ -178,7 +178,8 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 	}
 	env.warnMissing(l.Missing)
 	return env.Show(l, func() {
-		env.printf("%d sessions, %d connections, %d sessions without a client\n", l.Sessions, l.Connections, l.Gone)
+		env.printf("%s, %s, %s without a client\n", messages.Plural(l.Sessions, "session"), messages.Plural(l.Connections, "connection"),
+			messages.Plural(l.Gone, "session"))
 		_ = env.printTable(l)
 		if l.Matching > len(l.Clients) && len(l.Groups) == 0 {
 			env.printf("showing the first %d of %d\n", len(l.Clients), l.Matching)

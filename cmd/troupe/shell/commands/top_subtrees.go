@@ -65,7 +65,7 @@ func (env *Env) topSubtrees(ctx context.Context, a Arguments, query url.Values) 
 		var l subtreesJSON
 		err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.Subtrees)
 		if err != nil && strings.HasPrefix(err.Error(), `cannot group clients by "path"`) {
-			return errors.New("the server runs an earlier release, which cannot group by path: connect to an upgraded member")
+			return errors.New("the server runs release 0.1, which cannot group by path: connect to an upgraded member")
 		}
 		if err != nil {
 			return err

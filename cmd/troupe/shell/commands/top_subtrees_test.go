@@ -32,7 +32,7 @@ func TestTopByPath(t *testing.T) {
 			t.Errorf("the output lacks %q:\n%s", want, h.out.String())
 		}
 	}
-	h.expect("top -group path", "runs an earlier release")
+	h.expect("top -group path", "runs release 0.1")
 	h.expect("top -depth 1", "require -group path")
 	h.expect("top /x", "require -group path")
 	h.expect("top -group path -depth 0", "expected a positive integer")

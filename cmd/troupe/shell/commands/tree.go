@@ -127,9 +127,10 @@ func runTree(ctx context.Context, env *Env, a Arguments) error {
 
 func (d *drawing) sum() string {
 	if d.hidden == 0 {
-		return fmt.Sprintf("%d nodes", d.nodes)
+		return messages.Plural(d.nodes, "node")
 	}
-	return fmt.Sprintf("%d nodes; %s more and their descendants are hidden (raise -n to show them)", d.nodes, grouped(d.hidden))
+	return fmt.Sprintf("%s; %s more and their descendants are hidden (raise -n to show them)", messages.Plural(d.nodes, "node"),
+		grouped(d.hidden))
 }
 
 func (d *drawing) draw(root string) error {

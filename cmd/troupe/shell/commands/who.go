@@ -127,7 +127,7 @@ func (env *Env) printLine(l lineJSON) {
 		if !l.Whole {
 			part = " (based on a sample)"
 		}
-		env.printf("%s is a queue of %d elements; the oldest was added %s ago%s\n", path, l.Length, sinceMs(l.OldestMs), part)
+		env.printf("%s is a queue of %s; the oldest was added %s ago%s\n", path, messages.Plural(l.Length, "element"), sinceMs(l.OldestMs), part)
 		return
 	}
 	env.printf("%s: %s, %d in line\n", path, l.Recipe, l.Length)
@@ -163,7 +163,8 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 	return env.Show(s, func() {
 		env.printf("session %v: %s\n", s.Client.Session, clientText(&s.Client))
 		if s.State == clients.Connected {
-			env.printf("connected for %s to server %d, %d requests, last %s\n", sinceMs(s.ConnectedMs), s.Member, s.Requests, s.LastOp)
+			env.printf("connected for %s to server %d, %s, last %s\n", sinceMs(s.ConnectedMs), s.Member, messages.Plural(s.Requests, "request"),
+				s.LastOp)
 		}
 		env.printf("expires in %s without a heartbeat from its client\n", leftText(&s.Client))
 		env.printf("ephemeral nodes: %d\n", s.Ephemerals)
@@ -187,7 +188,7 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 	env.warnMissing(l.Missing)
 	env.warnHidden("ephemeral nodes", l.Hidden)
 	if env.Output.ForPeople() {
-		env.printf("ending session %s deletes %d ephemeral nodes\n", id, l.Ephemerals)
+		env.printf("ending session %s deletes %s\n", id, messages.Plural(l.Ephemerals, "ephemeral node"))
 		for _, path := range l.Paths {
 			env.printf("  %s\n", messages.Printable(path))
 		}
@@ -199,7 +200,7 @@ func (env *Env) endSession(ctx context.Context, server admin, id string) error {
 			env.printf("the %s %s passes to %s\n", p.Recipe, messages.Printable(p.Path), next)
 		}
 	}
-	doing := fmt.Sprintf("end session %s with its %d ephemeral nodes", id, l.Ephemerals)
+	doing := fmt.Sprintf("end session %s with its %s", id, messages.Plural(l.Ephemerals, "ephemeral node"))
 	if err := env.Consent(Change{Doing: doing, Nodes: max(l.Ephemerals, 1), Deletes: true, Forced: true}); err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func TestWho(t *testing.T) {
 		t.Errorf("the line:\n%s", got)
 	}
 	h.expect("who /lock -end", "error: Nothing was changed")
-	if !strings.Contains(h.out.String(), "passes to session 0x18") || question != "End session 0x17 with its 1 ephemeral nodes? (y/N) " {
+	if !strings.Contains(h.out.String(), "passes to session 0x18") || question != "End session 0x17 with its 1 ephemeral node? (y/N) " {
 		t.Errorf("%s%s", h.out.String(), question)
 	}
 	if ended := slices.ContainsFunc(asked, func(a string) bool { return strings.HasPrefix(a, "POST") }); ended {
@@ -89,7 +89,7 @@ func TestTop(t *testing.T) {
 	defer server.Close()
 	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Columns: 80}
-	h.expect("who", "3 sessions, 1 connections, 2 sessions without a client")
+	h.expect("who", "3 sessions, 1 connection, 2 sessions without a client")
 	if got := h.out.String(); !strings.Contains(got, "0x1a294e36de90015  10.0.0.7:36590 ") || !strings.Contains(got, "the first 1 of 3") {
 		t.Errorf("printed:\n%s", got)
 	}

@@ -90,7 +90,7 @@ export function roleOf(member) {
     return { role: phases[phase] ?? phase, more: leader, good: phase === "following" };
   }
   if (facts) return { role, more: `for ${span(facts.state_seconds * 1000)}`, good: facts.serving && state !== "read-only" };
-  if (member.earlier_release) return { role, more: "running an older release", good: true };
+  if (member.earlier_release) return { role, more: "running an early 0.1 build", good: true };
   const since = state === "away" && away ? `unreachable for ${span(away * 1000)}` : state === "away" ? "unreachable" : "not responding";
   return { role: since, more: member.problem, good: false };
 }
