@@ -73,7 +73,7 @@ func TestBootstrapExpect(t *testing.T) {
 func TestWrongJoin(t *testing.T) {
 	for text, want := range map[string]string{
 		"join=zk1\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1":          "already lists the members",
-		"bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "list only 2 voters",
+		"bootstrapExpect=3\nserver.1=a:1:2\nserver.2=b:1:2\ninitLimit=5\nsyncLimit=2\nmyid=1": "could start: use 2",
 		"bootstrapExpect=3":               "add --join or server.N lines",
 		"join=zk1\nbootstrapExpect=-1":    "bootstrapExpect",
 		"join=zk1:x":                      `invalid port "x"`,

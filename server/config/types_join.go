@@ -263,8 +263,7 @@ func (l *loader) checkListedBootstrap() {
 	c := l.cfg
 	voters := len(c.Ensemble.Membership.Voters())
 	if voters > 0 && c.Join.BootstrapExpect > voters && !l.hasData(c.Data.Dir) {
-		l.fail("bootstrapExpect",
-			fmt.Sprintf("the server.N lines list only %s, so no ensemble could start: use %d", messages.Plural(voters, "voter"), voters))
+		l.fail("bootstrapExpect", fmt.Sprintf("the server.N lines list too few voters, so no ensemble could start: use %d", voters))
 	}
 }
 

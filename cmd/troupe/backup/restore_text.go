@@ -30,8 +30,7 @@ func writePlan(w io.Writer, plan *restore.Report) {
 		fmt.Fprintf(w, "nothing to add, change or delete: the data already matches; %s would expire\n", messages.Plural(c.Sessions, "session"))
 		return
 	}
-	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; %s to expire\n", c.Added, c.Changed, c.Deleted,
-		messages.Plural(c.Sessions, "session"))
+	fmt.Fprintf(w, "nodes: %d added, %d changed, %d deleted; sessions that expire: %d\n", c.Added, c.Changed, c.Deleted, c.Sessions)
 	writeMetadataOnly(w, int64(c.Changed), c.Details)
 	if c.UsersDiffer {
 		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+

@@ -178,8 +178,7 @@ const timeLayout = time.DateTime + " MST"
 func (w *walker) tooOld(what string) error {
 	others := ""
 	if n := w.line.Foreign; n > 0 {
-		others = fmt.Sprintf("; %s in %s, outside this ensemble's history, can be restored only by name", messages.Plural(n, "backup"),
-			w.place.Backups)
+		others = fmt.Sprintf("; %s of another history in %s can be restored only by name", messages.Plural(n, "backup"), w.place.Backups)
 	}
 	if len(w.line.Bases) == 0 {
 		return errors.New("there is no backup and no snapshot" + others)

@@ -66,7 +66,7 @@ GROWN  BYTES  NODES  LARGEST GROWTH
 GROWN  CHILDREN  MOST NEW CHILDREN
    +1         2  /s/a
 `},
-		{"du /s/ab", "\n/s/ab: 2.0 KiB in 1 node\n"},
+		{"du /s/ab", "\n/s/ab: 2.0 KiB in 1 node\n\n"},
 		{"du /s/a -o json", `
 {"path":"/s/a","nodes":3,"bytes":2054,"children":2,"largest":[` +
 			`{"path":"/s/a/x","nodes":1,"bytes":2048,"children":0},{"path":"/s/a/y","nodes":1,"bytes":1,"children":0}],` +

@@ -129,8 +129,7 @@ func (d *drawing) sum() string {
 	if d.hidden == 0 {
 		return messages.Plural(d.nodes, "node")
 	}
-	return fmt.Sprintf("%s; %s more and their descendants are hidden (raise -n to show them)", messages.Plural(d.nodes, "node"),
-		grouped(d.hidden))
+	return messages.Plural(d.nodes, "node") + "; " + grouped(d.hidden) + " more and their descendants are hidden (raise -n to show them)"
 }
 
 func (d *drawing) draw(root string) error {
