@@ -55,7 +55,7 @@
 // # Earlier releases
 //
 // TestRollingUpgrade and TestDowngradeAfterKeeperWrites run with the binary of any release, which -released names. The production profile
-// needs 0.2 or later, because 0.1 has no troupe init. TestUpgradePage needs 0.1.
+// needs 0.2 or later, because 0.1 has no troupe init. TestUpgradePage needs the plain profile.
 //
 // # The model
 //

@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-const upgradePage = "../../cmd/troupe/manual/upgrading-from-0.1.md"
+const upgradePage = "../../cmd/troupe/manual/upgrading.md"
 
 var (
 	shellBlock   = regexp.MustCompile("(?ms)^```sh\n(.*?)\n```$")
@@ -29,16 +29,9 @@ var (
 func TestUpgradePage(t *testing.T) {
 	t.Parallel()
 	if *releasedFlag == "" {
-		t.Skip("needs the binary of release 0.1: pass -released")
+		t.Skip("needs the binary of an earlier release: pass -released")
 	}
 	ctx := testContext(t, 5*time.Minute)
-	version, err := exec.CommandContext(ctx, *releasedFlag, "version").Output()
-	if err != nil {
-		t.Fatalf("%s version: %v", *releasedFlag, err)
-	}
-	if !strings.Contains(string(version), " 0.1.0") {
-		t.Skipf("the page is about release 0.1, but -released is %s", version)
-	}
 	e := pageEnsemble{newEnsemble(t, servertest.Options{Voters: 3}), t.TempDir()}
 	installed := filepath.Join(e.bin, "troupe")
 	e.must(exec.CommandContext(ctx, "cp", *releasedFlag, installed).Run())
@@ -73,8 +66,8 @@ func upgradeCommands(t *testing.T) (commands []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	local := strings.NewReplacer("sudo -u troupe ", "", "/usr/bin", "$BIN", "/etc/troupe", "$ETC", "/tmp/troupe-0.2.0", "$NEW",
-		"zk1,zk2,zk3", "$MEMBERS")
+	local := strings.NewReplacer("sudo -u troupe ", "", "/usr/bin", "$BIN", "/etc/troupe", "$ETC",
+		"/tmp/troupe-"+server.Version, "$NEW", "zk1,zk2,zk3", "$MEMBERS")
 	for _, block := range shellBlock.FindAllStringSubmatch(local.Replace(string(page)), -1) {
 		if absolutePath.MatchString(" " + block[1]) {
 			t.Fatalf("these commands name a path outside the test's directories:\n%s", block[1])
