@@ -96,7 +96,7 @@ func awaitPlanned(t *testing.T, m *servertest.Member, want func(probes.Planned) 
 	servertest.Eventually(t, "the plan has the state of "+m.String(), func() bool {
 		var plan probes.Plan
 		err := json.Unmarshal([]byte(m.HTTP("GET", "/restart", "").Body), &plan)
-		return err == nil && slices.ContainsFunc(plan.Members, func(p probes.Planned) bool { return int(p.ID) == int(m.ID) && want(p) })
+		return err == nil && slices.ContainsFunc(plan.Members, func(p probes.Planned) bool { return int(p.ID) == m.ID && want(p) })
 	})
 }
 
@@ -131,6 +131,32 @@ func reversingCodec() custom.Spec {
 	return custom.Codec{
 		ID: "reverse", Path: "/secret", New: func(*custom.Env) (encode, decode custom.Transform, err error) { return reverse, reverse, nil },
 	}.Spec()
+}
+
+// Only a server that was already running leaves a retired codec unrecorded, because the operator is about to restart it without the codec.
+func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
+	ctx, first, second := t.Context(), e.Leader(), e.Follower()
+	retire := func(from, to *servertest.Member) int {
+		t.Helper()
+		if err := from.Server().MoveLeader(ctx, messages.ServerID(to.ID)); err != nil {
+			t.Fatal(err)
+		}
+		e.AwaitServing()
+		if _, err := to.Connect().Create(ctx, "/n", nil, client.PersistentSequential); err != nil { // follows the leader's first writes
+			t.Fatal(err)
+		}
+		return to.HTTP("POST", "/codecs/reverse/retire", "").Status
+	}
+	if recorded, retired := retire(first, second), retire(second, first); recorded != http.StatusOK || retired != http.StatusConflict {
+		t.Fatalf("retiring the codec twice returned %d and %d", recorded, retired)
+	}
+	second.Restart()
+	e.AwaitServing()
+	if status := retire(first, second); status != http.StatusOK {
+		t.Errorf("the restarted member has not recorded the codec: retiring it returned %d", status)
+	}
 }
 
 // encodedRecord is the body of a request.
@@ -181,7 +207,7 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 	send := func(op messages.OpCode, body []byte) error {
 		call := without.Send(op, encodedRecord(body))
 		if err := call.Wait(ctx); err != nil {
-			return fmt.Errorf("%w: %v", err, call.Rejection)
+			return fmt.Errorf("%w: %w", err, call.Rejection)
 		}
 		return nil
 	}

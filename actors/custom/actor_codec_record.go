@@ -2,6 +2,7 @@ package custom
 
 import (
 	"errors"
+	"math"
 
 	"github.com/rs/zerolog"
 
@@ -41,7 +42,7 @@ func activeStages(env *stage.Env) (list []Active) {
 
 // recordCodec records a codec ahead of a write that it has encoded, if it was retired or a full disk has prevented its record.
 func (a *wrapperActor) recordCodec() {
-	if requests := a.stage.recordRequests(a.env, true); len(requests) > 0 {
+	if requests := a.stage.recordRequests(a.env, math.MaxInt64); len(requests) > 0 {
 		a.env.System.Root.Send(a.env.Custom.BeforePrep[len(a.env.Custom.BeforePrep)-1], &messages.Requests{Items: requests})
 	}
 }

@@ -34,7 +34,7 @@ func (p *consumerPlace) readSnapshot() {
 				lent = true
 			})
 			if !lent || r.ctx.Err() != nil { // the pipeline or the run has ended
-				return nil, nil
+				return nil, nil //nolint:nilerr // that is no failure of the stage
 			}
 		}
 		notify(func() {

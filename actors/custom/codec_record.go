@@ -65,8 +65,8 @@ func (c CodecRecord) Problem() string {
 }
 
 // requests returns the writes with which a leader stores the record, or nil if the tree has it. They take over nodes that a client has
-// created. A retired codec is recorded again only if revive is true.
-func (c CodecRecord) requests(t *tree.Tree, revive bool) (list []messages.Request) {
+// created. A retired codec is recorded again only if it has been used since, that is, if usedMs is later.
+func (c CodecRecord) requests(t *tree.Tree, usedMs int64) (list []messages.Request) {
 	if slices.ContainsFunc(RecordedCodecs(t), func(r CodecRecord) bool { return r.covers(c) }) {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (c CodecRecord) requests(t *tree.Tree, revive bool) (list []messages.Reques
 		case !messages.IsUserStoreACL(node.ACL()):
 			add(messages.OpSetData, (&jute.SetDataRequest{Path: r.Path, Data: r.Data, Version: -1}).Append(nil))
 			add(messages.OpSetACL, (&jute.SetACLRequest{Path: r.Path, ACL: acl, Version: -1}).Append(nil))
-		case r.Path != messages.CodecsPath && (revive || len(node.Data()) > 0):
+		case r.Path != messages.CodecsPath && (len(node.Data()) > 0 || node.Stat().Mtime < usedMs):
 			extend := jute.SetDataRequest{Path: r.Path, Data: slices.Concat(node.Data(), r.Data), Version: node.Version()}
 			add(messages.OpSetData, extend.Append(nil))
 		}
@@ -95,9 +95,9 @@ func (c CodecRecord) requests(t *tree.Tree, revive bool) (list []messages.Reques
 }
 
 // recordRequests returns the writes that record the stage, if it is a codec on a server that has prep.
-func (s Active) recordRequests(env *stage.Env, revive bool) (list []messages.Request) {
+func (s Active) recordRequests(env *stage.Env, usedMs int64) (list []messages.Request) {
 	if own, ok := s.Codec(); ok && (env.Role == stage.RoleLeader || env.Role == stage.RoleStandalone) {
-		env.Tree.ReadSystem(func(t *tree.Tree) { list = own.requests(t, revive) })
+		env.Tree.ReadSystem(func(t *tree.Tree) { list = own.requests(t, usedMs) })
 	}
 	return list
 }

@@ -33,7 +33,9 @@ func TestConsumerReceivesPlainValuesOnRequest(t *testing.T) {
 		o := stagetest.Options{Settings: map[string]string{"plainValues": plain}}
 		s := stagetest.New(t, o, prefixCodec("a", "a:"), prefixCodec("b", "b:"), spec)
 		c := s.Connect()
-		c.Multi(stagetest.CreateOp("/app", "in"), stagetest.CreateOp("/apps", "out"))
+		if code := c.Multi(stagetest.CreateOp("/app", "in"), stagetest.CreateOp("/apps", "out")); code != messages.ErrOK {
+			t.Fatal(code)
+		}
 		c.Set("/app", "last")
 		c.Set("/app", "corrupt")
 		s.Await("the commits, or the error of the last one", func() bool {

@@ -36,6 +36,8 @@ type Runtime struct {
 	System  *actor.ActorSystem
 	Conns   *ConnTable
 	Metrics *Metrics
+	// StartedMs is the time at which the runtime was created, as Clock.WallMs returns it.
+	StartedMs int64
 	// outstanding counts requests that were read and not answered yet, for globalOutstandingLimit.
 	outstanding atomic.Int64
 	directReads atomic.Int64 // requests ever that connections have answered themselves
@@ -59,6 +61,9 @@ func Shared[T any](rt *Runtime, makeOne func() *T) *T {
 // NewRuntime makes an actor system in a world.
 func NewRuntime(w World) *Runtime {
 	rt := &Runtime{World: w, Conns: newConnTable(), Metrics: newMetrics()}
+	if w.Clock != nil {
+		rt.StartedMs = w.Clock.WallMs()
+	}
 	library := w.Library
 	if library == nil {
 		library = slog.New(slog.DiscardHandler)

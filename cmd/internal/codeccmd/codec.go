@@ -43,7 +43,7 @@ func newRetire() *cobra.Command {
 		Use: "retire ID", Short: "Remove the record that a codec owns a subtree", Args: cobra.ExactArgs(1),
 		Long: "Lets servers without the codec serve its subtree. No value is converted, so their clients receive the stored form. Export the\n" +
 			"subtree first, as `troupe help custom-builds` explains. Stop its clients too: the codec is recorded again if the leader\n" +
-			"encodes a later write. Requires the admin role.",
+			"encodes a later write, or was started with the codec afterward. Requires the admin role.",
 		Example: "  troupe codec retire encrypt",
 	}
 	f := operate.Add(c, true)

@@ -9,6 +9,9 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
+const stageAdvice = "Its log has the cause. If that is the new binary or configuration, put the previous one back and restart the " +
+	"member, because any election can make it the leader. If it is an outage of another service, --ignore-stages continues anyway"
+
 // serves reports whether a member is ready, apart from its stages.
 func serves(m probes.Planned) bool { return m.Ready || m.Stages != "" }
 
@@ -63,7 +66,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 				failures++
 			}
 			if failures >= absenceChecks {
-				return final(fmt.Errorf("%w\nIts log has the cause. To continue although a stage is down, use --ignore-stages", err))
+				return final(fmt.Errorf("%w\n%s", err, stageAdvice))
 			}
 			return err
 		}

@@ -86,7 +86,7 @@ func missingCodec(missing []custom.CodecRecord) error {
 // whether that leaves no request that this server can serve. The leader's hook points do not count: they affect all members' clients alike.
 func (p *Prober) refusal() (total bool, err error) {
 	// A codec that was recorded after this server's start is being rolled out. Kubernetes may stop a rollout while old pods are not ready.
-	v, err := p.env.View(), missingCodec(codecs.MissingSince(p.env, p.started))
+	v, err := p.env.View(), missingCodec(codecs.MissingSinceStart(p.env))
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
 		if v == nil || s.Policy != custom.Refuse || (s.Place != custom.BeforeRequest && s.Place != custom.BeforeReply) {

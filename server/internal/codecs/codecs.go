@@ -31,8 +31,8 @@ func Missing(env *command.Environment) []custom.CodecRecord {
 	return slices.DeleteFunc(Recorded(env), func(c custom.CodecRecord) bool { return !c.MissingFrom(env.Stages) })
 }
 
-// MissingSince returns the records of Missing that already existed at the given time.
-func MissingSince(env *command.Environment, since time.Time) []custom.CodecRecord {
+// MissingSinceStart returns the records of Missing that already existed when this server started.
+func MissingSinceStart(env *command.Environment) []custom.CodecRecord {
 	v := env.View()
 	if v == nil {
 		return nil
@@ -40,7 +40,7 @@ func MissingSince(env *command.Environment, since time.Time) []custom.CodecRecor
 	return slices.DeleteFunc(Missing(env), func(c custom.CodecRecord) (later bool) {
 		v.Tree.ReadSystem(func(t *tree.Tree) {
 			node, ok := t.LookupString(messages.CodecsPath + "/" + c.ID)
-			later = !ok || node.Stat().Mtime > since.UnixMilli()
+			later = !ok || node.Stat().Mtime > env.Runtime.StartedMs
 		})
 		return later
 	})
@@ -100,6 +100,7 @@ func (s service) retire(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(paths) == 0 {
+		known = slices.Compact(known)
 		http.Error(w, fmt.Sprintf("no codec with the id %.64q is recorded; the recorded codecs are %q", id, known), http.StatusConflict)
 		return
 	}
