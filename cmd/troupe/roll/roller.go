@@ -129,7 +129,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 	if err == nil && m != nil && leads {
 		fmt.Fprintf(r.out, "server %d is the leader: transferring leadership\n", m.ID)
 		if err = r.ensemble.moveLeader(ctx, 0); err == nil || r.force {
-			err = r.checkNewLeader(context.WithoutCancel(ctx), all, m.ID)
+			err = cmp.Or(r.checkNewLeader(context.WithoutCancel(ctx), all, m.ID), ctx.Err())
 		}
 	}
 	return m, err

@@ -115,6 +115,20 @@ func TestRollInterrupted(t *testing.T) {
 	}
 }
 
+func TestRollInterruptedAfterTheTransferKeepsTheOldLeaderRunning(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	f := newFake(3)
+	f.beforePlan = func() {
+		if f.now.Leader != 1 {
+			cancel()
+		}
+	}
+	if _, err := f.roll(ctx, nil); !errors.Is(err, operate.Interrupted) || f.did[len(f.did)-1] != "move" {
+		t.Errorf("%v, %v", f.did, err)
+	}
+}
+
 // TestRollMissing checks that a member that is down cannot restart itself, but that a hook can start it.
 func TestRollMissing(t *testing.T) {
 	f := newFake(3)

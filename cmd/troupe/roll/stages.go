@@ -10,7 +10,8 @@ import (
 )
 
 const stageAdvice = "Its log has the cause. If that is the new binary or configuration, put the previous one back and restart the " +
-	"member, because any election can make it the leader. If it is an outage of another service, --ignore-stages continues anyway"
+	"member, because any election can make it the leader. A build that has recorded a new codec must be corrected instead; see " +
+	"`troupe help custom-builds`. If the cause is an outage of another service, --ignore-stages continues anyway"
 
 // serves reports whether a member is ready, apart from its stages.
 func serves(m probes.Planned) bool { return m.Ready || m.Stages != "" }
