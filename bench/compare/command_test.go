@@ -36,7 +36,7 @@ func TestEnsembleWithTLS(t *testing.T) {
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %q: %v", file, want, err)
 		}
-		for _, unwanted := range []string{"verdict:", "Verdict:", "goal", measureMix} {
+		for _, unwanted := range []string{"verdict: failed", "Verdict:", "goal", measureMix} {
 			if strings.Contains(string(text), unwanted) {
 				t.Errorf("%s contains %q", file, unwanted)
 			}

@@ -108,6 +108,9 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if c.several() {
 		c.out.Ensemble = cfg.Ensemble
 	}
+	if cfg.Rows != "" { // the omitted rows would also have warmed up the servers
+		c.out.Notes = append(c.out.Notes, "only the rows that match "+cfg.Rows+" were measured")
+	}
 	for _, s := range cfg.Subjects {
 		c.out.Subjects = append(c.out.Subjects, s.Name)
 		c.out.Versions[s.Name] = s.Version

@@ -191,6 +191,7 @@ func reportRows() []reportRow {
 		{measureFrozenAll, "ms", true, "", ""},
 		{measureFrozenLongest, "ms", true, "", ""},
 		{measureMemory, "MiB", true, "", ""},
+		{measureIdleMemory, "KiB", true, "", ""},
 		{measureIdleCPU, "% of a core", true, "", ""},
 		{measureFill, "ops/s", false, "", ""},
 		{measureFilledSets, "ops/s", false, "", ""},

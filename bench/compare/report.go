@@ -11,7 +11,6 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/commit"
-	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -190,7 +189,7 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 	for _, line := range c.Lead() {
 		fmt.Fprintln(w, line)
 	}
-	if c.Verdict != "" && (c.Verdict != load.VerdictPassed || !c.HideGoals) {
+	if c.Verdict != "" {
 		fmt.Fprintln(w, "verdict:", c.Verdict)
 	}
 	for _, failure := range c.Failures {

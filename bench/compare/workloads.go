@@ -152,9 +152,9 @@ func (c *Comparison) workloadGoals() []Goal {
 	for _, name := range c.Workloads {
 		other, bound := c.Subjects[0], 1.0
 		if i := slices.Index(StandardWorkloads(), name); i >= 0 && c.Ensemble == 0 {
-			if w := standardWorkloads[i]; w.ofBare > 0 {
+			if w := standardWorkloads[i]; w.ofBare > 0 && c.times(name, BareSubject, "", true).Figure.Rounds > 0 {
 				other, bound = BareSubject, w.ofBare
-			} else if !c.TLS {
+			} else if w.speedup > 0 && !c.TLS {
 				bound = w.speedup
 			}
 		}
