@@ -167,8 +167,13 @@ func TestBrokenStagesDoNotBlockMaintenance(t *testing.T) {
 	awaitVerdict(t, s, status.Degraded, status.StagesDiffer)
 	awaitResponse(t, s, http.MethodGet, "/status", "is stuck in a call")
 	for _, m := range e.Members {
-		for _, probe := range []string{"/livez", "/readyz", "/safe-to-stop"} {
+		for _, probe := range []string{"/livez", "/safe-to-stop"} {
 			awaitResponse(t, m, http.MethodGet, probe, "")
+		}
+		if m.ID%2 != 0 {
+			awaitResponse(t, m, http.MethodGet, "/readyz", "")
+		} else if r := m.HTTP(http.MethodGet, "/readyz", ""); r.Status != http.StatusServiceUnavailable {
+			t.Errorf("server %d refuses all requests, but /readyz returns %v", m.ID, r)
 		}
 	}
 	for _, to := range []int{1, 2} {

@@ -57,7 +57,7 @@ func TestEveryCommandTakesOrRejectsAContext(t *testing.T) {
 		connects := slices.ContainsFunc([]string{"server", "admin", "tls"}, func(name string) bool {
 			return c.Flag(name) != nil && c.Flag(name).Name == name && !c.Flag(name).Hidden
 		})
-		if connects && !takesContext(c) {
+		if ownServers := c.CommandPath() == "troupe bench compare"; connects && !ownServers && !takesContext(c) {
 			t.Errorf("%s connects to an ensemble, but has no --context", c.CommandPath())
 		}
 		words := append(path, "a", "b")
