@@ -218,6 +218,11 @@ func TestInstancesOnLeadersDoNotInterleave(t *testing.T) {
 
 func TestServiceOnEveryMember(t *testing.T) {
 	t.Parallel()
+	servertest.RetrySlower(t, servertest.Timeout/4, func(time.Duration) error { return tryServiceOnEveryMember(t) })
+}
+
+// tryServiceOnEveryMember returns ErrTooSlow if a member has exceeded the fixed time that a shutdown allows for closing its sessions.
+func tryServiceOnEveryMember(t *testing.T) error {
 	e, next := start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("localSessionsEnabled=true")}, nil)
 	instances := map[int]instance{}
 	path := func(id int) string { return "/member-" + strconv.Itoa(id) }
@@ -240,9 +245,13 @@ func TestServiceOnEveryMember(t *testing.T) {
 		e.AwaitLinks()
 		m.Stop()
 		instances[m.ID].requireStopped(t)
+		if strings.Contains(m.Log(), "failed to close the sessions of the stages before shutdown") {
+			return fmt.Errorf("%w: %v did not close its sessions in time", servertest.ErrTooSlow, m)
+		}
 		requireGone(t, e.Leader().Connect(), path(m.ID))
 		m.Restart()
 	}
+	return nil
 }
 
 func TestStandaloneServerClosesSessionsBeforeItStops(t *testing.T) {
