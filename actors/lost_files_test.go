@@ -189,25 +189,27 @@ func TestLookupsOfAWriteDoNotGrowWithTheLog(t *testing.T) {
 		c.mustCreate(path)
 		return fs.calls
 	}
+	c.mustCreate("/value")
+	c.fillSegments("/value", 3)
+	lookups("/first") // the log directory has changed
 	short := lookups("/short")
-	c.fillSegments("/short", 20)
-	c.mustCreate("/second") // the first write of a segment also checks the previous one
+	c.fillSegments("/value", 20)
+	lookups("/second")
 	if long := lookups("/long"); long != short || short == 0 {
-		t.Errorf("a write takes %d lookups with one log segment, and %d with 20", short, long)
+		t.Errorf("a write takes %d lookups with 3 log segments, and %d with 23", short, long)
 	}
 }
 
-func TestLostOlderSegmentIsRepairedDuringWrites(t *testing.T) {
+func TestLostOlderSegmentIsRepairedBeforeTheNextWrite(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{})
 	c := p.connect(nil)
 	c.mustCreate("/before")
 	c.fillSegments("/before", 3)
+	c.mustCreate("/second")
+	p.pass(2 * time.Millisecond)
 	disktest.RemoveAll(t, p.disk, firstSegment)
-	for i := range 10 {
-		c.mustCreate(fmt.Sprint("/after", i))
-		p.pass(100 * time.Millisecond)
-	}
-	mustSurvive(t, p.disk, "/before", "/after0", "/after9")
+	c.mustCreate("/after")
+	mustSurvive(t, p.disk, "/before", "/after")
 }
 
 // The batch begins a new segment, which is intact but follows a gap.

@@ -40,8 +40,8 @@ func (s *Store) Guard(log *txnlog.Log) *Guard {
 // not allocate.
 func (g *Guard) Lost() string { return g.LostFrom(0) }
 
-// LostFrom is like Lost, but skips the log segments that end before the given zxid. For a recent zxid, the number of system calls does
-// not depend on the length of the log.
+// LostFrom is like Lost, but skips the log segments that end before the given zxid, unless the log directory has changed since the last
+// check. For a recent zxid, the number of system calls therefore does not depend on the length of the log.
 func (g *Guard) LostFrom(zxid messages.Zxid) string {
 	name, segment := g.store.files.lost(uint64(zxid))
 	if current := g.log.Lost(); current != "" {

@@ -31,6 +31,7 @@ type trackedFS struct {
 	base      *trackedFile          // the snapshot that was loaded or written last; nil if there is none
 	segments  []*trackedFile        // the segments that recovery reads after the base snapshot, oldest first
 	anchors   []*trackedFile        // the format file and the log directory
+	logStamp  int64                 // the log directory's stamp before the last check that found all segments; see disk.Probe
 	small     map[string]*smallFile // copies of myid, the epochs and the other small files, by path
 	restoring map[string]bool       // the small files that are being rewritten from their copies
 	deferred  func()                // a repair that waits until the pipeline has stopped; nil if there is none
@@ -181,17 +182,21 @@ func (t *trackedFS) keep(name string) {
 }
 
 // lost returns the path of a needed file that is missing, or "" if there is none, and reports whether it is a log segment. Segments are
-// checked first, except those that end before the zxid from.
+// checked first, except those that end before the zxid from, as long as the log directory has not changed.
 func (t *trackedFS) lost(from uint64) (name string, segment bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	segments := t.segments
-	for len(segments) > 1 && segments[1].zxid <= from {
+	segments, stamp := t.segments, t.logStamp
+	if len(segments) > 1 {
+		stamp, _ = t.anchors[1].probe()
+	}
+	for stamp == t.logStamp && len(segments) > 1 && segments[1].zxid <= from {
 		segments = segments[1:]
 	}
 	if i := slices.IndexFunc(segments, (*trackedFile).lost); i >= 0 {
 		return segments[i].path, true
 	}
+	t.logStamp = stamp
 	if t.base != nil && t.base.lost() {
 		return t.base.path, false
 	}

@@ -35,6 +35,7 @@ type memDir struct {
 	synced  map[string]*memNode
 	pending []memChange
 	lost    []memChange // as memNode.lost; the next change of the folder makes them pending again
+	changes int64       // counts the calls of apply, for Probe
 }
 
 // memChange is one change of a folder; a rename is one too, so that a crash never
@@ -60,6 +61,7 @@ func newMemDir() *memDir {
 
 // apply makes a change and remembers it for the next SyncDir.
 func (d *memDir) apply(c memChange) {
+	d.changes++
 	c.applyTo(d.names)
 	if len(d.lost) > 0 {
 		d.pending, d.lost = d.lost, nil // the last change has left none pending

@@ -46,5 +46,9 @@ func (OSFS) Free(dir string) (int64, error) {
 func identifyByStat(name string) (id fileID, size int64, err error) {
 	var s unix.Stat_t
 	err = unix.Stat(name, &s)
-	return fileID{device: uint64(s.Dev), inode: s.Ino}, s.Size, err //nolint:unconvert // the type of Dev depends on the platform
+	size = s.Size
+	if s.Mode&unix.S_IFMT == unix.S_IFDIR {
+		size = directoryStamp(s.Mtim.Nano())
+	}
+	return fileID{device: uint64(s.Dev), inode: s.Ino}, size, err //nolint:unconvert // the type of Dev depends on the platform
 }

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"io/fs"
 	"math"
+	"path"
 	"syscall"
 )
 
 // A Probe reports whether a name still refers to the same file or directory as when the probe was created, and returns its size in
-// bytes. If the file system returns an inconclusive error, the file counts as present and size is math.MaxInt64. A Probe is not safe
-// for concurrent use.
+// bytes. For a directory on Unix or in memory, size is instead a non-negative stamp that changes with its entries, as precisely as the
+// modification time does. If the file system returns an inconclusive error, the file counts as present and size is math.MaxInt64. A
+// Probe is not safe for concurrent use.
 type Probe func() (size int64, present bool)
 
 // Prober is an optional interface of an FS that can distinguish a file from another one with the same name.
@@ -28,9 +30,14 @@ func NewProbe(fsys FS, name string) Probe {
 		if err != nil {
 			return math.MaxInt64, !absent(err)
 		}
+		if info.IsDir {
+			return directoryStamp(info.ModTime.UnixNano()), true
+		}
 		return info.Size, true
 	}
 }
+
+func directoryStamp(modifiedNs int64) int64 { return modifiedNs & math.MaxInt64 }
 
 func absent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ESTALE)
@@ -61,6 +68,8 @@ func (m *MemFS) Probe(name string) Probe {
 		_, _, node, err := m.find("probe", name)
 		if node != nil {
 			size = node.size
+		} else if d := m.dirs[path.Clean(name)]; d != nil {
+			size = d.changes
 		}
 		return node, size, err == nil
 	}

@@ -1,9 +1,11 @@
 package disk
 
 import (
+	"os"
 	"path"
 	"runtime"
 	"testing"
+	"time"
 )
 
 func TestProbe(t *testing.T) {
@@ -36,6 +38,34 @@ func TestProbe(t *testing.T) {
 					t.Error("the change was not noticed")
 				}
 			})
+		}
+	}
+}
+
+func TestProbeOfADirectoryNoticesADeletedEntry(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("directories have no stamp on Windows")
+	}
+	for kind, fsys := range map[string]FS{"os": OSFS{}, "memory": NewMemFS()} {
+		dir := t.TempDir()
+		name := path.Join(dir, "file")
+		if err := MkdirDurable(fsys, dir); err != nil {
+			t.Fatal(err)
+		}
+		if err := WriteFileAtomic(fsys, name, nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(dir, time.Time{}, time.Unix(1, 0)); err != nil { // the kernel's clock may not advance during the test
+			t.Fatal(err)
+		}
+		probe := NewProbe(fsys, dir)
+		before, _ := probe()
+		unchanged, _ := probe()
+		if err := fsys.Remove(name); err != nil {
+			t.Fatal(err)
+		}
+		if after, present := probe(); !present || unchanged != before || after == before {
+			t.Errorf("%s: the stamps are %d, %d and, after the deletion, %d; present %v", kind, before, unchanged, after, present)
 		}
 	}
 }
