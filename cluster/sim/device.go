@@ -179,6 +179,9 @@ func (f deviceFS) Create(name string) (disk.File, error) {
 // OpenRW implements disk.FS.
 func (f deviceFS) OpenRW(name string) (disk.File, error) { return f.file(f.FS.OpenRW(name)) }
 
+// Probe implements disk.Prober.
+func (f deviceFS) Probe(name string) disk.Probe { return disk.NewProbe(f.FS, name) }
+
 // Rename implements disk.FS.
 func (f deviceFS) Rename(oldName, newName string) error {
 	f.device.wait(false)

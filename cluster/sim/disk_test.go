@@ -123,6 +123,25 @@ func TestDeletedFilesInAnEnsemble(t *testing.T) {
 	}
 }
 
+// A cleanup job deletes the oldest log segment on every machine. The power fails before the periodic check could notice that.
+func TestDeletedOlderSegmentInAnEnsemble(t *testing.T) {
+	e := newTrio(t, false)
+	c := e.connect(e.follower)
+	e.write(c, 12, 4<<10)
+	e.write(c, 2, 1)
+	e.pass(10 * time.Millisecond)
+	for _, s := range e.servers {
+		segments := s.files("log")
+		if len(segments) < 3 {
+			t.Fatalf("%s has too few log segments: %v", s.name, segments)
+		}
+		disktest.Must(t, overwrite(s.disk, segments[0], nil))
+	}
+	e.write(c, 1, 1)
+	e.pass(10 * time.Millisecond)
+	e.powerCut()
+}
+
 func TestFollowerWithAFullDisk(t *testing.T) {
 	for name, c := range map[string]struct {
 		writes  int

@@ -230,6 +230,9 @@ type watchedFS struct {
 	s *server
 }
 
+// Probe implements disk.Prober.
+func (f watchedFS) Probe(name string) disk.Probe { return disk.NewProbe(f.FS, name) }
+
 // Rename implements disk.FS.
 func (f watchedFS) Rename(oldName, newName string) error {
 	if err := f.FS.Rename(oldName, newName); err != nil {

@@ -46,6 +46,9 @@ func (d *Disk) Create(name string) (disk.File, error) { return d.wrap(d.FS.Creat
 // OpenRW implements disk.FS.
 func (d *Disk) OpenRW(name string) (disk.File, error) { return d.wrap(d.FS.OpenRW(name)) }
 
+// Probe implements disk.Prober.
+func (d *Disk) Probe(name string) disk.Probe { return disk.NewProbe(d.FS, name) }
+
 func (d *Disk) wrap(file disk.File, err error) (disk.File, error) {
 	if err != nil {
 		return nil, err
