@@ -26,13 +26,7 @@ func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "codec", Short: "Retire a codec, so that servers without it serve its subtree",
 		Long:    "An ensemble records which codec stores the values of which subtree. See `troupe help custom-builds`.",
-		Example: "  troupe codec retire encrypt", Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return operate.UsageError{Err: fmt.Errorf("unknown command %q: use retire", args[0])}
-			}
-			return cmd.Help()
-		},
+		Example: "  troupe codec retire encrypt",
 	}
 	c.AddCommand(newRetire())
 	return c

@@ -35,13 +35,7 @@ func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "consumer", Short: "Skip the failing batch of a durable consumer, such as the webhook",
 		Long:    "Operates the durable consumers, which `troupe status` lists among the stages. See `troupe help consumers-and-services`.",
-		Example: "  troupe consumer skip webhook", Args: cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return operate.UsageError{Err: fmt.Errorf("unknown command %q: use skip", args[0])}
-			}
-			return cmd.Help()
-		},
+		Example: "  troupe consumer skip webhook",
 	}
 	c.AddCommand(newSkip())
 	return c

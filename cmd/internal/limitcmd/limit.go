@@ -60,13 +60,6 @@ func New() *cobra.Command {
 		Long: "Manages the limits that the ensemble stores. A limit delays the requests of the clients that it selects, on all members.\n" +
 			"Their sessions stay alive, and admins are exempt. Changes require the operator role. See `troupe help client-limits`.",
 		Example: "  troupe limit add --address 10.0.0.5 --rate 100 --for 1h\n  troupe limit list\n  troupe limit remove --address 10.0.0.5",
-		Args:    cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usage(fmt.Sprintf("unknown command %q: use add, list or remove", args[0]))
-			}
-			return cmd.Help()
-		},
 	}
 	c.AddCommand(newAdd(), newList(), newRemove())
 	return c

@@ -178,7 +178,7 @@ func TestRateLimitStageShowsNoPassword(t *testing.T) {
 func TestLimitUsage(t *testing.T) {
 	for _, args := range []string{
 		"add --block", "add --path /a", "add --path /a --rate 1 --block", "add --path /a --rate 0", "add --path /a --rate NaN",
-		"add --path /a --block --for 0s", "remove", "remove --all --path /a", "drop",
+		"add --path /a --block --for 0s", "remove", "remove --all --path /a",
 	} {
 		if r := cmdtest.Run(t, limitcmd.New(), strings.Fields(args)...); !errors.As(r.Err, new(operate.UsageError)) {
 			t.Errorf("limit %s: %v", args, r.Err)

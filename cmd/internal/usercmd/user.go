@@ -28,13 +28,6 @@ func New() *cobra.Command {
 		Long: "Manages the users that the ensemble stores. They can log in as SASL clients, to operator commands and to the console,\n" +
 			"on all members and without a restart. The commands require the admin role. See `troupe help users`.",
 		Example: "  troupe user add ann --role operator\n  troupe user passwd app --keep-old --password-stdin <new-password\n  troupe user list",
-		Args:    cobra.ArbitraryArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usage(fmt.Errorf("unknown command %q: use add, passwd, remove or list", args[0]))
-			}
-			return cmd.Help()
-		},
 	}
 	c.AddCommand(
 		newChange("add", "Add a user", "added"), newChange("passwd", "Change a user's password or role", "changed"),
