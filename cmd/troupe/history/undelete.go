@@ -105,7 +105,9 @@ func undelete(ctx context.Context, port *adminport.Port, values url.Values, prog
 		return admin.Undeletion{}, err
 	}
 	defer resp.Body.Close()
-	last, err := follow(resp.Body, port, func(u *admin.Undeletion) { fmt.Fprintf(progress, "%d of %d nodes\n", u.Put, u.Missing) })
+	last, err := follow(resp.Body, port, func(u *admin.Undeletion) {
+		fmt.Fprintf(progress, "%d of %s\n", u.Put, messages.Plural(u.Missing, "node"))
+	})
 	shell := attach.From(ctx)
 	last.Path, last.As = shell.ClientPath(last.Path), shell.ClientPath(last.As)
 	for i, path := range last.Examples {

@@ -132,7 +132,7 @@ func (env *Env) deleteTree(ctx context.Context, p subtree.Place, batch int, of i
 	n, err := p.Client.DeleteTree(ctx, p.Path, o)
 	progress.Done()
 	if err != nil {
-		return int64(n), interrupted(err, "%d of %d nodes were deleted", n, of)
+		return int64(n), interrupted(err, "deleted %d of %s", n, messages.Plural(of, "node"))
 	}
 	return int64(n), nil
 }
@@ -171,8 +171,8 @@ func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, p
 		return 0, errors.Join(
 			fmt.Errorf("Nothing was deleted: another client changed nodes below %s after they were exported; try again", p.Path), os.Remove(file))
 	case err != nil:
-		return d.Deleted, interrupted(err, "%d of %d nodes were deleted; all of them are saved in %s. To delete the rest, repeat the "+
-			"command with another file", d.Deleted, d.Nodes, file)
+		return d.Deleted, interrupted(err, "deleted %d of %s; all of them are saved in %s. To delete the rest, repeat the "+
+			"command with another file", d.Deleted, messages.Plural(d.Nodes, "node"), file)
 	}
 	return d.Deleted, nil
 }
