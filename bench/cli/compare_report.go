@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/compare"
 	"github.com/troupekeeper/troupe/bench/load"
@@ -56,6 +58,15 @@ func (f *compareFlags) judge(comparison *compare.Comparison) {
 
 // printSaved prints the tables of the file in --from.
 func (f *compareFlags) printSaved(c *cobra.Command) error {
+	var ignored []string
+	c.Flags().Visit(func(flag *pflag.Flag) {
+		if !slices.Contains([]string{"from", "goals", "quiet"}, flag.Name) {
+			ignored = append(ignored, "--"+flag.Name)
+		}
+	})
+	if len(ignored) > 0 {
+		return wrongUse(fmt.Errorf("--from prints a saved run, so it cannot be combined with %s", strings.Join(ignored, ", ")))
+	}
 	saved, err := readResults(c, f.from, func(name string, in io.Reader) (*compare.Comparison, error) {
 		var saved compare.Comparison
 		if err := json.NewDecoder(in).Decode(&saved); err != nil || len(saved.Samples) == 0 {

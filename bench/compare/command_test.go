@@ -45,11 +45,16 @@ func TestEnsembleWithTLS(t *testing.T) {
 	if left, _ := os.ReadDir(data); len(left) > 0 {
 		t.Errorf("%v remain", left)
 	}
-	output, err = compareCommand(t, "", "--goals", "--from", filepath.Join(out, "results.json")).CombinedOutput()
+	from := "--from=" + filepath.Join(out, "results.json")
+	output, err = exec.CommandContext(t.Context(), servertest.Binary(t), "bench", "compare", "--goals", from).CombinedOutput()
 	for _, want := range []string{"TLS on all ports", measureSets, "no goal was checked"} {
 		if err != nil || !strings.Contains(string(output), want) {
 			t.Errorf("the saved results lack %q: %v\n%s", want, err, output)
 		}
+	}
+	output, err = compareCommand(t, "set", from).CombinedOutput()
+	if err == nil || !strings.Contains(string(output), "cannot be combined with --load-warmup, --measure, --only, --rounds, --rows") {
+		t.Errorf("--from with the flags of a measurement: %v\n%s", err, output)
 	}
 }
 

@@ -3,6 +3,7 @@
 package subject
 
 import (
+	"archive/zip"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -97,8 +98,24 @@ func ZooKeeperIn(dir string) (Subject, error) {
 	if len(jars) != 1 {
 		return Subject{}, fmt.Errorf("%w: %s must contain one file zookeeper-VERSION.jar, but has %d", ErrNoZooKeeper, dir, len(jars))
 	}
+	if err := checkServerJar(filepath.Join(dir, jars[0])); err != nil {
+		return Subject{}, fmt.Errorf("%w: %s is not the jar of a ZooKeeper server: %w", ErrNoZooKeeper, filepath.Join(dir, jars[0]), err)
+	}
 	version := strings.TrimSuffix(strings.TrimPrefix(jars[0], "zookeeper-"), ".jar")
 	return zooKeeper(java, version, []string{filepath.Join(dir, "*")}), nil
+}
+
+// zooKeeperMain is the class that starts a standalone server or a member.
+const zooKeeperMain = "org.apache.zookeeper.server.quorum.QuorumPeerMain"
+
+// checkServerJar returns an error unless a jar contains zooKeeperMain.
+func checkServerJar(path string) error {
+	jar, err := zip.OpenReader(path)
+	if err != nil {
+		return err
+	}
+	_, err = fs.Stat(jar, strings.ReplaceAll(zooKeeperMain, ".", "/")+".class")
+	return errors.Join(err, jar.Close())
 }
 
 // zooKeeperLogging has the files that limit log4j and Logback to warnings. Without its file, Logback would log every request.
@@ -125,7 +142,7 @@ func zooKeeper(java, version string, jars []string) Subject {
 			}
 			return []string{
 				java, "-Xmx2g", "-Dzookeeper.jmx.log4j.disable=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-				"-cp", home + ":" + strings.Join(jars, ":"), "org.apache.zookeeper.server.quorum.QuorumPeerMain", config,
+				"-cp", home + ":" + strings.Join(jars, ":"), zooKeeperMain, config,
 			}, nil
 		},
 	}

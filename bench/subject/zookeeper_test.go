@@ -3,7 +3,9 @@
 package subject
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -60,4 +62,20 @@ func zooConfig(t *testing.T, home string, members []Member, at int) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+func TestZooKeeperInRejectsAnotherFile(t *testing.T) {
+	if _, err := exec.LookPath("java"); err != nil {
+		t.Skip("java is not installed")
+	}
+	emptyArchive := "PK\x05\x06" + strings.Repeat("\x00", 18)
+	for _, content := range []string{"", "<html>Not Found</html>", emptyArchive} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "zookeeper-3.9.3.jar"), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := ZooKeeperIn(dir); !errors.Is(err, ErrNoZooKeeper) || !strings.Contains(err.Error(), "is not the jar of") {
+			t.Errorf("a jar with the content %q: %v", content, err)
+		}
+	}
 }
