@@ -29,10 +29,10 @@ func tuneProcessors() {
 	}
 }
 
-// connLoops is how many goroutines read from clients, cut their bytes into requests and write to them; 0: the one of the
-// stages does. With two processors that is the cheapest: what comes in goes to the log, or back to the client, without
-// waking anybody. With more of them, system calls and parsing run concurrently with the stages if the load requires it. Half of the
-// CPUs remain for the stages, the log, snapshots, the garbage collector and the kernel's network processing.
+// connLoops returns the number of loops that read and parse requests and write replies. Zero means that the stages' loop does this work,
+// which is cheapest with two CPUs, because a request then wakes no other thread. With more CPUs, system calls and parsing run concurrently
+// with the stages if the load requires it. Half of the CPUs remain for the stages, the log, snapshots, the garbage collector and the
+// kernel's network processing.
 func connLoops(processors int) int { return max(processors-3, 0) / 2 }
 
 // How much garbage may collect before a collection, relative to what lives. The tree is most of what lives and holds
