@@ -206,7 +206,7 @@ func TestLostOlderSegmentIsRepairedBeforeTheNextWrite(t *testing.T) {
 	c.mustCreate("/before")
 	c.fillSegments("/before", 3)
 	c.mustCreate("/second")
-	p.pass(2 * time.Millisecond)
+	p.pass(2 * time.Millisecond) // longer than the minimum interval between full checks
 	disktest.RemoveAll(t, p.disk, firstSegment)
 	c.mustCreate("/after")
 	mustSurvive(t, p.disk, "/before", "/after")

@@ -110,8 +110,8 @@ func (a *syncActor) hold(items []messages.Proposal) {
 }
 
 // batchLost reports whether the batch that was just synced must not be acknowledged, because a recovery would not find it. It
-// checks the segments from the one with the previous transaction. It checks older ones only if the log directory has changed, so that a
-// write costs the same however long the log is.
+// checks the segments from the one with the previous transaction. It checks older ones only in a full check (see fullCheckUs) that finds
+// the log directory changed, so that a write costs the same however long the log is.
 func (a *syncActor) batchLost(ctx actor.Context) bool {
 	interval := int64(fullCheckUs)
 	if len(a.batch) > 1 {

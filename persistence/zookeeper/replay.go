@@ -162,7 +162,7 @@ const digestRemedy = otherMemberRemedy + ". If node names contain non-ASCII char
 func target(body messages.TxnBody) string {
 	switch b := body.(type) {
 	case *messages.CloseSessionTxn:
-		return fmt.Sprintf("with %d nodes", len(b.Paths))
+		return "with " + messages.Plural(len(b.Paths), "node")
 	case *messages.MultiTxn:
 		if len(b.Ops) > 0 {
 			return fmt.Sprintf("of %d operations, the first on %s", len(b.Ops), target(b.Ops[0].Body))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // follows reports whether the servers follow a ZooKeeper ensemble. In that case their own ensemble has no leader and needs none.
@@ -96,8 +97,8 @@ func (a *assessment) followed(m *Member, others bool) bool {
 		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s has not found a ZooKeeper leader for %s%s", m.name(),
 			spanOfSeconds(f.PhaseSeconds), because(f.Reason))
 	case f.Phase == zookeeper.PhaseFollowing && f.BehindSeconds >= int64(maxLag/time.Second):
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s has been lagging behind ZooKeeper for %s, currently by %d transactions",
-			m.name(), spanOfSeconds(f.BehindSeconds), f.Behind)
+		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s has been lagging behind ZooKeeper for %s, currently by %s",
+			m.name(), spanOfSeconds(f.BehindSeconds), messages.Plural(f.Behind, "transaction"))
 	default:
 		return f.Phase == zookeeper.PhaseFollowing
 	}

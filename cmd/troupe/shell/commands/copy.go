@@ -146,10 +146,10 @@ func (env *Env) move(ctx context.Context, t *transfer, p *subtree.Plan, from sub
 	case errors.Is(err, subtree.ErrDiffers):
 		return fmt.Errorf("%w. Nothing was deleted: the source and the copy both exist", err)
 	case errors.Is(err, subtree.ErrSinceChanged), errors.Is(err, subtree.ErrConsumed):
-		return fmt.Errorf("%w. %d of %s were deleted at %s; their copies are at %s. Compare the remaining nodes with diff -r",
+		return fmt.Errorf("%w. Deleted %d of %s at %s; their copies are at %s. Compare the remaining nodes with diff -r",
 			err, d.Deleted, operate.Count(d.Nodes, "node"), source, place)
 	case err != nil:
-		return interrupted(err, "the copy at %s is complete, and %d of %s were deleted at %s. Repeat the command with -skip to delete the rest",
+		return interrupted(err, "the copy at %s is complete; deleted %d of %s at %s. Repeat the command with -skip to delete the rest",
 			place, d.Deleted, operate.Count(d.Nodes, "node"), source)
 	}
 	return env.Show(movedTree{source, place, d.Deleted}, func() {

@@ -171,7 +171,7 @@ func (env *Env) deleteSaved(ctx context.Context, p subtree.Place, file string, p
 		return 0, errors.Join(
 			fmt.Errorf("Nothing was deleted: another client changed nodes below %s after they were exported; try again", p.Path), os.Remove(file))
 	case err != nil:
-		return d.Deleted, interrupted(err, "deleted %d of %s; all of them are saved in %s. To delete the rest, repeat the "+
+		return d.Deleted, interrupted(err, "deleted %d of %s; the complete export is in %s. To delete the rest, repeat the "+
 			"command with another file", d.Deleted, messages.Plural(d.Nodes, "node"), file)
 	}
 	return d.Deleted, nil
