@@ -63,7 +63,7 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		c.SilenceUsage = true
-		if f.from != "" {
+		if c.Flags().Changed("from") {
 			return f.printSaved(c)
 		}
 		f.forEnsemble(c)

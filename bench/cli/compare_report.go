@@ -67,10 +67,17 @@ func (f *compareFlags) printSaved(c *cobra.Command) error {
 	if len(ignored) > 0 {
 		return wrongUse(fmt.Errorf("--from prints a saved run, so it cannot be combined with %s", strings.Join(ignored, ", ")))
 	}
+	if f.from == "" {
+		return wrongUse(errors.New("--from is empty: specify a results.json"))
+	}
 	saved, err := readResults(c, f.from, func(name string, in io.Reader) (*compare.Comparison, error) {
 		var saved compare.Comparison
-		if err := json.NewDecoder(in).Decode(&saved); err != nil || len(saved.Samples) == 0 {
+		decoder := json.NewDecoder(in)
+		if err := decoder.Decode(&saved); err != nil || len(saved.Samples) == 0 {
 			return nil, errors.Join(fmt.Errorf("read %s: it holds no results of troupe bench compare", name), err)
+		}
+		if decoder.More() {
+			return nil, fmt.Errorf("read %s: more data follows the first run, but --from prints only one", name)
 		}
 		return &saved, nil
 	})

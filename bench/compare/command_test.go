@@ -58,6 +58,18 @@ func TestEnsembleWithTLS(t *testing.T) {
 	}
 }
 
+func TestFromRejectsInvalidInput(t *testing.T) {
+	t.Parallel()
+	const run = `{"samples": [{}]}`
+	for flag, want := range map[string]string{"--from=": "--from is empty", "--from=-": "more data follows the first run"} {
+		cmd := exec.CommandContext(t.Context(), servertest.Binary(t), "bench", "compare", flag)
+		cmd.Dir, cmd.Stdin = t.TempDir(), strings.NewReader(run+run)
+		if output, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(output), want) {
+			t.Errorf("%s: %v, want %q:\n%s", flag, err, want, output)
+		}
+	}
+}
+
 func TestKilledCommandLeavesNoData(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
