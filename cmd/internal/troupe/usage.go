@@ -58,17 +58,20 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	if !c.HasSubCommands() {
 		return nil
 	}
-	for _, word := range rest {
-		if !strings.HasPrefix(word, "-") {
-			meant := nearest(c.Commands(), word)
-			if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
-				meant = "troupe cli " + word
-			}
-			return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
-				didYouMean("", meant), c.CommandPath())}
-		}
+	at := slices.IndexFunc(rest, func(word string) bool { return !strings.HasPrefix(word, "-") })
+	if at < 0 {
+		return nil
 	}
-	return nil
+	word := rest[at]
+	meant := nearest(c.Commands(), word)
+	if at > 0 && meant == word { // cobra has taken the command for the value of the flag before it
+		return operate.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[0], c.CommandPath(), word)}
+	}
+	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
+		meant = "troupe cli " + word
+	}
+	return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
+		didYouMean("", meant), c.CommandPath())}
 }
 
 func isShellCommand(word string) bool {

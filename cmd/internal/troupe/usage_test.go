@@ -20,6 +20,7 @@ func TestWrongWords(t *testing.T) {
 		"bench raed -c 8":           "did you mean read?",
 		"log dupm --json":           "did you mean dump?",
 		"user ad ann":               "did you mean add?",
+		"user --tls list":           "--tls must come after the command: write troupe user list first",
 		"limit lst":                 "did you mean list?",
 		"consumer skp webhook":      "did you mean skip?",
 		"codec retier encrypt":      "did you mean retire?",
