@@ -138,7 +138,7 @@ func idleCommand() *cobra.Command {
 	f := &flags{}
 	c := &cobra.Command{
 		Use: "idle", Short: "Hold sessions that do nothing but ping", Args: cobra.NoArgs,
-		Long: "Hold sessions that do nothing but ping. With --pid, report how much the server's process grew per session.\n" +
+		Long: "Hold sessions that do nothing but ping. With --pid, report how much the server's memory grew per session.\n" +
 			"That understates the cost of a session if the server reuses free memory." + limitHelp,
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario.Idle()) }

@@ -165,7 +165,7 @@ func target(body messages.TxnBody) string {
 		return "with " + messages.Plural(len(b.Paths), "node")
 	case *messages.MultiTxn:
 		if len(b.Ops) > 0 {
-			return fmt.Sprintf("of %d operations, the first on %s", len(b.Ops), target(b.Ops[0].Body))
+			return fmt.Sprintf("of %s, the first on %s", messages.Plural(len(b.Ops), "operation"), target(b.Ops[0].Body))
 		}
 	}
 	return messages.TxnPath(body)

@@ -65,7 +65,7 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	word := rest[at]
 	meant := nearest(c.Commands(), word)
 	if at > 0 && meant == word { // cobra has taken the command for the value of the flag before it
-		return operate.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[0], c.CommandPath(), word)}
+		return operate.UsageError{Err: fmt.Errorf("%s must come after the command: write %s %s first", rest[at-1], c.CommandPath(), word)}
 	}
 	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
 		meant = "troupe cli " + word

@@ -21,6 +21,7 @@ func TestWrongWords(t *testing.T) {
 		"log dupm --json":           "did you mean dump?",
 		"user ad ann":               "did you mean add?",
 		"user --tls list":           "--tls must come after the command: write troupe user list first",
+		"user --a=b --tls list":     "--tls must come after",
 		"limit lst":                 "did you mean list?",
 		"consumer skp webhook":      "did you mean skip?",
 		"codec retier encrypt":      "did you mean retire?",
