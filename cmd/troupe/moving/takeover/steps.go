@@ -18,6 +18,9 @@ const (
 	pollInterval = 50 * time.Millisecond
 	// effectTimeout is how long a hook's action may take to become visible at a client port.
 	effectTimeout = 5 * time.Second
+	// freezeDelay is how long a follower may still respond after the hook has frozen it. On a busy machine, the threads of a process
+	// keep running for a moment after SIGSTOP was sent.
+	freezeDelay = 500 * time.Millisecond
 	// undoTimeout is how long to keep trying to thaw ZooKeeper's followers.
 	undoTimeout = time.Minute
 	// thawBackoff is the delay before retrying a hook that failed to thaw the followers. It doubles up to maxThawBackoff.
@@ -91,6 +94,8 @@ func (m *migration) waited() time.Duration {
 var errTooLong = errors.New("timed out: ZooKeeper's leader will drop its followers if they stay frozen longer")
 
 var errInterrupted = errors.New("interrupted")
+
+var errNotFrozen = errors.New("not frozen: it still responds")
 
 // finalError wraps an error that the until function must return immediately instead of retrying.
 type finalError struct{ error }
@@ -197,8 +202,15 @@ func (m *migration) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	}
 	m.printf("frozen; waiting for two pings from ZooKeeper's leader without a new transaction")
 	first := map[messages.ServerID]takeover.Following{}
+	deadline := time.Now().Add(freezeDelay)
 	err = until(ctx, func() error {
-		at, err = m.quiet(ctx, first)
+		overdue := time.Now().After(deadline)
+		if at, err = m.quiet(ctx, first); errors.Is(err, errNotFrozen) {
+			if overdue {
+				return finalError{err}
+			}
+			clear(first) // the leader could still commit, so the pings so far prove nothing
+		}
 		return err
 	})
 	if err == nil {
@@ -225,7 +237,7 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 		if s.Client == m.leader.Client {
 			leader = s.Zxid
 		} else if m.members[i].Votes && s.Presence == Answers {
-			return 0, finalError{fmt.Errorf("%s is not frozen: it still responds", s.Client)}
+			return 0, fmt.Errorf("%s is %w", s.Client, errNotFrozen)
 		}
 	}
 	at, ok := quietAt(first, now)

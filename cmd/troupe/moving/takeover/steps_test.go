@@ -202,6 +202,29 @@ func TestTakeover(t *testing.T) {
 	})
 }
 
+// TestFreezeTakesEffectLate checks that a follower may still respond when the hook has returned, and that only later pings count.
+func TestFreezeTakesEffectLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		// The first ping arrives after a probe that timed out, and before one to which the follower responds.
+		w.begun = w.begun.Add(fastProbeTimeout - pingInterval)
+		began, responded := time.Now(), false
+		w.probe = func(ctx context.Context, address string) Sight {
+			if since := time.Since(began); address == "zk3:2181" && since > fastProbeTimeout && since < freezeDelay {
+				responded = true
+				return Sight{Client: address, Presence: Answers}
+			}
+			return w.probeOne(ctx, address)
+		}
+		if err := w.run(t.Context()); err != nil || !responded {
+			t.Fatalf("got %v, and the follower responded: %v\n%s", err, responded, &w.text)
+		}
+		if pings := time.Since(w.begun) / pingInterval; pings != 1+quietPings {
+			t.Errorf("the takeover finished after %d pings, want %d:\n%s", pings, 1+quietPings, &w.text)
+		}
+	})
+}
+
 // TestUndone checks that after any failure while ZooKeeper has a majority, ZooKeeper resumes, Troupe does not take over, and the error
 // gives the cause.
 func TestUndone(t *testing.T) {
@@ -211,7 +234,7 @@ func TestUndone(t *testing.T) {
 		within time.Duration // limit on how long clients are blocked; 0 for the usual limit
 	}{
 		"a follower can't be frozen": {func(w *world) { w.fails["freeze zk3:2181"] = errors.New("no route") }, "no route", 0},
-		"the hook freezes nobody":    {func(w *world) { w.noEffect["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", time.Second},
+		"the hook freezes nobody":    {func(w *world) { w.noEffect["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", 2 * time.Second},
 		"the leader is lost before the pings": {
 			func(w *world) { w.during = func(Step, zkMember) { w.lost = true } }, "lost ZooKeeper's leader", time.Second,
 		},
