@@ -68,7 +68,12 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	if a.Watches == 0 {
 		return a, nil
 	}
-	answers, _ := askAll[[]WatchedPath](ctx, s, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
+	answers, missing := askAll[[]WatchedPath](ctx, s, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
+	for _, m := range missing {
+		if m.Member == c.Member { // only the client's own member has its watches
+			a.Missing = append(a.Missing, m)
+		}
+	}
 	for _, answer := range answers {
 		a.Watched = append(a.Watched, answer.Value...)
 	}

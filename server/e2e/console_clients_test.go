@@ -89,16 +89,18 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 				t.Errorf("%v tells %+v", m, c)
 			}
 		}
-		if w := getConsole[clients.Watching](t, m, "watchers?path=/"); len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
+		w := awaitConsole(t, m, "watchers?path=/", func(w clients.Watching) bool { return len(w.Missing) == 0 })
+		if len(w.Watchers) != 2 || w.Total != 2 || w.Watchers[0].Kinds[0] != "data" {
 			t.Errorf("%v knows who watches: %+v", m, w)
 		}
-		if b := getConsole[clients.Below](t, m, "watchers?path=/&below=true"); b.Watches != 2 || b.Sessions != 2 {
+		complete := func(b clients.Below) bool { return len(b.Missing) == 0 }
+		if b := awaitConsole(t, m, "watchers?path=/&below=true", complete); b.Watches != 2 || b.Sessions != 2 {
 			t.Errorf("%v counts watches: %+v", m, b)
 		}
-		if b := getConsole[clients.Below](t, m, "watchers?path=/app-1&below=true"); b.Watches != 0 {
+		if b := awaitConsole(t, m, "watchers?path=/app-1&below=true", complete); b.Watches != 0 {
 			t.Errorf("%v counts watches elsewhere: %+v", m, b)
 		}
-		s := getConsole[clients.Session](t, m, "session?id="+ids[0].String())
+		s := awaitConsole(t, m, "session?id="+ids[0].String(), func(s clients.Session) bool { return len(s.Missing) == 0 })
 		if len(s.Paths) != 1 || s.Paths[0] != "/app-1" || len(s.Watched) != 1 || s.Watched[0].Path != "/" {
 			t.Errorf("%v tells of a session: %+v", m, s)
 		}
@@ -140,7 +142,7 @@ func TestEndLetsTheNextOneIn(t *testing.T) {
 		names = append(names, name)
 	}
 	held, _ := holder.Session()
-	l := awaitConsole(t, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 })
+	l := awaitConsole(t, asked, "locks?path=/lock", func(l clients.Line) bool { return l.Length == 2 && len(l.Missing) == 0 })
 	if first := l.Places[0]; l.Recipe != clients.RecipeLock || "/lock/"+first.Name != names[0] || !first.Holds || l.Places[1].Holds ||
 		first.Client == nil || int(first.Client.Member) != served.ID {
 		t.Errorf("the line is %+v", l)
