@@ -228,9 +228,6 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 	all.Go(func() { now, err = m.troupe.report(ctx) })
 	all.Go(func() { theirs = m.probeAll(ctx, m.members, fastProbeTimeout) })
 	all.Wait()
-	if err != nil {
-		return 0, err
-	}
 	leader := ""
 	for i, s := range theirs {
 		m.gone[s.Client] = isGone(s)
@@ -239,6 +236,9 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 		} else if m.members[i].Votes && s.Presence == Answers {
 			return 0, fmt.Errorf("%s is %w", s.Client, errNotFrozen)
 		}
+	}
+	if err != nil {
+		return 0, err
 	}
 	at, ok := quietAt(first, now)
 	switch {
