@@ -65,7 +65,7 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	}
 	visible := s.visibleTo(ctx)
 	a.Paths, a.HiddenPaths = visible.Paths(a.Paths)
-	if a.Watches == 0 {
+	if a.State != Connected { // the count of watches cannot decide this, because a busy member reports it as 0
 		return a, nil
 	}
 	answers, missing := askAll[[]WatchedPath](ctx, s, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})

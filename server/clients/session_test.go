@@ -20,7 +20,7 @@ func TestSessionReportsMissingWatches(t *testing.T) {
 	defer calls.Close()
 	handle(calls, callList, func(context.Context, *Query) (*memberList, error) {
 		return &memberList{
-			Clients: []Client{{Session: session, State: Connected, Watches: 1}}, Sessions: binary.BigEndian.AppendUint64(nil, session),
+			Clients: []Client{{Session: session, State: Connected}}, Sessions: binary.BigEndian.AppendUint64(nil, session),
 		}, nil
 	})
 	handle(calls, callWatched, func(context.Context, watchedRequest) ([]WatchedPath, error) { return nil, errors.New("overloaded") })

@@ -27,7 +27,7 @@ func (s *Service) addTimeLeft(ctx context.Context, list []Client) {
 	defer cancel()
 	left, err := members.Ask[[]int64](ctx, s.o.Members, leader, callLeft, ids)
 	if err != nil || len(left) != len(ids) {
-		return // the leader is already listed as missing
+		return // a nil LeftMs means that the time is unknown
 	}
 	for i, n := 0, 0; i < len(list); i++ {
 		if list[i].Session == 0 {
