@@ -37,6 +37,7 @@ type owner struct {
 	app         *application
 	workstation string
 	began       time.Time
+	optional    []string // codes of notes that the status may or may not have in the current step
 }
 
 func newOwner(t *testing.T) *owner {
@@ -170,10 +171,10 @@ type report struct {
 // kills may have logged a write that was never acknowledged.
 var realTimeNotes = []string{"false_alarms", "log_truncated", "repeated_elections", status.SlowFsync}
 
-// codes returns the sorted codes of the findings, without realTimeNotes.
-func (r report) codes() (codes []string) {
+// codes returns the sorted codes of the findings, without the ignored notes.
+func (r report) codes(ignored []string) (codes []string) {
 	for _, f := range r.Findings {
-		if f.Severity != status.Note || !slices.Contains(realTimeNotes, f.Code) {
+		if f.Severity != status.Note || !slices.Contains(ignored, f.Code) {
 			codes = append(codes, f.Code)
 		}
 	}
@@ -196,7 +197,7 @@ func (o *owner) expect(verdict status.Severity, codes ...string) (r report) {
 		if (failed == nil) != (r.Verdict == status.OK) {
 			return errors.Join(fmt.Errorf("the exit code contradicts the verdict %s: %w", r.Verdict, servertest.ErrPermanent), failed)
 		}
-		if r.Verdict != verdict || !slices.Equal(r.codes(), codes) {
+		if r.Verdict != verdict || !slices.Equal(r.codes(slices.Concat(realTimeNotes, o.optional)), codes) {
 			<-ticks.C
 			return fmt.Errorf("it is %s with %+v", r.Verdict, r.Findings)
 		}
@@ -251,12 +252,22 @@ func (o *owner) elect(notes ...string) {
 // lead transfers the leadership to a member.
 func (o *owner) lead(m *servertest.Member, r report) {
 	o.t.Helper()
-	for _, listed := range r.Members {
-		if strings.HasPrefix(listed.Addresses[0], m.IP()+":") && m.Mode() != "leader" {
-			o.awaitTroupe("cli", "move-leader", fmt.Sprint(listed.ID))
-		}
+	if m.Mode() != "leader" {
+		o.awaitTroupe("cli", "move-leader", fmt.Sprint(o.serverID(m, r)))
 	}
 	m.AwaitMode("leader")
+}
+
+// serverID returns the id under which a report lists a member.
+func (o *owner) serverID(m *servertest.Member, r report) int {
+	o.t.Helper()
+	for _, listed := range r.Members {
+		if strings.HasPrefix(listed.Addresses[0], m.IP()+":") {
+			return listed.ID
+		}
+	}
+	o.t.Fatalf("%v is not among the members %+v", m, r.Members)
+	return 0
 }
 
 // catalog lists a directory, or the leader's backup.dir if dir is empty.

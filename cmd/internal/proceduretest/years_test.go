@@ -223,9 +223,12 @@ func (o *owner) fillDisks() {
 	o.expectServing(status.Degraded, status.DiskLow)
 	for _, m := range o.members() {
 		o.lead(m, r)
-		o.pass(2*month, status.Degraded, status.DiskLow) // the note about the previous leader ends with backup.keep
+		// The notes of the previous round end with backup.keep, but a disk that is still full may cause a new one.
+		o.optional = []string{historyShortened}
+		o.pass(2*month, status.Degraded, status.DiskLow)
+		o.optional = nil
 		o.writeLog(smallDisk)
-		o.expectServing(status.Degraded, status.DiskLow, historyShortened)
+		o.awaitShortenedHistory(o.serverID(m, r))
 		c, err := o.catalog("")
 		if err != nil || len(c.Backups) == 0 {
 			o.t.Fatalf("%v has no backup left: %+v, %v", m, c, err)
@@ -236,6 +239,18 @@ func (o *owner) fillDisks() {
 	}
 	o.expectServing(status.OK, historyShortened)
 	o.pass(2*month, status.OK)
+}
+
+// awaitShortenedHistory waits until a member with a full disk reports that it has removed backups or archived logs.
+func (o *owner) awaitShortenedHistory(id int) {
+	o.t.Helper()
+	matches := func(f status.Finding) bool { return f.Code == historyShortened && f.Member == messages.ServerID(id) }
+	o.await(fmt.Sprintf("server %d shortens its backup history", id), func() error {
+		if r := o.expectServing(status.Degraded, status.DiskLow, historyShortened); !slices.ContainsFunc(r.Findings, matches) {
+			return fmt.Errorf("the findings are %+v", r.Findings)
+		}
+		return nil
+	})
 }
 
 // moveBackups moves backup.dir to a share. Retention must keep three backups there, although all but one are older than backup.keep.
