@@ -41,6 +41,7 @@ type world struct {
 	taken        map[messages.ServerID]bool
 	operatorZxid takeover.Zxid // ZooKeeper's last zxid as specified by the operator
 	refuses      int           // number of takeover requests that fail
+	reportError  error         // the result of all requests for a report, unless it is nil
 	during       func(step Step, k zkMember)
 }
 
@@ -109,6 +110,9 @@ func (w *world) do(_ context.Context, step Step, members []zkMember) (err error)
 
 // report returns the states of the three Troupe servers.
 func (w *world) report(context.Context) (*takeover.Report, error) {
+	if w.reportError != nil {
+		return nil, w.reportError
+	}
 	r := &takeover.Report{Membership: three + "version=0"}
 	for id := messages.ServerID(1); id <= 3; id++ {
 		f := &takeover.Following{Phase: zookeeper.PhaseFollowing, Leader: "zk1:2888", Epoch: 5, Zxid: last, Proposed: last}
@@ -234,7 +238,11 @@ func TestUndone(t *testing.T) {
 		within time.Duration // limit on how long clients are blocked; 0 for the usual limit
 	}{
 		"a follower can't be frozen": {func(w *world) { w.fails["freeze zk3:2181"] = errors.New("no route") }, "no route", 0},
-		"the hook freezes nobody":    {func(w *world) { w.noEffect["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", 2 * time.Second},
+		"the hook has no effect":     {func(w *world) { w.noEffect["freeze zk3:2181"] = true }, "zk3:2181 is not frozen", 2 * time.Second},
+		"the hook has no effect and Troupe's report fails": {
+			func(w *world) { w.noEffect["freeze zk3:2181"], w.reportError = true, errors.New("overloaded") },
+			"zk3:2181 is not frozen", 2 * time.Second,
+		},
 		"the leader is lost before the pings": {
 			func(w *world) { w.during = func(Step, zkMember) { w.lost = true } }, "lost ZooKeeper's leader", time.Second,
 		},
