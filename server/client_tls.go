@@ -20,7 +20,7 @@ type clientPorts struct {
 // openClientPorts opens the configured client ports. On error nothing stays open.
 func (s *Server) openClientPorts() (p *clientPorts, err error) {
 	p = &clientPorts{handshakes: engine.NewHandshakes(s.config.Client.MaxHandshakes)}
-	encrypt := engine.TLSPort{Handshakes: p.handshakes, FirstByte: s.config.Client.FirstByte, Failed: s.handshakeFailed}
+	encrypt := engine.TLSPort{Framed: true, Handshakes: p.handshakes, FirstByte: s.config.Client.FirstByte, Failed: s.handshakeFailed}
 	if s.config.UsesClientTLS() {
 		source, err := s.config.ClientTLSSource(s.certificatesRead("listener"))
 		if err != nil {

@@ -19,6 +19,8 @@ type TLSPort struct {
 	Config *tls.Config
 	// AcceptPlain also admits plaintext clients, which are recognized by their first byte.
 	AcceptPlain bool
+	// Framed means that the output consists of frames that start with their length in 4 bytes, as on a client port. See frameCursor.
+	Framed bool
 	// Handshakes is shared by all ports of a server.
 	Handshakes *Handshakes
 	// FirstByte is the timeout for receiving a client's first byte. If it is 0, only the connection actor's timeout applies.

@@ -56,6 +56,7 @@ type tlsTransport struct {
 
 	plain   atomic.Bool // phase is tlsPlain
 	writing bool        // the inner transport is writing bytes that the socket did not accept
+	frames  frameCursor // the end of the encrypted output, if the port is framed
 	ahead   int         // number of bytes that were reported as unwritten although they are already encrypted
 	rest    []byte
 	done    func(error) // nil if no WriteRest is in progress
@@ -304,7 +305,7 @@ func (t *tlsTransport) pump() {
 	for t.canWrite() && len(t.rest) > 0 {
 		piece := t.rest[:min(sealSize, len(t.rest))]
 		t.rest = t.rest[len(piece):]
-		t.seal(piece)
+		t.sealBatch(&partsReader{first: piece})
 	}
 	if t.done != nil && !t.writing && !t.closing && (len(t.rest) == 0 || t.broken != nil) {
 		done := t.done

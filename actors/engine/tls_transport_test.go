@@ -33,7 +33,9 @@ func testPort() *TLSPort {
 
 // encrypt switches both sides to TLS.
 func (c *transportTest) encrypt() {
-	side := testPort().Wrap(c.side).(*tlsTransport)
+	port := testPort()
+	port.Framed = true
+	side := port.Wrap(c.side).(*tlsTransport)
 	side.moveTo(c.loop)
 	c.side, c.client = side, tls.Client(c.tcp, &tls.Config{InsecureSkipVerify: true})
 }

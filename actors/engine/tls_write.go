@@ -52,10 +52,13 @@ func (t *tlsTransport) sealParts(r partsReader) (n int, err error) {
 
 // sealBatch encrypts and writes up to sealBatch bytes, and returns their number.
 func (t *tlsTransport) sealBatch(r *partsReader) (n int) {
-	if len(r.rest) == 0 && len(r.first) <= sealSize { // a single record goes to the socket without being copied
-		piece := r.take(sealSize)
-		t.seal(piece)
-		return len(piece)
+	if len(r.rest) == 0 && len(r.first) <= sealSize {
+		if next := t.frames; !t.port.Framed || next.advance(r.first) == 0 { // a single record goes to the socket without being copied
+			piece := r.take(sealSize)
+			t.frames = next
+			t.seal(piece)
+			return len(piece)
+		}
 	}
 	scratch := tlsScratches.Get().(*tlsScratch)
 	defer tlsScratches.Put(scratch)
@@ -68,7 +71,7 @@ func (t *tlsTransport) sealBatch(r *partsReader) (n int) {
 				piece = append(piece, r.take(sealSize-len(piece))...)
 			}
 		}
-		_, t.broken = t.conn.Write(piece)
+		t.broken = t.encrypt(piece)
 		n += len(piece)
 	}
 	records := t.wire.out
@@ -78,6 +81,49 @@ func (t *tlsTransport) sealBatch(r *partsReader) (n int) {
 	}
 	t.flush()
 	return n
+}
+
+// encrypt passes up to sealSize bytes to TLS. On a framed port, the last frame gets a record of its own.
+func (t *tlsTransport) encrypt(piece []byte) error {
+	if t.port.Framed {
+		if last := t.frames.advance(piece); last > 0 {
+			if _, err := t.conn.Write(piece[:last]); err != nil {
+				return err
+			}
+			piece = piece[last:]
+		}
+	}
+	_, err := t.conn.Write(piece)
+	return err
+}
+
+// frameCursor follows the frames in a connection's output.
+//
+// Kazoo reads one frame each time that its socket is readable, and overlooks the rest of a record that OpenSSL has already decrypted. A
+// record with several frames must therefore be followed by another one, which keeps the socket readable until the client has read them.
+type frameCursor struct {
+	body   int64  // bytes of the current frame's body that are still to come
+	length uint32 // the bytes of the length field so far
+	digits uint8  // their number
+}
+
+// advance moves the cursor past b. It returns the offset of the last frame that starts in b, or 0 if none does.
+func (c *frameCursor) advance(b []byte) (last int) {
+	for i := 0; i < len(b); {
+		if c.body > 0 {
+			n := min(c.body, int64(len(b)-i))
+			c.body, i = c.body-n, i+int(n)
+			continue
+		}
+		if c.digits == 0 {
+			last = i
+		}
+		c.length, c.digits, i = c.length<<8|uint32(b[i]), c.digits+1, i+1
+		if c.digits == 4 {
+			*c = frameCursor{body: int64(c.length)}
+		}
+	}
+	return last
 }
 
 // partsReader reads several buffers as one stream.

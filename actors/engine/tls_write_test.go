@@ -2,6 +2,8 @@ package engine
 
 import (
 	"bytes"
+	"crypto/tls"
+	"encoding/binary"
 	"math/rand/v2"
 	"testing"
 )
@@ -50,4 +52,52 @@ func TestTransportWritesParts(t *testing.T) {
 			t.Error("the client received other bytes than were written")
 		}
 	})
+}
+
+// The last record of a write has bytes of only one frame, even if the write starts within a frame or within its length.
+func TestLastFrameHasItsOwnRecord(t *testing.T) {
+	transports(t, func(t *testing.T, c *transportTest) {
+		if _, ok := c.client.(*tls.Conn); !ok {
+			return
+		}
+		random := rand.New(rand.NewPCG(1, 2))
+		for range 200 {
+			var frames []byte
+			size := 0
+			for range 1 + random.IntN(5) {
+				size = []int{0, 16, 84, sealSize - 6, sealBatch + 1}[random.IntN(5)]
+				frames = append(binary.BigEndian.AppendUint32(frames, uint32(size)), make([]byte, size)...)
+			}
+			cut := random.IntN(min(len(frames), 30))
+			c.writeAndRead(t, frames[:cut])
+			if last := c.writeAndRead(t, frames[cut:]); last > 4+size {
+				t.Fatalf("the last record has %d bytes, but the last frame has only %d", last, 4+size)
+			}
+		}
+	})
+}
+
+// writeAndRead writes b as a connection's actor does, and returns the size of the last record that the client receives.
+func (c *transportTest) writeAndRead(t *testing.T, b []byte) (last int) {
+	t.Helper()
+	written := make(chan error, 1)
+	c.do(func() {
+		n, err := c.side.TryWrite(b)
+		if err != nil || n == len(b) {
+			written <- err
+			return
+		}
+		c.side.WriteRest(b[n:], func(err error) { written <- err })
+	})
+	record := make([]byte, sealSize)
+	for left := len(b); left > 0; left -= last {
+		var err error
+		if last, err = c.client.Read(record); err != nil { // a call returns at most one record
+			t.Fatal(err)
+		}
+	}
+	if err := <-written; err != nil {
+		t.Fatal(err)
+	}
+	return last
 }

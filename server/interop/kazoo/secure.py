@@ -89,6 +89,27 @@ def kazoo_tls_and_sasl():
 
 
 @test()
+def kazoo_tls_receives_every_frame():
+    """Kazoo overlooks frames that OpenSSL has already decrypted, until more bytes arrive."""
+    client = KazooClient(hosts=OPEN_TLS, timeout=SESSION_SECONDS, **tls())
+    client._connection._send_ping = lambda *_: None  # the reply to a ping would hide the problem
+    try:
+        client.start(timeout=30)
+        node = client.create(unique("kazoo"))
+        for number in range(10):
+            for result in [client.set_async(node, b"x") for _ in range(20)]:
+                result.get(timeout=SESSION_SECONDS)
+            child, events = "%s/%d" % (node, number), queue.SimpleQueue()
+            client.get_children(node, watch=events.put)
+            client.exists(child, watch=events.put)
+            client.create_async(child).get(timeout=SESSION_SECONDS)
+            equal(sorted(events.get(timeout=SESSION_SECONDS).type for _ in range(2)), ["CHILD", "CREATED"])
+        client.delete(node, recursive=True)
+    finally:
+        close(client)
+
+
+@test()
 def kazoo_tls_without_certificate():
     rejected(KazooTimeoutError, OPEN_TLS, timeout=2, **tls(None))
 
