@@ -43,6 +43,7 @@ type Store struct {
 	files  *trackedFS // is o.FS
 	purger *Purger
 	held   atomic.Int64 // transfers that read the files
+	soft   atomic.Int64 // readers that have called SoftHold
 	// replacing: there is a Replacement.
 	replacing atomic.Bool
 	imported  atomic.Uint64 // zxid with which an import by this process has ended; 0: there was none
@@ -151,19 +152,28 @@ func (s *Store) CreateSnapshot(zxid messages.Zxid) (*snapshot.Writer, error) {
 	})
 }
 
-// Held tells whether a learner is being sent files, which Purge then leaves alone.
-func (s *Store) Held() bool { return s.held.Load() > 0 }
+// Held reports whether Hold or SoftHold currently prevents purging.
+func (s *Store) Held() bool { return s.held.Load() > 0 || (s.soft.Load() > 0 && !s.exceedsFreeSpace()) }
+
+// exceedsFreeSpace reports whether snapshots and logs use more space than one of their disks has left.
+func (s *Store) exceedsFreeSpace() bool {
+	_, exceeds := s.crowdedAfter(0)
+	return exceeds
+}
 
 // Trust notes that a snapshot was just written, so that Purge needn't read it.
 func (s *Store) Trust(snapshot string) { s.purger.Trust(snapshot) }
 
 // Crowded tells how many bytes snapshots and log take, and whether that is too much to wait for the next purge.
-func (s *Store) Crowded() (used int64, tooMuch bool) {
+func (s *Store) Crowded() (used int64, tooMuch bool) { return s.crowdedAfter(s.kept.Load()) }
+
+// crowdedAfter is Crowded after a purge that has kept so many bytes. With 0, only the free space counts.
+func (s *Store) crowdedAfter(kept int64) (used int64, tooMuch bool) {
 	snapshots, logs := s.Sizes()
 	used = snapshots + logs
 	for _, dir := range []string{s.dir.SnapshotDir, s.dir.LogDir} {
 		free, err := s.o.FS.Free(dir)
-		tooMuch = tooMuch || (err == nil && crowded(used, s.kept.Load(), free))
+		tooMuch = tooMuch || (err == nil && crowded(used, kept, free))
 	}
 	return used, tooMuch
 }

@@ -3,6 +3,7 @@ package persistence
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -24,6 +25,13 @@ func (s *Store) Hold() (release func()) {
 			s.held.Add(-1)
 		}
 	}
+}
+
+// SoftHold is like Hold, but has no effect while snapshots and logs use more space than their disk has left. It is for readers that
+// matter less than writes. release may be called repeatedly, from any goroutine.
+func (s *Store) SoftHold() (release func()) {
+	s.soft.Add(1)
+	return sync.OnceFunc(func() { s.soft.Add(-1) })
 }
 
 // LogFloor finds the last place in the log at or before a zxid from which it can be read on; see txnlog.Floor.

@@ -3,7 +3,9 @@ package server_test
 import (
 	"crypto/rand"
 	"fmt"
+	"path"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -123,6 +125,67 @@ func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
 	}
 }
 
+// The server purges its log after the schedule has scanned it. The later segments must not be archived after a gap.
+func TestPurgeDuringACheckLeavesNoGap(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	afterScan := func() {}
+	s.Schedule = backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
+		FS: s.disk, Dir: backupDir, Store: s.env.Store, Every: config.Schedule{Interval: 24 * time.Hour}, Keep: config.Retention{Count: 3},
+		Leads: func() bool { afterScan(); return true }, Applied: s.env.View().LastZxid,
+		Now: func() time.Time { return time.UnixMilli(s.clock.WallMs()) },
+	})
+	s.checkAfter(0)
+	for range 6 {
+		s.finishSegment()
+	}
+	afterScan = func() {
+		_, err := s.env.Store.Purge(3, "")
+		disktest.Must(t, err)
+	}
+	s.checkAfter(time.Second)
+	s.wantShortenedWithoutGap()
+}
+
+// A new leader may have a long log to copy. That must postpone a purge only as long as the disk has enough space.
+func TestCopyingDoesNotFillTheDisk(t *testing.T) {
+	t.Parallel()
+	s, memory := newOnSmallDisk(t, 256<<20)
+	slow := &share{FS: s.disk, free: 1 << 40}
+	s.Schedule = s.scheduleOn(slow)
+	s.checkAfter(0)
+	for range 6 {
+		s.finishSegment()
+	}
+	var removed []int
+	slow.copyLog = sync.OnceFunc(func() {
+		snapshots, logs := s.env.Store.Sizes()
+		for _, free := range []int64{2 * (snapshots + logs), (snapshots + logs) / 2} {
+			disktest.LeaveFree(t, memory, free)
+			n, err := s.env.Store.Purge(3, "")
+			disktest.Must(t, err)
+			removed = append(removed, n)
+		}
+		disktest.LeaveFree(t, memory, 256<<20)
+	})
+	s.checkAfter(time.Second)
+	if len(removed) != 2 || removed[0] != 0 || removed[1] == 0 {
+		t.Fatalf("the purges during the copying removed %v files, want none with enough space and some without", removed)
+	}
+	s.checkAfter(time.Second)
+	s.wantShortenedWithoutGap()
+}
+
+// wantShortenedWithoutGap requires that lost history is reported, and that the directory can be restored up to its end.
+func (s *scheduled) wantShortenedWithoutGap() {
+	s.Helper()
+	if _, ok := s.Shortened(); !ok {
+		s.Error("the lost history is not reported")
+	}
+	_, err := archive.TreeAt(s.Context(), archive.Place{FS: s.disk, Backups: backupDir}, archive.Latest(), nil)
+	disktest.Must(s.T, err)
+}
+
 // A restart between the loss of the log and the extra backup must not leave a gap either. The backup after a repair or a restore is ahead
 // of the schedule too, and must stay.
 func TestExtraBackupAfterARestart(t *testing.T) {
@@ -156,8 +219,9 @@ func (s *scheduled) purgeUncopiedLog() {
 // share puts the backup directory on another disk.
 type share struct {
 	disk.FS
-	free   int64
-	create func() // is called for each new backup; may be nil
+	free    int64
+	create  func() // is called for each new backup; may be nil
+	copyLog func() // is called for each new copy of a log segment; may be nil
 }
 
 func (d *share) Free(string) (int64, error) { return d.free, nil }
@@ -165,6 +229,9 @@ func (d *share) Free(string) (int64, error) { return d.free, nil }
 func (d *share) Create(name string) (disk.File, error) {
 	if d.create != nil && strings.Contains(name, "scheduled-") {
 		d.create()
+	}
+	if d.copyLog != nil && strings.HasPrefix(path.Base(name), "log.") {
+		d.copyLog()
 	}
 	return d.FS.Create(name)
 }

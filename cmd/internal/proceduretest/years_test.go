@@ -221,10 +221,11 @@ func (o *owner) fillDisks() {
 		m.ResizeDisk(smallDisk)
 	}
 	o.expectServing(status.Degraded, status.DiskLow)
-	for _, m := range o.members() {
+	for round, m := range o.members() {
 		o.lead(m, r)
-		// The notes of the previous round end with backup.keep, but a disk that is still full may cause a new one.
-		o.optional = []string{historyShortened}
+		if round > 0 { // the earlier notes expire after backup.keep, but a disk that is still almost full may cause a new one
+			o.optional = []string{historyShortened}
+		}
 		o.pass(2*month, status.Degraded, status.DiskLow)
 		o.optional = nil
 		o.writeLog(smallDisk)
@@ -241,7 +242,7 @@ func (o *owner) fillDisks() {
 	o.pass(2*month, status.OK)
 }
 
-// awaitShortenedHistory waits until a member with a full disk reports that it has removed backups or archived logs.
+// awaitShortenedHistory waits until a member with a full disk reports that its backup history was shortened.
 func (o *owner) awaitShortenedHistory(id int) {
 	o.t.Helper()
 	matches := func(f status.Finding) bool { return f.Code == historyShortened && f.Member == messages.ServerID(id) }

@@ -20,6 +20,8 @@ type Copier struct {
 	// Admit is called before a segment of the given size, which ends at the zxid last, is copied to a directory. An error ends the copying.
 	// Admit may be nil.
 	Admit func(size int64, last messages.Zxid) error
+	// OnGap is called before anything is copied to a directory if the server's log no longer continues the archive. It may be nil.
+	OnGap func()
 
 	cache   lineage.Cache
 	current messages.Zxid // the last transaction in the last upload of an unfinished segment
@@ -43,7 +45,7 @@ const currentBytesPerCopy = 4 << 20
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	p = p.mounted()
 	if !bucket.IsURL(p.Backups) {
-		defer lineage.HoldBriefly(p.Store)() // a hung share must not fill the disk
+		defer lineage.HoldBriefly(p.Store)() // neither a hung share nor a long backlog may fill the disk
 	}
 	h, err := p.open(&c.cache)
 	if err != nil {
@@ -52,6 +54,9 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	to, err := h.Claim()
 	if err != nil || bucket.IsURL(p.Backups) && h.Detached() {
 		return 0, err
+	}
+	if c.OnGap != nil && h.Detached() {
+		c.OnGap()
 	}
 	for _, l := range h.Archived {
 		if l.Dir == to || len(l.Segments) == 0 {

@@ -77,9 +77,9 @@ func Hold(store *persistence.Store, dir string) (release func()) {
 	return sync.OnceFunc(store.Hold())
 }
 
-// HoldBriefly is like Hold, but always expires.
+// HoldBriefly is like Hold, but always expires, and does not prevent a purge that is needed for disk space.
 func HoldBriefly(store *persistence.Store) (release func()) {
-	expire := sync.OnceFunc(store.Hold())
+	expire := store.SoftHold()
 	timer := time.AfterFunc(briefHold, expire)
 	return func() { timer.Stop(); expire() }
 }
