@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/final"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/members"
 )
 
 // maxPaths is the page size for ephemerals and watches.
@@ -65,19 +66,21 @@ func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths,
 	}
 	visible := s.visibleTo(ctx)
 	a.Paths, a.HiddenPaths = visible.Paths(a.Paths)
-	if a.State != Connected { // the count of watches cannot decide this, because a busy member reports it as 0
+	if a.State != Connected {
 		return a, nil
 	}
-	answers, missing := askAll[[]WatchedPath](ctx, s, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
-	for _, m := range missing {
-		if m.Member == c.Member { // only the client's own member has its watches
-			a.Missing = append(a.Missing, m)
-		}
+	// The count of watches may be 0 only because the member was too busy to count them, so every connected session is queried.
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	watched, err := members.Ask[[]WatchedPath](ctx, s.o.Members, c.Member, callWatched, watchedRequest{Session: ID(id), Skip: skipWatches})
+	if err != nil {
+		a.Missing = append(a.Missing, Missing{Member: c.Member, Problem: members.Problem(err, callTimeout)})
 	}
-	for _, answer := range answers {
-		a.Watched = append(a.Watched, answer.Value...)
-	}
+	a.Watched = append(a.Watched, watched...)
 	all := len(a.Watched)
+	if all > 0 {
+		a.Watches = max(a.Watches, skipWatches+all)
+	}
 	a.Watched = slices.DeleteFunc(a.Watched, func(w WatchedPath) bool { return !visible.Path(w.Path) })
 	a.HiddenWatched = all - len(a.Watched)
 	return a, nil

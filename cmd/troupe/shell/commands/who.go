@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -153,8 +154,8 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 	if end {
 		return env.endSession(ctx, server, id)
 	}
-	var s clients.Session
-	if err := server.callPath(ctx, http.MethodGet, "/sessions/"+url.PathEscape(id), nil, &s); err != nil {
+	s, err := readSession(ctx, server, id)
+	if err != nil {
 		return err
 	}
 	env.warnMissing(s.Missing)
@@ -176,6 +177,32 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 			env.printf("  %s (%s)\n", messages.Printable(w.Path), strings.Join(w.Kinds, ", "))
 		}
 	})
+}
+
+// readSession requests all pages of a session's ephemeral nodes and watches.
+func readSession(ctx context.Context, server admin, id string) (s clients.Session, err error) {
+	at := "/sessions/" + url.PathEscape(id)
+	if err := server.callPath(ctx, http.MethodGet, at, nil, &s); err != nil {
+		return s, err
+	}
+	for len(s.Missing) == 0 {
+		paths, watches := len(s.Paths)+s.HiddenPaths, len(s.Watched)+s.HiddenWatched
+		if paths >= s.Ephemerals && watches >= s.Watches {
+			break
+		}
+		var page clients.Session
+		skip := url.Values{"paths": {strconv.Itoa(paths)}, "watches": {strconv.Itoa(watches)}}
+		if err := server.callPath(ctx, http.MethodGet, at, skip, &page); err != nil {
+			return s, err
+		}
+		s.Paths, s.HiddenPaths = append(s.Paths, page.Paths...), s.HiddenPaths+page.HiddenPaths
+		s.Watched, s.HiddenWatched = append(s.Watched, page.Watched...), s.HiddenWatched+page.HiddenWatched
+		s.Missing = append(s.Missing, page.Missing...)
+		if len(page.Paths)+page.HiddenPaths+len(page.Watched)+page.HiddenWatched == 0 {
+			break // the session has fewer than when they were counted
+		}
+	}
+	return s, nil
 }
 
 // endSession shows the consequences of ending a session, asks for confirmation and ends it.
