@@ -41,7 +41,7 @@ type world struct {
 	taken        map[messages.ServerID]bool
 	operatorZxid takeover.Zxid // ZooKeeper's last zxid as specified by the operator
 	refuses      int           // number of takeover requests that fail
-	reportError  error         // the result of all requests for a report, unless it is nil
+	reportError  error         // if not nil, report returns this error
 	during       func(step Step, k zkMember)
 }
 
