@@ -167,7 +167,7 @@ func (s *Store) Trust(snapshot string) { s.purger.Trust(snapshot) }
 // Crowded tells how many bytes snapshots and log take, and whether that is too much to wait for the next purge.
 func (s *Store) Crowded() (used int64, tooMuch bool) { return s.crowdedAfter(s.kept.Load()) }
 
-// crowdedAfter is Crowded after a purge that has kept so many bytes. With 0, only the free space counts.
+// crowdedAfter returns the result of Crowded if the last purge has kept the given number of bytes. With 0, only the free space counts.
 func (s *Store) crowdedAfter(kept int64) (used int64, tooMuch bool) {
 	snapshots, logs := s.Sizes()
 	used = snapshots + logs
@@ -185,7 +185,7 @@ func (s *Store) Purge(retain int, trust string) (removed int, err error) {
 		s.purger.Trust(trust)
 	}
 	if s.Held() {
-		return 0, nil // a learner is being sent these files; the next snapshot's purge removes them
+		return 0, nil // the files are being read; the next snapshot's purge removes them
 	}
 	s.purger.Retain = retain
 	plan, err := s.purger.Run()

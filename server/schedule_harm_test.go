@@ -125,29 +125,30 @@ func TestPurgedLogLeavesNoGapInADirectory(t *testing.T) {
 	}
 }
 
-// The server purges its log after the schedule has scanned it. The later segments must not be archived after a gap.
+// The server purges its log after a new schedule has scanned it. The later segments must not be archived after a gap.
 func TestPurgeDuringACheckLeavesNoGap(t *testing.T) {
 	t.Parallel()
 	s := newScheduled(t, config.Schedule{}, config.Retention{})
-	afterScan := func() {}
-	s.Schedule = backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
-		FS: s.disk, Dir: backupDir, Store: s.env.Store, Every: config.Schedule{Interval: 24 * time.Hour}, Keep: config.Retention{Count: 3},
-		Leads: func() bool { afterScan(); return true }, Applied: s.env.View().LastZxid,
-		Now: func() time.Time { return time.UnixMilli(s.clock.WallMs()) },
-	})
+	s.Schedule = s.scheduleOn(s.disk)
 	s.checkAfter(0)
 	for range 6 {
 		s.finishSegment()
 	}
-	afterScan = func() {
+	purge := func() bool {
 		_, err := s.env.Store.Purge(3, "")
 		disktest.Must(t, err)
+		return true
 	}
-	s.checkAfter(time.Second)
+	s.Schedule = backup.NewSchedule(s.env.Backups, backup.ScheduleOptions{
+		FS: s.disk, Dir: backupDir, Store: s.env.Store, Every: config.Schedule{Interval: 24 * time.Hour}, Keep: config.Retention{Count: 3},
+		Leads: purge, Applied: s.env.View().LastZxid, Now: func() time.Time { return time.UnixMilli(s.clock.WallMs()) },
+	})
+	s.checkAfter(time.Second) // calls Leads between the scan and the copying
 	s.wantShortenedWithoutGap()
 }
 
-// A new leader may have a long log to copy. That must postpone a purge only as long as the disk has enough space.
+// A new leader may have a long log to copy. That must postpone a purge only as long as the disk has enough space. The loss must be
+// reported even though a new backup follows the purged segments.
 func TestCopyingDoesNotFillTheDisk(t *testing.T) {
 	t.Parallel()
 	s, memory := newOnSmallDisk(t, 256<<20)
@@ -168,7 +169,7 @@ func TestCopyingDoesNotFillTheDisk(t *testing.T) {
 		}
 		disktest.LeaveFree(t, memory, 256<<20)
 	})
-	s.checkAfter(time.Second)
+	s.checkAfter(25 * time.Hour)
 	if len(removed) != 2 || removed[0] != 0 || removed[1] == 0 {
 		t.Fatalf("the purges during the copying removed %v files, want none with enough space and some without", removed)
 	}

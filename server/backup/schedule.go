@@ -231,8 +231,8 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		return err
 	}
 	due, gap := s.due(h, now), false
-	if !due && !bucket.IsURL(s.o.Dir) && h.Detached() {
-		s.notePurgedLog()
+	if !due {
+		s.noticePurgedLog(h)
 	}
 	cut, saved := !due && s.extraDue(h, now), ""
 	due = due || cut
@@ -279,12 +279,10 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 	return cmp.Or(s.copyLog(place, h, now), pruneErr)
 }
 
-// notePurgedLog is called if the server's log does not continue the archive in a directory. It records a cut if this leader has copied
-// the log before, and has therefore purged files that were not copied yet.
-func (s *Schedule) notePurgedLog() {
-	if s.service.stillServes(s.copiedIn) {
-		s.skipUpto(s.o.Applied())
-		s.noteShortened()
+// noticePurgedLog records a cut if this leader has purged log files since the last check, before they were copied to a directory.
+func (s *Schedule) noticePurgedLog(h *lineage.History) {
+	if !bucket.IsURL(s.o.Dir) && s.service.stillServes(s.copiedIn) && h.Detached() {
+		s.noteCut(s.o.Applied())
 	}
 }
 
@@ -304,9 +302,10 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	if i := slices.IndexFunc(h.Backups, func(b lineage.Backup) bool { return b.Info.Zxid >= s.cut() }); i >= 0 {
 		after = max(after, h.Backups[i].Info.Zxid)
 	}
-	view := s.service.o.View()
-	defer func() { s.copiedIn = view }()
-	s.copier.OnGap = s.notePurgedLog // a purge may have followed the scan of h
+	s.copiedIn, s.copier.OnGap = s.service.o.View(), nil
+	if !bucket.IsURL(s.o.Dir) && !h.Detached() { // a gap is then due to a purge after the scan, and not to a change of the leader
+		s.copier.OnGap = s.noteCut
+	}
 	s.copier.Admit = func(size int64, last messages.Zxid) error {
 		return s.admitSegment(size, last, h.Backups[len(h.Backups)-1].Info.Zxid)
 	}

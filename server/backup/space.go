@@ -208,8 +208,7 @@ func (s *Schedule) admitSegment(size int64, last, newestBackup messages.Zxid) er
 	}
 	err := s.freeSpaceFor(size)
 	if errors.Is(err, errNoSpace) {
-		s.skipUpto(last)
-		s.noteShortened()
+		s.noteCut(last)
 	} else if err == nil && s.cut() > newestBackup {
 		err = errNoSpace // the preceding segments have been removed
 	}
@@ -223,6 +222,12 @@ func (s *Schedule) skipUpto(zxid messages.Zxid) {
 	for old := s.cut(); old < zxid; old = s.cut() {
 		s.space.cut.CompareAndSwap(uint64(old), uint64(zxid))
 	}
+}
+
+// noteCut records that the log up to a zxid is not archived.
+func (s *Schedule) noteCut(last messages.Zxid) {
+	s.skipUpto(last)
+	s.noteShortened()
 }
 
 func (s *Schedule) noteShortened() {

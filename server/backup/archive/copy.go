@@ -20,8 +20,9 @@ type Copier struct {
 	// Admit is called before a segment of the given size, which ends at the zxid last, is copied to a directory. An error ends the copying.
 	// Admit may be nil.
 	Admit func(size int64, last messages.Zxid) error
-	// OnGap is called before anything is copied to a directory if the server's log no longer continues the archive. It may be nil.
-	OnGap func()
+	// OnGap is called if a directory's archive cannot be continued, because the server's log lacks segments up to the zxid last or has lost
+	// them during the copying. Later segments are still copied unless Admit refuses them. OnGap may be nil.
+	OnGap func(last messages.Zxid)
 
 	cache   lineage.Cache
 	current messages.Zxid // the last transaction in the last upload of an unfinished segment
@@ -55,8 +56,8 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	if err != nil || bucket.IsURL(p.Backups) && h.Detached() {
 		return 0, err
 	}
-	if c.OnGap != nil && h.Detached() {
-		c.OnGap()
+	if h.Detached() {
+		c.reportGap(to, p.Upto)
 	}
 	for _, l := range h.Archived {
 		if l.Dir == to || len(l.Segments) == 0 {
@@ -77,6 +78,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		}
 		done, err := copySegment(p, own.Segments[i], to, 0)
 		if errors.Is(err, errPurged) {
+			c.reportGap(to, own.Last(i))
 			return copied, bucket.Failure(p.FS)
 		}
 		if err != nil {
@@ -90,6 +92,12 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		err = c.copyCurrent(p, h, to, after)
 	}
 	return copied, cmp.Or(err, bucket.Failure(p.FS))
+}
+
+func (c *Copier) reportGap(to string, last messages.Zxid) {
+	if c.OnGap != nil && !bucket.IsURL(to) {
+		c.OnGap(last)
+	}
 }
 
 // admit calls Admit, unless the segment has been purged or is in the directory to already.

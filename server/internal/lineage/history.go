@@ -62,7 +62,7 @@ type Base struct {
 	Backup bool      // false for one of the server's snapshots
 }
 
-// briefHold is how long HoldBriefly keeps a server from purging its own files.
+// briefHold is how long an expiring hold keeps a server from purging its own files.
 const briefHold = time.Minute
 
 // Hold keeps the files of a store, which may be nil, from being purged until release is called. If the backup directory is a bucket,
@@ -72,14 +72,16 @@ func Hold(store *persistence.Store, dir string) (release func()) {
 		return func() {}
 	}
 	if bucket.IsURL(dir) {
-		return HoldBriefly(store)
+		return expiring(sync.OnceFunc(store.Hold()))
 	}
 	return sync.OnceFunc(store.Hold())
 }
 
 // HoldBriefly is like Hold, but always expires, and does not prevent a purge that is needed for disk space.
-func HoldBriefly(store *persistence.Store) (release func()) {
-	expire := store.SoftHold()
+func HoldBriefly(store *persistence.Store) (release func()) { return expiring(store.SoftHold()) }
+
+// expiring calls expire after briefHold, or earlier if release is called. expire must tolerate a second call.
+func expiring(expire func()) (release func()) {
 	timer := time.AfterFunc(briefHold, expire)
 	return func() { timer.Stop(); expire() }
 }
