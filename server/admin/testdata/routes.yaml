@@ -92,7 +92,7 @@
         depth: with `group=path`, the number of levels
         limit: the number of rows, for clients by default 200 and at most 1,000
     GET /sessions/{id}:
-      help: A session's client, with up to 1,000 each of its ephemeral nodes and watches. The id has the form `0x10000a3f2c40001`.
+      help: A session's client, with up to 1,000 ephemeral nodes and 1,000 watches. The id has the form `0x10000a3f2c40001`.
       parameters: {paths: the number of ephemeral nodes to skip, watches: the number of watches to skip}
     GET /sessions/{id}/legacy: {help: The effects that closing the session would have.}
     POST /sessions/{id}/end: {help: "Closes the session, which deletes its ephemeral nodes."}

@@ -179,31 +179,35 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 	})
 }
 
+// sessionPageSize is the number of ephemeral nodes and of watches in a full response of the route /sessions/{id}.
+const sessionPageSize = 1000
+
 // readSession requests all pages of a session's ephemeral nodes and watches.
 func readSession(ctx context.Context, server admin, id string) (s clients.Session, err error) {
 	at := "/sessions/" + url.PathEscape(id)
 	if err := server.callPath(ctx, http.MethodGet, at, nil, &s); err != nil {
 		return s, err
 	}
-	for len(s.Missing) == 0 {
-		paths, watches := len(s.Paths)+s.HiddenPaths, len(s.Watched)+s.HiddenWatched
-		if paths >= s.Ephemerals && watches >= s.Watches {
-			break
-		}
-		var page clients.Session
-		skip := url.Values{"paths": {strconv.Itoa(paths)}, "watches": {strconv.Itoa(watches)}}
+	// The totals cannot end the paging, because a busy member does not count the watches.
+	for page := s; max(listedPaths(&page), listedWatches(&page)) >= sessionPageSize; {
+		page = clients.Session{}
+		skip := url.Values{"paths": {strconv.Itoa(listedPaths(&s))}, "watches": {strconv.Itoa(listedWatches(&s))}}
 		if err := server.callPath(ctx, http.MethodGet, at, skip, &page); err != nil {
 			return s, err
 		}
 		s.Paths, s.HiddenPaths = append(s.Paths, page.Paths...), s.HiddenPaths+page.HiddenPaths
 		s.Watched, s.HiddenWatched = append(s.Watched, page.Watched...), s.HiddenWatched+page.HiddenWatched
-		s.Missing = append(s.Missing, page.Missing...)
-		if len(page.Paths)+page.HiddenPaths+len(page.Watched)+page.HiddenWatched == 0 {
-			break // the session has fewer than when they were counted
+		s.Watches = max(s.Watches, page.Watches)
+		if len(s.Missing) == 0 {
+			s.Missing = page.Missing
 		}
 	}
 	return s, nil
 }
+
+func listedPaths(s *clients.Session) int { return len(s.Paths) + s.HiddenPaths }
+
+func listedWatches(s *clients.Session) int { return len(s.Watched) + s.HiddenWatched }
 
 // endSession shows the consequences of ending a session, asks for confirmation and ends it.
 func (env *Env) endSession(ctx context.Context, server admin, id string) error {

@@ -62,20 +62,20 @@ func TestWho(t *testing.T) {
 	h.expect("who -end", "-end requires a lock path or a session ID")
 }
 
-// TestWhoReadsAllPages uses pages of two entries. One path is hidden, and one of the counted watches has fired before it is listed.
+// TestWhoReadsAllPages fills the pages with hidden entries. The member is busy, so its count covers only the pages so far.
 func TestWhoReadsAllPages(t *testing.T) {
 	pages := map[string]string{
-		"":                  `"paths":["/e1"],"hidden_paths":1,"watched":[{"path":"/w1"},{"path":"/w2"}]`,
-		"paths=2&watches=2": `"paths":["/e3"],"watched":[{"path":"/w3"},{"path":"/w4"}]`,
-		"paths=3&watches=4": `"paths":[],"watched":[]`,
+		"":                        `"watches":1000,"paths":["/e1"],"hidden_paths":999,"watched":[{"path":"/w1"}],"hidden_watched":999`,
+		"paths=1000&watches=1000": `"watches":2000,"paths":["/e2"],"watched":[{"path":"/w2"}],"hidden_watched":999`,
+		"paths=1001&watches=2000": `"watches":2001,"watched":[{"path":"/w3"}]`,
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintf(w, `{"session":"0x17","ephemerals":3,"watches":5,%s}`, pages[r.URL.RawQuery])
+		fmt.Fprintf(w, `{"session":"0x17","ephemerals":1001,%s}`, pages[r.URL.RawQuery])
 	}))
 	defer server.Close()
 	h := &cliHarness{t: t}
 	h.env = &Env{Out: &h.out, Admin: server.Listener.Addr().String(), Warn: func(string) {}}
-	h.expect("who 0x17", "  /e1\n  /e3\nwatched paths: 5\n  /w1 ()\n  /w2 ()\n  /w3 ()\n  /w4 ()")
+	h.expect("who 0x17", "  /e1\n  /e2\nwatched paths: 2001\n  /w1 ()\n  /w2 ()\n  /w3 ()")
 }
 
 // TestWhoShowsHolderID checks that who prints the data of the holder's node, but not that of a waiter's.
