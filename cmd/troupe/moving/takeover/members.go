@@ -85,7 +85,7 @@ func presence(err error) Presence {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return Gone
-	case errors.As(err, &network) && network.Timeout(), errors.Is(err, context.Canceled):
+	case errors.As(err, &network) && network.Timeout():
 		return Silent // includes connect timeouts, because a frozen process's accept queue fills up
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH), errors.As(err, new(*net.DNSError)):
 		return Unreachable

@@ -233,7 +233,7 @@ func (m *migration) quiet(ctx context.Context, first map[messages.ServerID]takeo
 		m.gone[s.Client] = isGone(s)
 		if s.Client == m.leader.Client {
 			leader = s.Zxid
-		} else if m.members[i].Votes && s.Presence == Answers {
+		} else if m.members[i].Votes && s.Presence == Answers && ctx.Err() == nil { // a canceled probe looks like a response
 			return 0, fmt.Errorf("%s is %w", s.Client, errNotFrozen)
 		}
 	}

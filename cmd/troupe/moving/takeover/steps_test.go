@@ -75,6 +75,7 @@ func (w *world) probeOne(ctx context.Context, address string) Sight {
 	switch {
 	case s.Presence == Silent:
 		<-ctx.Done()
+		s.Presence = presence(ctx.Err())
 	case s.Presence == Answers && address == "zk1:2181":
 		s.Mode, s.Zxid = "leader", w.theirs.String()
 	case s.Presence == Answers && w.now["zk1:2181"] == Answers:
