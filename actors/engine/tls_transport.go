@@ -56,7 +56,7 @@ type tlsTransport struct {
 
 	plain   atomic.Bool // phase is tlsPlain
 	writing bool        // the inner transport is writing bytes that the socket did not accept
-	frames  frameCursor // the end of the encrypted output, if the port is framed
+	frames  frameCursor // the position after the plaintext that was encrypted so far, if the port is framed
 	ahead   int         // number of bytes that were reported as unwritten although they are already encrypted
 	rest    []byte
 	done    func(error) // nil if no WriteRest is in progress

@@ -33,9 +33,7 @@ func testPort() *TLSPort {
 
 // encrypt switches both sides to TLS.
 func (c *transportTest) encrypt() {
-	port := testPort()
-	port.Framed = true
-	side := port.Wrap(c.side).(*tlsTransport)
+	side := testPort().Wrap(c.side).(*tlsTransport)
 	side.moveTo(c.loop)
 	c.side, c.client = side, tls.Client(c.tcp, &tls.Config{InsecureSkipVerify: true})
 }

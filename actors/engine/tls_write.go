@@ -102,9 +102,9 @@ func (t *tlsTransport) encrypt(piece []byte) error {
 // Kazoo reads one frame each time that its socket is readable, and overlooks the rest of a record that OpenSSL has already decrypted. A
 // record with several frames must therefore be followed by another one, which keeps the socket readable until the client has read them.
 type frameCursor struct {
-	body   int64  // bytes of the current frame's body that are still to come
-	length uint32 // the bytes of the length field so far
-	digits uint8  // their number
+	body        int64  // bytes of the current frame's body that are still to come
+	length      uint32 // the value of the length field so far
+	lengthBytes uint8  // how many bytes of the length field have been read
 }
 
 // advance moves the cursor past b. It returns the offset of the last frame that starts in b, or 0 if none does.
@@ -115,11 +115,11 @@ func (c *frameCursor) advance(b []byte) (last int) {
 			c.body, i = c.body-n, i+int(n)
 			continue
 		}
-		if c.digits == 0 {
+		if c.lengthBytes == 0 {
 			last = i
 		}
-		c.length, c.digits, i = c.length<<8|uint32(b[i]), c.digits+1, i+1
-		if c.digits == 4 {
+		c.length, c.lengthBytes, i = c.length<<8|uint32(b[i]), c.lengthBytes+1, i+1
+		if c.lengthBytes == 4 {
 			*c = frameCursor{body: int64(c.length)}
 		}
 	}

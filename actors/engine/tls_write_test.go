@@ -2,7 +2,6 @@ package engine
 
 import (
 	"bytes"
-	"crypto/tls"
 	"encoding/binary"
 	"math/rand/v2"
 	"testing"
@@ -54,15 +53,21 @@ func TestTransportWritesParts(t *testing.T) {
 	})
 }
 
-// The last record of a write has bytes of only one frame, even if the write starts within a frame or within its length.
+// The last record of a write has bytes of only one frame, even if the write starts within a frame or within its length, has several
+// parts, or fills the socket.
 func TestLastFrameHasItsOwnRecord(t *testing.T) {
 	transports(t, func(t *testing.T, c *transportTest) {
-		if _, ok := c.client.(*tls.Conn); !ok {
+		secure, ok := c.side.(*tlsTransport)
+		if !ok {
 			return
 		}
+		c.do(func() { secure.port.Framed = true })
 		random := rand.New(rand.NewPCG(1, 2))
-		for range 200 {
+		for round := range 200 {
 			var frames []byte
+			if round%100 == 0 {
+				frames = bytes.Repeat(append([]byte{0, 0, 0, 96}, make([]byte, 96)...), 120_000)
+			}
 			size := 0
 			for range 1 + random.IntN(5) {
 				size = []int{0, 16, 84, sealSize - 6, sealBatch + 1}[random.IntN(5)]
@@ -82,7 +87,7 @@ func (c *transportTest) writeAndRead(t *testing.T, b []byte) (last int) {
 	t.Helper()
 	written := make(chan error, 1)
 	c.do(func() {
-		n, err := c.side.TryWrite(b)
+		n, err := TryWriteParts(c.side, [][]byte{b[:len(b)/3], b[len(b)/3:]})
 		if err != nil || n == len(b) {
 			written <- err
 			return
