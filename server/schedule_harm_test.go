@@ -147,6 +147,19 @@ func TestPurgeDuringACheckLeavesNoGap(t *testing.T) {
 	s.wantShortenedWithoutGap()
 }
 
+// The server purges the log that follows a new backup while it is still saving that backup.
+func TestPurgeDuringABackupLeavesNoGap(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	slow := &share{FS: s.disk, free: 1 << 40}
+	s.Schedule = s.scheduleOn(slow)
+	s.checkAfter(0)
+	s.write()
+	slow.create = sync.OnceFunc(s.purgeUncopiedLog)
+	s.checkAfter(25 * time.Hour)
+	s.wantShortenedWithoutGap()
+}
+
 // A new leader may have a long log to copy. That must postpone a purge only as long as the disk has enough space. The loss must be
 // reported even though a new backup follows the purged segments.
 func TestCopyingDoesNotFillTheDisk(t *testing.T) {

@@ -298,6 +298,7 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	if len(own) == 0 {
 		return nil
 	}
+	s.noticePurgedLog(h) // the server keeps purging while a backup is saved
 	after := own[0].Info.Zxid
 	if i := slices.IndexFunc(h.Backups, func(b lineage.Backup) bool { return b.Info.Zxid >= s.cut() }); i >= 0 {
 		after = max(after, h.Backups[i].Info.Zxid)

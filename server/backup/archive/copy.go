@@ -21,7 +21,7 @@ type Copier struct {
 	// Admit may be nil.
 	Admit func(size int64, last messages.Zxid) error
 	// OnGap is called if a directory's archive cannot be continued, because the server's log lacks segments up to the zxid last or has lost
-	// them during the copying. Later segments are still copied unless Admit refuses them. OnGap may be nil.
+	// them during the copying. Only Admit keeps later segments from being archived. OnGap may be nil.
 	OnGap func(last messages.Zxid)
 
 	cache   lineage.Cache
@@ -78,7 +78,9 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		}
 		done, err := copySegment(p, own.Segments[i], to, 0)
 		if errors.Is(err, errPurged) {
-			c.reportGap(to, own.Last(i))
+			if own.Last(i) > after {
+				c.reportGap(to, own.Last(i))
+			}
 			return copied, bucket.Failure(p.FS)
 		}
 		if err != nil {
