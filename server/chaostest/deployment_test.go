@@ -174,11 +174,14 @@ func (d *deployment) runStatus(m *servertest.Member) (verdict, headline string) 
 	var out strings.Builder
 	cmd := exec.CommandContext(ctx, d.binary, "status", "--server", m.Address(), "--admin", m.AdminAddress())
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"HOME=" + m.Dir()}, &out, &out
-	if err := m.StartCommand(cmd); err != nil {
+	err := m.StartCommand(cmd)
+	if err == nil {
+		_ = cmd.Wait() // the exit code is checked below
+	} else if ctx.Err() == nil {
 		d.t.Errorf("run the status command: %v", err)
 		return "", ""
 	}
-	if _ = cmd.Wait(); ctx.Err() != nil {
+	if ctx.Err() != nil { // on a stalled machine, this can happen even before the command starts
 		return "unknown", "timed out"
 	}
 	headline, _, _ = strings.Cut(out.String(), "\n")
