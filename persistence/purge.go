@@ -2,6 +2,8 @@ package persistence
 
 import (
 	"fmt"
+	"sync"
+
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -92,6 +94,7 @@ type Purger struct {
 	DatabaseID  uint64
 	Retain      int // at least MinRetain; less counts as MinRetain
 
+	mu    sync.Mutex // guards valid; it is never held during I/O
 	valid map[string]disk.FileInfo
 	// removable returns how many of the n oldest segments may be removed; nil means all n.
 	removable func(segments []txnlog.Segment, n int) int
@@ -133,7 +136,9 @@ func (p *Purger) carryOut(plan PurgePlan) error {
 		if err := p.FS.Remove(s.Path); err != nil {
 			return fmt.Errorf("purge snapshot %s: %w", s.Path, err)
 		}
+		p.mu.Lock()
 		delete(p.valid, s.Path)
+		p.mu.Unlock()
 	}
 	if len(plan.Snapshots) > 0 {
 		if err := p.FS.SyncDir(p.SnapshotDir); err != nil {
@@ -154,7 +159,10 @@ func (p *Purger) isValid(s snapshot.File) bool {
 	if err != nil {
 		return false
 	}
-	if known, ok := p.valid[s.Path]; ok && known == info {
+	p.mu.Lock()
+	known, ok := p.valid[s.Path]
+	p.mu.Unlock()
+	if ok && known == info {
 		return true
 	}
 	if _, err := snapshot.Validate(p.FS, s.Path, p.DatabaseID); err != nil {
@@ -165,12 +173,14 @@ func (p *Purger) isValid(s snapshot.File) bool {
 }
 
 // Trust notes that a snapshot is valid, for a caller that has just written or read
-// it whole and wants to spare Run the reading.
+// it whole and wants to spare Run the reading. Any goroutine may call it.
 func (p *Purger) Trust(name string) {
 	info, err := p.FS.Stat(name)
 	if err != nil {
 		return
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if p.valid == nil {
 		p.valid = map[string]disk.FileInfo{}
 	}
