@@ -72,7 +72,9 @@ type DataDir struct {
 	unsynced atomic.Bool // see MayVote
 	logLost  bool        // there are snapshots, and the folder of the log didn't exist
 	missing  error       // that the snapshots are missing, if DataDirOptions.repairable has let the directory open anyway
-	rebuilt  bool        // the format file was missing or damaged
+
+	endIsCurrent atomic.Bool // the endOfLog file describes the open log, and not one that has been lost
+	rebuilt      bool        // the format file was missing or damaged
 
 	zookeeper zookeeperPlace
 	permits   []string // files initialize, to be removed when the folder isn't empty any more

@@ -62,6 +62,7 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 
 // writeLogEnd durably records the end of the log.
 func (s *Store) writeLogEnd(now txnlog.End) error {
+	s.dir.endIsCurrent.Store(!now.Closed)
 	was, err := s.dir.readLogEnd()
 	if err == nil && was == (logEnd{now, s.dir.LogDir}) { // an unreadable file is replaced
 		return nil

@@ -52,6 +52,20 @@ func wantMissing(t *testing.T, l *life, what string, words ...string) {
 	}
 }
 
+// A member that has just been allowed to vote must notice the loss of the segment into which it has synchronized.
+func TestLogLostAfterSynchronization(t *testing.T) {
+	l := newLife(21, disk.NewMemFS())
+	l.every = 30
+	s, r, err := l.open()
+	disktest.Must(t, err)
+	disktest.Must(t, s.dir.distrust())
+	disktest.Must(t, l.run(s, r, 50))
+	disktest.Must(t, s.dir.Synced())
+	disktest.Must(t, s.Close())
+	moveLog(t, l.o.FS.(*disk.MemFS), s.dir.LogDir, "/elsewhere")
+	wantMissing(t, l, "the log is lost", "mount")
+}
+
 // TestLogLeftBehind sets, changes and unsets dataLogDir, first without moving the log files and then after moving them.
 func TestLogLeftBehind(t *testing.T) {
 	for _, c := range [][2]string{{"", "/fast"}, {"/fast", ""}, {"/fast", "/faster"}} {

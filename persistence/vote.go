@@ -45,6 +45,7 @@ func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
 
 // distrust prevents this server from voting until Synced is called.
 func (d *DataDir) distrust() error {
+	d.endIsCurrent.Store(false)
 	if !d.MayVote() {
 		return nil
 	}
@@ -79,7 +80,11 @@ func (d *DataDir) Synced() error {
 	if d.MayVote() {
 		return nil
 	}
-	for _, name := range []string{logEndName, unsyncedName} { // the recorded end of the log no longer applies
+	names := []string{logEndName, unsyncedName} // the recorded end of an earlier log no longer applies
+	if d.endIsCurrent.Load() {
+		names = []string{unsyncedName} // the open log would not record its end again before its next segment
+	}
+	for _, name := range names {
 		if err := disk.RemoveIfExists(d.fs, path.Join(d.EpochDir, name)); err != nil {
 			return err
 		}

@@ -64,7 +64,7 @@ func (f *figures) String() string {
 //
 //	go test ./cluster/sim -run TestEnsembles -seeds 1000000 -from N -timeout 0 -v
 func TestEnsembles(t *testing.T) {
-	runSeeds(t, 8, func(o sim.Options) sim.Options { return o }, 1, 2, 3, 4)
+	runSeeds(t, 8, func(o sim.Options) sim.Options { return o }, 1, 2, 3, 4, 3642422387421)
 }
 
 // TestOperator runs seeds with operator actions, and takes the same flags. The statistics show how often each action took effect. One
