@@ -136,7 +136,13 @@ func (o *operator) awaitLossOr(cause *regexp.Regexp) {
 // resolve requires that Troupe waits because of the difference, and runs the command that its status suggests, as printed.
 func (o *operator) resolve(d *difference) {
 	o.t.Helper()
-	command := o.awaitServingOr(d.cause)
+	var command string
+	o.await("the status stops advising to wait", func() error { // it does so until the members have heard from each other
+		if command = o.awaitServingOr(d.cause); d.resets == 0 && strings.HasPrefix(command, "troupe status --watch") {
+			return fmt.Errorf("it suggests %q", command)
+		}
+		return nil
+	})
 	if command == "" {
 		o.t.Fatalf("all members serve, but the manual lists a difference: %s", d.situation)
 	}
