@@ -60,8 +60,16 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 	return end, nil
 }
 
-// writeLogEnd durably records the end of the log.
+// writeLogEnd is recordLogEnd for callers that continue without the record on a full disk.
 func (s *Store) writeLogEnd(now txnlog.End) error {
+	if err := s.recordLogEnd(now); !errors.Is(err, txnlog.ErrEndNotRecorded) {
+		return err
+	}
+	return nil
+}
+
+// recordLogEnd durably records the end of the log. On a full disk, it removes the record and returns txnlog.ErrEndNotRecorded.
+func (s *Store) recordLogEnd(now txnlog.End) error {
 	s.dir.endIsCurrent.Store(!now.Closed)
 	was, err := s.dir.readLogEnd()
 	if err == nil && was == (logEnd{now, s.dir.LogDir}) { // an unreadable file is replaced
@@ -75,7 +83,9 @@ func (s *Store) writeLogEnd(now txnlog.End) error {
 	file := path.Join(s.dir.EpochDir, logEndName)
 	if err = disk.WriteFileAtomic(s.o.FS, file, []byte(line)); errors.Is(err, disk.ErrFull) {
 		// The log has preallocated space and can continue. Remove the file so that it does not give outdated information.
-		err = errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir))
+		if err = errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir)); err == nil {
+			return txnlog.ErrEndNotRecorded
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("write the endOfLog file: %w", err)

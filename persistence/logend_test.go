@@ -184,6 +184,26 @@ func TestLogContinuesWithoutEndOfLog(t *testing.T) {
 	}
 }
 
+// The end of the log is recorded with the next batch after a full disk has space again, and not only with the next segment.
+func TestLogLostAfterFullDisk(t *testing.T) {
+	l := newLife(22, disk.NewMemFS())
+	l.every = 0
+	m := l.o.FS.(*disk.MemFS)
+	s, r, err := l.open()
+	disktest.Must(t, err)
+	disktest.Must(t, r.Log.Reserve())
+	disktest.LeaveFree(t, m, 0)
+	disktest.Must(t, l.run(s, r, 5))
+	if exists(m, "/data/troupe/"+logEndName) {
+		t.Fatal("the end of the log was recorded on a full disk")
+	}
+	m.Capacity = 0
+	disktest.Must(t, l.run(s, r, 1))
+	disktest.Must(t, s.Close())
+	moveLog(t, m, s.dir.LogDir, "/elsewhere")
+	wantMissing(t, l, "the log is lost", "mount")
+}
+
 // TestCopyOfLiveDirectory starts a copy of a data directory on the same machine after the original has advanced. The copy must not
 // contain the later transactions.
 func TestCopyOfLiveDirectory(t *testing.T) {

@@ -19,6 +19,9 @@ var (
 	ErrOrder = errors.New("zxid out of order")
 	// ErrClosed says that the log was closed.
 	ErrClosed = errors.New("the transaction log is closed")
+	// ErrEndNotRecorded is returned by Options.Ends if it could not record the end, but has left no outdated record either. The log
+	// continues, and calls Ends again after the next fsync.
+	ErrEndNotRecorded = errors.New("the end of the transaction log was not recorded")
 )
 
 // Options describes a transaction log.
@@ -49,8 +52,8 @@ type Options struct {
 	// then loses acknowledged writes. Rolling still syncs.
 	NoSync bool
 	// Ends is told how far the log goes, so that a log that is missing can be missed: when a segment has got its first records, when
-	// the log is opened or closed, and, before records are removed, how far it will go. nil: nobody is told. An error is that of
-	// the log.
+	// the log is opened or closed, and, before records are removed, how far it will go. nil: nobody is told. An error other than
+	// ErrEndNotRecorded fails the log.
 	Ends func(End) error
 	// Written receives the length of the newest segment after each batch. It may be nil.
 	Written *Extent
@@ -129,7 +132,8 @@ type Log struct {
 
 	empty *Segment // a segment without records that a crash left; beginSegment replaces it
 
-	told uint64 // first zxid of the segment that Ends was told of last
+	told     uint64 // first zxid of the segment that Ends was told of last
+	retryEnd bool   // the last call of Ends returned ErrEndNotRecorded
 
 	next      disk.File // reserved space for the segment after cur
 	nextAlloc int64
@@ -261,7 +265,7 @@ func (l *Log) settle() error {
 	if l.o.NoSync {
 		return l.writeBack()
 	}
-	if err := l.syncSegment(); err != nil || l.told == l.curFirst {
+	if err := l.syncSegment(); err != nil || (l.told == l.curFirst && !l.retryEnd) {
 		return err
 	}
 	return l.ends(End{First: l.curFirst, Last: l.last.Load()})
@@ -287,7 +291,9 @@ func (l *Log) ends(end End) error {
 	if l.o.Ends == nil {
 		return nil
 	}
-	if err := l.o.Ends(end); err != nil {
+	err := l.o.Ends(end)
+	l.retryEnd = errors.Is(err, ErrEndNotRecorded)
+	if err != nil && !l.retryEnd {
 		return l.fail(err)
 	}
 	return nil
