@@ -160,6 +160,15 @@ func TestPurgeDuringABackupLeavesNoGap(t *testing.T) {
 	s.wantShortenedWithoutGap()
 }
 
+func TestPurgeDuringALeadersFirstBackupLeavesNoGap(t *testing.T) {
+	t.Parallel()
+	s := newScheduled(t, config.Schedule{}, config.Retention{})
+	s.write()
+	s.Schedule = s.scheduleOn(&share{FS: s.disk, free: 1 << 40, create: sync.OnceFunc(s.purgeUncopiedLog)})
+	s.checkAfter(0)
+	s.wantShortenedWithoutGap()
+}
+
 // A new leader may have a long log to copy. That must postpone a purge only as long as the disk has enough space. The loss must be
 // reported even though a new backup follows the purged segments.
 func TestCopyingDoesNotFillTheDisk(t *testing.T) {

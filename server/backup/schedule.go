@@ -75,7 +75,7 @@ type Schedule struct {
 	checked   localState // before the last successful check
 	checkedAt time.Time
 	bridgedAt time.Time    // of the last backup that was saved because of a gap in the archive
-	copiedIn  *actors.View // the role in which the log was last copied to a directory
+	copiedIn  *actors.View // the role in which the last backup was saved or the log was last copied
 	repairs   int64        // the store's number of repairs at the last check
 	repaired  bool         // a repair may have moved log files aside that were not archived
 
@@ -246,9 +246,11 @@ func (s *Schedule) check(ctx context.Context, now time.Time) error {
 		bucket.AbortUploads(fsys, s.o.Dir, func(url string) bool { return s.owns(h, url) })
 	}
 	if due {
+		view := s.service.o.View()
 		if saved, err = s.save(ctx, fsys); err != nil {
 			return err
 		}
+		s.copiedIn = view
 		if s.mustPrune = true; gap {
 			s.bridgedAt = now
 		}
