@@ -2,6 +2,7 @@ package persistence
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"path"
@@ -90,7 +91,7 @@ func (s *Store) resetLog(log *txnlog.Log, previous, zxid messages.Zxid) error {
 	if err := log.Roll(); err != nil {
 		return err
 	}
-	if err := s.writeLogEnd(txnlog.End{}); err != nil {
+	if err := s.tryWriteLogEnd(txnlog.End{}); err != nil && !errors.Is(err, txnlog.ErrEndNotRecorded) {
 		return err
 	}
 	kept, _ := s.keepSegments(truncatedInfix, uint64(previous)) // a rename may fail on a full disk; Reset removes what remains

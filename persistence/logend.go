@@ -26,6 +26,11 @@ type logEnd struct {
 	dir string // directory of the log segments
 }
 
+// reachedBy reports whether a log is at least as long as recorded, given the first zxid of its newest segment and its last zxid.
+func (e logEnd) reachedBy(newest, last uint64) bool {
+	return e.Last <= last && (e.First <= newest || e.Closed)
+}
+
 const (
 	logOpen   = "open"
 	logClosed = "closed"
@@ -60,16 +65,8 @@ func (d *DataDir) readLogEnd() (end logEnd, err error) {
 	return end, nil
 }
 
-// writeLogEnd is recordLogEnd for callers that continue without the record on a full disk.
+// writeLogEnd durably records the end of the log.
 func (s *Store) writeLogEnd(now txnlog.End) error {
-	if err := s.recordLogEnd(now); !errors.Is(err, txnlog.ErrEndNotRecorded) {
-		return err
-	}
-	return nil
-}
-
-// recordLogEnd durably records the end of the log. On a full disk, it removes the record and returns txnlog.ErrEndNotRecorded.
-func (s *Store) recordLogEnd(now txnlog.End) error {
 	s.dir.endIsCurrent.Store(!now.Closed)
 	was, err := s.dir.readLogEnd()
 	if err == nil && was == (logEnd{now, s.dir.LogDir}) { // an unreadable file is replaced
@@ -80,17 +77,27 @@ func (s *Store) recordLogEnd(now txnlog.End) error {
 		state = logClosed
 	}
 	line := checkedLine(fmt.Sprintf("%016x %016x %s %s", now.First, now.Last, state, s.dir.LogDir))
-	file := path.Join(s.dir.EpochDir, logEndName)
-	if err = disk.WriteFileAtomic(s.o.FS, file, []byte(line)); errors.Is(err, disk.ErrFull) {
-		// The log has preallocated space and can continue. Remove the file so that it does not give outdated information.
-		if err = errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir)); err == nil {
-			return txnlog.ErrEndNotRecorded
-		}
-	}
-	if err != nil {
+	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, logEndName), []byte(line)); err != nil {
 		return fmt.Errorf("write the endOfLog file: %w", err)
 	}
 	return nil
+}
+
+// tryWriteLogEnd calls writeLogEnd for a log that has preallocated space and must continue on a full disk. In that case, it returns
+// txnlog.ErrEndNotRecorded. The previous record is kept, unless the next start would then reject a complete log.
+func (s *Store) tryWriteLogEnd(now txnlog.End) error {
+	if err := s.writeLogEnd(now); !errors.Is(err, disk.ErrFull) {
+		return err
+	}
+	was, err := s.dir.readLogEnd()
+	if err == nil && (was.dir == "" || (was.dir == s.dir.LogDir && was.reachedBy(now.First, now.Last))) {
+		return txnlog.ErrEndNotRecorded
+	}
+	file := path.Join(s.dir.EpochDir, logEndName)
+	if err := errors.Join(disk.RemoveIfExists(s.o.FS, file), disk.SyncNames(s.o.FS, s.dir.EpochDir)); err != nil {
+		return fmt.Errorf("remove the outdated endOfLog file: %w", err)
+	}
+	return txnlog.ErrEndNotRecorded
 }
 
 // GiveUpLogEnd must be called by a tool that deliberately truncates the log. The next start then accepts the shorter log, and an
@@ -168,18 +175,18 @@ func (s *Store) compareLog(reached uint64) error {
 	if len(segments) > 0 {
 		newest = segments[len(segments)-1].First
 	}
-	had, other, evidence := end.Last, d.otherLog(s.o.DataDir, end), path.Join(d.EpochDir, logEndName)
+	other, evidence := d.otherLog(s.o.DataDir, end), path.Join(d.EpochDir, logEndName)
 	if end.dir == "" && other != "" {
-		if had, err = txnlog.LastZxid(s.o.FS, other, d.DatabaseID); err != nil {
+		if end.Last, err = txnlog.LastZxid(s.o.FS, other, d.DatabaseID); err != nil {
 			return err
 		}
 		evidence = other
 	}
-	if had <= reached && (end.First <= newest || end.Closed) {
+	if end.reachedBy(newest, reached) {
 		return nil
 	}
 	err = fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v",
-		ErrLogMissing, messages.Zxid(had), d.LogDir, messages.Zxid(reached))
+		ErrLogMissing, messages.Zxid(end.Last), d.LogDir, messages.Zxid(reached))
 	if s.o.DistrustEmpty && other == "" {
 		if d.MayVote() || d.logLost { // otherwise an earlier recovery has reported it
 			s.noteRepair(Repair{Problem: err.Error(), Action: "this server will not vote until it has copied the missing data from a leader"})

@@ -2,6 +2,7 @@ package persistence
 
 import (
 	"errors"
+	"fmt"
 	"path"
 	"strings"
 	"testing"
@@ -202,6 +203,34 @@ func TestLogLostAfterFullDisk(t *testing.T) {
 	disktest.Must(t, s.Close())
 	moveLog(t, m, s.dir.LogDir, "/elsewhere")
 	wantMissing(t, l, "the log is lost", "mount")
+}
+
+// A full disk must not remove a record that still holds: neither in a new segment, nor in the repair of the lost log.
+func TestLogLostOnFullDisk(t *testing.T) {
+	for _, repair := range []bool{false, true} {
+		l := newLife(22, disk.NewMemFS())
+		l.every = 0
+		m := l.o.FS.(*disk.MemFS)
+		s, r, err := l.open()
+		disktest.Must(t, err)
+		disktest.Must(t, l.run(s, r, 5))
+		if !repair {
+			disktest.Must(t, errors.Join(r.Log.Roll(), r.Log.Reserve()))
+			disktest.LeaveFree(t, m, 0)
+			disktest.Must(t, l.run(s, r, 1))
+			m.Capacity = 0
+		}
+		moveLog(t, m, s.dir.LogDir, "/elsewhere")
+		if repair {
+			disktest.LeaveFree(t, m, 0)
+			if err := s.Guard(r.Log).Prepare(); !errors.Is(err, disk.ErrFull) {
+				t.Errorf("the repair on a full disk returned %v", err)
+			}
+			m.Capacity = 0
+		}
+		disktest.Must(t, s.Close())
+		wantMissing(t, l, fmt.Sprintf("repair=%v", repair), "mount")
+	}
 }
 
 // TestCopyOfLiveDirectory starts a copy of a data directory on the same machine after the original has advanced. The copy must not

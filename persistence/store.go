@@ -204,7 +204,7 @@ func (s *Store) Room() (int64, error) {
 // logOptions are those of the log. Where its disk is small, it takes less of it at a time.
 func (s *Store) logOptions() (txnlog.Options, error) {
 	o := txnlog.DefaultOptions()
-	o.FS, o.Dir, o.DatabaseID, o.NoSync, o.Ends = s.o.FS, s.dir.LogDir, s.dir.DatabaseID, s.o.NoSync, s.recordLogEnd
+	o.FS, o.Dir, o.DatabaseID, o.NoSync, o.Ends = s.o.FS, s.dir.LogDir, s.dir.DatabaseID, s.o.NoSync, s.tryWriteLogEnd
 	o.SegmentBytes, o.Written = cmp.Or(s.o.SegmentBytes, o.SegmentBytes), &s.written
 	room, err := s.Room()
 	o.GrowBytes = min(cmp.Or(s.o.GrowBytes, o.SegmentBytes), max(room/8, leastGrowth))

@@ -19,8 +19,8 @@ var (
 	ErrOrder = errors.New("zxid out of order")
 	// ErrClosed says that the log was closed.
 	ErrClosed = errors.New("the transaction log is closed")
-	// ErrEndNotRecorded is returned by Options.Ends if it could not record the end, but has left no outdated record either. The log
-	// continues, and calls Ends again after the next fsync.
+	// ErrEndNotRecorded is returned by Options.Ends if it could not record the end, and has left no record of a later end. The log
+	// continues, and calls Ends again after the fsync of the next batch.
 	ErrEndNotRecorded = errors.New("the end of the transaction log was not recorded")
 )
 
@@ -51,8 +51,8 @@ type Options struct {
 	// NoSync skips the fsync of each batch (ZooKeeper's forceSync=no): a power cut
 	// then loses acknowledged writes. Rolling still syncs.
 	NoSync bool
-	// Ends is told how far the log goes, so that a log that is missing can be missed: when a segment has got its first records, when
-	// the log is opened or closed, and, before records are removed, how far it will go. nil: nobody is told. An error other than
+	// Ends is called with the end of the log, so that a missing log can be detected: when a segment has received its first records,
+	// when the log is opened or closed, and with the future end before records are removed. It may be nil. An error other than
 	// ErrEndNotRecorded fails the log.
 	Ends func(End) error
 	// Written receives the length of the newest segment after each batch. It may be nil.

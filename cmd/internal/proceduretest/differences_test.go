@@ -137,7 +137,7 @@ func (o *operator) awaitLossOr(cause *regexp.Regexp) {
 func (o *operator) resolve(d *difference) {
 	o.t.Helper()
 	var command string
-	o.await("the status stops advising to wait", func() error { // it does so until the members have heard from each other
+	o.await("the status stops advising to wait", func() error { // it does so until the members have exchanged votes
 		if command = o.awaitServingOr(d.cause); d.resets == 0 && strings.HasPrefix(command, "troupe status --watch") {
 			return fmt.Errorf("it suggests %q", command)
 		}
