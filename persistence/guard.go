@@ -91,7 +91,7 @@ func (g *Guard) Prepare() error {
 	}
 	s.files.locked(s.files.anchor)
 	if g.logLost {
-		return s.writeLogEnd(txnlog.End{Last: g.synced, Closed: true})
+		return s.writeLogEndForRepair(txnlog.End{Last: g.synced, Closed: true})
 	}
 	if !s.damaged() {
 		return nil
@@ -99,7 +99,7 @@ func (g *Guard) Prepare() error {
 	// A crash while a damaged snapshot is replaced must not silently expose an older state.
 	end, _ := s.dir.readLogEnd()
 	end.Last = g.log.SyncedZxid()
-	return s.writeLogEnd(end.End)
+	return s.writeLogEndForRepair(end.End)
 }
 
 func (s *Store) recreateDirectories() error {

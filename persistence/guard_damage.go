@@ -152,7 +152,7 @@ func (g *Guard) seal() error {
 	r.last = g.log.LastZxid()
 	r.segments = slices.DeleteFunc(segments, func(seg txnlog.Segment) bool { return seg.First > r.last })
 	if err == nil {
-		err = s.writeLogEnd(txnlog.End{Last: r.last, Closed: true})
+		err = s.writeLogEndForRepair(txnlog.End{Last: r.last, Closed: true})
 	}
 	r.sealed = err == nil
 	return err

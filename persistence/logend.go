@@ -83,6 +83,15 @@ func (s *Store) writeLogEnd(now txnlog.End) error {
 	return nil
 }
 
+// writeLogEndForRepair calls writeLogEnd, and removes kept files if it needs their space.
+func (s *Store) writeLogEndForRepair(now txnlog.End) error {
+	err := s.writeLogEnd(now)
+	for errors.Is(err, disk.ErrFull) && s.trimKept(s.dir.SnapshotDir) {
+		err = s.writeLogEnd(now)
+	}
+	return err
+}
+
 // tryWriteLogEnd calls writeLogEnd for a log that has preallocated space and must continue on a full disk. In that case, it returns
 // txnlog.ErrEndNotRecorded. The previous record is kept, unless the next start would then reject a complete log.
 func (s *Store) tryWriteLogEnd(now txnlog.End) error {
@@ -90,7 +99,9 @@ func (s *Store) tryWriteLogEnd(now txnlog.End) error {
 		return err
 	}
 	was, err := s.dir.readLogEnd()
-	if err == nil && (was.dir == "" || (was.dir == s.dir.LogDir && was.reachedBy(now.First, now.Last))) {
+	valid := was.dir == "" || (was.dir == s.dir.LogDir && was.reachedBy(now.First, now.Last))
+	unsynced := was == logEnd{now, s.dir.LogDir} // only the directory's fsync has failed, so a crash may restore the previous record
+	if err == nil && valid && !unsynced {
 		return txnlog.ErrEndNotRecorded
 	}
 	file := path.Join(s.dir.EpochDir, logEndName)

@@ -205,7 +205,7 @@ func TestLogLostAfterFullDisk(t *testing.T) {
 	wantMissing(t, l, "the log is lost", "mount")
 }
 
-// A full disk must not remove a record that still holds: neither in a new segment, nor in the repair of the lost log.
+// A full disk must not remove a record that is still valid, either when a segment starts or during the repair of a lost log.
 func TestLogLostOnFullDisk(t *testing.T) {
 	for _, repair := range []bool{false, true} {
 		l := newLife(22, disk.NewMemFS())
@@ -231,6 +231,45 @@ func TestLogLostOnFullDisk(t *testing.T) {
 		disktest.Must(t, s.Close())
 		wantMissing(t, l, fmt.Sprintf("repair=%v", repair), "mount")
 	}
+}
+
+// A record that has become wrong is removed if it cannot be replaced, so that a start accepts the truncated log.
+func TestLogTruncatedOnFullDisk(t *testing.T) {
+	for op, pattern := range map[disk.Op]string{disk.OpWrite: logEndName + "*", disk.OpSyncDir: ownFolder} {
+		m := disk.NewMemFS()
+		faulty := disk.NewFaultFS(m)
+		l := newLife(22, faulty)
+		l.every = 0
+		s, r, err := l.open()
+		disktest.Must(t, err)
+		disktest.Must(t, l.run(s, r, 5))
+		disktest.Must(t, r.Log.Roll())
+		disktest.Must(t, l.run(s, r, 5))
+		faulty.Inject(disk.Fault{Op: op, Pattern: pattern, Nth: 1, Err: disk.ErrFull})
+		_, err = r.Log.TruncateAfter(3)
+		disktest.Must(t, err)
+
+		l.o.FS = m.CrashClone(nil)
+		if _, r, err = l.open(); err != nil || r.Tree.LastZxid() != 3 {
+			t.Errorf("after a failed %v, the server does not start at the end of the truncated log: %v", op, err)
+		}
+	}
+}
+
+func TestKeptFilesGiveWayToTheRepairOfALostLog(t *testing.T) {
+	l := newLife(22, disk.NewMemFS())
+	m := l.o.FS.(*disk.MemFS)
+	s, r, err := l.open()
+	disktest.Must(t, err)
+	disktest.Must(t, l.run(s, r, 5))
+	moveLog(t, m, s.dir.LogDir, "/elsewhere")
+	for n := range 128 {
+		disktest.Must(t, disk.WriteFileAtomic(m, fmt.Sprintf("%s/kept.000001.snapshot.%d", s.dir.SnapshotDir, n), make([]byte, 256<<10)))
+	}
+	disktest.LeaveFree(t, m, 0)
+	disktest.Must(t, s.Guard(r.Log).repair(r.Tree, nil))
+	disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
+	l.check(t)
 }
 
 // TestCopyOfLiveDirectory starts a copy of a data directory on the same machine after the original has advanced. The copy must not

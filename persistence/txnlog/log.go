@@ -19,8 +19,8 @@ var (
 	ErrOrder = errors.New("zxid out of order")
 	// ErrClosed says that the log was closed.
 	ErrClosed = errors.New("the transaction log is closed")
-	// ErrEndNotRecorded is returned by Options.Ends if it could not record the end, and has left no record of a later end. The log
-	// continues, and calls Ends again after the fsync of the next batch.
+	// ErrEndNotRecorded is returned by Options.Ends if it could not record the end, and any remaining record is not beyond it. The
+	// log continues, and calls Ends again after the fsync of the next batch.
 	ErrEndNotRecorded = errors.New("the end of the transaction log was not recorded")
 )
 
