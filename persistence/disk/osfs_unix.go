@@ -25,13 +25,23 @@ func (OSFS) Lock(name string) (io.Closer, error) {
 	}
 	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	if err == nil {
-		return f, nil
+		return fileLock{f}, nil
 	}
 	_ = f.Close()
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return nil, fmt.Errorf("%s: %w", name, ErrLocked)
 	}
 	return nil, fmt.Errorf("lock %s: %w", name, err)
+}
+
+// fileLock is a file that is locked with flock.
+type fileLock struct{ *os.File }
+
+// Close unlocks the file explicitly. Closing is not enough while the program starts a process, which has a copy of the descriptor until
+// it calls exec.
+func (l fileLock) Close() error {
+	_ = unix.Flock(int(l.Fd()), unix.LOCK_UN) // if this fails, the lock ends with the last descriptor
+	return l.File.Close()
 }
 
 // Free implements FS.
