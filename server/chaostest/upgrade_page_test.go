@@ -1,6 +1,7 @@
 package chaostest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -111,9 +113,21 @@ func (e pageEnsemble) awaitStatus(ctx context.Context, command string) {
 
 func (e pageEnsemble) countUpgraded() (n int) {
 	for _, m := range e.Members {
-		if strings.Contains(m.Word("envi"), "-troupe-"+server.Version) {
+		if e.isUpgraded(m) {
 			n++
 		}
 	}
 	return n
+}
+
+// isUpgraded compares the executables where it can, because this commit has the last release's version until the next one is prepared.
+func (e pageEnsemble) isUpgraded(m *servertest.Member) bool {
+	if runtime.GOOS != "linux" {
+		return strings.Contains(m.Word("envi"), "-troupe-"+server.Version)
+	}
+	running, err := os.ReadFile(fmt.Sprintf("/proc/%d/exe", m.PID()))
+	e.must(err)
+	current, err := os.ReadFile(troupeBinary(e.t))
+	e.must(err)
+	return bytes.Equal(running, current)
 }

@@ -31,6 +31,9 @@ func TestDeployerWithoutRolesUpgradesFromReleasedChart(t *testing.T) {
 	if os.Getenv("RELEASED_CHART") == "" {
 		t.Skip("RELEASED_CHART is not set")
 	}
+	if _, err := os.Stat(os.Getenv("RELEASED_CHART") + "/templates/_rollback.tpl"); err == nil {
+		t.Skip("the released chart already checks the deployer's rights at the installation")
+	}
 	r := newRelease(t)
 	r.grantEdit()
 	r.chart = os.Getenv("RELEASED_CHART")
