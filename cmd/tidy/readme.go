@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -103,23 +102,4 @@ func checkDeadLink(t *Tree, _ *Policy) (found []Finding) {
 	return found
 }
 
-const (
-	manualDir    = "cmd/troupe/manual"
-	maxPageLines = 400
-)
-
-// checkPageLength reports manual pages that are too long to cover only one topic.
-func checkPageLength(t *Tree, _ *Policy) (found []Finding) {
-	for _, f := range t.Files {
-		if path.Dir(f.Path) == manualDir && path.Ext(f.Path) == ".md" && len(f.Lines) > maxPageLines && !isGeneratedPage(f) {
-			found = append(found, Finding{f.Path, maxPageLines + 1, "page-length",
-				fmt.Sprintf("has %d lines, the limit is %d: split it by topic.", len(f.Lines), maxPageLines)})
-		}
-	}
-	return found
-}
-
-// isGeneratedPage reports whether a page is a generated reference, whose length follows from the code that it describes.
-func isGeneratedPage(f *File) bool {
-	return slices.ContainsFunc(f.Lines, func(line string) bool { return strings.HasPrefix(line, "<!-- Generated from ") })
-}
+const manualDir = "cmd/troupe/manual"

@@ -49,7 +49,6 @@ var rules = []Rule{
 	{"dead-link", checkDeadLink},
 	{"stale-name", checkMentions},
 	{"wording", checkWording},
-	{"page-length", checkPageLength},
 	{"listing", checkListings},
 	{"bans", checkBans},
 }

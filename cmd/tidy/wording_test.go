@@ -18,8 +18,4 @@ var wordingCases = []ruleCase{
 		baselineList:  "server/a.go\n",
 		"server/a.go": src("package a", "// f tells whether x.", "func f(patience int) {}", `var e = "nobody is there"`),
 	}, []string{"server/a.go:4"}},
-
-	{"page-length", "a long page", map[string]string{manualDir + "/a.md": many(401, "text")}, []string{manualDir + "/a.md:401"}},
-	{"page-length", "the limit, and other pages", map[string]string{manualDir + "/a.md": many(400, "text"), "a.md": many(401, "text")}, nil},
-	{"page-length", "a generated page", map[string]string{manualDir + "/a.md": "<!-- Generated from a.go -->\n" + many(401, "text")}, nil},
 }

@@ -101,23 +101,18 @@ func TestIndexListsEachPageOnce(t *testing.T) {
 	}
 }
 
-func TestOldTopicNames(t *testing.T) {
-	for old, title := range map[string]string{
-		"operating": "# Manual", "securing": "# Security", "moving": "# Migrating from ZooKeeper", "stages": "# Custom stages",
-		"words": "# Glossary", "clients": "# Client programming", "console": "# Web console", "differences": "# Differences from ZooKeeper",
-		"shell": "# CLI", "console-monitoring": "# Web console", "go-queue": "# Go recipes", "stage-actors": "# Custom stages",
-		"stage-values": "# Rules, values", "testing-stages": "# Testing and deploying", "webhook": "# Built-in stages",
-		"durable-consumers": "# Consumers and services", "stage-services": "# Consumers and services",
+func TestAliasLeadsToItsSection(t *testing.T) {
+	p := Program{Manual: fstest.MapFS{"a.md": {Data: []byte("# A\n\n<!-- aliases: all -->\n\nIntroduction.\n\n" +
+		"## B\n<!-- aliases: old-b older -->\n\n### C\n\n<!-- aliases: old-c -->\n")}}}
+	const start = "# A `troupe help a` prints this page from its start. "
+	for topic, want := range map[string]string{
+		"a": "# A Introduction. ## B ### C", "all": "# A Introduction. ## B ### C",
+		"older": start + "## B ### C", "Old B": start + "## B ### C", "old-c.md#missing": start + "### C",
 	} {
-		if page, err := helpOutput(t, "help", old); err != nil || !strings.HasPrefix(page, title) {
-			t.Errorf("help %s prints %.40q, %v; want %q", old, page, err, title)
+		r := cmdtest.RunWith(t, p.newRoot(), execute, strings.Fields("help "+topic)...)
+		if got := strings.Join(strings.Fields(r.Stdout), " "); r.Err != nil || got != want {
+			t.Errorf("help %s prints %q, %v; want %q", topic, got, r.Err, want)
 		}
-	}
-}
-
-func TestTopicWithSpaces(t *testing.T) {
-	if page, err := helpOutput(t, "help", "Rolling", "upgrades"); err != nil || !strings.HasPrefix(page, "# Rolling upgrades") {
-		t.Errorf("got %.40q, %v", page, err)
 	}
 }
 

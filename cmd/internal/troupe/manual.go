@@ -14,8 +14,9 @@ type manual struct{ files fs.FS }
 // manualPage is a Markdown file named after its topic. Its first line is "# " and the title.
 type manualPage struct{ topic, text string }
 
-// aliasComment matches the HTML comment that lists a page's alternative topic names. The console also parses that comment.
-var aliasComment = regexp.MustCompile(`\n<!-- aliases: (.*) -->\n`)
+// aliasComment matches a heading and the HTML comment after it, which lists further topics that lead to this page or section. The
+// console also parses that comment.
+var aliasComment = regexp.MustCompile(`(?m)^#.*\n+<!-- aliases: (.*) -->$`)
 
 // pages returns all pages, sorted by topic.
 func (m manual) pages() (pages []manualPage) {
@@ -36,19 +37,31 @@ func (p manualPage) title() string {
 // names returns the page's topic and its aliases.
 func (p manualPage) names() []string {
 	names := []string{p.topic}
-	if m := aliasComment.FindStringSubmatch(p.text); m != nil {
+	for _, m := range aliasComment.FindAllStringSubmatch(p.text, -1) {
 		names = append(names, strings.Fields(m[1])...)
 	}
 	return names
 }
 
-// findPage returns the page with the given topic or alias. The name may be written as in a link, such as tls.md#renew-certificates.
+// from returns the page without the text before the section that has the given alias.
+func (p manualPage) from(alias string) manualPage {
+	for _, m := range aliasComment.FindAllStringSubmatch(p.text, -1) {
+		if start := strings.Index(p.text, m[0]); start > 0 && slices.Contains(strings.Fields(m[1]), alias) {
+			p.text = "# " + p.title() + "\n\n`troupe help " + p.topic + "` prints this page from its start.\n\n" + p.text[start:]
+			break
+		}
+	}
+	return p
+}
+
+// findPage returns the page with the given topic or alias. For the alias of a section, the text starts at that section. The name may be
+// written as in a link, such as tls.md#renew-certificates.
 func (m manual) findPage(name string) (manualPage, bool) {
 	name, _, _ = strings.Cut(name, "#")
 	name = strings.TrimSuffix(name, ".md")
 	for _, p := range m.pages() {
 		if slices.ContainsFunc(p.names(), func(own string) bool { return strings.EqualFold(own, name) }) {
-			return p, true
+			return p.from(strings.ToLower(name)), true
 		}
 	}
 	return manualPage{}, false

@@ -92,6 +92,17 @@ func TestHelpTopics(t *testing.T) {
 	s.seePage("Custom actors")
 }
 
+// TestHelpAliasOfSection checks that an alias scrolls to its section, even from a bookmark whose anchor does not exist.
+func TestHelpAliasOfSection(t *testing.T) {
+	filler := strings.Repeat("Text.\n\n", 200)
+	s := openManual(t, map[string]string{"client": "# Client\n\n" + filler + "## Locks\n<!-- aliases: mutex -->\n\n" + filler})
+	for _, query := range []string{"topic=mutex", "topic=mutex&at=missing"} {
+		s.visit("/console/help?" + query)
+		s.seePage("Client")
+		s.await(`Math.abs(document.getElementById("locks").getBoundingClientRect().top) < innerHeight / 2`)
+	}
+}
+
 // TestHelpMarkdown checks backslash escapes in a page, the navigation and search results, and the start number of an ordered list.
 func TestHelpMarkdown(t *testing.T) {
 	s := openManual(t, map[string]string{"keys": `# Keys

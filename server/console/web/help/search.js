@@ -7,12 +7,12 @@ import { slug } from "./markdown.js";
 
 /**
  * A page of the manual, with the plain text of each section.
- * @typedef {{name: string, aliases: string[], title: string, tokens: Token[], sections: Section[]}} Page
- * @typedef {{heading: string, at: string, text: string}} Section
+ * @typedef {{name: string, title: string, tokens: Token[], sections: Section[]}} Page
+ * @typedef {{heading: string, at: string, aliases: string[], text: string}} Section
  * @typedef {{page: Page, section: Section, around: string}} Found
  */
 
-/** Lists the other topic names of a page, as in cmd/internal/troupe/manual.go. */
+/** Lists further topics that lead to a section, as in cmd/internal/troupe/manual.go. */
 const aliasComment = /^<!-- aliases: (.*) -->$/m;
 
 /** @param {{name: string, text: string}} page @returns {Page} */
@@ -20,11 +20,12 @@ export function readPage({ name, text }) {
   const tokens = lexer(text);
   const sections = /** @type {Section[]} */ ([]);
   for (const token of tokens) {
-    if (token.type === "heading") sections.push({ heading: plain(token).trim(), at: slug(token.text), text: "" });
-    else if (sections.length) sections[sections.length - 1].text += `${plain(token)} `;
+    const section = sections.at(-1);
+    if (token.type === "heading") sections.push({ heading: plain(token).trim(), at: slug(token.text), aliases: [], text: "" });
+    else if (token.type === "html") section?.aliases.push(...wordsOf(token.text.match(aliasComment)?.[1] ?? ""));
+    else if (section) section.text += `${plain(token)} `;
   }
-  const aliases = wordsOf(text.match(aliasComment)?.[1] ?? "");
-  return { name, aliases, title: sections[0]?.heading ?? name, tokens, sections };
+  return { name, title: sections[0]?.heading ?? name, tokens, sections };
 }
 
 /** Returns the text of a token as it is displayed, without markup or escapes. @param {Token} token @returns {string} */

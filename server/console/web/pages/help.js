@@ -22,8 +22,11 @@ const defaultTopic = "getting-started";
  */
 function findPage(pages, topic) {
   const page = pages.find(({ name }) => name === topic);
-  return page || topic === settingsTopic ? page : pages.find(({ aliases }) => aliases.includes(topic));
+  return page || topic === settingsTopic ? page : pages.find((one) => sectionOf(one, topic));
 }
+
+/** Returns the section that has the given alias. @param {Page | undefined} page @param {string} alias */
+const sectionOf = (page, alias) => page?.sections.find(({ aliases }) => aliases.includes(alias));
 
 /**
  * Groups the pages as the manual's index does. Pages that the index omits, such as the index itself, come first.
@@ -62,7 +65,10 @@ export function Help({ query, me }) {
   };
   const { value, error } = useAnswer(load, []);
   useEffect(() => {
-    if (value && query.at) document.getElementById(query.at)?.scrollIntoView();
+    if (!value) return;
+    const topic = query.topic ?? "";
+    const section = sectionOf(findPage(value.pages, topic), topic);
+    (document.getElementById(query.at ?? "") ?? document.getElementById(section?.at ?? ""))?.scrollIntoView();
   }, [value, query.topic, query.at]);
   if (!value) return html`<${Problem} error=${error} />`;
   const { pages, settings } = value;
