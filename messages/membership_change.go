@@ -56,7 +56,11 @@ const MaxMembershipBytes = 64 << 10
 
 func (m Membership) changed(c MembershipChange) (Membership, error) {
 	if c.Members != nil {
-		return parseMembers(*c.Members)
+		next, err := parseMembers(*c.Members)
+		for i, a := range next.Members {
+			next.Members[i] = m.keepClients(a)
+		}
+		return next, err
 	}
 	if len(m.Groups) > 0 {
 		return Membership{}, badChange("the membership has groups, so it cannot be changed incrementally; specify the complete new membership")
@@ -67,6 +71,18 @@ func (m Membership) changed(c MembershipChange) (Membership, error) {
 	}
 	err := next.join(c.Joining)
 	return next, err
+}
+
+// keepClients gives a line without client addresses those that its member has on the same host. ZooKeeper's clients do not see the client
+// addresses of a membership with TLS ports, and would otherwise delete them by sending back the lines that they have read.
+func (m Membership) keepClients(a Member) Member {
+	old, found := m.Member(a.ID)
+	hidden := slices.ContainsFunc(m.Members, func(o Member) bool { return o.SecurePort != 0 })
+	if !found || !hidden || a.AnyClient() != "" || !strings.EqualFold(a.Addresses[0].Host, old.Addresses[0].Host) {
+		return a
+	}
+	old.Addresses, old.Role = a.Addresses, a.Role
+	return old
 }
 
 func badChange(format string, args ...any) error {
@@ -107,6 +123,7 @@ func (m *Membership) join(list string) error {
 		if err != nil {
 			return badChange("joining server %d: %w", id, err)
 		}
+		a = m.keepClients(a)
 		if a.ClientPort == 0 && a.SecurePort == 0 {
 			return badChange("joining server %d has no client port; add ;[address:]port, or ;;[address:]port for TLS only", id)
 		}

@@ -64,6 +64,10 @@ func NewStage(env *stage.Env) actor.Actor {
 		stats := env.Conns.Stats(id)
 		return stats != nil && stats.Legacy.Load()
 	}
+	a.core.replies.isSecure = func(id messages.ConnID) bool {
+		stats := env.Conns.Stats(id)
+		return stats != nil && stats.Secure
+	}
 	a.core.readOnly = env.Role == stage.RoleReadOnly
 	a.core.applier.growth = messages.Applied{
 		Count: int64(env.Options.SnapCount) / snapshotSteps, Bytes: env.Options.SnapSizeLimit / snapshotSteps,

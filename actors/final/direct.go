@@ -22,7 +22,7 @@ import (
 //   - A watch event arrives before any reply that shows the newer data. No read is answered here between the final stage changing the
 //     tree and sending the events, or while the connection has unprocessed messages, including those that are passing custom stages.
 //   - Requests that set a watch, modify the tree or wait for the leader go through the pipeline. So do reads that a custom stage needs,
-//     long reads, and reads that can show the virtual nodes at /keeper.
+//     long reads, reads of /zookeeper/config, and reads that can show the virtual nodes at /keeper.
 type DirectReads struct {
 	tree    *tree.Shared
 	clock   engine.Clock
@@ -157,11 +157,17 @@ func direct(r *messages.Request) bool {
 	case messages.OpPing:
 		return true
 	case messages.OpGetACL:
-		return !involvesVirtual(r, jute.PeekPath(r.Body))
+		return !dependsOnClient(r)
 	case messages.OpGetData, messages.OpExists, messages.OpGetChildren, messages.OpGetChildren2:
-		return !watches(r.Body) && !involvesVirtual(r, jute.PeekPath(r.Body))
+		return !watches(r.Body) && !dependsOnClient(r)
 	}
 	return false
+}
+
+// dependsOnClient reports whether the result of a read can differ between kinds of clients.
+func dependsOnClient(r *messages.Request) bool {
+	path := jute.PeekPath(r.Body)
+	return path == messages.ConfigPath || involvesVirtual(r, path)
 }
 
 // `watches` reports whether the watch flag, which comes after the path in the request, is set. It returns true for a

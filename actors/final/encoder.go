@@ -29,6 +29,7 @@ type encoder struct {
 
 	wantsReasons func(messages.ConnID) bool // reports whether a client has requested the reasons of rejections; nil means that none has
 	isLegacy     func(messages.ConnID) bool // reports clientcode.Client.Legacy; nil means that no client is
+	isSecure     func(messages.ConnID) bool // reports whether a client came to the TLS-only port; nil means that none did
 	shown        *custom.Replies            // collects replies for the custom stages at BeforeReply; nil if there are none
 	values       *replyvalues.Collector     // locates the values in a reply for those stages; nil if none of them replaces values
 

@@ -21,7 +21,13 @@ func (rd *reader) data(c *connState, path []byte, n tree.Node) {
 func (enc *encoder) valueAndStat(c *connState, path []byte, n tree.Node, data []byte, stat *messages.Stat) {
 	o := &c.pending
 	at := len(o.Frames)
-	enc.value(c, n, data)
+	if string(path) == messages.ConfigPath && len(data) > 0 {
+		data = enc.shownConfig(c, data)
+		stat.DataLength = int32(len(data))
+		o.Frames = jute.AppendBuffer(o.Frames, data)
+	} else {
+		enc.value(c, n, data)
+	}
 	if enc.values != nil {
 		enc.values.Add(o, string(orRoot(path)), at, len(o.Frames))
 	}

@@ -161,7 +161,7 @@ func (rd *reader) exists(c *connState, r *messages.Request, d *jute.Decoder) {
 	}
 	count(&rd.nsReads, q.Path, jute.StatSize)
 	start := rd.replies.ok(c, r)
-	stat := n.Stat()
+	stat := rd.replies.shownStat(c, q.Path, n)
 	c.pending.Frames = jute.AppendStat(c.pending.Frames, &stat)
 	rd.replies.end(c, r, start)
 }
@@ -177,7 +177,7 @@ func (rd *reader) getChildren(c *connState, r *messages.Request, d *jute.Decoder
 	start := rd.replies.ok(c, r)
 	rd.children(c, q.Path, n)
 	if r.Op == messages.OpGetChildren2 {
-		stat := n.Stat()
+		stat := rd.replies.shownStat(c, q.Path, n)
 		c.pending.Frames = jute.AppendStat(c.pending.Frames, &stat)
 	}
 	rd.replies.end(c, r, start)
@@ -201,7 +201,7 @@ func (rd *reader) getACL(c *connState, r *messages.Request, d *jute.Decoder) {
 		return
 	}
 	start := rd.replies.ok(c, r)
-	stat := n.Stat()
+	stat := rd.replies.shownStat(c, path, n)
 	c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, rd.shownACL(r, acl)), &stat)
 	rd.replies.end(c, r, start)
 }

@@ -159,7 +159,9 @@ func (ap *applier) answer(c *connState, r *messages.Request, p *messages.Proposa
 		}
 	case messages.OpReconfig:
 		if t, ok := p.Body.(*messages.SetDataTxn); ok {
-			o.Frames = jute.AppendStat(jute.AppendBuffer(o.Frames, t.Data), &ap.result.Stat)
+			data, stat := ap.replies.shownConfig(c, t.Data), ap.result.Stat
+			stat.DataLength = int32(len(data))
+			o.Frames = jute.AppendStat(jute.AppendBuffer(o.Frames, data), &stat)
 		}
 	case messages.OpMulti:
 		if ap.large != nil {

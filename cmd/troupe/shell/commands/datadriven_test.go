@@ -37,7 +37,7 @@ var goldenSteps = map[string]func(*datadriven.TestData) string{
 	"stat":   goldenStat,
 	"hex":    goldenHex,
 	"quota":  goldenQuota,
-	"config": func(d *datadriven.TestData) string { return clientConfig(d.Input) + "\n" },
+	"config": func(d *datadriven.TestData) string { return clientConfig(d.Input, d.HasArg("tls")) + "\n" },
 	"json":   goldenJSON,
 	"event":  goldenEvents,
 	"error":  goldenErrors,

@@ -37,14 +37,14 @@ func runConfig(ctx context.Context, env *Env, a Arguments) error {
 	}
 	text := string(data)
 	if a.has("c") {
-		text = clientConfig(text)
+		text = clientConfig(text, env.Secure)
 	}
 	return env.showConfig("", text, stat, a.has("s"))
 }
 
 // clientConfig makes "version host:port,host:port" of a configuration. A client port without a host belongs to the
-// server's host.
-func clientConfig(text string) string {
+// server's host. With secure, a line's TLS address replaces its plaintext one.
+func clientConfig(text string, secure bool) string {
 	version := ""
 	var addrs []string
 	for line := range strings.Lines(text) {
@@ -53,8 +53,12 @@ func clientConfig(text string) string {
 		case ok && key == "version":
 			version = value
 		case ok && strings.HasPrefix(key, "server."):
-			server, addr, ok := strings.Cut(value, ";")
-			if !ok {
+			server, clients, _ := strings.Cut(value, ";")
+			addr, tlsAddr, _ := strings.Cut(clients, ";")
+			if secure && tlsAddr != "" {
+				addr = tlsAddr
+			}
+			if addr == "" {
 				continue
 			}
 			if !strings.Contains(addr, ":") {

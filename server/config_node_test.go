@@ -1,0 +1,81 @@
+package server_test
+
+import (
+	"crypto/tls"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/freeport"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+func TestMemberListForZooKeepersClients(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		clients     string // the end of the server.N line
+		tls, hidden bool
+	}{
+		"TLS only":                             {";;SECURE", true, true},
+		"both ports, TLS client":               {";PLAIN;SECURE", true, true},
+		"both ports, plaintext client":         {";PLAIN;SECURE", false, true},
+		"only plaintext listed, TLS client":    {";PLAIN", true, true},
+		"only plaintext listed, and connected": {";PLAIN", false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx, port := servertest.Context(t), freeport.ForTest(t, 1)[0]
+			store := certtest.New(t, "clients").Store(certtest.Named("server", "127.0.0.1"))
+			e := servertest.New(t, servertest.Options{Keys: servertest.Keys(
+				"standaloneEnabled=false", "reconfigEnabled=true", "skipACL=yes", "initLimit=50", "syncLimit=50", "myid=1",
+				"ssl.keyStore.location="+store, "ssl.clientAuth=none", fmt.Sprint("secureClientPort=", port),
+			)})
+			m, secure := e.Members[0], fmt.Sprint("127.0.0.1:", port)
+			bare, _, _ := strings.Cut(m.ServerLine(), ";")
+			complete := bare + strings.NewReplacer("PLAIN", m.Address(), "SECURE", secure).Replace(c.clients)
+			m.Set(complete)
+			e.StartAll()
+			connect := func(foreign bool) *client.Client {
+				return m.Connect(func(o *client.Options) {
+					o.NoReasons = foreign
+					if c.tls {
+						o.Servers, o.TLS = []string{secure}, func(string) *tls.Config { return &tls.Config{InsecureSkipVerify: true} }
+					}
+				})
+			}
+			own, foreign, shown := connect(false), connect(true), complete
+			if c.hidden {
+				shown = bare
+			}
+			expect := func(line string) func([]byte, client.Stat, error) {
+				return func(data []byte, stat client.Stat, err error) {
+					t.Helper()
+					if err != nil || !strings.HasPrefix(string(data), line+"\nversion=") || int(stat.DataLength) != len(data) {
+						t.Fatalf("got %q with the length %d (%v), want the line %s", data, stat.DataLength, err, line)
+					}
+				}
+			}
+			for _, watch := range []bool{false, true} {
+				expect(complete)(own.Config(ctx, watch))
+				expect(shown)(foreign.Config(ctx, watch))
+			}
+			parts, err := foreign.MultiRead(ctx, client.GetOp(messages.ConfigPath))
+			if err != nil {
+				t.Fatal(err)
+			}
+			expect(shown)(parts[0].Data, parts[0].Stat, nil)
+			_, stat, err := foreign.ACL(ctx, messages.ConfigPath)
+			expect(shown)(parts[0].Data, stat, err)
+			if !strings.Contains(c.clients, "SECURE") {
+				return
+			}
+			for _, change := range []client.Reconfig{{Members: string(parts[0].Data), Version: -1}, {Joining: shown, Version: -1}} {
+				expect(shown)(foreign.Reconfig(ctx, change))
+				expect(complete)(own.Config(ctx, false))
+			}
+		})
+	}
+}
