@@ -9,7 +9,7 @@ import (
 )
 
 // splitHelp points to the procedure for a split ensemble.
-const splitHelp = "troupe help monitoring"
+const splitHelp = "troupe help findings"
 
 // identify sets the report's ensemble id to the id that most members report. In a tie, the ensemble id of the queried server wins.
 func (a *assessment) identify() {

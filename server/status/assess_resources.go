@@ -51,7 +51,7 @@ func (a *assessment) resources(m *Member) {
 	a.disks(f, name)
 	a.fsyncs(f, name)
 	if f.FilesAllowed > 0 && float64(f.FilesOpen) > maxOpenFilesRatio*float64(f.FilesAllowed) {
-		a.find(FewFiles, Degraded, f.ID, "troupe help troubleshooting",
+		a.find(FewFiles, Degraded, f.ID, "troupe help findings",
 			"%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
 			name, f.FilesOpen, f.FilesAllowed)
 	}

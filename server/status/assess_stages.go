@@ -70,7 +70,7 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		case custom.GapSkipped.String():
 			event = "missed commits %s ago, because an admin skipped them"
 		}
-		a.find(ConsumerGap, severity, m.ID, "troupe help troubleshooting", "stage %s on %s %s: resynchronize its receiver%s",
+		a.find(ConsumerGap, severity, m.ID, "troupe help findings", "stage %s on %s %s: resynchronize its receiver%s",
 			s.ID, m.name(), fmt.Sprintf(event, Span(age)), expiry)
 	}
 }

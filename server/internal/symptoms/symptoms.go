@@ -5,7 +5,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-const troubleshootingHelp = "troupe help troubleshooting"
+const findingsHelp = "troupe help findings"
 
 // Start starts the feature.
 func Start(env *command.Environment) (feature.Parts, error) {

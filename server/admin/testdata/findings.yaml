@@ -1,0 +1,214 @@
+# The text of the manual's findings.md. Each row has the codes, separated by spaces, their meaning, and the fix.
+- intro: |
+    This page lists the problems that [`troupe status`](monitoring.md#check-the-status) and the console report. `troupe status --json` has
+    their codes in `findings[].code`. A finding makes the status degraded, unless its meaning begins with *Down* or *Note*. A note does not
+    change the status.
+
+- title: Quorum
+  rows:
+    - - no_quorum no_leader
+      - "*Down.* Too few members can vote, or they have not elected a leader."
+      - Look up the [cause](monitoring.md#the-status-is-down-or-unknown).
+    - - awaits_bootstrap
+      - "*Down.* A new ensemble waits for `bootstrapExpect` servers."
+      - Start the others.
+    - - not_serving
+      - "*Down.* No server processes requests."
+      - Read the log.
+    - - one_more_loss
+      - One more failure would stop writes.
+      - Repair the other members first.
+    - - no_spare
+      - "*Note.* The ensemble is too small to survive a failure."
+      - Use three or five voters.
+    - - few_voters
+      - There are fewer voters than `bootstrapExpect`, or than before a recovery or an automatic removal.
+      - Add servers, or lower that key.
+    - - leader_silent lease_lapsed
+      - The leader has lost contact with the queried server, or with a quorum.
+      - Check the network.
+    - - link_down
+      - Two voters cannot reach each other.
+      - Open the election port between them.
+    - - commits_stalled
+      - A write has waited 10 seconds for a quorum.
+      - Check the followers' disks and links.
+    - - false_alarms
+      - "*Note.* Heartbeats were late within the last hour."
+      - Look for overload and packet loss, or raise `failover.leaderTimeout`.
+    - - repeated_elections
+      - "*Note.* There were three unplanned elections within 10 minutes."
+      - Look for crashes and stalls in the logs.
+    - - two_leaders servers_disagree second_leader
+      - The ensemble is split.
+      - Choose one side. Save a backup from the other, and [reset](disaster-recovery.md#lost-disk-reset-a-member) its servers.
+
+- title: Members
+  rows:
+    - - member_away member_silent
+      - A member is unreachable.
+      - Start or [replace](membership.md#replace-a-host) it.
+    - - member_behind member_out
+      - A member lags by 10 seconds, or is not following the leader.
+      - Check its disk and its link to the leader.
+    - - role_fails sync_failing
+      - A member fails to lead, to follow or to adopt the leader's data.
+      - Fix the quoted error.
+    - - member_excluded digest_mismatch ensemble_ids_differ peer_refused
+      - A server's data is new, differs, was replaced, or belongs to another ensemble.
+      - See [Excluded member](disaster-recovery.md#excluded-member).
+    - - no_member memberships_differ
+      - A server is not in the membership, or has another list than the leader.
+      - Correct its configuration, or stop it.
+    - - unlisted_learner
+      - "*Note.* A server receives all data without being a member."
+      - Add it, or require a join token.
+    - - id_changed
+      - The file `myid` differs from the running server's id.
+      - Correct it before the next start.
+    - - names_unresolved
+      - A member's name does not resolve. It is a note while the last address is known.
+      - Repair DNS before any restart.
+    - - clocks_differ
+      - A clock is off by more than ten seconds.
+      - Synchronize it.
+    - - settings_differ
+      - "*Note.* A shared setting differs. It is degraded for the audit log, and for a `backup.dir` that cannot be one share."
+      - Use the same value everywhere.
+    - - releases_differ earlier_release member_lacks_users crl_ignored stages_unknown
+      - "*Note.* A member runs another version, which may lack a feature."
+      - Finish the [upgrade](upgrading.md).
+    - - keeper_flags_off
+      - "*Note.* A member prevents ClickHouse Keeper's extensions."
+      - See [ClickHouse](clickhouse.md).
+    - - follows_zookeeper
+      - "*Note.* The servers follow ZooKeeper's leader."
+      - Finish the [migration](migration.md).
+    - - no_zookeeper
+      - "*Down.* The servers cannot reach that leader."
+      - Start ZooKeeper, or take over.
+    - - member_stuck feature_failed
+      - A member's pipeline hangs, or a status check has panicked.
+      - Report it with a [support bundle](monitoring.md#collect-a-support-bundle).
+
+- title: Disks and backups
+  rows:
+    - - disk_low disk_fills_up
+      - Less than 1 GiB or 1,000 inodes remain, or the disk will be full within a day. Three days give a note.
+      - Free some space.
+    - - log_full
+      - A disk is full. The member serves reads, but does not count toward a quorum.
+      - Free some space.
+    - - slow_fsync
+      - Fsyncs take half a second. A p99 of 100 ms gives a note.
+      - Use a faster disk.
+    - - disk_stalled
+      - A disk operation does not return.
+      - Check the [device](monitoring.md#a-disk-has-stalled).
+    - - snapshot_failing purge_failing
+      - Writing a snapshot or removing old files fails. The retry interval grows from 30 seconds to 16 minutes.
+      - Check space, inodes and permissions.
+    - - sync_learner_failing
+      - The leader cannot read its files for another member.
+      - Fix the quoted error, or move the leadership.
+    - - files_damaged
+      - A [repair](disaster-recovery.md#damaged-files) is pending or failing.
+      - Fix the quoted error, and keep the server running.
+    - - files_repaired
+      - "*Note.* A member has repaired its files."
+      - Check the disk.
+    - - damage_recurs
+      - There were ten repairs within an hour.
+      - Replace the disk.
+    - - log_truncated
+      - "*Note.* A member has set aside transactions that its new leader lacks."
+      - This is normal after a crash.
+    - - backup_failing no_backup old_backup
+      - Backups fail, the first is five minutes late, or another is an hour late.
+      - Check `backup.dir` on the leader.
+    - - backup_history_shortened
+      - "*Note.* Backups were removed to make room for data."
+      - Move `backup.dir`, or enlarge the disk.
+    - - backup_not_restored
+      - >-
+        The ensemble started empty next to another's backups. It can be only a note, as after a standalone server's first write, so alert on
+        the code.
+      - "[Restore them](disaster-recovery.md#all-disks-are-lost), or move them away."
+
+- title: Memory and clients
+  rows:
+    - - memory_low memory_full
+      - The tree uses 80% or 100% of its [limit](limits.md#memory).
+      - Delete nodes, or add memory.
+    - - watch_memory_low watch_memory_full session_memory_low session_memory_full watcher_disconnected
+      - A client is near, at or above its share of the [memory](limits.md#watches-and-sessions).
+      - Fix the client, or raise `maxClientMemory`.
+    - - large_value long_child_list high_sequence_number
+      - "*Note.* A node approaches a limit of client libraries."
+      - See [Limits](limits.md).
+    - - connection_limit address_connection_limit
+      - A member has reached `maxCnxns`, or an address `maxClientCnxns`, which is a note.
+      - Close leaked connections, or raise the key.
+    - - few_files
+      - A server uses 85% of its file descriptors.
+      - Raise `LimitNOFILE` or `ulimit -n`.
+    - - client_limits
+      - "*Note.* Limits on clients are in effect."
+      - Review `troupe limit list`.
+    - - limits_unreadable users_unreadable
+      - A member cannot decode the stored limits or users.
+      - Upgrade it, or restore a backup.
+
+- title: Security
+  rows:
+    - - open_to_network
+      - "*Note.* A reachable port lacks TLS or logins."
+      - See [Network exposure](security.md#network-exposure).
+    - - root_open
+      - "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after a restore."
+      - Set its ACL.
+    - - security_differs
+      - "*Note.* Security settings differ. It is degraded for required logins and `skipACL`."
+      - Use the same settings everywhere.
+    - - certificate_ends
+      - A certificate, CA or CRL expires soon. It begins as a note.
+      - "[Renew it](tls.md#renew-certificates)."
+    - - certificate_rejected
+      - A member's own truststore or CRL rejects its certificate. It is a note if it was never accepted.
+      - Install a valid certificate.
+    - - reload_failed
+      - A changed certificate or JAAS file is invalid, so its old contents stay in use.
+      - Correct it before any restart.
+    - - file_not_in_use
+      - "*Note.* A certificate has changed, but `client.certReload` is off."
+      - Restart the server.
+    - - ca_being_replaced
+      - "*Note.* A member's certificate is from the old CA."
+      - Finish the [replacement](tls.md#replace-the-cas).
+    - - crl_unusable
+      - "*Note.* A CRL is damaged or unsupported, and revokes nothing."
+      - Replace it.
+    - - details_hidden
+      - There is a problem that you may not see.
+      - Log in as a viewer.
+
+- title: Stages
+  rows:
+    - - stage_failed
+      - A stage is [failed, stuck or unstable](monitoring.md#stages).
+      - Fix the error that `troupe status ID` shows. A stuck stage may need a restart of the member.
+    - - leader_lacks_stage
+      - A rule is not enforced, or a consumer is paused.
+      - Finish the rolling restart, and check the nodes written meanwhile.
+    - - stages_differ
+      - The members differ in a stage's presence, version, order or settings.
+      - Use one build and configuration, or mark the key `PerMember`.
+    - - codec_missing
+      - A member lacks a codec, and refuses that subtree's values.
+      - Install or [retire](custom-builds.md#enable-or-remove-a-codec-in-an-ensemble) the codec.
+    - - consumer_failing consumer_behind
+      - A durable consumer fails, or lags by a minute.
+      - Repair its receiver, or run `troupe consumer skip`.
+    - - consumer_gap
+      - A consumer has missed commits. It becomes a note after an hour.
+      - Resynchronize the receiver from the tree.
