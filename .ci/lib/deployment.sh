@@ -81,13 +81,13 @@ create_host() { # number
 }
 
 # follow runs the commands of a section of $page. Like a reader, it repeats a check until it succeeds, and confirms a recovery.
-follow() { # heading [host-that-replaces-zk3]
+follow() { # heading [text replacement]
 	local commands line
 	mapfile -t commands < <(page_commands <(awk -v heading="$1" '/^##+ / { on = substr($0, length($1) + 2) == heading } on && !/^<!-- ci: skip/' "$page"))
 	[ ${#commands[@]} -gt 0 ] || fail "the page has no commands in the section $1"
 	for line in "${commands[@]}"; do
 		echo "$line" >>$LAB/followed
-		line=${line//zk3/${2:-zk3}}
+		[ $# = 1 ] || line=${line//"$2"/$3}
 		echo "\$ $line"
 		case $line in
 		'troupe status') await troupe status ;;
@@ -100,6 +100,7 @@ follow() { # heading [host-that-replaces-zk3]
 
 as_billing() { TROUPE_SASL_USER=billing TROUPE_SASL_PASSWORD=$1 troupe cli --server "$2:2281" "${@:3}"; } # password host command...
 refused() { ! "$@"; }
+clock_after() { [ "$(date +%s)" -gt "$1" ]; }
 three_voters() { troupe status | grep -F '3 of 3 voters are in sync'; }
 three_scraped() { curl -sS --noproxy '*' '127.0.0.1:9090/api/v1/query?query=sum(troupe_serving)' | grep -F ',"3"]'; }
 serves_certificate() { # host port
@@ -119,7 +120,14 @@ TROUPE_SASL_USER='' refused troupe cli get /zookeeper/config || fail "a client n
 follow 'Connect clients'
 troupe bench read --warmup 0s -n 10 -c 1 --keys 1
 
+echo other-password | troupe user add other --subtree /other --password-stdin
+as_other() { TROUPE_SASL_USER=other TROUPE_SASL_PASSWORD=other-password troupe cli "$@"; }
+await as_other ls /other
+await as_billing "$old" zk1 get /billing/python-0000000000
+refused as_other set /billing/python-0000000000 changed || fail "the application's nodes are not private"
+
 follow 'Monitoring and backups'
+promtool check config prod/admin/prometheus/prometheus.yml
 prometheus --config.file=prod/admin/prometheus/prometheus.yml --web.listen-address=127.0.0.1:9090 >$LAB/prometheus.log 2>&1 &
 
 follow 'Rotate a password'
@@ -139,10 +147,18 @@ await three_scraped
 follow 'Change a setting'
 await three_voters
 
-for section in 'Upgrade or restart with troupe roll' 'Restart through a service manager' 'Restart manually'; do
-	page=$manual/rolling-upgrades.md follow "$section"
+for section in 'Upgrade' 'Check a configuration before a restart' 'Restart manually'; do
+	page=$manual/upgrading.md follow "$section"
 	await three_voters
 done
+
+point=$(($(date +%s) + 1))
+await clock_after "$point"
+troupe cli deleteall /billing
+page=$manual/backup-and-restore.md follow 'Restore a point in time' 19:12 "'$(date -d "@$point" '+%F %T')'"
+await as_billing "$(<billing.password)" zk1 get /billing/python-0000000000
+await three_voters
+
 page=$manual/disaster-recovery.md follow 'Lost disk: reset a member'
 for survivors in running stopped; do
 	for host in zk2 zk3; do ssh $host 'systemctl stop troupe && rm -r /var/lib/troupe/data'; done
@@ -153,17 +169,19 @@ for survivors in running stopped; do
 done
 
 kill -KILL "$(<$LAB/zk3/server.pid)"
-follow 'Replace a host'
+page=$manual/membership.md follow 'Replace a host'
 await three_voters
-follow 'Connect clients' zk4
+follow 'Connect clients' zk3 zk4
 as_billing "$(<billing.password)" zk4 sync /billing
 nodes=$(as_billing "$(<billing.password)" zk4 --quiet ls /billing | sed 's/-.*//' | sort | xargs)
 [ "$nodes" = 'java java python python' ] || fail "the new host has these nodes: $nodes"
 ssh zk4 grep -qx maxClientCnxns=200 /etc/troupe/zoo.cfg || fail "the new host lacks the changed setting"
 
-follow 'Add a host'
+page=$manual/membership.md follow 'Add a host'
 await as_billing "$(<billing.password)" zk5 ls /billing
-follow 'Remove a host'
+page=$manual/membership.md follow 'Remove a host'
 await three_voters
-missed=$(page_commands <(grep -v '^<!-- ci: skip' "$page") | grep -vxFf $LAB/followed) || true
-[ -z "$missed" ] || fail "these commands of the page were not run: $missed"
+# The commands that a page leaves to this step are those that page_commands prints only without their marker.
+missed=$(page_commands <(grep -hv '^<!-- ci: skip: the step deployment' "$manual"/*.md) |
+	grep -vxFf <(page_commands <(cat "$manual"/*.md)) | grep -vxFf $LAB/followed) || true
+[ -z "$missed" ] || fail "these commands of the manual were not run: $missed"

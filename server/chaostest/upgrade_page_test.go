@@ -62,14 +62,13 @@ func TestUpgradePage(t *testing.T) {
 	e.must(err)
 }
 
-// upgradeCommands returns the page's commands, with the variables of pageEnsemble.shell in place of its paths and hosts.
+// upgradeCommands returns the page's commands, with the variables of pageEnsemble.shell in place of its paths.
 func upgradeCommands(t *testing.T) (commands []string) {
 	page, err := os.ReadFile(upgradePage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	local := strings.NewReplacer("sudo -u troupe ", "", "/usr/bin", "$BIN", "/etc/troupe", "$ETC",
-		"/tmp/troupe-"+server.Version, "$NEW", "zk1,zk2,zk3", "$MEMBERS")
+	local := strings.NewReplacer("/usr/local/bin", "$BIN", "/tmp/troupe-new", "$NEW")
 	for _, block := range shellBlock.FindAllStringSubmatch(local.Replace(string(page)), -1) {
 		if absolutePath.MatchString(" " + block[1]) {
 			t.Fatalf("these commands name a path outside the test's directories:\n%s", block[1])
@@ -91,7 +90,7 @@ func (e pageEnsemble) shell(ctx context.Context, command string) error {
 	cmd.Dir, cmd.WaitDelay = e.bin, servertest.Timeout
 	cmd.Env = []string{
 		"PATH=" + e.bin + ":" + os.Getenv("PATH"), "HOME=" + e.bin, "TROUPE_SERVER=" + e.Members[0].Address(),
-		"BIN=" + e.bin, "ETC=" + e.Members[0].Dir(), "NEW=" + troupeBinary(e.t), "MEMBERS=" + e.ConnectString(),
+		"BIN=" + e.bin, "NEW=" + troupeBinary(e.t),
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", command, err, out)

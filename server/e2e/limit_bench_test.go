@@ -26,7 +26,9 @@ const (
 //
 //	go test ./server/e2e -run '^$' -bench LimitedFlood -benchtime 10x
 //
-// The manual page client-limits describes the method.
+// A standalone server runs as a separate process. The measured client alternates reads and writes of 100 bytes, at most one per
+// millisecond. It takes 1,000 samples of both on the idle server, 100 while eight sessions keep 500 reads and writes outstanding each, and
+// 1,000 once that flood is limited. The ratio limited/idle should be below 2. The benchmark fails if any request of the flood fails.
 func BenchmarkLimitedFlood(b *testing.B) {
 	e := servertest.Start(b, servertest.Options{Program: servertest.Troupe(b)})
 	quiet := e.Connect()

@@ -267,7 +267,7 @@
     all but `jvm_pause_time_ms`.
   match: ^jvm_
   notes:
-    jvm_memory_bytes_max: By default, the server [sets it](server-setup.md#sizing).
+    jvm_memory_bytes_max: By default, the server [sets it](deployment.md#sizing).
     jvm_pause_time_ms: Stop-the-world pauses of the garbage collector.
   types: {jvm_memory_bytes_max: gauge}
 

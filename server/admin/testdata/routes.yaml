@@ -28,7 +28,7 @@
       help: >-
         200 while the server serves clients. The probe fails on a read-only server, on a leader with `leaderServes=no`, when the disk is
         full or stalled, on a leader with too few followers whose disks work, when a request processor hangs, and in some cases when
-        [a stage is down or a codec is missing](rolling-upgrades.md#if-a-stage-is-down).
+        [a stage is down or a codec is missing](monitoring.md#stages).
       parameters: *verbose
     GET /safe-to-stop:
       help: >-
@@ -49,13 +49,13 @@
     GET /status/bundle: {help: "A [support bundle](monitoring.md#collect-a-support-bundle), as a gzipped tar archive."}
     GET /members: {help: "This server's id and client addresses, and the id, role and client address of each member."}
     GET /actors: &actors
-      help: The [actors](actors.md) of a server, with their load.
+      help: The [actors](console.md#actors-and-bottlenecks) of a server, with their load.
       parameters: {member: "the id of the member, by default this server"}
     GET /metrics: {help: "The [metrics](metrics.md), in Prometheus's format. `admin.enableMetrics=false` removes it from the admin port."}
 
 - title: Members and leadership
   routes:
-    GET /restart: {help: "The plan of a [rolling restart](rolling-upgrades.md): the leader, and the state and release of each member."}
+    GET /restart: {help: "The plan of a [rolling restart](upgrading.md#rolling-upgrades-and-restarts): the leader, and the state and release of each member."}
     POST /restart:
       help: Restarts a member if it is safe to stop.
       parameters: {member: "its id, by default this server", force: restart even if that interrupts writes}
@@ -102,13 +102,16 @@
     GET /watchers:
       help: The clients that watch a node.
       parameters: {path: the node (required), below: count the watches on the node and its descendants instead}
-    GET /limits: {help: "The [limits on clients](client-limits.md) that are in effect."}
-    POST /limits: {help: "Adds or removes limits, as the [JSON body](client-limits.md#http-api) specifies."}
-    GET /users: {help: "The [stored users](users.md) and their roles."}
+    GET /limits: {help: "The [limits on clients](monitoring.md#slow-down-or-block-a-client) that are in effect."}
+    POST /limits:
+      help: >-
+        Changes the limits, and returns them. The JSON body has the `action` `add` or `remove`, and any of `address`, `user` and `path`.
+        `add` takes `rate` or `"block": true`, and optionally `for_ms` and `"keep_alive": true`. `remove` also accepts `"all": true`.
+    GET /users: {help: "The [stored users](security.md#users) and their roles."}
     POST /users: {help: "Adds, changes or removes a stored user. Use `troupe user`, which builds the body."}
 
 - title: Backups and history
-  intro: See [Backup and restore](backup-and-restore.md) and [Node history and undelete](node-history.md).
+  intro: See [Backup and restore](backup-and-restore.md) and [Node history and undelete](backup-and-restore.md#node-history-and-undelete).
   routes:
     GET /backup:
       help: A backup file of the ensemble.
@@ -178,8 +181,14 @@
     allowed. `keeper.compatible` adds [ClickHouse Keeper's words](clickhouse.md#four-letter-words).
   routes:
     GET /commands: {help: A list of the commands in HTML.}
-    GET /commands/snapshot: {help: One request per `admin.rateLimiterIntervalInMS` is allowed; others get 429.}
-    POST /commands/restore: {help: "It requires `Content-Type: application/octet-stream`, and is rate-limited like `snapshot`."}
+    GET /commands/snapshot:
+      help: >-
+        The response has the headers `last_zxid` and `snapshot_size`. One request per `admin.rateLimiterIntervalInMS` is allowed;
+        others get 429.
+    POST /commands/restore:
+      help: >-
+        It requires `Content-Type: application/octet-stream`, and is rate-limited like `snapshot`. The first call restores the whole
+        ensemble, and repeating it on other servers within ten minutes changes nothing.
     GET /commands/slow_writes:
       parameters: {zxid: "report these transactions instead, at most 100, separated by commas"}
 

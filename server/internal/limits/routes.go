@@ -55,7 +55,7 @@ func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxChangeBytes))
 	d.DisallowUnknownFields()
 	if d.Decode(&c) != nil {
-		http.Error(w, "invalid request: expected the JSON that `troupe help client-limits` describes", http.StatusBadRequest)
+		http.Error(w, "invalid request: expected the JSON that `troupe help http-api` describes", http.StatusBadRequest)
 		return
 	}
 	if err := c.normalize(); err != nil {
