@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -159,6 +160,14 @@ func (s Store) readAuthorities(f files) (a authorities, err error) {
 	c, err := s.readTrusted(f)
 	if err != nil {
 		return a, err
+	}
+	// The copies of member-ca.pem that troupe cert writes for clients have their CRLs in a second file, because Java rejects them.
+	if filepath.Base(s.Path) == "member-ca.pem" {
+		complete, err := Store{Path: filepath.Join(filepath.Dir(s.Path), "member-ca-crl.pem")}.read(f)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return a, fmt.Errorf("%w: %w", ErrTrust, err)
+		}
+		c.CRLs = append(c.CRLs, complete.CRLs...)
 	}
 	a.pool, a.anchors, a.all = x509.NewCertPool(), certpath.NewAnchors(c.Trusted), c.Trusted
 	parts := slices.Clone(c.CRLs)

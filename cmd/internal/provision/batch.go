@@ -70,7 +70,7 @@ func (b *batch) commit() error {
 }
 
 func (b *batch) write() error {
-	if err := b.recordIssued(); err != nil {
+	if err := errors.Join(b.recordIssued(), b.convertForClients()); err != nil {
 		return err
 	}
 	for _, dir := range b.fresh {

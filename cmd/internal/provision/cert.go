@@ -21,6 +21,8 @@ import (
 
 const certLong = `Issues, renews and revokes certificates with the CAs that troupe init created. The commands work on the files in
 --dir and contact no host. Each certificate gets a new private key, which is stored in the same PEM file.
+For Java, a client also gets client.p12, whose password is in client.p12.password, and member-ca.p12, which opens with any password.
+A certificate never outlives its CA. These commands and troupe init wait for each other, or warn if DIR cannot be locked, as on Windows.
 
 A member uses a renewed certificate for new connections as soon as its file is replaced, without a restart.
 
@@ -119,6 +121,7 @@ func (c *certCommand) writing(plan planner) func(*cobra.Command, []string) error
 			return err
 		}
 		b := &batch{dir: c.dir}
+		b.refreshTrust(adminDir)
 		holders, err := plan(b, names, aliases)
 		if err == nil {
 			err = commit(cmd, b, "")
@@ -172,10 +175,12 @@ func (c *certCommand) issueClients(b *batch, names []string, _ []host) ([]holder
 	if err != nil {
 		return nil, err
 	}
-	trustStore, err := os.ReadFile(filepath.Join(c.dir, adminDir, member.caFile()))
-	if err != nil {
+	_, missing := readCertificate(filepath.Join(c.dir, adminDir, member.caFile()))
+	trust, err := readTrust(c.dir, adminDir, member.caFile())
+	if err := cmp.Or(missing, err); err != nil {
 		return nil, err
 	}
+	trustStore := encodePEM(trust.Trusted, trust.CRLs...)
 	var holders []holder
 	for _, name := range names {
 		h := holder{client, name}
@@ -245,6 +250,9 @@ func (c *certCommand) renew(b *batch, names []string, aliases []host) ([]holder,
 			return nil, err
 		}
 		b.replace(secret, keyStore, h.path())
+		if h.kind == client {
+			b.refreshTrust(clientDir(h.name))
+		}
 	}
 	b.checkMembers(s, holders)
 	return holders, nil
@@ -257,8 +265,8 @@ func (b *batch) checkMembers(s *settings, holders []holder) {
 		switch _, err := os.Stat(filepath.Join(b.dir, h.name, member.caFile())); {
 		case h.kind != member:
 		case isHost && err != nil:
-			b.warn("the host %s has no truststores in %s: give it member-ca.pem and client-ca.pem from %s", h.name,
-				filepath.Join(b.dir, h.name), filepath.Join(b.dir, adminDir))
+			b.warn("the host %s has no truststores in %s: give it member-ca.pem and client-ca.pem from %s; if %s is there, install that "+
+				"file as its member-ca.pem", h.name, filepath.Join(b.dir, h.name), filepath.Join(b.dir, adminDir), withCRLsFile)
 		case !isHost && b.has(h.path()):
 			b.warn("%s got a new member certificate, but is not a host of this ensemble: if it was removed or replaced, run troupe cert "+
 				"revoke %[1]s and delete %s", h.name, filepath.Join(b.dir, h.name))

@@ -11,4 +11,5 @@
 //     hosts or certificates. It keeps the user's edits of a zoo.cfg, and a new host inherits them.
 //   - A command that changes an existing ensemble locks the directory admin before it reads anything.
 //   - Revocations and rotations change no zoo.cfg. Their CRLs and CAs are in the truststores, which running members reload.
+//   - A CRL is dropped only for one of the same CA that has all of its entries.
 package provision

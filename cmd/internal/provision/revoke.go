@@ -3,13 +3,11 @@ package provision
 import (
 	"bytes"
 	"cmp"
-	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,12 +22,15 @@ import (
 const issuedFile = "issued.pem"
 
 const revokeLong = `Revokes all recorded certificates of the named members and clients, or the certificate in a file. The command
-adds a CRL to member-ca.pem or client-ca.pem, in every directory that has that file. Copy it to each host. Within seconds, the host
+updates the CRL in each host's member-ca.pem or client-ca.pem. Copy that file from DIR/HOST to each host. Within seconds, the host
 rejects the certificates on all ports and closes their connections. It needs no restart, and the revocation never expires.
+The clients' member-ca.pem in DIR/admin has no CRL. Troupe's commands find it in member-ca-crl.pem, in the same directory.
 
 To replace a certificate whose key has leaked, run troupe cert renew NAME, install the new file, and revoke NAME with --superseded.
 
-Release 0.2 kept no record of the certificates that it replaced. They stay valid until you revoke a copy of the file or replace the CAs.`
+DIR/admin/issued.pem records the certificates, so their files need not exist. One that it lacks stays valid until you revoke a copy of
+its file or replace the CAs. The command refuses to revoke the current certificates of half of the voters or more.
+troupe cert renew skips a revoked holder unless you name it, and troupe cert client accepts its name once its directory is deleted.`
 
 // readPEM returns the contents of a file. A missing file is empty.
 func readPEM(path ...string) (keystore.Contents, error) {
@@ -95,17 +96,25 @@ func loadLedger(dir string) (*ledger, error) {
 	l := &ledger{dir: dir, issued: issued.Trusted}
 	for _, k := range []kind{member, client} {
 		path := filepath.Join(dir, adminDir, k.caFile())
-		trust, err := readPEM(path)
+		trust, err := readTrust(path)
 		failed = errors.Join(failed, err)
 		for _, der := range trust.CRLs {
 			lists, err := revocation.ParseLists(der)
 			l.lists = append(l.lists, lists...)
 			if err != nil {
-				failed = errors.Join(failed, fmt.Errorf("%s has an unusable CRL: restore the file from a host's copy: %w", path, err))
+				failed = errors.Join(failed, fmt.Errorf("%s has an unusable CRL: restore the file from a host's copy: %w", crlSource(path, der), err))
 			}
 		}
 	}
 	return l, failed
+}
+
+// crlSource returns the file from which readTrust has taken a CRL of a truststore.
+func crlSource(path string, der []byte) string {
+	if own, _ := readPEM(path); hasCRL(own.CRLs, der) {
+		return path
+	}
+	return filepath.Join(filepath.Dir(path), withCRLsFile)
 }
 
 // listed reports whether a certificate is revoked. The serial numbers of this package are random, so the issuer does not matter.
@@ -222,8 +231,10 @@ func (c *certCommand) revoke(cmd *cobra.Command, names []string) error {
 		}
 		selected, ofMember = others, ofMember || k == member
 		b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, k.caFile()) // first, so that a repeated command finds these CRLs
-		a.publish(b, l.with(holders))
-		fmt.Fprintf(&report, "Copy %s to every host. No restart is needed.\n", k.caFile())
+		if err := a.publish(b, l.with(holders)); err != nil {
+			return err
+		}
+		fmt.Fprintf(&report, "Copy %s to every host, from that host's directory. No restart is needed.\n", k.caFile())
 	}
 	if len(selected) > 0 {
 		return fmt.Errorf("nothing was revoked, because no CA in %s has issued the certificate of %s", c.dir, displayName(selected[0]))
@@ -273,19 +284,15 @@ func (l *ledger) revoker(a *authority, cert *x509.Certificate) *ca {
 	return nil
 }
 
-// add revokes a certificate with a CRL of its own. All CRLs of a truststore apply and none is ever replaced, so no revocation gets lost.
+// add adds a certificate to the CRL of a CA.
 func (l *ledger) add(a *authority, issuer *ca, cert *x509.Certificate) error {
 	if l.listed(cert) {
 		return nil
 	}
-	der, err := x509.CreateRevocationList(rand.Reader, &x509.RevocationList{
-		Number: big.NewInt(int64(len(a.crls) + 1)), ThisUpdate: issuer.cert.NotBefore, NextUpdate: issuer.cert.NotAfter,
-		RevokedCertificateEntries: []x509.RevocationListEntry{{SerialNumber: cert.SerialNumber, RevocationTime: Now()}},
-	}, issuer.cert, issuer.key)
-	if err != nil {
-		return fmt.Errorf("sign the CRL of the %s CA: %w", a.kind, err)
+	if err := a.mergeCRLs(issuer, x509.RevocationListEntry{SerialNumber: cert.SerialNumber, RevocationTime: Now()}); err != nil {
+		return err
 	}
-	lists, err := revocation.ParseLists(der)
-	a.crls, l.lists = append(a.crls, der), append(l.lists, lists...)
+	lists, err := revocation.ParseLists(a.crls[len(a.crls)-1])
+	l.lists = append(l.lists, lists...)
 	return err
 }

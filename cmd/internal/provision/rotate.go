@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"bytes"
 	"crypto"
 	"crypto/x509"
 	"errors"
@@ -23,14 +22,18 @@ clients, and check troupe status before you continue. You can stop after any ste
 
   trust    Creates the new CAs, and adds them to member-ca.pem and client-ca.pem.
   issue    Renews all certificates that are not revoked. From now on, the new CAs issue all certificates.
-  finish   Removes the old CAs and their keys. Certificates from them are rejected.`
+  finish   Removes the old CAs and their keys. Certificates from them are rejected.
+
+Between the steps, you can add hosts and issue, renew or revoke certificates. troupe cert list shows the next step.`
+
+const copyTrust = "Copy member-ca.pem and client-ca.pem to every host, from that host's directory.\n" +
+	"Copy admin/member-ca.pem to every client and to Prometheus. For a Java truststore, use admin/member-ca.p12, which has all CAs."
 
 var rotationSteps = map[string]string{
-	"trust": "Copy member-ca.pem and client-ca.pem to every host, and member-ca.pem to every client and to Prometheus.\n" +
-		"When all of them have the files, run: troupe cert rotate-ca issue",
+	"trust": copyTrust + "\nWhen all of them have the files, run: troupe cert rotate-ca issue",
 	"issue": "Copy the files of every host, of every client and of Prometheus. troupe cert list shows the certificates.\n" +
 		"When all of them have the files, run: troupe cert rotate-ca finish",
-	"finish": "Copy member-ca.pem and client-ca.pem to every host, and member-ca.pem to every client and to Prometheus.",
+	"finish": copyTrust,
 }
 
 // rotationFile exists only during a rotation. It has the certificates and keys of the old CA and of the new CA, in that order.
@@ -49,7 +52,7 @@ type authority struct {
 
 func loadAuthority(dir string, k kind) (*authority, error) {
 	current, errCA := loadCA(dir, k)
-	trust, errTrust := readPEM(dir, adminDir, k.caFile())
+	trust, errTrust := readTrust(dir, adminDir, k.caFile())
 	rotation, errRotation := readPEM(dir, adminDir, k.rotationFile())
 	a := &authority{kind: k, current: current, trusted: slices.Clone(trust.Trusted), crls: trust.CRLs, known: trust.Trusted}
 	switch keys := rotation.Keys; {
@@ -78,24 +81,30 @@ func (a *authority) withAdditions(own keystore.Contents) []byte {
 	added := slices.DeleteFunc(own.Trusted, func(c *x509.Certificate) bool { return slices.ContainsFunc(ours, c.Equal) })
 	crls := slices.DeleteFunc(own.CRLs, func(der []byte) bool {
 		_, err := revocation.ParseLists(der)
-		return err != nil || slices.ContainsFunc(a.crls, func(other []byte) bool { return bytes.Equal(der, other) })
+		return err != nil || a.covers(der)
 	})
 	return encodePEM(slices.Concat(a.trusted, added), slices.Concat(a.crls, crls)...)
 }
 
 // publish adds the truststore and the holders' copies to a batch. A copy keeps the CAs and CRLs that only it has. The original is
 // written last, so that the next command completes an interrupted one. The current CA comes first, as earlier releases require.
-func (a *authority) publish(b *batch, holders []holder) {
+func (a *authority) publish(b *batch, holders []holder) error {
+	for _, issuer := range a.signers() {
+		if err := a.mergeCRLs(issuer); err != nil {
+			return err
+		}
+	}
 	a.trusted = appendNew([]*x509.Certificate{a.current.cert}, a.trusted...)
 	for _, h := range holders {
 		path := filepath.Join(filepath.Dir(h.path()), a.kind.caFile())
 		if _, err := os.Stat(filepath.Join(b.dir, path)); err != nil {
 			continue
 		}
-		own, _ := readPEM(b.dir, path) // a damaged copy is repaired
+		own, _ := readTrust(b.dir, path) // a damaged copy is repaired
 		b.replace(public, a.withAdditions(own), path)
 	}
 	b.replace(public, encodePEM(a.trusted, a.crls...), adminDir, a.kind.caFile())
+	return nil
 }
 
 func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
@@ -135,7 +144,9 @@ func (c *certCommand) rotate(cmd *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		a.publish(b, l.with(holders))
+		if err := a.publish(b, l.with(holders)); err != nil {
+			return err
+		}
 		switched = switched && a.switched()
 	}
 	if len(b.files) == 0 && step == "issue" {

@@ -83,7 +83,7 @@ func TestCertRevoke(t *testing.T) {
 		want       bool
 	}{
 		{members, first["zk1/member.pem"], false}, {members, renewed["zk1/member.pem"], true}, {members, first["zk2/member.pem"], true},
-		{members, first["zk3/member.pem"], false}, {files["admin/prometheus/member-ca.pem"], renewed["zk3/member.pem"], false},
+		{members, first["zk3/member.pem"], false}, {files["admin/prometheus/member-ca-crl.pem"], renewed["zk3/member.pem"], false},
 		{clients, first[app], false}, {clients, files[app], false}, {clients, first[web], false}, {clients, files[web], true},
 		{clients, runCert(t, dir, "cert renew app")[app], true},
 	} {

@@ -40,6 +40,7 @@ func provisionedFiles(t *testing.T, dir string) map[string]string {
 			return err
 		}
 		open := strings.HasSuffix(name, "-ca.pem") || name == "admin/issued.pem" ||
+			slices.Contains([]string{"member-ca.p12", "member-ca-crl.pem"}, e.Name()) ||
 			slices.Contains([]string{".cfg", ".json", ".yml", ".yaml"}, filepath.Ext(name))
 		if !open && info.Mode().Perm() != 0o600 {
 			t.Errorf("%s has mode %v", name, info.Mode())

@@ -1,0 +1,119 @@
+package provision
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// The files below the admin's directory are for clients. There, member-ca.pem has only certificates, because Java's CertificateFactory
+// rejects a file with a CRL. These files are derived from member-ca.pem and client.pem, and are stored next to them.
+const (
+	withCRLsFile    = "member-ca-crl.pem" // the complete truststore, once it has a CRL; package tlsconfig looks for this name
+	trustP12File    = "member-ca.p12"     // keytool imports only the first certificate of a PEM file
+	keyP12File      = "client.p12"        // Hadoop requires a keystore with a password
+	keyPasswordFile = "client.p12.password"
+)
+
+// readTrust returns a truststore with all of its CRLs.
+func readTrust(path ...string) (keystore.Contents, error) {
+	name := filepath.Join(path...)
+	trust, err := readPEM(name)
+	if filepath.Base(name) != member.caFile() {
+		return trust, err
+	}
+	complete, errComplete := readPEM(filepath.Dir(name), withCRLsFile)
+	for _, der := range complete.CRLs {
+		if !hasCRL(trust.CRLs, der) {
+			trust.CRLs = append(trust.CRLs, der)
+		}
+	}
+	return trust, errors.Join(err, errComplete)
+}
+
+// refreshTrust adds the existing truststore in a directory to the batch, so that it gets the derived files that it lacks.
+func (b *batch) refreshTrust(dir string) {
+	trust, err := readTrust(b.dir, dir, member.caFile())
+	if err == nil && len(trust.Trusted) > 0 {
+		b.replace(public, encodePEM(trust.Trusted, trust.CRLs...), dir, member.caFile())
+	}
+}
+
+// convertForClients gives the keystores and truststores of clients their final form. Derived files precede their original, so an
+// interrupted command loses no CRL, and its repetition writes them again.
+func (b *batch) convertForClients() error {
+	planned := b.files
+	b.files = nil
+	for _, f := range planned {
+		var err error
+		switch dir, name := filepath.Dir(f.path), filepath.Base(f.path); {
+		case !strings.HasPrefix(f.path, adminDir+string(filepath.Separator)):
+		case name == member.caFile():
+			f.data, err = b.splitTrust(dir, f.data)
+		case name == client.keyStore() && dir != clientDir(prometheusDir):
+			err = b.addKeyP12(dir, f.data)
+		}
+		if err != nil {
+			return fmt.Errorf("convert %s: %w", filepath.Join(b.dir, f.path), err)
+		}
+		b.files = append(b.files, f)
+	}
+	return nil
+}
+
+// splitTrust adds the files that are derived from a truststore, and returns only its certificates.
+func (b *batch) splitTrust(dir string, text []byte) ([]byte, error) {
+	trust, err := keystore.Parse(text, "")
+	if err != nil {
+		return nil, err
+	}
+	if len(trust.CRLs) > 0 {
+		b.replace(public, text, dir, withCRLsFile)
+	}
+	if dir != clientDir(prometheusDir) && b.mayReplaceP12(dir, trustP12File, "") {
+		store, err := pkcs12.Passwordless.EncodeTrustStore(trust.Trusted, "") // Java opens it with any password
+		if err != nil {
+			return nil, err
+		}
+		b.replace(public, store, dir, trustP12File)
+	}
+	return encodePEM(trust.Trusted), nil
+}
+
+// addKeyP12 adds a PKCS12 copy of a new keystore. A renewal keeps the password, which is in the application's settings.
+func (b *batch) addKeyP12(dir string, text []byte) error {
+	stored, err := os.ReadFile(filepath.Join(b.dir, dir, keyPasswordFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	password := cmp.Or(messages.DecodeSecret(stored), rand.Text())
+	if !b.mayReplaceP12(dir, keyP12File, password) {
+		return nil
+	}
+	issued, _ := keystore.Parse(text, "") // it has just been encoded
+	store, err := pkcs12.Modern2023.Encode(issued.Keys[0].PrivateKey, issued.Keys[0].Leaf, nil, password)
+	b.replace(secret, []byte(password+"\n"), dir, keyPasswordFile)
+	b.replace(secret, store, dir, keyP12File)
+	return err
+}
+
+// mayReplaceP12 reports whether a PKCS12 file may be written. A file with another password is the user's own, and causes a warning.
+func (b *batch) mayReplaceP12(dir, name, password string) bool {
+	path := filepath.Join(b.dir, dir, name)
+	old, _ := os.ReadFile(path) // writing the file reports the error
+	if _, _, _, err := pkcs12.DecodeChain(old, password); errors.Is(err, pkcs12.ErrIncorrectPassword) {
+		b.warn("%s was not updated, because it has an unknown password: update it yourself, or remove it and run troupe cert renew", path)
+		return false
+	}
+	return true
+}
