@@ -29,6 +29,12 @@ forwarded to the command.
 If you know flock: -n, -x, -E and --shared mean the same here. To limit the wait for the lock, use --wait 30s.
 --timeout is the session timeout, where a bare number means milliseconds, and -s and -w are connection flags.
 
+A shared request waits for earlier exclusive ones. Do not use the path of Curator's InterProcessReadWriteLock or Go's
+recipes.RWMutex. With --kazoo, Kazoo's Lock, WriteLock and ReadLock all wait for a shared holder.
+
+The first connection is retried for the session timeout or --wait, and for at least 3 seconds. A waiting client whose
+session expires joins the end of the queue. Progress and warnings appear only on a terminal or with --verbose.
+
 Exit codes:
   the command's own, or 128+N if signal N killed it
   2         invalid arguments
