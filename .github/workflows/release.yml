@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v1.2.3 or v1.2.3-rc.1. CONTRIBUTING.md lists the variables and the secret that it needs.
+# Publishes a release for a tag such as v1.2.3 or v1.2.3-rc.1. .ci/README.md lists the variables and the secret that it needs.
 name: Release
 
 on:

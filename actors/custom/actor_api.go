@@ -59,6 +59,8 @@ var (
 // message after Started. Messages from one goroutine or actor arrive in order and at most once: those that are waiting when the receiver
 // fails or stops are lost. The error wraps ErrUnknownActor, ErrActorOff, ErrActorFailed or ErrActorBusy, and means that the message was
 // not sent.
+//
+// An actor is busy while 16,384 messages are waiting.
 func (e *Env) Send(id string, msg any) error {
 	if err := directoryOf(e.env).send(id, msg); err != nil {
 		return fmt.Errorf("failed to send %T to stage %s: %w", actor.UnwrapEnvelopeMessage(msg), id, err)

@@ -19,6 +19,10 @@ import (
 // The stage encodes each write at BeforePrep. A second instance with the ID <id>-replies and the same settings decodes each reply, before
 // any other stage at BeforeReply receives it. Several codecs decode in the reverse order of their encoding. A codec never has the policy
 // PassOn.
+//
+// All values of one request must be done within stage.<id>.limit. A client's burst delays another client by about 50 ms or two requests,
+// or by up to 32 requests when slow ones follow quick ones. The reason for a rejection at BeforeProposal can quote a plain value, so the
+// log omits it in a codec's subtree.
 type Codec struct {
 	ID   string // see Spec
 	Help string // see Spec

@@ -21,6 +21,15 @@ import (
 //
 // The server stores the consumer's position in the node /zookeeper/consumers/<id> after each batch, and the next leader continues from
 // there. Every member that has the stage retains its log from that position. Clients never wait for a consumer.
+//
+// A batch has about 1 MiB of data at most, and includes the consumer's own writes below its path. A backlog above 4,096 commits or 8 MiB
+// is read from the log. The position also advances within about 10 s after transactions outside the path. Stages at BeforeProposal
+// receive the writes of the position, and must not reject them. If the node is deleted, the consumer starts as a new one; if its value is
+// invalid, the consumer waits and reports an error.
+//
+// A snapshot costs the leader one byte for each node of the whole tree, and starts again after a change of leader or a panic. A consumer
+// that already has a position keeps it: after adding Snapshot or changing the path on all members, set the position to "snapshot". Let a
+// snapshot end before rolling back to a build without Snapshot.
 type Consumer struct {
 	ID   string // see Spec
 	Help string // see Spec

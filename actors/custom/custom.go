@@ -47,6 +47,10 @@ type Stage interface {
 }
 
 // StageFunc is a stage that consists of one function.
+//
+// It is faster than an actor, because the server calls it without a goroutine switch. Its first batch after an idle period has at most 16
+// items, and batches grow to 1,024 while calls return within the limit. Slow items in such a batch can fail the stage, so a function that
+// may block should declare a small Spec.Concurrency.
 type StageFunc func(batch []Item) []Item
 
 // Handle implements Stage.
@@ -56,6 +60,7 @@ func (f StageFunc) Handle(batch []Item) []Item { return f(batch) }
 type (
 	// Closer is a stage that needs to clean up. Close is called when the instance stops, but not after a failure. A server that is
 	// shutting down waits up to five seconds for it, as it does for an actor that handles Stopping.
+	// Elections do not wait, so Close may overlap the next instance. Env ignores writes during Close.
 	Closer interface{ Close() }
 	// Resumer is an AfterCommit stage that keeps track of its own position. It receives the transactions after the zxid that ResumeAfter
 	// returns, from the log on disk if necessary. A stage that is not a Resumer starts with the transactions committed after it started.

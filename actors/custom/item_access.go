@@ -74,6 +74,10 @@ func addsSequence(path, prefix string) bool {
 //
 // If the item has a transaction, Accesses lists the nodes that it changes, followed by the request's checks. Sequence numbers, recursive
 // removals and the ephemeral nodes of a closing session are resolved then.
+//
+// A multi has an access for each operation, and setWatches one for each watch. Recursive watches, walks, counts and recursive removals
+// have ScopeSubtree, so those on "/" touch every root. getEphemerals and the end of a session have ScopeEphemerals. A reconfiguration is
+// a setData of /zookeeper/config. The expiry of a TTL or container node is a delete for which Own is true; rejecting it keeps the node.
 func (i *Item) Accesses() []Access {
 	if i.txn == nil {
 		list, _ := requestAccesses(i.sent())

@@ -14,6 +14,9 @@ import (
 // ReplaceData panics unless the stage is at BeforeRequest or BeforePrep. When the item is released, the write fails with ErrSystemError
 // if the change has no value, and with ErrBadArguments if the value has grown beyond jute.maxbuffer. The call has no effect on nodes below
 // /zookeeper, which the server interprets, or on an undelete or a restore from a backup, whose values have been replaced before.
+//
+// The exact limit is jute.maxbuffer less 88 bytes, so that a reply can carry the value, and twice jute.maxbuffer for the whole write. If
+// clients then read another value than they wrote, the shell's move finds that its copy differs, and keeps the source.
 func (i *Item) ReplaceData(change int, data []byte) {
 	if i.request == nil || i.txn != nil || i.reply != nil {
 		panic("Item.ReplaceData needs a request that has not been validated yet: use the hook point BeforePrep or BeforeRequest")
@@ -45,6 +48,10 @@ func (i *Item) Values() []Value {
 //
 // ReplaceValue panics unless the stage is at BeforeReply and has Spec.Values. When the item is released, the read fails with
 // ErrSystemError if the index is out of range, and with ErrBadArguments if the value has grown beyond jute.maxbuffer.
+//
+// The whole reply may grow to 64 MiB. A Stat without a value, as from exists, keeps the stored length, and so do du, find and Keeper's
+// checkStat. Every read in a session passes the stage, including those of the shell and the console. The console's lists of changes and
+// locks omit such values. Consumers, the change feed, the history, backups and Env have the stored form.
 func (i *Item) ReplaceValue(index int, data []byte) {
 	i.needValues("ReplaceValue")
 	i.replace(index, data)

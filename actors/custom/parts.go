@@ -21,6 +21,8 @@ type parts struct {
 // Part reports whether the item is a read that a larger request includes, such as one operation of a multiRead. The stage also receives
 // that request, so a stage that counts or logs requests should skip parts. Rejecting a part rejects the request, except that a restored
 // watch is dropped by itself. See Spec.Subtrees.
+//
+// A stage with Spec.Subtrees receives no parts. If it rejects setWatches, the client loses all its watches without noticing.
 func (i *Item) Part() bool { return i.part != nil }
 
 // hasParts reports whether a request that guardSubtrees has let pass may include reads that Item.Op and Item.Path do not show.

@@ -132,13 +132,13 @@ func TestManualShowsTheTestedQuota(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("../../cmd/troupe/manual/stage-rules.md")
+	page, err := os.ReadFile("../../cmd/troupe/manual/custom-actors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, rule, _ := strings.Cut(string(code), "\nfunc quota(")
 	if rule, _, _ = strings.Cut(rule, "\n}\n"); !strings.Contains(string(page), rule) {
-		t.Error("stage-rules.md does not show the function quota of this file")
+		t.Error("custom-actors.md does not show the function quota of this file")
 	}
 }
 

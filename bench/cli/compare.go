@@ -72,7 +72,7 @@ To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	set := c.Flags()
 	f.bindSubjects(set)
 	set.IntVar(&f.cfg.Rounds, "rounds", f.cfg.Rounds, "number of rounds; each server runs once per round")
-	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to warm up each server before its measurements; a JVM needs this")
+	set.DurationVar(&f.cfg.Warmup, "warmup", f.cfg.Warmup, "how long to warm up each server first, 30s for ensembles; a JVM needs this")
 	set.DurationVar(&f.cfg.MeasureWarmup, "load-warmup", f.cfg.MeasureWarmup, "how long to run each load before measuring it")
 	set.IntVar(&f.cfg.WorkloadWarmups, "workload-warmups", f.cfg.WorkloadWarmups,
 		"unmeasured runs of each workload; fewer, but at least 3, once they have taken 20s")

@@ -94,6 +94,9 @@ func watchError(path string, cause error) error {
 //
 // With Options.ReadOnly, Resync may come from a read-only server, whose data may be stale and does not change; [Conn.State] reports that.
 // The move to a server with a quorum is reported as Disconnected and Resync.
+//
+// ZooKeeper must use its default watch manager, because WatchManagerOptimized has no persistent watches. Before 3.9, it may omit
+// ChildrenChanged for a child that the client may not read, if the session also watches the parent recursively.
 func (c *Conn) Watch(ctx context.Context, path string, o WatchOptions) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		connected := false

@@ -15,6 +15,10 @@ import (
 // Conn is a long-lived client. It has one session at a time, and opens a new one when that session has ended. Ephemeral nodes and
 // everything else that belongs to a session end with it, and no call is retried on a later session. A Conn ends only when it is closed,
 // or when a server rejects its credentials. All methods are safe for concurrent use.
+//
+// With Options.ReadOnly, it may connect to a server without a quorum even if another has one. Writes and Sync then fail with
+// ErrNotReadOnly, and the client keeps trying all addresses, with at most a second between rounds. A session of the quorum cannot move to
+// such a server, so reads resume only after it has ended. ZooKeeper 3.8 opens read-only sessions only with localSessionsEnabled.
 type Conn struct {
 	opts   Options
 	life   context.Context

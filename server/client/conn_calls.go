@@ -162,6 +162,9 @@ func (c *Conn) ChildrenPage(ctx context.Context, path string, o PageOptions) (*P
 }
 
 // Walk calls f for a node and each readable descendant, parents first, and stops at the first error. See [Client.Walk].
+//
+// A server other than Troupe closes the connection at a session's first Walk, ChildrenPage or DeleteTree, so writes in flight fail with
+// ErrConnectionLoss. The session then uses standard requests.
 func (c *Conn) Walk(ctx context.Context, path string, o WalkOptions, f func(*Walked) error) error {
 	s, err := c.sessionFor(ctx, messages.OpWalk, path)
 	if err != nil {

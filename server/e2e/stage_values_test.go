@@ -113,7 +113,7 @@ func (v *valueRoutes) holds(path string) {
 	})
 }
 
-// TestRoutesThatReturnValues checks the table "Routes that return replaced values" in stage-rules.md.
+// TestRoutesThatReturnValues checks which routes return replaced values; see custom.Item.ReplaceValue.
 func TestRoutesThatReturnValues(t *testing.T) {
 	t.Parallel()
 	ctx, commits := servertest.Context(t), make(chan string, 1)

@@ -8,5 +8,5 @@
 // and closes the sessions, even if the stage's code is blocked. A write of that instance is either executed before the first request of
 // the next instance, or not at all. If the stage runs only on the leader, this also holds across members.
 //
-// The manual page consumers-and-services has an example.
+// The manual page custom-actors has an example.
 package service

@@ -24,6 +24,8 @@ import (
 // If f returns an error or panics before ctx ends, the stage fails, and the server calls f again after a delay, with a new connection. If f
 // returns nil, the connection is closed, and f is not called again until the server creates a new instance, for example after it has
 // become the leader. While the service waits for its session, it reports a failure after each stage.<id>.limit.
+//
+// To write buffered work during a shutdown, use context.WithoutCancel(ctx).
 func Run(f func(ctx context.Context, env *custom.Env, conn *client.Conn) error) func(*custom.Env) (custom.Stage, error) {
 	return func(env *custom.Env) (custom.Stage, error) {
 		if env.Place != custom.Service {
@@ -106,6 +108,9 @@ func (r *runner) reportWaiting(env *custom.Env) {
 // in New, or while it holds items.
 //
 // Options that select a server or an existing session, or that secure a socket, must not be set.
+//
+// maxClientCnxns does not apply. If the member stays down, or finds no quorum within 2 s when it shuts down, the stage's sessions remain
+// until they expire: after 10 s by default, and after 40 s for the writes of Env.
 func Dial(env *custom.Env, opts client.Options) (*client.Conn, error) {
 	if len(opts.Servers) > 0 || opts.Dial != nil || opts.LookupHost != nil || opts.TLS != nil || opts.SASL != nil || opts.Session != 0 {
 		return nil, errors.New("service.Dial connects inside the process: do not set Servers, Dial, LookupHost, TLS, SASL or Session")

@@ -38,6 +38,9 @@ var errUndecodable = errors.New("cannot give the admission server a plain value"
 // Admission returns the stage that asks an HTTP server whether each write below a path is allowed. The server may also replace the value.
 //
 // The stage runs at BeforePrep: a later hook point cannot replace values, and would make all other writes wait for the server.
+//
+// A multi whose requests take more than nine tenths of the stage's limit fails with ErrBadArguments, whatever the policy. With
+// plainValues, the policy also applies if the old value cannot be decoded.
 func Admission() custom.Spec {
 	return custom.Spec{
 		ID: admissionID, Place: custom.BeforePrep, Policy: custom.Refuse, Limit: time.Minute, Concurrency: admissionConcurrency,

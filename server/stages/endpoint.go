@@ -18,7 +18,11 @@ import (
 
 // endpointKeys are the settings of an endpoint, apart from its timeout.
 var endpointKeys = []custom.Key{
-	{Name: "url", Help: "The http or https URL of the receiver. Required. It may contain credentials, so it is never displayed."},
+	{
+		Name: "url",
+		Help: "The http or https URL of the receiver. Required. It may contain user:password@ for basic authentication, so it is never " +
+			"displayed. HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply. Redirects are not followed.",
+	},
 	{
 		Name: "secret",
 		Help: "Key that signs the requests: whsec_ followed by at least 24 random bytes in base64. To rotate the key, list the old and the " +

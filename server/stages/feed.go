@@ -56,6 +56,8 @@ const (
 )
 
 // Feed is the ordered stream of committed changes on one server. It outlives the pipelines that its stage belongs to.
+//
+// It keeps at most 16,384 transactions or 64 MiB in memory, and about 4 MiB for each reader. Older changes are read from the log.
 type Feed struct {
 	mu     sync.Mutex
 	env    *custom.Env          // of the stage that there was last; nil before the first

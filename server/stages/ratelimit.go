@@ -26,7 +26,9 @@ func RateLimit() custom.Spec {
 		Keys: []custom.Key{
 			{Name: "by", Kind: custom.KeyWord, Default: "path", Words: []string{"path", "identity", "client"},
 				Help: "How tenants are identified: `path` uses the path element after the prefix (a multi or multiRead counts once for each of its " +
-					"tenants), `identity` uses the client's verified identity or else its digest credentials, and `client` uses its IP address."},
+					"tenants), `identity` uses the client's verified identity or else its digest credentials, and `client` uses its IP address. " +
+					"A limit for digest:alice applies to any password, and one for digest:alice:HASH only to the right one. Clients can invent " +
+					"digest credentials, so use SASL, certificates or `client` against those that you do not trust."},
 			{Name: "prefix", Kind: custom.KeyPath, Default: "/", Help: "Parent path of the tenants, if they are identified by path. Requests for " +
 				"other paths are not limited, but those that cover all tenants, such as an export of the prefix, count for the tenant `/`."},
 			{Name: "rate", Kind: custom.KeyWhole, PerMember: true, Default: "0", Max: math.MaxInt32,

@@ -17,6 +17,13 @@ import (
 //
 // The stage runs at BeforeProposal, so it receives only writes that have passed the ACL and version checks, in their final order and with
 // the final names of sequential nodes. It decodes the values and the schemas that a codec has encoded.
+//
+// A reason names the schema, the location and the keyword, but neither the value nor the schema's constants. Schemas must be persistent,
+// because the server could otherwise delete them. Of those that were stored while the stage was not enabled, an ephemeral one is ignored,
+// a container or TTL node cannot be changed, and an invalid one rejects all writes to its paths until it is replaced.
+//
+// Writes outside the subtrees that have schemas bypass the stage, except directly after a change of a schema or an election, or with more
+// than 64 such subtrees. A failure of the stage affects only the writes that it would receive.
 func Schema() custom.Spec {
 	return custom.Spec{
 		ID: "schema", Place: custom.BeforeProposal, Policy: custom.Refuse, Limit: 30 * time.Second,

@@ -105,14 +105,14 @@ func TestSizesFollowTheirWeights(t *testing.T) {
 }
 
 func TestTheManualsExampleIsValid(t *testing.T) {
-	page, err := os.ReadFile("../../../cmd/troupe/manual/workloads.md")
+	page, err := os.ReadFile("../../../cmd/troupe/manual/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, example, _ := strings.Cut(string(page), "```yaml\n")
 	example, _, _ = strings.Cut(example, "```")
 	mustParse(t, example)
-	for _, name := range append(Names(), kindNames[:]...) {
+	for _, name := range kindNames {
 		if !strings.Contains(string(page), "`"+name+"`") {
 			t.Errorf("the manual does not mention %s", name)
 		}

@@ -51,7 +51,7 @@ func TestJanitor(t *testing.T) {
 }
 
 func TestTheManualShowsTheProgram(t *testing.T) {
-	page, err := os.ReadFile("../../troupe/manual/consumers-and-services.md")
+	page, err := os.ReadFile("../../troupe/manual/custom-actors.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,8 +59,10 @@ func TestTheManualShowsTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(page), "```go\n"+string(program)+"```") {
-		t.Error("the manual page consumers-and-services does not contain the current cmd/examples/janitor/main.go")
+	_, excerpt, found := strings.Cut(string(page), "```go\nvar janitor")
+	excerpt, _, _ = strings.Cut(excerpt, "```")
+	if !found || !strings.Contains(string(program), excerpt) {
+		t.Error("the manual page custom-actors does not show the start of the current cmd/examples/janitor/main.go")
 	}
 	if n := strings.Count(string(program), "\n"); n > 60 {
 		t.Errorf("the program has %d lines, want at most 60", n)

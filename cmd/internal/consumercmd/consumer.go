@@ -34,7 +34,7 @@ func (r result) commits() string {
 func New() *cobra.Command {
 	c := &cobra.Command{
 		Use: "consumer", Short: "Skip the failing batch of a durable consumer, such as the webhook",
-		Long:    "Operates the durable consumers, which `troupe status` lists among the stages. See `troupe help consumers-and-services`.",
+		Long:    "Operates the durable consumers, which `troupe status` lists among the stages. See `troupe help consumers`.",
 		Example: "  troupe consumer skip webhook",
 	}
 	c.AddCommand(newSkip())

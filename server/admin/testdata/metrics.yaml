@@ -52,6 +52,11 @@
   intro: |
     These metrics exist for each configured stage. A stage's [own gauges and histograms](custom-actors.md#metrics) are named
     `troupe_custom_<id>_<name>`, and are absent while the stage is off.
+
+    For every stage, `troupe_stage_counter` can have the names `items_timed_out`, `items_replaced`, `child_panics`, `slow_reads` and
+    `replies_dropped` (for closed connections). The stage `schema` adds `over_client_limit`. The stage `admission` adds `requests`,
+    `denied`, `errors` and `unchecked` (writes that passed although a request failed), and its response time is the histogram
+    `troupe_custom_admission_request_seconds`.
   match: ^troupe_(consumer|custom|stage)
   notes:
     troupe_consumer_lag_transactions: On a follower, or beyond 4,096 commits, this is an estimate.

@@ -165,7 +165,9 @@
         after: resume after this zxid, unless the header `Last-Event-ID` has one
         timeline: the timeline of that zxid, or `any`
     POST /consumers/{id}/skip:
-      help: Skips the failing batch of the [durable consumer](consumers-and-services.md) with this stage id.
+      help: >-
+        Skips the failing batch of the [durable consumer](built-in-stages.md#operate-a-consumer) with this stage id. Returns `id`, `from`,
+        `to` and `stored`, which is true once the position has moved, or the status 409 if nothing was skipped.
       parameters: {to: the last zxid to skip (required except in a dry run), dry_run: only report what would be skipped}
     POST /codecs/{id}/retire:
       help: Retires the [codec](custom-builds.md#enable-or-remove-a-codec-in-an-ensemble) with this stage id.

@@ -10,5 +10,7 @@
 // A method that waits fails the test after one minute. Call such methods on the test's goroutine, as you would call t.Fatal.
 // [Client.DropNextReply], [Client.Heal] and the partition methods do not wait, and any goroutine may call them.
 //
-// The manual page go-testing has examples.
+// A check for leaked goroutines must run after the kit's cleanup: use goleak.VerifyTestMain, or register it with t.Cleanup before Start.
+// A loaded machine can expire a short session at any time, so use a short timeout only to wait for an expiry. Importing the kit adds the
+// server's dependencies to your module. "troupe help go-testing" has an example.
 package clienttest

@@ -108,6 +108,8 @@ func Start(t testing.TB, members int, options ...Option) *Ensemble {
 //
 // External creates a new node as the chroot of the test's clients, and deletes it with its descendants when the test ends. All faults of
 // a [Client] work. Leader, ExpireSessions and the faults of members skip the test.
+//
+// ZooKeeper grants sessions of at least two ticks, so give it tickTime=100 for fast tests, and maxClientCnxns=0 for many parallel ones.
 func External(t testing.TB, servers ...string) *Ensemble {
 	t.Helper()
 	addresses, parent, err := client.ParseServers(strings.Join(servers, ","))

@@ -9,6 +9,8 @@ import (
 
 // A Barrier blocks its waiters for as long as a persistent node exists. Curator and Kazoo use the same layout. A Barrier is safe for
 // concurrent use and can be used any number of times.
+//
+// Curator calls it DistributedBarrier. A waiter that arrives before Set does not wait.
 type Barrier struct {
 	conn     *client.Conn
 	path     string

@@ -29,6 +29,6 @@
 // each other's locks, so all participants on a path must use the same layout. An acquisition that finds a participant that would not
 // wait for it fails with [ErrLayout].
 //
-// The manual shows each recipe with its failure modes: run "troupe help" with go-locks or go-recipes. Package
+// The manual introduces the recipes: run "troupe help" with go-locks or go-recipes. Package
 // server/client/clienttest starts an ensemble and injects faults in tests.
 package recipes

@@ -19,6 +19,10 @@ const withdrawTimeout = time.Second
 
 // A DoubleBarrier lets a number of members start a computation together and finish it together. Each DoubleBarrier value is one member,
 // which calls Enter and Leave in turn, for any number of rounds. It is not safe for concurrent use.
+//
+// It shares a path with Curator's DistributedDoubleBarrier (PATH/UUID and PATH/ready) or, with WithKazooLayout, with Kazoo's
+// DoubleBarrier (PATH/HEX). In Kazoo's layout, a member that is disconnected from the last Enter until the first Leave misses the start
+// and blocks the round, so use a deadline.
 type DoubleBarrier struct {
 	conn     *client.Conn
 	path     string

@@ -136,6 +136,9 @@ func (i Instance) validatePorts() error {
 
 // RegisterInstance keeps the instance registered at base/Name/ID, as Register does. Curator has no default for base; Spring Cloud and
 // Dubbo use "/services". Kazoo has no service discovery, so WithKazooLayout only makes the parents persistent.
+//
+// Name and ID become node names, so they must not be empty or contain a slash; put the leading parts of such a name into base. Spring
+// prefers SSLPort to Port. Dubbo's consumers also need service metadata, which is not published.
 func RegisterInstance(ctx context.Context, conn *client.Conn, base string, instance Instance, opts ...Option) (*Registration, error) {
 	if instance.RegisteredAt.IsZero() {
 		instance.RegisteredAt = time.Now()

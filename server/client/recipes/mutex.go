@@ -13,6 +13,9 @@ import (
 // shares a path with Kazoo's Lock.
 //
 // RLock adds shared holders to such a path. To share a path with the read-write lock of Curator or Kazoo, use RWMutex instead.
+//
+// Curator's requests to revoke a lock are ignored. A node that an ACL keeps its owner from deleting blocks the lock until its session
+// ends. After ErrSequenceOverflow, delete the path when it is empty; the server does that by itself for a container.
 type Mutex struct {
 	list           waitlist
 	marker, shared marker

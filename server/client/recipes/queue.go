@@ -15,6 +15,16 @@ import (
 // replicated writes, and a large backlog slows down all other clients, including their locks. Use a Queue for a few small jobs only.
 //
 // The default layout is that of Curator's DistributedQueue with a lock path. WithKazooLayout selects that of Kazoo's LockingQueue.
+//
+// Items are PATH/queue-SEQ for Curator, PATH/qn-SEQ for its simple queue, PATH/entries/entry-100-SEQ for Kazoo, and PATH/entry-100-SEQ
+// for its simple queue. Below the lock path, a consumer creates the lock NAME, the node NAME-claim-HEX for Item.Guard, and an idle- node
+// while it waits. Set a quota only on the items' parent, or Take fails on a full queue.
+//
+//   - Consumers follow the priorities of Curator and Kazoo, split a putMulti, and ignore the delays of a DistributedDelayQueue.
+//   - An item that always fails returns to the front each time. To drop it, call Item.Ack.
+//   - An idle consumer that has crashed delays each new item by about a second, until its session expires.
+//   - If the list of items exceeds client.Options.MaxReply, at over two million names by default, Take finds only items of the default
+//     priority, in approximate order. Java's default limit holds about 50,000 names.
 type Queue struct {
 	conn     *client.Conn
 	path     string

@@ -25,6 +25,10 @@ const maxRereadBytes = 16 << 10
 //
 // After a lost reply, Ack succeeds if the item and its lock are gone. If an operator has deleted the lock in the meantime, a purge or
 // another consumer may have removed the item instead.
+//
+// Ack fails with client.ErrBadVersion if the item was changed, and with client.ErrNotEmpty while it has a child. Its own child ack-HEX
+// proves that the item has not been replaced. With WithSimpleQueue, or if an ACL or a quota forbids that child, Ack could delete a new
+// item of the same name, so stop the consumers of such a queue before deleting its node.
 func (it *Item) Ack(ctx context.Context) error {
 	err := it.busy.enter(ctx)
 	if err == nil {

@@ -57,6 +57,9 @@ func (it *Item) Context() context.Context { return it.hold.Context() }
 func (it *Item) Token() int64 { return it.hold.Token() }
 
 // Guard returns an operation that makes a Multi fail with client.ErrNoNode unless this delivery is still in progress. See Hold.Guard.
+//
+// If an operator deletes only the item or only its lock, the guard passes until the consumer learns of that, or until the item is
+// delivered to another Go consumer.
 func (it *Item) Guard() client.Op { return it.hold.Guard() }
 
 // Release returns the item to its position in the queue. If ctx ends first, the release continues in the background. After a successful

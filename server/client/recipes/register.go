@@ -60,6 +60,9 @@ type dataUpdate struct {
 // If another session's ephemeral node has the same path, Register assumes that a crashed predecessor left it and replaces it
 // atomically. If that predecessor is still running, it waits until the path is free again. A persistent node is never replaced: Register
 // returns an error that wraps client.ErrNodeExists.
+//
+// After an outage of the whole ensemble, the client replaces the node before it closes its old session, so consumers see no gap unless an
+// ACL or a quota forbids the replacement. A node that is deleted repeatedly is created again at most once per second.
 func Register(ctx context.Context, conn *client.Conn, path string, data []byte, opts ...Option) (*Registration, error) {
 	return register(ctx, conn, path, data, newSettings(conn, "Registration", path, opts))
 }

@@ -26,6 +26,9 @@ const (
 // By default it shares a path with Curator's InterProcessSemaphoreV2. That layout does not store the number of leases, so participants
 // that disagree about it are not detected. With WithKazooLayout it shares a path with Kazoo's Semaphore, stores the number, and returns
 // ErrLimitMismatch if another number is stored.
+//
+// Kazoo's layout counts every child of the path as a lease. Leases are held concurrently, so a resource cannot reject lower tokens, but
+// Hold.Guard works as for a Mutex.
 type Semaphore struct {
 	path   string
 	limit  int

@@ -21,6 +21,8 @@ func WithDecoder(decode func(data []byte, v any) error) Option {
 // for concurrent use. All callers share the maps, slices and pointers in a value, and must not modify them.
 //
 // Servers do not report changes of ACLs, so a Value also checks its node once per session timeout, and at least every 30 seconds.
+//
+// If the client's server is cut off from the leader, changes go unnoticed for up to syncLimit ticks before the value becomes stale.
 type Value[T any] struct {
 	mirror mirror
 	decode func(data []byte, v any) error

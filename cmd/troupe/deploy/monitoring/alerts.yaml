@@ -267,7 +267,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The consumer {{ $labels.stage }} has missed commits that were not in the log of {{ $labels.instance }}."
-          action: "Resynchronize the receiver from the current tree. See troupe help consumers-and-services"
+          action: "Resynchronize the receiver from the current tree. See troupe help consumers"
 
       - alert: TroupeLargeValue
         expr: max by (namespace, job) (troupe_large_value_max_bytes{job="troupe"}) > 0

@@ -8,7 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 )
 
-// createWithACL is a listing of cmd/troupe/manual/go-client.md.
+// createWithACL creates a node that only its creator may change.
 func createWithACL(ctx context.Context, conn *client.Conn) error {
 	acl := []client.ACL{
 		{Perms: client.PermAll, ID: client.Identity{Scheme: "auth"}}, // the users that this client has authenticated as

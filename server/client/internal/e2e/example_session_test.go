@@ -17,7 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// The functions in this file are listings of cmd/troupe/manual/go-client.md.
+// The functions in this file are examples, from which cmd/troupe/manual/go-client.md takes its listings.
 
 func readAndWrite(ctx context.Context, servers string) error {
 	conn, err := client.Dial(ctx, servers, client.Options{}) // servers is "zk1,zk2,zk3" or "zk1:2181/myapp"

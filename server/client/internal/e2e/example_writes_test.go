@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/clienttest"
 )
 
-// The functions in this file are listings of cmd/troupe/manual/go-client.md.
+// The functions in this file are examples, from which cmd/troupe/manual/go-client.md takes its listings.
 
 func setAndExplain(ctx context.Context, conn *client.Conn) error {
 	_, err := conn.Set(ctx, "/color", []byte("green"), client.AnyVersion)

@@ -13,7 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
-// The functions in this file are the listings of cmd/troupe/manual/go-locks.md.
+// The functions in this file are examples, from which cmd/troupe/manual/go-client.md takes its listings.
 
 func bill(ctx context.Context, servers string, sendInvoices func(context.Context) error) error {
 	conn, err := client.Dial(ctx, servers, client.Options{}) // servers is "zk1,zk2,zk3"

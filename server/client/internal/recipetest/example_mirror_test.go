@@ -10,7 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
-// The functions in this file are listings of cmd/troupe/manual/go-recipes.md.
+// The functions in this file are examples, from which cmd/troupe/manual/go-client.md takes its listings.
 
 func followLimits(ctx context.Context, conn *client.Conn, resizePool func(int)) error {
 	type Limits struct{ MaxConnections int }

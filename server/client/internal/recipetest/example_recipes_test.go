@@ -12,7 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client/recipes"
 )
 
-// The functions in this file are the listings of cmd/troupe/manual/go-recipes.md.
+// The functions in this file are examples, from which cmd/troupe/manual/go-client.md takes its listings.
 
 func announceWorker(ctx context.Context, conn *client.Conn) error {
 	registration, err := recipes.Register(ctx, conn, "/workers/worker-7", []byte("starting"))
