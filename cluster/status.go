@@ -42,7 +42,8 @@ type PeerStatus struct {
 
 	Moved []messages.Member // the new addresses of members, until a reconfiguration has put them into Members
 
-	KeeperBlockers []KeeperBlocker // members that are not known to have keeper.compatible=true
+	KeeperBlockers []KeeperBlocker         // members that are not known to have keeper.compatible=true
+	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
 }
 
 // Candidacy is what a server brings that looks for a leader.

@@ -15,6 +15,8 @@ const (
 	FeatureSessionMoves
 	// FeatureDiskWaits means that a leader accepts DiskWait. It appears only in MemberFeatures.Own.
 	FeatureDiskWaits
+	// FeatureSubtrees means that the member keeps new nodes in the subtrees of users private while it leads.
+	FeatureSubtrees
 )
 
 // FeatureEntry holds the last known features of a server.

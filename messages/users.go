@@ -9,6 +9,10 @@ const (
 	UsersTablePath = UsersPath + "/table"
 )
 
+// SubtreesPath is the node that records which user owns which subtree. It is separate from the table of users, because a member that runs
+// 0.3 drops unknown fields when it changes that table.
+const SubtreesPath = UsersPath + "/subtrees"
+
 // The nodes that hold the limits on clients, which are protected like the stored users. They exist once a limit has been added.
 const (
 	LimitsPath      = SystemPath + "/client-limits"
@@ -29,6 +33,12 @@ func IsUserStoreACL(acl []ACL) bool { return len(acl) == 1 && acl[0].ID == UserS
 
 // IsUserStore reports whether ids include UserStore.
 func IsUserStore(ids []Identity) bool { return slices.Contains(ids, UserStore()) }
+
+// IsOpenACL reports whether acl is empty or is the default of client libraries: one entry that gives everyone all permissions.
+func IsOpenACL(acl []ACL) bool {
+	anyone := Identity{Scheme: SchemeWorld, ID: WorldAnyone}
+	return len(acl) == 0 || (len(acl) == 1 && acl[0].Perms&PermAll == PermAll && acl[0].ID == anyone)
+}
 
 // WithoutSecrets returns a node's data, or nil if the node holds the stored users. Code that shows data regardless of ACLs must use it.
 func WithoutSecrets(path string, data []byte) []byte {

@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/limits"
+	"github.com/troupekeeper/troupe/server/internal/quotas"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/repairs"
 	"github.com/troupekeeper/troupe/server/internal/userstore"
@@ -34,6 +35,7 @@ func (s *Server) features() []starter {
 		s.startClients,
 		userstore.Start,
 		limits.Start,
+		quotas.Start,
 		consumers.Start,
 		codecs.Start,
 		repairs.Start,

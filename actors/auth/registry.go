@@ -102,7 +102,7 @@ func (r *Registry) add(peer Peer, have, proven []messages.Identity) ([]messages.
 // Allowed tells whether somebody with these identities may do what perms stands for (any one of its bits is
 // enough). An empty list allows everything, as a node without an ACL does.
 func (r *Registry) Allowed(acl []messages.ACL, perms messages.Perm, ids []messages.Identity) bool {
-	if len(acl) == 0 || isWorldAll(acl) {
+	if messages.IsOpenACL(acl) {
 		return true
 	}
 	if r.skipACL || IsSuper(ids) {
@@ -117,12 +117,6 @@ func (r *Registry) Allowed(acl []messages.ACL, perms messages.Perm, ids []messag
 		}
 	}
 	return false
-}
-
-// isWorldAll recognizes the usual ACL, which needs no loop.
-func isWorldAll(acl []messages.ACL) bool {
-	return len(acl) == 1 && acl[0].Perms&messages.PermAll == messages.PermAll &&
-		acl[0].ID.Scheme == messages.SchemeWorld && acl[0].ID.ID == messages.WorldAnyone
 }
 
 // IsSuper tells whether the super user is among the identities.
@@ -157,7 +151,7 @@ func (r *Registry) FixACL(list []messages.ACL, ids []messages.Identity) ([]messa
 	if len(list) == 0 {
 		return nil, messages.ErrInvalidACL
 	}
-	if isWorldAll(list) && list[0].Perms == messages.PermAll {
+	if messages.IsOpenACL(list) && list[0].Perms == messages.PermAll {
 		return worldAll, nil
 	}
 	out := aclList{entries: make([]messages.ACL, 0, min(len(list), maxPresized))}

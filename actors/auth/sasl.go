@@ -72,10 +72,20 @@ func (s *SASL) identities(user string) ([]messages.Identity, error) {
 		}
 	}
 	ids := []messages.Identity{{Scheme: SchemeSASL, ID: user}}
-	if user != "" && slices.Contains(s.Supers, user) && !s.Users.Unverified(user) {
+	if s.isSuper(user) && !s.Users.Unverified(user) {
 		ids = append(ids, messages.Identity{Scheme: messages.SchemeSuper})
 	}
 	return ids, nil
+}
+
+// storedAdmins is the entry of Supers that stands for every stored user with the admin role. No stored user can have this name.
+const storedAdmins = "role:admin"
+
+func (s *SASL) isSuper(user string) bool {
+	if stored, _ := s.Users.Table().Find(user); stored.Role == users.Admin && slices.Contains(s.Supers, storedAdmins) {
+		return true
+	}
+	return user != "" && user != storedAdmins && slices.Contains(s.Supers, user)
 }
 
 // Login returns the identities that a SASL exchange with this user name and password would prove, or none if it would fail. It also
@@ -127,14 +137,15 @@ func (r *Registry) StoredUsers() *users.Directory {
 	return nil
 }
 
-// StoredRole returns the role of the stored user among ids, or users.None. It never blocks.
+// StoredRole returns the highest role of the stored users among ids, or users.None. It never blocks.
 func (r *Registry) StoredRole(ids []messages.Identity) users.Role {
-	for _, id := range ids {
-		if id.Scheme != SchemeSASL {
-			continue
+	for _, role := range []users.Role{users.Admin, users.Operator, users.Viewer} {
+		hasRole := func(name string) bool {
+			u, _ := r.StoredUsers().Table().Find(name)
+			return u.Role == role
 		}
-		if u, ok := r.StoredUsers().Table().Find(id.ID); ok {
-			return u.Role
+		if hasID(ids, SchemeSASL, hasRole) {
+			return role
 		}
 	}
 	return users.None

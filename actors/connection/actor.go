@@ -48,13 +48,13 @@ type connActor struct {
 	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
 	step      runningStep
-	unwatch   func() bool // see watchUser; may be nil
-	counted   int64       // this connection's share of the server's outstanding requests
-	known     int         // identities that the statistics have
-	out       Unwritten   // the output in hand
-	writing   bool        // it waits, for others' turn or for the client …
-	rest      []byte      // … to whom the transport writes this
-	taken     bool        // the client has taken something since closeLate was scheduled
+	unwatch   []func() bool // see watchUser
+	counted   int64         // this connection's share of the server's outstanding requests
+	known     int           // identities that the statistics have
+	out       Unwritten     // the output in hand
+	writing   bool          // it waits, for others' turn or for the client …
+	rest      []byte        // … to whom the transport writes this
+	taken     bool          // the client has taken something since closeLate was scheduled
 	limits    limitLink
 	budgets   *budgets
 	large     int64 // this connection's share of the budget for requests …
@@ -154,6 +154,8 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 	a.rt.Metrics.BytesReceived.Add(int64(len(chunk)))
 	a.stats.BytesIn.Add(int64(len(chunk)))
 	if a.core.phase == phaseFirstBytes {
+		a.core.logins.encrypted = engine.IsEncrypted(a.transport)
+		a.stats.Encrypted.Store(a.core.logins.encrypted)
 		a.core.setCertificate(engine.PeerCertificate(a.transport))
 	}
 	a.readUs, a.core.leaderless = a.rt.Clock.MonoUs(), a.waitsForLeader()
@@ -345,7 +347,7 @@ func (a *connActor) finish(ctx actor.Context) {
 	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
 	a.tell(ctx, a.links.Entry(), closed)
 	a.tell(ctx, a.links.Final, closed)
-	if a.core.authFailed {
+	if a.core.authFailed || (a.core.logins.wrongPassword && !a.core.allowed()) {
 		a.rt.Metrics.AuthFailed.Inc()
 	}
 	reason, quiet, _ := a.core.Closing()

@@ -76,27 +76,28 @@ type userRemoved struct{}
 // operatorGrace lets an admin who removes its own user receive the response. Further input is discarded.
 const operatorGrace = 5 * time.Second
 
-// watchUser arranges for the connection to close when its stored user is removed.
+// watchUser arranges for the connection to close when one of its stored users is removed.
 func (a *connActor) watchUser(ctx actor.Context) {
-	user := a.core.storedUser
-	if user == nil {
+	if len(a.core.logins.unwatched) == 0 {
 		return
 	}
-	a.core.storedUser = nil
 	self, root, clock := ctx.Self(), a.rt.System.Root, a.rt.Clock
 	notify := func() { root.Send(self, userRemoved{}) }
+	onRemoval := notify
 	if a.core.operator {
-		a.unwatch = user.OnRemoval(func() {
+		onRemoval = func() {
 			a.revoked.Store(true)
 			clock.After(operatorGrace, notify)
-		})
-	} else {
-		a.unwatch = user.OnRemoval(notify)
+		}
 	}
+	for _, watch := range a.core.logins.unwatched {
+		a.unwatch = append(a.unwatch, watch(onRemoval))
+	}
+	a.core.logins.unwatched = nil
 }
 
 func (a *connActor) unwatchUser() {
-	if a.unwatch != nil {
-		a.unwatch()
+	for _, stop := range a.unwatch {
+		stop()
 	}
 }

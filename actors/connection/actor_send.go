@@ -49,18 +49,25 @@ func (a *connActor) notice(event any) {
 	case extendedHandshake:
 		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "extended handshake").Int32("version", e.version).
 			Msg("a client requested ClickHouse Keeper's compression, 64-bit xids or tracing, which require keeper.compatible=true")
+	case missingLogin:
+		a.reportMissingLogin(&log, e)
 	case *oversized:
 		a.rt.Metrics.Oversized.Inc()
 		a.logOversized(engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "oversized request"), e)
 	}
 }
 
-func (a *connActor) logOversized(line *zerolog.Event, o *oversized) {
+// identityNames returns the client's identities without their secrets.
+func (a *connActor) identityNames() []string {
 	names := make([]string, len(a.core.identities))
 	for i, id := range a.core.identities {
 		names[i] = id.Scheme + ":" + auth.ReportedName(id)
 	}
-	line.Stringer("session", a.core.session).Strs("identities", names)
+	return names
+}
+
+func (a *connActor) logOversized(line *zerolog.Event, o *oversized) {
+	line.Stringer("session", a.core.session).Strs("identities", a.identityNames())
 	if h, path, ok := o.describe(); ok {
 		line.Stringer("op", h.Op).Str("path", path)
 	}

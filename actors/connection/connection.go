@@ -30,8 +30,6 @@ const (
 // Conn is one client's connection: it cuts the stream into requests, does the handshake, knows the client's identities and
 // options, and collects what is to be written. connActor reads, writes and sends for it.
 type Conn struct {
-	storedUser removable // the completed SASL exchange, until the actor watches for the removal of its user
-
 	opts     stage.ConnOptions
 	auth     *auth.Registry
 	lastZxid func() messages.Zxid // the last transaction in this server's tree
@@ -63,6 +61,7 @@ type Conn struct {
 	lastInput      int64 // when bytes last arrived, monotonic microseconds
 	orderPingUntil int64 // until when a ping waits for earlier requests, in monotonic microseconds; see noteInput
 	identities     []messages.Identity
+	logins         logins
 	exchange       sasl.Exchange // nil: the client hasn't begun one
 	saslTokens     int           // taken so far
 
@@ -191,9 +190,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return c.credentials(h, &d)
 	}
 	if !c.allowed() {
-		c.fail(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()}, c.needsAuthCode(h.Op, d.Rest()))
-		c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
-		return nil
+		return c.refuseWithoutLogin(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()})
 	}
 	known := c.opts.Keeper.Knows(h.Op)
 	if !known && h.Op < 0 {

@@ -70,6 +70,9 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 		return nil
 	}
 	ids, err := c.auth.Authenticate(c.peer, c.identities, p.Scheme, p.Auth)
+	if err == nil && p.Scheme == messages.SchemeDigest {
+		ids, err = c.logInByDigest(ids, string(p.Auth))
+	}
 	if limit := (*auth.LimitError)(nil); errors.As(err, &limit) {
 		c.replyToAuth(xid, limit.Code) // the client keeps its existing identities
 		return nil

@@ -106,7 +106,9 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	if !s.done {
 		return nil
 	}
-	c.storedUser, _ = s.exchange.(removable)
+	if user, ok := s.exchange.(removable); ok {
+		c.logins.unwatched = append(c.logins.unwatched, user.OnRemoval)
+	}
 	if c.identities = ids; c.operator {
 		return nil
 	}

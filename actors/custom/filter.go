@@ -140,7 +140,8 @@ func (m *matcher) item(r *messages.Request, txn *messages.Proposal) bool {
 func writesUsers(body messages.TxnBody) bool {
 	switch t := body.(type) {
 	case *messages.SetDataTxn:
-		return t.Path == messages.UsersTablePath || t.Path == messages.LimitsTablePath || messages.HasPathPrefix(t.Path, messages.CodecsPath)
+		return t.Path == messages.UsersTablePath || t.Path == messages.SubtreesPath || t.Path == messages.LimitsTablePath ||
+			messages.HasPathPrefix(t.Path, messages.CodecsPath)
 	case *messages.CreateTxn:
 		return messages.IsUserStoreACL(t.ACL)
 	case *messages.MultiTxn:

@@ -46,6 +46,7 @@ type Metrics struct {
 	HandshakesFailed                 Counter // of TLS, with clients
 	HandshakesExceeded               Counter // … that gave way to others
 	StaleSessionsExpired             Counter
+	LoginMissing                     Counter
 	AuthFailed                       Counter
 	InsecureAdmin                    Counter // connections without TLS to an admin port that speaks it, too
 	EnsembleAuthSuccess              Counter // clients that named this ensemble (scheme "ensemble"), …

@@ -52,6 +52,12 @@ func IsSecure(t Transport) bool {
 	return ok && !secure.port.AcceptPlain
 }
 
+// IsEncrypted reports whether a connection uses TLS. The connection's actor calls it after it has received bytes.
+func IsEncrypted(t Transport) bool {
+	secure, ok := t.(*tlsTransport)
+	return ok && !secure.plain.Load()
+}
+
 // PeerCertificate returns the certificate that the client presented, or nil if it has presented none so far. The connection's actor
 // calls it after it has received bytes.
 func PeerCertificate(t Transport) *x509.Certificate {

@@ -29,7 +29,7 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkReserved(r, reserved); code != messages.ErrOK {
 		return nil, code
 	}
-	acl, code := p.fixACL(r, q.ACL)
+	acl, code := p.fixACL(r, reserved, q.ACL)
 	if code != messages.ErrOK {
 		return nil, code
 	}
@@ -37,9 +37,8 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if !ok {
 		return nil, messages.ErrNoNode
 	}
-	// A stored admin sets up the subtrees of applications. It gains no other access to the root, and none below it.
-	if !p.allowed(r, parent.acl, messages.PermCreate) && (parentPath != "/" || p.auth.StoredRole(r.Identities) != users.Admin) {
-		return nil, messages.ErrNoAuth
+	if code := p.checkCreator(r, q, parentPath, &parent); code != messages.ErrOK {
+		return nil, code
 	}
 	path := q.Path
 	if stage.IsSequentialFlag(q.Flags) {
@@ -52,6 +51,12 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	}
 	if code := p.checkQuota(path, 1, int64(len(q.Data))); code != messages.ErrOK {
 		return nil, code
+	}
+	if inherited, ok := p.inheritedACL(path, acl, parent.acl); ok {
+		acl = inherited
+		if code := p.chargeACL(r, acl); code != messages.ErrOK {
+			return nil, code
+		}
 	}
 	txn := &messages.CreateTxn{Path: path, Data: q.Data, ACL: acl, Owner: ownerFor(r, op, q)}
 	txn.ParentCreates, txn.ExcessCreates = messages.SplitCreates(p.countAfter(parent.creates))
@@ -69,6 +74,27 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	}
 	p.enterCreate(txn, parentPath, &parent)
 	return txn, messages.ErrOK
+}
+
+// checkCreator checks the permission for a create.
+func (p *Processor) checkCreator(r *messages.Request, q *jute.CreateRequest, parentPath string, parent *record) messages.ErrCode {
+	// A stored admin sets up the subtrees of applications. It gains no other access to the root, and none below it.
+	byParent := p.allowed(r, parentPath, parent.acl, messages.PermCreate) ||
+		(parentPath == messages.RootPath && p.auth.StoredRole(r.Identities) == users.Admin)
+	_, isRoot := p.subtrees()[q.Path]
+	sequential := stage.IsSequentialFlag(q.Flags) // the node gets another path
+	switch {
+	case byParent && (sequential || !isRoot):
+		return messages.ErrOK
+	case sequential:
+		return messages.ErrNoAuth
+	case p.allowedChild(r, q.Path, parentPath, parent.acl, messages.PermCreate):
+		return messages.ErrOK
+	}
+	if _, exists := p.pending.get(q.Path); exists && (byParent || p.ownsBelow(r, q.Path)) {
+		return messages.ErrNodeExists
+	}
+	return messages.ErrNoAuth
 }
 
 // checkFlags comes before every other check.

@@ -20,7 +20,7 @@ func (p *Processor) delete(r *messages.Request, q *jute.PathVersion) (messages.T
 	if !ok {
 		return nil, messages.ErrNoNode
 	}
-	if !p.allowed(r, parent.acl, messages.PermDelete) {
+	if !p.allowedChild(r, q.Path, parentPath, parent.acl, messages.PermDelete) {
 		return nil, messages.ErrNoAuth
 	}
 	node, ok := p.pending.get(q.Path)
@@ -50,7 +50,7 @@ func (p *Processor) deleteContainer(r *messages.Request, path string) (messages.
 	switch {
 	case !parentExists:
 		return nil, messages.ErrNoNode
-	case !p.allowed(r, parent.acl, messages.PermDelete):
+	case !p.allowedChild(r, path, parentPath, parent.acl, messages.PermDelete):
 		return nil, messages.ErrNoAuth
 	case !exists:
 		return nil, messages.ErrNoNode

@@ -27,7 +27,8 @@ func (p *Processor) removeRecursive(
 	if code := p.checkReserved(r, q.Path); code != messages.ErrOK {
 		return nil, code
 	}
-	if parent, ok := p.pending.get(messages.ParentPath(q.Path)); ok && !p.allowed(r, parent.acl, messages.PermDelete) {
+	parentPath := messages.ParentPath(q.Path)
+	if parent, ok := p.pending.get(parentPath); ok && !p.allowedChild(r, q.Path, parentPath, parent.acl, messages.PermDelete) {
 		return nil, messages.ErrNoAuth
 	}
 	if _, ok := p.pending.get(q.Path); !ok {
@@ -75,7 +76,7 @@ func (p *Processor) removable(r *messages.Request, q *jute.RemoveRecursiveReques
 			p.pending.tree.Prefetch(len(next), func(j int) string { return next[j] })
 		}
 		node := p.pending.must(paths[i])
-		if !p.allowed(r, node.acl, messages.PermDelete) {
+		if !p.allowed(r, paths[i], node.acl, messages.PermDelete) {
 			return nil, messages.ErrNoAuth
 		}
 		if int64(len(paths)+node.children) > int64(q.Limit) {

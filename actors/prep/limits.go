@@ -71,17 +71,23 @@ func (p *Processor) checkLength(r *messages.Request, what string, bytes int) mes
 // because one multi may create thousands of nodes, each with its own ACL.
 const maxExtraACLBytes = 1 << 20
 
-// fixACL wraps auth.Registry.FixACL. It returns an error code for the client and limits the total size of all ACLs in a request.
-func (p *Processor) fixACL(r *messages.Request, list []messages.ACL) ([]messages.ACL, messages.ErrCode) {
-	acl, err := p.auth.FixACL(list, r.Identities)
-	if err == nil {
-		p.granted += messages.ACLSize(acl)
-		err = auth.Over(messages.ErrInvalidACL, "bytes of ACLs in the transaction", "", int64(p.granted), int64(2*len(r.Body)+maxExtraACLBytes))
-	}
+// fixACL wraps auth.Registry.FixACL for the node at path. It returns an error code for the client.
+func (p *Processor) fixACL(r *messages.Request, path string, list []messages.ACL) ([]messages.ACL, messages.ErrCode) {
+	acl, err := p.auth.FixACL(list, p.creators(r, path, list))
 	if err != nil {
 		return nil, p.atLimit(r, err)
 	}
-	return acl, messages.ErrOK
+	return acl, p.chargeACL(r, acl)
+}
+
+// chargeACL limits the total size of all ACLs in a request's transaction.
+func (p *Processor) chargeACL(r *messages.Request, acl []messages.ACL) messages.ErrCode {
+	p.granted += messages.ACLSize(acl)
+	err := auth.Over(messages.ErrInvalidACL, "bytes of ACLs in the transaction", "", int64(p.granted), int64(2*len(r.Body)+maxExtraACLBytes))
+	if err != nil {
+		return p.atLimit(r, err)
+	}
+	return messages.ErrOK
 }
 
 // atLimit returns the error code that err wraps, and calls the OnLimit callback if err is a limit error.

@@ -14,6 +14,9 @@ import (
 //
 // A reserve above the limit keeps locks, elections and service discovery working. Small ephemeral nodes may use all of it. Small
 // containers, which recipes create as parents, and the write that crosses the limit may use the first half.
+//
+// A session gets more of the reserve only while its ephemeral nodes take at most half as much as remains free. One that leaks nodes
+// therefore leaves about two thirds to the others, and gets none if it has filled the tree.
 
 const (
 	reserveShare = 20      // the reserve is the limit divided by this number
@@ -32,9 +35,14 @@ func (g growth) plus(o growth) growth {
 // memoryLedger tracks the growth that the tree does not show yet.
 type memoryLedger struct {
 	request   growth // of the request that is being validated
+	holder    holder // of that request
 	unapplied int64  // sum of proposals
 	proposals engine.FIFO[proposedGrowth]
 }
+
+// holder describes the session for which a request adds or enlarges ephemeral nodes. The tree does not count memory by session, so its
+// other nodes are assumed to be as large as those of the request.
+type holder struct{ otherNodes, nodeBytes int64 }
 
 type proposedGrowth struct {
 	zxid  messages.Zxid
@@ -94,7 +102,20 @@ func (p *Processor) nodeGrowth(path string, old, next *record) growth {
 // chargeMemory adds the change of a node to the current request, and returns an error code if the limit does not allow the request. It
 // must be the last check of an operation. The operations of a multi are checked together, by a call of checkMemory after the last one.
 func (p *Processor) chargeMemory(r *messages.Request, path string, old, next *record) messages.ErrCode {
-	p.memory.request = p.memory.request.plus(p.nodeGrowth(path, old, next))
+	if p.managesQuota(r, path) { // a quota is the remedy for a full tree
+		return messages.ErrOK
+	}
+	g := p.nodeGrowth(path, old, next)
+	p.memory.request = p.memory.request.plus(g)
+	if g.ephemeral > 0 {
+		others, _ := p.pending.ephemeralUse(next.owner.Session())
+		if old.exists {
+			others--
+		}
+		h := &p.memory.holder
+		h.otherNodes = max(h.otherNodes, others)
+		h.nodeBytes = max(h.nodeBytes, tree.NodeMemory(len(messages.BaseName(path)), next.data, next.owner), g.ephemeral)
+	}
 	if p.pending.inMulti {
 		return messages.ErrOK
 	}
@@ -117,6 +138,8 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	p.memory.applied(t.LastZxid()) // the tree can be ahead of the last call of Applied
 	used, reserve := t.MemorySize()+p.memory.unapplied, limit/reserveShare
 	excess := used + g.total() - limit
+	h := p.memory.holder
+	withinShare := excess <= 0 || 2*h.otherNodes*h.nodeBytes <= reserve-excess
 	var allowed bool
 	switch {
 	case limit == 0:
@@ -124,9 +147,10 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	case g.ordinary > 0:
 		allowed = used < limit && excess <= reserve/2
 	case g.ordinary+g.container > 0:
-		allowed = excess <= reserve/2
+		allowed = excess <= reserve/2 && withinShare
 	default: // the second condition keeps some locks available in a tree that is far above a newly set limit
-		allowed = excess <= reserve || int64(t.EphemeralCount())*maxSmallNode+max(p.memory.unapplied, 0)+g.total() <= reserve
+		claimed := (int64(t.EphemeralCount()) + 2*h.otherNodes) * maxSmallNode
+		allowed = withinShare || claimed+max(p.memory.unapplied, 0)+g.total() <= reserve
 	}
 	if allowed {
 		return messages.ErrOK

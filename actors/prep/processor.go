@@ -53,6 +53,7 @@ type Processor struct {
 	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
 	quotaChanges   quotaChanges
+	subtreeCache   subtreeCache
 	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
 	memory         memoryLedger
@@ -161,6 +162,7 @@ func (p *Processor) validate(r *messages.Request) {
 		}
 	}
 	p.zxid, p.time, p.granted, p.removed = p.next(), p.now, 0, 0
+	p.memory.holder = holder{}
 	var body messages.TxnBody
 	var results []messages.ErrCode
 	code := p.admit(r)
@@ -346,10 +348,6 @@ func (p *Processor) checkOwner(r *messages.Request, op messages.OpCode, flags in
 		return messages.ErrEphemeralOnLocalSession
 	}
 	return p.checkSession(r)
-}
-
-func (p *Processor) allowed(r *messages.Request, acl []messages.ACL, perm messages.Perm) bool {
-	return fromServer(r) || p.auth.Allowed(acl, perm, r.Identities)
 }
 
 // nextVersion checks the current version against the expected one (-1 matches any) and returns the next version.

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -38,6 +36,12 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 		return nil, messages.ErrNodeExists
 	case exists && q.Mode == jute.PutReplace && node.children > 0:
 		return nil, messages.ErrNotEmpty
+	}
+	if !exists || !messages.IsOpenACL(node.acl) { // a backup or an export may predate the subtree, and must not open its nodes
+		parent, _ := p.pending.get(messages.ParentPath(q.Path))
+		if inherited, ok := p.inheritedACL(q.Path, q.ACL, parent.acl); ok {
+			q.ACL = inherited
+		}
 	}
 	seen := p.pending.buried(q.Path)
 	switch q.Mode {
@@ -79,10 +83,9 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	if code := p.checkSession(r); code != messages.ErrOK {
 		return code
 	}
-	admin := auth.IsSuper(r.Identities) || p.auth.Listed(p.opts.Admins, r.Identities) || p.auth.StoredRole(r.Identities) == users.Admin
 	reserved := messages.HasPathPrefix(q.Path, messages.UsersPath) || messages.HasPathPrefix(q.Path, messages.LimitsPath) ||
 		messages.HasPathPrefix(q.Path, messages.CodecsPath)
-	if reserved || (!fromServer(r) && !admin) {
+	if reserved || (!fromServer(r) && !p.isAdmin(r)) {
 		return messages.ErrNoAuth
 	}
 	creates := q.Mode == jute.PutNew || q.Mode == jute.PutReplace

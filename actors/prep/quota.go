@@ -24,7 +24,7 @@ func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode
 		}
 		p.warnQuota(q.Root, "count", usedCount, q.Count)
 	}
-	if bytes != 0 {
+	if bytes > 0 { // unlike in ZooKeeper, a value may shrink in a subtree that is above its limit
 		if p.opts.EnforceQuota && over(usedBytes, q.BytesHard) {
 			p.beyondQuota = append(p.beyondQuota, path)
 			return messages.ErrQuotaExceeded

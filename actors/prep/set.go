@@ -38,7 +38,7 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 	if !messages.ValidPath(q.Path) {
 		return nil, messages.ErrBadArguments
 	}
-	acl, code := p.fixACL(r, q.ACL)
+	acl, code := p.fixACL(r, q.Path, q.ACL)
 	if code != messages.ErrOK {
 		return nil, code
 	}
@@ -87,7 +87,7 @@ func (p *Processor) writable(r *messages.Request, path string, perm messages.Per
 	if !ok {
 		return node, messages.ErrNoNode
 	}
-	if !p.allowed(r, node.acl, perm) {
+	if !p.allowed(r, path, node.acl, perm) {
 		return node, messages.ErrNoAuth
 	}
 	return node, messages.ErrOK

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,6 +72,16 @@ func (t *Tree) Quota(path string) (Quota, bool) {
 		CountHard: limit.get(quotaCountHard), BytesHard: limit.get(quotaBytesHard),
 		UsedCount: used.get(quotaCount), UsedBytes: used.get(quotaBytes),
 	}, true
+}
+
+// Quotas returns all quotas, sorted by their paths.
+func (t *Tree) Quotas() (all []Quota) {
+	for _, root := range slices.Sorted(maps.Keys(t.quotas.roots)) {
+		if q, ok := t.Quota(root); ok && q.Root == root {
+			all = append(all, q)
+		}
+	}
+	return all
 }
 
 func (t *Tree) quotaCreated(path, parentPath, name string, bytes int64) {

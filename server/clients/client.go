@@ -47,6 +47,7 @@ type Client struct {
 	Address     string            `json:"address"`       // ip:port, or only the user's IP address if the connection is inside the server
 	Via         string            `json:"via,omitempty"` // "console" if the console opened the session for a user
 	Users       []string          `json:"users"`         // authenticated identities, such as "digest:ann"
+	TLS         *bool             `json:"tls,omitempty"` // nil if it is unknown, or if the connection is inside the server
 	ConnectedMs int64             `json:"connected_ms"`
 	Requests    int64             `json:"requests"` // this and the following statistics cover the connection's lifetime
 	BytesIn     int64             `json:"bytes_in"`

@@ -177,6 +177,9 @@ func clientOf(s *engine.ConnStats) Client {
 		Requests: s.Received.Load(), BytesIn: s.BytesIn.Load(), BytesOut: s.BytesOut.Load(), SlowestUs: s.MaxLatency.Load(),
 		Waiting: max(s.Outstanding.Load(), 0), LastMs: s.LastReply.Load(), TimeoutMs: int64(s.Timeout.Load()),
 	}
+	if !s.InProcess && c.BytesOut > 0 {
+		c.TLS = new(s.Encrypted.Load())
+	}
 	if n := s.Replies.Load(); n > 0 {
 		c.AverageUs = s.SumLatency.Load() / n
 	}

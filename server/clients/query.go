@@ -28,7 +28,7 @@ type Query struct {
 	User     string `json:"user,omitempty"`     // such as "digest:ann"; "none" selects unauthenticated clients
 	State    string `json:"state,omitempty"`    // see Client.State
 	Sessions []ID   `json:"sessions,omitempty"` // only these sessions
-	Group    string `json:"group,omitempty"`    // ByAddress or ByUser to return groups instead of clients
+	Group    string `json:"group,omitempty"`    // ByAddress, ByUser or "tls" to return groups instead of clients
 	Limit    int    `json:"limit,omitempty"`    // number of rows; the default is 200 and the maximum 1000
 }
 
@@ -36,6 +36,7 @@ type Query struct {
 const (
 	ByAddress = "address"
 	ByUser    = "user"
+	byTLS     = "tls"
 )
 
 // anonymous is the user name of clients that are identified only by their address.
@@ -90,8 +91,8 @@ func (q *Query) check() error {
 	if _, ok := columns[q.By]; !ok {
 		return misuse("cannot sort clients by %q: use one of %s", q.By, strings.Join(Columns(), ", "))
 	}
-	if q.Group != "" && q.Group != ByAddress && q.Group != ByUser {
-		return misuse("cannot group clients by %q: use %s, %s or %s", q.Group, ByAddress, ByUser, byPath)
+	if q.Group != "" && q.Group != ByAddress && q.Group != ByUser && q.Group != byTLS {
+		return misuse("cannot group clients by %q: use %s, %s, %s or %s", q.Group, ByAddress, ByUser, byTLS, byPath)
 	}
 	if q.State != "" && q.State != Connected && q.State != Gone && q.State != Unknown {
 		return misuse("invalid client state %q: use %s, %s or %s", q.State, Connected, Gone, Unknown)
@@ -143,18 +144,29 @@ func (q *Query) first(list []Client) []Client {
 	return list[:min(len(list), q.Limit)]
 }
 
-// groups aggregates clients by address or user.
+// groupsOf returns the names of a client's groups. Clients without TLS are grouped by address, so that an operator can find them.
+func (q *Query) groupsOf(c *Client) []string {
+	switch {
+	case q.Group == ByUser && len(c.Users) == 0:
+		return []string{anonymous}
+	case q.Group == ByUser:
+		return c.Users
+	case q.Group != byTLS:
+		return []string{host(c.Address)}
+	case c.TLS == nil:
+		return nil
+	case *c.TLS:
+		return []string{"TLS"}
+	}
+	return []string{"no TLS: " + host(c.Address)}
+}
+
+// groups aggregates clients as Query.Group specifies.
 func (q *Query) groups(list []Client) []Group {
 	by := map[string]*Group{}
 	for i := range list {
 		c := &list[i]
-		names := []string{host(c.Address)}
-		if q.Group == ByUser {
-			if names = c.Users; len(names) == 0 {
-				names = []string{anonymous}
-			}
-		}
-		for _, name := range names {
+		for _, name := range q.groupsOf(c) {
 			add(by, &Group{
 				Name: name, Clients: 1, Requests: c.Now.Requests, BytesIn: c.Now.BytesIn, BytesOut: c.Now.BytesOut,
 				AverageUs: c.Now.AverageUs, Waiting: c.Waiting, Watches: c.Watches, Ephemerals: c.Ephemerals,

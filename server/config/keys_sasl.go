@@ -27,7 +27,8 @@ var saslGroup = &keyGroup{
 		keyBool("allowSaslFailedClients", "false", func(c *Config) any { return &c.SASL.KeepFailed },
 			"Lets a client whose SASL authentication failed continue unauthenticated, unless authentication is required."),
 		keyText("superUser", "", func(c *Config) any { return &c.SASL.SuperUser }, "SASL user name of a superuser, who bypasses all ACLs."),
-		keyFamily("superUser.", "<name>", "SASL user names of additional superusers, one per key."),
+		keyFamily("superUser.", "<name>", "SASL user names of additional superusers, one per key. The value `role:admin` stands for "+
+			"every stored user with the admin role, from its next login on."),
 		keyText("SASLAuthenticationProvider.superPassword", "", func(c *Config) any { return &c.SASL.SuperPassword },
 			"Overrides the password of the user `super` in the JAAS file. Applies only if the file defines that user.").hidden(),
 		keyText("letAnySaslUserDoX", "", func(c *Config) any { return &c.SASL.AnyUser },

@@ -214,13 +214,15 @@ func (s *Service) save(ctx context.Context, emit func(*Report)) (*Saved, file.In
 
 func nameBefore(info file.Info) string { return "before-restore-" + backup.FileName(info) }
 
-// tablesOf returns the stored users and limits in a form that can be compared.
+// tablesOf returns the stored users, their subtrees and the limits in a form that can be compared.
 func tablesOf(t *tree.Tree) string {
-	text := string(protection.StoredUsers(t))
-	if limits, ok := t.LookupString(messages.LimitsTablePath); ok {
-		text += string(limits.Data())
+	text := append([]byte(nil), protection.StoredUsers(t)...)
+	for _, path := range []string{messages.LimitsTablePath, messages.SubtreesPath} {
+		if table, ok := t.LookupString(path); ok {
+			text = append(text, table.Data()...)
+		}
 	}
-	return text
+	return string(text)
 }
 
 // restoreZxid returns the zxid for the restore of a backup's tree.

@@ -36,6 +36,7 @@ var outlierKinds = []struct {
 // outliers returns the findings about the nodes in this server's tree. There are none while the server is not serving.
 func (c *Collector) outliers() (found []Finding) {
 	c.readTree(func(t *tree.Tree) {
+		found = fullQuotas(t)
 		for _, kind := range outlierKinds {
 			all := kind.all(t)
 			for _, o := range all[:min(len(all), maxOutliers)] {

@@ -71,6 +71,7 @@ func (t *Table) HasAdmin() bool {
 // Report is the response to a request that lists or changes users. It contains no secret.
 type Report struct {
 	Users    []Summary `json:"users"`
+	Subtrees Subtrees  `json:"subtrees,omitempty"`
 	Warnings []string  `json:"warnings,omitempty"`
 }
 

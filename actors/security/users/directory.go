@@ -192,11 +192,13 @@ type exchange struct {
 	server    *digestmd5.Server
 	selected  sasl.Exchange   // nil before the first step
 	life      context.Context //nolint:containedctx // see lifetime
+	claimed   string          // the stored user that the client has named; any other name could be a misplaced password
 }
 
 func (e *exchange) secrets(name string) []digestmd5.Secret {
 	var u User
 	u, e.life = e.mechanism.directory.find(name)
+	e.claimed = u.Name
 	list := append(u.Password.secrets(), u.Previous.secrets()...)
 	if source, ok := e.mechanism.configured.(secretSource); ok {
 		list = append(list, source.Secrets(name)...)
@@ -215,7 +217,11 @@ func (e *exchange) Step(token []byte) (reply []byte, done bool, err error) {
 			return nil, false, err
 		}
 	}
-	return e.selected.Step(token)
+	reply, done, err = e.selected.Step(token)
+	if err != nil && e.claimed != "" {
+		err = fmt.Errorf("%w; check the client's password for the stored user %s", err, e.claimed)
+	}
+	return reply, done, err
 }
 
 // User implements sasl.Exchange.

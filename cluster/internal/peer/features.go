@@ -11,7 +11,7 @@ import (
 
 // features returns this server's own features and its list of all members' features.
 func (id *identity) features() messages.MemberFeatures {
-	own := messages.FeatureSeen | messages.FeatureKeeperRelease
+	own := messages.FeatureSeen | messages.FeatureKeeperRelease | messages.FeatureSubtrees
 	if id.m.config.KeeperEnabled {
 		own |= messages.FeatureKeeperEnabled
 	}

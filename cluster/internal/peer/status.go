@@ -32,6 +32,7 @@ type Status struct {
 
 	KeeperBlockers []KeeperBlocker
 	CommonFeatures messages.Features // those that all members are known to have
+	Features       []messages.FeatureEntry
 }
 
 // Candidacy has the fields of cluster.Candidacy.
@@ -88,6 +89,7 @@ func (s *status) show() {
 		s.Epoch = 0
 	}
 	s.CommonFeatures, s.KeeperBlockers = m.identity.commonFeatures()
+	s.Features = m.identity.Features
 	s.shown = s.Status
 	s.publish()
 }

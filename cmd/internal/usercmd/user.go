@@ -2,11 +2,13 @@ package usercmd
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -30,7 +32,7 @@ func New() *cobra.Command {
 		Example: "  troupe user add ann --role operator\n  troupe user passwd app --keep-old --password-stdin <new-password\n  troupe user list",
 	}
 	c.AddCommand(
-		newChange("add", "Add a user", "added"), newChange("passwd", "Change a user's password or role", "changed"),
+		newChange("add", "Add a user, or give it a private subtree", "added"), newChange("passwd", "Change a user's password or role", "changed"),
 		newChange("remove", "Remove a user and close its connections", "removed"), newList(),
 	)
 	return c
@@ -39,7 +41,7 @@ func New() *cobra.Command {
 func usage(err error) error { return operate.UsageError{Err: err} }
 
 func newList() *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the stored users", Example: "  troupe user list --json", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "list", Short: "List the stored users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}
 	f := operate.Add(c, false)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		report, err := request(cmd, f, http.MethodGet, nil)
@@ -48,11 +50,17 @@ func newList() *cobra.Command {
 		}
 		var table bytes.Buffer
 		w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "NAME\tROLE\tPASSWORDS")
-		for _, u := range report.Users {
-			fmt.Fprintf(w, "%s\t%s\t%d\n", u.Name, u.Role, u.Passwords)
+		fmt.Fprint(w, "NAME\tROLE\tPASSWORDS")
+		if len(report.Subtrees) > 0 {
+			fmt.Fprint(w, "\tSUBTREES")
 		}
-		return errors.Join(w.Flush(), f.Print(cmd, report, func(w io.Writer) { fmt.Fprint(w, table.String()) }))
+		for _, u := range report.Users {
+			fmt.Fprintf(w, "\n%s\t%s\t%d", u.Name, u.Role, u.Passwords)
+			if len(report.Subtrees) > 0 {
+				fmt.Fprint(w, "\t", cmp.Or(strings.Join(subtreesOf(&report, u.Name), ", "), "-"))
+			}
+		}
+		return errors.Join(w.Flush(), printReport(cmd, f, &report, func(w io.Writer) { fmt.Fprintln(w, table.String()) }))
 	}
 	return c
 }
@@ -72,9 +80,16 @@ func newChange(action, short, done string) *cobra.Command {
 		set.BoolVar(&change.Force, "force", false, "allow removing or demoting the last admin")
 	}
 	f := operate.Add(c, true)
+	subtrees := addSubtreeFlags(c, f, action)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		change.Name = args[0]
-		if err := complete(cmd, &change, stdin); err != nil {
+		if err := cmp.Or(check(cmd, &change), subtrees.parse(change)); err != nil {
+			return usage(err)
+		}
+		if len(subtrees.change.Paths) > 0 {
+			return subtrees.run(stdin)
+		}
+		if err := addPassword(cmd, &change, stdin); err != nil {
 			return err
 		}
 		body, err := json.Marshal(change) //nolint:gosec // the password is a hash
@@ -85,26 +100,33 @@ func newChange(action, short, done string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		for _, warning := range report.Warnings {
-			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-		}
-		return f.Print(cmd, report, func(w io.Writer) { fmt.Fprintln(w, done, "the user", change.Name) })
+		return printReport(cmd, f, &report, func(w io.Writer) { fmt.Fprintln(w, done, "the user", change.Name) })
 	}
 	return c
 }
 
-// complete validates a change and adds the new password, if the flags call for one.
-func complete(cmd *cobra.Command, change *users.Change, stdin bool) error {
+func printReport(cmd *cobra.Command, f *operate.Flags, report *users.Report, text func(io.Writer)) error {
+	for _, warning := range report.Warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", messages.Printable(warning))
+	}
+	return f.Print(cmd, report, text)
+}
+
+func check(cmd *cobra.Command, change *users.Change) error {
 	err := users.CheckName(change.Name)
 	if err == nil && cmd.Flags().Changed("role") {
 		err = change.Role.Check()
 	}
-	switch {
-	case err != nil:
-		return usage(err)
-	case change.KeepOld && change.DropOld:
-		return usage(errors.New("--keep-old cannot be combined with --drop-old"))
-	case change.Action == "remove", change.Action == "passwd" && !stdin && !change.KeepOld && (change.DropOld || change.Role != ""):
+	if err == nil && change.KeepOld && change.DropOld {
+		err = errors.New("--keep-old cannot be combined with --drop-old")
+	}
+	return err
+}
+
+// addPassword adds the new password to a change, if the flags call for one.
+func addPassword(cmd *cobra.Command, change *users.Change, stdin bool) error {
+	keepsPassword := change.Action == "passwd" && !stdin && !change.KeepOld && (change.DropOld || change.Role != "")
+	if change.Action == "remove" || keepsPassword {
 		return nil
 	}
 	password, err := readPassword(cmd, change.Name, stdin)

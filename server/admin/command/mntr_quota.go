@@ -3,7 +3,6 @@ package command
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/troupekeeper/troupe/actors/engine/metric"
 	"github.com/troupekeeper/troupe/messages"
@@ -26,13 +25,13 @@ const maxQuotaNamespaces = 10_000
 // of several subtrees in it add up, as their subtrees never overlap.
 func quotaNumbers(t *tree.Tree) (f []namespaceNumber) {
 	sums := map[string]*namespaceQuota{}
-	eachQuota(t, messages.QuotaPath, func(q tree.Quota) {
+	for _, q := range t.Quotas() {
 		name := metric.Key(sums, messages.Namespace(q.Root), maxQuotaNamespaces)
 		if sums[name] == nil {
 			sums[name] = &namespaceQuota{}
 		}
 		sums[name].add(q)
-	})
+	}
 	names := make([]string, 0, len(sums))
 	for n := range sums {
 		names = append(names, n)
@@ -86,22 +85,4 @@ func (s *quotaSum) limit() int64 {
 		return -1
 	}
 	return s.sum
-}
-
-// eachQuota finds the limits at and below a path in /zookeeper/quota.
-func eachQuota(t *tree.Tree, path string, yield func(tree.Quota)) {
-	n, ok := t.LookupString(path)
-	if !ok {
-		return
-	}
-	for _, child := range n.AppendChildren(nil) {
-		if child != messages.QuotaLimitNode {
-			eachQuota(t, path+"/"+child, yield)
-			continue
-		}
-		root := strings.TrimPrefix(path, messages.QuotaPath)
-		if q, ok := t.Quota(root); ok && q.Root == root {
-			yield(q)
-		}
-	}
 }

@@ -109,6 +109,9 @@
         `add` takes `rate` or `"block": true`, and optionally `for_ms` and `"keep_alive": true`. `remove` also accepts `"all": true`.
     GET /users: {help: "The [stored users](security.md#users) and their roles."}
     POST /users: {help: "Adds, changes or removes a stored user. Use `troupe user`, which builds the body."}
+    POST /users/subtrees:
+      help: Gives subtrees to a user or releases them, and reports its progress as JSON lines. Use `troupe user`, which builds the body.
+      parameters: {dry_run: only check the change}
 
 - title: Backups and history
   intro: See [Backup and restore](backup-and-restore.md) and [Node history and undelete](backup-and-restore.md#node-history-and-undelete).

@@ -3,6 +3,7 @@ package protection
 import (
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -22,4 +23,12 @@ func StoredUsers(t *tree.Tree) []byte {
 		return n.Data()
 	}
 	return nil
+}
+
+// Subtrees returns the subtrees that users own in a tree.
+func Subtrees(t *tree.Tree) (users.Subtrees, error) {
+	if n, ok := t.LookupString(messages.SubtreesPath); ok && messages.IsUserStoreACL(n.ACL()) {
+		return users.ParseSubtrees(n.Data())
+	}
+	return users.Subtrees{}, nil
 }

@@ -9,12 +9,13 @@ const findingsHelp = "troupe help findings"
 
 // Start starts the feature.
 func Start(env *command.Environment) (feature.Parts, error) {
+	ofClients := func() []feature.Finding { return append(connectionFindings(env), loginFindings(env)...) }
 	if env.Board == nil || env.Members == nil {
-		return feature.Parts{Findings: func() []feature.Finding { return connectionFindings(env) }}, nil
+		return feature.Parts{Findings: ofClients}, nil
 	}
 	w := watchElections(env)
 	return feature.Parts{
 		Stop:     w.task.Stop,
-		Findings: func() []feature.Finding { return append(connectionFindings(env), w.findings()...) },
+		Findings: func() []feature.Finding { return append(ofClients(), w.findings()...) },
 	}, nil
 }

@@ -29,8 +29,10 @@ const (
 // refusal is an error that repeating the request does not fix.
 type refusal struct{ error }
 
+var errNotServing = refusal{errors.New("this server is not currently serving requests: see `troupe status`")}
+
 func (s *store) listRoute(w http.ResponseWriter, _ *http.Request) {
-	feature.WriteJSON(&s.log, w, http.StatusOK, s.directory.Refresh().Report())
+	feature.WriteJSON(&s.log, w, http.StatusOK, s.report(nil))
 }
 
 func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
@@ -53,16 +55,14 @@ func (s *store) changeRoute(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		http.Error(w, "failed to store the users: "+err.Error()+"; check the outcome with `troupe user list`", http.StatusServiceUnavailable)
 	default:
-		report := s.directory.Refresh().Report()
-		report.Warnings = warnings
-		feature.WriteJSON(&s.log, w, http.StatusOK, report)
+		feature.WriteJSON(&s.log, w, http.StatusOK, s.report(warnings))
 	}
 }
 
 // change stores a change and waits until the reachable members have applied it.
 func (s *store) change(ctx context.Context, address string, change *users.Change) (warnings []string, err error) {
 	if s.env.View() == nil {
-		return nil, refusal{errors.New("this server is not currently serving requests: see `troupe status`")}
+		return nil, errNotServing
 	}
 	super := slices.Contains(s.env.Auth.SASL().Supers, change.Name)
 	if super && change.Action == "passwd" && change.Role != "" && change.Role != users.Admin {

@@ -84,9 +84,12 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 		task.Stop()
 		s.saveCopy()
 	}
-	return feature.Parts{Stop: stop, Findings: s.findings, Routes: []feature.Route{
+	findings := func() []feature.Finding { return append(s.findings(), s.subtreeFindings()...) }
+	return feature.Parts{Stop: stop, Findings: findings, Routes: []feature.Route{
 		{Pattern: "GET /users", Need: access.Admin, Always: true, Data: true, SameOrigin: true, Handler: s.listRoute},
 		{Pattern: "POST /users", Need: access.Admin, Always: true, Data: true, Handler: s.changeRoute},
+		{Pattern: "POST /users/subtrees", Need: access.Admin, Always: true, Data: true, Parameters: []string{"dry_run"},
+			Handler: s.subtreesRoute},
 	}}, nil
 }
 

@@ -47,7 +47,8 @@ func (w *write) exceedsQuota(path string, nodes, bytes int) bool {
 		}
 		exceeds := func(key string, used, added int) bool {
 			limit := quotaLimit(string(limits.Data), key)
-			return added != 0 && limit >= 0 && used+added > limit
+			limited := added > 0 || (added < 0 && w.settings.ZooKeeper) // ZooKeeper also refuses a value that shrinks too little
+			return limited && limit >= 0 && used+added > limit
 		}
 		usedNodes, usedBytes := w.usage(path)
 		for _, f := range w.freed {

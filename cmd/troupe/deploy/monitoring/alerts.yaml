@@ -182,6 +182,14 @@ groups:
           summary: "The tree has reached its memory limit, so writes that grow it are rejected."
           action: "Delete nodes, which takes effect immediately. Otherwise add memory or raise maxTreeMemory on every voter; see troupe help limits"
 
+      - alert: TroupeQuotaNearLimit
+        expr: max by (namespace, job, path, user, unit) (troupe_quota_used_ratio{job="troupe"}) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A subtree{{ with $labels.path }} at {{ . }}{{ end }}{{ with $labels.user }} of the user {{ . }}{{ end }} uses {{ $value | humanizePercentage }} of its quota of {{ $labels.unit }}."
+          action: "Run troupe status as an admin to see its path. Delete data, or raise the quota with troupe cli setquota; at 100%, writes that grow it are rejected"
+
       - alert: TroupeBackupTooOld
         expr: time() - max by (namespace, job) (troupe_backup_last_success_timestamp_seconds{job="troupe"}) > 36 * 3600
         for: 10m

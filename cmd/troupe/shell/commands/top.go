@@ -25,7 +25,7 @@ func topCommand() *Command {
 		Example: "top -by watches -group address",
 		Options: []Option{
 			{"by", "column", "sort by requests (default), bytes or watches; clients also by latency, waiting or ephemerals"},
-			{"group", "what", "group by address, user or path, largest group first"},
+			{"group", "what", "group by address, user, tls or path, largest group first"},
 			{"depth", "levels", "with -group path, how many levels below the path to show (default 2, at most 10)"},
 			{"n", "number", "number of rows (default 20)"},
 		},
@@ -155,7 +155,7 @@ func (l clientsJSON) Rows() any {
 	for i := range l.Clients {
 		c := &l.Clients[i]
 		rows = append(rows, clientRow{
-			Session: c.Session.String(), Client: clientText(c), Requests: fmt.Sprintf("%.1f", c.Now.Requests),
+			Session: c.Session.String(), Client: clientText(c) + tlsMark(c), Requests: fmt.Sprintf("%.1f", c.Now.Requests),
 			Data: messages.FormatSize(int64(c.Now.BytesIn + c.Now.BytesOut)), Latency: latencyText(c.Now.AverageUs), Waiting: c.Waiting,
 			Watches: c.Watches, Ephemerals: c.Ephemerals, Expires: leftText(c),
 		})
@@ -185,4 +185,12 @@ func (env *Env) showClients(ctx context.Context, server admin, query url.Values)
 			env.printf("showing the first %d of %d\n", len(l.Clients), l.Matching)
 		}
 	})
+}
+
+// tlsMark returns the suffix for a client that is known to lack TLS.
+func tlsMark(c *clients.Client) string {
+	if c.TLS != nil && !*c.TLS {
+		return " (no TLS)"
+	}
+	return ""
 }

@@ -1,0 +1,71 @@
+package connection
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// logins is the state of a connection's logins as stored users.
+type logins struct {
+	encrypted     bool // the connection uses TLS
+	wrongPassword bool // an auth packet has named a stored user with another password
+	// unwatched has a function for each login whose user the actor does not watch yet; see removable.
+	unwatched []func(onRemoval func()) (stop func() bool)
+}
+
+// missingLogin is the event that a client was refused because it has not logged in.
+type missingLogin struct{ advice string }
+
+// logInByDigest adds the identities of a stored user to ids if digest credentials have that user's password. It requires TLS, because
+// these credentials are cleartext.
+//
+// Another password is not an error, since it may belong to a digest ACL. It does use up the connection's attempt, so each guess costs a
+// new connection, as with SASL.
+func (c *Conn) logInByDigest(ids []messages.Identity, credentials string) ([]messages.Identity, error) {
+	name, password, complete := strings.Cut(credentials, ":")
+	directory, user := c.auth.StoredUsers(), messages.Identity{Scheme: auth.SchemeSASL, ID: name}
+	if !complete || !c.logins.encrypted || c.logins.wrongPassword || slices.Contains(ids, user) || directory.Refresh() == nil {
+		return ids, nil
+	}
+	lifetime := directory.Lifetime(name) // precedes the check, so that a concurrent removal is not missed
+	storedOnly := auth.SASL{Users: directory}
+	if proven, known := storedOnly.Login(name, password); len(proven) == 0 {
+		c.logins.wrongPassword = known
+		return ids, nil
+	}
+	withUser, err := c.auth.Proved(c.peer, ids, name)
+	if len(withUser) > len(ids) {
+		c.logins.unwatched = append(c.logins.unwatched, func(f func()) func() bool { return context.AfterFunc(lifetime, f) })
+	}
+	return withUser, err
+}
+
+// refuseWithoutLogin fails a request of a client that lacks the required login, and closes the connection.
+func (c *Conn) refuseWithoutLogin(r *messages.Request) messages.Outbox {
+	c.fail(r, c.needsAuthCode(r.Op, r.Body))
+	c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), true)
+	return messages.Outbox{}.To(slotNotice, missingLogin{c.loginAdvice()})
+}
+
+// loginAdvice describes what a refused client has presented, and the remedy.
+func (c *Conn) loginAdvice() string {
+	digest := slices.ContainsFunc(c.identities, func(id messages.Identity) bool { return id.Scheme == messages.SchemeDigest })
+	switch {
+	case !slices.Contains(c.opts.RequireScheme, auth.SchemeSASL):
+		return "configure the client for one of these schemes"
+	case c.logins.wrongPassword:
+		return "the client sent a wrong password for a stored user (addauth digest): correct its password"
+	case digest && !c.logins.encrypted:
+		return "the client sent a password (addauth digest) without TLS: use TLS and a stored user, or log in with SASL"
+	case digest:
+		return "the client sent a password (addauth digest) for a name that is not a stored user: correct the name, or run troupe user add"
+	case c.peer.Certificate != nil:
+		return "the client presented only a certificate, which is not a login here: give it a user and password (troupe help applications)"
+	}
+	return "the client presented no login: give it a user and password (troupe help applications)"
+}

@@ -1,0 +1,154 @@
+package prep
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+var superuser = messages.Identity{Scheme: messages.SchemeSuper}
+
+func (d *kit) as(ids ...messages.Identity) *kit {
+	d.ids = ids
+	return d
+}
+
+func (d *kit) createWith(path, data string, acl []messages.ACL) messages.ErrCode {
+	q := jute.CreateRequest{Path: path, Data: []byte(data), ACL: acl}
+	return d.code(messages.OpCreate, q.Append(nil, messages.OpCreate))
+}
+
+func (d *kit) replaceACL(path string, acl []messages.ACL) messages.ErrCode {
+	q := jute.SetACLRequest{Path: path, ACL: acl, Version: -1}
+	return d.code(messages.OpSetACL, q.Append(nil))
+}
+
+func (d *kit) want(want messages.ErrCode, codes ...messages.ErrCode) {
+	d.t.Helper()
+	for i, code := range codes {
+		if code != want {
+			d.t.Errorf("request %d: %v, want %v", i+1, code, want)
+		}
+	}
+}
+
+func (d *kit) wantACL(want []messages.ACL, paths ...string) {
+	d.t.Helper()
+	d.apply()
+	for _, path := range paths {
+		if n, ok := d.tree.LookupString(path); !ok {
+			d.t.Errorf("%s does not exist", path)
+		} else if !slices.Equal(n.ACL(), want) {
+			d.t.Errorf("%s has the ACL %v, want %v", path, n.ACL(), want)
+		}
+	}
+}
+
+// newSubtreeKit returns a kit with a closed root, in which red owns /red and /open/red. The client is red.
+func newSubtreeKit(t *testing.T, o stage.PrepOptions) *kit {
+	t.Helper()
+	d := newKit(t, o)
+	var err error
+	if d.prep.auth, err = auth.NewRegistry(&auth.SASL{}, &auth.Digest{}); err != nil {
+		t.Fatal(err)
+	}
+	own := []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
+	d.as(messages.UserStore()).want(messages.ErrOK, d.replaceACL("/", amyOnly), d.replaceACL(messages.QuotaPath, amyOnly),
+		d.createWith(messages.UsersPath, "", own), d.createWith(messages.SubtreesPath, `{"/red":{"user":"red"},"/open/red":{"user":"red"}}`, own))
+	d.apply()
+	d.mustCreate("/red", "/redder", "/open", "/open/red")
+	return d.as(identityOf("red"))
+}
+
+func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
+	d := newSubtreeKit(t, stage.PrepOptions{ExtendedTypes: true, Keeper: stage.NewKeeper(true)})
+	open := actortest.OpenACL()
+	ttl := jute.CreateRequest{Path: "/red/ttl", ACL: open, Flags: stage.FlagTTL, TTL: 1000}
+	keeper := jute.CreateRequest{Path: "/red/keeper"}
+	d.want(messages.ErrOK,
+		d.create("/red/", stage.FlagSequential),
+		d.create("/red/lock", stage.FlagEphemeral),
+		d.createSized(messages.OpCreate2, "/red/two", 0, 0),
+		d.createSized(messages.OpCreateContainer, "/red/container", 0, stage.FlagContainer),
+		d.code(messages.OpCreateTTL, ttl.Append(nil, messages.OpCreateTTL)),
+		d.code(messages.OpCreateIfNotExists, keeper.Append(nil, messages.OpCreateIfNotExists)),
+		d.createWith("/red/twice", "", slices.Concat(open, open)),
+		d.code(messages.OpMulti, jute.AppendMulti(nil, []jute.MultiOp{
+			{Op: messages.OpCreate, Record: sizedCreate("/red/m", 0, 0)}, {Op: messages.OpCreate, Record: sizedCreate("/red/m/n", 0, 0)},
+		})))
+	for _, put := range []jute.PutRequest{{Path: "/red/put", Mode: jute.PutNew}, {Path: "/red", Mode: jute.PutChange}} {
+		put.ACL = open
+		d.as(superuser).want(messages.ErrOK, d.code(messages.OpPut, put.Append(nil)))
+	}
+	d.wantACL(privateACL("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl", "/red/keeper",
+		"/red/twice", "/red/m", "/red/m/n", "/red/put")
+	d.wantACL(open, "/redder", "/open")
+}
+
+func TestOwnerSharesNodes(t *testing.T) {
+	d := newSubtreeKit(t, stage.PrepOptions{})
+	both := slices.Concat(privateACL("red"), privateACL("blue"))
+	d.want(messages.ErrOK, d.createWith("/red/both", "", both), d.create("/red/all", 0), d.replaceACL("/red/all", actortest.OpenACL()))
+	d.as(identityOf("blue")).mustCreate("/red/both/a", "/red/all/a")
+	d.wantACL(both, "/red/both/a")
+	d.wantACL(actortest.OpenACL(), "/red/all/a")
+}
+
+func TestRootOfASubtreeBelongsToItsOwner(t *testing.T) {
+	d := newSubtreeKit(t, stage.PrepOptions{})
+	d.want(messages.ErrNodeExists, d.create("/red", 0), d.create("/open", 0))
+	d.want(messages.ErrNoAuth, d.create("/redder", 0), d.create("/red", stage.FlagSequential), d.delete("/redder", -1))
+	d.as(identityOf("blue"))
+	d.want(messages.ErrNoAuth, d.create("/red", 0), d.delete("/open/red", -1),
+		d.code(messages.OpDeleteContainer, jute.AppendString(nil, "/open/red")))
+	d.want(messages.ErrNodeExists, d.create("/open/red", 0))
+	d.as(identityOf("red")).want(messages.ErrOK, d.delete("/red", -1), d.delete("/open/red", -1))
+	d.as(identityOf("blue")).want(messages.ErrNoAuth, d.create("/open/red", 0))
+	d.as(identityOf("red")).mustCreate("/red", "/open/red")
+	d.wantACL(privateACL("red"), "/red", "/open/red")
+}
+
+func TestCreatorACLInASubtreeOmitsThePassword(t *testing.T) {
+	digest := messages.Identity{Scheme: messages.SchemeDigest, ID: "red:hash"}
+	d := newSubtreeKit(t, stage.PrepOptions{}).as(identityOf("red"), digest)
+	creator := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}
+	d.want(messages.ErrOK, d.createWith("/red/a", "", creator), d.createWith("/open/a", "", creator))
+	d.wantACL(privateACL("red"), "/red/a")
+	d.wantACL(append(privateACL("red"), messages.ACL{Perms: messages.PermAll, ID: digest}), "/open/a")
+}
+
+func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
+	d := newSubtreeKit(t, stage.PrepOptions{EnforceQuota: true, MemoryLimit: func() int64 { return testMemoryLimit }})
+	d.fillMemory(messages.OpCreate, "/red/n", 0)
+	const top = messages.QuotaPath + "/red"
+	const limits = top + "/" + messages.QuotaLimitNode
+	d.as(identityOf("amy")).mustCreate(top, limits, top+"/"+messages.QuotaStatNode)
+	d.want(messages.ErrOK, d.set(limits, "byteHardLimit=10", -1))
+	d.apply()
+	d.as(identityOf("red"))
+	d.want(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0), d.replaceACL(limits, privateACL("red")))
+	d.want(messages.ErrOK, d.set("/red/n000", "shorter", -1), d.delete("/red/n001", -1), d.delete("/red/n002", -1))
+	d.want(messages.ErrQuotaExceeded, d.set("/red/n000", "longer again", -1))
+}
+
+func TestOneSessionLeavesTheReserveToOthers(t *testing.T) {
+	for _, filler := range []int32{stage.FlagPersistent, stage.FlagEphemeral} {
+		d := newKit(t, stage.PrepOptions{MemoryLimit: func() int64 { return 1 << 20 }})
+		d.fillMemory(messages.OpCreate, "/n", filler)
+		d.fillMemory(messages.OpCreate, "/leak", stage.FlagEphemeral)
+		d.openSession(kitSession + 1)
+		d.want(messages.ErrOK, d.createSized(messages.OpCreateContainer, "/locks", 0, stage.FlagContainer))
+		for i := range 20 {
+			body := actortest.CreateRequest(fmt.Sprint("/locks/", i), actortest.OpenACL(), stage.FlagEphemeral)
+			if _, rejection := d.validate(messages.Request{Conn: 2, Session: kitSession + 1, Op: messages.OpCreate, Body: body}); rejection != nil {
+				t.Fatalf("lock %d of another session: %v", i, rejection.Err)
+			}
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package quotas
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/protection"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
+)
+
+// maxSeries is the number of limits that the metric reports.
+const maxSeries = 100
+
+var usedRatio = prometheus.NewDesc(feature.Namespace+"_quota_used_ratio", "Used share of the 100 fullest hard quotas, with the user who "+
+	"owns the subtree. The path is empty unless every client may see it.", []string{"path", "user", "unit"}, nil)
+
+type reporter struct{ env *command.Environment }
+
+// Start starts the feature, which exports the usage of hard quotas and reports if the server does not enforce them.
+func Start(env *command.Environment) (feature.Parts, error) {
+	r := reporter{env}
+	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: r.findings}, nil
+}
+
+func (r reporter) read() (limits []Usage, owners users.Subtrees) {
+	if view := r.env.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) {
+			limits = Fullest(t)
+			owners, _ = protection.Subtrees(t) // the stored users report this error
+		})
+	}
+	return limits, owners
+}
+
+func (r reporter) findings() []feature.Finding {
+	if r.env.Config.Nodes.EnforceQuota {
+		return nil
+	}
+	if limits, _ := r.read(); len(limits) == 0 {
+		return nil
+	}
+	return []feature.Finding{{
+		Code: "quota_not_enforced", Next: "troupe help limits",
+		Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
+	}}
+}
+
+// Describe implements prometheus.Collector.
+func (reporter) Describe(out chan<- *prometheus.Desc) { out <- usedRatio }
+
+// Collect implements prometheus.Collector. Of the limits that have the same labels, it reports the fullest.
+func (r reporter) Collect(out chan<- prometheus.Metric) {
+	limits, owners := r.read()
+	public, reported := visibility.New(r.env.View(), r.env.Auth, access.Caller{}), map[[3]string]bool{}
+	for _, u := range limits[:min(len(limits), maxSeries)] {
+		_, user := owners.Find(u.Path)
+		if !public.Path(u.Path) {
+			u.Path = ""
+		}
+		labels := [3]string{u.Path, user, u.Unit}
+		if m, err := prometheus.NewConstMetric(usedRatio, prometheus.GaugeValue, u.Ratio(), labels[:]...); err == nil && !reported[labels] {
+			reported[labels] = true
+			out <- m
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package quotas
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// Usage is the state of one hard limit.
+type Usage struct {
+	Path        string
+	Unit        string // nodes or bytes
+	Used, Limit int64
+}
+
+// Ratio returns the used share of the limit.
+func (u Usage) Ratio() float64 { return float64(u.Used) / float64(max(u.Limit, 1)) }
+
+// Fullest returns the hard limits of a tree, the fullest first.
+func Fullest(t *tree.Tree) (all []Usage) {
+	for _, q := range t.Quotas() {
+		if q.CountHard >= 0 {
+			all = append(all, Usage{q.Root, "nodes", q.UsedCount, q.CountHard})
+		}
+		if q.BytesHard >= 0 {
+			all = append(all, Usage{q.Root, "bytes", q.UsedBytes, q.BytesHard})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Usage) int { return cmp.Compare(b.Ratio(), a.Ratio()) })
+	return all
+}

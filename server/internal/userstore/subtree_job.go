@@ -1,0 +1,195 @@
+package userstore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/protection"
+	"github.com/troupekeeper/troupe/server/internal/quotas"
+	"github.com/troupekeeper/troupe/server/loopback"
+)
+
+// subtreeJob executes one users.SubtreeChange. It checks everything before its first write, and each of its steps can be repeated.
+type subtreeJob struct {
+	store  *store
+	caller access.Caller
+	change users.SubtreeChange
+	send   func() // sends progress to the caller
+
+	client   *client.Client // has the caller's identities, and bypasses ACLs
+	planned  users.Subtrees // the current records, with those that the job adds
+	quotas   []tree.Quota   // to set
+	progress users.SubtreeProgress
+	warnings []string
+}
+
+func (j *subtreeJob) run(ctx context.Context, dryRun bool) (err error) {
+	env := j.store.env
+	if env.View() == nil {
+		return errNotServing
+	}
+	setup, cancel := context.WithTimeout(loopback.WithVia(ctx, "users"), changeTimeout)
+	defer cancel()
+	ids := append(slices.Clone(j.caller.IDs), messages.Identity{Scheme: messages.SchemeSuper})
+	if j.client, err = env.Connect(setup, j.caller.Address, ids); err != nil {
+		return err
+	}
+	defer j.client.Close() //nolint:errcheck // the session owns no nodes
+	if err := j.client.Sync(setup, messages.SystemPath); err != nil {
+		return err
+	}
+	stored, view := j.store.directory.Refresh(), env.View()
+	if view == nil {
+		return errNotServing
+	}
+	view.Tree.Read(func(t *tree.Tree) { err = j.plan(t, stored) })
+	switch {
+	case err != nil:
+		return refusal{err}
+	case dryRun:
+		return nil
+	case j.change.Action == "remove":
+		return j.release(setup)
+	case len(j.progress.Existing) > 0 && !j.change.Adopt:
+		return refusal{fmt.Errorf("%s already exists: repeat the command to confirm that it changes owner", j.progress.Existing[0])}
+	}
+	if err := j.record(setup); err != nil {
+		return err
+	}
+	return j.finish(ctx)
+}
+
+// plan checks the change against the ensemble's state, and determines what it involves.
+func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
+	c := &j.change
+	if j.planned, err = protection.Subtrees(t); err != nil {
+		return err
+	}
+	if c.Action == "remove" {
+		return j.checkOwner(j.planned)
+	}
+	u, exists := stored.Find(c.Name)
+	j.progress.NewUser = !exists
+	switch {
+	case exists && len(c.Password) > 0 && !slices.Equal(c.Password, u.Password):
+		return fmt.Errorf("the user %s already exists with another password: omit --password-stdin, or use `troupe user passwd`", c.Name)
+	case exists && c.Role != "" && c.Role != u.Role:
+		return fmt.Errorf("the user %s already exists with the role %s: omit --role, or use `troupe user passwd`", c.Name, u.Role)
+	case j.store.env.Config.Access.SkipACL:
+		return errors.New("no subtree can be private, because this server ignores ACLs: remove skipACL on all members")
+	}
+	for _, path := range c.Paths {
+		if err := j.planPath(t, path); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(j.store.requireSubtrees(), j.enter(j.planned))
+}
+
+func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
+	c := &j.change
+	for above := path; above != messages.RootPath; above = messages.ParentPath(above) {
+		if n, ok := t.LookupString(above); ok && n.Owner().IsEphemeral() {
+			return fmt.Errorf("%s is an ephemeral node, which cannot have children: choose another path", above)
+		}
+	}
+	if _, exists := t.LookupString(path); exists && j.planned[path].User != c.Name {
+		j.progress.Existing = append(j.progress.Existing, path)
+	}
+	if c.MaxNodes == 0 && c.MaxBytes == 0 {
+		return nil
+	}
+	q, err := quotas.Current(t, path)
+	q.CountHard, q.BytesHard = cmp.Or(c.MaxNodes, q.CountHard), cmp.Or(c.MaxBytes, q.BytesHard)
+	j.quotas = append(j.quotas, q)
+	return err
+}
+
+// enter adds the records of the change to all. A subtree whose user has been removed may pass to another one.
+func (j *subtreeJob) enter(all users.Subtrees) error {
+	for _, path := range j.change.Paths {
+		for root, other := range all {
+			_, hasOwner := j.store.directory.Table().Find(other.User)
+			available := root == path && (other.User == j.change.Name || !hasOwner)
+			if !available && (messages.HasPathPrefix(root, path) || messages.HasPathPrefix(path, root)) {
+				return fmt.Errorf("cannot give %s to %s, because %s belongs to %s and subtrees cannot overlap: choose another path, or share "+
+					"nodes with `troupe cli setAcl`", path, j.change.Name, root, other.User)
+			}
+		}
+		old := all[path]
+		all[path] = users.Subtree{
+			User: j.change.Name, Quota: old.Quota || len(j.quotas) > 0, Unfinished: old.Unfinished || old.User != j.change.Name,
+		}
+	}
+	return nil
+}
+
+func (j *subtreeJob) checkOwner(all users.Subtrees) error {
+	for _, path := range j.change.Paths {
+		if all[path].User != j.change.Name {
+			return fmt.Errorf("%s is not a subtree of %s: see `troupe user list`", path, j.change.Name)
+		}
+	}
+	return nil
+}
+
+// record stores the user and the records. From then on, new nodes get the ACLs of their parents.
+func (j *subtreeJob) record(ctx context.Context) (err error) {
+	if j.progress.NewUser {
+		if j.warnings, err = j.store.change(ctx, j.caller.Address, &j.change.Change); err != nil {
+			return err
+		}
+	}
+	return j.store.editSubtrees(ctx, j.caller.Address, j.enter)
+}
+
+// finish sets the quotas, and creates or closes the nodes. Its duration depends on the size of the subtrees.
+func (j *subtreeJob) finish(ctx context.Context) error {
+	for _, q := range j.quotas {
+		if err := quotas.Set(ctx, j.client, q); err != nil {
+			return fmt.Errorf("set the quota of %s: %w", q.Root, err)
+		}
+	}
+	if len(j.quotas) > 0 && !j.store.env.Config.Nodes.EnforceQuota {
+		j.warnings = append(j.warnings, "the quota has no effect until every member has enforceQuota=true")
+	}
+	for _, path := range j.change.Paths {
+		if err := j.setUp(ctx, path); err != nil {
+			return fmt.Errorf("set up %s: %w", path, err)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	return j.store.editSubtrees(ctx, j.caller.Address, func(all users.Subtrees) error {
+		for _, path := range j.change.Paths {
+			all[path] = users.Subtree{User: all[path].User, Quota: all[path].Quota}
+		}
+		return j.checkOwner(all)
+	})
+}
+
+// release removes the records, and the quotas that were set with them. The nodes keep their data and ACLs.
+func (j *subtreeJob) release(ctx context.Context) error {
+	for _, path := range j.change.Paths {
+		if j.planned[path].Quota {
+			if err := quotas.Remove(ctx, j.client, path); err != nil {
+				return fmt.Errorf("remove the quota of %s: %w", path, err)
+			}
+		}
+	}
+	return j.store.editSubtrees(ctx, j.caller.Address, func(all users.Subtrees) error {
+		err := j.checkOwner(all)
+		for _, path := range j.change.Paths {
+			delete(all, path)
+		}
+		return err
+	})
+}
