@@ -180,7 +180,8 @@ func TestLinksBetweenPages(t *testing.T) {
 	}
 }
 
-// TestLinksFromCode checks the topics that messages, alerts and the console refer to. An unknown topic would silently become a search.
+// TestLinksFromCode checks the topics that messages, alerts, the console and other documents refer to, and their anchors. An unknown topic
+// would silently become a search.
 func TestLinksFromCode(t *testing.T) {
 	t.Parallel()
 	known := manualAnchors()
@@ -193,9 +194,11 @@ func TestLinksFromCode(t *testing.T) {
 		known[c.Name()] = true
 	}
 	known["session"] = true // the example of a search
-	source := regexp.MustCompile(`\.(go|js|yaml|tmpl|tpl)$`)
+	source := regexp.MustCompile(`\.(go|js|json|yaml|tmpl|tpl|txt|cfg|service|md)$`)
 	links := []*regexp.Regexp{
-		regexp.MustCompile(`troupe help ([a-z][\w.-]+\w)()`), regexp.MustCompile(`"help", \{ topic: "([^"]+)"(?:, at: "([^"]+)")?`),
+		regexp.MustCompile(`troupe help ([a-z][\w.-]+\w)(?:#([\w-]+))?`),
+		regexp.MustCompile(`manual/([\w-]+)\.md(?:#([\w-]+))?`),
+		regexp.MustCompile(`"help", \{ topic: "([^"]+)"(?:, at: "([^"]+)")?`),
 	}
 	err := filepath.WalkDir("../../..", func(path string, d fs.DirEntry, err error) error {
 		switch {
