@@ -29,7 +29,7 @@ func (d *kit) replaceACL(path string, acl []messages.ACL) messages.ErrCode {
 	return d.code(messages.OpSetACL, q.Append(nil))
 }
 
-func (d *kit) want(want messages.ErrCode, codes ...messages.ErrCode) {
+func (d *kit) wantAll(want messages.ErrCode, codes ...messages.ErrCode) {
 	d.t.Helper()
 	for i, code := range codes {
 		if code != want {
@@ -59,7 +59,7 @@ func newSubtreeKit(t *testing.T, o stage.PrepOptions) *kit {
 		t.Fatal(err)
 	}
 	own := []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
-	d.as(messages.UserStore()).want(messages.ErrOK, d.replaceACL("/", amyOnly), d.replaceACL(messages.QuotaPath, amyOnly),
+	d.as(messages.UserStore()).wantAll(messages.ErrOK, d.replaceACL("/", amyOnly), d.replaceACL(messages.QuotaPath, amyOnly),
 		d.createWith(messages.UsersPath, "", own), d.createWith(messages.SubtreesPath, `{"/red":{"user":"red"},"/open/red":{"user":"red"}}`, own))
 	d.apply()
 	d.mustCreate("/red", "/redder", "/open", "/open/red")
@@ -71,7 +71,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 	open := actortest.OpenACL()
 	ttl := jute.CreateRequest{Path: "/red/ttl", ACL: open, Flags: stage.FlagTTL, TTL: 1000}
 	keeper := jute.CreateRequest{Path: "/red/keeper"}
-	d.want(messages.ErrOK,
+	d.wantAll(messages.ErrOK,
 		d.create("/red/", stage.FlagSequential),
 		d.create("/red/lock", stage.FlagEphemeral),
 		d.createSized(messages.OpCreate2, "/red/two", 0, 0),
@@ -84,7 +84,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 		})))
 	for _, put := range []jute.PutRequest{{Path: "/red/put", Mode: jute.PutNew}, {Path: "/red", Mode: jute.PutChange}} {
 		put.ACL = open
-		d.as(superuser).want(messages.ErrOK, d.code(messages.OpPut, put.Append(nil)))
+		d.as(superuser).wantAll(messages.ErrOK, d.code(messages.OpPut, put.Append(nil)))
 	}
 	d.wantACL(privateACL("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl", "/red/keeper",
 		"/red/twice", "/red/m", "/red/m/n", "/red/put")
@@ -94,7 +94,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 func TestOwnerSharesNodes(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
 	both := slices.Concat(privateACL("red"), privateACL("blue"))
-	d.want(messages.ErrOK, d.createWith("/red/both", "", both), d.create("/red/all", 0), d.replaceACL("/red/all", actortest.OpenACL()))
+	d.wantAll(messages.ErrOK, d.createWith("/red/both", "", both), d.create("/red/all", 0), d.replaceACL("/red/all", actortest.OpenACL()))
 	d.as(identityOf("blue")).mustCreate("/red/both/a", "/red/all/a")
 	d.wantACL(both, "/red/both/a")
 	d.wantACL(actortest.OpenACL(), "/red/all/a")
@@ -102,14 +102,14 @@ func TestOwnerSharesNodes(t *testing.T) {
 
 func TestRootOfASubtreeBelongsToItsOwner(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
-	d.want(messages.ErrNodeExists, d.create("/red", 0), d.create("/open", 0))
-	d.want(messages.ErrNoAuth, d.create("/redder", 0), d.create("/red", stage.FlagSequential), d.delete("/redder", -1))
+	d.wantAll(messages.ErrNodeExists, d.create("/red", 0), d.create("/open", 0))
+	d.wantAll(messages.ErrNoAuth, d.create("/redder", 0), d.create("/red", stage.FlagSequential), d.delete("/redder", -1))
 	d.as(identityOf("blue"))
-	d.want(messages.ErrNoAuth, d.create("/red", 0), d.delete("/open/red", -1),
+	d.wantAll(messages.ErrNoAuth, d.create("/red", 0), d.delete("/open/red", -1),
 		d.code(messages.OpDeleteContainer, jute.AppendString(nil, "/open/red")))
-	d.want(messages.ErrNodeExists, d.create("/open/red", 0))
-	d.as(identityOf("red")).want(messages.ErrOK, d.delete("/red", -1), d.delete("/open/red", -1))
-	d.as(identityOf("blue")).want(messages.ErrNoAuth, d.create("/open/red", 0))
+	d.wantAll(messages.ErrNodeExists, d.create("/open/red", 0))
+	d.as(identityOf("red")).wantAll(messages.ErrOK, d.delete("/red", -1), d.delete("/open/red", -1))
+	d.as(identityOf("blue")).wantAll(messages.ErrNoAuth, d.create("/open/red", 0))
 	d.as(identityOf("red")).mustCreate("/red", "/open/red")
 	d.wantACL(privateACL("red"), "/red", "/open/red")
 }
@@ -118,7 +118,7 @@ func TestCreatorACLInASubtreeOmitsThePassword(t *testing.T) {
 	digest := messages.Identity{Scheme: messages.SchemeDigest, ID: "red:hash"}
 	d := newSubtreeKit(t, stage.PrepOptions{}).as(identityOf("red"), digest)
 	creator := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}
-	d.want(messages.ErrOK, d.createWith("/red/a", "", creator), d.createWith("/open/a", "", creator))
+	d.wantAll(messages.ErrOK, d.createWith("/red/a", "", creator), d.createWith("/open/a", "", creator))
 	d.wantACL(privateACL("red"), "/red/a")
 	d.wantACL(append(privateACL("red"), messages.ACL{Perms: messages.PermAll, ID: digest}), "/open/a")
 }
@@ -129,12 +129,12 @@ func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
 	const top = messages.QuotaPath + "/red"
 	const limits = top + "/" + messages.QuotaLimitNode
 	d.as(identityOf("amy")).mustCreate(top, limits, top+"/"+messages.QuotaStatNode)
-	d.want(messages.ErrOK, d.set(limits, "byteHardLimit=10", -1))
+	d.wantAll(messages.ErrOK, d.set(limits, "byteHardLimit=10", -1))
 	d.apply()
 	d.as(identityOf("red"))
-	d.want(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0), d.replaceACL(limits, privateACL("red")))
-	d.want(messages.ErrOK, d.set("/red/n000", "shorter", -1), d.delete("/red/n001", -1), d.delete("/red/n002", -1))
-	d.want(messages.ErrQuotaExceeded, d.set("/red/n000", "longer again", -1))
+	d.wantAll(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0), d.replaceACL(limits, privateACL("red")))
+	d.wantAll(messages.ErrOK, d.set("/red/n000", "shorter", -1), d.delete("/red/n001", -1), d.delete("/red/n002", -1))
+	d.wantAll(messages.ErrQuotaExceeded, d.set("/red/n000", "longer again", -1))
 }
 
 func TestOneSessionLeavesTheReserveToOthers(t *testing.T) {
@@ -143,7 +143,7 @@ func TestOneSessionLeavesTheReserveToOthers(t *testing.T) {
 		d.fillMemory(messages.OpCreate, "/n", filler)
 		d.fillMemory(messages.OpCreate, "/leak", stage.FlagEphemeral)
 		d.openSession(kitSession + 1)
-		d.want(messages.ErrOK, d.createSized(messages.OpCreateContainer, "/locks", 0, stage.FlagContainer))
+		d.wantAll(messages.ErrOK, d.createSized(messages.OpCreateContainer, "/locks", 0, stage.FlagContainer))
 		for i := range 20 {
 			body := actortest.CreateRequest(fmt.Sprint("/locks/", i), actortest.OpenACL(), stage.FlagEphemeral)
 			if _, rejection := d.validate(messages.Request{Conn: 2, Session: kitSession + 1, Op: messages.OpCreate, Body: body}); rejection != nil {

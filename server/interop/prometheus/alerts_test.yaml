@@ -262,6 +262,20 @@ tests:
           - {value: 1, labels: '{alertname="TroupeMemoryLow"}'}
           - {value: 1, labels: '{alertname="TroupeMemoryFull"}'}
 
+  - name: a subtree nears its quota
+    interval: 1m
+    input_series:
+      - {series: 'troupe_quota_used_ratio{job="troupe",instance="a",user="billing",unit="nodes"}', values: '0.9x20'}
+      - {series: 'troupe_quota_used_ratio{job="troupe",instance="a",user="shop",unit="nodes"}', values: '0.5x20'}
+    alert_rule_test:
+      - alertname: TroupeQuotaNearLimit
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: troupe, user: billing, unit: nodes, severity: warning}
+            exp_annotations:
+              summary: "A subtree of the user billing uses 90% of its quota of nodes."
+              action: "Run troupe status as an admin to see its path. Delete data, or raise the quota with troupe cli setquota; at 100%, writes that grow it are rejected"
+
   - name: a digest differs
     interval: 1m
     input_series:

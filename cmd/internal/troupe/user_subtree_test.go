@@ -1,0 +1,186 @@
+package troupe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// applications is an ensemble from troupe init, in which the password of every added user is "secret".
+type applications struct {
+	*servertest.Ensemble
+	t *testing.T
+}
+
+func startApplications(t *testing.T, voters int, keys ...string) applications {
+	t.Helper()
+	return applications{servertest.Start(t, servertest.Options{
+		Voters: voters, Profile: servertest.Production, Program: servertest.TroupeAt(servertest.Binary(t)), Keys: servertest.Keys(keys...),
+	}), t}
+}
+
+func (a applications) run(args string) (string, error) {
+	cmd := exec.CommandContext(servertest.Context(a.t), servertest.Binary(a.t), strings.Fields(args)...)
+	cmd.Env, cmd.Stdin = a.Env(), strings.NewReader("secret")
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func (a applications) succeeds(args, text string) {
+	a.t.Helper()
+	if out, err := a.run(args); err != nil || !strings.Contains(out, text) {
+		a.t.Fatalf("troupe %s: %v, want %q in:\n%s", args, err, text, out)
+	}
+}
+
+func (a applications) fails(args, text string) {
+	a.t.Helper()
+	if out, err := a.run(args); err == nil || !strings.Contains(out, text) {
+		a.t.Fatalf("troupe %s: %v, want an error with %q in:\n%s", args, err, text, out)
+	}
+}
+
+func (a applications) awaitStatus(text string) {
+	a.t.Helper()
+	servertest.Await(a.t, "the status has "+text, func() error {
+		if out, _ := a.run("status"); !strings.Contains(out, text) {
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
+func (a applications) wantCreate(c *client.Client, path string, want error) {
+	a.t.Helper()
+	if _, err := c.Create(servertest.Context(a.t), path, nil, client.Persistent); !errors.Is(err, want) {
+		a.t.Fatalf("create %s: %v, want %v", path, err, want)
+	}
+}
+
+func digestLogins(credentials ...string) func(*client.Options) {
+	return func(o *client.Options) {
+		o.SASL = nil
+		for _, text := range credentials {
+			o.Auth = append(o.Auth, client.Auth{Scheme: messages.SchemeDigest, Auth: []byte(text)})
+		}
+	}
+}
+
+func TestSubtreesOfApplications(t *testing.T) {
+	t.Parallel()
+	a := startApplications(t, 3)
+	for range 2 {
+		a.succeeds("user add red --password-stdin --subtree /red --subtree /apps/red --max-nodes 3", "/apps/red belongs to red, at most 3 nodes")
+	}
+	a.succeeds("user add blue --password-stdin --subtree /blue", "member-ca.pem")
+	a.succeeds("user list", "/apps/red, /red")
+	a.fails("user add blue --subtree /apps", "/apps/red belongs to red")
+	a.fails("user add blue --subtree /zookeeper/quota", "cannot own")
+	a.fails("user add blue --subtree /b --role admin", "already exists with the role none")
+	a.fails("user add admin --subtree /b --password-stdin", "another password")
+	a.fails("user add green --max-nodes 1", "require --subtree")
+	a.fails("user remove blue --subtree /red", "not a subtree of blue")
+
+	a.Leader().Restart()
+	a.AwaitServing()
+	red, blue := a.Follower().Connect(digestLogins("red:secret")), a.Connect(saslLogin("blue", "secret"))
+	a.wantCreate(red, "/apps", messages.ErrNodeExists)
+	a.wantCreate(red, "/red/a", nil)
+	a.wantCreate(blue, "/red/a/b", messages.ErrNoAuth)
+	a.wantCreate(red, "/red/a/b", nil)
+	a.wantCreate(red, "/red/c", messages.ErrQuotaExceeded)
+	a.awaitStatus("the subtree of /red has 3 nodes")
+	servertest.Await(t, "the metric names the owner", func() error {
+		if body := a.Leader().HTTP(http.MethodGet, "/metrics", "").Body; !strings.Contains(body, `{path="",unit="nodes",user="red"} 1`) {
+			return errors.New("it is missing")
+		}
+		return nil
+	})
+
+	a.succeeds("user remove red --subtree /red", "released /red")
+	a.wantCreate(red, "/red/c", nil)
+	a.wantCreate(blue, "/red/c/d", nil)
+	a.succeeds("user remove red", "/apps/red stays private")
+	servertest.Await(t, "the removed user is disconnected", func() error {
+		if out, err := a.run("cli top"); err != nil || strings.Contains(out, "sasl:red") {
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
+func TestExistingSubtreeBecomesPrivate(t *testing.T) {
+	t.Parallel()
+	a := startApplications(t, 1, "enforceQuota=false")
+	a.succeeds("user add ann --password-stdin --role admin", "added")
+	a.succeeds("user add blue --password-stdin", "added")
+	ann, blue := a.Connect(saslLogin("ann", "secret")), a.Connect(saslLogin("blue", "secret"))
+	for _, path := range []string{"/red", "/red/a", "/red/a/b"} {
+		a.wantCreate(ann, path, nil)
+	}
+	a.succeeds("cli create /red/other x sasl:blue:cdrwa", "")
+	a.fails("user add red --password-stdin --subtree /red", "--yes")
+	a.fails("user remove red", "no stored user")
+	a.succeeds("user add red --password-stdin --subtree /red --yes", "ACL of their own: 1, such as /red/other")
+	a.wantCreate(blue, "/red/a/b/c", messages.ErrNoAuth)
+	a.wantCreate(blue, "/red/other/c", nil)
+	a.wantCreate(ann, "/red/a/b/c", nil)
+
+	a.succeeds("cli setAcl /red/a world:anyone:cdrwa", "")
+	a.succeeds("user add red --subtree /red --max-bytes 1KiB", "enforceQuota=true")
+	a.wantCreate(blue, "/red/a/shared", nil)
+	a.succeeds("cli listquota /red", "byteHardLimit=1024")
+	a.awaitStatus("does not enforce them")
+}
+
+func TestRefusedDigestLogins(t *testing.T) {
+	t.Parallel()
+	a := startApplications(t, 1)
+	a.succeeds("user add red --password-stdin --subtree /red", "added")
+	m := a.Members[0]
+	for advice, credentials := range map[string][]string{
+		"presented no login": nil, "not a stored user": {"rde:secret"}, "wrong password": {"red:guess", "red:secret"},
+	} {
+		if err := readAs(servertest.Context(t), a, credentials); err == nil {
+			t.Errorf("the credentials %v are accepted", credentials)
+		}
+		m.AwaitLog(advice)
+	}
+	if err := readAs(servertest.Context(t), a, []string{"legacy:other", "red:secret"}); err != nil {
+		t.Errorf("a login after an ordinary digest: %v", err)
+	}
+	a.awaitStatus("without a valid login")
+}
+
+func readAs(ctx context.Context, a applications, credentials []string) error {
+	o := client.Options{Servers: a.Addresses()}
+	a.ConfigureClient(&o)
+	digestLogins(credentials...)(&o)
+	c, err := client.Connect(ctx, o)
+	if err != nil {
+		return fmt.Errorf("connect: %w", err)
+	}
+	defer c.Close()
+	_, _, err = c.Get(ctx, "/red")
+	return err
+}
+
+func TestDigestWithoutTLSIsNoLogin(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t)
+	mustRunUser(t, m, "", "secret", "add red --role admin --password-stdin --subtree /red")
+	if _, _, err := m.Connect(digestLogins("red:secret")).Get(servertest.Context(t), "/red"); !errors.Is(err, messages.ErrNoAuth) {
+		t.Errorf("a read with a password that was sent without TLS: %v", err)
+	}
+	if r := m.HTTP(http.MethodGet, "/sessions?group=tls", "", basicLogin("red:secret")...); !strings.Contains(r.Body, "no TLS: 127.") {
+		t.Errorf("the clients by TLS: %s", r.Body)
+	}
+}
