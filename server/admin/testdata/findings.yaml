@@ -140,6 +140,12 @@
     - - memory_low memory_full
       - The tree uses 80% or 100% of its [limit](limits.md#memory).
       - Delete nodes, or add memory.
+    - - quota_near_limit
+      - "*Note.* A subtree uses 80% of its quota."
+      - Delete nodes, or [raise the quota](security.md#subtrees).
+    - - quota_not_enforced
+      - "*Note.* A member ignores hard quotas."
+      - Set `enforceQuota=true` everywhere.
     - - watch_memory_low watch_memory_full session_memory_low session_memory_full watcher_disconnected
       - A client is near, at or above its share of the [memory](limits.md#watches-and-sessions).
       - Fix the client, or raise `maxClientMemory`.
@@ -164,6 +170,12 @@
     - - open_to_network
       - "*Note.* A reachable port lacks TLS or logins."
       - See [Network exposure](security.md#network-exposure).
+    - - login_missing
+      - "*Note.* A client without a valid login was refused within 10 minutes."
+      - Read the server's log, and correct the [client's settings](applications.md).
+    - - subtrees_not_enforced
+      - "*Note.* A member is too old to keep new nodes in subtrees private."
+      - Upgrade it, and repeat each `troupe user add --subtree`.
     - - root_open
       - "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after a restore."
       - Set its ACL.
