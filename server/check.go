@@ -80,6 +80,9 @@ func fileProblems(o Options, strict bool) []config.Problem {
 		k.codecs(active)
 		k.add(checkAuditFiles(c, active, strict))
 	}
+	if obstacle := startcheck.JoinObstacle(); obstacle != "" && c.Pending() {
+		k.add(c.Wrong("join", obstacle))
+	}
 	k.security(&Server{o: o, config: c})
 	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
 	if c.Data.LogDir != c.Data.Dir {

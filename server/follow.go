@@ -29,10 +29,13 @@ type following struct {
 func (s *Server) asMember() bool { return s.config.Ensemble.Distributed() || s.following.active }
 
 // openFollowing prepares the connections to the ZooKeeper servers. They use the same settings as connections between members, except
-// that the SASL login is separate.
+// that the SASL login is separate and TLS can be disabled.
 func (s *Server) openFollowing(links config.QuorumTLS, source *tlsconfig.Source) (err error) {
 	if links.SASL != nil {
 		s.following.login, links.SASL = links.SASL.Client, nil
+	}
+	if s.config.Follow.Plaintext {
+		source = nil
 	}
 	s.following.network, err = links.NetworkOver(source)
 	return err

@@ -38,6 +38,10 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	text, err := disk.ReadSmallFile(o.FS, o.Config.JoinedPath(), joinedLimit)
 	first := errors.Is(err, fs.ErrNotExist)
 	if first {
+		text, err = keepMembership(o)
+		first = err == nil && text == nil
+	}
+	if first {
 		text, err = findAndRemember(ctx, o)
 	}
 	if err != nil {

@@ -52,6 +52,7 @@ func Serve(o Options, warnings []config.Warning, started func(out io.Writer, s *
 func (s *Server) checkRestart(ctx context.Context) error {
 	command := startcheck.Command{Path: s.restart.Program(), Args: os.Args, Translated: os.Args[1:], CheckWithSelf: true}
 	command.Codecs = codecs.Required(s.env)
+	command.JoinObstacle = s.joinObstacle()
 	if translated, err := serveargs.FromImage(os.Args[1:]); err == nil {
 		command.Translated = translated
 	}

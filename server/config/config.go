@@ -58,6 +58,8 @@ type Config struct {
 
 	// origins tells for each key that was set where its value came from. Keys at their default are absent.
 	origins map[string]sourcePlace
+	// from is what Load has read this configuration from, or nil.
+	from *sources
 	// properties are all -D options for the JVM.
 	properties map[string]string
 	// strictScripts is the value of startScripts.strict.
@@ -114,7 +116,11 @@ func Load(path string, env []string, flags map[string]string, stages ...custom.S
 	if err != nil {
 		return nil, nil, fileError(in.path, "configuration file", err)
 	}
-	return load(in)
+	c, warnings, err := load(in)
+	if err == nil {
+		c.from = &in
+	}
+	return c, warnings, err
 }
 
 // sources is all that the configuration is made of. Reading files is a function so that tests and the fuzzer need

@@ -21,6 +21,7 @@ type MembershipFiles struct {
 	config string
 	self   messages.ServerID
 	client Client
+	from   *sources
 	mode   func(like, name string) error // gives a file the permissions of another one
 }
 
@@ -44,7 +45,7 @@ func NewMembershipFiles(c *Config, fsys disk.FS) (*MembershipFiles, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrNoMembershipFile, c.File, err)
 	}
 	f := &MembershipFiles{
-		fs: fsys, config: file, self: messages.ServerID(c.Ensemble.MyID), client: c.Client,
+		fs: fsys, config: file, self: messages.ServerID(c.Ensemble.MyID), client: c.Client, from: c.from,
 		mode: func(string, string) error { return nil },
 	}
 	if _, real := fsys.(disk.OSFS); real {
@@ -94,10 +95,39 @@ func (f *MembershipFiles) Activate(m messages.Membership) error {
 		s.backup = true
 	}
 	changes, err := planActivation(s, m)
+	if err == nil {
+		err = f.checkLoads(changes)
+	}
 	if err != nil {
 		return fmt.Errorf("save membership version %x: %w", uint64(m.Version), err)
 	}
 	return f.apply(changes)
+}
+
+// checkLoads returns an error if the changes rewrite the main file to one that the next start would refuse. That file may have been
+// replaced since this server has read it, for example by one with "join".
+func (f *MembershipFiles) checkLoads(changes []fileChange) error {
+	texts := map[string][]byte{}
+	for _, c := range changes {
+		if !c.remove {
+			texts[c.path] = []byte(c.text)
+		}
+	}
+	if f.from == nil || texts[f.config] == nil {
+		return nil
+	}
+	in := *f.from
+	in.text = texts[f.config]
+	in.readFile = func(name string) ([]byte, error) {
+		if text, changed := texts[name]; changed {
+			return text, nil
+		}
+		return f.from.readFile(name)
+	}
+	if _, _, err := load(in); err != nil {
+		return fmt.Errorf("%s is left unchanged, because it would be invalid with dynamicConfigFile: %w", f.config, err)
+	}
+	return nil
 }
 
 func (f *MembershipFiles) apply(changes []fileChange) error {

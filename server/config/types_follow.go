@@ -12,6 +12,8 @@ import (
 type Follow struct {
 	Servers []string // quorum addresses (host:port) of ZooKeeper's members; empty disables following
 	ID      int      // this server's id as an observer of ZooKeeper
+	// Plaintext disables TLS on the connections to ZooKeeper, whatever the members use among themselves.
+	Plaintext bool
 }
 
 // observerIDOffset is added to this server's id to form its default observer id, so that it does not collide with the ids of a small
@@ -25,7 +27,9 @@ const maxObserverID = 127
 func (l *loader) applyFollow() {
 	f, e := &l.cfg.Follow, &l.cfg.Ensemble
 	if len(f.Servers) == 0 {
-		l.warnIf("followZookeeperId", func(string) string { return "has no effect without followZookeeper" })
+		for _, key := range []string{"followZookeeperId", "followZookeeperPlaintext"} {
+			l.warnIf(key, func(string) string { return "has no effect without followZookeeper" })
+		}
 		return
 	}
 	for i, text := range f.Servers {
@@ -43,7 +47,7 @@ func (l *loader) applyFollow() {
 	}
 	if l.cfg.Joining() {
 		l.fail("followZookeeper", "cannot be combined with join, because the membership cannot change while following ZooKeeper: list each "+
-			"member in a server.N line instead")
+			"member in a server.N line instead, as troupe init --follow-zookeeper does")
 	}
 	if f.ID != 0 {
 		return

@@ -85,6 +85,9 @@ func (b *batch) addHosts(hosts []host, s *settings, existing []*hostConfig, issu
 			return err
 		}
 		config.setJoin(s)
+		if s.following() {
+			config.startMigration(s)
+		}
 		if indexOf(s.Observers, h) >= 0 {
 			config.set("peerType", "observer")
 		}

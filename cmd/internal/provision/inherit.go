@@ -2,7 +2,6 @@ package provision
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -54,7 +53,7 @@ func (b *batch) newConfig(h host, s *settings, existing []*hostConfig) (*hostCon
 			c.set(k[0], b.prevailing(k[0], existing, func(other *hostConfig) string { return b.listenAddress(h, k[0], other) }))
 		}
 	}
-	c.set("join.address", fmt.Sprintf("%s:%d:%d", h.Bracketed(), s.QuorumPort, s.ElectionPort))
+	c.set("join.address", s.memberAddress(h))
 	if h.ListenAddress() == "" {
 		c.set("quorumListenOnAllIPs", "true")
 	}

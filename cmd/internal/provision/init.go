@@ -27,9 +27,13 @@ listens only on that address, and one with a DNS name listens on all interfaces.
 
 With --add, --observer or --replace, the command writes the directories of further hosts of the ensemble in DIR. They get the
 settings that the zoo.cfg files of the remaining hosts in DIR have now, and the files that those settings name. With --remove, it
-drops the hosts from the ensemble's lists. Only these flags change existing files: the join= line in each remaining host's zoo.cfg,
+drops the hosts from the ensemble's lists. These flags change existing files: the join= line in each remaining host's zoo.cfg,
 bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have edited
 them, admin/env and the Prometheus configuration.
+
+With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,
+--finish-migration changes each zoo.cfg in DIR to the usual settings, and keeps your other edits. Pass --plaintext-clients,
+--anonymous-clients or --cert-logins to either command if clients need them afterward. See troupe help migration.
 
 See troupe help deployment. Exit code: 0 written; 1 failed, and nothing was changed; 2 invalid arguments.`
 
@@ -45,6 +49,7 @@ type initCommand struct {
 	add          bool
 	observer     bool
 	remove       bool
+	finish       bool
 	replace      []string
 }
 
@@ -57,7 +62,7 @@ func NewInit(alerts string) *cobra.Command {
 		Long:  initLong,
 		Example: "  troupe init zk1 zk2 zk3 --out prod\n  troupe init 127.0.0.11 127.0.0.12 127.0.0.13 --out demo\n" +
 			"  troupe init zk4 --out prod --replace zk3\n  troupe init --observer zk5 --out prod\n  troupe init --remove zk5 --out prod",
-		Args:              cobra.RangeArgs(1, maxHosts),
+		Args:              i.checkArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              locked(&i.out, i.run),
 	}
@@ -69,9 +74,17 @@ func NewInit(alerts string) *cobra.Command {
 	set.BoolVar(&i.observer, "observer", false, "like --add, but the hosts never vote; the default if --replace names only observers")
 	set.BoolVar(&i.remove, "remove", false, "drop the hosts from the lists of hosts of the ensemble in --out")
 	set.StringSliceVar(&i.replace, "replace", nil, "like --add, and drop this `host` from the lists of hosts")
+	set.BoolVar(&i.finish, "finish-migration", false, "end --follow-zookeeper in the files of the ensemble in --out; takes no HOST")
 	addDays(set, &i.days)
 	_ = c.MarkFlagDirname("out") // fails only for an unknown flag
 	return c
+}
+
+func (i *initCommand) checkArgs(cmd *cobra.Command, args []string) error {
+	if i.finish {
+		return cobra.ExactArgs(0)(cmd, args)
+	}
+	return cobra.RangeArgs(1, maxHosts)(cmd, args)
 }
 
 func addDays(set *pflag.FlagSet, days *int) {
@@ -89,12 +102,14 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
 	replaced, errReplaced := parseHosts(i.replace)
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
-	if err = errors.Join(err, errReplaced, i.check(extend)); err != nil {
+	if err = errors.Join(err, errReplaced, i.check(extend), i.settings.checkZooKeeper(hosts)); err != nil {
 		return operate.UsageError{Err: err}
 	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
 	defer release()
 	switch {
+	case i.finish:
+		return i.finishMigration(cmd)
 	case i.remove:
 		return i.change(cmd, hostChange{removed: hosts})
 	case extend:
@@ -108,19 +123,24 @@ func (i *initCommand) check(extend bool) error {
 	s, set := &i.settings, i.settingFlags
 	var changed []string
 	set.VisitAll(func(f *pflag.Flag) {
-		if f.Changed {
+		forClients := f.Name == "plaintext-clients" || f.Name == "anonymous-clients" || f.Name == "cert-logins"
+		if f.Changed && (!i.finish || !forClients) {
 			changed = append(changed, f.Name)
 		}
 	})
 	switch {
 	case i.out == "":
 		return errors.New("--out is required: the directory to write to")
+	case i.finish && (extend || len(changed) > 0 || i.days != defaultDays):
+		return errors.New("--finish-migration accepts only --out, --plaintext-clients, --anonymous-clients and --cert-logins")
+	case set.Changed("follow-zookeeper") && !s.following():
+		return errors.New("--follow-zookeeper is empty: list ZooKeeper's servers, for example zk1:2888,zk2:2888,zk3:2888")
 	case i.remove && (i.add || i.observer || len(i.replace) > 0):
 		return errors.New("--remove cannot be used with --add, --observer or --replace")
 	case extend && len(changed) > 0:
 		return fmt.Errorf("--%s cannot be used when hosts are added or removed: edit the zoo.cfg of each host in %s, and a new host gets the "+
 			"same settings", changed[0], i.out)
-	case set.Changed("plaintext-port") && !s.PlaintextClients:
+	case set.Changed("plaintext-port") && !s.PlaintextClients && !s.following():
 		return errors.New("--plaintext-port requires --plaintext-clients")
 	case s.NoBackups && set.Changed("backup-dir"):
 		return errors.New("--no-backups and --backup-dir are mutually exclusive")
@@ -159,6 +179,9 @@ func (i *initCommand) create(cmd *cobra.Command, hosts []host) error {
 	fmt.Fprintf(out, "\nThe ensemble starts when all hosts are running. Then use it as admin:\n\n  . %s\n  troupe status\n", i.envPath())
 	fmt.Fprintf(out, "\nThe console is at https://%s/. Keep %s private, and back it up: it has the CA keys and admin's password.\n",
 		hosts[0].withPort(s.AdminPort), filepath.Join(i.out, adminDir))
+	if s.following() {
+		i.printMigration(out)
+	}
 	return nil
 }
 
@@ -166,6 +189,10 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	old, err := loadSettings(i.out)
 	if err != nil {
 		return err
+	}
+	if old.following() {
+		return errors.New("the hosts cannot change during a migration: first run troupe takeover and troupe init --finish-migration, with " +
+			"--plaintext-clients and --anonymous-clients if clients still need them")
 	}
 	if len(c.removed) > 0 && !cmd.Flags().Changed("observer") {
 		c.observers = !slices.ContainsFunc(c.removed, func(h host) bool { return indexOf(old.Observers, h) < 0 })

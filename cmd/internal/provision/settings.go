@@ -55,6 +55,8 @@ type settings struct {
 	NoBackups        bool   `json:"no_backups"`
 	BackupDir        string `json:"backup_dir"`
 
+	FollowZooKeeper []string `json:"follow_zookeeper,omitempty"` // empty once the migration is finished
+
 	RecordsIssued bool `json:"records_issued,omitempty"` // issuedFile has existed from the start; release 0.2 does not write it
 }
 
@@ -68,7 +70,7 @@ type portFlag struct {
 func (s *settings) ports() []portFlag {
 	return []portFlag{
 		{"client-port", &s.ClientPort, 2281, "`port` for TLS clients"},
-		{"plaintext-port", &s.PlaintextPort, 2181, "`port` for --plaintext-clients"},
+		{"plaintext-port", &s.PlaintextPort, 2181, "`port` for --plaintext-clients and --follow-zookeeper"},
 		{"quorum-port", &s.QuorumPort, 2888, "`port` for replication between members"},
 		{"election-port", &s.ElectionPort, 3888, "`port` for elections and calls between members"},
 		{"admin-port", &s.AdminPort, 8080, "HTTPS `port` of the console and the admin server"},
@@ -86,6 +88,7 @@ func (s *settings) flags() *pflag.FlagSet {
 	set.BoolVar(&s.OpenRoot, "open-root", false, "leave the ACL of / open, so that every client can create top-level nodes")
 	set.BoolVar(&s.NoBackups, "no-backups", false, "do not schedule backups")
 	set.StringVar(&s.BackupDir, "backup-dir", "./backups", "`directory` for scheduled backups, ideally on a share, or s3://BUCKET/PREFIX")
+	set.StringSliceVar(&s.FollowZooKeeper, "follow-zookeeper", nil, "migrate from the ZooKeeper servers at these quorum `addresses`")
 	for _, p := range s.ports() {
 		set.IntVar(p.value, p.name, p.fallback, p.usage)
 	}
@@ -95,7 +98,7 @@ func (s *settings) flags() *pflag.FlagSet {
 func (s *settings) check() error {
 	used := map[int]string{}
 	for _, p := range s.ports() {
-		if p.value == &s.PlaintextPort && !s.PlaintextClients {
+		if p.value == &s.PlaintextPort && !s.PlaintextClients && !s.following() {
 			continue
 		}
 		if *p.value < 1 || *p.value > 65535 {
@@ -163,6 +166,11 @@ func (s *settings) Addresses(port int) []string {
 		list[i] = h.withPort(port)
 	}
 	return list
+}
+
+// memberAddress returns a host's address in the form of join.address and of a server.N line.
+func (s *settings) memberAddress(h host) string {
+	return fmt.Sprintf("%s:%d:%d", h.Bracketed(), s.QuorumPort, s.ElectionPort)
 }
 
 //go:embed templates

@@ -22,6 +22,8 @@ const (
 	variable = "TROUPE_CHECK_START"
 	// codecsVariable lists the codecs that the checked binary must run, as JSON. Its name also identifies the binaries that read it.
 	codecsVariable = "TROUPE_CHECK_CODECS"
+	// joinVariable has Command.JoinObstacle.
+	joinVariable = "TROUPE_CHECK_JOIN"
 	// confirmation is the output of a successful check. Other releases search for this text.
 	confirmation = "the arguments and the configuration are valid"
 	// filesConfirmation follows confirmation if the binary has also loaded the files that the configuration names.
@@ -52,6 +54,9 @@ func RequiredCodecs() (list []custom.CodecRecord) {
 	return list
 }
 
+// JoinObstacle returns why the server that has requested this check could not join an ensemble after a restart, or "".
+func JoinObstacle() string { return os.Getenv(joinVariable) }
+
 // Confirm reports a successful check on w, which is the process's standard output.
 func Confirm(w io.Writer) error {
 	_, err := fmt.Fprintln(w, confirmation+filesConfirmation)
@@ -66,6 +71,7 @@ type Command struct {
 	// CheckWithSelf means that this process is a server with these arguments, so its own binary can check what an earlier release cannot.
 	CheckWithSelf bool
 	Codecs        []custom.CodecRecord // the binary must run these
+	JoinObstacle  string               // see the function of this name
 }
 
 // Check returns an error if the binary would not start a server. It returns nil for a binary that cannot be checked.
@@ -88,7 +94,7 @@ func (c Command) Check(ctx context.Context) error {
 		return c.checkFiles(ctx)
 	}
 	codecs, _ := json.Marshal(c.Codecs) // strings cannot fail
-	r, err := c.run(ctx, c.Args[1:], variable+"=1", codecsVariable+"="+string(codecs))
+	r, err := c.run(ctx, c.Args[1:], variable+"=1", codecsVariable+"="+string(codecs), joinVariable+"="+c.JoinObstacle)
 	switch {
 	case err != nil:
 		return err

@@ -4,6 +4,7 @@ import logging
 import warnings
 
 import alone  # noqa: F401
+import provisioned  # noqa: F401
 import restarts  # noqa: F401
 import returns  # noqa: F401
 import takeovers  # noqa: F401
