@@ -170,7 +170,11 @@ var accessGroup = &keyGroup{
 	keys: []*keyRow{
 		keyBool("startScripts.strict", "true", func(c *Config) any { return &c.strictScripts },
 			"Prevents startup if a line of java.env or a similar file cannot be evaluated and might contain a security setting. If false, "+
-				"such a line causes only a warning.").ours(),
+				"such a line causes only a warning. "+
+				"An unset variable, a missing sourced file or a syntax error counts only if its text suggests a security setting, as "+
+				"$SASL_OPTS does. With TLS, this key also covers -Djdk.tls.namedGroups, -Djdk.tls.server.SignatureSchemes, and a file "+
+				"in -Djava.security.properties that is unreadable or forbids an enabled key size, version or cipher suite. Commands on "+
+				"a stopped server's files never fail for these reasons.").ours(),
 		keyBool("skipACL", "no", func(c *Config) any { return &c.Access.SkipACL },
 			"Disables all ACL checks, which gives every client full access. Only the value `yes` has this effect.").turnedBy(onlyYes),
 		keyText("DigestAuthenticationProvider.superDigest", "", func(c *Config) any { return &c.Access.SuperDigest },

@@ -24,7 +24,8 @@ var clientTLSGroup = &keyGroup{
 			without(alwaysDone).idleAt("*"),
 		keyBool("client.certReload", "false", func(c *Config) any { return &c.ClientCerts.Reload },
 			"Reloads the client keystore and truststore when the files change. New connections use the new files. If a changed file is invalid, "+
-				"its previous contents stay in use."),
+				"its previous contents stay in use. "+
+				"A reload or a restart ends all resumable TLS sessions. A resumed session's certificate is checked again."),
 		keyBool("client.secure", "false", nil, "Enables TLS in ZooKeeper's Java client.").without("this is a client-side setting").idleAt("*"),
 		keyBool("ssl.clientHostnameVerification", "false", func(c *Config) any { return &c.ClientCerts.CheckClient },
 			"Requires a client's certificate to match the address that the client connects from.").protects(),
@@ -42,7 +43,8 @@ var clientTLSGroup = &keyGroup{
 		keyText("ssl.crl.location", "", func(c *Config) any { return &c.ClientCerts.CRLFile },
 			"CRL file, or directory of CRL files, for checking client certificates without network access. It must contain a CRL from every CA in "+
 				"a client's certificate chain, up to the CA in the truststore, except for CAs that are checked through ssl.crl or "+
-				"ssl.ocsp. The newest CRL of each CA counts.").ofFile().ours(),
+				"ssl.ocsp. The newest CRL of each CA counts. "+
+				"If the dates and the numbers of two CRLs contradict each other, both apply.").ofFile().ours(),
 		keyText("ssl.authProvider", "x509", func(c *Config) any { return &c.ClientCerts.Provider },
 			"Authentication scheme that derives a client's identity from its certificate."),
 		keyText("X509AuthenticationProvider.superUser", "", func(c *Config) any { return &c.ClientCerts.SuperUser },
@@ -50,7 +52,9 @@ var clientTLSGroup = &keyGroup{
 		keyWord("ssl.x509.clientCertIdType", "", []string{"", "SAN"}, func(c *Config) any { return &c.ClientCerts.IDType },
 			"Source of a client's x509 identity. With `SAN`, the identity is a subject alternative name of the certificate, provided that exactly "+
 				"one such name matches the ssl.x509.clientCertIdSan* settings. Some ZooKeeper builds have the same option. If empty, the "+
-				"certificate's subject is used.").
+				"certificate's subject is used. "+
+				"Without a subject, the identity has all alternative names except otherName, and the client also has the empty id, "+
+				"which the scheme auth does not store.").
 			means("empty (the certificate's subject)"),
 		keyMeasure("ssl.x509.clientCertIdSanMatchType", "-1", valueUnit{}, -1, func(c *Config) any { return &c.ClientCerts.SANKind },
 			"Type of the subject alternative name to use when ssl.x509.clientCertIdType is SAN: 1 (email address), 2 (DNS name), 4 (directory "+

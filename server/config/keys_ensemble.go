@@ -137,7 +137,9 @@ var quorumTLSGroup = &keyGroup{
 			"Accepts both plaintext and TLS connections from other servers. Use it while migrating a running ensemble to TLS."),
 		keyText("ssl.quorum.keyStore.location", "", func(c *Config) any { return &c.QuorumTLS.KeyStore },
 			"Keystore for connections between servers: a file with this server's certificate, any intermediate CA certificates, and its private "+
-				"key.").ofFile(),
+				"key. "+
+				"A running member refuses a new file while its truststore rejects it or it does not name the host. A restart always "+
+				"uses the file, so restart for a certificate that matches only through DNS.").ofFile(),
 		keyStoreType("ssl.quorum.keyStore.type", "the quorum keystore", func(c *Config) any { return &c.QuorumTLS.KeyStoreType }),
 		keyText("ssl.quorum.keyStore.password", "", func(c *Config) any { return &c.QuorumTLS.KeyStorePassword },
 			"Password of the quorum keystore and of its private key.").hidden(),
@@ -153,13 +155,15 @@ var quorumTLSGroup = &keyGroup{
 			"File that contains the quorum truststore password. It takes precedence over ssl.quorum.trustStore.password.").ofFile(),
 		keyBool("ssl.quorum.hostnameVerification", "true", func(c *Config) any { return &c.QuorumTLS.CheckHostname },
 			"When this server connects to another server, the other server's certificate must match the host in that server's server.N "+
-				"line, or the address of that host.").protects(),
+				"line, or the address of that host. "+
+				"One asterisk in a name stands for a label or a part of one. The common name counts only without DNS alternative names.").protects(),
 		keyBool("ssl.quorum.clientHostnameVerification", "true", func(c *Config) any { return &c.QuorumTLS.CheckClient },
 			"When another server connects to this one, its certificate must match the address that it connects from, or a host in a server.N "+
 				"line. Applies only if ssl.quorum.hostnameVerification is true.").protects(),
 		keyBool("ssl.quorum.allowReverseDnsLookup", "true", func(c *Config) any { return &c.QuorumTLS.NoReverseLookup },
 			"During host name verification between servers, also accepts a certificate that matches the reverse DNS name of the peer's "+
-				"address.").negated(),
+				"address. "+
+				"That name must resolve back to the address.").negated(),
 		keyWord("ssl.quorum.clientAuth", "NEED", []string{"NEED", "WANT", "NONE"},
 			func(c *Config) any { return &c.QuorumTLS.ClientAuth },
 			"Whether a connecting server must present a certificate: NEED requires a valid certificate, WANT verifies a certificate if one is "+

@@ -7,7 +7,9 @@ var kerberosGroup = &keyGroup{
 	keys: []*keyRow{
 		keyText("java.security.krb5.conf", "", func(c *Config) any { return &c.Kerberos.ConfFile },
 			"Path of the Kerberos configuration file (krb5.conf). If empty, the files in the KRB5_CONFIG environment variable are used, or else "+
-				"/etc/krb5.conf.").ofFile(),
+				"/etc/krb5.conf. "+
+				"The syntax is that of MIT Kerberos or Java, with include and includedir. An unreadable included file is an error, "+
+				"because it may contain restrictions.").ofFile(),
 		keyText("java.security.krb5.realm", "", func(c *Config) any { return &c.Kerberos.Realm },
 			"Default Kerberos realm. It overrides default_realm in krb5.conf."),
 		keyText("java.security.krb5.kdc", "", func(c *Config) any { return &c.Kerberos.KDC },

@@ -7,7 +7,10 @@ var saslGroup = &keyGroup{
 		"SASLAuthenticationProvider.",
 	keys: []*keyRow{
 		keyText("java.security.auth.login.config", "", func(c *Config) any { return &c.SASL.LoginFile },
-			"Path of the JAAS configuration file. It lists users as user_<name>=\"<password>\", or names the server's Kerberos keytab.").ofFile(),
+			"Path of the JAAS configuration file. It lists users as user_<name>=\"<password>\", or names the server's Kerberos keytab. "+
+				"${name} in the path or in an option is replaced by the property from -Dname=value. A section without users refuses all "+
+				"SASL logins. Modules after a sufficient password module are not used for Kerberos, and an optional or sufficient "+
+				"Kerberos module is skipped if it has no keytab or credentials.").ofFile(),
 		keyText("sasl.serverconfig", "Server", func(c *Config) any { return &c.SASL.Section }, "JAAS section used to verify clients."),
 		keyText("sasl.users", "", func(c *Config) any { return &c.SASL.Users },
 			"User names of SASL clients, separated by commas. Replaces the JAAS section in sasl.serverconfig.").ours(),

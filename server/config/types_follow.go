@@ -47,7 +47,7 @@ func (l *loader) applyFollow() {
 	}
 	if l.cfg.Joining() {
 		l.fail("followZookeeper", "cannot be combined with join, because the membership cannot change while following ZooKeeper: list each "+
-			"member in a server.N line instead, as troupe init --follow-zookeeper does")
+			"member in a server.N line instead")
 	}
 	if f.ID != 0 {
 		return

@@ -102,7 +102,7 @@ func (i *initCommand) run(cmd *cobra.Command, args []string) error {
 	hosts, err := parseHosts(args)
 	replaced, errReplaced := parseHosts(i.replace)
 	extend := i.add || i.observer || i.remove || cmd.Flags().Changed("replace")
-	if err = errors.Join(err, errReplaced, i.check(extend), i.settings.checkZooKeeper(hosts)); err != nil {
+	if err := errors.Join(err, errReplaced, i.check(extend), i.settings.checkZooKeeper(hosts)); err != nil {
 		return operate.UsageError{Err: err}
 	}
 	_, release := operate.Context(cmd) // Ctrl-C must not interrupt the writing, which takes only a moment
