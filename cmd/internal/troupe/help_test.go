@@ -147,7 +147,7 @@ Apart (troupe help a)
 
 func TestHelpFindsFlagsVariablesAndLinks(t *testing.T) {
 	for word, want := range map[string]string{
-		"--join": "(troupe help membership)", "TROUPE_TICK_TIME": "[TICK_TIME]", "tls.md#renew-certificates": "# TLS certificates",
+		"--join": "(troupe help membership)", "TROUPE_TICK_TIME": "[TICK_TIME]", "tls.md#renew-certificates": "# TLS and Kerberos",
 	} {
 		if out, err := helpOutput(t, "help", "--", word); err != nil || !strings.Contains(out, want) {
 			t.Errorf("%s: got %v and %.200q, want %q", word, err, out, want)
