@@ -132,7 +132,8 @@ func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
 	d.wantAll(messages.ErrOK, d.set(limits, "byteHardLimit=10", -1))
 	d.apply()
 	d.as(identityOf("red"))
-	d.wantAll(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0), d.replaceACL(limits, privateACL("red")))
+	d.wantAll(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0),
+		d.replaceACL(limits, privateACL("red")))
 	d.wantAll(messages.ErrOK, d.set("/red/n000", "shorter", -1), d.delete("/red/n001", -1), d.delete("/red/n002", -1))
 	d.wantAll(messages.ErrQuotaExceeded, d.set("/red/n000", "longer again", -1))
 }

@@ -139,6 +139,8 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.wantCreate(blue, "/red/a/shared", nil)
 	a.succeeds("cli listquota /red", "byteHardLimit=1024")
 	a.awaitStatus("does not enforce them")
+	a.succeeds("cli setAcl /red world:anyone:cdrwa", "")
+	a.awaitStatus("every client can change a subtree of red")
 }
 
 func TestRefusedDigestLogins(t *testing.T) {

@@ -41,7 +41,7 @@ func New() *cobra.Command {
 func usage(err error) error { return operate.UsageError{Err: err} }
 
 func newList() *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List the stored users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}
+	c := &cobra.Command{Use: "list", Short: "List the users and their subtrees", Example: "  troupe user list --json", Args: cobra.NoArgs}
 	f := operate.Add(c, false)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		report, err := request(cmd, f, http.MethodGet, nil)

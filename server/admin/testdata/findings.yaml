@@ -176,6 +176,9 @@
     - - subtrees_not_enforced
       - "*Note.* A member is too old to keep new nodes in subtrees private."
       - Upgrade it, and repeat each `troupe user add --subtree`.
+    - - subtree_open
+      - "*Note.* The root of a user's subtree has the open ACL, which new nodes inherit."
+      - Correct the [application's settings](applications.md), and run `troupe cli setAcl -R PATH sasl:USER:cdrwa`.
     - - root_open
       - "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after a restore."
       - Set its ACL.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -100,7 +101,7 @@ func (s *store) editSubtrees(ctx context.Context, address string, edit func(user
 // features, so that it also covers a member that is down.
 func (s *store) requireSubtrees() error {
 	status, _ := s.env.Ensemble()
-	if status.Following != nil {
+	if f := status.Following; f != nil && f.Phase != zookeeper.PhaseTakenOver {
 		return errors.New("this ensemble follows ZooKeeper, which does not keep subtrees private: finish the migration with troupe takeover")
 	}
 	for _, e := range status.Features {
@@ -118,11 +119,33 @@ func (s *store) subtreeFindings() []feature.Finding {
 	if err == nil && len(all) > 0 {
 		err = s.requireSubtrees()
 	}
-	if err == nil {
-		return nil
+	if err != nil {
+		text := fmt.Sprintf("new nodes in the subtrees of users may be open: %v, then repeat each troupe user add --subtree", err)
+		return []feature.Finding{{Code: "subtrees_not_enforced", Text: text, Next: "troupe user list"}}
 	}
-	text := fmt.Sprintf("new nodes in the subtrees of users may be open: %v, then repeat each troupe user add --subtree", err)
-	return []feature.Finding{{Code: "subtrees_not_enforced", Text: text, Next: "troupe user list"}}
+	if owners := s.ownersOfOpen(all); len(owners) > 0 && s.decides() {
+		return []feature.Finding{{
+			Code: "subtree_open", Next: "troupe help applications",
+			Text: "every client can change a subtree of " + strings.Join(owners, ", ") + ", because its root has the open ACL: unless that " +
+				"is intended, correct the application's ACL setting, and close the subtree with troupe cli setAcl -R",
+		}}
+	}
+	return nil
+}
+
+// ownersOfOpen returns the users that have a subtree with an open root. Hadoop, for example, sets that ACL by default.
+func (s *store) ownersOfOpen(all users.Subtrees) (owners []string) {
+	if view := s.env.View(); view != nil && len(all) > 0 {
+		view.Tree.Read(func(t *tree.Tree) {
+			for path, subtree := range all {
+				if n, ok := t.LookupString(path); ok && messages.IsOpenACL(n.ACL()) {
+					owners = append(owners, subtree.User)
+				}
+			}
+		})
+	}
+	slices.Sort(owners)
+	return slices.Compact(owners)
 }
 
 // report lists the users and their subtrees.
