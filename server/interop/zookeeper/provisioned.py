@@ -54,7 +54,7 @@ class Site:
         serve_alone(self.old, self.members)
 
     def in_sync(self, count):
-        eventually(lambda: "%d of %d" % (count, count) in self.shell("troupe status").stdout, "%d members in sync" % count, 60)
+        eventually(lambda: "%d of %d voters are in sync" % (count, count) in self.shell("troupe status").stdout, "%d members in sync" % count, 60)
 
 
 @test(needs=("troupe",), slow=True)
