@@ -8,6 +8,7 @@ public final class Main {
 
     public static void main(String[] words) throws Exception {
         Suite suite = new Suite("curator");
+        Production.register(suite);
         Framework.register(suite);
         Restores.register(suite);
         Leaders.register(suite);

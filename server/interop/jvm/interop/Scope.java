@@ -47,6 +47,9 @@ public final class Scope implements AutoCloseable {
         if (!"troupe".equals(System.getenv("INTEROP_KIND"))) {
             lack.add("troupe");
         }
+        if (!"Linux".equals(System.getProperty("os.name"))) {
+            lack.add("loopbacks"); // addresses such as 127.0.0.11
+        }
         return lack;
     }
 
