@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [fuzz, sim, chaos, kill, mutation]
+        step: [fuzz, sim, chaos, kill, mutation, applications]
     env:
       CI_KEEP: 1
       CI_TIMEOUT: 13500
@@ -32,6 +32,11 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+      - uses: actions/setup-java@v5
+        if: matrix.step == 'applications'
+        with:
+          distribution: temurin
+          java-version: 17
       - if: matrix.step != 'chaos' && matrix.step != 'kill'
         run: .ci/run ${{ matrix.step }}
       - name: Run chaos and kill as root, because partitions and power failures need namespaces
@@ -47,4 +52,6 @@ jobs:
           path: |
             /tmp/troupe-ci.*/*.log
             /tmp/troupe-ci.*/*.out
+            /tmp/troupe-ci.*/applications/*.log
+            /tmp/troupe-ci.*/applications/prod/*/server.log
             **/testdata/fuzz/

@@ -60,6 +60,25 @@ need_kazoo() {
 	) 9>"$venv.lock" || say_skip "$1" "the Python package kazoo could not be installed"
 }
 
+# need_venv SUITE NAME PIP-ARGUMENT... sets venv to a Python environment that is kept between runs, or skips the suite.
+need_venv() {
+	venv=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-interop/$2-$(python3 -c 'import sys; print(sys.implementation.cache_tag)')
+	mkdir -p "${venv%/*}" || say_skip "$1" "the cache directory ${venv%/*} could not be created"
+	(
+		flock 9
+		[ ! -e "$venv/installed" ] || exit 0
+		python3 -m venv --clear "$venv" || { need_apt python3-venv && python3 -m venv --clear "$venv"; } || exit 1
+		"$venv/bin/pip" install -q "${@:3}" && touch "$venv/installed"
+	) >>"$INTEROP_TMP/pip.log" 2>&1 9>"$venv.lock" || say_skip "$1" "the Python package $2 could not be installed"
+}
+
+# need_chdb SUITE sets venv to an environment with ClickHouse's embedded engine. Its dependencies serve only data frames, which the tests
+# do not use.
+need_chdb() {
+	local version=${CHDB_VERSION:-26.11.1}
+	need_venv "$1" "chdb-$version" --no-deps --only-binary :all: "chdb-core==$version"
+}
+
 # need_classpath SUITE POM sets classpath to the libraries that POM names, or skips the suite. Maven uses the network only if its cache lacks
 # one of them.
 need_classpath() {
