@@ -6,10 +6,12 @@ import static interop.Check.that;
 import interop.Check;
 import interop.Scope;
 import interop.Suite;
+import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,6 +25,7 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.server.auth.DigestLoginModule;
+import org.apache.zookeeper.server.quorum.flexible.QuorumMaj;
 
 /** Curator with its default settings on an ensemble from troupe init. Applications such as Flink exit on any unhandled error. */
 final class Production {
@@ -47,14 +50,18 @@ final class Production {
         that(lock.acquire(Check.WAIT_SECONDS, TimeUnit.SECONDS), "the lock is acquired");
         lock.release();
 
-        Check.eventually(() -> !errors.isEmpty() || client.getCurrentConfig().getAllMembers().size() == 3, "Curator has read the members");
-        // Callbacks run in order, so the one that reads the members has returned when this one runs.
+        // Curator has requested the members when it connected, and callbacks run in order.
         CompletableFuture<Void> synced = new CompletableFuture<>();
         client.sync().inBackground((ignored, event) -> synced.complete(null)).forPath("/");
         Check.await(synced);
         equal(errors, List.of(), "unhandled errors");
         String current = client.getZookeeperClient().getCurrentConnectionString();
         equal(Set.of(current.split(",")), Set.of(servers.split(",")), "the addresses that Curator uses");
+
+        // Curator does not show that it has read a list without client addresses, so the test also calls its parser directly.
+        Properties members = new Properties();
+        members.load(new ByteArrayInputStream(client.getConfig().forEnsemble()));
+        equal(new QuorumMaj(members).getAllMembers().size(), 3, "the number of members");
     }
 
     /** Starts an ensemble that stops with the test, and returns its connection string. */
