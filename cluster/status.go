@@ -63,7 +63,7 @@ type Status struct {
 	Phase zab.Phase
 	// OtherLeader is a server that a quorum has followed since this server's last role began, and that is not its leader; 0 if none is known.
 	OtherLeader messages.ServerID
-	// Following is how this server follows a ZooKeeper ensemble; nil: it doesn't, or no longer does.
+	// Following is how this server follows a ZooKeeper ensemble, or nil. It remains set after a takeover: see FollowsZooKeeper.
 	Following *zookeeper.Status
 }
 
@@ -145,6 +145,11 @@ func (b *StatusBoard) Status() (s Status) {
 	}
 	s.Following = b.Following.Load()
 	return s
+}
+
+// FollowsZooKeeper reports whether this server follows a ZooKeeper ensemble from which its own has not taken over yet.
+func (s Status) FollowsZooKeeper() bool {
+	return s.Following != nil && s.Following.Phase != zookeeper.PhaseTakenOver
 }
 
 // Voter tells whether this server votes.

@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/cluster"
-	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
@@ -99,7 +98,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 		s.status = status
 		send(ensembleMetrics)
 		collectExclusions(ch, status)
-		if f := status.Following; f != nil && f.Phase != zookeeper.PhaseTakenOver {
+		if status.FollowsZooKeeper() {
 			send(followingMetrics)
 		}
 	}

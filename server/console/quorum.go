@@ -21,7 +21,7 @@ var errNoQuorum = errors.New("this server is not serving clients, because it has
 // withoutLeader returns how long this server has been looking for a leader, or 0 if it is not looking.
 func (s *Service) withoutLeader() time.Duration {
 	now, ok := s.env.Ensemble()
-	if !ok || now.State != messages.Looking || now.Following != nil {
+	if !ok || now.State != messages.Looking || now.FollowsZooKeeper() {
 		return 0
 	}
 	return time.Duration(max(s.env.Runtime.Clock.MonoUs()-now.SinceUs, 1)) * time.Microsecond

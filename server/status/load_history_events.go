@@ -44,7 +44,7 @@ func serverName(id messages.ServerID) string { return (&Member{ID: id}).name() }
 // ensemble returns the events since the last call.
 func (d *eventDetector) ensemble(s cluster.Status) (events []event) {
 	wasEstablished, learners := d.established, d.learners
-	d.established, d.learners = s.Phase == zab.PhaseBroadcast && s.Leader != 0 && s.Following == nil, nil
+	d.established, d.learners = s.Phase == zab.PhaseBroadcast && s.Leader != 0 && !s.FollowsZooKeeper(), nil
 	if !d.established {
 		if wasEstablished {
 			events = append(events, event{Kind: eventLoss, Subject: s.ID, Text: serverName(s.ID) + " started looking for a leader"})

@@ -147,7 +147,7 @@ func (c *Collector) copyRecords(ctx context.Context) {
 	ids := c.env.Members.IDs()
 	if !r.watched.Swap(false) {
 		due := r.copiedUs == 0 || now-r.copiedUs >= copyInterval.Microseconds()
-		if !due || s.Phase != zab.PhaseBroadcast || s.Leader == 0 || s.Following != nil {
+		if !due || s.Phase != zab.PhaseBroadcast || s.Leader == 0 || s.FollowsZooKeeper() {
 			return
 		}
 		ids = []messages.ServerID{s.Leader}

@@ -27,7 +27,7 @@ func (c *Collector) announceStop() {
 		return
 	}
 	s, _ := c.env.Ensemble()
-	if _, member := s.Members.Member(c.self()); !member || s.Excluded != nil || s.Following != nil {
+	if _, member := s.Members.Member(c.self()); !member || s.Excluded != nil || s.FollowsZooKeeper() {
 		return
 	}
 	c.record(record{Event: &event{Kind: eventStop, Subject: c.self(), Text: serverName(c.self()) + " shut down"}})

@@ -175,6 +175,21 @@ func readAs(ctx context.Context, a applications, credentials []string) error {
 	return err
 }
 
+func TestDryRunKeepsASubtree(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t)
+	mustRunUser(t, m, "", "secret", "add red --role admin --password-stdin --subtree /red")
+	const release = `{"action":"remove","name":"red","paths":["/red"]}`
+	for value, want := range map[string]string{"true": `"report"`, "1": `"report"`, "yes": "true or false", "": "true or false"} {
+		if r := m.HTTP(http.MethodPost, "/users/subtrees?dry_run="+value, release, basicLogin("red:secret")...); !strings.Contains(r.Body, want) {
+			t.Errorf("dry_run=%s: %s, want %s", value, r.Body, want)
+		}
+	}
+	if r := m.HTTP(http.MethodGet, "/users", "", basicLogin("red:secret")...); !strings.Contains(r.Body, `"/red"`) {
+		t.Errorf("the subtree was released: %s", r.Body)
+	}
+}
+
 func TestDigestWithoutTLSIsNoLogin(t *testing.T) {
 	t.Parallel()
 	m := servertest.Standalone(t)

@@ -56,7 +56,7 @@ func (p *Prober) LeaderZxid(ctx context.Context) (messages.Zxid, error) {
 	if !member || s.State == messages.Leading {
 		return p.appliedZxid()
 	}
-	if s.State == messages.Looking || s.Following != nil {
+	if s.State == messages.Looking || s.FollowsZooKeeper() {
 		return 0, errors.New("no member is known to be the leader")
 	}
 	return members.Ask[messages.Zxid](ctx, p.env.Members, s.Leader, zxidCall, nil)

@@ -104,7 +104,7 @@ func (s *store) write(ctx context.Context, address string, c *change) error {
 	if errors.Is(err, errNoTable) {
 		return nil
 	}
-	if errors.Is(err, messages.ErrInvalidACL) && status.Following != nil {
+	if errors.Is(err, messages.ErrInvalidACL) && status.FollowsZooKeeper() {
 		return refusal{errors.New("this server follows ZooKeeper, which cannot store limits: they are available after `troupe takeover`")}
 	}
 	if errors.Is(err, messages.ErrInvalidACL) {

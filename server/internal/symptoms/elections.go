@@ -91,7 +91,7 @@ func watchElections(env *command.Environment) *electionWatch {
 }
 
 func established(s cluster.Status) bool {
-	return s.Phase == zab.PhaseBroadcast && s.Leader != 0 && s.Following == nil
+	return s.Phase == zab.PhaseBroadcast && s.Leader != 0 && !s.FollowsZooKeeper()
 }
 
 func (w *electionWatch) check(ctx context.Context) {

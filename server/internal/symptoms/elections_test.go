@@ -4,7 +4,21 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/cluster/zab"
+	"github.com/troupekeeper/troupe/cluster/zookeeper"
 )
+
+func TestElectionsCountAfterATakeover(t *testing.T) {
+	for phase, want := range map[zookeeper.Phase]bool{zookeeper.PhaseFollowing: false, zookeeper.PhaseTakenOver: true} {
+		s := cluster.Status{Phase: zab.PhaseBroadcast, Following: &zookeeper.Status{Phase: phase}}
+		s.Leader = 1
+		if got := established(s); got != want {
+			t.Errorf("established in the phase %s: %v, want %v", phase, got, want)
+		}
+	}
+}
 
 func TestRepeatedElections(t *testing.T) {
 	minute := time.Minute.Microseconds()

@@ -8,11 +8,11 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
-	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -37,6 +37,12 @@ func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "invalid request: use `troupe user`", http.StatusBadRequest)
 		return
 	}
+	query := r.URL.Query()
+	dryRun, err := strconv.ParseBool(query.Get("dry_run"))
+	if err != nil && query.Has("dry_run") {
+		http.Error(w, `parameter "dry_run" must be true or false`, http.StatusBadRequest)
+		return
+	}
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	j.send = func() {
 		control := http.NewResponseController(w)
@@ -44,8 +50,7 @@ func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
 		_ = json.NewEncoder(w).Encode(j.progress) // a failure cancels the request
 		_ = control.Flush()
 	}
-	dryRun := r.URL.Query().Get("dry_run") == "true"
-	err := j.run(r.Context(), dryRun)
+	err = j.run(r.Context(), dryRun)
 	if !dryRun {
 		action := fmt.Sprintf("user %s %s --subtree %s", j.change.Action, j.change.Name, strings.Join(j.change.Paths, " --subtree "))
 		s.env.Audit.Operator(j.caller.IDs, j.caller.Address, action, err != nil)
@@ -101,7 +106,7 @@ func (s *store) editSubtrees(ctx context.Context, address string, edit func(user
 // features, so that it also covers a member that is down.
 func (s *store) requireSubtrees() error {
 	status, _ := s.env.Ensemble()
-	if f := status.Following; f != nil && f.Phase != zookeeper.PhaseTakenOver {
+	if status.FollowsZooKeeper() {
 		return errors.New("this ensemble follows ZooKeeper, which does not keep subtrees private: finish the migration with troupe takeover")
 	}
 	for _, e := range status.Features {
