@@ -36,9 +36,14 @@ type Following struct {
 }
 
 // Following returns the state that SetFollowing stored, or the zero value if there is none.
-func (s *Store) Following() (f Following, err error) {
-	file := path.Join(s.dir.EpochDir, FollowingFile)
-	b, err := disk.ReadSmallFile(s.o.FS, file, followingLimit)
+func (s *Store) Following() (Following, error) {
+	return ReadFollowing(s.o.FS, path.Dir(s.dir.EpochDir))
+}
+
+// ReadFollowing is like Store.Following for the data directory of a server, running or not.
+func ReadFollowing(fsys disk.FS, dataDir string) (f Following, err error) {
+	file := path.Join(dataDir, ownFolder, FollowingFile)
+	b, err := disk.ReadSmallFile(fsys, file, followingLimit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	}

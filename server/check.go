@@ -83,6 +83,7 @@ func fileProblems(o Options, strict bool) []config.Problem {
 	if obstacle := startcheck.JoinObstacle(); obstacle != "" && c.Pending() {
 		k.add(c.Wrong("join", obstacle))
 	}
+	k.add(checkTakenOver(disk.OSFS{}, c))
 	k.security(&Server{o: o, config: c})
 	k.key("dataDir", startcheck.DataDir(c.Data.Dir, !c.Data.DirAutocreate))
 	if c.Data.LogDir != c.Data.Dir {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"path"
 	"strconv"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
 )
 
@@ -41,20 +43,29 @@ func (s *Server) openFollowing(links config.QuorumTLS, source *tlsconfig.Source)
 	return err
 }
 
+// checkTakenOver returns an error if the configuration has stopped following ZooKeeper before the takeover.
+func checkTakenOver(fsys disk.FS, c *config.Config) error {
+	mark, _ := persistence.ReadFollowing(fsys, c.Data.Dir) // loadFollowing reports the error
+	if len(c.Follow.Servers) > 0 || (mark.State != persistence.FollowingCopy && mark.State != persistence.FollowingDiffers) {
+		return nil
+	}
+	return c.Wrong("followZookeeper", fmt.Sprintf("must be set: %s holds a copy of a ZooKeeper ensemble's data, and no takeover has "+
+		"happened. Restore the previous configuration and run troupe takeover, or move that directory away", path.Join(c.Data.Dir, "troupe")))
+}
+
 // loadFollowing determines whether this server must still follow ZooKeeper.
 func (s *Server) loadFollowing() error {
 	mark, err := s.store.Following()
+	if err == nil {
+		err = checkTakenOver(s.o.FS, s.config)
+	}
 	if err != nil {
 		return err
 	}
 	configured := len(s.config.Follow.Servers) > 0
 	log := s.log.With().Str("component", "peer").Logger()
-	switch {
-	case mark.State == persistence.FollowingOver && configured:
+	if mark.State == persistence.FollowingOver && configured {
 		log.Info().Stringer("zxid", mark.Zxid).Msg("followZookeeper is ignored because this server has already taken over; remove the setting")
-	case mark.State == persistence.FollowingCopy && !configured, mark.State == persistence.FollowingDiffers && !configured:
-		return s.config.Wrong("followZookeeper", fmt.Sprintf("must be set: %s holds a copy of a ZooKeeper ensemble's data, and no takeover has "+
-			"happened. Set it and run troupe takeover, or move that directory away", s.store.Dir().EpochDir))
 	}
 	s.following.active = configured && mark.State != persistence.FollowingOver
 	if !s.asMember() {

@@ -35,6 +35,9 @@ func Join(ctx context.Context, o Options) (Options, error) {
 	if !o.Config.Pending() {
 		return moveIfNeeded(ctx, o)
 	}
+	if err := checkTakenOver(o.FS, o.Config); err != nil {
+		return o, err
+	}
 	text, err := disk.ReadSmallFile(o.FS, o.Config.JoinedPath(), joinedLimit)
 	first := errors.Is(err, fs.ErrNotExist)
 	if first {

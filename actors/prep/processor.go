@@ -290,6 +290,9 @@ func (p *Processor) decide(r *messages.Request) (body messages.TxnBody, results 
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.setData(r, &req) })
 	case messages.OpSetACL:
 		req := jute.DecodeSetACLRequest(&d)
+		if p.importOpensSubtree(&req) {
+			return nil, nil, messages.ErrInvalidACL
+		}
 		req.Version = p.guardedVersion(&d, req.Path, req.Version)
 		return ifDecoded(&d, func() (messages.TxnBody, messages.ErrCode) { return p.setACL(r, &req) })
 	case messages.OpPut:

@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // Most client libraries create nodes with the open ACL. In a subtree that a user owns, prep replaces it by the parent's ACL. The
@@ -53,6 +54,13 @@ func (p *Processor) inheritedACL(path string, requested, parent []messages.ACL) 
 		return privateACL(owner), true
 	}
 	return parent, true
+}
+
+// importOpensSubtree reports whether a setACL would open a node in a subtree although no user has asked for that. Only imports and copies
+// send a guard, and their source's open ACL is merely a default. They also use the refusal to recognize a subtree.
+func (p *Processor) importOpensSubtree(q *jute.SetACLRequest) bool {
+	_, inherits := p.inheritedACL(q.Path, q.ACL, nil)
+	return inherits && q.Version == jute.GuardedVersion
 }
 
 // ownsBelow reports whether the client owns a subtree at or below path. Applications create each node on the path to their root, and

@@ -9,10 +9,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
@@ -137,6 +139,7 @@ func (c *counter) result() Difference {
 // restorer makes one pass over a subtree.
 type restorer struct {
 	Target
+	owned   users.Subtrees
 	ctx     context.Context //nolint:containedctx // it is the life of one restore
 	backup  *tree.Tree
 	counter *counter
@@ -147,6 +150,9 @@ type restorer struct {
 }
 
 func (r *restorer) run(path string) error {
+	if err := r.Read(func(t *tree.Tree) { r.owned, _ = protection.Subtrees(t) }); err != nil { // the status reports an invalid list
+		return err
+	}
 	if !messages.ValidPath(path) || messages.HasPathPrefix(path, messages.SystemPath) {
 		return fmt.Errorf("%s cannot be restored as a subtree", path)
 	}
@@ -269,6 +275,9 @@ func (r *restorer) restore(path string) error {
 	if now.exists && now.Owner.IsEphemeral() {
 		r.counter.add(path, kept, 0)
 		return nil
+	}
+	if root, _ := r.owned.Find(path); root != "" && now.exists && messages.IsOpenACL(then.ACL) {
+		then.ACL = now.ACL // a restore opens no node in the subtree of a user
 	}
 	if mode, differs := modeFor(&now, &then); differs {
 		if err := r.put(&now, &then, mode); err != nil {

@@ -71,7 +71,8 @@ func (c *Collector) readSecurity() *Security {
 	}
 	s := &Security{Open: p.Open, Settings: p.Settings, FailedReloads: []string{}, NotInUse: []string{}, secrets: p.Secrets}
 	s.revokes = c.env.Certificates.Revokes()
-	if view := c.env.View(); view != nil {
+	ensemble, _ := c.env.Ensemble()
+	if view := c.env.View(); view != nil && !ensemble.FollowsZooKeeper() { // until the takeover, the root is ZooKeeper's
 		view.Tree.Read(func(t *tree.Tree) { s.RootOpen = protection.OpenRoot(t) })
 	}
 	if p.LoginError != nil {

@@ -45,6 +45,8 @@ type existing struct {
 	czxid             messages.Zxid
 	ephemeral         bool
 	masked            bool // the ACL was returned without password hashes
+	hasLogin          bool // the ACL has a sasl entry, like that of a subtree's owner
+	private           bool // see staysPrivate; determined only if the source's node is open
 	stays             bool // the node is in the source, or is an ancestor of an ephemeral node
 	whole             bool // the node was created as a copy of the source node, including the count of created children
 }
@@ -86,7 +88,12 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 	if err := p.readDestination(ctx); err != nil {
 		return nil, err
 	}
-	err := source.Nodes(ctx, func(n *Node) error { return p.compare(n, each) })
+	err := source.Nodes(ctx, func(n *Node) error {
+		if err := p.notePrivate(ctx, n); err != nil {
+			return err
+		}
+		return p.compare(n, each)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +138,23 @@ func (p *Plan) readDestination(ctx context.Context) error {
 		p.now[relative(path, w.Path)] = &existing{
 			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: walkedCreates(w),
 			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
+			hasLogin: slices.ContainsFunc(w.ACL, func(entry messages.ACL) bool { return entry.ID.Scheme == "sasl" }),
 		}
 		return nil
 	})
+}
+
+// notePrivate determines whether the destination keeps its ACL although the source's node is open. Parents precede their children.
+func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
+	now := p.now[n.Path]
+	switch {
+	case now == nil:
+	case n.Path != "" && p.now[parentOf(n.Path)] != nil && p.now[parentOf(n.Path)].private:
+		now.private = true
+	case now.hasLogin && !n.keepACL && messages.IsOpenACL(n.ACL):
+		now.private, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path))
+	}
+	return err
 }
 
 func (p *Plan) compare(n *Node, each func(Change) error) error {
@@ -175,6 +196,9 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 
 // hasACL compares the parts of the ACL that the user is allowed to see.
 func (e *existing) hasACL(acl []messages.ACL) bool {
+	if e.private && messages.IsOpenACL(acl) {
+		return true
+	}
 	if e.masked {
 		acl = mask(acl)
 	}

@@ -34,6 +34,16 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	return false, awaitServer(ctx, c)
 }
 
+// staysPrivate reports whether a node is in the subtree of a user, where the server replaces the open ACL. It refuses a guarded request to
+// open such a node. Elsewhere the request fails too, because no node matches its guard.
+func staysPrivate(ctx context.Context, c *client.Client, path string) (bool, error) {
+	open := &jute.SetACLRequest{Path: c.ServerPath(path), ACL: messages.WorldACL(messages.PermAll), Version: jute.GuardedVersion}
+	err := repeat(ctx, c, func() error {
+		return c.Send(messages.OpSetACL, &guarded{open, jute.Guard{Czxid: math.MaxInt64}}).Wait(ctx)
+	})
+	return errors.Is(err, messages.ErrInvalidACL), ignoreCode(err)
+}
+
 // deleteSame deletes a node only if it matches a guard; otherwise the done callback receives ErrBadVersion. The argument guards is the
 // result of supportsGuards.
 func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {

@@ -176,8 +176,9 @@ func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 		}
 		delete(unseen, n.Path)
 		c, ok := copies[n.Path]
+		inherited := r.copied != nil && messages.IsOpenACL(n.ACL) // the copy may be in the subtree of a user
 		switch {
-		case !ok || c.acl != aclDigest(n.ACL) || r.copied != nil && r.copied[n.Path] != guardOf(n):
+		case !ok, c.acl != aclDigest(n.ACL) && !inherited, r.copied != nil && r.copied[n.Path] != guardOf(n):
 			r.report(from.at(n.Path), ErrSinceChanged)
 		case c.data == dataDigest(n.Data):
 		case r.copied == nil: // either side may have changed

@@ -16,6 +16,7 @@ type Subtree struct {
 	User       string `json:"user"`
 	Quota      bool   `json:"quota,omitempty"`      // a quota was set together with the record, and is removed with it
 	Unfinished bool   `json:"unfinished,omitempty"` // nodes that predate the record may still be open
+	Previous   string `json:"previous,omitempty"`   // while Unfinished, the user who alone had access to the root
 }
 
 // ParseSubtrees decodes the stored subtrees. An empty text has none.
@@ -79,7 +80,7 @@ func (c *SubtreeChange) Check() error {
 // SubtreeProgress is one line of the response to a SubtreeChange. The last line has Report or Error.
 type SubtreeProgress struct {
 	NewUser  bool     `json:"new_user,omitempty"`
-	Existing []string `json:"existing,omitempty"` // the paths that exist, and that the user does not own yet
+	Existing []string `json:"existing,omitempty"` // the paths that exist, and are open or do not belong to the user yet
 	Checked  int      `json:"checked,omitempty"`  // number of nodes
 	Closed   int      `json:"closed,omitempty"`   // number of nodes whose ACL was changed
 	Report   *Report  `json:"report,omitempty"`

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -129,7 +130,7 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.succeeds("cli create /red/other x sasl:blue:cdrwa", "")
 	a.fails("user add red --password-stdin --subtree /red", "--yes")
 	a.fails("user remove red", "no stored user")
-	a.succeeds("user add red --password-stdin --subtree /red --yes", "ACL of their own: 1, such as /red/other")
+	a.succeeds("user add red --password-stdin --subtree /red --yes", "still access: 1, such as /red/other")
 	a.wantCreate(blue, "/red/a/b/c", messages.ErrNoAuth)
 	a.wantCreate(blue, "/red/other/c", nil)
 	a.wantCreate(ann, "/red/a/b/c", nil)
@@ -141,6 +142,36 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.awaitStatus("does not enforce them")
 	a.succeeds("cli setAcl /red world:anyone:cdrwa", "")
 	a.awaitStatus("every client can change a subtree of red")
+	a.succeeds("user add red --subtree /red --max-nodes 2 --yes", "and its quota is 2")
+	a.wantCreate(blue, "/red/a/closed", messages.ErrNoAuth)
+
+	a.succeeds("user remove red --subtree /red", "released")
+	a.succeeds("user add blue --subtree /red --yes", "belongs to blue")
+	a.wantCreate(blue, "/red/a/b/mine", nil)
+	a.wantCreate(a.Connect(saslLogin("red", "secret")), "/red/new", messages.ErrNoAuth)
+}
+
+func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
+	t.Parallel()
+	a := startApplications(t, 1)
+	export, backup := filepath.Join(t.TempDir(), "export"), filepath.Join(t.TempDir(), "backup")
+	for _, command := range []string{
+		"cli create -p /source/a v", "cli create -p /red/old/a v", "cli export /source " + export, "backup save " + backup,
+		"user add red --password-stdin --subtree /red --yes",
+		"cli import " + export + " /red/imported", "cli import " + export + " /red/imported",
+		"cli import -f -overwrite " + export + " /red/imported", "cli move -f /source /red/moved",
+		"cli set /red/old/a w", "backup restore --yes --path /red/old " + backup,
+		"cli create /outside v sasl:red:cdrwa", "cli import -f -overwrite " + export + " /outside",
+	} {
+		a.succeeds(command, "")
+	}
+	for _, path := range []string{"/red/imported/a", "/red/moved/a", "/red/old/a"} {
+		a.succeeds("cli getAcl "+path, "'sasl,'red")
+	}
+	a.succeeds("cli getAcl /outside", "'world,'anyone")
+	if out, err := a.run("backup restore --dry-run --diff --path /red/old " + backup); err != nil || strings.Contains(out, "anyone") {
+		t.Errorf("the preview of another restore: %v\n%s", err, out)
+	}
 }
 
 func TestRefusedDigestLogins(t *testing.T) {

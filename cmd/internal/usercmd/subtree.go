@@ -76,14 +76,14 @@ func (s *subtreeCommand) run(stdin bool) error {
 			return err
 		}
 		return printReport(s.cmd, s.flags, result.Report, func(w io.Writer) {
-			fmt.Fprintf(w, "released %s; the user %s, the nodes and their ACLs remain\n", strings.Join(s.change.Paths, ", "), s.change.Name)
+			fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.change.Paths, ", "))
 		})
 	}
 	plan, err := s.send(true)
 	if err == nil && len(plan.Existing) > 0 {
 		s.change.Adopt = true
 		err = s.flags.Confirm(s.cmd, fmt.Sprintf("Give the existing nodes in %s to %s? Clients that do not log in as %[2]s lose access to "+
-			"the nodes that are open now.", strings.Join(plan.Existing, ", "), s.change.Name))
+			"the nodes that are open or belong to the previous owner.", strings.Join(plan.Existing, ", "), s.change.Name))
 	}
 	if err == nil && (plan.NewUser || stdin) {
 		err = addPassword(s.cmd, &s.change.Change, stdin)

@@ -178,7 +178,7 @@
       - Upgrade it, and repeat each `troupe user add --subtree`.
     - - subtree_open
       - "*Note.* The root of a user's subtree has the open ACL, which new nodes inherit."
-      - Correct the [application's settings](applications.md), and run `troupe cli setAcl -R PATH sasl:USER:cdrwa`.
+      - Repeat its `troupe user add --subtree`, and check the [application's settings](applications.md).
     - - root_open
       - "*Note.* Every client can change `/` despite `sasl.rootUsers`, as after a restore."
       - Set its ACL.

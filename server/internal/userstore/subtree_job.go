@@ -24,9 +24,10 @@ type subtreeJob struct {
 	change users.SubtreeChange
 	send   func() // sends progress to the caller
 
-	client   *client.Client // has the caller's identities, and bypasses ACLs
-	planned  users.Subtrees // the current records, with those that the job adds
-	quotas   []tree.Quota   // to set
+	client   *client.Client    // has the caller's identities, and bypasses ACLs
+	planned  users.Subtrees    // the current records, with those that the job adds
+	previous map[string]string // users.Subtree.Previous by path
+	quotas   []tree.Quota      // to set
 	progress users.SubtreeProgress
 	warnings []string
 }
@@ -101,8 +102,11 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 			return fmt.Errorf("%s is an ephemeral node, which cannot have children: choose another path", above)
 		}
 	}
-	if _, exists := t.LookupString(path); exists && j.planned[path].User != c.Name {
+	if n, exists := t.LookupString(path); exists && (j.planned[path].User != c.Name || messages.IsOpenACL(n.ACL())) {
 		j.progress.Existing = append(j.progress.Existing, path)
+		if acl := n.ACL(); len(acl) == 1 && slices.Equal(acl, privateACL(acl[0].ID.ID)) {
+			j.previous[path] = acl[0].ID.ID
+		}
 	}
 	if c.MaxNodes == 0 && c.MaxBytes == 0 {
 		return nil
@@ -126,7 +130,8 @@ func (j *subtreeJob) enter(all users.Subtrees) error {
 		}
 		old := all[path]
 		all[path] = users.Subtree{
-			User: j.change.Name, Quota: old.Quota || len(j.quotas) > 0, Unfinished: old.Unfinished || old.User != j.change.Name,
+			User: j.change.Name, Quota: old.Quota || len(j.quotas) > 0, Previous: cmp.Or(j.previous[path], old.Previous),
+			Unfinished: old.Unfinished || old.User != j.change.Name || slices.Contains(j.progress.Existing, path),
 		}
 	}
 	return nil
@@ -166,6 +171,7 @@ func (j *subtreeJob) finish(ctx context.Context) error {
 			return fmt.Errorf("set up %s: %w", path, err)
 		}
 	}
+	j.warnIfFull()
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	return j.store.editSubtrees(ctx, j.caller.Address, func(all users.Subtrees) error {
@@ -174,6 +180,18 @@ func (j *subtreeJob) finish(ctx context.Context) error {
 		}
 		return j.checkOwner(all)
 	})
+}
+
+func (j *subtreeJob) warnIfFull() {
+	var limits []quotas.Usage
+	if view := j.store.env.View(); view != nil {
+		view.Tree.Read(func(t *tree.Tree) { limits = quotas.Fullest(t) })
+	}
+	for _, u := range limits {
+		if u.Used >= u.Limit && slices.Contains(j.change.Paths, u.Path) {
+			j.warnings = append(j.warnings, fmt.Sprintf("%s already has %d %s, and its quota is %d", u.Path, u.Used, u.Unit, u.Limit))
+		}
+	}
 }
 
 // release removes the records, and the quotas that were set with them. The nodes keep their data and ACLs.

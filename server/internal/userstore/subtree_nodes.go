@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -19,21 +20,25 @@ const (
 	progressInterval = time.Second
 )
 
+func privateACL(user string) []messages.ACL {
+	return []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: auth.SchemeSASL, ID: user}}}
+}
+
 // setUp creates the root of a subtree if it is missing, and closes its open nodes. Each node is closed before its children are listed, so
 // a child that a running application creates is either listed or inherits the new ACL.
 func (j *subtreeJob) setUp(ctx context.Context, root string) error {
-	private := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: auth.SchemeSASL, ID: j.change.Name}}}
+	private := privateACL(j.change.Name)
 	if err := createWithParents(ctx, j.client, root, private); err != nil {
 		return err
 	}
-	adopting, reported := j.planned[root].Unfinished, time.Now()
+	record, reported := j.planned[root], time.Now()
 	shared, example := 0, ""
 	for queue := []*visit{{path: root, isRoot: true, acl: private}}; len(queue) > 0; {
 		group := queue[:min(len(queue), concurrentVisits)]
 		queue = queue[len(group):]
 		var wg sync.WaitGroup
 		for _, v := range group {
-			wg.Go(func() { v.run(ctx, j.client, adopting) })
+			wg.Go(func() { v.run(ctx, j.client, record) })
 		}
 		wg.Wait()
 		for _, v := range group {
@@ -61,8 +66,8 @@ func (j *subtreeJob) setUp(ctx context.Context, root string) error {
 		}
 	}
 	if shared > 0 {
-		j.warnings = append(j.warnings, fmt.Sprintf("nodes that keep an ACL of their own: %d, such as %s. To give only %s access to them, run: "+
-			"troupe cli setAcl -R %s sasl:%[3]s:cdrwa", shared, example, j.change.Name, quoted(root)))
+		j.warnings = append(j.warnings, fmt.Sprintf("nodes that other clients may still access: %d, such as %s. To give only %s access, run: "+
+			"troupe cli setAcl -R %s sasl:%[3]s:cdrwa", shared, example, j.change.Name, messages.ShellWord(root)))
 	}
 	return nil
 }
@@ -102,29 +107,31 @@ type visit struct {
 	err      error
 }
 
-func (v *visit) run(ctx context.Context, c *client.Client, adopting bool) {
+func (v *visit) run(ctx context.Context, c *client.Client, record users.Subtree) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
-		v.err = v.attempt(ctx, c, adopting)
+		v.err = v.attempt(ctx, c, record)
 		if !errors.Is(v.err, messages.ErrBadVersion) {
 			return
 		}
 	}
 }
 
-func (v *visit) attempt(ctx context.Context, c *client.Client, adopting bool) error {
+func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subtree) error {
 	current, stat, err := c.ACL(ctx, v.path)
 	if err != nil {
 		return err
 	}
 	wanted := current
 	switch {
-	case v.isRoot && adopting: // new nodes inherit this ACL, so it must admit the owner and exclude the world
+	case record.Previous != "" && slices.Equal(current, privateACL(record.Previous)):
+		wanted = privateACL(record.User)
+	case v.isRoot && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
 		wanted = slices.Concat(v.acl, slices.DeleteFunc(slices.Clone(current), func(entry messages.ACL) bool {
 			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID
 		}))
-	case messages.IsOpenACL(current) && (adopting || stat.Aversion == 0): // otherwise the owner has shared it with setACL
+	case messages.IsOpenACL(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
 		wanted = v.acl
 	}
 	v.closed = !slices.Equal(wanted, current)

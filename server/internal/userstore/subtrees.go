@@ -30,7 +30,7 @@ var subtreeTable = systemnode.Table{Name: "users", Path: messages.SubtreesPath}
 
 // subtreesRoute executes a users.SubtreeChange, and responds with lines of users.SubtreeProgress.
 func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
-	j := &subtreeJob{store: s, caller: access.CallerOf(r.Context())}
+	j := &subtreeJob{store: s, caller: access.CallerOf(r.Context()), previous: map[string]string{}}
 	d := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxSubtreeRequest))
 	d.DisallowUnknownFields()
 	if d.Decode(&j.change) != nil || j.change.Check() != nil || (j.change.Action != "add" && j.change.Action != "remove") {
@@ -130,9 +130,9 @@ func (s *store) subtreeFindings() []feature.Finding {
 	}
 	if owners := s.ownersOfOpen(all); len(owners) > 0 && s.decides() {
 		return []feature.Finding{{
-			Code: "subtree_open", Next: "troupe help applications",
+			Code: "subtree_open", Next: "troupe user list",
 			Text: "every client can change a subtree of " + strings.Join(owners, ", ") + ", because its root has the open ACL: unless that " +
-				"is intended, correct the application's ACL setting, and close the subtree with troupe cli setAcl -R",
+				"is intended, repeat its troupe user add --subtree, and check that the application does not set that ACL",
 		}}
 	}
 	return nil
@@ -162,7 +162,7 @@ func (s *store) report(warnings []string) users.Report {
 		subtree := report.Subtrees[path]
 		if _, exists := stored.Find(subtree.User); !exists {
 			warnings = append(warnings, fmt.Sprintf("%s stays private for a future user %s; to release it, run: troupe user remove %[2]s "+
-				"--subtree %[3]s", path, subtree.User, quoted(path)))
+				"--subtree %[3]s", path, subtree.User, messages.ShellWord(path)))
 		} else if subtree.Unfinished {
 			warnings = append(warnings, fmt.Sprintf("the setup of %s is unfinished, so its nodes may be open: repeat its troupe user add", path))
 		}
@@ -170,6 +170,3 @@ func (s *store) report(warnings []string) users.Report {
 	report.Warnings = warnings
 	return report
 }
-
-// quoted returns a path as an argument of a shell command.
-func quoted(path string) string { return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'" }
