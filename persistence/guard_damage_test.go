@@ -230,6 +230,38 @@ func TestDamagedNewSnapshotReplacesNoSegment(t *testing.T) {
 	}
 }
 
+// A snapshot of a tree that lacks logged transactions cannot replace their segment.
+func TestRepairWaitsForLoggedTransactions(t *testing.T) {
+	s := newRunningStore(t)
+	s.files.damage.add(openSegment, "damaged")
+	last := s.r.Tree.LastZxid()
+	for _, applied := range []messages.Zxid{last - 1, last} {
+		if finish, err := s.guard.RepairDamage(0, applied); err != nil || (finish != nil) != (applied == last) {
+			t.Errorf("applied %v of %v: snapshot requested %v, %v", applied, last, finish != nil, err)
+		}
+	}
+}
+
+func TestEndOfLogIsRecordedBeforeASnapshotIsReplaced(t *testing.T) {
+	s := newRunningStore(t)
+	disktest.Must(t, errors.Join(s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Sync()))
+	damageKinds["shortened"](s, newestSnapshot)
+	disktest.Must(t, s.guard.Prepare())
+	if end, err := ReadLogEnd(s.mem, "data"); end != s.r.Tree.LastZxid() {
+		t.Errorf("the recorded end is %v, %v", end, err)
+	}
+}
+
+func TestDirectoryOfAnotherServerIsLeftAlone(t *testing.T) {
+	s := newRunningStore(t)
+	disktest.RemoveAll(t, s.mem, "data/troupe")
+	disktest.Must(t, errors.Join(s.mem.MkdirAll(s.dir.LogDir), s.mem.MkdirAll(s.dir.SnapshotDir)))
+	s.Verify(0, 1)
+	if files := s.mem.Tree(); strings.Contains(files, "troupe/") {
+		t.Errorf("files were written:\n%s", files)
+	}
+}
+
 func TestCheckOfAnIntactFileUsesTheCache(t *testing.T) {
 	s := newRunningStore(t)
 	device := disk.NewFaultFS(s.mem)
