@@ -84,6 +84,8 @@ func (j *diskJob) run(m *member) {
 		out.Data, out.Err = store.Clear(out.Data)
 	case peer.Repair:
 		out.Err = store.Repair(t.Cause, t.Renewal)
+	case peer.Salvage:
+		out.Err = store.Salvage(t.Doubt, t.Renewal)
 	case peer.CloseLog:
 		if err := t.State.Log.Close(); err != nil {
 			m.log.Warn().Err(err).Msg("failed to close the transaction log; the next start recovers whatever is on disk")

@@ -53,6 +53,7 @@ type Candidacy struct {
 	Abstains          bool          // it has lost data, and doesn't vote
 	Proposed          messages.Membership
 	Standalone        *persistence.StandaloneRun // nil unless its history ends with standalone transactions
+	Doubt             *persistence.Doubt         // nil unless its files fail their checks; the history is then the one that it can read
 }
 
 // Status is all of it, as of about one moment. It is a value and shares nothing that changes.

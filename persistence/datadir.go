@@ -1,15 +1,20 @@
 package persistence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
+	"github.com/troupekeeper/troupe/persistence/internal/startup"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -48,7 +53,8 @@ type DataDirOptions struct {
 	// MustExist refuses to make DataDir and LogDir (datadir.autocreate=false).
 	MustExist bool
 
-	repairable bool // see StoreOptions.Repairable
+	repairable bool    // see StoreOptions.Repairable
+	device     disk.FS // FS without the store's wrappers; nil if there are none
 }
 
 // DataDir is an opened and locked data folder.
@@ -64,17 +70,16 @@ type DataDir struct {
 	// Notices are what a person may want to know of the opening.
 	Notices []string
 
-	o        DataDirOptions
-	fs       disk.FS
-	format   string
-	state    string
-	locks    []io.Closer
-	unsynced atomic.Bool // see MayVote
-	logLost  bool        // there are snapshots, and the folder of the log didn't exist
-	missing  error       // that the snapshots are missing, if DataDirOptions.repairable has let the directory open anyway
-
-	endIsCurrent atomic.Bool // the endOfLog file describes the open log, and not one that has been lost
-	rebuilt      bool        // the format file was missing or damaged
+	o          DataDirOptions
+	fs         disk.FS
+	small      smallfile.Dir
+	quarantine quarantine.Area
+	format     string
+	state      string
+	locks      []io.Closer
+	unsynced   atomic.Bool // see MayVote
+	doubted    *inspection // the inspection at the opening, if it has left a Doubt; otherwise nil
+	rebuilt    bool        // the format file was missing or damaged
 
 	zookeeper zookeeperPlace
 	permits   []string // files initialize, to be removed when the folder isn't empty any more
@@ -88,39 +93,40 @@ func OpenDataDir(o DataDirOptions) (*DataDir, error) {
 	if o.FS == nil || o.DataDir == "" || o.NewDatabaseID == 0 {
 		return nil, errors.New("data directory options: FS, DataDir and NewDatabaseID are required")
 	}
-	if o.LogDir == "" {
-		o.LogDir = o.DataDir
-	}
-	own := path.Join(o.DataDir, ownFolder)
-	d := &DataDir{
-		SnapshotDir: path.Join(own, "snapshots"),
-		LogDir:      path.Join(o.LogDir, ownFolder, logFolder),
-		EpochDir:    own,
-		o:           o,
-		fs:          o.FS,
-		format:      path.Join(own, formatName),
-		zookeeper:   zookeeperPlace{o.DataDir, o.LogDir},
-	}
-	if err := d.open(o); err != nil {
+	d := dirAt(o.FS, o.DataDir, o.LogDir)
+	o.LogDir = d.o.LogDir
+	d.o = o
+	if err := d.open(); err != nil {
 		_ = d.Close()
 		return nil, err
 	}
 	return d, nil
 }
 
-func (d *DataDir) open(o DataDirOptions) error {
-	if err := d.refuseMissing(o); err != nil {
+// dirAt describes a data directory without accessing it. logDir is "" if the log is in dataDir.
+func dirAt(fsys disk.FS, dataDir, logDir string) *DataDir {
+	logDir = cmp.Or(logDir, dataDir)
+	own := path.Join(dataDir, ownFolder)
+	d := &DataDir{
+		SnapshotDir: path.Join(own, "snapshots"),
+		LogDir:      path.Join(logDir, ownFolder, logFolder),
+		EpochDir:    own,
+		o:           DataDirOptions{DataDir: dataDir, LogDir: logDir},
+		fs:          fsys,
+		small:       smallfile.Dir{FS: fsys, Name: own},
+		format:      path.Join(own, smallfile.Format),
+		zookeeper:   zookeeperPlace{dataDir, logDir},
+	}
+	d.quarantine = quarantine.Area{FS: fsys, Dirs: []string{path.Dir(own), own, d.SnapshotDir, d.LogDir}}
+	return d
+}
+
+func (d *DataDir) open() error {
+	_, missing := d.checkLogDir() // a missing log directory is evidence that the next start needs too
+	if err := d.createAndLock(missing == nil); err != nil {
 		return err
 	}
-	for _, dir := range []string{d.SnapshotDir, d.LogDir} {
-		if err := disk.MkdirDurable(d.fs, dir); err != nil {
-			return fmt.Errorf("cannot create data directory %s: %w", dir, err)
-		}
-	}
-	if err := d.lock(o); err != nil {
-		return err
-	}
-	if err := d.readFormat(o.NewDatabaseID); err != nil {
+	if err := d.readFormat(d.o.NewDatabaseID); err != nil {
 		return err
 	}
 	if err := d.dropTemps(); err != nil {
@@ -133,22 +139,29 @@ func (d *DataDir) notice(format string, args ...any) {
 	d.Notices = append(d.Notices, fmt.Sprintf(format, args...))
 }
 
-// refuseMissing refuses a folder that isn't there and should be, before anything is made: most likely its disk isn't mounted.
-func (d *DataDir) refuseMissing(o DataDirOptions) error {
-	for _, folder := range [][2]string{{"dataDir", o.DataDir}, {"dataLogDir", o.LogDir}} {
-		if _, err := d.fs.Stat(folder[1]); err != nil && o.MustExist {
+// createAndLock creates the missing directories, and replaces any locks. Unless withLog is true, it leaves dataLogDir alone.
+func (d *DataDir) createAndLock(withLog bool) error {
+	for _, setting := range [][2]string{{"dataDir", d.o.DataDir}, {"dataLogDir", d.o.LogDir}} {
+		if _, err := d.fs.Stat(setting[1]); err != nil && d.o.MustExist {
 			return fmt.Errorf("%s: %w; mount its disk or create the directory "+
-				"(datadir.autocreate=false prevents the server from creating it)", folder[0], err)
+				"(datadir.autocreate=false prevents the server from creating it)", setting[0], err)
 		}
 	}
-	return d.refuseWithoutLog(o)
+	dirs := []string{d.SnapshotDir}
+	if withLog {
+		dirs = append(dirs, d.LogDir)
+	}
+	var parents []string
+	for _, dir := range dirs {
+		if err := disk.MkdirDurable(d.fs, dir); err != nil {
+			return fmt.Errorf("cannot create data directory %s: %w", dir, err)
+		}
+		parents = append(parents, path.Dir(dir))
+	}
+	return errors.Join(d.Close(), d.lock(slices.Compact(parents)))
 }
 
-func (d *DataDir) lock(o DataDirOptions) error {
-	folders := []string{path.Join(o.DataDir, ownFolder)}
-	if other := path.Join(o.LogDir, ownFolder); other != folders[0] {
-		folders = append(folders, other)
-	}
+func (d *DataDir) lock(folders []string) error {
 	for _, folder := range folders {
 		locks, err := LockFolder(d.fs, folder)
 		if errors.Is(err, disk.ErrLocked) {
@@ -202,50 +215,40 @@ func (d *DataDir) list() ([]snapshot.File, []txnlog.Segment, error) {
 	return snapshots, segments, err
 }
 
-// validate decides whether what is there can be started from.
+// validate judges all files but the history. Unless that leaves a doubt, it records whether the directory may vote.
 func (d *DataDir) validate() error {
-	err := d.validateFiles(d.o)
-	d.missing = nil
-	if d.o.repairable && errors.Is(err, ErrSnapshotMissing) {
-		d.Fresh, d.missing = false, err
-		return nil
-	}
-	return err
-}
-
-func (d *DataDir) validateFiles(o DataDirOptions) error {
 	snapshots, segments, err := d.list()
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	d.Fresh = len(snapshots) == 0
-	imports, err := d.findImport(snapshots, segments)
-	if err != nil {
+	in := d.inspect()
+	if in.Imports, err = d.findImport(snapshots, segments); err != nil {
 		return err
 	}
-	if !imports && !d.Fresh {
-		if err := d.noticeUnimported(); err != nil {
-			return err
-		}
-	}
-	empty := len(segments) == 0 && (d.Fresh || snapshots[0].Zxid == 0) && !imports
-	if err := d.decideVote(o, empty); err != nil {
-		return err
-	}
-	switch {
-	case imports:
-		return nil // by Store.Recover
-	case !d.Fresh && d.state == stateNew:
-		return d.MarkReady() // power went between the first snapshot and that
-	case !d.Fresh, o.TrustEmpty, len(segments) == 0 && (d.state == stateNew || !d.MayVote()):
+	// ZooKeeper's script creates the file in one of these directories, but its server looks for the file in the other.
+	d.permits = []string{path.Join(d.o.DataDir, permitName), path.Join(d.o.LogDir, permitName)}
+	d.permits = slices.DeleteFunc(d.permits, func(name string) bool { return !exists(d.fs, name) })
+	d.permitted = len(d.permits) > 0
+	in.Permit, in.Used = d.permitted, d.state == stateReady
+	d.Fresh = !in.Snapshots && !in.SnapshotsLost()
+	d.unsynced.Store(in.Unsynced)
+	switch err := in.doubt(); {
+	case errors.Is(err, ErrRepairable):
+		d.doubted = in
 		return nil
-	case len(segments) == 0:
-		return fmt.Errorf("%s: %w, and so is the transaction log, but this directory has been used before; restore the files. If they are "+
-			"permanently lost: in an ensemble, %s; on a standalone server, remove %s to start with an empty tree",
-			d.SnapshotDir, ErrSnapshotMissing, txnlog.CopyRemedy, d.format)
+	case err != nil:
+		return err
 	}
-	return fmt.Errorf("%s: %w, but there is a transaction log in %s; restore the snapshots, or set snapshot.trust.empty=true to start from "+
-		"the log alone; to start an ensemble member without data, also empty %s", d.SnapshotDir, ErrSnapshotMissing, d.LogDir, d.LogDir)
+	d.doubted = nil
+	if verdict, _ := startup.Decide(in.Facts); verdict == startup.Start {
+		err = d.Synced()
+	} else {
+		err = d.distrust()
+	}
+	if err != nil || d.Fresh || in.Imports {
+		return err
+	}
+	return errors.Join(d.noticeUnimported(), d.MarkReady()) // the power may have failed just after the first snapshot
 }
 
 // MarkReady records that a snapshot is durable. From then on a folder without any
@@ -283,7 +286,7 @@ func (d *DataDir) removeSnapshots() error {
 func (d *DataDir) dropTemps() error {
 	for _, dir := range []string{d.EpochDir, d.SnapshotDir, d.LogDir} {
 		names, err := d.fs.ReadDir(dir)
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("list data directory %s: %w", dir, err)
 		}
 		for _, name := range names {
@@ -301,10 +304,7 @@ func (d *DataDir) dropTemps() error {
 
 // Close gives the locks back. The files must not be used afterwards.
 func (d *DataDir) Close() error {
-	var errs []error
-	for _, l := range d.locks {
-		errs = append(errs, l.Close())
-	}
+	err := closers(d.locks).Close()
 	d.locks = nil
-	return errors.Join(errs...)
+	return err
 }

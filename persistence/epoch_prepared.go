@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // Replacing an epoch file takes two fsyncs: one for the contents of a temporary file, and one for the directory after the rename. The next
@@ -37,7 +38,7 @@ type preparedEpoch struct {
 //
 // Only one goroutine may call PrepareEpoch. It may run concurrently with SetEpoch, which never waits for it.
 func (s *Store) PrepareEpoch(epoch uint32) error {
-	s.discardPrepared(func(f preparedEpoch) bool { return max(f.epoch, epoch)-min(f.epoch, epoch) > 1 })
+	s.nextEpochs.discard(s.o.FS, func(f preparedEpoch) bool { return max(f.epoch, epoch)-min(f.epoch, epoch) > 1 })
 	p := &s.nextEpochs
 	for range 2 - p.count(epoch) {
 		p.serial++
@@ -57,7 +58,7 @@ func writePrepared(fsys disk.FS, name string, epoch uint32) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write([]byte(epochLine(epoch))); err == nil {
+	if _, err = f.Write(smallfile.Encode(fmt.Sprint(epoch))); err == nil {
 		err = f.Sync()
 	}
 	if err != nil {
@@ -70,24 +71,24 @@ func writePrepared(fsys disk.FS, name string, epoch uint32) error {
 	return err
 }
 
-// takePrepared returns the path of a durable file with the epoch, which the caller must rename, or "" if there is none.
-func (s *Store) takePrepared(epoch uint32) string {
-	name := s.nextEpochs.take(epoch)
+// takeIntact returns the path of a durable file with the epoch, which the caller must rename, or "" if there is none.
+func (p *preparedEpochs) takeIntact(fsys disk.FS, epoch uint32) string {
+	name := p.take(epoch)
 	if name == "" {
 		return ""
 	}
 	// The file may be months old, and cleanup jobs delete temporary files.
-	if b, err := disk.ReadSmallFile(s.o.FS, name, maxEpochFile); err != nil || string(b) != epochLine(epoch) {
-		disk.Discard(s.o.FS, nil, name)
+	if stored, ok, _ := ReadEpoch(fsys, path.Dir(name), path.Base(name)); !ok || stored != epoch {
+		disk.Discard(fsys, nil, name)
 		return ""
 	}
 	return name
 }
 
-// discardPrepared deletes the prepared files that match. The next start deletes a file that remains.
-func (s *Store) discardPrepared(match func(preparedEpoch) bool) {
-	for _, f := range s.nextEpochs.remove(match) {
-		disk.Discard(s.o.FS, nil, f.path)
+// discard deletes the prepared files that match. The next start deletes a file that remains.
+func (p *preparedEpochs) discard(fsys disk.FS, match func(preparedEpoch) bool) {
+	for _, f := range p.remove(match) {
+		disk.Discard(fsys, nil, f.path)
 	}
 }
 

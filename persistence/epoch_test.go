@@ -2,13 +2,15 @@ package persistence
 
 import (
 	"errors"
-	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/disktest"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 func TestEpochFiles(t *testing.T) {
@@ -94,3 +96,5 @@ func TestEpochsOfTheHistory(t *testing.T) {
 		}
 	}
 }
+
+func checkedLine(text string) string { return string(smallfile.Encode(text)) }

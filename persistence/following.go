@@ -2,20 +2,17 @@ package persistence
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"path"
-	"strings"
+	"slices"
+	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // FollowingFile is the name of the file that records how this server's data relates to a ZooKeeper ensemble.
-const FollowingFile = "following"
-
-const followingLimit = 4096
+const FollowingFile = smallfile.Following
 
 // FollowingState describes how this server's data relates to the ZooKeeper ensemble that it follows or has followed.
 type FollowingState string
@@ -36,50 +33,55 @@ type Following struct {
 }
 
 // Following returns the state that SetFollowing stored, or the zero value if there is none.
-func (s *Store) Following() (Following, error) {
-	return ReadFollowing(s.o.FS, path.Dir(s.dir.EpochDir))
-}
+func (s *Store) Following() (Following, error) { return s.dir.following() }
 
 // ReadFollowing is like Store.Following for the data directory of a server, running or not.
-func ReadFollowing(fsys disk.FS, dataDir string) (f Following, err error) {
-	file := path.Join(dataDir, ownFolder, FollowingFile)
-	b, err := disk.ReadSmallFile(fsys, file, followingLimit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return f, nil
-	}
-	if err != nil {
-		return f, fmt.Errorf("read the state of following ZooKeeper: %w", err)
-	}
-	body, _, _ := strings.Cut(string(b), " crc32c=")
-	if string(b) != checkedLine(body) {
-		err = errors.New("missing or incorrect checksum")
-	} else if err = json.Unmarshal([]byte(body), &f); err == nil {
-		switch f.State {
-		case FollowingCopy, FollowingOver, FollowingDiffers:
-		default:
+func ReadFollowing(fsys disk.FS, dataDir string) (Following, error) {
+	return dirAt(fsys, dataDir, "").following()
+}
+
+func (d *DataDir) following() (f Following, err error) {
+	_, err = d.small.Read(FollowingFile, func(text string) error {
+		err := json.Unmarshal([]byte(text), &f)
+		if err == nil && !slices.Contains([]FollowingState{FollowingCopy, FollowingOver, FollowingDiffers}, f.State) {
 			err = fmt.Errorf("unknown state %q", f.State)
 		}
-	}
-	if err != nil {
-		return Following{}, &disk.DamageError{File: file, What: err.Error(),
-			Lost:   "the record of whether this server has taken over from ZooKeeper",
-			Remedy: "copy the file from another member of this server's ensemble"}
-	}
-	return f, nil
+		return err
+	})
+	return f, err
 }
 
 // SetFollowing durably replaces the stored state.
 func (s *Store) SetFollowing(f Following) error {
-	const maxReason = 1024 // keeps the file below followingLimit
+	const maxReason = 1024 // earlier releases read at most 4 KiB
 	if len(f.Reason) > maxReason {
 		f.Reason = f.Reason[:maxReason]
 	}
 	text, err := json.Marshal(f)
-	if err == nil {
-		err = disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, FollowingFile), []byte(checkedLine(string(text))))
-	}
 	if err != nil {
-		return fmt.Errorf("store the state of following ZooKeeper (%s): %w", f.State, err)
+		return err
 	}
-	return nil
+	return s.dir.small.Write(FollowingFile, string(text))
+}
+
+// FollowingPeerPath returns the path of the file in which this server records that another member follows ZooKeeper. The file is used
+// only when this server itself is not configured to follow ZooKeeper.
+func (s *Store) FollowingPeerPath() string { return s.dir.small.Path(smallfile.FollowingPeer) }
+
+// FollowingPeer returns the member that SetFollowingPeer has recorded, or 0 if there is none.
+func (s *Store) FollowingPeer() (messages.ServerID, error) {
+	var id uint64
+	_, err := s.dir.small.Read(smallfile.FollowingPeer, func(text string) (err error) {
+		id, err = strconv.ParseUint(text, 10, 8)
+		return err
+	})
+	return messages.ServerID(id), err
+}
+
+// SetFollowingPeer durably records a member that follows a ZooKeeper. An id of 0 deletes the record.
+func (s *Store) SetFollowingPeer(id messages.ServerID) error {
+	if id == 0 {
+		return s.dir.small.Remove(smallfile.FollowingPeer)
+	}
+	return s.dir.small.Write(smallfile.FollowingPeer, strconv.Itoa(int(id)))
 }

@@ -1,14 +1,14 @@
 package persistence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"path"
-	"strconv"
-	"strings"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
+	"github.com/troupekeeper/troupe/persistence/internal/startup"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -17,7 +17,7 @@ import (
 
 const (
 	dataFormatVersion = 1
-	formatName        = "format"
+	formatText        = "troupe-data version=%d database=%016x state=%s"
 	stateNew          = "new"   // the directory exists, but the first snapshot may not be written yet
 	stateReady        = "ready" // at least one snapshot has been made durable
 )
@@ -25,17 +25,17 @@ const (
 // readFormat reads the format file. It creates the file on the first start, and rebuilds it from the other files if it is missing or
 // damaged.
 func (d *DataDir) readFormat(newID uint64) error {
-	id, state, err := readFormatFile(d.fs, d.format)
+	id, state, err := d.readFormatFile()
 	if err == nil {
 		d.DatabaseID, d.state = id, state
 		return nil
 	}
-	unreadable := d.o.repairable && !errors.Is(err, ErrFormatVersion) && !errors.Is(err, disk.ErrFiles)
+	unreadable := d.o.repairable && !errors.Is(err, ErrFormatVersion) && conditionOf(err) == startup.Unreadable
 	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, disk.ErrDamaged) && !unreadable {
 		return err
 	}
 	snapshots, segments, listErr := d.list()
-	if listErr != nil {
+	if listErr != nil && !errors.Is(listErr, fs.ErrNotExist) {
 		return listErr
 	}
 	if len(snapshots)+len(segments) == 0 {
@@ -48,11 +48,7 @@ func (d *DataDir) readFormat(newID uint64) error {
 	if d.DatabaseID, err = d.findDatabase(snapshots, segments); err != nil {
 		return err
 	}
-	prefix, err := d.nextKeptPrefix()
-	if err == nil {
-		err = d.moveAsideIfExists(prefix, d.format)
-	}
-	if err != nil {
+	if _, err := d.quarantine.Move("", d.format); err != nil {
 		return err
 	}
 	d.rebuilt = true
@@ -96,52 +92,39 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 }
 
 // restoreDirRemedy is the remedy when a data directory has lost a file that cannot be rebuilt from its other files.
-const restoreDirRemedy = "restore the directory from a backup; in an ensemble, move it away instead and " + txnlog.CopyRemedy
+const restoreDirRemedy = "restore the directory from a backup; in an ensemble, " + txnlog.CopyRemedy
 
 // ReadDatabaseID returns the database id of a data directory, which is also stored in its snapshots and log segments. It takes no lock
 // and modifies nothing. It returns fs.ErrNotExist if the directory has no database, and a *disk.DamageError if the format file is
 // damaged.
 func ReadDatabaseID(fsys disk.FS, dataDir string) (uint64, error) {
-	id, _, err := readFormatFile(fsys, path.Join(dataDir, ownFolder, formatName))
+	id, _, err := dirAt(fsys, dataDir, "").readFormatFile()
 	return id, err
 }
 
-func readFormatFile(fsys disk.FS, file string) (databaseID uint64, state string, err error) {
-	damage := func(what string) error {
-		return &disk.DamageError{File: file, What: what, Remedy: "restore the file from a copy, or remove it so that the next start rebuilds " +
-			"it from the snapshots and the log"}
-	}
-	b, err := disk.ReadSmallFile(fsys, file, 256)
-	if err != nil {
-		return 0, "", fmt.Errorf("read the format file: %w", err)
-	}
-	text, _, _ := strings.Cut(string(b), " crc32c=")
+func (d *DataDir) readFormatFile() (databaseID uint64, state string, err error) {
 	var version int
-	var id string
-	if string(b) != checkedLine(text) {
-		return 0, "", damage("checksum mismatch")
-	}
-	if _, err := fmt.Sscanf(text, "troupe-data version=%d", &version); err != nil {
-		return 0, "", damage("not a Troupe format file")
-	}
-	if version != dataFormatVersion {
+	found, err := d.small.Read(smallfile.Format, func(text string) error {
+		n, _ := fmt.Sscanf(text, formatText, &version, &databaseID, &state)
+		valid := databaseID != 0 && (state == stateNew || state == stateReady)
+		if n == 0 || (version == dataFormatVersion && !valid) {
+			return errors.New("expected a version, a database id and a known state")
+		}
+		return nil
+	})
+	switch {
+	case !found:
+		return 0, "", cmp.Or(err, fmt.Errorf("read the format file %s: %w", d.format, fs.ErrNotExist))
+	case version != dataFormatVersion:
 		return 0, "", fmt.Errorf("%s: %w %d (this release supports version %d); use the release of troupe that wrote it",
-			file, ErrFormatVersion, version, dataFormatVersion)
-	}
-	if _, err := fmt.Sscanf(text, "troupe-data version=%d database=%16s state=%s", &version, &id, &state); err != nil {
-		return 0, "", damage("cannot parse the file")
-	}
-	databaseID, err = strconv.ParseUint(id, 16, 64)
-	if err != nil || databaseID == 0 || (state != stateNew && state != stateReady) {
-		return 0, "", damage("invalid database id or unknown state")
+			d.format, ErrFormatVersion, version, dataFormatVersion)
 	}
 	return databaseID, state, nil
 }
 
 func (d *DataDir) writeFormat(state string) error {
-	line := checkedLine(fmt.Sprintf("troupe-data version=%d database=%016x state=%s", dataFormatVersion, d.DatabaseID, state))
-	if err := disk.WriteFileAtomic(d.fs, d.format, []byte(line)); err != nil {
-		return fmt.Errorf("write the format file: %w", err)
+	if err := d.small.Write(smallfile.Format, fmt.Sprintf(formatText, dataFormatVersion, d.DatabaseID, state)); err != nil {
+		return err
 	}
 	d.state = state
 	return nil

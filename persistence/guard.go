@@ -11,6 +11,8 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -74,7 +76,7 @@ func (g *Guard) abandonLog() {
 // Prepare recreates the directories, their locks and the small files, so that a snapshot can be written.
 func (g *Guard) Prepare() error {
 	s, lost := g.store, g.Lost()
-	if lost == "" && !g.logLost && !s.damaged() {
+	if lost == "" && !g.logLost && !g.damaged() {
 		return nil
 	}
 	if path.Dir(lost) == s.dir.SnapshotDir && exists(s.o.FS, lost) {
@@ -83,59 +85,59 @@ func (g *Guard) Prepare() error {
 	if id, err := ReadDatabaseID(s.o.FS, s.o.DataDir); err == nil && id != s.dir.DatabaseID {
 		return fmt.Errorf("%s now contains the data of another server (database %016x): move it away", s.dir.EpochDir, id)
 	}
-	if err := s.recreateDirectories(); err != nil {
+	if err := s.access.checkMounts(s.cached); err != nil {
 		return err
 	}
-	if err := s.restoreSmallFiles(); err != nil {
+	// The locks may be on deleted files, and another server may have started in the new directories.
+	if err := s.dir.createAndLock(true); err != nil {
+		return err
+	}
+	if err := g.restoreSmallFiles(); err != nil {
 		return err
 	}
 	s.files.locked(s.files.anchor)
 	if g.logLost {
-		return s.writeLogEndForRepair(txnlog.End{Last: g.synced, Closed: true})
+		return g.recordEnd(txnlog.End{Last: g.synced, Closed: true})
 	}
-	if !s.damaged() {
+	if !g.damaged() {
 		return nil
 	}
 	// A crash while a damaged snapshot is replaced must not silently expose an older state.
-	end, _ := s.dir.readLogEnd()
+	end, _ := logend.Read(s.dir.small)
 	end.Last = g.log.SyncedZxid()
-	return s.writeLogEndForRepair(end.End)
-}
-
-func (s *Store) recreateDirectories() error {
-	o := DataDirOptions{DataDir: s.o.DataDir, LogDir: cmp.Or(s.o.LogDir, s.o.DataDir)}
-	for _, dir := range []string{o.DataDir, o.LogDir} {
-		if s.o.MustExist && !exists(s.o.FS, dir) {
-			return fmt.Errorf("%s does not exist: mount its disk or create it (datadir.autocreate=false prevents the server from creating it)", dir)
-		}
-	}
-	for _, dir := range []string{s.dir.SnapshotDir, s.dir.LogDir} {
-		if err := disk.MkdirDurable(s.o.FS, dir); err != nil {
-			return fmt.Errorf("create directory %s: %w", dir, err)
-		}
-	}
-	// The locks may be on deleted files, and another server may have started in the new directories.
-	return errors.Join(s.dir.Close(), s.dir.lock(o))
+	return g.recordEnd(end.End)
 }
 
 // restoreSmallFiles rewrites the small metadata files, such as the epoch files, that are missing. If the directory was replaced by a
 // copy, it also rewrites the files whose contents differ. The format file is written first, because a directory without a format file
 // and without a snapshot would look new at startup.
-func (s *Store) restoreSmallFiles() error {
-	replaced := false
-	s.files.locked(func() { replaced = s.files.anchors[0].lost() })
+func (g *Guard) restoreSmallFiles() (err error) {
+	s := g.store
+	replaced := s.files.replaced()
 	names := slices.Sorted(maps.Keys(s.files.smallFiles()))
 	for _, name := range append([]string{s.dir.format}, names...) {
-		want, kept := s.files.smallFiles()[name] // the quorum peer may have changed the file in the meantime
-		have, err := disk.ReadSmallFile(s.o.FS, name, maxSmallFile)
-		if !kept || (err == nil && (!replaced || bytes.Equal(have, want.contents) || path.Dir(name) != s.dir.EpochDir)) {
+		want, known := s.files.smallFiles()[name] // the quorum peer may have changed the file in the meantime
+		have, err := disk.ReadSmallFile(s.o.FS, name, smallfile.MaxBytes)
+		if !known || (err == nil && (!replaced || bytes.Equal(have, want.contents) || path.Dir(name) != s.dir.EpochDir)) {
 			continue
 		}
-		if _, err := s.rewriteSmallFile(name, want); err != nil {
+		s.files.preserve(name)
+		if err := s.files.restore(name, want); err != nil {
 			return err
 		}
 	}
-	return nil
+	s.logEnd.Restore(s.o.FS, func(_ error, rewrite func() error) { err = rewrite() })
+	return err
+}
+
+// recordEnd records the end of the log, and removes quarantined files if it needs their space.
+func (g *Guard) recordEnd(end txnlog.End) error {
+	s := g.store
+	err := s.logEnd.Set(end)
+	for errors.Is(err, disk.ErrFull) && s.space.trim(s.dir.SnapshotDir) {
+		err = s.logEnd.Set(end)
+	}
+	return err
 }
 
 // Finish makes the log continue after the durable snapshot at the given zxid. The argument logged must contain, in order, all
@@ -145,20 +147,20 @@ func (g *Guard) Finish(snapshot messages.Zxid, logged [][]messages.Proposal) (er
 	g.Lost()
 	kept := ""
 	if g.logLost {
-		kept, _ = g.store.keepSegments("", 0) // a rename may fail on a full disk; the restart removes what remains
+		kept, _ = g.store.dir.quarantineLog("", 0) // a rename may fail on a full disk; the restart removes what remains
 		err = g.restartLog(snapshot, logged)
 	} else {
 		err = errors.Join(g.log.Sync(), g.log.StartAfter(max(uint64(snapshot), g.log.LastZxid())))
 	}
 	if err == nil && g.problem != "" {
-		g.store.noteRepair(Repair{Problem: g.problem, Action: actionSnapshot, Kept: kept})
+		g.store.repairs.note(Repair{Problem: g.problem, Action: actionSnapshot, Kept: kept})
 		g.problem = ""
 	}
 	return err
 }
 
 func (g *Guard) restartLog(snapshot messages.Zxid, logged [][]messages.Proposal) error {
-	g.repairing.sealed = false
+	g.repairing.state.CompareAndSwap(repairSealed, repairIdle)
 	g.store.TrimKept(false)
 	if err := g.log.Restart(uint64(snapshot)); err != nil {
 		return err
@@ -184,7 +186,7 @@ func (g *Guard) restartLog(snapshot messages.Zxid, logged [][]messages.Proposal)
 // false. Damaged files are repaired in the same way, unless the next role can do that without delaying the election.
 func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 	s := g.store
-	damaged := s.damaged() && !s.keepsLog.Load()
+	damaged := g.damaged() && !s.handover.expected.Load()
 	if g.Lost() == "" && !g.logLost && !damaged {
 		return false
 	}
@@ -198,13 +200,7 @@ func (g *Guard) Defer(shared *tree.Shared, logged [][]messages.Proposal) bool {
 		g.problem = cmp.Or(g.problem, problem)
 		g.abandonLog()
 	}
-	s.files.locked(func() {
-		s.files.deferred = func() {
-			if err := errors.Join(g.repair(shared.Reclaim(), logged), g.log.Close()); err != nil {
-				s.o.Notice(fmt.Sprintf("files in %s are lost or damaged and could not be rewritten: %v", s.dir.EpochDir, err))
-			}
-		}
-	})
+	s.handover.left.Store(&leftover{due: repairDue, log: g.log, tree: shared, guard: g, logged: logged})
 	return true
 }
 

@@ -96,47 +96,58 @@ func (s *Store) Damage() (problems []string, failure error) {
 }
 
 // damaged reports whether a snapshot or a segment is waiting for a repair.
-func (s *Store) damaged() bool {
+func (g *Guard) damaged() bool {
+	s := g.store
 	return len(s.files.damage.in(s.dir.SnapshotDir))+len(s.files.damage.in(s.dir.LogDir)) > 0
 }
 
 // damageRepair is a guard's progress in repairing damaged files.
 type damageRepair struct {
-	sealed   bool
+	state    atomic.Int32
 	segments []txnlog.Segment // the finished segments when the repair started
 	last     uint64           // the last zxid in them
-	running  atomic.Bool      // the snapshot is being written
 }
+
+// The states of a damageRepair, which follow each other in a cycle.
+const (
+	repairIdle         = iota
+	repairSealed       // the segments are finished, and the tree has yet to apply all of their transactions
+	repairSnapshotting // the snapshot that replaces them is being written
+)
 
 // RepairDamage advances the repair of damaged snapshots and segments, and should be called regularly. now is in monotonic microseconds,
 // and applied is the tree's last zxid. If finish is not nil, the caller must take a snapshot and pass the result to finish, on the
 // goroutine that purges. An error means that the log has failed.
 func (g *Guard) RepairDamage(now int64, applied messages.Zxid) (finish func(snapshot messages.Zxid, err error), err error) {
 	s, r := g.store, g.repairing
-	if !r.sealed {
-		if r.running.Load() || !s.damaged() || !s.repairLimit.allow(now) {
+	switch r.state.Load() {
+	case repairSnapshotting:
+		return nil, nil
+	case repairIdle:
+		if !g.damaged() || !s.repairLimit.allow(now) {
 			return nil, nil
 		}
 		if err := g.seal(); errors.Is(err, txnlog.ErrFailed) {
 			return nil, err
 		} else if err != nil {
-			s.repairEnded(err)
+			s.verifier.repairEnded(err)
 			return nil, nil
 		}
+		r.state.Store(repairSealed)
 	}
 	if uint64(applied) < min(r.last, g.log.LastZxid()) { // a new leader may have truncated the log
 		return nil, nil
 	}
-	r.sealed = false
-	r.running.Store(true)
-	segments := r.segments
-	return func(snapshot messages.Zxid, err error) {
-		defer r.running.Store(false)
-		if err == nil {
-			err = s.moveDamaged(snapshot, segments)
-		}
-		s.repairEnded(err)
-	}, nil
+	r.state.Store(repairSnapshotting)
+	return g.snapshotTaken, nil
+}
+
+func (g *Guard) snapshotTaken(zxid messages.Zxid, err error) {
+	defer g.repairing.state.Store(repairIdle)
+	if err == nil {
+		err = g.moveDamaged(zxid)
+	}
+	g.store.verifier.repairEnded(err)
 }
 
 // seal finishes the open segment. It records the end of the log as final, so that a start accepts a snapshot in place of all segments.
@@ -152,32 +163,26 @@ func (g *Guard) seal() error {
 	r.last = g.log.LastZxid()
 	r.segments = slices.DeleteFunc(segments, func(seg txnlog.Segment) bool { return seg.First > r.last })
 	if err == nil {
-		err = s.writeLogEndForRepair(txnlog.End{Last: r.last, Closed: true})
+		err = g.recordEnd(txnlog.End{Last: r.last, Closed: true})
 	}
-	r.sealed = err == nil
 	return err
-}
-
-func (s *Store) repairEnded(err error) {
-	if s.files.damage.attempted(err) {
-		s.o.Notice(fmt.Sprintf("failed to repair damaged files in %s; will retry: %v", s.dir.EpochDir, err))
-	}
 }
 
 // moveDamaged moves the damaged files aside that the snapshot at a zxid replaces. The snapshot must cover the segments. All segments before
 // a damaged one are moved too, oldest first, because earlier releases would synchronize learners incorrectly from a log with a gap.
-func (s *Store) moveDamaged(zxid messages.Zxid, segments []txnlog.Segment) error {
+func (g *Guard) moveDamaged(zxid messages.Zxid) error {
+	s, segments := g.store, g.repairing.segments
 	// If the disk cannot read any file at the moment, the older files are probably intact.
-	if err := s.readWhole(s.device, s.snapshotPath(zxid)); err != nil {
+	if err := s.verifier.readWhole(s.device, s.dir.snapshotPath(zxid)); err != nil {
 		if errors.Is(err, disk.ErrDamaged) {
-			s.files.damage.add(s.snapshotPath(zxid), problemOf(err))
+			s.files.damage.add(s.dir.snapshotPath(zxid), problemOf(err))
 		}
 		return err
 	}
 	var files []string
 	var problem error
 	for _, name := range slices.Concat(s.files.damage.in(s.dir.SnapshotDir), s.files.damage.in(s.dir.LogDir)) {
-		found := s.checkDevice(name)
+		found := s.verifier.checkDevice(name)
 		i := slices.IndexFunc(segments, func(seg txnlog.Segment) bool { return seg.Path == name })
 		switch {
 		case found == nil:
@@ -187,36 +192,36 @@ func (s *Store) moveDamaged(zxid messages.Zxid, segments []txnlog.Segment) error
 			for _, seg := range segments[:i+1] {
 				files = append(files, seg.Path)
 			}
-		case path.Dir(name) == s.dir.SnapshotDir && name != s.snapshotPath(zxid):
+		case path.Dir(name) == s.dir.SnapshotDir && name != s.dir.snapshotPath(zxid):
 			problem, files = found, append(files, name)
 		}
 	}
 	if problem == nil {
 		return nil
 	}
-	kept, err := s.keepFiles("", files)
+	kept, err := s.dir.quarantine.Move("", files...)
 	if err == nil {
-		s.noteRepair(Repair{Problem: problem.Error(), Action: actionSnapshot, Kept: kept})
+		s.repairs.note(Repair{Problem: problem.Error(), Action: actionSnapshot, Kept: kept})
 	}
 	return err
 }
 
 const actionSnapshot = "wrote a new snapshot from memory"
 
-func (s *Store) snapshotPath(zxid messages.Zxid) string {
-	return path.Join(s.dir.SnapshotDir, fmt.Sprintf("snapshot.%016x", uint64(zxid)))
+func (d *DataDir) snapshotPath(zxid messages.Zxid) string {
+	return path.Join(d.SnapshotDir, fmt.Sprintf("snapshot.%016x", uint64(zxid)))
 }
 
 // replaceDamaged moves a damaged snapshot aside just before a new one takes its name, which happens on an idle server.
 func (s *Store) replaceDamaged(name string) error {
-	if s.files == nil || !s.files.damage.has(name) || !exists(s.o.FS, name) {
+	if !s.files.damage.has(name) || !exists(s.o.FS, name) {
 		return nil
 	}
 	problem := s.files.damage.problem(name)
-	kept, err := s.keepFiles("", []string{name})
+	kept, err := s.dir.quarantine.Move("", name)
 	s.files.damage.add(name, problem) // until the new file has the name
 	if err == nil {
-		s.noteRepair(Repair{Problem: problem, Action: actionSnapshot, Kept: kept})
+		s.repairs.note(Repair{Problem: problem, Action: actionSnapshot, Kept: kept})
 	}
 	return err
 }

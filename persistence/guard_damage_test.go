@@ -3,6 +3,7 @@ package persistence
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"path"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -121,6 +123,7 @@ var damageKinds = map[string]func(s *runningStore, name string){
 func TestRunningStoreRepairsEveryFile(t *testing.T) {
 	for _, name := range []string{
 		oldSegment, finishedSegment, openSegment, newestSnapshot, acceptedEpoch, "data/troupe/format", "data/troupe/identity", "data/myid",
+		"data/troupe/endOfLog",
 	} {
 		for kind, damage := range damageKinds {
 			if name == oldSegment && kind == "missing" {
@@ -135,7 +138,7 @@ func TestRunningStoreRepairsEveryFile(t *testing.T) {
 				if len(recent) == 0 || !strings.Contains(recent[0].Problem, name) || len(problems) > 0 {
 					t.Fatalf("repairs %v, remaining damage %v", recent, problems)
 				}
-				if kind != "missing" && kind != "unreadable" && len(s.dir.listKept()) == 0 {
+				if kind != "missing" && kind != "unreadable" && len(s.dir.quarantine.List()) == 0 {
 					t.Error("the damaged file was not kept")
 				}
 				if !s.restart(nil) {
@@ -155,7 +158,7 @@ func TestRepairOfDamageSurvivesPowerFailures(t *testing.T) {
 		for cut := 0; ; cut++ {
 			s, file := newRunningStore(t), name
 			if name == "only snapshot" { // the new snapshot has the same name, and the log cannot replace either
-				file = s.snapshotPath(s.r.Tree.LastZxid())
+				file = s.dir.snapshotPath(s.r.Tree.LastZxid())
 				disktest.Must(t, errors.Join(s.WriteSnapshot(s.r.Tree), s.r.Log.Reset(uint64(s.r.Tree.LastZxid()))))
 			}
 			s.edit(file, func(f disk.File, middle int64) error {
@@ -205,8 +208,34 @@ func TestReadErrorsOfAllFilesMoveNothing(t *testing.T) {
 	}
 	s.fault.Clear()
 	disktest.Must(t, s.maintain())
-	if segments, err := txnlog.ListSegments(s.mem, s.dir.LogDir); len(segments) != 3 || s.damaged() {
-		t.Errorf("segments %v, %v; damaged: %v", segments, err, s.damaged())
+	if segments, err := txnlog.ListSegments(s.mem, s.dir.LogDir); len(segments) != 3 || s.guard.damaged() {
+		t.Errorf("segments %v, %v; damaged: %v", segments, err, s.guard.damaged())
+	}
+}
+
+func TestDeniedAccessIsReportedAndNotRepaired(t *testing.T) {
+	for _, op := range []disk.Op{disk.OpOpen, disk.OpCreate} {
+		s := newRunningStore(t)
+		before := s.mem.Tree()
+		s.fault.Inject(disk.Fault{Op: op, Err: fs.ErrPermission})
+		disktest.Must(t, s.maintain())
+		s.Maintain(0)
+		if s.Obstacle() == nil || s.mem.Tree() != before {
+			t.Errorf("%v: obstacle %v, files:\n%s", op, s.Obstacle(), s.mem.Tree())
+		}
+		disktest.Must(t, errors.Join(s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Sync()))
+		s.fault.Clear()
+		s.Maintain(accessIntervalUs)
+		disktest.Must(t, s.Obstacle())
+	}
+}
+
+func TestVerificationRestsLongerWhileIdle(t *testing.T) {
+	s := newRunningStore(t)
+	for _, seconds := range []int64{30, 60, 120, 240, 480, 480} {
+		if rest := s.verifier.rest(3); rest != seconds*1e6 {
+			t.Errorf("the rest is %d µs, want %d s", rest, seconds)
+		}
 	}
 }
 
@@ -219,13 +248,13 @@ func TestDamagedNewSnapshotReplacesNoSegment(t *testing.T) {
 	zxid := s.r.Tree.LastZxid()
 	finish, err := s.guard.RepairDamage(s.now, zxid)
 	disktest.Must(t, errors.Join(err, s.WriteSnapshot(s.r.Tree)))
-	disktest.Flip(t, s.mem, s.snapshotPath(zxid), 500, 1)
+	disktest.Flip(t, s.mem, s.dir.snapshotPath(zxid), 500, 1)
 	finish(zxid, nil)
-	if _, failure := s.Damage(); failure == nil || len(s.dir.listKept()) > 0 {
-		t.Fatalf("failure %v, moved %v", failure, s.dir.listKept())
+	if _, failure := s.Damage(); failure == nil || len(s.dir.quarantine.List()) > 0 {
+		t.Fatalf("failure %v, moved %v", failure, s.dir.quarantine.List())
 	}
 	disktest.Must(t, s.maintain())
-	if s.damaged() || !s.restart(nil) {
+	if s.guard.damaged() || !s.restart(nil) {
 		t.Error("the next attempt has not repaired the files")
 	}
 }
@@ -341,8 +370,8 @@ func TestTruncatedRecordsAreKept(t *testing.T) {
 	disktest.LeaveFree(t, s.mem, 32<<10)
 	disktest.Must(t, s.TruncateLog(s.r.Log, messages.MakeZxid(1, 25)))
 	s.TrimKept(false)
-	if len(s.dir.listKept()) > 0 {
-		t.Errorf("%v remain on a full disk", s.dir.listKept())
+	if len(s.dir.quarantine.List()) > 0 {
+		t.Errorf("%v remain on a full disk", s.dir.quarantine.List())
 	}
 }
 
@@ -354,7 +383,7 @@ func TestInstallKeepsTheLogOfAnEarlierEpoch(t *testing.T) {
 			disktest.Must(t, leader.ApplyHistory(history(epoch, 1, 1)))
 		}
 		_, err := installFrom(s.Store, s.r, leader.Tree.LastZxid(), snapshotChunk(t, leader.Tree))
-		if kept := s.dir.listKept(); err != nil || len(kept) != want {
+		if kept := s.dir.quarantine.List(); err != nil || len(kept) != want {
 			t.Errorf("epoch %d: kept %v, %v", epoch, kept, err)
 		}
 	}
@@ -364,7 +393,7 @@ func TestKeptFilesAreBounded(t *testing.T) {
 	s := newRunningStore(t)
 	_, before := s.Sizes()
 	for n := 1; n <= 30; n++ {
-		infix := truncatedInfix
+		infix := quarantine.Truncated
 		if n <= 2 {
 			infix = ""
 		}
@@ -372,8 +401,8 @@ func TestKeptFilesAreBounded(t *testing.T) {
 	}
 	_, err := s.Purge(MinRetain, "")
 	disktest.Must(t, err)
-	kept := s.dir.listKept()
-	if len(kept) != maxKeptNumbers || path.Base(kept[0].path) != "kept.000002.log.1" || kept[1].number != 30 {
+	kept := s.dir.quarantine.List()
+	if len(kept) != 16 || path.Base(kept[0].Path) != "kept.000002.log.1" || !strings.Contains(kept[1].Path, "000030") {
 		t.Errorf("kept %v", kept)
 	}
 	if _, after := s.Sizes(); after != before {

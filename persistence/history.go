@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -36,13 +38,13 @@ func (s *Store) nextLogged(after messages.Zxid) (messages.Zxid, error) {
 // Truncate durably removes all transactions after a zxid and recovers the remaining state. The tree and the log of r must not be used
 // afterward. If the log has no transaction with that zxid, the result ends before it.
 func (s *Store) Truncate(r *Recovered, after messages.Zxid, clock func() int64) (*Recovered, error) {
-	if without, err := s.shouldDiscardImport(r, after); err != nil || without {
+	if without, err := s.dir.shouldDiscardImport(r, after); err != nil || without {
 		if err == nil {
-			r, err = s.discardImport(r)
+			r, err = s.importer.discard(r)
 		}
 		return r, err
 	}
-	restored, tentative, err := s.tentativeRestore(r)
+	restored, tentative, err := s.dir.tentativeRestore(r)
 	if tentative && restored.Zxid > uint64(after) {
 		if r, err = s.undoRestore(r, restored, clock); err != nil || r.Tree.LastZxid() <= after {
 			return r, err
@@ -103,6 +105,73 @@ func (r *Recovered) ApplyHistory(items []messages.Proposal) error {
 			return fmt.Errorf("apply the leader's transaction %v: %w", p.Header.Zxid, err)
 		}
 		r.Operations += int64(max(len(result.Changes), 1))
+	}
+	return nil
+}
+
+// quarantineLog moves aside the segments that may have records after a zxid. It starts with the newest, so a crash leaves no gap.
+func (d *DataDir) quarantineLog(infix string, after uint64) (pattern string, err error) {
+	segments, err := txnlog.ListSegments(d.fs, d.LogDir)
+	if err != nil {
+		return "", err
+	}
+	var files []string
+	for _, seg := range slices.Backward(segments) {
+		files = append(files, seg.Path)
+		if seg.First <= after+1 {
+			break
+		}
+	}
+	return d.quarantine.Move(infix, files...)
+}
+
+// truncateLog removes the records after a zxid and keeps a copy of them. They are normally uncommitted, but if other members have lost
+// data, they may be the last copy of acknowledged writes. A failure to keep them does not prevent the truncation.
+func (s *Store) truncateLog(log *txnlog.Log, after messages.Zxid) error {
+	last := messages.Zxid(log.LastZxid())
+	note := Repair{
+		Problem: fmt.Sprintf("the leader's history lacks the transactions after %v up to %v in %s", after, last, s.dir.LogDir),
+		Action:  "removed them from the log", Routine: true,
+	}
+	if last > after {
+		prefix, err := s.dir.quarantine.NextPrefix()
+		if err == nil {
+			note.Kept, err = log.SaveAfter(uint64(after), prefix+quarantine.Truncated)
+		}
+		if err != nil {
+			note.Action += fmt.Sprintf(" without keeping a copy (%v)", err)
+		}
+	}
+	_, err := log.TruncateAfter(uint64(after))
+	if err == nil && last > after {
+		s.repairs.note(note)
+	}
+	return err
+}
+
+// resetLog makes the log start after the leader's durable snapshot at a zxid. previous is the zxid of this server's own newest snapshot.
+// If the log ends in an earlier epoch, the leader's history may lack some of its records, so the segments after previous are kept.
+func (s *Store) resetLog(log *txnlog.Log, previous, zxid messages.Zxid) error {
+	last := messages.Zxid(log.LastZxid())
+	if last <= previous || last.Epoch() == zxid.Epoch() {
+		return log.Reset(uint64(zxid))
+	}
+	if err := log.Roll(); err != nil {
+		return err
+	}
+	if err := s.logEnd.TrySet(txnlog.End{}); err != nil && !errors.Is(err, txnlog.ErrEndNotRecorded) {
+		return err
+	}
+	kept, _ := s.dir.quarantineLog(quarantine.Truncated, uint64(previous)) // a rename may fail on a full disk; Reset removes what remains
+	if err := log.Reset(uint64(zxid)); err != nil {
+		return err
+	}
+	if kept != "" {
+		s.repairs.note(Repair{
+			Problem: fmt.Sprintf("the log in %s ended at %v, in an earlier epoch than the leader's snapshot", s.dir.LogDir, last),
+			Action:  "replaced it with that snapshot", Kept: kept, Routine: true,
+		})
+		s.TrimKept(false)
 	}
 	return nil
 }

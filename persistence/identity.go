@@ -3,20 +3,14 @@ package persistence
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
-	"path"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // IdentityFile is the name of the file that records which ensemble a data directory belongs to.
-const IdentityFile = "identity"
-
-// identityLimit is the maximum size of the file in bytes. A roster of 255 servers is far smaller.
-const identityLimit = 1 << 20
+const IdentityFile = smallfile.Identity
 
 // Identity records which ensemble a data directory belongs to, and its status in that ensemble.
 type Identity struct {
@@ -67,8 +61,8 @@ func (s *Store) SetIdentity(id Identity) error {
 	if err != nil || string(text) == s.identityText {
 		return err
 	}
-	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, IdentityFile), []byte(checkedLine(string(text)))); err != nil {
-		return fmt.Errorf("write the identity of the data directory: %w", err)
+	if err := s.dir.small.Write(IdentityFile, string(text)); err != nil {
+		return err
 	}
 	s.identityText = string(text)
 	s.identity.Store(&id)
@@ -77,13 +71,16 @@ func (s *Store) SetIdentity(id Identity) error {
 
 // loadIdentity reads the identity when the store is opened. It must run before an import, which writes epochs.
 func (s *Store) loadIdentity() error {
-	id, found, err := readIdentity(s.o.FS, s.dir.EpochDir)
+	id, found, err := s.dir.readIdentity()
+	if err != nil && s.dir.doubted == nil { // it has become unreadable since the inspection
+		return err
+	}
 	s.identityErr = err
 	if err != nil { // until its repair, the member presents a directory that no roster has
 		id = id.renewed(s.o.NewDatabaseID >> 1)
 		id.Directory, id.Member = messages.DirectoryID(s.dir.DatabaseID^id.Renewal), true
 		s.identity.Store(&id)
-		return s.repairable(err)
+		return nil //nolint:nilerr // Recover reports it
 	}
 	directory := messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	if text, err := json.Marshal(id); found && err == nil {
@@ -91,15 +88,9 @@ func (s *Store) loadIdentity() error {
 	}
 	switch {
 	case !found: // a new directory, or a directory written by a release that predates identity files
-		id.Member = !s.dir.Fresh && exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
+		id.Member = !s.dir.Fresh && s.dir.small.Has(CurrentEpochFile)
 	case id.Directory != directory: // the data was removed, but this file remained
 		id = Identity{}
-	case s.o.Repairable && id.AdmittedAs != 0 && !s.dir.Fresh && s.lacksEpochs() && s.hasHistory():
-		id = id.renewed(s.o.NewDatabaseID >> 1)
-		s.noteRepair(Repair{
-			Problem: "an epoch file in " + s.dir.EpochDir + " was missing",
-			Action:  "gave the directory a new id, which the other members must admit, because this server may have forgotten a promise",
-		})
 	}
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	id.Trusted = id.Trusted || s.dir.permitted
@@ -112,7 +103,7 @@ func (s *Store) loadIdentity() error {
 
 // rewriteDamagedIdentity repairs damage that has occurred since the file was read. A recovery would take the damaged text as its copy.
 func (s *Store) rewriteDamagedIdentity() error {
-	_, _, damage := readIdentity(s.o.FS, s.dir.EpochDir)
+	_, _, damage := s.dir.readIdentity()
 	if rewrite := s.identityErr == nil && errors.Is(damage, disk.ErrDamaged); !rewrite {
 		return nil
 	}
@@ -124,44 +115,23 @@ func (s *Store) rewriteDamagedIdentity() error {
 	if err != nil {
 		return err
 	}
-	s.noteRepair(Repair{Problem: problemOf(damage), Action: "rewrote the file from memory"})
+	s.repairs.note(Repair{Problem: problemOf(damage), Action: "rewrote the file from memory"})
 	return nil
-}
-
-func (s *Store) lacksEpochs() bool {
-	return !s.promised() || !exists(s.o.FS, path.Join(s.dir.EpochDir, CurrentEpochFile))
-}
-
-// hasHistory reports whether the directory has any transaction.
-func (s *Store) hasHistory() bool {
-	snapshots, segments, _ := s.dir.list()
-	return len(segments) > 0 || (len(snapshots) > 0 && snapshots[0].Zxid != 0)
 }
 
 // ReadEnsembleID returns the ensemble id in the data directory of a server, running or not; 0 if there is none.
 func ReadEnsembleID(fsys disk.FS, dataDir string) (messages.EnsembleID, error) {
-	id, _, err := readIdentity(fsys, path.Join(dataDir, ownFolder))
+	id, _, err := dirAt(fsys, dataDir, "").readIdentity()
 	return id.Roster.Ensemble, err
 }
 
-func readIdentity(fsys disk.FS, dir string) (id Identity, found bool, err error) {
-	file := path.Join(dir, IdentityFile)
-	b, err := disk.ReadSmallFile(fsys, file, identityLimit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return id, false, nil
-	}
-	if err != nil {
-		return id, false, fmt.Errorf("read the identity of the data directory: %w", err)
-	}
-	body, _, _ := strings.Cut(string(b), " crc32c=")
-	if string(b) != checkedLine(body) {
-		err = errors.New("checksum mismatch")
-	} else {
-		err = json.Unmarshal([]byte(body), &id)
-	}
-	if err != nil {
-		return Identity{}, false, &disk.DamageError{File: file, What: err.Error(), Lost: "the id of the ensemble that this data belongs to",
-			Remedy: "make sure that this is the right data directory, then remove the file; a member gets the id from its leader"}
-	}
-	return id, true, nil
+func (d *DataDir) readIdentity() (id Identity, found bool, err error) {
+	found, err = d.small.Read(IdentityFile, func(text string) error { return json.Unmarshal([]byte(text), &id) })
+	return id, found, err
+}
+
+// wasRenewed reports whether a repair or a move has given the directory a new id. It has then belonged to an ensemble.
+func (d *DataDir) wasRenewed() bool {
+	id, _, _ := d.readIdentity()
+	return id.Renewal != 0 && uint64(id.Directory) == d.DatabaseID^id.Renewal
 }

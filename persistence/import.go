@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -75,8 +76,16 @@ func importStart(st *zookeeper.State, o ImportOptions) (last messages.Zxid, acce
 	return messages.MakeZxid(accepted+1, 0), 0, 0
 }
 
-// importZooKeeper imports a ZooKeeper database and returns its tree, or nil if there is nothing to import.
-func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*tree.Tree, error) {
+// importer imports ZooKeeper's data, and guards or discards it until an ensemble has adopted it.
+type importer struct {
+	store    *Store
+	prepared atomic.Pointer[Import] // ImportOptions.Prepared, until the first recovery
+	imported atomic.Uint64          // the zxid with which an import by this process has ended; 0 if there was none
+}
+
+// run imports a ZooKeeper database and returns its tree, or nil if there is nothing to import.
+func (m *importer) run(clock func() int64, progress func(Progress)) (*tree.Tree, error) {
+	s := m.store
 	snapshots, segments, err := s.dir.list()
 	if err != nil {
 		return nil, err
@@ -85,14 +94,14 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	if err != nil {
 		return nil, err
 	}
-	p := s.prepared.Swap(nil)
+	p := m.prepared.Swap(nil)
 	switch {
 	case !due && s.dir.Fresh && s.dir.state == stateNew:
 		return nil, s.dir.refuseEmptyStart(s.o.Import)
 	case !due:
 		return nil, nil
 	case p == nil:
-		if p, err = s.readImport(clock, progress); err != nil {
+		if p, err = s.dir.readImport(s.o, clock, progress); err != nil {
 			return nil, err
 		}
 	default:
@@ -105,7 +114,7 @@ func (s *Store) importZooKeeper(clock func() int64, progress func(Progress)) (*t
 	if err := p.check(s.o.Import); err != nil {
 		return nil, err
 	}
-	return p.Tree, s.saveImport(p)
+	return p.Tree, m.save(p)
 }
 
 // check returns an error if the data must not become this server's state.
@@ -119,19 +128,19 @@ func (p *Import) check(o ImportOptions) error {
 // JustImported reports whether the history that ends at the zxid last was imported by this process, and no transaction has been logged
 // since.
 func (s *Store) JustImported(last messages.Zxid) bool {
-	return last != 0 && s.imported.Load() == uint64(last)
+	return last != 0 && s.importer.imported.Load() == uint64(last)
 }
 
 // readImport reads the ZooKeeper database without modifying anything.
-func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import, error) {
+func (d *DataDir) readImport(o StoreOptions, clock func() int64, progress func(Progress)) (*Import, error) {
 	start := clock()
-	before, err := s.dir.zookeeper.files(s.o.FS)
+	before, err := d.zookeeper.files(d.fs)
 	if err != nil {
 		return nil, err
 	}
-	st, err := zookeeper.Read(s.o.FS, zookeeper.ReadOptions{
-		DataDir: s.dir.zookeeper.dataDir, LogDir: s.dir.zookeeper.logDir,
-		Extended353: s.o.Import.Emulate353TTL, TrustEmpty: s.o.TrustEmpty, IgnoreDigests: s.o.Import.IgnoreDigests,
+	st, err := zookeeper.Read(d.fs, zookeeper.ReadOptions{
+		DataDir: d.zookeeper.dataDir, LogDir: d.zookeeper.logDir,
+		Extended353: o.Import.Emulate353TTL, TrustEmpty: o.TrustEmpty, IgnoreDigests: o.Import.IgnoreDigests,
 		Progress: func(p zookeeper.Progress) {
 			p.Phase = "ZooKeeper's " + p.Phase
 			progress(Progress(p))
@@ -140,7 +149,7 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 	if err != nil {
 		return nil, fmt.Errorf("import ZooKeeper's data: %w", err)
 	}
-	after, err := s.dir.zookeeper.files(s.o.FS)
+	after, err := d.zookeeper.files(d.fs)
 	if err != nil {
 		return nil, err
 	}
@@ -148,12 +157,12 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 	if p.Changed != "" { // a file that ZooKeeper is still writing may appear truncated, which is not a sign of data loss
 		st.Missing = slices.DeleteFunc(st.Missing, func(text string) bool { return strings.HasPrefix(text, p.Changed) })
 	}
-	if f, found := s.dir.zookeeper.newestStray(s.o.FS); found && (f.zxid > st.Last || len(st.Missing) > 0) {
+	if f, found := d.zookeeper.newestStray(d.fs); found && (f.zxid > st.Last || len(st.Missing) > 0) {
 		st.Missing = append(st.Missing, f.String())
 	}
-	p.Zxid, p.Accepted, p.Current = importStart(st, s.o.Import)
+	p.Zxid, p.Accepted, p.Current = importStart(st, o.Import)
 	config := st.Tree.ConfigNode()
-	if !s.o.Import.Member {
+	if !o.Import.Member {
 		config = tree.New().ConfigNode() // the server has left the old ensemble, and clients must not be directed to its members
 	}
 	st.Tree.Continue(p.Zxid, config)
@@ -162,8 +171,9 @@ func (s *Store) readImport(clock func() int64, progress func(Progress)) (*Import
 	return p, nil
 }
 
-// saveImport durably makes the imported data this server's state. The log must be empty.
-func (s *Store) saveImport(p *Import) error {
+// save durably makes the imported data this server's state. The log must be empty.
+func (m *importer) save(p *Import) error {
+	s := m.store
 	// If a power failure left the snapshot of an earlier import next to the new mark, that snapshot would pass for this server's own data.
 	if err := s.dir.removeSnapshots(); err != nil {
 		return err
@@ -195,7 +205,7 @@ func (s *Store) saveImport(p *Import) error {
 	if err := errors.Join(s.dir.MarkReady(), s.Synced()); err != nil {
 		return err
 	}
-	s.imported.Store(uint64(p.Zxid))
+	m.imported.Store(uint64(p.Zxid))
 	if s.o.Import.Done != nil {
 		s.o.Import.Done(p)
 	}
@@ -205,24 +215,24 @@ func (s *Store) saveImport(p *Import) error {
 // PreviewImport reads the data that the first start with these options would import. It takes no lock and modifies nothing, so
 // ZooKeeper may be running. It returns the same errors as CheckImport, and any error in ZooKeeper's files.
 func PreviewImport(o StoreOptions, clock func() int64, progress func(Progress)) (*Import, error) {
-	s, err := importable(o)
+	d, err := importable(o)
 	if err != nil {
 		return nil, err
 	}
-	return s.readImport(clock, progress)
+	return d.readImport(o, clock, progress)
 }
 
 // PrepareImport lets a server refuse ZooKeeper's data before it writes anything. It returns the data for ImportOptions.Prepared, or nil
 // if there is nothing to import. If the data is readable but refused, it returns both the data and the error. It takes no lock.
 func PrepareImport(o StoreOptions, clock func() int64, progress func(Progress)) (*Import, error) {
-	s, err := importable(o)
+	d, err := importable(o)
 	switch {
 	case errors.Is(err, ErrPartialImport), errors.Is(err, ErrForeignData), errors.Is(err, keeperfiles.ErrFound):
 		return nil, err
 	case err != nil:
 		return nil, nil //nolint:nilerr // OpenStore repairs or reports a problem with Troupe's own files
 	}
-	p, err := s.readImport(clock, progress)
+	p, err := d.readImport(o, clock, progress)
 	if err != nil {
 		return nil, err
 	}
@@ -236,20 +246,12 @@ func CheckImport(o StoreOptions) error {
 	return err
 }
 
-// importable returns a store that can only be used to read the data to import.
-func importable(o StoreOptions) (*Store, error) {
-	if o.LogDir == "" {
-		o.LogDir = o.DataDir
-	}
-	o.Notice = func(string) {} // the result already contains the notices
-	own := path.Join(o.DataDir, ownFolder)
-	d := &DataDir{
-		SnapshotDir: path.Join(own, "snapshots"), LogDir: path.Join(o.LogDir, ownFolder, logFolder), EpochDir: own, fs: o.FS,
-		zookeeper: zookeeperPlace{o.DataDir, o.LogDir},
-	}
+// importable returns the directory if it has data to import.
+func importable(o StoreOptions) (*DataDir, error) {
+	d := dirAt(o.FS, o.DataDir, o.LogDir)
 	missing := func(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 	var err error
-	if _, d.state, err = readFormatFile(o.FS, path.Join(own, formatName)); err != nil && !missing(err) {
+	if _, d.state, err = d.readFormatFile(); err != nil && !missing(err) {
 		return nil, err
 	}
 	snapshots, err := snapshot.List(o.FS, d.SnapshotDir)
@@ -265,7 +267,7 @@ func importable(o StoreOptions) (*Store, error) {
 	case err != nil:
 		return nil, err
 	case !due && len(snapshots)+len(segments) > 0:
-		return nil, fmt.Errorf("%w in %s: Troupe has used this directory, and the server will start with that data", ErrHasData, own)
+		return nil, fmt.Errorf("%w in %s: Troupe has used this directory, and the server will start with that data", ErrHasData, d.EpochDir)
 	case !due:
 		none := fmt.Errorf("%w in %s", zookeeper.ErrNone, path.Join(o.DataDir, zookeeperSubdir))
 		if err := d.refuseEmptyStart(o.Import); err != nil && d.state != stateReady {
@@ -276,5 +278,5 @@ func importable(o StoreOptions) (*Store, error) {
 		}
 		return nil, none
 	}
-	return &Store{o: o, dir: d}, nil
+	return d, nil
 }

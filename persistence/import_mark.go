@@ -11,15 +11,16 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 )
 
-// importMarkName is the name of the file that records what was imported from ZooKeeper. The ZooKeeper database stays next to Troupe's.
+// The import mark records what was imported from ZooKeeper. The ZooKeeper database stays next to Troupe's.
 // If ZooKeeper is restarted on that database, the two histories diverge and neither is clearly the right one, so the server uses the
 // mark to check for divergence at startup.
-const importMarkName = "imported"
 
 // importMark is the content of the import mark file. It is the zero value if the file does not exist.
 type importMark struct {
@@ -28,34 +29,27 @@ type importMark struct {
 	newestLog uint64        // zxid in the name of ZooKeeper's newest log file; 0 if it had none
 }
 
+const importMarkFormat = "zookeeper last=%016x begin=%016x log=%016x"
+
 func (d *DataDir) writeImportMark(m importMark) error {
-	line := checkedLine(fmt.Sprintf("zookeeper last=%016x begin=%016x log=%016x", uint64(m.last), uint64(m.begin), m.newestLog))
-	if err := disk.WriteFileAtomic(d.fs, path.Join(d.EpochDir, importMarkName), []byte(line)); err != nil {
-		return fmt.Errorf("write the import mark: %w", err)
-	}
-	return nil
+	return d.small.Write(smallfile.ImportMark, fmt.Sprintf(importMarkFormat, uint64(m.last), uint64(m.begin), m.newestLog))
 }
 
 // readImportMark reads the import mark. A damaged mark is treated as missing, because the mark only guards against a rare mistake.
 func (d *DataDir) readImportMark() (m importMark, ok bool, err error) {
-	b, err := disk.ReadSmallFile(d.fs, path.Join(d.EpochDir, importMarkName), 256)
-	if errors.Is(err, fs.ErrNotExist) {
-		return m, false, nil
-	}
-	if err != nil {
-		return m, false, fmt.Errorf("read the import mark: %w", err)
-	}
-	text, _, _ := strings.Cut(string(b), " crc32c=")
-	n, _ := fmt.Sscanf(text, "zookeeper last=%x begin=%x log=%x", &m.last, &m.begin, &m.newestLog)
-	if n != 3 || string(b) != checkedLine(text) {
+	ok, err = d.small.Read(smallfile.ImportMark, func(text string) error {
+		_, err := fmt.Sscanf(text, importMarkFormat, &m.last, &m.begin, &m.newestLog)
+		return err
+	})
+	if errors.Is(err, disk.ErrDamaged) {
 		return importMark{}, false, nil
 	}
-	return m, true, nil
+	return m, ok, err
 }
 
 // FromZooKeeper reports whether this server's data was imported from ZooKeeper or replicated from a running ZooKeeper.
 func (s *Store) FromZooKeeper() bool {
-	return exists(s.o.FS, path.Join(s.dir.EpochDir, importMarkName)) || exists(s.o.FS, path.Join(s.dir.EpochDir, FollowingFile))
+	return s.dir.small.Has(smallfile.ImportMark) || s.dir.small.Has(FollowingFile)
 }
 
 // zookeeperPlace holds the directories where a ZooKeeper with this server's configuration keeps its database.
@@ -121,7 +115,7 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	if len(snapshots) == 0 && d.state == stateReady {
 		return false, nil // the directory was in use and has lost its snapshots
 	}
-	if d.wasRenewed() && exists(d.fs, path.Join(d.EpochDir, unsyncedName)) {
+	if d.wasRenewed() && d.small.Has(unsyncedName) {
 		return false, nil // a repair has moved a later history aside, which a leader must replace
 	}
 	holds, err := zookeeper.Holds(d.fs, d.zookeeper.dataDir, d.zookeeper.logDir)
@@ -158,7 +152,7 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 		return false, err
 	case led && advanced:
 		return false, d.divergedError(mark, newest)
-	case led && !marked && !exists(d.fs, path.Join(d.EpochDir, FollowingFile)):
+	case led && !marked && !d.small.Has(FollowingFile):
 		return false, fmt.Errorf("%s: %w, but this server's ensemble was started without it. %s", d.zookeeper.dataDir, ErrForeignData,
 			d.chooseHistory())
 	case led:
@@ -171,11 +165,11 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 
 // hasLogged reports whether this server has logged a transaction, including in a directory that is no longer its dataLogDir.
 func (d *DataDir) hasLogged(segments []txnlog.Segment) (bool, error) {
-	end, err := d.readLogEnd()
+	end, err := logend.Read(d.small)
 	if err != nil || len(segments) > 0 || end.First != 0 || end.Last != 0 {
 		return err == nil, err
 	}
-	other := d.otherLog(d.zookeeper.dataDir, end)
+	other := d.otherLog(end)
 	if other == "" || !exists(d.fs, other) {
 		return false, nil
 	}

@@ -61,7 +61,7 @@ func (d *DataDir) refuseEmptyStart(o ImportOptions) error {
 
 // noticeUnimported reports ZooKeeper data that is not part of the data with which this server starts.
 func (d *DataDir) noticeUnimported() error {
-	if exists(d.fs, path.Join(d.EpochDir, FollowingFile)) {
+	if d.small.Has(FollowingFile) {
 		return nil // the data was copied from the running ZooKeeper
 	}
 	const remedy = "Keep ZooKeeper's files. To import them and discard this server's data, stop all members and move %s away on each"

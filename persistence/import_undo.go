@@ -16,12 +16,12 @@ import (
 // shouldDiscardImport reports whether this server can discard its imported data. It can if it has logged nothing since the import and
 // the leader continues the same ZooKeeper history. The history of such a leader ends in the last epoch in which any member can have
 // received a transaction, or in a later epoch. A leader whose history ends in an earlier epoch has different data.
-func (s *Store) shouldDiscardImport(r *Recovered, after messages.Zxid) (bool, error) {
-	mark, marked, err := s.dir.readImportMark()
+func (d *DataDir) shouldDiscardImport(r *Recovered, after messages.Zxid) (bool, error) {
+	mark, marked, err := d.readImportMark()
 	if err != nil || !marked {
 		return false, err
 	}
-	snapshots, segments, err := s.dir.list()
+	snapshots, segments, err := d.list()
 	if err != nil || len(segments) > 0 || len(snapshots) == 0 {
 		return false, err
 	}
@@ -35,25 +35,25 @@ var ErrLoneImport = errors.New("the ensemble was bootstrapped without the data t
 
 // onlyImported reports whether the history that ends at the zxid last was imported from ZooKeeper and never used by a Troupe ensemble.
 // An ensemble that used the history would have started a new epoch.
-func (s *Store) onlyImported(last messages.Zxid) (bool, error) {
-	mark, marked, err := s.dir.readImportMark()
+func (m *importer) onlyImported(last messages.Zxid) (bool, error) {
+	mark, marked, err := m.store.dir.readImportMark()
 	if err != nil || !marked || last != mark.begin {
 		return false, err
 	}
-	current, err := s.Epoch(CurrentEpochFile)
+	current, err := m.store.Epoch(CurrentEpochFile)
 	return current == mark.begin.Epoch(), err
 }
 
 // keepsLoneImport refuses to replace data that was imported from a standalone ZooKeeper (epoch 0), because no other member may have a
 // copy of that data.
-func (s *Store) keepsLoneImport(r *Recovered) error {
+func (m *importer) keepsLoneImport(r *Recovered) error {
 	last := r.Tree.LastZxid()
-	if only, err := s.onlyImported(last); last.Epoch() != 0 || !only || err != nil {
+	if only, err := m.onlyImported(last); last.Epoch() != 0 || !only || err != nil {
 		return err
 	}
 	return fmt.Errorf("%w. To use the imported data, stop all members, move the troupe directory out of the dataDir of the other members, "+
-		"and start this server first. To discard it, move %s and %s away", ErrLoneImport, s.dir.EpochDir,
-		path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir))
+		"and start this server first. To discard it, move %s and %s away", ErrLoneImport, m.store.dir.EpochDir,
+		path.Join(m.store.dir.zookeeper.dataDir, zookeeperSubdir))
 }
 
 // TellsEpoch returns the accepted epoch that this server reports to a leader, given that its history ends at the zxid last. It returns
@@ -61,7 +61,7 @@ func (s *Store) keepsLoneImport(r *Recovered) error {
 // replace the data of that leader's ensemble. Reporting 0 is safe: the server still does not follow a leader whose epoch is below the
 // server's real accepted epoch.
 func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) {
-	if only, err := s.onlyImported(last); only || err != nil {
+	if only, err := s.importer.onlyImported(last); only || err != nil {
 		return 0, err
 	}
 	return accepted, nil
@@ -72,7 +72,7 @@ func (s *Store) TellsEpoch(accepted uint32, last messages.Zxid) (uint32, error) 
 // own, which the imported data must not replace. FoundEnsemble then disables voting until the server has synchronized with a leader,
 // and returns an error that explains the situation. It returns nil if the history contains more than imported data.
 func (s *Store) FoundEnsemble(last messages.Zxid) error {
-	if only, err := s.onlyImported(last); !only || err != nil {
+	if only, err := s.importer.onlyImported(last); !only || err != nil {
 		return err
 	}
 	if err := s.dir.distrust(); err != nil {
@@ -83,12 +83,12 @@ func (s *Store) FoundEnsemble(last messages.Zxid) error {
 		path.Join(s.dir.zookeeper.dataDir, zookeeperSubdir))
 }
 
-// discardImport removes this server's data so that the leader can send a snapshot. Until the snapshot is installed, a restart imports
+// discard removes this server's data so that the leader can send a snapshot. Until the snapshot is installed, a restart imports
 // ZooKeeper's data again.
-func (s *Store) discardImport(r *Recovered) (*Recovered, error) {
-	s.o.Notice(fmt.Sprintf("the data imported from ZooKeeper ends in transactions that were never committed (%v); discarding it to get a "+
-		"snapshot from the leader", r.Tree.LastZxid()))
-	return s.Clear(r)
+func (m *importer) discard(r *Recovered) (*Recovered, error) {
+	m.store.o.Notice(fmt.Sprintf("the data imported from ZooKeeper ends in transactions that were never committed (%v); discarding it "+
+		"to get a snapshot from the leader", r.Tree.LastZxid()))
+	return m.store.Clear(r)
 }
 
 // Clear durably removes all data of this server. r must not be used afterward. The server does not vote until it has synchronized with
@@ -112,7 +112,7 @@ func (s *Store) Clear(r *Recovered) (*Recovered, error) {
 		if f.Zxid == 0 {
 			continue
 		}
-		if err := s.removeSnapshot(f); err != nil {
+		if err := s.dir.removeSnapshot(f); err != nil {
 			return nil, err
 		}
 	}

@@ -24,7 +24,7 @@ func (s *Store) Install(r *Recovered, zxid messages.Zxid) (*Installation, error)
 	if last := r.Tree.LastZxid(); zxid <= last {
 		return nil, fmt.Errorf("the leader's snapshot at %v is not newer than this server's last transaction %v", zxid, last)
 	}
-	if err := s.keepsLoneImport(r); err != nil {
+	if err := s.importer.keepsLoneImport(r); err != nil {
 		return nil, err
 	}
 	if err := s.saveAside(r); err != nil {
@@ -75,7 +75,7 @@ func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 		p.Abort()
 		return nil, fmt.Errorf("the leader's snapshot at %v: %w", p.zxid, err)
 	}
-	given, tentative, err := p.store.tentativeRestore(r)
+	given, tentative, err := p.store.dir.tentativeRestore(r)
 	if err != nil {
 		p.Abort()
 		return nil, err
@@ -94,7 +94,7 @@ func (p *Installation) Finish(r *Recovered) (*Recovered, error) {
 		return nil, err
 	}
 	if tentative && !IsRestore(p.zxid) {
-		if err := p.store.removeSnapshot(given); err != nil {
+		if err := p.store.dir.removeSnapshot(given); err != nil {
 			return nil, err
 		}
 	}

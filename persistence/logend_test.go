@@ -3,12 +3,15 @@ package persistence
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -77,7 +80,7 @@ func TestLogLeftBehind(t *testing.T) {
 				from = path.Join(c[0], ownFolder, logFolder)
 			}
 			if !noted { // as left by a release that does not write this file
-				disktest.Must(t, l.o.FS.Remove("/data/troupe/"+logEndName))
+				disktest.Must(t, l.o.FS.Remove("/data/troupe/"+smallfile.LogEnd))
 			}
 			l.o.LogDir = c[1]
 			to := path.Join(l.o.LogDir, ownFolder, logFolder)
@@ -110,8 +113,8 @@ func TestLogNotMounted(t *testing.T) {
 	older := m.CrashClone(nil)
 	l.live(t, 5)
 	l.o.FS = older
-	disktest.Must(t, older.Remove("/data/troupe/"+logEndName))
-	disktest.Must(t, disk.WriteFileAtomic(older, "/data/troupe/"+logEndName, contentsOf(t, m, "/data/troupe/"+logEndName)))
+	disktest.Must(t, older.Remove("/data/troupe/"+smallfile.LogEnd))
+	disktest.Must(t, disk.WriteFileAtomic(older, "/data/troupe/"+smallfile.LogEnd, contentsOf(t, m, "/data/troupe/"+smallfile.LogEnd)))
 	wantMissing(t, l, "an older copy", "0x37", "0x32", "restore the missing log files")
 }
 
@@ -127,7 +130,7 @@ func TestLogGivenUp(t *testing.T) {
 	l := killed(t, "/fast")
 	m := l.o.FS.(*disk.MemFS)
 	moveLog(t, m, "/fast/troupe/log", "/lost")
-	wantMissing(t, l, "no log", "/data/troupe/"+logEndName)
+	wantMissing(t, l, "no log", "/data/troupe/"+smallfile.LogEnd)
 	disktest.Must(t, GiveUpLogEnd(m, "/data"))
 	s, r, err := l.open()
 	if err != nil || r.Tree.LastZxid() != 30 || s.MayVote() {
@@ -135,107 +138,9 @@ func TestLogGivenUp(t *testing.T) {
 	}
 }
 
-// TestLogMissingOfNonvoter checks that a member without its log can start, but does not vote until it has copied the lost transactions.
-func TestLogMissingOfNonvoter(t *testing.T) {
-	for _, dirExists := range []bool{true, false} {
-		l := killed(t, "/fast")
-		m := l.o.FS.(*disk.MemFS)
-		moveLog(t, m, "/fast/troupe/log", "/lost")
-		if !dirExists {
-			disktest.Must(t, errors.Join(m.Remove("/fast/troupe/log"), m.Remove("/data/troupe/"+logEndName)))
-		}
-		l.o.DistrustEmpty = true
-		for start := range 2 {
-			s, r, err := l.open()
-			disktest.Must(t, err)
-			if _, total := s.Repairs(); dirExists && int(total) != 1-start {
-				t.Errorf("start %d has reported %d repairs, want one at the first start only", start, total)
-			}
-			if s.MayVote() {
-				t.Errorf("folder there %v: it votes, and has forgotten what it has acknowledged", dirExists)
-			}
-			disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
-		}
-		s, r, err := l.open()
-		disktest.Must(t, errors.Join(err, s.Synced()))
-		disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
-		if s, _, err = l.open(); err != nil || !s.MayVote() {
-			t.Errorf("folder there %v: it has a leader's history, and doesn't vote: %v", dirExists, err)
-		}
-	}
-}
-
-// TestLogContinuesWithoutEndOfLog fills the disk so that endOfLog cannot be written. Writes to preallocated log space must succeed, and so
-// must the next start.
-func TestLogContinuesWithoutEndOfLog(t *testing.T) {
-	l := newLife(22, disk.NewMemFS())
-	m := l.o.FS.(*disk.MemFS)
-	s, r, err := l.open()
-	disktest.Must(t, err)
-	disktest.Must(t, r.Log.Reserve())
-	disktest.LeaveFree(t, m, 0)
-	disktest.Must(t, l.run(s, r, 5))
-	disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
-	l.check(t)
-	m.Capacity = 0
-	l.live(t, 5)
-	l.check(t)
-	if !exists(m, "/data/troupe/"+logEndName) {
-		t.Error("there is space again, and no note")
-	}
-}
-
-// The end of the log is recorded with the next batch after a full disk has space again, and not only with the next segment.
-func TestLogLostAfterFullDisk(t *testing.T) {
-	l := newLife(22, disk.NewMemFS())
-	l.every = 0
-	m := l.o.FS.(*disk.MemFS)
-	s, r, err := l.open()
-	disktest.Must(t, err)
-	disktest.Must(t, r.Log.Reserve())
-	disktest.LeaveFree(t, m, 0)
-	disktest.Must(t, l.run(s, r, 5))
-	if exists(m, "/data/troupe/"+logEndName) {
-		t.Fatal("the end of the log was recorded on a full disk")
-	}
-	m.Capacity = 0
-	disktest.Must(t, l.run(s, r, 1))
-	disktest.Must(t, s.Close())
-	moveLog(t, m, s.dir.LogDir, "/elsewhere")
-	wantMissing(t, l, "the log is lost", "mount")
-}
-
-// A full disk must not remove a record that is still valid, either when a segment starts or during the repair of a lost log.
-func TestLogLostOnFullDisk(t *testing.T) {
-	for _, repair := range []bool{false, true} {
-		l := newLife(22, disk.NewMemFS())
-		l.every = 0
-		m := l.o.FS.(*disk.MemFS)
-		s, r, err := l.open()
-		disktest.Must(t, err)
-		disktest.Must(t, l.run(s, r, 5))
-		if !repair {
-			disktest.Must(t, errors.Join(r.Log.Roll(), r.Log.Reserve()))
-			disktest.LeaveFree(t, m, 0)
-			disktest.Must(t, l.run(s, r, 1))
-			m.Capacity = 0
-		}
-		moveLog(t, m, s.dir.LogDir, "/elsewhere")
-		if repair {
-			disktest.LeaveFree(t, m, 0)
-			if err := s.Guard(r.Log).Prepare(); !errors.Is(err, disk.ErrFull) {
-				t.Errorf("the repair on a full disk returned %v", err)
-			}
-			m.Capacity = 0
-		}
-		disktest.Must(t, s.Close())
-		wantMissing(t, l, fmt.Sprintf("repair=%v", repair), "mount")
-	}
-}
-
 // A record that has become wrong is removed if it cannot be replaced, so that a start accepts the truncated log.
 func TestLogTruncatedOnFullDisk(t *testing.T) {
-	for op, pattern := range map[disk.Op]string{disk.OpWrite: logEndName + "*", disk.OpSyncDir: ownFolder} {
+	for op, pattern := range map[disk.Op]string{disk.OpWrite: smallfile.LogEnd + "*", disk.OpSyncDir: ownFolder} {
 		m := disk.NewMemFS()
 		faulty := disk.NewFaultFS(m)
 		l := newLife(22, faulty)
@@ -245,7 +150,9 @@ func TestLogTruncatedOnFullDisk(t *testing.T) {
 		disktest.Must(t, l.run(s, r, 5))
 		disktest.Must(t, r.Log.Roll())
 		disktest.Must(t, l.run(s, r, 5))
-		faulty.Inject(disk.Fault{Op: op, Pattern: pattern, Nth: 1, Err: disk.ErrFull})
+		for nth := range 2 { // the replacement fails, and so does the write in place
+			faulty.Inject(disk.Fault{Op: op, Pattern: pattern, Nth: nth + 1, Err: disk.ErrFull})
+		}
 		_, err = r.Log.TruncateAfter(3)
 		disktest.Must(t, err)
 
@@ -293,5 +200,44 @@ func TestCopyOfLiveDirectory(t *testing.T) {
 		disktest.Must(t, err)
 		l.same(t, r, last)
 		disktest.Must(t, errors.Join(r.Log.Close(), s.Close()))
+	}
+}
+
+// The record follows a new segment immediately and an open one in the background, even on a full disk, and never undoes a truncation.
+func TestEndOfLogIsFresh(t *testing.T) {
+	for _, free := range []int64{1 << 30, 0} {
+		m := disk.NewMemFS()
+		l := newLife(22, m)
+		s, r, err := l.open()
+		disktest.Must(t, errors.Join(err, r.Log.Reserve()))
+		disktest.LeaveFree(t, m, free)
+		expect := func(want messages.Zxid) {
+			t.Helper()
+			if end, err := ReadLogEnd(m.CrashClone(nil), "/data"); end != want {
+				t.Errorf("%d bytes free: the recorded end is %v, want %v: %v", free, end, want, err)
+			}
+		}
+		disktest.Must(t, l.run(s, r, 5))
+		expect(1)
+		s.Maintain(0)
+		expect(5)
+		disktest.Must(t, errors.Join(l.run(s, r, 1), s.TruncateLog(r.Log, 3)))
+		s.Maintain(refreshIntervalUs)
+		expect(3)
+	}
+}
+
+// If the record cannot be written at all, the log continues, the previous record stays, and a later attempt replaces it.
+func TestLogContinuesWithoutEndOfLog(t *testing.T) {
+	for _, cause := range []error{disk.ErrFull, fs.ErrPermission} {
+		s := newRunningStore(t)
+		s.fault.Inject(disk.Fault{Op: disk.OpWrite, Pattern: "endOfLog*", Err: cause})
+		disktest.Must(t, errors.Join(s.r.Log.Roll(), s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Sync()))
+		before, _ := ReadLogEnd(s.mem, "data")
+		s.fault.Clear()
+		s.Maintain(0)
+		if after, _ := ReadLogEnd(s.mem, "data"); before.Counter() != 60 || after.Counter() != 62 {
+			t.Errorf("%v: the record went from %v to %v", cause, before, after)
+		}
 	}
 }

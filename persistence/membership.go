@@ -3,20 +3,14 @@ package persistence
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io/fs"
-	"path"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // MembershipFile is the name of the file that keeps who belongs to the ensemble.
-const MembershipFile = "membership"
-
-// membershipLimit bounds the file: 255 members with all their addresses, four times, are far below it.
-const membershipLimit = 4 << 20
+const MembershipFile = smallfile.Membership
 
 // Memberships is what a server must know of its ensemble after a restart. They are replaced together, so there is no moment
 // between them at which the power could go.
@@ -43,31 +37,31 @@ const (
 // Membership reads what SetMembership has written; ok is false if it never has. A damaged file is a *disk.DamageError: a server
 // that has forgotten a membership could decide with those who left.
 func (s *Store) Membership() (m Memberships, ok bool, err error) {
-	file := path.Join(s.dir.EpochDir, MembershipFile)
-	b, err := disk.ReadSmallFile(s.o.FS, file, membershipLimit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return m, false, nil
-	}
+	m, ok, err = s.dir.readMembership()
 	if err != nil {
-		return m, false, s.repairable(fmt.Errorf("read the membership: %w", err))
+		in := s.dir.inspect()
+		in.noteHistory(err)
+		if doubt := in.doubt(); errors.Is(doubt, ErrRepairable) {
+			err = doubt
+		}
 	}
-	if m, err = parseMemberships(string(b)); err != nil {
-		return m, false, s.repairable(&disk.DamageError{File: file, What: err.Error(), Lost: "the membership of the ensemble",
-			Remedy: "restore the file from a copy, or list the current members in this server's configuration and remove the file"})
-	}
-	return m, true, nil
+	return m, ok, err
+}
+
+func (d *DataDir) readMembership() (m Memberships, ok bool, err error) {
+	ok, err = d.small.Read(MembershipFile, func(text string) (err error) {
+		m, err = parseMemberships(text)
+		return err
+	})
+	return m, ok, err
 }
 
 // SetMembership replaces it, durably.
 func (s *Store) SetMembership(m Memberships) error {
-	text := formatMemberships(m)
-	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, MembershipFile), []byte(text)); err != nil {
-		return fmt.Errorf("write membership version %x: %w", uint64(m.Current.Version), err)
-	}
-	return nil
+	return s.dir.small.Write(MembershipFile, formatMemberships(m))
 }
 
-// formatMemberships writes each membership under its heading, as clients read it, and a checksum over all in the last line.
+// formatMemberships writes each membership under its heading, as clients read it.
 func formatMemberships(m Memberships) string {
 	var b strings.Builder
 	section := func(heading string, m messages.Membership) { fmt.Fprintf(&b, "%s\n%s\n", heading, m.String()) }
@@ -79,16 +73,11 @@ func formatMemberships(m Memberships) string {
 	if len(m.Former.Members) > 0 {
 		section(membershipFormer, m.Former)
 	}
-	fmt.Fprintf(&b, "crc32c=%08x\n", crc32.Checksum([]byte(b.String()), disk.Castagnoli))
 	return b.String()
 }
 
 func parseMemberships(text string) (m Memberships, err error) {
-	body, sum, ok := strings.Cut(text, "crc32c=")
-	if !ok || sum != fmt.Sprintf("%08x\n", crc32.Checksum([]byte(body), disk.Castagnoli)) {
-		return m, errors.New("missing or incorrect checksum")
-	}
-	body, former, hasFormer := strings.Cut(body, membershipFormer+"\n")
+	body, former, hasFormer := strings.Cut(text, membershipFormer+"\n")
 	body, proposed, hasProposed := strings.Cut(body, membershipProposed+"\n")
 	configured, current, ok := strings.Cut(body, membershipCurrent+"\n")
 	configured, found := strings.CutPrefix(configured, membershipConfigured+"\n")

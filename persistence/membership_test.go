@@ -83,9 +83,10 @@ func TestMembershipCrash(t *testing.T) {
 
 // TestMembershipDamage: whatever else stands in the file is refused, and the error says which file and what to do.
 func TestMembershipDamage(t *testing.T) {
-	good := formatMemberships(Memberships{
+	text := formatMemberships(Memberships{
 		Configured: members(t, "server.1=a:1:2", 0), Current: members(t, "server.1=a:1:2", 5), Proposed: members(t, "server.2=b:1:2", 6),
 	})
+	good := checkedLine(text)
 	for _, bad := range []string{"", "server.1=a:1:2\n", good[1:], strings.Replace(good, "b:1", "c:1", 1), good + "\n", good[:len(good)-1]} {
 		fsys := disk.NewMemFS()
 		s := openMemStore(t, fsys)
@@ -97,7 +98,7 @@ func TestMembershipDamage(t *testing.T) {
 			t.Errorf("%q gives %v", bad, err)
 		}
 	}
-	if m, err := parseMemberships(good); err != nil || formatMemberships(m) != good {
+	if m, err := parseMemberships(text); err != nil || formatMemberships(m) != text {
 		t.Errorf("%v, %+v", err, m)
 	}
 }

@@ -2,8 +2,6 @@ package persistence
 
 import (
 	"errors"
-	"io/fs"
-	"path"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -18,14 +16,11 @@ type Affiliation struct {
 
 // ReadAffiliation reads the affiliation of a data directory without locking the directory or loading its data.
 func ReadAffiliation(fsys disk.FS, dataDir string) (a Affiliation, err error) {
-	s := &Store{o: StoreOptions{FS: fsys}, dir: &DataDir{EpochDir: path.Join(dataDir, ownFolder)}}
-	if _, err := fsys.Stat(s.dir.EpochDir); errors.Is(err, fs.ErrNotExist) {
-		return a, nil
+	d := dirAt(fsys, dataDir, "")
+	if a.Kept, _, err = d.readMembership(); err == nil {
+		a.Identity, _, err = d.readIdentity()
 	}
-	if a.Kept, _, err = s.Membership(); err == nil {
-		a.Identity, _, err = readIdentity(fsys, s.dir.EpochDir)
-	}
-	a.Ordered = exists(fsys, path.Join(s.dir.EpochDir, RecoveryFile))
+	a.Ordered = d.small.Has(RecoveryFile)
 	return a, err
 }
 
@@ -38,7 +33,7 @@ func RecordMove(fsys disk.FS, dataDir string, kept Memberships, renewal uint64, 
 		return err
 	}
 	s := stopped.store
-	id, _, err := readIdentity(fsys, s.dir.EpochDir)
+	id, _, err := s.dir.readIdentity()
 	if err == nil && id.Roster.Confirmed && id.Directory == messages.DirectoryID(s.dir.DatabaseID^id.Renewal) {
 		id.Renewal, id.AdmittedAs, id.Trusted = renewal&^1, 0, trusted // a database id is odd, so the directory id is never 0
 		err = s.SetIdentity(id)

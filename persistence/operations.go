@@ -32,6 +32,12 @@ func (o *Operations) Begin(background bool) uint64 {
 	return o.lastID
 }
 
+// foreground begins a foreground operation, and returns the function that ends it.
+func (o *Operations) foreground() (end func()) {
+	id := o.Begin(false)
+	return func() { o.End(id) }
+}
+
 // End records that an operation has returned.
 func (o *Operations) End(id uint64) {
 	o.mu.Lock()

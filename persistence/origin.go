@@ -3,12 +3,11 @@ package persistence
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 )
 
@@ -22,7 +21,6 @@ import (
 //	(no file)    an earlier release may have run in either mode        is carried out after the tree is saved aside
 
 const (
-	originName = "origin"
 	// asideDir is the directory for trees that were saved before a leader replaced them. The server never removes them.
 	asideDir = "aside"
 
@@ -38,39 +36,26 @@ type StandaloneRun struct {
 }
 
 // readOrigin returns the content of the origin file. The kind is "" if the file is missing or belongs to data that was removed.
-func (s *Store) readOrigin() (kind string, run StandaloneRun, err error) {
-	file := path.Join(s.dir.EpochDir, originName)
-	b, err := disk.ReadSmallFile(s.o.FS, file, 256)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", run, nil
-	}
-	if err != nil {
-		return "", run, fmt.Errorf("read the origin of the data: %w", err)
-	}
+func (d *DataDir) readOrigin() (kind string, run StandaloneRun, err error) {
 	var database uint64
-	text, _, _ := strings.Cut(string(b), " crc32c=")
-	if n, _ := fmt.Sscanf(text, originFormat, &kind, &database, &run.After, &run.Epoch); n != 4 || string(b) != checkedLine(text) {
-		return "", run, &disk.DamageError{File: file, What: "expected one line with a matching checksum",
-			Lost: "the record of whether this data was written standalone", Remedy: "remove the file"}
-	}
-	if database != s.dir.DatabaseID {
-		return "", StandaloneRun{}, nil
+	found, err := d.small.Read(smallfile.Origin, func(text string) error {
+		_, err := fmt.Sscanf(text, originFormat, &kind, &database, &run.After, &run.Epoch)
+		return err
+	})
+	if !found || database != d.DatabaseID {
+		return "", StandaloneRun{}, err
 	}
 	return kind, run, nil
 }
 
-func (s *Store) writeOrigin(kind string, run StandaloneRun) error {
-	line := checkedLine(fmt.Sprintf(originFormat, kind, s.dir.DatabaseID, uint64(run.After), run.Epoch))
-	if err := disk.WriteFileAtomic(s.o.FS, path.Join(s.dir.EpochDir, originName), []byte(line)); err != nil {
-		return fmt.Errorf("record the origin of the data: %w", err)
-	}
-	return nil
+func (d *DataDir) writeOrigin(kind string, run StandaloneRun) error {
+	return d.small.Write(smallfile.Origin, fmt.Sprintf(originFormat, kind, d.DatabaseID, uint64(run.After), run.Epoch))
 }
 
 // findRun returns the standalone run that the history in r ends with, or nil. The run may have no transactions. The result recorded
 // reports whether the origin file describes the run.
 func (s *Store) findRun(r *Recovered) (run *StandaloneRun, recorded bool, err error) {
-	kind, stored, err := s.readOrigin()
+	kind, stored, err := s.dir.readOrigin()
 	if err != nil {
 		return nil, false, err
 	}
@@ -99,15 +84,15 @@ func (s *Store) onlyRanStandalone() bool {
 	if id.Member {
 		return false
 	}
-	return id.Roster.Ensemble != 0 && id.Roster.Epoch == 0 || !s.promised() && !exists(s.o.FS, path.Join(s.dir.EpochDir, FollowingFile))
+	return (id.Roster.Ensemble != 0 && id.Roster.Epoch == 0) || (!s.dir.promised() && !s.dir.small.Has(FollowingFile))
 }
 
-func (s *Store) promised() bool { return exists(s.o.FS, path.Join(s.dir.EpochDir, AcceptedEpochFile)) }
+func (d *DataDir) promised() bool { return d.small.Has(AcceptedEpochFile) }
 
 // BeginStandalone records that all transactions after those in r are committed standalone. A directory that has never promised an
 // epoch needs no record, because all of its transactions are standalone ones.
 func (s *Store) BeginStandalone(r *Recovered) error {
-	if !s.promised() {
+	if !s.dir.promised() {
 		return nil
 	}
 	if id := s.Identity(); id.AdmittedAs != 0 {
@@ -127,8 +112,8 @@ func (s *Store) BeginStandalone(r *Recovered) error {
 		}
 		run.Epoch = max(run.Epoch, run.After.Epoch())
 	}
-	err = s.writeOrigin(standaloneOrigin, *run)
-	if kind, _, _ := s.readOrigin(); errors.Is(err, disk.ErrFull) && kind == "" {
+	err = s.dir.writeOrigin(standaloneOrigin, *run)
+	if kind, _, _ := s.dir.readOrigin(); errors.Is(err, disk.ErrFull) && kind == "" {
 		return nil // a standalone server that an earlier release has run must still start; its origin remains unknown
 	}
 	return err
@@ -143,7 +128,7 @@ func (s *Store) Standalone(r *Recovered) (*StandaloneRun, error) {
 	}
 	last := r.Tree.LastZxid()
 	if last <= run.After { // the record must not claim the transactions that a leader sends next
-		return nil, errors.Join(disk.RemoveIfExists(s.o.FS, path.Join(s.dir.EpochDir, originName)), disk.SyncNames(s.o.FS, s.dir.EpochDir))
+		return nil, s.dir.small.Remove(smallfile.Origin)
 	}
 	current, err := s.Epoch(CurrentEpochFile)
 	if err != nil {
@@ -153,7 +138,7 @@ func (s *Store) Standalone(r *Recovered) (*StandaloneRun, error) {
 		run.Epoch, recorded = last.Epoch(), false
 	}
 	if !recorded {
-		if err := s.writeOrigin(standaloneOrigin, *run); err != nil && !errors.Is(err, disk.ErrFull) { // the next call tries again
+		if err := s.dir.writeOrigin(standaloneOrigin, *run); err != nil && !errors.Is(err, disk.ErrFull) { // the next call tries again
 			return nil, err
 		}
 	}
@@ -162,17 +147,17 @@ func (s *Store) Standalone(r *Recovered) (*StandaloneRun, error) {
 
 // Replicated records that a quorum has this server's entire history.
 func (s *Store) Replicated() error {
-	if kind, _, err := s.readOrigin(); err != nil || kind == ensembleOrigin {
+	if kind, _, err := s.dir.readOrigin(); err != nil || kind == ensembleOrigin {
 		return err
 	}
-	return s.writeOrigin(ensembleOrigin, StandaloneRun{})
+	return s.dir.writeOrigin(ensembleOrigin, StandaloneRun{})
 }
 
 // saveAside saves the tree before a leader truncates or replaces a history that an earlier release may have written standalone. The copy
 // is a data directory of its own, so a standalone server can serve it. saveAside does nothing if the origin of the history is known,
 // and saves a history only once.
 func (s *Store) saveAside(r *Recovered) error {
-	kind, _, err := s.readOrigin()
+	kind, _, err := s.dir.readOrigin()
 	if err != nil || kind == ensembleOrigin || !s.Identity().Member || hasInitialNodes(r.Tree) {
 		return err
 	}
@@ -193,5 +178,5 @@ func (s *Store) saveAside(r *Recovered) error {
 	}
 	s.o.Notice(fmt.Sprintf("the leader's data replaces data that release 0.1 wrote, so the previous tree was saved in %s; if this "+
 		"member has run standalone, start a standalone server with that dataDir to read those writes, and otherwise delete it", dataDir))
-	return s.writeOrigin(ensembleOrigin, StandaloneRun{})
+	return s.dir.writeOrigin(ensembleOrigin, StandaloneRun{})
 }

@@ -1,7 +1,6 @@
 package persistence
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -89,14 +88,16 @@ func outcome(o StoreOptions) string {
 	}
 	defer s.Close()
 	r, err := s.Recover(noTime, nil)
-	if _, _, membersErr := s.Membership(); o.Repairable {
-		err = cmp.Or(err, membersErr)
-	} else if err == nil {
+	if err == nil && !o.Repairable {
 		err = s.BeginStandalone(r)
 	}
-	switch {
-	case errors.Is(err, ErrRepairable):
-		return "waits"
+	switch doubt, waits := errors.AsType[*Doubt](err); {
+	case waits && doubt.Blocked:
+		return fmt.Sprintf("blocked %d", uint64(doubt.Last))
+	case waits && doubt.Usable:
+		return fmt.Sprintf("offers %d", uint64(doubt.Last))
+	case waits:
+		return fmt.Sprintf("waits %d", uint64(doubt.Last))
 	case err != nil:
 		return "refuses"
 	case !s.MayVote():

@@ -6,16 +6,9 @@ import "github.com/troupekeeper/troupe/persistence/tree"
 // transactions that may never be committed. It changes nothing on disk, and any goroutine may call it while the server runs.
 func (s *Store) ReadTree() (*tree.Tree, error) {
 	defer s.Hold()()
-	ignore := func(Progress) {}
-	t, skipped, err := s.loadNewest(ignore)
+	r, _, err := s.dir.load(nil, s.o.Notice, untimed, func(Progress) {})
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.replay(&Recovered{Tree: t, SnapshotZxid: t.LastZxid()}, ignore); err != nil {
-		return nil, err
-	}
-	if skipped != nil && uint64(t.LastZxid()) < skipped.zxid {
-		return nil, skipped.err
-	}
-	return t, nil
+	return r.Tree, nil
 }

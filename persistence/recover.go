@@ -3,10 +3,13 @@ package persistence
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
+	"github.com/troupekeeper/troupe/persistence/internal/startup"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -40,39 +43,25 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	if progress == nil {
 		progress = func(Progress) {}
 	}
-	s.files.runDeferred()
-	s.closeKeptLog()
-	if err := s.checkRepairable(); err != nil {
-		return nil, err
-	}
+	s.handover.finish()
+	in := s.inspect()
 	start := clock()
-	t, err := s.importZooKeeper(clock, progress)
-	var skipped *skippedSnapshot
-	if t == nil && err == nil {
-		t, skipped, err = s.loadNewest(progress)
-		err = s.repairable(err)
+	var imported *tree.Tree
+	var err error
+	if in.doubt() == nil {
+		if imported, err = s.importer.run(clock, progress); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	loaded := clock()
-	r := &Recovered{Tree: t, SnapshotZxid: t.LastZxid()}
-	end, err := s.replay(r, progress)
-	if last := r.Tree.LastZxid(); err == nil && skipped != nil && uint64(last) < skipped.zxid {
-		err = fmt.Errorf("the log after the older snapshot ends at %v, before the damaged snapshot at %v; only the damaged file contains "+
-			"the transactions in between: %w", last, messages.Zxid(skipped.zxid), skipped.err)
-	}
-	if err != nil {
-		return nil, s.repairable(err)
-	}
-	if err := s.compareLog(uint64(r.Tree.LastZxid())); err != nil {
+	r, end, err := s.dir.load(imported, s.o.Notice, clock, progress)
+	in.compare(r, err)
+	if err := in.doubt(); err != nil {
 		return nil, err
 	}
 	if r.Log, err = s.openLog(r.SnapshotZxid, end); err != nil {
 		return nil, err
 	}
-	r.Load = time.Duration(loaded-start) * time.Microsecond
-	r.Replay = time.Duration(clock()-loaded) * time.Microsecond
+	r.Load = time.Duration(clock()-start)*time.Microsecond - r.Replay
 	if err = s.files.track(s.dir, s.o.DataDir, r.SnapshotZxid); err == nil {
 		err = s.settle(r)
 	}
@@ -82,6 +71,52 @@ func (s *Store) Recover(clock func() int64, progress func(Progress)) (*Recovered
 	return r, nil
 }
 
+// inspect returns the facts for a recovery, after rewriting the small files of which a running server has intact copies.
+func (s *Store) inspect() *inspection {
+	if s.dir.doubted != nil { // only Reopen ends this doubt, because the identity may change with it
+		in := *s.dir.doubted
+		return &in
+	}
+	in := s.dir.inspect()
+	for _, p := range in.problems {
+		if s.restoreFromMemory(p.name, p.err) {
+			in = s.dir.inspect()
+		}
+	}
+	// The server has these in memory since it opened the directory. A missing epoch has not been written yet.
+	in.Identity, in.Membership = startup.Intact, startup.Intact
+	if in.Epochs == startup.Missing {
+		in.Epochs = startup.Intact
+	}
+	return in
+}
+
+// load reads the history, starting from t or, if that is nil, from the newest intact snapshot. It changes nothing on disk. After an error
+// the result is nil, or has a tree of which only the last zxid may be used.
+func (d *DataDir) load(t *tree.Tree, notice func(string), clock func() int64, progress func(Progress)) (*Recovered, logTail, error) {
+	var skipped *skippedSnapshot
+	if t == nil {
+		var err error
+		if t, skipped, err = d.loadNewest(notice, progress); err != nil {
+			return nil, logTail{}, err
+		}
+	}
+	start := clock()
+	r := &Recovered{Tree: t, SnapshotZxid: t.LastZxid()}
+	end, err := d.replay(r, progress)
+	r.Replay = time.Duration(clock()-start) * time.Microsecond
+	if last := t.LastZxid(); (err == nil || errors.Is(err, fs.ErrNotExist)) && skipped != nil && uint64(last) < skipped.zxid {
+		err = fmt.Errorf("the log after the older snapshot ends at %v, before the damaged snapshot at %v; only the damaged file contains "+
+			"the transactions in between: %w", last, messages.Zxid(skipped.zxid), skipped.err)
+	} else if err != nil && skipped != nil && disk.Denied(skipped.err) {
+		err = skipped.err // that snapshot may cover the damage
+	}
+	return r, end, err
+}
+
+// untimed is the clock for a load whose duration does not matter.
+func untimed() int64 { return 0 }
+
 // skippedSnapshot is the newest snapshot that was too damaged to use.
 type skippedSnapshot struct {
 	zxid uint64
@@ -89,32 +124,32 @@ type skippedSnapshot struct {
 }
 
 // loadNewest tries the snapshots from the newest on. A new folder has none: the tree is the initial one.
-func (s *Store) loadNewest(progress func(Progress)) (*tree.Tree, *skippedSnapshot, error) {
-	if s.dir.Fresh {
+func (d *DataDir) loadNewest(notice func(string), progress func(Progress)) (*tree.Tree, *skippedSnapshot, error) {
+	if d.Fresh {
 		return tree.New(), nil, nil
 	}
-	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
+	files, err := snapshot.List(d.fs, d.SnapshotDir)
 	if err != nil {
 		return nil, nil, err
 	}
 	var skipped *skippedSnapshot
 	for _, f := range files {
-		t, err := LoadSnapshot(s.o.FS, f.Path, s.dir.DatabaseID, progress)
+		t, err := LoadSnapshot(d.fs, f.Path, d.DatabaseID, progress)
 		if err == nil {
 			if skipped != nil {
-				s.o.Notice(fmt.Sprintf("using the older snapshot %s and the log after it", f.Path))
+				notice(fmt.Sprintf("using the older snapshot %s and the log after it", f.Path))
 			}
 			return t, skipped, nil
 		}
-		s.o.Notice(err.Error())
+		notice(err.Error())
 		if skipped == nil {
 			skipped = &skippedSnapshot{zxid: f.Zxid, err: err}
 		}
 	}
 	if skipped == nil {
-		return nil, nil, fmt.Errorf("%w in %s", ErrSnapshotMissing, s.dir.SnapshotDir)
+		return nil, nil, fmt.Errorf("%w in %s", ErrSnapshotMissing, d.SnapshotDir)
 	}
-	return nil, nil, fmt.Errorf("no snapshot in %s is usable: %w", s.dir.SnapshotDir, skipped.err)
+	return nil, nil, fmt.Errorf("no snapshot in %s is usable: %w", d.SnapshotDir, skipped.err)
 }
 
 // progressEvery is the number of records between two reports of progress.
@@ -155,6 +190,12 @@ func (s *Store) settle(r *Recovered) error {
 			return err
 		}
 	}
+	// An empty log has not recorded its end, but the file must exist before the disk is full.
+	if end, err := logend.Read(s.dir.small); err == nil {
+		if err := s.logEnd.TrySet(end.End); err != nil && !errors.Is(err, txnlog.ErrEndNotRecorded) {
+			return err
+		}
+	}
 	if !s.dir.Fresh {
 		return nil
 	}
@@ -173,37 +214,16 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 	if kept == nil {
 		return s.Recover(clock, progress)
 	}
-	s.files.runDeferred()
-	if err := s.checkRepairable(); err != nil {
-		return nil, err
+	if s.handover.openLog() == nil {
+		s.handover.finish()
 	}
-	r, err := s.resume(kept)
+	if s.inspect().doubt() != nil {
+		return s.Recover(clock, progress)
+	}
+	r, err := s.handover.resume(kept)
 	if err != nil {
 		s.o.Notice(fmt.Sprintf("cannot reuse the in-memory tree; recovering from disk: %v", err))
 		return s.Recover(clock, progress)
 	}
 	return r, nil
 }
-
-func (s *Store) resume(kept *tree.Tree) (*Recovered, error) {
-	kept.CloseSnapshot() // the role may have ended while one was being written
-	if r, err := s.resumeKeptLog(kept); r != nil || err != nil {
-		return r, err
-	}
-	s.closeKeptLog()
-	r := &Recovered{Tree: kept, SnapshotZxid: kept.LastZxid()}
-	end, err := s.replay(r, func(Progress) {})
-	if err != nil {
-		return nil, err
-	}
-	if r.Log, err = s.openLog(0, end); err != nil {
-		return nil, err
-	}
-	if r.Log.LastZxid() < uint64(r.Tree.LastZxid()) {
-		return nil, errors.Join(fmt.Errorf("%w: %v, %v", errShort, messages.Zxid(r.Log.LastZxid()), r.Tree.LastZxid()), r.Log.Close())
-	}
-	return r, nil
-}
-
-// errShort says that a log ends before the tree that was kept: the tree is of no use then.
-var errShort = errors.New("the log ends before the tree's last transaction")

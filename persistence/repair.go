@@ -3,158 +3,146 @@ package persistence
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // ErrRepairable marks an error of a member's store that Store.Repair resolves. See StoreOptions.Repairable.
 var ErrRepairable = errors.New("the data can be copied from another member")
 
-// repairableError adds ErrRepairable to an error without changing its text.
-type repairableError struct{ error }
+// Doubt is the error of a member whose files do not pass their checks. It matches ErrRepairable, and describes the history that the member
+// can read. It is never stored, so it ends with its cause.
+type Doubt struct {
+	Err               error         // the cause and its remedy
+	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
+	Last              messages.Zxid // the end of the history that can be read
+	Reached           messages.Zxid // how far the history is known to have reached; at least Last
 
-func (e repairableError) Unwrap() []error { return []error{e.error, ErrRepairable} }
-
-// repairable marks an error from reading this server's files, if a leader's data may replace them. That is not so for data that no ensemble
-// has adopted, or if dataLogDir is wrong.
-func (s *Store) repairable(err error) error {
-	d := s.dir
-	if err == nil || !s.o.Repairable || errors.Is(err, disk.ErrFiles) {
-		return err
-	}
-	id, _, _ := readIdentity(s.o.FS, d.EpochDir)
-	kind, _, originErr := s.readOrigin()
-	standalone := kind == standaloneOrigin || (originErr != nil && id.Indispensable)
-	hasEpoch := s.promised() || exists(s.o.FS, path.Join(d.EpochDir, CurrentEpochFile))
-	neverMember := !id.Member && !hasEpoch && d.MayVote()
-	if standalone || (neverMember && s.hasHistory()) || d.hasOtherLog() {
-		return err
-	}
-	return repairableError{err}
+	Usable    bool // the history loads up to Last, so Store.Salvage can keep it
+	Blocked   bool // the cause is permissions or an unmounted volume, which the server does not repair
+	Renewable bool // only an epoch is lost, so Store.Salvage gives up nothing but the directory's id
 }
 
-// hasOtherLog reports whether the log directory has changed since the last run, or contains the log of another server.
-func (d *DataDir) hasOtherLog() bool {
-	end, _ := d.readLogEnd()
-	segments, _ := txnlog.ListSegments(d.fs, d.LogDir)
-	return (end.dir != "" && end.dir != d.LogDir) || slices.ContainsFunc(segments, func(segment txnlog.Segment) bool {
-		id, err := txnlog.ReadDatabaseID(d.fs, segment)
-		return err == nil && id != d.DatabaseID
-	})
-}
+// Error returns the text of the cause.
+func (d *Doubt) Error() string { return d.Err.Error() }
 
-// open validates the directory and loads its identity. Damage that a repair can resolve is recorded instead of returned.
-func (s *Store) open() error {
-	missing := s.dir.missing
-	if missing != nil {
-		missing = s.repairable(missing)
-		if !errors.Is(missing, ErrRepairable) {
-			return missing
-		}
-	}
-	err := s.loadIdentity()
-	if err != nil && !errors.Is(err, ErrRepairable) {
-		return err
-	}
-	s.openDamage = errors.Join(missing, err)
-	return nil
-}
+// Unwrap returns the cause and ErrRepairable.
+func (d *Doubt) Unwrap() []error { return []error{d.Err, ErrRepairable} }
 
-// Reopen repeats the checks of OpenStore if they have found repairable damage. Its error is never ErrRepairable; the next Recover reports
-// the damage that remains.
+// Reopen repeats the checks of OpenStore if they have left a doubt. Its error is never ErrRepairable; the next Recover reports the doubt
+// that remains.
 func (s *Store) Reopen() error {
-	if s.openDamage == nil {
+	d := s.dir
+	if d.doubted == nil {
 		return nil
 	}
-	if s.dir.missing != nil {
-		if err := s.dir.validate(); err != nil {
+	if d.doubted.LogShort && exists(d.fs, d.LogDir) { // the volume has been mounted
+		if err := errors.Join(d.createAndLock(true), d.dropTemps()); err != nil {
 			return err
 		}
 	}
-	return s.open()
-}
-
-// smallFileChecks lists the small files that a member reads when it loads its data.
-func (s *Store) smallFileChecks() []smallFileCheck {
-	return []smallFileCheck{
-		{AcceptedEpochFile, func() error { _, err := s.Epoch(AcceptedEpochFile); return err }},
-		{CurrentEpochFile, func() error { _, err := s.Epoch(CurrentEpochFile); return err }},
-		{originName, func() error { _, _, err := s.readOrigin(); return err }},
-		{RecoveryFile, func() error { _, err := s.StoredRecovery(); return err }},
-		{logEndName, func() error { _, err := s.dir.readLogEnd(); return err }},
+	if err := d.validate(); err != nil {
+		return err
 	}
-}
-
-type smallFileCheck struct {
-	name string
-	read func() error
-}
-
-// checkRepairable returns the damage that keeps a member from loading its data, apart from that in its snapshots and its log.
-func (s *Store) checkRepairable() error {
-	if s.openDamage != nil || !s.o.Repairable {
-		return s.openDamage
-	}
-	for _, c := range s.smallFileChecks() {
-		err := c.read()
-		if err != nil && s.restoreFromMemory(c.name) {
-			err = c.read()
-		}
-		if err != nil {
-			return s.repairable(err)
-		}
-	}
-	return nil
-}
-
-// restoreFromMemory rewrites a small file that a running server has failed to read, and reports whether it has.
-func (s *Store) restoreFromMemory(name string) bool {
-	if s.files == nil {
-		return false
-	}
-	file := path.Join(s.dir.EpochDir, name)
-	f, replaced := s.files.smallFiles()[file], false
-	s.files.locked(func() { replaced = f != nil && s.files.anchors[0].lost() })
-	if f == nil || replaced { // the directory may belong to another server now
-		return false
-	}
-	kept, err := s.rewriteSmallFile(file, f)
-	if err == nil {
-		s.noteRepair(Repair{Problem: file + " was missing, damaged or unreadable", Action: "rewrote the file from memory", Kept: kept})
-	}
-	return err == nil
+	return s.loadIdentity()
 }
 
 // Repair moves this member's history and its damaged files aside, and turns the directory into a new one that does not vote until it has
 // synchronized. The caller must know of a leader that was elected without this server, and the log must be closed. The argument cause is
-// the error with ErrRepairable, and renewal must be random.
+// the error with ErrRepairable, and renewal must be random. If cause is a Doubt that is Blocked, Repair only returns it.
 //
 // After a crash at any step, the directory is either unchanged or does not vote, and whatever it still loads is a prefix of its history.
 func (s *Store) Repair(cause error, renewal uint64) error {
-	s.closeKeptLog()
+	if doubt, ok := errors.AsType[*Doubt](cause); ok && doubt.Blocked {
+		return cause
+	}
+	return s.giveUp(wholeHistory, cause, renewal)
+}
+
+// Salvage is like Repair for a Doubt that is Usable, but keeps the history. Unless the doubt is Renewable, the directory votes only after
+// it has synchronized or executed a recovery order. Reopen must follow.
+func (s *Store) Salvage(doubt *Doubt, renewal uint64) error {
+	switch {
+	case doubt.Renewable:
+		return s.giveUp(lostEpochs, doubt, renewal)
+	case doubt.Usable:
+		return s.giveUp(lostFiles, doubt, renewal)
+	}
+	return doubt
+}
+
+// loss is what a repair gives up besides the directory's id. Its value is the action in the journal.
+type loss string
+
+const (
+	lostEpochs   loss = "gave the directory a new id, which the other members must admit, because this server may have forgotten a promise"
+	lostFiles    loss = "gave the directory a new id, to recover the ensemble from the history that it can read"
+	wholeHistory loss = "moved the history aside, to replace it with the leader's"
+)
+
+// giveUp withdraws the vote first, then changes the id, and moves files aside last.
+func (s *Store) giveUp(what loss, cause error, renewal uint64) (err error) {
+	s.handover.finish()
+	s.logEnd.Forget()
 	d := s.dir
-	prefix, err := d.nextKeptPrefix()
-	if err == nil {
-		err = d.distrust()
+	if what != lostEpochs {
+		d.permitted = false // a permit for the former data must not let the remaining data vote
+		err = errors.Join(d.spendPermits(), d.distrust())
+	}
+	if err == nil && s.identityErr != nil {
+		_, err = d.quarantine.Move("", d.small.Path(IdentityFile))
 	}
 	if err == nil {
-		err = s.renewIdentity(prefix, renewal)
+		id := s.Identity().renewed(renewal)
+		id.Member = id.Member && what != wholeHistory
+		s.identityErr = nil
+		err = s.SetIdentity(id)
 	}
+	if err == nil && what != lostEpochs {
+		err = d.createAndLock(true)
+	}
+	pattern := ""
 	if err == nil {
-		err = s.moveHistoryAside(prefix)
+		pattern, err = d.moveAside(what)
 	}
 	if err != nil {
 		return fmt.Errorf("repair the data directory: %w", err)
 	}
-	d.Fresh, d.missing, s.openDamage = true, nil, nil
-	s.noteRepair(Repair{
-		Problem: problemOf(cause), Action: "moved the history aside, to replace it with the leader's",
-		Kept: path.Join(d.LogDir, prefix+"*") + " " + path.Join(d.SnapshotDir, prefix+"*"),
-	})
+	if what == wholeHistory {
+		d.Fresh, d.doubted = true, nil
+	}
+	s.repairs.note(Repair{Problem: problemOf(cause), Action: string(what), Kept: pattern})
 	return nil
+}
+
+// moveAside quarantines the files of a loss, the newest first. An intact acceptedEpoch stays, and so does an intact membership.
+func (d *DataDir) moveAside(what loss) (pattern string, err error) {
+	snapshots, segments, err := d.list()
+	if err != nil {
+		return "", err
+	}
+	var files []string
+	if what == wholeHistory {
+		for _, segment := range slices.Backward(segments) {
+			files = append(files, segment.Path)
+		}
+		for _, f := range snapshots {
+			files = append(files, f.Path)
+		}
+		files = append(files, d.small.Path(CurrentEpochFile), d.small.Path(smallfile.Origin), d.small.Path(RecoveryFile))
+	}
+	for _, p := range d.inspect().problems {
+		if p.name == AcceptedEpochFile || p.name == CurrentEpochFile || (what != lostEpochs && p.name != IdentityFile) {
+			files = append(files, d.small.Path(p.name))
+		}
+	}
+	if what != lostEpochs {
+		files = append(files, d.small.Path(smallfile.LogEnd))
+	}
+	return d.quarantine.Move("", files...)
 }
 
 // problemOf describes damage without the remedy for an operator.
@@ -168,58 +156,4 @@ func problemOf(err error) string {
 		}
 	}
 	return err.Error()
-}
-
-// renewIdentity gives the directory an id that no ensemble has admitted.
-func (s *Store) renewIdentity(prefix string, renewal uint64) error {
-	if s.identityErr != nil {
-		if err := s.dir.moveAsideIfExists(prefix, path.Join(s.dir.EpochDir, IdentityFile)); err != nil {
-			return err
-		}
-		s.identityErr = nil
-	}
-	id := s.Identity().renewed(renewal)
-	id.Member = false
-	return s.SetIdentity(id)
-}
-
-// moveHistoryAside moves the newest files first. An intact acceptedEpoch stays, and so does an intact membership.
-func (s *Store) moveHistoryAside(prefix string) error {
-	d := s.dir
-	snapshots, segments, err := d.list()
-	if err != nil {
-		return err
-	}
-	var files []string
-	for _, segment := range slices.Backward(segments) {
-		files = append(files, segment.Path)
-	}
-	for _, snapshot := range snapshots {
-		files = append(files, snapshot.Path)
-	}
-	membership := smallFileCheck{MembershipFile, func() error { _, _, err := s.Membership(); return err }}
-	for _, c := range append(s.smallFileChecks(), membership) {
-		if (c.name != AcceptedEpochFile && c.name != MembershipFile) || c.read() != nil {
-			files = append(files, path.Join(d.EpochDir, c.name))
-		}
-	}
-	for _, file := range files {
-		if err := d.moveAsideIfExists(prefix, file); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (d *DataDir) moveAsideIfExists(prefix, file string) error {
-	if !exists(d.fs, file) {
-		return nil
-	}
-	return d.moveAside(prefix, file)
-}
-
-// wasRenewed reports whether a repair or a move has given the directory a new id. It has then belonged to an ensemble.
-func (d *DataDir) wasRenewed() bool {
-	id, _, _ := readIdentity(d.fs, d.EpochDir)
-	return id.Renewal != 0 && uint64(id.Directory) == d.DatabaseID^id.Renewal
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
 
 // stoppedMember returns the disk of an admitted member that has stopped, and the id of its directory.
@@ -37,8 +38,12 @@ func loseAllSnapshots(t *testing.T, m *disk.MemFS) {
 }
 
 var repairableDamage = map[string]func(*testing.T, *disk.MemFS){
-	"log":           func(t *testing.T, m *disk.MemFS) { disktest.Flip(t, m, finishedSegment, 200, 1) },
-	"end of log":    func(t *testing.T, m *disk.MemFS) { disktest.Must(t, m.Remove(openSegment)) },
+	"log":        func(t *testing.T, m *disk.MemFS) { disktest.Flip(t, m, finishedSegment, 200, 1) },
+	"end of log": func(t *testing.T, m *disk.MemFS) { disktest.Must(t, m.Remove(openSegment)) },
+	"log directory": func(t *testing.T, m *disk.MemFS) {
+		moveLog(t, m, "data/troupe/log", "lost")
+		disktest.RemoveAll(t, m, "data/troupe/log")
+	},
 	"all snapshots": loseAllSnapshots,
 	"acceptedEpoch": func(t *testing.T, m *disk.MemFS) { disktest.Flip(t, m, acceptedEpoch, 0, 1) },
 	"currentEpoch":  func(t *testing.T, m *disk.MemFS) { disktest.Flip(t, m, "data/troupe/currentEpoch", 0, 1) },
@@ -64,7 +69,7 @@ func TestRepairLeavesANewDirectoryAndKeepsTheFiles(t *testing.T) {
 			if epoch, err := s.Epoch(AcceptedEpochFile); err != nil || (epoch == 7) == (name == "acceptedEpoch") {
 				t.Errorf("acceptedEpoch %d, %v", epoch, err)
 			}
-			if !exists(m, "data/troupe/log/kept.000001."+path.Base(finishedSegment)) {
+			if name != "log directory" && !strings.Contains(m.Tree(), "."+path.Base(finishedSegment)) {
 				t.Errorf("the log was not kept:\n%s", m.Tree())
 			}
 			if repairs, _ := s.Repairs(); len(repairs) != 1 || strings.Contains(repairs[0].Problem, "remedy") {
@@ -80,7 +85,9 @@ func TestInterruptedRepairNeverVotes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			intact, directory := stoppedMember(t)
 			damage(t, intact)
-			disktest.Must(t, errors.Join(intact.SyncDir("data/troupe/log"), intact.SyncDir("data/troupe/snapshots")))
+			for _, dir := range []string{"data/troupe", "data/troupe/log", "data/troupe/snapshots"} {
+				_ = intact.SyncDir(dir) // it may have been removed
+			}
 			for changes, done := 0, false; !done; changes++ {
 				m := intact.CrashClone(nil)
 				faulty := disk.NewFaultFS(m)
@@ -104,7 +111,7 @@ func TestInterruptedRepairNeverVotes(t *testing.T) {
 }
 
 func TestTransientReadErrorChangesNothing(t *testing.T) {
-	for _, pattern := range []string{"log.*", "snapshot.*", IdentityFile, AcceptedEpochFile, logEndName} {
+	for _, pattern := range []string{"log.*", "snapshot.*", IdentityFile, AcceptedEpochFile, smallfile.LogEnd} {
 		m, directory := stoppedMember(t)
 		faulty := disk.NewFaultFS(m)
 		faulty.Inject(disk.Fault{Op: disk.OpRead, Pattern: pattern, Err: syscall.EIO})
@@ -122,14 +129,18 @@ func TestTransientReadErrorChangesNothing(t *testing.T) {
 	}
 }
 
-func TestMissingPromiseMakesTheDirectoryNew(t *testing.T) {
-	for _, file := range []string{acceptedEpoch, "data/troupe/currentEpoch"} {
+func TestSalvageKeepsTheReadableHistoryUnderANewID(t *testing.T) {
+	for name, last := range map[string]uint32{"acceptedEpoch": 60, "currentEpoch": 60, "identity": 60, "origin": 60, "end of log": 40} {
 		m, directory := stoppedMember(t)
-		disktest.Must(t, m.Remove(file))
-		s, r, err := loadMember(t, m)
+		repairableDamage[name](t, m)
+		stopped, err := Inspect(m, "data", "", func(string) {})
 		disktest.Must(t, err)
-		if id := s.Identity(); r.Tree.LastZxid() != messages.MakeZxid(1, 60) || id.Directory == directory || id.AdmittedAs != 0 || id.Trusted {
-			t.Errorf("%s: zxid %v, identity %+v", file, r.Tree.LastZxid(), id)
+		disktest.Must(t, stopped.Close())
+		s, _, _ := loadMember(t, m)
+		disktest.Must(t, errors.Join(s.Salvage(stopped.Doubt, 0xabc0), s.Reopen()))
+		zxid, id := recoverStore(t, s).Tree.LastZxid(), s.Identity()
+		if zxid.Counter() != last || zxid != stopped.Last || id.Directory == directory || s.MayVote() != strings.HasSuffix(name, "Epoch") {
+			t.Errorf("%s: zxid %v, may vote %v, identity %+v", name, zxid, s.MayVote(), id)
 		}
 	}
 }
@@ -160,7 +171,7 @@ func TestStandaloneDataIsNotRepairable(t *testing.T) {
 	for _, wasMember := range []bool{false, true} {
 		s := newRunningStore(t)
 		if wasMember {
-			disktest.Must(t, s.writeOrigin(standaloneOrigin, StandaloneRun{After: 5}))
+			disktest.Must(t, s.dir.writeOrigin(standaloneOrigin, StandaloneRun{After: 5}))
 		} else {
 			disktest.Must(t, s.mem.Remove(acceptedEpoch))
 		}

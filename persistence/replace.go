@@ -215,8 +215,8 @@ func (s *Store) Replaced(zxid messages.Zxid) (bool, error) {
 }
 
 // tentativeRestore returns the snapshot of a restore after which nothing was logged. Such a restore may never have been committed.
-func (s *Store) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, err error) {
-	files, err := snapshot.List(s.o.FS, s.dir.SnapshotDir)
+func (d *DataDir) tentativeRestore(r *Recovered) (found snapshot.File, ok bool, err error) {
+	files, err := snapshot.List(d.fs, d.SnapshotDir)
 	if err != nil || len(files) == 0 {
 		return found, false, err
 	}
@@ -237,15 +237,15 @@ func (s *Store) undoRestore(r *Recovered, restored snapshot.File, clock func() i
 	if err := errors.Join(err, r.Log.Close()); err != nil {
 		return nil, err
 	}
-	if err := s.removeSnapshot(restored); err != nil {
+	if err := s.dir.removeSnapshot(restored); err != nil {
 		return nil, err
 	}
 	return s.Recover(clock, nil)
 }
 
-func (s *Store) removeSnapshot(f snapshot.File) error {
-	if err := s.o.FS.Remove(f.Path); err != nil {
+func (d *DataDir) removeSnapshot(f snapshot.File) error {
+	if err := d.fs.Remove(f.Path); err != nil {
 		return fmt.Errorf("remove an uncommitted snapshot: %w", err)
 	}
-	return disk.SyncNames(s.o.FS, s.dir.SnapshotDir)
+	return disk.SyncNames(d.fs, d.SnapshotDir)
 }

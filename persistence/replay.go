@@ -23,14 +23,14 @@ type logTail struct {
 //
 // A second goroutine reads and decodes ahead, which is about half of the work. It reads to the end of the log even if a transaction
 // cannot be applied, so its disk operations never depend on goroutine scheduling.
-func (s *Store) replay(r *Recovered, progress func(Progress)) (logTail, error) {
-	return s.replayUntil(r, math.MaxUint64, progress)
+func (d *DataDir) replay(r *Recovered, progress func(Progress)) (logTail, error) {
+	return d.replayUntil(r, math.MaxUint64, progress)
 }
 
 // replayUntil is like replay, but stops after the transaction last. That avoids searching the reserved space of an open log for records.
-func (s *Store) replayUntil(r *Recovered, last uint64, progress func(Progress)) (logTail, error) {
+func (d *DataDir) replayUntil(r *Recovered, last uint64, progress func(Progress)) (logTail, error) {
 	reader, err := txnlog.OpenReader(txnlog.ReaderOptions{
-		FS: s.o.FS, Dir: s.dir.LogDir, DatabaseID: s.dir.DatabaseID, After: uint64(r.SnapshotZxid),
+		FS: d.fs, Dir: d.LogDir, DatabaseID: d.DatabaseID, After: uint64(r.SnapshotZxid),
 	})
 	if err != nil {
 		return logTail{}, err

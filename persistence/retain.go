@@ -35,21 +35,6 @@ func (s *Store) LogResumes(after messages.Zxid) (messages.Zxid, error) {
 	return messages.Zxid(zxid), err
 }
 
-// removable returns how many of the n oldest segments no reader needs. There are more than n segments.
-func (s *Store) removable(segments []txnlog.Segment, n int) int {
-	room, err := s.Room()
-	var bytes int64
-	for ; n > 0; n-- {
-		if info, err := s.o.FS.Stat(segments[n-1].Path); err == nil {
-			bytes += info.Size
-		}
-		if err == nil && bytes > room/2 || bytes > s.RetainLimit(messages.Zxid(segments[n].First-1)) {
-			break
-		}
-	}
-	return n
-}
-
 // RetainLimit returns the largest maxBytes of the readers that still need transactions up to a zxid, or 0 if there is no such reader.
 func (s *Store) RetainLimit(upTo messages.Zxid) (maxBytes int64) {
 	s.retention.mu.Lock()

@@ -22,7 +22,8 @@ func TestPurgeRetainsTheLogForReaders(t *testing.T) {
 		disktest.Must(t, err)
 		s.RetainLog("reader", c.after, c.segments*info.Size)
 		s.RetainLog("up to date", 80, 1<<30)
-		p := &Purger{FS: m, SnapshotDir: purgeSnapshots, LogDir: purgeLogs, DatabaseID: disktest.DatabaseID, removable: s.removable}
+		p := &Purger{FS: m, SnapshotDir: purgeSnapshots, LogDir: purgeLogs, DatabaseID: disktest.DatabaseID}
+		p.removable = (&diskSpace{store: s}).removable
 		_, err = p.Run()
 		disktest.Must(t, err)
 		if start, err := s.LogResumes(0); start != c.start || err != nil {

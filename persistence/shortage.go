@@ -2,7 +2,6 @@ package persistence
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"path"
 
@@ -36,7 +35,7 @@ func (s *Store) Shortage(log *txnlog.Log, now int64) *Shortage {
 	f := &Shortage{store: s, log: log, since: now}
 	f.free = f.measure()
 	if f.free >= 0 && !f.freed { // the log has room, so a snapshot did not fit
-		f.freed = s.trimKept(s.dir.SnapshotDir)
+		f.freed = s.space.trim(s.dir.SnapshotDir)
 	}
 	return f
 }
@@ -52,25 +51,18 @@ func (f *Shortage) Over(now int64) bool {
 // everything that it has logged since the disk filled up, which can be far larger than the tree. If saving fails, the earlier state
 // remains on disk.
 func (f *Shortage) SaveLater(shared *tree.Shared) {
-	s := f.store
-	s.files.locked(func() {
-		s.files.deferred = func() {
-			if err := errors.Join(f.save(shared.Reclaim()), f.log.Close()); err != nil {
-				s.o.Notice(fmt.Sprintf("failed to write the tree that was kept in memory while the disk was full: %v", err))
-			}
-		}
-	})
+	f.store.handover.left.Store(&leftover{due: saveDue, log: f.log, tree: shared})
 }
 
 func (f *Shortage) save(t *tree.Tree) error {
 	have, last := messages.Zxid(f.log.LastZxid()), t.LastZxid()
-	imported, err := f.store.onlyImported(have)
+	imported, err := f.store.importer.onlyImported(have)
 	if err != nil || imported || last <= have || IsRestore(have) || IsRestore(last) {
 		return err // these cases need the checks of a regular synchronization
 	}
 	previous, _ := f.store.NewestSnapshot()
 	err = f.store.WriteSnapshot(t)
-	for errors.Is(err, disk.ErrFull) && f.store.trimKept(f.store.dir.SnapshotDir) {
+	for errors.Is(err, disk.ErrFull) && f.store.space.trim(f.store.dir.SnapshotDir) {
 		err = f.store.WriteSnapshot(t)
 	}
 	if err != nil {
@@ -84,7 +76,7 @@ func (f *Shortage) save(t *tree.Tree) error {
 func (f *Shortage) measure() int64 {
 	fsys, dir := f.store.o.FS, f.store.dir
 	_, err := f.log.Headroom()
-	for errors.Is(err, disk.ErrFull) && f.store.trimKept(dir.LogDir) {
+	for errors.Is(err, disk.ErrFull) && f.store.space.trim(dir.LogDir) {
 		f.freed = true
 		_, err = f.log.Headroom()
 	}
@@ -98,7 +90,7 @@ func (f *Shortage) measure() int64 {
 		disk.Discard(fsys, file, name)
 	}
 	if errors.Is(err, disk.ErrFull) {
-		f.store.trimKept(dir.SnapshotDir)
+		f.store.space.trim(dir.SnapshotDir)
 		return -1
 	}
 	minFree := int64(math.MaxInt64 - minSpaceGain)

@@ -2,11 +2,15 @@ package persistence
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
+	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -19,14 +23,14 @@ type StoreOptions struct {
 	LogDir        string // transaction log; "" means DataDir
 	NewDatabaseID uint64 // for a folder that is new; drawn at random, not 0
 	TrustEmpty    bool   // snapshot.trust.empty
-	DistrustEmpty bool   // of a member of an ensemble: a server that has lost data doesn't vote until it has synchronised with a leader
+	DistrustEmpty bool   // of a member of an ensemble: a new directory does not vote until it has synchronised with a leader
 	MustExist     bool   // DataDir and LogDir are not made
 	SegmentBytes  int64  // at which a log segment ends; 0 means the default
 	GrowBytes     int64  // by which a log segment grows ahead of its use; 0: all of it at once
 	NoSync        bool   // forceSync=no
 	Compress      bool   // snapshots
 	Import        ImportOptions
-	// Repairable is for a member of an ensemble. Damage then does not keep the store from opening, and Recover marks it with ErrRepairable.
+	// Repairable is for a member of an ensemble. Damage then does not keep the store from opening, and Recover returns a Doubt.
 	Repairable bool
 	// ValidJoined reports whether the contents of the file "joined" in DataDir are valid. If it is nil, Verify ignores that file.
 	ValidJoined func(contents []byte) bool
@@ -46,30 +50,28 @@ type Store struct {
 	soft   atomic.Int64 // readers that have called SoftHold
 	// replacing: there is a Replacement.
 	replacing atomic.Bool
-	imported  atomic.Uint64 // zxid with which an import by this process has ended; 0: there was none
-	kept      atomic.Int64  // bytes of the files that the last purge has left
 
 	retention  retention
 	operations *Operations
 	repairs    repairJournal
-	freeSpace  atomic.Pointer[func()] // see OnFullLog
+	space      diskSpace
+	importer   importer
+	handover   handover
 
-	cached       disk.FS // is not recorded in operations
-	device       disk.FS // the same, and reads past the page cache
-	written      txnlog.Extent
-	verification verification
-	repairLimit  rateLimit // belongs to the log's owner
-
-	prepared atomic.Pointer[Import] // ImportOptions.Prepared, until the first recovery
+	cached      disk.FS // is not recorded in operations
+	device      disk.FS // the same, and reads past the page cache
+	written     txnlog.Extent
+	logEnd      logend.Record
+	nextRefresh int64 // of logEnd, in monotonic microseconds
+	access      accessCheck
+	verifier    verifier
+	repairLimit rateLimit // belongs to the log's owner
 
 	identity     atomic.Pointer[Identity]
 	identityText string // what the file holds
 	identityErr  error  // why the file cannot be read; it is not overwritten until a repair has moved it aside
-	openDamage   error  // what OpenStore has found, marked with ErrRepairable; nil if there is none
 
 	nextEpochs preparedEpochs
-	keepsLog   atomic.Bool                // see KeepLog
-	keptLog    atomic.Pointer[txnlog.Log] // the open log between two roles; otherwise nil
 }
 
 // OpenStore opens and locks the folders, and makes them when they are new.
@@ -81,7 +83,7 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	}
 	dir, err := OpenDataDir(DataDirOptions{
 		FS: o.FS, DataDir: o.DataDir, LogDir: o.LogDir, NewDatabaseID: o.NewDatabaseID, TrustEmpty: o.TrustEmpty,
-		DistrustEmpty: o.DistrustEmpty, MustExist: o.MustExist, repairable: o.Repairable,
+		DistrustEmpty: o.DistrustEmpty, MustExist: o.MustExist, repairable: o.Repairable, device: recording.FS,
 	})
 	if err != nil {
 		return nil, err
@@ -96,13 +98,17 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	s := &Store{o: o, dir: dir, files: files, operations: recording.ops, purger: &Purger{
 		FS: o.FS, SnapshotDir: dir.SnapshotDir, LogDir: dir.LogDir, DatabaseID: dir.DatabaseID,
 	}}
-	s.purger.removable, s.cached, s.device = s.removable, recording.FS, disk.Uncached(recording.FS)
-	s.prepared.Store(o.Import.Prepared)
+	s.purger.removable, s.cached, s.device = s.space.removable, recording.FS, disk.Uncached(recording.FS)
+	s.space.store, s.importer.store, s.handover.store, s.verifier.store = s, s, s, s
+	s.repairs.notice = o.Notice
+	s.logEnd = logend.Record{Files: smallfile.Dir{FS: s.cached, Name: dir.EpochDir}, LogDir: dir.LogDir, Waiting: s.operations.foreground}
+	s.access.mounts = slices.DeleteFunc([]string{o.DataDir, dir.o.LogDir}, func(dir string) bool { return !disk.MountPoint(s.cached, dir) })
+	s.importer.prepared.Store(o.Import.Prepared)
 	s.o.Import.Prepared = nil
 	if dir.rebuilt {
 		s.repairs.add(Repair{Problem: dir.format + " was missing or damaged", Action: "rebuilt it from the other files"})
 	}
-	if err := s.open(); err != nil {
+	if err := s.loadIdentity(); err != nil {
 		_ = dir.Close()
 		return nil, err
 	}
@@ -114,10 +120,9 @@ func (s *Store) Dir() *DataDir { return s.dir }
 
 // Close completes a deferred repair (see Guard.Defer), closes a log that KeepLog has kept open, and unlocks the directories.
 func (s *Store) Close() error {
-	s.verification.closeFile()
-	s.files.runDeferred()
-	s.closeKeptLog()
-	s.discardPrepared(func(preparedEpoch) bool { return true })
+	s.verifier.closeFile()
+	s.handover.finish()
+	s.nextEpochs.discard(s.o.FS, func(preparedEpoch) bool { return true })
 	return s.dir.Close()
 }
 
@@ -148,34 +153,25 @@ func (s *Store) CreateSnapshot(zxid messages.Zxid) (*snapshot.Writer, error) {
 	s.TrimKept(false)
 	return snapshot.Create(snapshot.Options{
 		FS: s.o.FS, Dir: s.dir.SnapshotDir, DatabaseID: s.dir.DatabaseID, Zxid: uint64(zxid), Compress: s.o.Compress,
-		Check: func(string) error { return s.replaceDamaged(s.snapshotPath(zxid)) },
+		Check: func(string) error { return s.replaceDamaged(s.dir.snapshotPath(zxid)) },
 	})
 }
 
 // Held reports whether Hold or SoftHold currently prevents purging.
-func (s *Store) Held() bool { return s.held.Load() > 0 || (s.soft.Load() > 0 && !s.exceedsFreeSpace()) }
-
-// exceedsFreeSpace reports whether snapshots and logs use more space than one of their disks has left.
-func (s *Store) exceedsFreeSpace() bool {
-	_, exceeds := s.crowdedAfter(0)
-	return exceeds
+func (s *Store) Held() bool {
+	if held := s.held.Load() > 0; held || s.soft.Load() == 0 {
+		return held
+	}
+	_, crowded := s.space.crowdedAfter(0)
+	return !crowded
 }
 
 // Trust notes that a snapshot was just written, so that Purge needn't read it.
 func (s *Store) Trust(snapshot string) { s.purger.Trust(snapshot) }
 
 // Crowded tells how many bytes snapshots and log take, and whether that is too much to wait for the next purge.
-func (s *Store) Crowded() (used int64, tooMuch bool) { return s.crowdedAfter(s.kept.Load()) }
-
-// crowdedAfter returns the result of Crowded if the last purge has kept the given number of bytes. With 0, only the free space counts.
-func (s *Store) crowdedAfter(kept int64) (used int64, tooMuch bool) {
-	snapshots, logs := s.Sizes()
-	used = snapshots + logs
-	for _, dir := range []string{s.dir.SnapshotDir, s.dir.LogDir} {
-		free, err := s.o.FS.Free(dir)
-		tooMuch = tooMuch || (err == nil && crowded(used, kept, free))
-	}
-	return used, tooMuch
+func (s *Store) Crowded() (used int64, tooMuch bool) {
+	return s.space.crowdedAfter(s.space.afterPurge.Load())
 }
 
 // Purge removes snapshots and log segments that recovery doesn't need, keeping so many snapshots (at least
@@ -191,7 +187,7 @@ func (s *Store) Purge(retain int, trust string) (removed int, err error) {
 	plan, err := s.purger.Run()
 	s.TrimKept(false)
 	snapshots, logs := s.Sizes()
-	s.kept.Store(snapshots + logs)
+	s.space.afterPurge.Store(snapshots + logs)
 	return len(plan.Snapshots) + len(plan.Segments) + len(plan.Temps), err
 }
 
@@ -204,8 +200,9 @@ func (s *Store) Room() (int64, error) {
 // logOptions are those of the log. Where its disk is small, it takes less of it at a time.
 func (s *Store) logOptions() (txnlog.Options, error) {
 	o := txnlog.DefaultOptions()
-	o.FS, o.Dir, o.DatabaseID, o.NoSync, o.Ends = s.o.FS, s.dir.LogDir, s.dir.DatabaseID, s.o.NoSync, s.tryWriteLogEnd
+	o.FS, o.Dir, o.DatabaseID, o.NoSync, o.Ends = s.o.FS, s.dir.LogDir, s.dir.DatabaseID, s.o.NoSync, s.logEnd.TrySet
 	o.SegmentBytes, o.Written = cmp.Or(s.o.SegmentBytes, o.SegmentBytes), &s.written
+	o.Durable = s.logEnd.Advance
 	room, err := s.Room()
 	o.GrowBytes = min(cmp.Or(s.o.GrowBytes, o.SegmentBytes), max(room/8, leastGrowth))
 	o.MinFreeBytes = min(o.MinFreeBytes, room/8)
@@ -234,7 +231,7 @@ func dirSizes(fs disk.FS, dir string) (data, kept int64) {
 		info, err := fs.Stat(dir + "/" + name)
 		switch {
 		case err != nil || info.IsDir:
-		case strings.HasPrefix(name, keptPrefix):
+		case strings.HasPrefix(name, quarantine.Prefix):
 			kept += info.Size
 		default:
 			data += info.Size

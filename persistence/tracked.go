@@ -12,19 +12,18 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 )
-
-// maxSmallFile is the maximum size in bytes of a small file (such as an epoch file) that is copied into memory.
-const maxSmallFile = 1 << 20
 
 // trackedFS is the store's file system. The store publishes every file with Rename and deletes it with Remove, so trackedFS knows which
 // files the next recovery needs. Any other change to those files must have come from outside the store. trackedFS is safe for
 // concurrent use.
 type trackedFS struct {
 	disk.FS
-	damage   damageList
-	noneKept atomic.Bool // there are no kept files
+	damage       damageList
+	noQuarantine atomic.Bool // there are no quarantined files
 
 	mu        sync.Mutex
 	dir       *DataDir              // nil before the first recovery
@@ -34,7 +33,6 @@ type trackedFS struct {
 	logStamp  int64                 // the log directory's stamp before the last check that found all segments; see disk.Probe
 	small     map[string]*smallFile // copies of myid, the epochs and the other small files, by path
 	restoring map[string]bool       // the small files that are being rewritten from their copies
-	deferred  func()                // a repair that waits until the pipeline has stopped; nil if there is none
 }
 
 type trackedFile struct {
@@ -102,9 +100,6 @@ func (t *trackedFS) forget(name string, contents bool) {
 
 // track starts tracking the files that a successful recovery has just used. base is the zxid of the loaded snapshot.
 func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) error {
-	if t == nil { // the store of a stopped server tracks nothing
-		return nil
-	}
 	snapshots, segments, err := dir.list()
 	if err != nil {
 		return err
@@ -120,7 +115,7 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 		previous = nil
 	}
 	t.dir, t.base, t.segments, t.small = dir, nil, nil, map[string]*smallFile{}
-	t.noneKept.Store(false)
+	t.noQuarantine.Store(false)
 	for _, s := range segments {
 		t.add(s.Path)
 	}
@@ -130,10 +125,10 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 	for _, name := range names {
 		t.add(path.Join(dir.EpochDir, name))
 	}
-	t.keep(path.Join(dataDir, myIDName))
-	t.keep(path.Join(dataDir, joinedName))
+	t.mirror(path.Join(dataDir, myIDName))
+	t.mirror(path.Join(dataDir, joinedName))
 	for name, f := range previous { // a file may have been damaged since it was copied
-		if path.Dir(name) != dir.EpochDir || slices.Contains(ownSmallFiles, path.Base(name)) {
+		if path.Dir(name) != dir.EpochDir || slices.Contains(smallfile.Mirrored, path.Base(name)) {
 			t.small[name] = f
 		}
 	}
@@ -153,10 +148,10 @@ func (t *trackedFS) add(name string) {
 	_, number, _ := strings.Cut(base, ".")
 	zxid, numbered := disk.ParseNumberedName("", number)
 	switch {
-	case strings.HasPrefix(base, keptPrefix):
-		t.noneKept.Store(false)
-	case dir == t.dir.EpochDir && base != lockName && !strings.HasSuffix(base, disk.TempSuffix):
-		t.keep(name)
+	case strings.HasPrefix(base, quarantine.Prefix):
+		t.noQuarantine.Store(false)
+	case dir == t.dir.EpochDir && base != lockName && base != smallfile.LogEnd && !strings.HasSuffix(base, disk.TempSuffix):
+		t.mirror(name)
 		if name == t.dir.format {
 			t.anchor()
 		}
@@ -173,10 +168,10 @@ func (t *trackedFS) add(name string) {
 	}
 }
 
-// keep copies a small file into memory. A directory or an unreadable file is skipped. The caller holds the lock.
-func (t *trackedFS) keep(name string) {
+// mirror copies a small file into memory. A directory or an unreadable file is skipped. The caller holds the lock.
+func (t *trackedFS) mirror(name string) {
 	delete(t.small, name)
-	if b, err := disk.ReadSmallFile(t.FS, name, maxSmallFile); err == nil {
+	if b, err := disk.ReadSmallFile(t.FS, name, smallfile.MaxBytes); err == nil {
 		t.small[name] = &smallFile{contents: b}
 	}
 }
@@ -230,14 +225,10 @@ func (t *trackedFS) locked(f func()) {
 	f()
 }
 
-// runDeferred runs the repair that a stopped pipeline has postponed, if there is one.
-func (t *trackedFS) runDeferred() {
-	if t == nil {
-		return
-	}
-	var repair func()
-	t.locked(func() { repair, t.deferred = t.deferred, nil })
-	if repair != nil {
-		repair()
-	}
+// replaced reports whether the format file was removed or replaced. The directory may then belong to another server, which only
+// Guard.Prepare checks.
+func (t *trackedFS) replaced() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.dir != nil && t.anchors[0].lost()
 }

@@ -11,12 +11,8 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 )
-
-// ownSmallFiles are the small files that only the store writes while the server runs, so any difference from their copies is damage.
-var ownSmallFiles = []string{
-	formatName, AcceptedEpochFile, CurrentEpochFile, IdentityFile, MembershipFile, originName, logEndName, importMarkName, FollowingFile,
-}
 
 // The files in dataDir that an operator may edit.
 const (
@@ -80,19 +76,21 @@ func (t *trackedFS) restore(name string, f *smallFile) error {
 }
 
 // verifySmallFiles rewrites the small files that are damaged or missing.
-func (s *Store) verifySmallFiles(now int64) {
-	replaced := false
-	s.files.locked(func() { replaced = s.files.anchors[0].lost() })
-	if replaced {
-		return // the directory may belong to another server now, which Guard.Prepare checks
+func (v *verifier) verifySmallFiles(now int64) {
+	s := v.store
+	if s.files.replaced() {
+		return
 	}
-	for _, name := range ownSmallFiles {
-		s.verifySmallFile(now, path.Join(s.dir.EpochDir, name), nil)
+	for _, name := range smallfile.Mirrored {
+		v.verifySmallFile(now, s.dir.small.Path(name), nil)
 	}
-	s.verifySmallFile(now, path.Join(s.o.DataDir, myIDName), validID)
+	v.verifySmallFile(now, path.Join(s.o.DataDir, myIDName), validID)
 	if s.o.ValidJoined != nil {
-		s.verifySmallFile(now, path.Join(s.o.DataDir, joinedName), s.o.ValidJoined)
+		v.verifySmallFile(now, path.Join(s.o.DataDir, joinedName), s.o.ValidJoined)
 	}
+	logEnd := s.dir.small.Path(smallfile.LogEnd)
+	s.files.damage.remove(logEnd)
+	s.logEnd.Restore(s.device, func(readErr error, rewrite func() error) { v.repairSmallFile(now, logEnd, readErr, rewrite) })
 }
 
 func validID(text []byte) bool {
@@ -102,57 +100,88 @@ func validID(text []byte) bool {
 }
 
 // verifySmallFile compares a file with its copy. If valid is not nil, it accepts an operator's edit.
-func (s *Store) verifySmallFile(now int64, name string, valid func([]byte) bool) {
-	t := s.files
+func (v *verifier) verifySmallFile(now int64, name string, valid func([]byte) bool) {
+	t := v.store.files
 	f := t.smallFiles()[name]
-	have, err := disk.ReadSmallFile(s.device, name, maxSmallFile)
+	have, err := disk.ReadSmallFile(v.store.device, name, smallfile.MaxBytes)
 	if err == nil && valid != nil && valid(have) {
 		f = &smallFile{contents: have}
 		t.locked(func() { t.small[name] = f })
 	}
-	intact := f == nil || (err == nil && bytes.Equal(have, f.contents)) || errors.Is(err, disk.ErrFiles)
+	intact := f == nil || (err == nil && bytes.Equal(have, f.contents))
 	t.locked(func() { intact = intact || f.outdated || t.small[name] != f })
 	if intact {
 		t.damage.remove(name)
 		return
 	}
+	v.repairSmallFile(now, name, err, func() error { return t.restore(name, f) })
+}
+
+// repairSmallFile rewrites a file that differs from its copy. err is the error of reading it, or nil.
+func (v *verifier) repairSmallFile(now int64, name string, err error, rewrite func() error) {
+	if v.inconclusive(name, err) {
+		return
+	}
+	s, t := v.store, v.store.files
 	problem := name + " is damaged"
 	if err != nil {
 		problem = fmt.Sprintf("%s is missing or unreadable: %v", name, err)
 	}
 	t.damage.add(name, problem)
-	if !s.verification.restores.allow(now) {
+	if !v.restores.allow(now) {
 		return
 	}
-	kept, err := s.rewriteSmallFile(name, f)
-	s.repairEnded(err)
+	kept := t.preserve(name)
+	err = rewrite()
+	v.repairEnded(err)
 	if err == nil {
 		t.damage.remove(name)
-		s.noteRepair(Repair{Problem: problem, Action: "rewrote the file from memory", Kept: kept})
+		s.repairs.note(Repair{Problem: problem, Action: "rewrote the file from memory", Kept: kept})
 	}
 }
 
-// rewriteSmallFile replaces a file with its copy, and returns the path under which it has kept the previous contents, if any. It keeps a
-// copy of a file instead of renaming it, because a member that crashed without its epoch file would forget a promise.
-func (s *Store) rewriteSmallFile(name string, f *smallFile) (kept string, err error) {
-	if exists(s.o.FS, name) {
-		prefix, err := s.dir.nextKeptPrefix()
-		if err != nil {
-			return "", err
-		}
-		kept = path.Join(path.Dir(name), prefix+path.Base(name))
-		info, _ := s.o.FS.Stat(name)
-		have, err := disk.ReadSmallFile(s.o.FS, name, maxSmallFile)
-		switch {
-		case err == nil:
-			err = disk.WriteFileAtomic(s.o.FS, kept, have)
-		case info.IsDir || path.Dir(name) != s.dir.EpochDir: // a directory cannot be replaced, and an operator's file may have an edit
-			err = s.files.FS.Rename(name, kept)
-			s.files.noneKept.Store(false)
-		}
-		if err != nil {
-			kept = ""
+// preserve quarantines the contents of a small file that is about to be rewritten, and returns their path, or "" if it cannot. It copies
+// the file instead of renaming it, because a member that crashed without its epoch file would forget a promise.
+func (t *trackedFS) preserve(name string) string {
+	var dir *DataDir
+	t.locked(func() { dir = t.dir })
+	prefix, err := dir.quarantine.NextPrefix()
+	if err != nil || !exists(t, name) {
+		return ""
+	}
+	target := path.Join(path.Dir(name), prefix+path.Base(name))
+	info, _ := t.Stat(name)
+	have, err := disk.ReadSmallFile(t, name, smallfile.MaxBytes)
+	switch {
+	case err == nil:
+		err = disk.WriteFileAtomic(t, target, have)
+	case info.IsDir || path.Dir(name) != dir.EpochDir: // a directory cannot be replaced, and an operator's file may have an edit
+		err = t.FS.Rename(name, target)
+		t.noQuarantine.Store(false)
+	}
+	if err != nil {
+		return ""
+	}
+	return target
+}
+
+// restoreFromMemory rewrites a small file that a running server has failed to read, and reports whether it has.
+func (s *Store) restoreFromMemory(name string, readErr error) (restored bool) {
+	if _, tracking := s.files.baseZxid(); !tracking || disk.Denied(readErr) || s.files.replaced() {
+		return false
+	}
+	file := s.dir.small.Path(name)
+	repair := func(_ error, rewrite func() error) {
+		kept := s.files.preserve(file)
+		restored = rewrite() == nil
+		if restored {
+			s.repairs.note(Repair{Problem: file + " was missing, damaged or unreadable", Action: "rewrote the file from memory", Kept: kept})
 		}
 	}
-	return kept, s.files.restore(name, f)
+	if name == smallfile.LogEnd {
+		s.logEnd.Restore(s.o.FS, repair)
+	} else if f := s.files.smallFiles()[file]; f != nil {
+		repair(nil, func() error { return s.files.restore(file, f) })
+	}
+	return restored
 }

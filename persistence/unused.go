@@ -1,13 +1,14 @@
 package persistence
 
 import (
-	"errors"
 	"fmt"
 	"path"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -26,7 +27,7 @@ type Unused struct {
 }
 
 // unusedNames lists all that an unused directory may contain. Any other file, such as an epoch or an import mark, is evidence of use.
-var unusedNames = []string{lockName, formatName, IdentityFile, logEndName, logFolder, "snapshots"}
+var unusedNames = []string{lockName, smallfile.Format, IdentityFile, smallfile.LogEnd, logFolder, "snapshots"}
 
 // maxUnusedSnapshots is the total snapshot size in bytes above which a directory counts as used without being read.
 const maxUnusedSnapshots = 16 << 20
@@ -58,16 +59,16 @@ func onlyUnusedNames(fsys disk.FS, dataDir string) bool {
 
 // verify reports whether the files prove that the directory is unused.
 func (u *Unused) verify() bool {
-	s, d := u.stopped.store, u.stopped.store.dir
-	id, _, err := readIdentity(d.fs, d.EpochDir)
+	d := u.stopped.store.dir
+	id, _, err := d.readIdentity()
 	if err != nil || id.Member || id.Trusted || id.Roster.Confirmed || dirSize(d.fs, d.SnapshotDir) > maxUnusedSnapshots {
 		return false
 	}
-	end, err := d.readLogEnd()
+	end, err := logend.Read(d.small)
 	if err != nil {
 		return false
 	}
-	if other := d.otherLog(s.o.DataDir, end); other != "" && dirSize(d.fs, d.LogDir) == 0 && exists(d.fs, other) {
+	if other := d.otherLog(end); other != "" && dirSize(d.fs, d.LogDir) == 0 && exists(d.fs, other) {
 		d.LogDir = other // dataLogDir has changed since the server ran
 	}
 	snapshots, segments, err := d.list()
@@ -76,11 +77,11 @@ func (u *Unused) verify() bool {
 	}
 	u.Served = id.Roster.Ensemble != 0
 	if len(snapshots) == 0 { // the first start or Discard was interrupted
-		_, state, err := readFormatFile(d.fs, path.Join(d.EpochDir, formatName))
+		_, state, err := d.readFormatFile()
 		return err == nil && state == stateNew && len(segments) == 0
 	}
-	t, err := u.stopped.read(func(Progress) {})
-	if err != nil || s.compareLog(uint64(t.LastZxid())) != nil {
+	t, _, err := u.stopped.read(func(Progress) {})
+	if err != nil {
 		return false
 	}
 	u.Served = u.Served || t.LastZxid() != 0
@@ -114,13 +115,9 @@ func (r *Recovered) Disposable() bool {
 // Discard durably removes the directory's contents. After a power failure at any point, the directory is either empty or still unused.
 func (u *Unused) Discard() error {
 	d := u.stopped.store.dir
-	d.format = path.Join(d.EpochDir, formatName)
-	remove := func(name string) error {
-		return errors.Join(disk.RemoveIfExists(d.fs, path.Join(d.EpochDir, name)), disk.SyncNames(d.fs, d.EpochDir))
-	}
 	for _, step := range []func() error{
-		func() error { return remove(logEndName) }, d.removeLog, d.removeSnapshots,
-		func() error { return remove(formatName) }, func() error { return remove(IdentityFile) },
+		func() error { return d.small.Remove(smallfile.LogEnd) }, d.removeLog, d.removeSnapshots,
+		func() error { return d.small.Remove(smallfile.Format) }, func() error { return d.small.Remove(IdentityFile) },
 	} {
 		if err := step(); err != nil {
 			return fmt.Errorf("empty the unused data directory %s: %w", d.EpochDir, err)

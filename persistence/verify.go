@@ -13,21 +13,32 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// verifyIntervalUs is the minimum time between the starts of two passes, and between two checks of the small files.
-const verifyIntervalUs = 10_000_000
+// The pace of the verification. Times are in microseconds.
+const (
+	verifyIntervalUs = 10_000_000 // between two checks of the small files, and the shortest rest between two passes
+	restPerStepUs    = 10_000_000 // the rest after a pass for each of its steps, which take a second each
+	maxRestUs        = 24 * 3600 * 1_000_000
+	maxIdleDoublings = 4 // the rest doubles with each pass that finds the log as long as before
+)
 
-// verification is the progress of Verify.
-type verification struct {
+// verifier is the state of Verify.
+type verifier struct {
+	store    *Store
 	files    []string  // the files that the pass has not finished
 	open     fileCheck // of files[0]; nil if it is not open
 	passes   int
 	nextPass int64 // monotonic microseconds
 	nextText int64 // the same for the small files
 	restores rateLimit
+
+	bytes  int64  // verified in this pass
+	logEnd uint64 // the recorded end of the log after the previous pass
+	idle   int    // the number of consecutive passes with that end
 }
 
 // fileCheck verifies one file in steps. Step returns io.EOF at the end of an intact file.
@@ -42,26 +53,26 @@ type fileCheck interface {
 //
 // Calls must not overlap, but may run concurrently with any other method except Close. The reads are not recorded in Operations.
 func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {
-	v := &s.verification
+	v := &s.verifier
 	base, tracking := s.files.baseZxid()
 	if !tracking {
 		return 0, false
 	}
 	if now >= v.nextText {
 		v.nextText = now + verifyIntervalUs
-		s.verifySmallFiles(now)
+		v.verifySmallFiles(now)
 	}
 	if len(v.files) == 0 {
 		if now < v.nextPass {
 			return 0, false
 		}
-		v.files, v.nextPass = s.filesToVerify(base, v.passes), now+verifyIntervalUs
+		v.files, v.bytes = v.filesToVerify(base, v.passes), 0
 		v.passes++
 	}
 	for len(v.files) > 0 && verified < maxBytes {
 		name, n, err := v.files[0], int64(0), io.EOF
 		if exists(s.device, name) && !s.files.damage.has(name) {
-			n, err = s.continueCheck(name, maxBytes-verified)
+			n, err = v.continueCheck(name, maxBytes-verified)
 		}
 		verified += n
 		if err == nil {
@@ -69,18 +80,31 @@ func (s *Store) Verify(now, maxBytes int64) (verified int64, complete bool) {
 		}
 		v.closeFile()
 		if !errors.Is(err, io.EOF) {
-			_ = s.checkDevice(name) // the error may be transient, or the file may have been truncated or purged in the meantime
+			_ = v.checkDevice(name) // the error may be transient, or the file may have been truncated or purged in the meantime
 		}
 		v.files = v.files[1:]
 		complete = len(v.files) == 0
 	}
+	v.bytes += verified
+	if complete {
+		v.nextPass = now + v.rest(v.bytes/max(maxBytes, 1<<20))
+	}
 	return verified, complete
 }
 
-func (s *Store) continueCheck(name string, maxBytes int64) (int64, error) {
-	v := &s.verification
+// rest returns the time until the next pass, after one with the given number of steps.
+func (v *verifier) rest(steps int64) int64 {
+	end, _ := logend.Read(v.store.logEnd.Files)
+	v.idle++
+	if end.Last != v.logEnd {
+		v.logEnd, v.idle = end.Last, 0
+	}
+	return min(max((steps*restPerStepUs)<<min(v.idle, maxIdleDoublings), verifyIntervalUs), maxRestUs)
+}
+
+func (v *verifier) continueCheck(name string, maxBytes int64) (int64, error) {
 	if v.open == nil {
-		check, err := s.openCheck(s.device, name)
+		check, err := v.openCheck(v.store.device, name)
 		if err != nil {
 			return 0, err
 		}
@@ -89,7 +113,7 @@ func (s *Store) continueCheck(name string, maxBytes int64) (int64, error) {
 	return v.open.Step(maxBytes)
 }
 
-func (v *verification) closeFile() {
+func (v *verifier) closeFile() {
 	if v.open != nil {
 		_ = v.open.Close()
 		v.open = nil
@@ -97,7 +121,8 @@ func (v *verification) closeFile() {
 }
 
 // filesToVerify lists the files of a pass. Guard.Lost reports a directory that is missing.
-func (s *Store) filesToVerify(base uint64, pass int) (needed []string) {
+func (v *verifier) filesToVerify(base uint64, pass int) (needed []string) {
+	s := v.store
 	snapshots, _ := snapshot.List(s.device, s.dir.SnapshotDir)
 	segments, _ := txnlog.ListSegments(s.device, s.dir.LogDir)
 	var older []string
@@ -120,7 +145,8 @@ func (s *Store) filesToVerify(base uint64, pass int) (needed []string) {
 	return needed
 }
 
-func (s *Store) openCheck(fsys disk.FS, name string) (fileCheck, error) {
+func (v *verifier) openCheck(fsys disk.FS, name string) (fileCheck, error) {
+	s := v.store
 	if path.Dir(name) == s.dir.SnapshotDir {
 		r, err := snapshot.Open(fsys, name, s.dir.DatabaseID)
 		return snapshotCheck{r}, err
@@ -148,15 +174,15 @@ func (c snapshotCheck) Step(maxBytes int64) (n int64, err error) {
 // CheckFile verifies a whole snapshot or log segment of this store. If the file is damaged or unreadable, CheckFile requests a repair and
 // returns the problem. A file that does not exist is not an error. It reads through the page cache. Any goroutine may call it.
 func (s *Store) CheckFile(name string) error {
-	if s.readWhole(s.cached, name) == nil {
+	if s.verifier.readWhole(s.cached, name) == nil {
 		return nil
 	}
-	return s.checkDevice(name)
+	return s.verifier.checkDevice(name)
 }
 
 // readWhole returns nil if it can read and verify a whole snapshot or log segment.
-func (s *Store) readWhole(fsys disk.FS, name string) error {
-	check, err := s.openCheck(fsys, name)
+func (v *verifier) readWhole(fsys disk.FS, name string) error {
+	check, err := v.openCheck(fsys, name)
 	if err != nil {
 		return err
 	}
@@ -168,17 +194,17 @@ func (s *Store) readWhole(fsys disk.FS, name string) error {
 }
 
 // checkDevice is like CheckFile, but reads past the page cache.
-func (s *Store) checkDevice(name string) error {
-	err := s.readWhole(s.device, name)
+func (v *verifier) checkDevice(name string) error {
+	err := v.readWhole(v.store.device, name)
 	switch {
-	case err == nil, errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrFiles):
+	case err == nil, errors.Is(err, fs.ErrNotExist), v.inconclusive(name, err):
 		return nil
 	case errors.Is(err, disk.ErrDamaged):
 		err = errors.New(problemOf(err))
 	default:
 		err = fmt.Errorf("%s is unreadable: %w", name, err)
 	}
-	s.files.damage.add(name, err.Error())
+	v.store.files.damage.add(name, err.Error())
 	return err
 }
 
@@ -208,7 +234,7 @@ func (s *Store) Suspect(err error) (damaged bool) {
 	case !errors.Is(err, io.EOF):
 		return false
 	}
-	check := func(name string) bool { return s.files.damage.has(name) || s.checkDevice(name) != nil }
+	check := func(name string) bool { return s.files.damage.has(name) || s.verifier.checkDevice(name) != nil }
 	if path.Dir(name) == s.dir.SnapshotDir {
 		return check(name)
 	}
@@ -219,4 +245,18 @@ func (s *Store) Suspect(err error) (damaged bool) {
 	}
 	// A reader reports a gap at the segment after it.
 	return i >= 0 && (check(segments[i].Path) || (i > 0 && check(segments[i-1].Path)))
+}
+
+// inconclusive reports whether an error of reading a file is no evidence of damage. Obstacle reports the error if access was denied.
+func (v *verifier) inconclusive(name string, err error) bool {
+	if disk.Denied(err) {
+		v.store.access.denied.Store(&name)
+	}
+	return disk.Denied(err) || errors.Is(err, disk.ErrFiles)
+}
+
+func (v *verifier) repairEnded(err error) {
+	if v.store.files.damage.attempted(err) {
+		v.store.o.Notice(fmt.Sprintf("failed to repair damaged files in %s; will retry: %v", v.store.dir.EpochDir, err))
+	}
 }

@@ -16,36 +16,8 @@ const (
 	permitName = "initialize"
 )
 
-// decideVote decides whether the server may vote. If a directory without data must not be trusted, decideVote records that durably
-// before any data is written. The argument empty means that nothing was ever logged in this directory, or that everything logged is
-// lost.
-func (d *DataDir) decideVote(o DataDirOptions, empty bool) error {
-	// ZooKeeper's script creates the file in one of these directories, but its server looks for the file in the other
-	for _, dir := range []string{o.DataDir, o.LogDir} {
-		if name := path.Join(dir, permitName); exists(d.fs, name) {
-			d.permits = append(d.permits, name)
-		}
-	}
-	d.permitted = len(d.permits) > 0
-	file := path.Join(d.EpochDir, unsyncedName)
-	d.unsynced.Store(exists(d.fs, file))
-	switch {
-	case len(d.permits) > 0, !d.MayVote() && empty && !o.DistrustEmpty && !d.wasRenewed():
-		if err := d.Synced(); err != nil {
-			return err
-		}
-		if !d.Fresh {
-			return d.spendPermits()
-		}
-	case d.logLost, d.Fresh && empty && o.DistrustEmpty:
-		return d.distrust()
-	}
-	return nil
-}
-
 // distrust prevents this server from voting until Synced is called.
 func (d *DataDir) distrust() error {
-	d.endIsCurrent.Store(false)
 	if !d.MayVote() {
 		return nil
 	}
@@ -80,16 +52,7 @@ func (d *DataDir) Synced() error {
 	if d.MayVote() {
 		return nil
 	}
-	names := []string{logEndName, unsyncedName} // the recorded end of an earlier log no longer applies
-	if d.endIsCurrent.Load() {
-		names = []string{unsyncedName} // the open log would not record its end again before its next segment
-	}
-	for _, name := range names {
-		if err := disk.RemoveIfExists(d.fs, path.Join(d.EpochDir, name)); err != nil {
-			return err
-		}
-	}
-	if err := disk.SyncNames(d.fs, d.EpochDir); err != nil {
+	if err := d.small.Remove(unsyncedName); err != nil {
 		return err
 	}
 	d.unsynced.Store(false)

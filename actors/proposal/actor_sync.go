@@ -136,9 +136,10 @@ func (a *syncActor) append(ctx actor.Context, items []messages.Proposal) {
 		if err == nil {
 			continue
 		}
-		// A log that is out of space is still intact, and the transaction is not acknowledged yet. This transaction and all later ones wait
-		// for space.
-		if noSpace := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles); !noSpace || errors.Is(err, txnlog.ErrFailed) {
+		// A log that cannot get its next segment is still intact, and the transaction is not acknowledged yet. This transaction and all
+		// later ones wait.
+		waits := errors.Is(err, disk.ErrFull) || errors.Is(err, disk.ErrFiles) || disk.Denied(err)
+		if !waits || errors.Is(err, txnlog.ErrFailed) {
 			if a.logFailed(ctx, fmt.Errorf("failed to append transaction %v to the log: %w", items[i].Header.Zxid, err)); a.stopped {
 				return
 			}

@@ -3,6 +3,8 @@ package disk
 import (
 	"errors"
 	"io"
+	"io/fs"
+	"syscall"
 	"time"
 )
 
@@ -16,6 +18,9 @@ var ErrFull = errors.New("no space left on the disk")
 
 // ErrFiles says that no further file can be opened until another one is closed.
 var ErrFiles = errors.New("too many open files in this process (ulimit -n) or on this machine")
+
+// Denied reports whether an error is caused by permissions or a read-only mount. Such an error is no evidence of damage.
+func Denied(err error) bool { return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) }
 
 // FS is the seam between this package and the disk. Everything that must survive
 // a power cut goes through it, so that tests and the simulation can lose power at

@@ -1,7 +1,10 @@
 package disk
 
 import (
+	"errors"
+	"io"
 	"os"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -31,11 +34,53 @@ func soleUser(f *os.File) bool {
 	return err == nil
 }
 
-// evict implements evicter. A page that the range covers only in part stays cached, so an append never waits for a read. Readahead is
-// turned off, because the next call would drop those pages unused.
-func (f *osFile) evict(off, length int64) {
-	if length > 0 {
-		_ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_RANDOM)
-		_ = unix.Fadvise(int(f.Fd()), off, length, unix.FADV_DONTNEED)
+// direct returns a file that reads with O_DIRECT, if the file system supports that. Dropping a range from the page cache is not enough,
+// because the kernel keeps every folio that the range covers only in part.
+func (f *osFile) direct() File {
+	if _, err := unix.FcntlInt(f.Fd(), unix.F_SETFL, unix.O_DIRECT); err != nil {
+		return f
 	}
+	return &directFile{osFile: f}
+}
+
+const (
+	directAlign = 4 << 10
+	directBytes = 128 << 10 // the longest read, for which an append to the file may have to wait
+)
+
+type directFile struct {
+	*osFile
+	pos int64
+}
+
+// Read implements File.
+func (f *directFile) Read(b []byte) (int, error) {
+	n, err := f.ReadAt(b, f.pos)
+	f.pos += int64(n)
+	return n, err
+}
+
+// ReadAt implements File.
+func (f *directFile) ReadAt(b []byte, off int64) (n int, err error) {
+	size := min((len(b)/directAlign+2)*directAlign, directBytes)
+	buf := make([]byte, size+directAlign)
+	buf = buf[-uintptr(unsafe.Pointer(&buf[0]))%directAlign:][:size]
+	for n < len(b) {
+		at := off + int64(n)
+		skip := at % directAlign
+		got, err := unix.Pread(int(f.Fd()), buf, at-skip)
+		switch {
+		case errors.Is(err, unix.EINTR):
+			continue
+		case errors.Is(err, unix.EINVAL): // the file system needs a larger alignment
+			_, _ = unix.FcntlInt(f.Fd(), unix.F_SETFL, 0)
+			return f.osFile.ReadAt(b, off)
+		case err != nil:
+			return n, pathError("read", f.Name(), err)
+		case int64(got) <= skip:
+			return n, io.EOF
+		}
+		n += copy(b[n:], buf[skip:got])
+	}
+	return n, nil
 }

@@ -2,6 +2,8 @@ package disk
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -29,5 +31,18 @@ func TestZeroFill(t *testing.T) {
 	}
 	if want := append([]byte("keep"), make([]byte, 3<<20-2)...); !bytes.Equal(b, want) {
 		t.Errorf("%d bytes, %q", len(b), b[:min(8, len(b))])
+	}
+}
+
+func TestUncachedReadsAnyRange(t *testing.T) {
+	name, want := t.TempDir()+"/file", bytes.Repeat([]byte("0123456"), 50_000)
+	writeErr := os.WriteFile(name, want, 0o600)
+	f, err := Uncached(OSFS{}).Open(name)
+	if err := errors.Join(writeErr, err); err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if got, err := io.ReadAll(f); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("read %d of %d bytes, or other bytes: %v", len(got), len(want), err)
 	}
 }

@@ -55,6 +55,8 @@ type Options struct {
 	// when the log is opened or closed, and with the future end before records are removed. It may be nil. An error other than
 	// ErrEndNotRecorded fails the log.
 	Ends func(End) error
+	// Durable is called with the end of the log after the fsync of each batch, and must not block. It may be nil.
+	Durable func(End)
 	// Written receives the length of the newest segment after each batch. It may be nil.
 	Written *Extent
 }
@@ -265,10 +267,17 @@ func (l *Log) settle() error {
 	if l.o.NoSync {
 		return l.writeBack()
 	}
-	if err := l.syncSegment(); err != nil || (l.told == l.curFirst && !l.retryEnd) {
+	if err := l.syncSegment(); err != nil {
 		return err
 	}
-	return l.ends(End{First: l.curFirst, Last: l.last.Load()})
+	end := End{First: l.curFirst, Last: l.last.Load()}
+	if l.o.Durable != nil {
+		l.o.Durable(end)
+	}
+	if l.told == l.curFirst && !l.retryEnd {
+		return nil
+	}
+	return l.ends(end)
 }
 
 // writeBackBytes is how much of a segment may wait in the system's memory for an fsync.

@@ -1,6 +1,7 @@
 package txnlog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,9 +19,8 @@ const nextName = "next" + disk.TempSuffix
 // and begins the next. When there is no space it changes nothing.
 func (l *Log) advance(zxid uint64, need int64) error {
 	need += headerSize + recordSize(0)
-	if l.next != nil && l.nextLost() {
-		_ = l.next.Close()
-		l.next, l.nextAlloc = nil, 0
+	if err := l.checkNext(); err != nil {
+		return err
 	}
 	if l.next == nil || l.nextAlloc < need {
 		if err := l.reserve(max(l.step(), need)); err != nil {
@@ -33,10 +33,21 @@ func (l *Log) advance(zxid uint64, need int64) error {
 	return l.beginSegment(zxid)
 }
 
-// nextLost tells whether somebody has removed the reserved file, which may lie there untouched for weeks.
-func (l *Log) nextLost() bool {
+// checkNext forgets the reserved file if it was removed; it may be untouched for weeks. It returns an error if permissions would keep
+// that file from becoming a segment, so that the current segment stays open.
+func (l *Log) checkNext() error {
+	if l.next == nil {
+		return nil
+	}
 	_, err := l.o.FS.Stat(path.Join(l.o.Dir, nextName))
-	return errors.Is(err, fs.ErrNotExist)
+	if disk.Denied(err) {
+		return err
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		_ = l.next.Close()
+		l.next, l.nextAlloc = nil, 0
+	}
+	return nil
 }
 
 // Roll finishes the current segment; the next record begins a new one. Everything
@@ -144,8 +155,8 @@ func (l *Log) tryReserve(size int64) error {
 // Reserve sees to it that the next segment has its space. Whoever wants to Roll calls it before: a log that has
 // rolled without it finds out with its next record that the disk is full, when nothing can be refused any more.
 func (l *Log) Reserve() error {
-	if l.err != nil || l.next != nil {
-		return l.err
+	if err := cmp.Or(l.err, l.checkNext()); err != nil || l.next != nil {
+		return err
 	}
 	return l.reserve(l.step())
 }

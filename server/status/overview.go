@@ -58,6 +58,7 @@ var publicTexts = map[string]string{
 	"certificate_rejected":     "it has a certificate that other members may reject",
 	"ca_being_replaced":        "it has a certificate from a CA that is being replaced",
 	"crl_unusable":             "it cannot use one of its files",
+	"files_inaccessible":       "it cannot access its files",
 	"files_damaged":            "it has damaged files",
 	"files_repaired":           "it has repaired damaged files",
 	"damage_recurs":            "it repairs damaged files repeatedly",

@@ -21,7 +21,9 @@ import (
 //  4. It follows the leader as a new directory, which votes only after it has synchronized. Package roster explains why it is then safe to
 //     have forgotten promises and acknowledgments.
 //
-// If too few members are intact to elect a leader, the files stay as they are for an operator.
+// If too few members are intact to elect a leader, the files stay as they are, and the member reports the history that it can read. It
+// keeps that history under a new id (persistence.Store.Salvage) if a recovery order chooses it, or if it has lost only an epoch. An error
+// of permissions or mounting is never repaired.
 type damaged struct {
 	*Machine
 	leaderFound bool // the files are being tried for the last time
@@ -35,19 +37,61 @@ const reloadInterval = 10 * time.Second
 
 // loadFailed waits for a repair, or halts if no other server could provide the data. It may wait.
 func (m *Machine) loadFailed(err error) {
-	if !errors.Is(err, persistence.ErrRepairable) || m.following.active() || !m.mayHaveOtherVoters() {
+	doubt, ok := errors.AsType[*persistence.Doubt](err)
+	if !ok || m.following.active() || (!doubt.Renewable && !m.mayHaveOtherVoters()) {
 		m.halt(err)
 		return
 	}
 	previous, retried := m.state.(*damaged)
-	s, next := &damaged{Machine: m}, (*damaged).seekLeader
-	if retried && previous.leaderFound {
-		next = (*damaged).repair
-	}
-	m.state, m.identity.damage = s, err
+	leaderFound := retried && previous.leaderFound
+	s := &damaged{Machine: m}
+	m.state, m.identity.damage = s, doubt
 	m.after(reloadInterval, reloadDue{s})
 	m.dropData()
-	m.then(func() { next(s) })
+	m.then(func() {
+		switch {
+		case s.mayRenew(), leaderFound && doubt.Renewable:
+			s.repair(Salvage{Doubt: doubt, Renewal: m.config.Random()})
+		case leaderFound && !doubt.Blocked:
+			s.repair(Repair{Cause: doubt, Renewal: m.config.Random()})
+		default:
+			s.seekLeader()
+		}
+	})
+}
+
+// mayRenew reports whether a member that has lost only an epoch can use a new id without a leader: every voter is present for a roll call,
+// or the operator lets the directory vote without admission.
+func (s *damaged) mayRenew() bool {
+	roll, _ := s.attendance.roll()
+	return s.identity.damage.Renewable && !s.identity.barred() && (len(roll.Absent()) == 0 || s.identity.Trusted)
+}
+
+// salvageFor executes a recovery order after the files have been tried again. It may wait.
+func (m *Machine) salvageFor(e Recover) {
+	if s, ok := m.state.(*damaged); ok && m.identity.damage.Usable {
+		doubt := m.identity.damage
+		if err := checkOrder(&e.Order.Mark, doubt.Last, Epochs{Accepted: doubt.Accepted, Current: doubt.Current}); err != nil {
+			m.answer(e.Answer, err)
+			return
+		}
+		s.repair(Salvage{Doubt: doubt, Renewal: m.config.Random()})
+	}
+	m.then(func() {
+		if m.identity.damage != nil {
+			m.answer(e.Answer, fmt.Errorf("this server cannot load its files: %w", m.identity.damage))
+			return
+		}
+		m.state.handle(e)
+	})
+}
+
+// doubt describes a member whose history has just been loaded, but whose membership is lost.
+func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
+	last, denied := ms.m.data.Tree.LastZxid(), disk.Denied(ms.damage)
+	return &persistence.Doubt{
+		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Reached: last, Usable: !denied, Blocked: denied,
+	}
 }
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
@@ -65,7 +109,7 @@ func (ms *membership) checkMissing() error {
 	ms.missing = false
 	onlyRecord := m.config.Joined || (m.config.Reconfig && !m.config.HasFiles)
 	if !missing || !onlyRecord || m.identity.AdmittedAs == 0 || len(m.identity.Roster.Entries) < 2 {
-		return nil
+		return ms.damage
 	}
 	newest, err := messages.ParseMembership(ms.inHistory())
 	if err == nil && newest.Version > current.Version && !slices.Equal(newest.Voters(), current.Voters()) {
@@ -87,8 +131,11 @@ func (s *damaged) handle(event Event) {
 		if e.state == s {
 			s.reload()
 		}
+	case Recover:
+		s.reload()
+		s.then(func() { s.salvageFor(e) })
 	case *messages.Elected:
-		if !s.identity.barred() && e.Leader != s.config.Self {
+		if !s.identity.barred() && !s.identity.damage.Blocked && e.Leader != s.config.Self {
 			s.leaderFound = true
 			s.reload()
 		}
@@ -97,14 +144,16 @@ func (s *damaged) handle(event Event) {
 	}
 }
 
-// repair may wait.
-func (s *damaged) repair() {
-	s.onDisk(Repair{Cause: s.identity.damage, Renewal: s.config.Random()}, func(outcome Done) {
+// repair runs a Repair or a Salvage. It may wait.
+func (s *damaged) repair(task Task) {
+	s.onDisk(task, func(outcome Done) {
 		switch {
 		case errors.Is(outcome.Err, disk.ErrFull): // the timer leads to the next attempt
 			s.log(Error, "failed to repair the damaged files; free some disk space", "error", outcome.Err)
 		case outcome.Err != nil:
 			s.halt(outcome.Err)
+		case s.identity.damage.Renewable:
+			s.reload()
 		default:
 			s.members.damage = nil
 			s.then(s.members.tryStore, s.reload)
@@ -114,7 +163,16 @@ func (s *damaged) repair() {
 
 // reload reads again what has been unreadable or has been repaired, and then looks for a leader if the data can be loaded. It may wait.
 func (s *damaged) reload() {
-	s.mustOnDisk(ReadFiles{}, func(outcome Done) {
+	s.onDisk(ReadFiles{}, func(outcome Done) {
+		if disk.Denied(outcome.Err) {
+			doubt := *s.identity.damage
+			doubt.Err, doubt.Blocked, doubt.Usable, doubt.Renewable = outcome.Err, true, false, false
+			outcome.Err = &doubt
+		}
+		if outcome.Err != nil {
+			s.loadFailed(outcome.Err)
+			return
+		}
 		files := outcome.Result.(Files)
 		if s.members.damage != nil && files.MembersErr == nil && files.MembersFound {
 			s.members.load(files)
@@ -129,7 +187,11 @@ func (s *damaged) reload() {
 
 // damageReason returns the reason and the remedy for a server that waits for a repair.
 func (id *identity) damageReason() string {
+	if id.damage.Blocked {
+		return fmt.Sprintf("server %d cannot load its files, and changes nothing until they are accessible: mount their volume, or correct "+
+			"their owner and permissions. The error is: %v", id.m.config.Self, id.damage)
+	}
 	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader. If the files are "+
-		"only unreadable, correct that. If too few members are intact, run troupe recover; if none is, see \"No intact copy\" in troupe help "+
-		"disaster-recovery. The error is: %v", id.m.config.Self, id.damage)
+		"only unreadable or not mounted, correct that. If too few members are intact, run troupe recover; if none is, see "+
+		"\"No intact copy\" in troupe help disaster-recovery. The error is: %v", id.m.config.Self, id.damage)
 }

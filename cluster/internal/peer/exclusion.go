@@ -45,19 +45,18 @@ const digestBackoff = 5 * time.Second
 
 // exclusion returns why this server does not vote or serve, or nil.
 func (id *identity) exclusion(own *messages.Credentials) *Exclusion {
-	standing := roster.StandingOf(own, id.known)
-	switch {
-	case id.SupersededBy != 0:
+	switch why := id.m.abstention(); {
+	case why.has(supersededEnsemble):
 		return id.m.rivals.exclusion()
-	case standing == roster.Replaced:
+	case why.has(replacedDirectory):
 		return &Exclusion{Kind: ExcludedReplaced, Reason: roster.ReplacedError(own, id.known).Error()}
-	case id.damage != nil:
+	case why.has(doubtedFiles):
 		return &Exclusion{Kind: ExcludedDamaged, Reason: id.damageReason()}
-	case id.forked != "":
+	case why.has(forkedHistory):
 		return &Exclusion{Kind: ExcludedStandaloneData, Reason: id.standaloneReason()}
 	case id.differs != "":
 		return &Exclusion{Kind: ExcludedDigest, Reason: id.differs}
-	case standing == roster.New:
+	case why.has(newDirectory):
 		return id.m.attendance.exclusion()
 	}
 	return nil
@@ -78,14 +77,6 @@ func (id *identity) logExclusion(e *Exclusion) {
 	}
 	id.m.log(Error, "this server has stopped serving: "+e.Reason, "kind", string(e.Kind))
 }
-
-// mayVote reports whether this server's identity allows it to vote and to lead.
-func (id *identity) mayVote() bool {
-	return id.SupersededBy == 0 && !id.dataInDoubt() && roster.StandingOf(id.credentials(), id.known) == roster.Voting
-}
-
-// dataInDoubt reports whether this server's own data must not count in any election.
-func (id *identity) dataInDoubt() bool { return id.outvoted || id.forked != "" || id.damage != nil }
 
 // barred reports whether this server may not even follow a leader.
 func (id *identity) barred() bool {

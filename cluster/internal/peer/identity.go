@@ -28,10 +28,10 @@ type identity struct {
 	fromZooKeeper bool                       // see History
 	standalone    *persistence.StandaloneRun // see History
 
-	damage   error  // why the files cannot be loaded; nil except in the state damaged
-	differs  string // why the tree differs from that of other members; empty if it does not
-	outvoted bool   // a quorum agreed on a different tree
-	forked   string // why the ensemble's history conflicts with the standalone transactions; empty if that is not known
+	damage   *persistence.Doubt // why the files cannot be loaded; nil except in the state damaged
+	differs  string             // why the tree differs from that of other members; empty if it does not
+	outvoted bool               // a quorum agreed on a different tree
+	forked   string             // why the ensemble's history conflicts with the standalone transactions; empty if that is not known
 }
 
 // rosterRetryDue is the timer event to retry writing identity.unsaved.

@@ -82,11 +82,7 @@ const importTimeout = 5 * time.Second
 
 // start starts an election. The resulting role will start from the data on disk. It may wait.
 func (s *search) start() {
-	full := s.m.data.Full != nil
-	s.prepare(s.m.data.Tree.LastZxid(), func(start election.Start) {
-		start.Abstain = start.Abstain || full
-		s.m.send(Election, start)
-	})
+	s.prepare(s.m.data.Tree.LastZxid(), func(start election.Start) { s.m.send(Election, start) })
 }
 
 // prepare announces a search, and passes the message that starts its election to send. last is this server's last zxid. It may wait.
@@ -112,18 +108,22 @@ func (s *search) begin() {
 // candidacy publishes what this server brings to an election, and returns the message that starts the election.
 func (s *search) candidacy(last messages.Zxid) election.Start {
 	m, self := s.m, s.m.config.Self
-	abstain := !m.in.MayVote || !m.identity.mayVote()
+	why := m.abstention()
+	abstain := why.has(^fullDisk)
 	m.status.Candidacy = &Candidacy{
 		Accepted: m.epochs.Accepted, Current: m.epochs.Current, Last: last, Abstains: abstain, Proposed: m.members.Proposed(),
 		Standalone: m.identity.standalone,
 	}
+	if c, doubt := m.status.Candidacy, m.identity.damage; doubt != nil {
+		c.Accepted, c.Current, c.Last, c.Doubt = doubt.Accepted, doubt.Current, doubt.Last, doubt
+	}
 	m.status.show()
 	m.log(Info, "looking for a leader", "epoch", m.epochs.Current, "zxid", last)
 	m.scheduleReadOnly()
-	if own, _ := m.members.Current().Member(self); !m.in.MayVote && own.Role != messages.Observer {
+	if own, _ := m.members.Current().Member(self); why.has(unsyncedData) && own.Role != messages.Observer {
 		m.log(Warn, "this server's data is missing or incomplete, so it does not vote until it has synchronized with a leader "+
-			"(db.autocreate); if the ensemble is new or cannot elect a leader without this server, create a file named initialize in dataDir "+
-			"and restart", "server", self)
+			"(db.autocreate); check that dataDir and dataLogDir are mounted. If a majority has lost its data, run troupe recover. "+
+			"Only if the ensemble has never had data, create a file named initialize in dataDir and restart", "server", self)
 	}
 
 	start := election.Start{
@@ -132,6 +132,7 @@ func (s *search) candidacy(last messages.Zxid) election.Start {
 	}
 	s.passedOver, s.stalled = nil, false
 	m.attendance.answer(&start)
+	start.Abstain = start.Abstain || why.has(fullDisk) // even in a roll call
 	// Founding members that discovered each other with --join start at slightly different times, so their first election waits for the
 	// founder that starts last.
 	founder := m.config.SeekVote && m.epochs.Current == 0 && m.members.Current().Version == 0

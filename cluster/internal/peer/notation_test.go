@@ -3,6 +3,7 @@ package peer
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"reflect"
 	"regexp"
 	"slices"
@@ -89,7 +90,10 @@ var (
 	endCauses  = map[string]zab.EndCause{"CutOff": zab.EndedCutOff, "DiskFull": zab.EndedDiskFull, "LeftBehind": zab.EndedLeftBehind}
 	errorNames = map[string]error{
 		"ok": nil, "full": disk.ErrFull, "retry": roster.ErrRetry, "unchanged": persistence.ErrNotReplaced,
-		"damaged": persistence.ErrRepairable, "digest": DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
+		"blocked": &persistence.Doubt{Err: fs.ErrPermission, Blocked: true}, "denied": fs.ErrPermission,
+		"short":   &persistence.Doubt{Err: persistence.ErrLogMissing, Accepted: 1, Current: 1, Last: zxidOf("1.5"), Usable: true},
+		"epoch":   &persistence.Doubt{Err: disk.ErrDamaged, Usable: true, Renewable: true},
+		"damaged": &persistence.Doubt{Err: persistence.ErrRepairable}, "digest": DigestError{Zxid: messages.MakeZxid(1, 4), Path: "/a"},
 	}
 )
 

@@ -15,10 +15,8 @@ import (
 
 // recoverEnsemble executes a recovery order. It may wait.
 func (s *looking) recoverEnsemble(e Recover) {
-	last, mark := s.data.Tree.LastZxid(), &e.Order.Mark
-	if last != mark.LastZxid || s.epochs.Current != mark.LastEpoch || s.epochs.Accepted >= mark.Epoch {
-		s.answer(e.Answer, fmt.Errorf("%w: it expects zxid %v in epoch %d, but this server now has zxid %v in epoch %d and has accepted epoch "+
-			"%d; run troupe recover again", ErrOrderOutdated, mark.LastZxid, mark.LastEpoch, last, s.epochs.Current, s.epochs.Accepted))
+	if err := checkOrder(&e.Order.Mark, s.data.Tree.LastZxid(), s.epochs); err != nil {
+		s.answer(e.Answer, err)
 		return
 	}
 	s.onDisk(WriteOrder{e.Order}, func(outcome Done) {
@@ -28,6 +26,15 @@ func (s *looking) recoverEnsemble(e Recover) {
 		}
 		s.executeOrder(e.Answer)
 	})
+}
+
+// checkOrder returns an error unless an order is meant for this history.
+func checkOrder(mark *messages.RecoveryMark, last messages.Zxid, epochs Epochs) error {
+	if last != mark.LastZxid || epochs.Current != mark.LastEpoch || epochs.Accepted >= mark.Epoch {
+		return fmt.Errorf("%w: it expects zxid %v in epoch %d, but this server now has zxid %v in epoch %d and has accepted epoch "+
+			"%d; run troupe recover again", ErrOrderOutdated, mark.LastZxid, mark.LastEpoch, last, epochs.Current, epochs.Accepted)
+	}
+	return nil
 }
 
 // executeOrder may wait.
@@ -69,6 +76,9 @@ func (id *identity) admitAfterRecovery() {
 		return
 	}
 	next := id.Identity
+	if !next.Roster.Confirmed && id.known.Confirmed { // the identity file was lost
+		next.Roster = id.known
+	}
 	next.Member, next.SupersededBy, next.OlderDisplaced = true, 0, false
 	if e, _ := roster.Entry(next.Roster, m.config.Self); next.Roster.Confirmed && e.Version.Epoch() < mark.Epoch {
 		e.Directory, e.Admitted = next.Directory, true

@@ -42,6 +42,10 @@ func (a *attendance) present(e ServerPresent) {
 // changed updates the reason why this server waits, and restarts its search if its vote has to change. It may wait.
 func (a *attendance) changed() {
 	m := a.m
+	if s, ok := m.state.(*damaged); ok && s.mayRenew() {
+		s.reload()
+		return
+	}
 	if m.status.Candidacy == nil || !m.status.Candidacy.Abstains {
 		return
 	}

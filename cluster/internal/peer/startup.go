@@ -55,18 +55,14 @@ func (s *starting) proceed() {
 // load reads the state on disk, unless the machine has it. The argument kept is the previous role's tree if that tree can be reused. It
 // calls next unless the state cannot be read. It may wait.
 func (m *Machine) load(kept *tree.Shared, next func()) {
-	if m.members.damage != nil {
-		m.loadFailed(m.members.damage)
-		return
-	}
 	if m.data != nil {
 		next()
 		return
 	}
 	m.onDisk(Load{Kept: kept, Configured: m.members.Kept().Configured}, func(outcome Done) {
 		err := outcome.Err
-		if err == nil {
-			err = m.members.checkMissing()
+		if err == nil && m.members.checkMissing() != nil {
+			err = m.members.doubt(outcome.Result.(History).Epochs)
 		}
 		if err != nil {
 			m.loadFailed(err)

@@ -42,6 +42,7 @@ type Candidacy struct {
 	Abstains          bool
 	Proposed          messages.Membership
 	Standalone        *persistence.StandaloneRun
+	Doubt             *persistence.Doubt
 }
 
 // RoleEnd has the fields of cluster.RoleEnd.

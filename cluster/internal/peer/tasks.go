@@ -73,6 +73,11 @@ type (
 		Cause   error
 		Renewal uint64
 	}
+	// Salvage is a repair that keeps the history; see persistence.Store.Salvage.
+	Salvage struct {
+		Doubt   *persistence.Doubt
+		Renewal uint64
+	}
 	// CloseLog closes the log of a state that no role will use.
 	CloseLog struct{ State *persistence.Recovered }
 	// StartShortage records in the state that the disk is full.
@@ -143,6 +148,7 @@ func (Load) isTask()              {}
 func (ExecuteOrder) isTask()      {}
 func (Clear) isTask()             {}
 func (Repair) isTask()            {}
+func (Salvage) isTask()           {}
 func (CloseLog) isTask()          {}
 func (StartShortage) isTask()     {}
 func (CheckShortage) isTask()     {}

@@ -36,6 +36,7 @@ func (s *segmentSum) add(h *messages.TxnHeader) {
 // lies beside it. It describes what it found on out, and tells whether the log is whole. The error is for a log that can't
 // be read, or a cancelled context.
 func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out io.Writer) (whole bool, err error) {
+	had, endErr := recordedEnd(fsys, place) // first, because a running server advances it
 	s := scan{fs: fsys, place: place}
 	sums := map[string]*segmentSum{}
 	var all segmentSum
@@ -71,22 +72,25 @@ func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 	if !s.found.report(out) {
 		return false, tellNeedless(ctx, fsys, place, out)
 	}
-	if had, err := missingEnd(fsys, place, all.last); err != nil || had != 0 {
+	if endErr != nil {
+		return false, endErr
+	}
+	if had > all.last {
 		fmt.Fprintf(out, "MISSING: the server had all transactions up to zxid %v (%s); the end of the log was moved or lost\n",
 			had, zxidParts(had))
-		return false, err
+		return false, nil
 	}
 	_, err = fmt.Fprintln(out, "intact")
 	return true, err
 }
 
-// missingEnd is how far the log once went, 0 if neither it nor the newest snapshot ends before that.
-func missingEnd(fsys disk.FS, place Place, last messages.Zxid) (messages.Zxid, error) {
+// recordedEnd returns a zxid that the log has reached, or 0 if there is no record or the newest snapshot covers it.
+func recordedEnd(fsys disk.FS, place Place) (messages.Zxid, error) {
 	if place.data == "" || place.File != "" {
 		return 0, nil
 	}
 	had, err := persistence.ReadLogEnd(fsys, path.Dir(place.data))
-	if snapshot, _ := newestSnapshot(fsys, place); err != nil || had <= max(last, snapshot) {
+	if snapshot, _ := newestSnapshot(fsys, place); err != nil || had <= snapshot {
 		return 0, err
 	}
 	return had, nil

@@ -114,6 +114,9 @@
     - - files_damaged
       - A [repair](disaster-recovery.md#damaged-files) is pending or failing.
       - Fix the quoted error, and keep the server running.
+    - - files_inaccessible
+      - Permissions or a mount keep a member from using its files.
+      - Correct the owner, mode or mount, and keep the server running.
     - - files_repaired
       - "*Note.* A member has repaired its files."
       - Check the disk.

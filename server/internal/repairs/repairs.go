@@ -33,6 +33,7 @@ const (
 type journal interface {
 	Repairs() (recent []persistence.Repair, total int64)
 	Damage() (problems []string, failure error)
+	Obstacle() error
 	StoredID() (id int, ok bool)
 }
 
@@ -67,7 +68,11 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	var verified, lastPassMs atomic.Int64
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "verifier", Interval: time.Second, Run: func(context.Context) {
 		r.update()
-		if rate == 0 || env.Runtime.DiskStall().Stalled || withoutLog(env) {
+		if env.Runtime.DiskStall().Stalled {
+			return
+		}
+		env.Store.Maintain(clock.MonoUs())
+		if rate == 0 || withoutLog(env) {
 			return
 		}
 		n, complete := env.Store.Verify(clock.MonoUs(), rate)
@@ -139,6 +144,9 @@ func (r *reporter) findings() (all []feature.Finding) {
 			text = problems[0] + "; the repair has failed and will be retried: " + failure.Error()
 		}
 		add("files_damaged", true, text, help)
+	}
+	if err := r.store.Obstacle(); err != nil {
+		add("files_inaccessible", true, "it cannot access its files, so it could not take part in an election or restart: "+err.Error(), help)
 	}
 	if id, ok := r.store.StoredID(); ok && r.id != nil && id != *r.id {
 		add("id_changed", true, fmt.Sprintf("the file myid contains %d, but this server runs as %d; correct the file before the next start",

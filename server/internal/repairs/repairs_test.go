@@ -3,6 +3,7 @@ package repairs
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ type fakeJournal struct {
 	repairs  []persistence.Repair
 	problems []string
 	failure  error
+	obstacle error
 	id       int
 }
 
@@ -21,6 +23,7 @@ func (j *fakeJournal) Repairs() ([]persistence.Repair, int64) {
 	return j.repairs, int64(len(j.repairs))
 }
 func (j *fakeJournal) Damage() ([]string, error) { return j.problems, j.failure }
+func (j *fakeJournal) Obstacle() error           { return j.obstacle }
 func (j *fakeJournal) StoredID() (int, bool)     { return j.id, j.id != 0 }
 
 func TestFindings(t *testing.T) {
@@ -39,7 +42,9 @@ func TestFindings(t *testing.T) {
 	expect()
 	j.id = 3
 	expect("id_changed true")
-	j.id = 1
+	j.id, j.obstacle = 1, fs.ErrPermission
+	expect("files_inaccessible true")
+	j.obstacle = nil
 	j.problems, j.failure = []string{"log.1 is damaged"}, errors.New("no space")
 	expect("files_damaged true")
 	j.problems, j.repairs = nil, append(slices.Repeat([]persistence.Repair{{Routine: true}}, recurringRepairs), persistence.Repair{})

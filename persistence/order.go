@@ -4,21 +4,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // RecoveryFile is the name of the file that holds a recovery order, which tells the server to continue without the lost majority. The
 // file exists until the order is executed or withdrawn.
-const RecoveryFile = "recovery"
-
-const recoveryLimit = 4 << 20
+const RecoveryFile = smallfile.Order
 
 // RecoveryOrder instructs this server to recover an ensemble from quorum loss, using its own data. Executing the order leaves the same
 // state on disk as a reconfiguration would: two transactions in a new epoch, the membership and the epoch files.
@@ -38,7 +34,7 @@ type recoveryText struct {
 
 // OrderRecovery durably stores the order for FinishRecovery to execute. If it returns an error, nothing has changed.
 func (s *Store) OrderRecovery(o *RecoveryOrder) error {
-	if accepted, err := s.Epoch(AcceptedEpochFile); err != nil || accepted >= o.Mark.Epoch {
+	if accepted, err := s.Epoch(AcceptedEpochFile); (err != nil && !errors.Is(err, disk.ErrDamaged)) || accepted >= o.Mark.Epoch {
 		return errors.Join(err, fmt.Errorf("cannot recover the ensemble in epoch %d: "+
 			"this server has already accepted epoch %d", o.Mark.Epoch, accepted))
 	}
@@ -46,40 +42,29 @@ func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 	if err != nil {
 		return err
 	}
-	file := path.Join(s.dir.EpochDir, RecoveryFile)
-	if err := disk.WriteFileAtomic(s.o.FS, file, []byte(checkedLine(string(text)))); err != nil {
-		return errors.Join(fmt.Errorf("store the recovery order: %w", err), s.dropRecoveryOrder(file))
+	if err := s.dir.small.Write(RecoveryFile, string(text)); err != nil {
+		return errors.Join(err, s.dir.small.Remove(RecoveryFile))
 	}
 	return nil
 }
 
 // StoredRecovery returns the stored order, or nil if there is none. Any goroutine may call it.
-func (s *Store) StoredRecovery() (*RecoveryOrder, error) {
-	file := path.Join(s.dir.EpochDir, RecoveryFile)
-	b, err := disk.ReadSmallFile(s.o.FS, file, recoveryLimit)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the recovery order: %w", err)
-	}
+func (s *Store) StoredRecovery() (*RecoveryOrder, error) { return s.dir.readOrder() }
+
+func (d *DataDir) readOrder() (*RecoveryOrder, error) {
 	var text recoveryText
-	body, _, _ := strings.Cut(string(b), " crc32c=")
-	if string(b) != checkedLine(body) {
-		err = errors.New("missing or incorrect checksum")
+	var members messages.Membership
+	found, err := d.small.Read(RecoveryFile, func(line string) error {
+		err := json.Unmarshal([]byte(line), &text)
+		if err == nil {
+			members, err = messages.ParseMembership(text.Members)
+		}
+		return err
+	})
+	if !found {
+		return nil, err
 	}
-	if err == nil {
-		err = json.Unmarshal([]byte(body), &text)
-	}
-	o := &RecoveryOrder{Mark: text.Mark, Clients: text.Clients}
-	if err == nil {
-		o.Members, err = messages.ParseMembership(text.Members)
-	}
-	if err != nil {
-		return nil, &disk.DamageError{File: file, What: err.Error(), Lost: "the pending recovery order",
-			Remedy: "remove the file and run troupe recover again"}
-	}
-	return o, nil
+	return &RecoveryOrder{Mark: text.Mark, Members: members, Clients: text.Clients}, nil
 }
 
 // FinishRecovery applies the pending `troupe recover` order, if any, to the state loaded from disk. It can resume after a crash at any
@@ -91,12 +76,11 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 	if o == nil || err != nil {
 		return nil, err
 	}
-	file := path.Join(s.dir.EpochDir, RecoveryFile)
 	items, fits, err := o.remaining(r.Tree)
 	if err == nil && !fits {
 		s.o.Notice(fmt.Sprintf("%s applies to a history that ends at %v, but this server's history ends at %v; discarding the recovery order",
-			file, o.Mark.LastZxid, r.Tree.LastZxid()))
-		return nil, s.dropRecoveryOrder(file)
+			s.dir.small.Path(RecoveryFile), o.Mark.LastZxid, r.Tree.LastZxid()))
+		return nil, s.dir.small.Remove(RecoveryFile)
 	}
 	if err == nil {
 		err = r.ApplyHistory(items)
@@ -113,7 +97,10 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 		err = s.SetMembership(Memberships{Configured: configured, Current: o.Members})
 	}
 	if err == nil {
-		err = s.dropRecoveryOrder(file)
+		err = s.Synced() // this history is now the ensemble's, whatever it lacks
+	}
+	if err == nil {
+		err = s.dir.small.Remove(RecoveryFile)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("recover the ensemble: %w", err)
@@ -128,14 +115,7 @@ func (s *Store) WithdrawRecovery(o *RecoveryOrder) error {
 	if err != nil || stored == nil || stored.Mark.Epoch != o.Mark.Epoch {
 		return err
 	}
-	return s.dropRecoveryOrder(path.Join(s.dir.EpochDir, RecoveryFile))
-}
-
-func (s *Store) dropRecoveryOrder(file string) error {
-	if err := disk.RemoveIfExists(s.o.FS, file); err != nil {
-		return err
-	}
-	return disk.SyncNames(s.o.FS, s.dir.EpochDir)
+	return s.dir.small.Remove(RecoveryFile)
 }
 
 // remaining returns the order's transactions that the tree does not have yet. The result fits is false if the tree has a different

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -32,7 +33,7 @@ func TestKeptFilesGiveWayToASynchronization(t *testing.T) {
 			for errors.Is(err, disk.ErrFull) && way != "save" && s.Shortage(r.Log, 0).Over(0) {
 				err = attempt()
 			}
-			if kept := len(s.dir.listKept()); err != nil || kept == 0 || kept == 128 {
+			if kept := len(s.dir.quarantine.List()); err != nil || kept == 0 || kept == 128 {
 				t.Errorf("%d kept files remain: %v", kept, err)
 			}
 		})
@@ -79,17 +80,17 @@ func TestOnlyKeptFilesThatHelpAreRemoved(t *testing.T) {
 			d.sizes[name] = size
 			disktest.Must(t, disk.WriteFileAtomic(s.o.FS, path.Join(dir, name), nil))
 		}
-		file(s.dir.SnapshotDir, path.Base(s.snapshotPath(1)), 2*gib)
+		file(s.dir.SnapshotDir, path.Base(s.dir.snapshotPath(1)), 2*gib)
 		file(s.dir.EpochDir, "kept.000001.identity", 200)
 		file(s.dir.LogDir, "kept.000002.truncated.log.2", 200)
 		file(s.dir.LogDir, "kept.000003.truncated.log.3", 2*gib)
 		file(s.dir.LogDir, "kept.000004.truncated.log.4", 2*gib)
 		file(s.dir.SnapshotDir, "kept.000005.snapshot.5", gib)
 		d.logFree, d.dataFree = c.logFree, c.dataFree
-		s.trimKept(c.failed)
+		s.space.trim(c.failed)
 		var got []int
-		for _, f := range s.dir.listKept() {
-			number, _ := keptNumber(path.Base(f.path))
+		for _, f := range s.dir.quarantine.List() {
+			number, _ := strconv.Atoi(strings.Split(f.Path, ".")[1])
 			got = append(got, number)
 		}
 		if !slices.Equal(got, c.want) {

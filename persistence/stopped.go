@@ -1,13 +1,14 @@
 package persistence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"path"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/startup"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -26,26 +27,28 @@ type Stopped struct {
 	Mark     *messages.RecoveryMark // mark of the last recovery from quorum loss; nil if there was none
 	// Standalone is nil unless the history ends with transactions that the server committed standalone.
 	Standalone *StandaloneRun
+	// Doubt is nil unless Inspect has found that the member would not vote with these files. It is always Usable.
+	Doubt *Doubt
 
 	store *Store
 	lock  io.Closer
 }
 
 // Inspect reads the directories of a stopped member. logDir is "" if the log is in dataDir. The notice function is called for damage
-// that causes no data loss.
+// that causes no data loss. If the history does not load, the error is usually a *Doubt.
 func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stopped, error) {
 	s, err := openStopped(fsys, dataDir, logDir, notice)
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.read(func(Progress) {})
+	t, in, err := s.read(func(Progress) {})
+	if doubt, ok := errors.AsType[*Doubt](err); ok && doubt.Usable {
+		s.Doubt, err = doubt, nil
+	}
 	if err == nil {
 		s.Mark, err = RecoveryMarkOf(t)
 	}
-	if err == nil {
-		s.Identity, _, err = readIdentity(fsys, s.store.dir.EpochDir)
-	}
-	if err == nil {
+	if err == nil && max(in.Epochs, in.Records, in.Identity) <= startup.Missing {
 		err = s.readStandalone(t)
 	}
 	if err != nil {
@@ -70,9 +73,9 @@ func LoadStopped(fsys disk.FS, dataDir, logDir string, notice func(string), prog
 	if err != nil {
 		return nil, nil, err
 	}
-	t, err := s.read(progress)
-	if err == nil {
-		err = s.store.compareLog(uint64(s.Last))
+	t, in, err := s.read(progress)
+	if t != nil && !in.LogShort && max(in.Epochs, in.Membership, in.LogEnd) <= startup.Missing {
+		err = nil // the other files matter only to a server
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Close())
@@ -82,63 +85,45 @@ func LoadStopped(fsys disk.FS, dataDir, logDir string, notice func(string), prog
 
 // openStopped locks the data directory and returns a Stopped for it.
 func openStopped(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stopped, error) {
-	if logDir == "" {
-		logDir = dataDir
-	}
-	own := path.Join(dataDir, ownFolder)
-	id, err := ReadDatabaseID(fsys, dataDir)
+	d := dirAt(fsys, dataDir, logDir)
+	id, _, err := d.readFormatFile()
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a Troupe data directory: %w", dataDir, err)
 	}
-	lock, err := LockFolder(fsys, own)
+	lock, err := LockFolder(fsys, d.EpochDir)
 	if errors.Is(err, disk.ErrLocked) {
 		return nil, fmt.Errorf("the server with data directory %s is running: use --server to connect to it", dataDir)
 	}
 	if err != nil {
 		return nil, err
 	}
+	d.DatabaseID, d.o.repairable = id, true
 	return &Stopped{lock: lock, store: &Store{
-		o: StoreOptions{FS: fsys, DataDir: dataDir, LogDir: logDir, Notice: notice},
-		dir: &DataDir{
-			SnapshotDir: path.Join(own, "snapshots"), LogDir: path.Join(logDir, ownFolder, logFolder), EpochDir: own, DatabaseID: id, fs: fsys,
-		},
+		o: StoreOptions{FS: fsys, DataDir: dataDir, LogDir: logDir, Notice: notice}, dir: d, files: &trackedFS{FS: fsys},
 	}}, nil
 }
 
-// read fills in s from the files and returns the tree.
-func (s *Stopped) read(progress func(Progress)) (*tree.Tree, error) {
-	t, skipped, err := s.store.loadNewest(progress)
-	if err != nil {
-		return nil, err
+// read fills in s from the files, and returns the error with which a member would start. The tree is nil if the history does not load.
+func (s *Stopped) read(progress func(Progress)) (*tree.Tree, *inspection, error) {
+	d := s.store.dir
+	in := d.inspect()
+	r, _, err := d.load(nil, s.store.o.Notice, untimed, progress)
+	in.compare(r, err)
+	if in.historyErr != nil {
+		return nil, in, in.doubt()
 	}
-	r := &Recovered{Tree: t, SnapshotZxid: t.LastZxid()}
-	if _, err := s.store.replay(r, progress); err != nil {
-		return nil, err
-	}
-	if s.Last = t.LastZxid(); skipped != nil && uint64(s.Last) < skipped.zxid {
-		return nil, skipped.err
-	}
+	s.Last, s.DataLost, s.Identity = in.last, in.Unsynced, in.identity
 	s.LastMs = s.store.TxnTime(s.Last)
-	s.DataLost = exists(s.store.o.FS, path.Join(s.store.dir.EpochDir, unsyncedName))
-	if s.Accepted, err = s.store.Epoch(AcceptedEpochFile); err != nil {
-		return nil, err
+	s.Accepted, s.Current = in.epochs()
+	kept, _, membersErr := d.readMembership()
+	if err := s.readMembers(r, kept); err != nil {
+		return nil, in, err
 	}
-	if s.Current, err = s.store.Epoch(CurrentEpochFile); err != nil {
-		return nil, err
-	}
-	if s.Current == 0 {
-		s.Current = s.Last.Epoch()
-	}
-	s.Accepted = max(s.Accepted, s.Current, s.Last.Epoch())
-	return t, s.readMembers(r)
+	return r.Tree, in, cmp.Or(in.doubt(), membersErr)
 }
 
 // readMembers selects the newer of the stored membership and the membership in the tree.
-func (s *Stopped) readMembers(r *Recovered) error {
-	kept, _, err := s.store.Membership()
-	if err != nil {
-		return err
-	}
+func (s *Stopped) readMembers(r *Recovered, kept Memberships) error {
 	s.Kept, s.Members, s.Proposed = kept, kept.Current, kept.Proposed
 	n, _ := r.Tree.LookupString(messages.ConfigPath)
 	if len(n.Data()) == 0 {
