@@ -230,6 +230,16 @@ func TestDeniedAccessIsReportedAndNotRepaired(t *testing.T) {
 	}
 }
 
+// Callers finish the open segment only after Reserve has succeeded.
+func TestInaccessibleNextSegmentIsNotReserved(t *testing.T) {
+	s := newRunningStore(t)
+	disktest.Must(t, s.r.Log.Reserve())
+	s.fault.Inject(disk.Fault{Op: disk.OpStat, Err: fs.ErrPermission})
+	if err := s.r.Log.Reserve(); !disk.Denied(err) || errors.Is(err, txnlog.ErrFailed) {
+		t.Errorf("Reserve returned %v", err)
+	}
+}
+
 func TestVerificationRestsLongerWhileIdle(t *testing.T) {
 	s := newRunningStore(t)
 	for _, seconds := range []int64{30, 60, 120, 240, 480, 480} {

@@ -29,6 +29,7 @@ type inspection struct {
 	accepted, current uint32
 	end               logend.End
 	last              messages.Zxid // the end of the readable history
+	mark              *messages.RecoveryMark
 }
 
 type problem struct {
@@ -111,6 +112,7 @@ func (in *inspection) noteHistory(err error) {
 func (in *inspection) compare(r *Recovered, err error) {
 	if r != nil {
 		in.last = r.Tree.LastZxid()
+		in.mark, _ = RecoveryMarkOf(r.Tree) // the quorum peer logs an unreadable mark
 	}
 	if r != nil && in.LogShort && errors.Is(err, fs.ErrNotExist) {
 		return // there is no log, so the snapshot is the whole history
@@ -146,7 +148,7 @@ func (in *inspection) doubt() error {
 		return in.cause(reason)
 	}
 	doubt := &Doubt{
-		Err: in.cause(reason), Last: in.last, Reached: max(in.last, messages.Zxid(in.end.Last)),
+		Err: in.cause(reason), Last: in.last, Reached: max(in.last, messages.Zxid(in.end.Last)), Mark: in.mark,
 		Usable:  reason == startup.EpochLost || reason == startup.RecordLost || reason == startup.LogShort,
 		Blocked: verdict == startup.Abstain, Renewable: reason == startup.EpochLost,
 	}

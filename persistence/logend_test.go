@@ -241,3 +241,31 @@ func TestLogContinuesWithoutEndOfLog(t *testing.T) {
 		}
 	}
 }
+
+// A full disk must not remove a record that is still valid, either when a segment starts or during the repair of a lost log.
+func TestLogLostOnFullDisk(t *testing.T) {
+	for _, repair := range []bool{false, true} {
+		l := newLife(22, disk.NewMemFS())
+		l.every = 0
+		m := l.o.FS.(*disk.MemFS)
+		s, r, err := l.open()
+		disktest.Must(t, err)
+		disktest.Must(t, l.run(s, r, 5))
+		if !repair {
+			disktest.Must(t, errors.Join(r.Log.Roll(), r.Log.Reserve()))
+			disktest.LeaveFree(t, m, 0)
+			disktest.Must(t, l.run(s, r, 1))
+			m.Capacity = 0
+		}
+		moveLog(t, m, s.dir.LogDir, "/elsewhere")
+		if repair {
+			disktest.LeaveFree(t, m, 0)
+			if err := s.Guard(r.Log).Prepare(); !errors.Is(err, disk.ErrFull) {
+				t.Errorf("the repair on a full disk returned %v", err)
+			}
+			m.Capacity = 0
+		}
+		disktest.Must(t, s.Close())
+		wantMissing(t, l, fmt.Sprintf("repair=%v", repair), "mount")
+	}
+}

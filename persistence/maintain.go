@@ -15,13 +15,14 @@ const (
 )
 
 // Maintain brings the record of the log's end up to date, and checks that the server may still write to its directories. It should be
-// called every second, under the same conditions as Verify. now is in monotonic microseconds.
+// called every second, by the goroutine that calls Verify. now is in monotonic microseconds.
 func (s *Store) Maintain(now int64) {
 	if _, tracking := s.files.baseZxid(); !tracking {
 		return
 	}
 	if now >= s.nextRefresh && !s.files.replaced() {
 		s.nextRefresh = now + refreshIntervalUs
+		s.verifier.verifyLogEnd(now, s.cached) // the refresh would hide damage
 		s.logEnd.Refresh()
 	}
 	if a := &s.access; now >= a.next {

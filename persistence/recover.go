@@ -92,7 +92,7 @@ func (s *Store) inspect() *inspection {
 }
 
 // load reads the history, starting from t or, if that is nil, from the newest intact snapshot. It changes nothing on disk. After an error
-// the result is nil, or has a tree of which only the last zxid may be used.
+// the result is nil, or has a tree that only describes the readable history.
 func (d *DataDir) load(t *tree.Tree, notice func(string), clock func() int64, progress func(Progress)) (*Recovered, logTail, error) {
 	var skipped *skippedSnapshot
 	if t == nil {

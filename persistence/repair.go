@@ -20,6 +20,8 @@ type Doubt struct {
 	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
 	Last              messages.Zxid // the end of the history that can be read
 	Reached           messages.Zxid // how far the history is known to have reached; at least Last
+	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
+	Mark *messages.RecoveryMark
 
 	Usable    bool // the history loads up to Last, so Store.Salvage can keep it
 	Blocked   bool // the cause is permissions or an unmounted volume, which the server does not repair

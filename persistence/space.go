@@ -56,7 +56,7 @@ func (d *diskSpace) trim(failed string) (removed bool) {
 	for _, f := range excess {
 		remove(f)
 	}
-	forLog, forData := s.space.needed(failed)
+	forLog, forData := d.needed(failed)
 	for _, f := range slices.Backward(staying) {
 		short := forData
 		if path.Dir(f.Path) == s.dir.LogDir {

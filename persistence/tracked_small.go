@@ -88,9 +88,14 @@ func (v *verifier) verifySmallFiles(now int64) {
 	if s.o.ValidJoined != nil {
 		v.verifySmallFile(now, path.Join(s.o.DataDir, joinedName), s.o.ValidJoined)
 	}
+	v.verifyLogEnd(now, s.device)
+}
+
+func (v *verifier) verifyLogEnd(now int64, fsys disk.FS) {
+	s := v.store
 	logEnd := s.dir.small.Path(smallfile.LogEnd)
 	s.files.damage.remove(logEnd)
-	s.logEnd.Restore(s.device, func(readErr error, rewrite func() error) { v.repairSmallFile(now, logEnd, readErr, rewrite) })
+	s.logEnd.Restore(fsys, func(readErr error, rewrite func() error) { v.repairSmallFile(now, logEnd, readErr, rewrite) })
 }
 
 func validID(text []byte) bool {

@@ -89,8 +89,10 @@ func (m *Machine) salvageFor(e Recover) {
 // doubt describes a member whose history has just been loaded, but whose membership is lost.
 func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 	last, denied := ms.m.data.Tree.LastZxid(), disk.Denied(ms.damage)
+	mark, _ := persistence.RecoveryMarkOf(ms.m.data.Tree)
 	return &persistence.Doubt{
-		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Reached: last, Usable: !denied, Blocked: denied,
+		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Reached: last, Mark: mark,
+		Usable: !denied, Blocked: denied,
 	}
 }
 

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/election"
@@ -116,6 +117,7 @@ func (s *search) candidacy(last messages.Zxid) election.Start {
 	}
 	if c, doubt := m.status.Candidacy, m.identity.damage; doubt != nil {
 		c.Accepted, c.Current, c.Last, c.Doubt = doubt.Accepted, doubt.Current, doubt.Last, doubt
+		m.status.Recovery = cmp.Or(doubt.Mark, m.status.Recovery)
 	}
 	m.status.show()
 	m.log(Info, "looking for a leader", "epoch", m.epochs.Current, "zxid", last)
