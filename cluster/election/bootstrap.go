@@ -19,19 +19,22 @@ const dataWaitMs = 30_000
 // A server needs time to load its data, so the voter that is silent is the one most likely to have some.
 func (s *search) awaitsData(now int64) bool {
 	servers := s.servers
-	if !s.settings.bootstrap || s.proposal.Epoch != 0 || s.proposal.Zxid != 0 || servers.leads(s.proposal.Leader) {
+	if !s.settings.bootstrap || !isEmpty(s.proposal) || servers.leads(s.proposal.Leader) {
 		return false
 	}
 	waited := now - max(servers.since, servers.linkChangedAt)
 	return slices.ContainsFunc(servers.rules[0].Voters(), func(id messages.ServerID) bool {
 		// A server that is still loading its data names no candidate either, but it knows no members yet.
 		abstains := servers.abstains(id) && servers.heard[id].Members != ""
-		if s.supports(id) || servers.disputed[id] || abstains {
+		if s.supports(id) || servers.disputed[id] || abstains || s.suspicion.passesOver(id) {
 			return false
 		}
 		return waited < firstContactMs || (servers.up[id] && waited < dataWaitMs)
 	})
 }
+
+// isEmpty reports whether the candidate of a vote has no data.
+func isEmpty(vote messages.Vote) bool { return vote.Epoch == 0 && vote.Zxid == 0 }
 
 // hasFirstData reports whether this server is a voter that brings data into a new ensemble.
 func (s *search) hasFirstData() bool {

@@ -140,6 +140,8 @@ func (e *Election) start(m Start, now int64) Output {
 	e.settings.awaited = m.AwaitFollower
 	e.settings.bootstrap = m.Bootstrap
 	e.settings.rollCall = m.RollCall
+	e.settings.readable = m.Readable
+	e.outbox.absent = m.Absent
 	if e.term != nil {
 		e.term.stalled = m.Stalled
 	}
@@ -290,16 +292,22 @@ func (e *Election) decide(d *outcome, now int64) {
 	if d == nil {
 		return
 	}
+	if e.settings.readable.Compare(History{Epoch: d.vote.Epoch, Last: d.vote.Zxid}) > 0 {
+		e.leaveRollCall(now)
+		return
+	}
 	state := messages.Following
 	switch {
 	case d.vote.Leader == e.o.Self:
 		state = messages.Leading
-		e.outbox.pending.passedOver = e.suspicion.passedOver
+		if !e.settings.bootstrap { // a first leader must yield to a suspect that returns with data
+			e.outbox.pending.passedOver = e.suspicion.passedOver
+		}
 	case !e.servers.isVoter(e.o.Self):
 		state = messages.Observing
 	}
 	e.search = nil
-	e.term = &term{leader: d.vote.Leader, round: d.round, began: now}
+	e.term = &term{leader: d.vote.Leader, round: d.round, began: now, empty: isEmpty(d.vote)}
 	e.settings.designated = 0
 	e.outbox.round = max(e.outbox.round, d.round)
 	e.outbox.pending.Elected = &messages.Elected{State: state, Leader: d.vote.Leader, Round: d.round}

@@ -52,6 +52,10 @@ type (
 		Bootstrap bool
 		// RollCall is true if the next term needs every voter and the newest history, so that no candidate may be passed over.
 		RollCall bool
+		// Readable is the partial history of a server that takes part in a roll call, but cannot lead. It joins no leader with an older one.
+		Readable History
+		// Absent makes the other servers count this one as absent from a roll call.
+		Absent bool
 		// Stalled is true if the last role ended because replication between the leader and its learners had stopped.
 		Stalled bool
 	}

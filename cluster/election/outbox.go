@@ -19,6 +19,7 @@ type outbox struct {
 	resendAt, resendIntervalMs int64
 	// reportedLeader is the subject of the last LeaderElsewhere since this server announced a role, or 0.
 	reportedLeader messages.ServerID
+	absent         bool // see Start.Absent
 }
 
 // looking reports whether this server announces that it has no leader.
@@ -56,6 +57,9 @@ func (b *outbox) set(state messages.ServerState, round uint64, vote messages.Vot
 	b.notification = &messages.Notification{
 		From: b.o.Self, State: state, Round: round, Vote: vote,
 		Config: b.servers.version, Members: b.servers.text, Proposed: b.servers.proposed.Acknowledged,
+	}
+	if b.absent && state == messages.Looking {
+		b.notification.Members = "" // every release takes this for a server that has not loaded its data
 	}
 }
 

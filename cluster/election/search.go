@@ -15,6 +15,7 @@ type settings struct {
 	abstains          bool              // see Start.Abstain
 	bootstrap         bool              // see Start.Bootstrap
 	rollCall          bool              // see Start.RollCall
+	readable          History           // see Start.Readable
 }
 
 // search is one attempt to find a leader. It exists from a Start until the decision, and may take several rounds. Its conclusions depend on

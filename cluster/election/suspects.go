@@ -16,7 +16,8 @@ import (
 // commit abstains, which also works with 0.1 followers. A leader that commits is not replaced because one member cannot reach it: no member
 // can tell which end of that link is at fault. The scenarios suspect_* and split_vote* pin these rules.
 //
-// Nothing is suspected during a bootstrap or a roll call, where one server may have the only copy of the data.
+// During a bootstrap or a roll call, one server may have the only copy of the data. A bootstrap therefore suspects only empty candidates,
+// and a roll call, which needs every voter, suspects none.
 
 const (
 	// suspectScore is the score at which a candidate is passed over. A failure that took time adds that much, and a quick one adds 1.
@@ -109,7 +110,11 @@ func (c *electorate) quorumWithout(ids []messages.ServerID) bool {
 // chooseSuspects decides which candidates are passed over. It reports whether this server has started or stopped passing over itself.
 func (s *search) chooseSuspects() bool {
 	resigned := s.suspicion.passesOver(s.o.Self)
-	if s.settings.bootstrap || s.settings.rollCall || !s.votes() {
+	maps.DeleteFunc(s.suspicion.suspects, func(id messages.ServerID, _ suspect) bool {
+		n := s.servers.heard[id]
+		return s.settings.bootstrap && (id == s.o.Self || (n != nil && !isEmpty(n.Vote)))
+	})
+	if s.settings.rollCall || !s.votes() {
 		s.suspicion.passedOver = nil
 	} else {
 		s.suspicion.choose(s.servers)
@@ -136,7 +141,7 @@ func (s *search) expireSuspicion(now int64) (splitAt, pardonAt int64) {
 
 // watchSuspicion starts or continues the timers of a search that has no result yet.
 func (s *search) watchSuspicion(splitAt, pardonAt, now int64) {
-	if s.finalizeAt != 0 || s.settings.bootstrap {
+	if s.finalizeAt != 0 || (s.settings.bootstrap && !isEmpty(s.proposal)) {
 		return
 	}
 	if len(s.suspicion.withheld(s.servers)) > 0 {

@@ -29,6 +29,7 @@ type term struct {
 	round       uint64
 	began       int64
 	established bool
+	empty       bool  // the leader was elected without any data
 	stalled     bool  // see Start.Stalled
 	goneAt      int64 // when LeaderGone is due; 0: the leader seems to lead
 	reported    bool  // LeaderGone was emitted
@@ -81,7 +82,7 @@ func (e *Election) endTerm(now int64) (formerLeader messages.ServerID) {
 		clear(suspects)
 	}
 	led := t.leader == e.o.Self
-	if e.settings.bootstrap || (!led && !e.servers.up[t.leader]) {
+	if (e.settings.bootstrap && !t.empty) || (!led && !e.servers.up[t.leader]) {
 		return 0
 	}
 	_, suspected := suspects[t.leader]

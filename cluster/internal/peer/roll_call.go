@@ -95,12 +95,25 @@ func (a *attendance) mayLead() bool {
 }
 
 // answer lets a server that would abstain take part in an election for a roll call. Without a history that counts, it supports any other
-// candidate.
+// candidate whose history is at least as new.
+//
+// A damaged server counts as absent, because it would give up its files for the winner, who has no quorum that could vouch for its history.
 func (a *attendance) answer(start *election.Start) {
+	damage := a.m.identity.damage
+	start.Absent = damage != nil && !damage.Renewable
 	start.RollCall = a.callsRoll()
 	a.answering = start.Abstain && start.RollCall
 	if !a.answering {
 		return
+	}
+	if !a.m.in.MayVote && roster.HasHistory(a.m.identity.credentials(), a.m.identity.known) {
+		start.Readable = election.History{Epoch: start.Vote.Epoch, Last: start.Vote.Zxid, Partial: true}
+		roll, _ := a.roll()
+		roll.Incomplete = []messages.ServerID{a.m.config.Self}
+		if roll.Obstacle() != "" { // the others do not know of this loss, and their futile terms would keep troupe recover waiting
+			start.Absent = true
+			return
+		}
 	}
 	a.m.log(Warn, "too few admitted data directories are left, but every voter is present: electing the server with the newest history")
 	start.Abstain = false
@@ -122,8 +135,8 @@ func (a *attendance) exclusion() *Exclusion {
 		e.Reason = fmt.Sprintf("%s, and the voters differ in the membership of %s: give all members the same server.N lines and restart them",
 			isNew, roster.Servers(differing))
 	case len(absent) > 0:
-		e.Reason = fmt.Sprintf("%s and cannot be admitted without %s, which may have newer data and must be started and connected. If that "+
-			"is permanently impossible, run troupe recover", isNew, roster.Servers(absent))
+		e.Reason = fmt.Sprintf("%s and cannot be admitted without %s, which may have newer data and must be running, connected and intact. "+
+			"If that is permanently impossible, run troupe recover", isNew, roster.Servers(absent))
 	default:
 		e.Command = "troupe recover"
 		e.Reason = fmt.Sprintf("%s: %s. Start those servers with their former data directories or, if those are permanently lost, run %s to "+

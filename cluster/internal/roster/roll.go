@@ -15,7 +15,8 @@ import (
 // prove the following:
 //
 //   - No present server has a newer history. Every voter promises, and the leader yields to any complete copy of the ensemble's history.
-//     Empty, restored and partly synchronized directories support another candidate and never lead.
+//     Empty, restored and partly synchronized directories support another candidate and never lead. A server counts as absent if its
+//     files are damaged, or if it has a partial history that is newer than the winner's (election.History). "troupe recover" then decides.
 //   - No write is lost by accident. An acknowledged write is on a quorum, so the voters that have lost their data must not be one. A wiped
 //     majority therefore waits for "troupe recover", which announces the loss: the survivor may be behind, and the volumes may only be
 //     unmounted. A voter that never had a directory has lost nothing. Nothing is lost either if a present server was part of every quorum
