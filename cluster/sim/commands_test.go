@@ -1,14 +1,12 @@
 package sim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/final"
-	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -40,13 +38,7 @@ func decideRecovery(at *server, reachable []*server) (*persistence.RecoveryOrder
 		case c == nil:
 			a.State = recovery.Leaving
 		default:
-			a.Accepted, a.Current, a.Last, a.Abstains = c.Accepted, c.Current, c.Last, c.Abstains
-			if a.Standalone = c.Standalone; c.Abstains && s.life.store.MayVote() {
-				a.Abstains, a.Excluded = false, cmp.Or(a.Excluded, cluster.ExcludedNewDirectory)
-			}
-			if c.Proposed.Version != 0 {
-				a.Proposed = c.Proposed.String()
-			}
+			a.SetCandidacy(c, s.life.store.MayVote())
 		}
 		states = append(states, a)
 	}

@@ -26,7 +26,7 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 		return Report{Obstacle: strings.ToUpper(text[:1]) + text[1:]}, nil
 	}
 	obstacle := cmp.Or(d.leaderObstacle(), d.unsettled(), d.majorityObstacle(), d.unreachableObstacle(), d.unidentifiedObstacle(0),
-		d.dataObstacle())
+		d.doubtObstacle(), d.dataObstacle())
 	if d.report.Obstacle = obstacle; obstacle != "" {
 		return d.report, nil
 	}
@@ -82,7 +82,7 @@ func ensembleOf(states []State) (messages.EnsembleID, error) {
 		var first *State
 		for i := range states {
 			switch s := &states[i]; {
-			case s.Asked != asked || s.Ensemble == 0 || s.Last == 0 || s.Abstains || s.at.Former || s.Excluded == cluster.ExcludedOlderEnsemble:
+			case s.Asked != asked || s.Ensemble == 0 || s.Last == 0 || s.at.Former || s.Excluded == cluster.ExcludedOlderEnsemble:
 			case first == nil:
 				first = s
 			case s.Ensemble != first.Ensemble:
@@ -170,9 +170,12 @@ func (d *decision) state(id messages.ServerID) (found *State) {
 	return found
 }
 
-// empty reports whether a server has lost its data.
+// empty reports whether a server has no history that loads.
 func (d *decision) empty(s *State) bool {
-	return s.Abstains || d.written && s.reportsData() && s.Last == 0 && s.Leader == 0 && s.State != Leaving
+	if s.Abstains {
+		return s.Last == 0 || s.Doubt == nil || !s.Doubt.Usable
+	}
+	return d.written && s.reportsData() && s.Last == 0 && s.Leader == 0 && s.State != Leaving
 }
 
 // survives reports whether a server has data with which the ensemble can continue.
@@ -182,7 +185,7 @@ func (d *decision) survives(s *State) bool {
 
 // mayVote reports whether a server could help to elect a leader. If its data is unknown, it is assumed to be intact.
 func (d *decision) mayVote(s *State) bool {
-	return s.earlier || s.partial || d.survives(s) && s.Excluded == "" && !d.leftBehind(s)
+	return s.earlier || s.partial || (d.survives(s) && votes(s) && !d.leftBehind(s))
 }
 
 // findBest chooses the server with the best data among current and former members. A server with a digest mismatch is the last resort.
@@ -194,12 +197,16 @@ func (d *decision) findBest() {
 			continue
 		}
 		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), compareStandalone(s, best),
-			prefer(s, best, d.isMember)) > 0 {
+			prefer(s, best, undoubted), prefer(s, best, d.isMember)) > 0 {
 			best = s
 		}
 	}
 	d.best = best
 }
+
+func undoubted(s *State) bool { return !s.Abstains }
+
+func votes(s *State) bool { return !s.Abstains && s.Excluded == "" }
 
 func intact(s *State) bool {
 	return s.Excluded != cluster.ExcludedDigest && s.Excluded != cluster.ExcludedStandaloneData
@@ -259,7 +266,7 @@ func (d *decision) unsettled() string {
 		switch s := &d.states[i]; {
 		case s.Syncing:
 			return fmt.Sprintf("Server %d has just elected server %d: try again in a moment", s.ID, s.Leader)
-		case s.State == Leaving && s.Excluded == "" && !d.otherEnsemble(s):
+		case s.State == Leaving && slices.Contains(temporaryExclusions, s.Excluded) && !d.otherEnsemble(s):
 			return fmt.Sprintf("Server %d has just lost its leader: try again in a moment", s.ID)
 		}
 	}
@@ -327,14 +334,15 @@ func (d *decision) electionAdvice() string {
 
 // missing describes the writes that may exist only on the lost servers, or returns "" if no such writes are possible.
 func (d *decision) missing() string {
+	lost := func(id messages.ServerID) bool { s := d.state(id); return !d.survives(s) || s.incomplete() }
 	var gone []string
 	for _, m := range d.members.Members {
-		if s := d.state(m.ID); !d.survives(s) && m.Role == messages.Participant {
+		if lost(m.ID) && m.Role == messages.Participant {
 			gone = append(gone, strconv.Itoa(int(m.ID)))
 		}
 	}
 	for _, rule := range d.rules {
-		if !rule.Quorum(func(id messages.ServerID) bool { return !d.survives(d.state(id)) }) {
+		if !rule.Quorum(lost) {
 			continue
 		}
 		after := d.best.Last.String()

@@ -51,7 +51,8 @@ func TestDecide(t *testing.T) {
 			obstacle: "server 4 is the ensemble's leader"},
 		{name: "an earlier release", states: of(5, 7), change: func(s []State) { s[3].earlier = true }, obstacle: "Server 4 runs an early"},
 		{name: "just lost its leader", states: of(5, 7, 9), change: func(s []State) { s[0].State = Leaving }, obstacle: "try again"},
-		{name: "no data", states: of(5, 7), change: func(s []State) { s[0].Abstains = true }, obstacle: "None of the surviving servers"},
+		{name: "no data", states: of(5, 7), change: func(s []State) { s[0].Abstains, s[0].Last = true, 0 },
+			obstacle: "None of the surviving servers"},
 		{name: "nobody", states: of(5), obstacle: "No server reports"},
 		{name: "a proposed change needs both quorums", states: of(3, 7, 9), change: func(s []State) {
 			s[1].Proposed = "server.2=h2:1:2\nserver.4=h4:1:2\nserver.5=h5:1:2\nversion=500000009"

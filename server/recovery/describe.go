@@ -37,7 +37,8 @@ func (d *decision) row(id messages.ServerID) Server {
 	case s.unseen, s.partial:
 		r.State, r.Error = s.State, s.cause
 	default:
-		r.State, r.CurrentEpoch, r.AcceptedEpoch, r.LastZxid, r.DataLost = s.State, s.Current, s.Accepted, s.Last.String(), d.empty(s)
+		r.State, r.CurrentEpoch, r.AcceptedEpoch, r.LastZxid = s.State, s.Current, s.Accepted, s.Last.String()
+		r.DataLost = d.empty(s) || s.incomplete()
 		r.LastTime, r.Excluded, r.Serving = timeOf(s.LastMs), s.Excluded, s.Leader != 0 && !s.Syncing
 		if r.Excluded == "" && d.best != nil && s != d.best && d.keepsStandalone(s) {
 			r.Excluded = cluster.ExcludedStandaloneData

@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 )
 
 // Recheck returns the reason why a recovery order must not run now, or "" if it may run. The states must include the state of the
-// server that holds the order, with the Asked field set. The temporary result is true if some server is changing roles, so that a later
-// check may pass. Recheck is a pure function.
+// server that holds the order, with the Asked field set. The temporary result is true if some server is changing roles or cannot load
+// its files, so that a later check may pass. Recheck is a pure function.
 func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string, temporary bool) {
 	d, err := compare(states)
 	if err != nil {
@@ -20,7 +21,7 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 	if obstacle := d.leaderObstacle(); obstacle != "" {
 		return obstacle, false
 	}
-	if obstacle := d.unsettled(); obstacle != "" {
+	if obstacle := cmp.Or(d.unsettled(), d.doubtObstacle()); obstacle != "" {
 		return obstacle, true
 	}
 	// A server has no credentials with which to identify the others, so the survivors themselves may be among the unidentified servers.
@@ -32,7 +33,7 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 func (d *decision) superseded(order *persistence.RecoveryOrder) string {
 	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
 	if own := d.state(messages.ServerID(order.Mark.Server)); own != nil && own.Last == ordered.Last {
-		ordered.Standalone = own.Standalone
+		ordered.Standalone, ordered.Abstains = own.Standalone, own.incomplete()
 	}
 	for i := range d.states {
 		s := &d.states[i]
@@ -67,7 +68,7 @@ func (r *Report) Confirm(seen []State) {
 		row := slices.IndexFunc(r.Servers, func(x Server) bool { return x.ID == s.ID && (x.State == Lost || x.State == Running) })
 		if row >= 0 && s.queryErr == nil {
 			r.Servers[row].State, r.Servers[row].LastHeard = Running, nil
-			if !s.Abstains && !ensemble.otherEnsemble(&s) && cutOff == nil {
+			if (!s.Abstains || s.Last != 0 || s.Excluded == cluster.ExcludedDamaged) && !ensemble.otherEnsemble(&s) && cutOff == nil {
 				s.cause = cmp.Or(r.Servers[row].Error, s.cause)
 				cutOff = &s
 			}

@@ -83,6 +83,8 @@ type State struct {
 	Ordered  uint32                 `json:"ordered,omitempty"`  // the epoch of a stored order that it is about to run
 	// Standalone is nil unless its history ends with transactions that it committed standalone.
 	Standalone *persistence.StandaloneRun `json:"standalone,omitempty"`
+	// Doubt is set if it abstains, unless it runs release 0.3 or earlier.
+	Doubt *Doubt `json:"doubt,omitempty"`
 	// Asked marks a server that the operator specified. Its ensemble is the one to recover.
 	Asked bool `json:"-"`
 
@@ -97,16 +99,15 @@ type State struct {
 // StateOf returns the state recorded in a stopped server's data directory.
 func StateOf(id messages.ServerID, f *persistence.Stopped) State {
 	s := State{
-		ID: id, State: Stopped, Accepted: f.Accepted, Current: f.Current, Last: f.Last, LastMs: f.LastMs, Abstains: f.DataLost,
-		Ensemble: f.Identity.Roster.Ensemble, Mark: f.Mark, Standalone: f.Standalone, Asked: true,
+		ID: id, State: Stopped, LastMs: f.LastMs, Ensemble: f.Identity.Roster.Ensemble, Mark: f.Mark, Asked: true,
 		Line: ownLine(id, f.Members, f.Proposed, f.Kept.Configured, latest(f.Kept.Former)),
 	}
 	if len(f.Members.Members) > 0 {
 		s.Members = f.Members.String()
 	}
-	if f.Proposed.Version != 0 {
-		s.Proposed = f.Proposed.String()
-	}
+	s.SetCandidacy(&cluster.Candidacy{
+		Accepted: f.Accepted, Current: f.Current, Last: f.Last, Proposed: f.Proposed, Standalone: f.Standalone, Doubt: f.Doubt,
+	}, !f.DataLost)
 	return s
 }
 

@@ -71,7 +71,7 @@ func (d *decision) reporting() (n int) {
 
 // stays reports whether a server can vote in the first election after the recovery. The argument may be nil.
 func (d *decision) stays(s *State) bool {
-	return s == d.best || d.survives(s) && s.Excluded == "" && !d.keepsStandalone(s)
+	return s == d.best || (d.survives(s) && votes(s) && !d.keepsStandalone(s))
 }
 
 // rejoins reports whether a member that cannot vote now can adopt the recovered history without an operator.
@@ -80,6 +80,8 @@ func (d *decision) rejoins(id messages.ServerID) bool {
 	if s == nil || !d.isMember(s) || !s.reportsData() || s.Members == "" || s.at.Former || d.foreign(s) || d.keepsStandalone(s) {
 		return false
 	}
-	temporary := []cluster.ExclusionKind{"", cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedDamaged}
-	return slices.Contains(temporary, s.Excluded)
+	return slices.Contains(temporaryExclusions, s.Excluded)
 }
+
+// temporaryExclusions do not mean that a server's history conflicts with the ensemble's.
+var temporaryExclusions = []cluster.ExclusionKind{"", cluster.ExcludedNewDirectory, cluster.ExcludedReplaced, cluster.ExcludedDamaged}

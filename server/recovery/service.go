@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -131,15 +130,8 @@ func (s *Service) state() State {
 	case c == nil:
 		a.State = Leaving
 	default:
-		a.Accepted, a.Current, a.Last, a.Abstains, a.LastMs = c.Accepted, c.Current, c.Last, c.Abstains, s.o.TxnTime(c.Last)
-		a.Standalone = c.Standalone
-		intact := a.Excluded != cluster.ExcludedDamaged && s.o.Store != nil && s.o.Store.MayVote()
-		if c.Abstains && intact { // its data directory is not allowed to vote
-			a.Abstains, a.Excluded = false, cmp.Or(a.Excluded, cluster.ExcludedNewDirectory)
-		}
-		if c.Proposed.Version != 0 {
-			a.Proposed = c.Proposed.String()
-		}
+		a.SetCandidacy(c, !c.Abstains || (s.o.Store != nil && s.o.Store.MayVote()))
+		a.LastMs = s.o.TxnTime(c.Last)
 	}
 	for _, m := range now.Members.Members {
 		if c, ok := s.o.Board.Contact(m.ID); ok {

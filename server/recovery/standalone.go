@@ -3,30 +3,26 @@ package recovery
 import (
 	"cmp"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/cluster/election"
 )
 
 // A member that has run standalone has assigned zxids that its ensemble may have assigned to other transactions. Its last zxid therefore
 // does not show how much of the ensemble's history it has.
 
-// replicated returns the epoch and the last zxid of the part of a server's history that it received from its ensemble.
-func (s *State) replicated() (epoch uint32, last messages.Zxid) {
+// replicated returns the part of a server's history that it received from its ensemble.
+func (s *State) replicated() election.History {
 	switch run := s.Standalone; {
 	case run == nil:
-		return s.Current, s.Last
+		return election.History{Epoch: s.Current, Last: s.Last, Partial: s.incomplete()}
 	case run.After == 0:
-		return 0, 0
+		return election.History{}
 	default:
-		return run.Epoch, run.After
+		return election.History{Epoch: run.Epoch, Last: run.After}
 	}
 }
 
 // compareHistories compares how much of the ensemble's history two servers have.
-func compareHistories(a, b *State) int {
-	epochA, lastA := a.replicated()
-	epochB, lastB := b.replicated()
-	return cmp.Or(cmp.Compare(epochA, epochB), cmp.Compare(lastA, lastB))
-}
+func compareHistories(a, b *State) int { return a.replicated().Compare(b.replicated()) }
 
 // compareStandalone compares two servers that have the same part of the ensemble's history. A server without standalone transactions is
 // better, unless it has no data at all.

@@ -14,7 +14,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 	"github.com/troupekeeper/troupe/server/members"
@@ -56,7 +55,8 @@ func queryAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addre
 	states := make([]State, len(addresses))
 	var all sync.WaitGroup
 	for i, a := range addresses {
-		all.Go(func() { states[i] = query(ctx, calls, admin, a) })
+		sharedHost := slices.ContainsFunc(addresses, func(o Address) bool { return o.ID != a.ID && !o.Former && o.host() == a.host() })
+		all.Go(func() { states[i] = query(ctx, calls, admin, a, sharedHost) })
 	}
 	all.Wait()
 	return states
@@ -64,14 +64,14 @@ func queryAll(ctx context.Context, calls *members.Calls, admin AdminPorts, addre
 
 // query tries all ports of one address concurrently. The election port provides the complete state. The client and admin ports are
 // fallbacks for when the election port is blocked by a firewall or requires credentials. They show only whether the server is running
-// and serving.
-func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address) State {
+// and serving. sharedHost specifies that another server has the same host.
+func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Address, sharedHost bool) State {
 	var others sync.WaitGroup
 	defer others.Wait()
 	ctx, cancel := dns.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	var byClient, byAdmin *State
-	others.Go(func() { byClient = queryClientPort(ctx, a) })
+	others.Go(func() { byClient = queryClientPort(ctx, a, sharedHost) })
 	others.Go(func() { byAdmin = admin.query(ctx, a) })
 	s, err := State{}, errors.New("no response from "+a.Client)
 	if a.Election != "" {
@@ -87,9 +87,13 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 	case errors.Is(err, members.ErrNotJoined):
 		return State{ID: a.ID, State: Looking, Abstains: true, at: a}
 	}
+	var refusing *State
+	if a.Election != "" && !a.Former && sendSrvr(ctx, a.Election, probeTLS).answered { // it does not accept this side's credentials
+		refusing = &State{ID: a.ID, State: Running, partial: true, at: Address{ID: a.ID, Client: a.Election}}
+	}
 	others.Wait()
 	earlier := errors.Is(err, members.ErrEarlierRelease)
-	if found := cmp.Or(byClient, byAdmin); found != nil && (found.hasLeader() || !earlier) {
+	if found := cmp.Or(byClient, byAdmin, refusing); found != nil && (found.hasLeader() || !earlier) {
 		if byAdmin != nil {
 			found.ID = byAdmin.ID
 		}
@@ -109,13 +113,23 @@ func (s *State) answeredAt() string {
 	return s.at.Election
 }
 
-// queryClientPort sends srvr, which every release accepts regardless of the whitelist. It returns nil if the reply is inconclusive.
-func queryClientPort(ctx context.Context, a Address) *State {
+// queryClientPort tries a client port with and without TLS. It returns nil if there is no answer, or if that may be another server's.
+func queryClientPort(ctx context.Context, a Address, sharedHost bool) *State {
 	if a.Client == "" {
 		return nil
 	}
-	text, _ := client.FourLetterWord(ctx, a.Client, "srvr") // a failure returns empty text
-	return parseSrvr(a, text)
+	p := sendSrvr(ctx, a.Client, nil)
+	if p.Conn != nil && parseSrvr(Address{}, p.reply) == nil {
+		if secure := sendSrvr(ctx, a.Client, probeTLS); secure.answered {
+			p = secure
+		}
+	}
+	s := parseSrvr(a, p.reply)
+	ambiguous := a.Former || (a.Guessed && (sharedHost || p.local))
+	if s == nil && p.answered && !ambiguous {
+		return &State{ID: a.ID, State: Running, partial: true, at: a}
+	}
+	return s
 }
 
 func parseSrvr(a Address, text string) *State {
@@ -142,7 +156,7 @@ func (p AdminPorts) query(ctx context.Context, a Address) *State {
 	}
 	var byClientPort *State
 	var other sync.WaitGroup
-	if a.Client != "" && !a.Guessed { // unlike srvr, this also works on a TLS port and reveals the server's id
+	if a.Client != "" && !a.Guessed { // unlike srvr, this reveals the server's id
 		other.Go(func() {
 			if port, err := adminport.FindClientPort(ctx, adminport.Options{Servers: a.Client, HTTP: p.HTTP}); err == nil {
 				byClientPort = identify(ctx, port, a, a.Client)
@@ -150,6 +164,9 @@ func (p AdminPorts) query(ctx context.Context, a Address) *State {
 		})
 	}
 	byAdminPort := p.queryAdminPort(ctx, a)
+	if byAdminPort == nil {
+		byAdminPort = AdminPorts{HTTP: probeHTTP, Scheme: "https", Port: p.Port}.queryAdminPort(ctx, a)
+	}
 	other.Wait()
 	return cmp.Or(byClientPort, byAdminPort)
 }

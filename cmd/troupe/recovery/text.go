@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/recovery"
 )
@@ -90,7 +91,7 @@ func row(s *recovery.Server) []string {
 		state = "has data from another ensemble or history"
 	case s.State == recovery.Running:
 		state = "running, but its data cannot be compared"
-	case s.DataLost:
+	case s.DataLost && s.Excluded != cluster.ExcludedDamaged:
 		state += ", has lost data"
 	case s.Excluded != "":
 		state += ", excluded from voting (" + string(s.Excluded) + ")"

@@ -26,9 +26,9 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	if _, port, err := net.SplitHostPort(env.ClientAddress()); err == nil {
 		o.ClientPort, _ = strconv.Atoi(port)
 	}
-	if c := env.Config.Admin; c.Enabled && c.Port != 0 && env.Config.AdminTLS.Scheme() == "http" {
+	if c := env.Config.Admin; c.Enabled && c.Port != 0 {
 		direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-		o.Admin = recovery.AdminPorts{HTTP: direct, Scheme: "http", Port: strconv.Itoa(c.Port)}
+		o.Admin = recovery.AdminPorts{HTTP: direct, Scheme: env.Config.AdminTLS.Scheme(), Port: strconv.Itoa(c.Port)}
 	}
 	env.Recovery = recovery.New(o)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "recovery-watch", Interval: recovery.WatchInterval, Run: env.Recovery.Watch})
