@@ -28,7 +28,7 @@ var ensembleMetrics = []metricRow{
 	ensembleGauge("ensemble_voters", "Number of voting members.", func(s cluster.Status) float64 {
 		return float64(len(s.Members.Voters()))
 	}),
-	gauge("ensemble_voters_expected", "Expected number of voters: bootstrapExpect if it is set, otherwise the number before a recovery or "+
+	gauge("ensemble_voters_expected", "Expected number of voters: the higher of bootstrapExpect and the number before a recovery or "+
 		"automatic removal. 0 if none of these applies.",
 		func(s *metricSources) float64 {
 			if s.env.ExpectedVoters == nil {

@@ -117,6 +117,23 @@ func TestWhenRecoveryIsSuggested(t *testing.T) {
 			w.gone(1)
 			w.looks(2, 2).Excluded, w.looks(3, 2).Excluded = &Exclusion{Kind: "damaged"}, &Exclusion{Kind: "damaged"}
 		}, true},
+		"all are damaged, and a history loads": {func(w *world) {
+			for id := range w.answers {
+				w.looks(id, 90).Excluded = &Exclusion{Kind: "damaged"}
+			}
+			w.facts(3).Recoverable = true
+		}, true},
+		"a volume is not mounted": {func(w *world) {
+			w.allLook()
+			w.looks(2, 90).Excluded, w.looks(3, 90).Excluded = &Exclusion{Kind: "damaged"}, &Exclusion{Kind: "damaged"}
+			w.facts(3).FilesUnusable = true
+		}, false},
+		"a volume is not mounted, and a member is gone": {func(w *world) {
+			w.gone(1)
+			w.looks(2, 90)
+			w.looks(3, 90).Excluded = &Exclusion{Kind: "damaged"}
+			w.facts(3).FilesUnusable = true
+		}, false},
 		"the only other member has a new disk": {func(w *world) {
 			w.gone(1)
 			w.looks(2, 90)
@@ -172,15 +189,26 @@ func TestShortfall(t *testing.T) {
 		do   func()
 		want int
 	}{
-		{"a recovery", func() { s.recovered(mark, 1) }, 3},
+		{"a recovery", func() { s.recovered(mark, []messages.ServerID{1}) }, 3},
 		{"one voter joins", func() { s.observe(2) }, 3},
 		{"all are back", func() { s.observe(3) }, 0},
-		{"a leave", func() { s.observe(2); s.recovered(mark, 2) }, 0},
+		{"a leave", func() { s.observe(2); s.recovered(mark, []messages.ServerID{1, 2}) }, 0},
 		{"two automatic removals", func() { s.observe(7); s.lost(7, 6); s.lost(6, 5); s.observe(5) }, 7},
 		{"a leave accepts the smaller size", func() { s.observe(4) }, 0},
+		{"bootstrapExpect", func() { s.configure(3) }, 3},
+		{"a grown ensemble loses voters", func() { s.grown(5); s.lost(5, 3) }, 5},
+		{"a restart", func() { s.configure(3) }, 5},
+		{"a new bootstrapExpect accepts the loss", func() { s.configure(4) }, 4},
+		{"removals down to the new value", func() { s.configure(3); s.lost(5, 3) }, 3},
+		{"it grows again", func() { s.grown(4) }, 3},
+		{"and loses that voter", func() { s.lost(4, 3) }, 4},
+		{"a recovery whose members have all rejoined", func() {
+			s.observe(4)
+			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, []messages.ServerID{1, 2, 3})
+		}, 3},
 	} {
-		if step.do(); s.Expected != step.want {
-			t.Fatalf("after %s, %d voters are expected, want %d", step.name, s.Expected, step.want)
+		if step.do(); s.expected() != step.want {
+			t.Fatalf("after %s, %d voters are expected, want %d", step.name, s.expected(), step.want)
 		}
 	}
 }

@@ -147,8 +147,8 @@ func (a *assessment) tolerance(v tolerance.Voters) {
 	v.InSync = a.current
 	switch {
 	case a.spares(v.Reliable) && !a.rule.Quorum(v.Remaining(a.Leader)):
-		a.find(OneMoreLoss, Degraded, 0, troubleshootingHelp, "a failure of the leader could stop writes: too few of the other voters have a "+
-			"disk that is fast enough for an election")
+		a.find(OneMoreLoss, Degraded, 0, troubleshootingHelp, "a failure of the leader could stop writes: too few of the other voters have "+
+			"usable files and a disk that is fast enough for an election")
 	case !a.OneMoreLoss || a.spares(v.Reliable):
 	case a.spares(a.rule.Votes):
 		a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",

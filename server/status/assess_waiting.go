@@ -64,6 +64,8 @@ func (a *assessment) hindrance(id messages.ServerID) string {
 		return ""
 	case !tolerance.Working(f.Condition):
 		return "a stalled disk"
+	case f.blocked():
+		return "inaccessible files (check mounts, owners and permissions)"
 	case f.Excluded != nil:
 		return cmp.Or(exclusionTexts[cluster.ExclusionKind(f.Excluded.Kind)], "an excluded data directory ("+f.Excluded.Kind+")")
 	case a.foreign(f):
@@ -118,6 +120,7 @@ func (a *assessment) noQuorum() {
 	next, advice := watchCommand, "start them"
 	a.Uncertain = a.rule.Quorum(a.unseen)
 	switch {
+	case slices.ContainsFunc(a.respondingVoters(), (*Facts).blocked): // its history may be the newest
 	case a.majorityGone() || (a.guardWaits() && !a.worthWaiting(silent)):
 		next, advice = recoverCommand, "start them, or recover without them if they are permanently lost"
 	case a.unresolved() != "":
@@ -154,6 +157,9 @@ func (f *Facts) awaitsRepair() bool {
 	return f.Excluded != nil && f.Excluded.Kind == string(cluster.ExcludedDamaged)
 }
 
+// blocked reports whether a member cannot load its files because of permissions or an unmounted volume.
+func (f *Facts) blocked() bool { return f.awaitsRepair() && f.FilesUnusable }
+
 // lacksData reports whether a voter has no vote only because it has lost its data.
 func (a *assessment) lacksData(id messages.ServerID) bool {
 	f := a.answers[id].Facts
@@ -171,7 +177,14 @@ func (a *assessment) lacksData(id messages.ServerID) bool {
 
 // remedy returns the command for an ensemble whose voters all respond, but too few can vote.
 func (a *assessment) remedy() string {
-	if a.asksForRecovery() || (a.guardWaits() && slices.ContainsFunc(a.ids(), a.available)) { // an observer's data is sufficient
+	hasData := slices.ContainsFunc(a.ids(), a.available) // an observer's data is sufficient
+	for _, f := range a.respondingVoters() {
+		if f.blocked() {
+			return inspectCommand(f.ID)
+		}
+		hasData = hasData || f.Recoverable
+	}
+	if a.asksForRecovery() || (a.guardWaits() && hasData) {
 		return recoverCommand
 	}
 	return inspectCommand(a.rule.Voters()[slices.IndexFunc(a.rule.Voters(), func(id messages.ServerID) bool { return !a.available(id) })])

@@ -61,6 +61,7 @@ type Collector struct {
 	zxid      messages.Zxid // the last zxid seen in the tree
 	follow    followTrail
 	shortfall shortfall
+	voters    int // at the last count
 }
 
 // Start monitors a server until Close, and handles status calls from other members. metrics returns all metrics in Prometheus format
@@ -70,6 +71,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 	c.recorder.log.run = rand.Uint64()
 	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
 	c.loadShortfall()
+	c.shortfall.configure(c.env.Config.Join.BootstrapExpect)
 	c.warnOpen()
 	c.admin.Store("")
 	c.load = newLoad(env.Runtime.Metrics, env.Runtime.Clock.MonoUs())

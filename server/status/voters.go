@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,6 +24,33 @@ type shortfall struct {
 	Expected int    `json:"expected"` // voters before the loss; 0 if none are missing
 	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
 	Recovery uint32 `json:"recovery"` // epoch of the last recovery that was accounted for
+
+	Configured int `json:"configured,omitempty"` // bootstrapExpect at the last start
+	// Chosen is true from a change of bootstrapExpect until the ensemble outgrows it. Shrinking to that size is then intended.
+	Chosen bool `json:"chosen,omitempty"`
+}
+
+// configure records the value of bootstrapExpect.
+func (s *shortfall) configure(expect int) {
+	if expect != s.Configured {
+		s.Chosen = expect > 0 && (s.Configured > 0 || s.Expected > 0)
+		s.Configured = expect
+	}
+}
+
+// grown records that a voter has been added.
+func (s *shortfall) grown(voters int) {
+	if s.Chosen && voters > s.Configured {
+		s.Chosen, s.Expected = false, 0
+	}
+}
+
+// expected returns the number of voters that the ensemble should have, or 0 if that is unknown.
+func (s *shortfall) expected() int {
+	if s.Chosen {
+		return s.Configured
+	}
+	return max(s.Configured, s.Expected)
 }
 
 // lost records an unplanned change from one number of voters to another.
@@ -41,20 +69,21 @@ func (s *shortfall) observe(voters int) {
 }
 
 // recovered accounts for a recovery, at most once per recovery.
-func (s *shortfall) recovered(mark *messages.RecoveryMark, voters int) {
+func (s *shortfall) recovered(mark *messages.RecoveryMark, voters []messages.ServerID) {
 	if mark.Epoch == s.Recovery {
 		return
 	}
 	s.Recovery = mark.Epoch
-	before := min(voters, len(mark.Survivors))
+	before := slices.DeleteFunc(slices.Clone(voters), func(id messages.ServerID) bool { return !mark.Survived(id) })
 	for _, line := range mark.Lost {
 		key, value, _ := strings.Cut(line, "=")
 		id, _ := strconv.ParseUint(strings.TrimPrefix(key, "server."), 10, 8) // ParseMember does not need a valid id
 		if m, err := messages.ParseMember(messages.ServerID(id), value); err == nil && m.Role == messages.Participant {
-			before++
+			before = append(before, m.ID)
 		}
 	}
-	s.lost(before, voters)
+	slices.Sort(before) // a member that rejoins is listed both as a survivor and as lost
+	s.lost(len(slices.Compact(before)), len(voters))
 }
 
 // VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
@@ -67,16 +96,13 @@ func (c *Collector) VotersRemoved(before int) {
 	}
 }
 
-// ExpectedVoters returns bootstrapExpect if it is set. Otherwise it returns the number of voters before an unplanned loss of voters, or
-// 0 if there was no such loss.
+// ExpectedVoters returns the higher of bootstrapExpect and the number of voters before an unplanned loss, or 0 if there is neither. A
+// change of bootstrapExpect overrides the latter.
 func (c *Collector) ExpectedVoters() int {
-	if n := c.env.Config.Join.BootstrapExpect; n > 0 {
-		return n
-	}
 	c.countVoters()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.shortfall.Expected
+	return c.shortfall.expected()
 }
 
 // countVoters updates the shortfall from the membership and the recovery mark.
@@ -95,9 +121,13 @@ func (c *Collector) countVoters() {
 	defer c.mu.Unlock()
 	s := c.env.Board.Status() // read under the lock, so that a stale count cannot overwrite a newer one
 	voters := len(s.Members.Voters())
+	if c.voters > 0 && voters > c.voters {
+		c.shortfall.grown(voters)
+	}
+	c.voters = voters
 	c.shortfall.observe(voters)
 	if mark != nil && mark.Survived(s.ID) {
-		c.shortfall.recovered(mark, voters)
+		c.shortfall.recovered(mark, s.Members.Voters())
 	}
 }
 
@@ -120,12 +150,12 @@ func (c *Collector) loadShortfall() {
 	c.shortfall = c.stored
 }
 
-// saveShortfall writes the shortfall if it has changed. Calls must not overlap.
+// saveShortfall writes the shortfall if it has changed and the server is serving. Calls must not overlap.
 func (c *Collector) saveShortfall() {
 	c.mu.Lock()
 	s := c.shortfall
 	c.mu.Unlock()
-	if s == c.stored || c.env.Store == nil {
+	if s == c.stored || c.env.Store == nil || c.env.View() == nil {
 		return
 	}
 	text, err := json.Marshal(s)

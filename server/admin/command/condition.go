@@ -21,6 +21,8 @@ type Condition struct {
 	LastFsyncMs int64 `json:"last_fsync_ms,omitempty"`
 	// DiskSlow is true if that fsync took so long that the server might not complete an election in time.
 	DiskSlow bool `json:"disk_slow,omitempty"`
+	// FilesUnusable is true if the server's files are inaccessible, or their repair fails. It may still serve, but could not vote.
+	FilesUnusable bool `json:"files_unusable,omitempty"`
 	// Unsteady is true for a while after the server was lagging or has repeatedly lost its leader. A member on a slow link is in sync only
 	// between large writes.
 	Unsteady bool `json:"unsteady,omitempty"`
@@ -36,6 +38,12 @@ func (env *Environment) Condition() (c Condition) {
 	s, member := env.Ensemble()
 	if !member || !s.Voter() {
 		return c
+	}
+	if s.Candidacy != nil && s.Candidacy.Doubt != nil {
+		c.FilesUnusable = s.Candidacy.Doubt.Blocked
+	} else if env.Store != nil {
+		problems, failure := env.Store.Damage()
+		c.FilesUnusable = env.Store.Obstacle() != nil || (len(problems) > 0 && failure != nil)
 	}
 	tick, e := env.Config.Session.Tick.Milliseconds(), &env.Config.Ensemble
 	c.DiskSlow = c.LastFsyncMs > zab.SlowDiskLimit(tick*int64(e.InitLimit), tick*int64(e.SyncLimit))

@@ -101,7 +101,7 @@ func judge(m messages.Membership, leader messages.ServerID, inSync map[messages.
 
 // reason explains why a member is needed and lists the voters that cannot be relied on.
 func reason(id messages.ServerID, v tolerance.Voters) string {
-	var left, missing, stalled, slow []messages.ServerID
+	var left, missing, stalled, unusable, slow []messages.ServerID
 	for _, other := range v.Rule.Voters() {
 		switch {
 		case other == id:
@@ -109,6 +109,8 @@ func reason(id messages.ServerID, v tolerance.Voters) string {
 			left = append(left, other)
 		case !tolerance.Working(v.Conditions[other]):
 			stalled = append(stalled, other)
+		case v.Conditions[other].FilesUnusable:
+			unusable = append(unusable, other)
 		case v.Reliable(other):
 			slow = append(slow, other)
 		default:
@@ -126,6 +128,9 @@ func reason(id messages.ServerID, v tolerance.Voters) string {
 	}
 	if len(slow) > 0 {
 		text += "; disk too slow for an election: " + servers(slow)
+	}
+	if len(unusable) > 0 {
+		text += "; inaccessible or damaged files: " + servers(unusable)
 	}
 	if len(stalled) > 0 {
 		text += "; stalled disk: " + servers(stalled)

@@ -29,6 +29,8 @@ func TestJudgeConditions(t *testing.T) {
 		"an unknown condition":  {func(_ *cluster.Status, c conditions) { delete(c, 3) }, []messages.ServerID{2, 3}, "could not elect"},
 		"a stalled disk": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{DiskStalled: true} },
 			[]messages.ServerID{3}, "stalled disk: server 3"},
+		"unusable files": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{FilesUnusable: true} },
+			[]messages.ServerID{3}, "damaged files: server 3"},
 		"a follower's slow disk": {func(_ *cluster.Status, c conditions) { c[3] = command.Condition{DiskSlow: true} },
 			[]messages.ServerID{2, 3}, "too slow for an election: server 3"},
 		"the leader's slow disk": {func(_ *cluster.Status, c conditions) { c[1] = command.Condition{DiskSlow: true} },

@@ -33,10 +33,10 @@ func (v Voters) Reliable(id messages.ServerID) bool {
 }
 
 // Remaining returns the voters that a quorum can rely on after the loss of a server. A slow disk only delays writes, but it may prevent the
-// election that the loss of the leader requires.
+// election that the loss of the leader requires. A voter with unusable files fails at the next election or log segment.
 func (v Voters) Remaining(lost messages.ServerID) func(messages.ServerID) bool {
 	return func(id messages.ServerID) bool {
-		return id != lost && v.Reliable(id) && (lost != v.Leader || !v.Conditions[id].DiskSlow)
+		return id != lost && v.Reliable(id) && !v.Conditions[id].FilesUnusable && (lost != v.Leader || !v.Conditions[id].DiskSlow)
 	}
 }
 
