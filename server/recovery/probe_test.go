@@ -36,6 +36,13 @@ func TestPortThatAnswersIsNotLost(t *testing.T) {
 	admin := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"self":2}`) }))
 	t.Cleanup(admin.Close)
 	_, adminPort, _ := net.SplitHostPort(admin.Listener.Addr().String())
+	locked := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/readyz" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	t.Cleanup(locked.Close)
+	_, lockedPort, _ := net.SplitHostPort(locked.Listener.Addr().String())
 	open := &tls.Config{Certificates: admin.TLS.Certificates}
 	mutual := &tls.Config{Certificates: admin.TLS.Certificates, ClientAuth: tls.RequireAnyClientCert}
 	const leads = "Zxid: 0x500000009\nMode: leader\n"
@@ -52,6 +59,9 @@ func TestPortThatAnswersIsNotLost(t *testing.T) {
 		"a proxy without a server":       {at: Address{Client: replying(t, nil, "")}},
 		"a reassigned address":           {at: Address{Client: replying(t, nil, "busy"), Former: true}},
 		"a guessed port on this machine": {at: Address{Client: replying(t, nil, "busy"), Guessed: true}},
+		"an admin port that requires a login": {
+			at: Address{Election: replying(t, nil, "")}, admin: AdminPorts{HTTP: &http.Client{}, Scheme: "http", Port: lockedPort}, want: "ready",
+		},
 		"an admin port with an unknown CA": {
 			at: Address{Election: replying(t, nil, "")}, admin: AdminPorts{HTTP: &http.Client{}, Scheme: "https", Port: adminPort}, want: "ready",
 		},

@@ -72,7 +72,7 @@ func query(ctx context.Context, calls *members.Calls, admin AdminPorts, a Addres
 	defer cancel()
 	var byClient, byAdmin *State
 	others.Go(func() { byClient = queryClientPort(ctx, a, sharedHost) })
-	others.Go(func() { byAdmin = admin.query(ctx, a) })
+	others.Go(func() { byAdmin = admin.query(ctx, a, sharedHost) })
 	s, err := State{}, errors.New("no response from "+a.Client)
 	if a.Election != "" {
 		s, err = members.AskAt[State](ctx, calls, a.Election, stateCall, nil)
@@ -150,7 +150,7 @@ func parseSrvr(a Address, text string) *State {
 
 // query returns the state that a server reports in response to operator requests, or nil if no server identifies itself as the one at
 // that address. Former addresses are not queried, because the HTTP client may send credentials and the address may have a new owner.
-func (p AdminPorts) query(ctx context.Context, a Address) *State {
+func (p AdminPorts) query(ctx context.Context, a Address, sharedHost bool) *State {
 	if p.HTTP == nil || a.Former {
 		return nil
 	}
@@ -159,19 +159,19 @@ func (p AdminPorts) query(ctx context.Context, a Address) *State {
 	if a.Client != "" && !a.Guessed { // unlike srvr, this reveals the server's id
 		other.Go(func() {
 			if port, err := adminport.FindClientPort(ctx, adminport.Options{Servers: a.Client, HTTP: p.HTTP}); err == nil {
-				byClientPort = identify(ctx, port, a, a.Client)
+				byClientPort, _ = identify(ctx, port, a, a.Client)
 			}
 		})
 	}
-	byAdminPort := p.queryAdminPort(ctx, a)
+	byAdminPort := p.queryAdminPort(ctx, a, sharedHost)
 	if byAdminPort == nil {
-		byAdminPort = AdminPorts{HTTP: probeHTTP, Scheme: "https", Port: p.Port}.queryAdminPort(ctx, a)
+		byAdminPort = AdminPorts{HTTP: probeHTTP, Scheme: "https", Port: p.Port}.queryAdminPort(ctx, a, sharedHost)
 	}
 	other.Wait()
 	return cmp.Or(byClientPort, byAdminPort)
 }
 
-func (p AdminPorts) queryAdminPort(ctx context.Context, a Address) *State {
+func (p AdminPorts) queryAdminPort(ctx context.Context, a Address, sharedHost bool) *State {
 	if a.ID == 0 { // the host is not known to be a member's, so a port that the operator has not named gets no credentials
 		ctx = clientport.Anonymously(ctx)
 	}
@@ -180,28 +180,54 @@ func (p AdminPorts) queryAdminPort(ctx context.Context, a Address) *State {
 	if err != nil {
 		return nil
 	}
-	return identify(ctx, port, a, at)
+	s, err := identify(ctx, port, a, at)
+	if status := statusOf(err); a.ID == 0 || sharedHost || (status != http.StatusUnauthorized && status != http.StatusForbidden) {
+		return s
+	}
+	// The server hides its id, but its readiness is public. On this machine, a server that is not ready may be the survivor itself.
+	s, err = queryReadiness(ctx, port, a, at)
+	if err == nil || (statusOf(err) == http.StatusServiceUnavailable && !sendSrvr(ctx, at, nil).local) {
+		return s
+	}
+	return nil
+}
+
+// statusOf returns the HTTP status of an error, or 0.
+func statusOf(err error) int {
+	if response, ok := errors.AsType[*adminport.Error](err); ok {
+		return response.Status
+	}
+	return 0
 }
 
 // identify returns the state of the server behind a port, whose address is at. It returns nil if that is not the server that a describes.
-func identify(ctx context.Context, port *adminport.Port, a Address, at string) *State {
+func identify(ctx context.Context, port *adminport.Port, a Address, at string) (*State, error) {
 	var identity struct {
 		Self    messages.ServerID
 		Clients []string
 	}
-	if port.Get(ctx, "/members", nil, &identity) != nil || identity.Self == 0 || identity.Self != a.ID && a.ID != 0 && !port.IsClientPort() {
-		return nil
+	err := port.Get(ctx, "/members", nil, &identity)
+	if err != nil || identity.Self == 0 || (identity.Self != a.ID && a.ID != 0 && !port.IsClientPort()) {
+		return nil, err
 	}
 	// The admin port on a host may belong to another member, or to a server with the same id in another ensemble.
 	if _, number, err := net.SplitHostPort(a.Client); err == nil && !a.Guessed && !port.IsClientPort() &&
 		!slices.ContainsFunc(identity.Clients, func(c string) bool { return strings.HasSuffix(c, ":"+number) }) {
-		return nil
+		return nil, nil
 	}
+	s, _ := queryReadiness(ctx, port, a, at) // it is running in any case
+	s.ID = identity.Self
+	return s, nil
+}
+
+// queryReadiness returns the state of a running server, and why it is not ready.
+func queryReadiness(ctx context.Context, port *adminport.Port, a Address, at string) (*State, error) {
 	a.Client = at
-	s := &State{ID: identity.Self, State: Running, partial: true, at: a}
-	if ready, err := port.Do(ctx, http.MethodGet, "/readyz", nil, nil); err == nil {
+	s := &State{ID: a.ID, State: Running, partial: true, at: a}
+	ready, err := port.Do(ctx, http.MethodGet, "/readyz", nil, nil)
+	if err == nil {
 		_ = ready.Body.Close()
 		s.State = "ready"
 	}
-	return s
+	return s, err
 }
