@@ -21,6 +21,7 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 		}
 	}
 	usable := &persistence.Doubt{Usable: true}
+	renewable := &persistence.Doubt{Usable: true, Renewable: true}
 	for name, c := range map[string]struct {
 		last     uint32
 		change   func(*State)
@@ -29,7 +30,7 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 		obstacle string
 	}{
 		"a small file":               {last: 9, change: abstains(5, usable), dataOf: 1},
-		"an epoch file":              {last: 9, change: abstains(5, &persistence.Doubt{Usable: true, Renewable: true}), dataOf: 1, complete: true},
+		"an epoch file":              {last: 9, change: abstains(5, renewable), dataOf: 1, complete: true},
 		"a cut log":                  {last: 9, change: abstains(5, nil), dataOf: 1},
 		"the same history":           {last: 7, change: abstains(5, usable), dataOf: 2},
 		"a short log, a later epoch": {last: 3, change: abstains(6, usable), dataOf: 2},

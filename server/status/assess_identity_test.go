@@ -207,7 +207,8 @@ func TestShortfall(t *testing.T) {
 			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, []messages.ServerID{1, 2, 3})
 		}, 3},
 	} {
-		if step.do(); s.expected() != step.want {
+		step.do()
+		if s.expected() != step.want {
 			t.Fatalf("after %s, %d voters are expected, want %d", step.name, s.expected(), step.want)
 		}
 	}
