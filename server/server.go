@@ -3,6 +3,7 @@ package server
 import (
 	"crypto/rand"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -264,6 +265,9 @@ func (s *Server) openStore() (err error) {
 	s.options.SnapByTreeSize = !c.IsSet("snapCount") && s.options.SnapCount == stage.DefaultOptions().SnapCount
 	// On a small disk snapshots come sooner, so that there is something to purge before it is full.
 	room, err := s.store.Room()
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // a member waits for its log directory
+	}
 	s.options.SnapSizeLimit = min(s.options.SnapSizeLimit, max(room/16, 1<<20))
 	return err
 }

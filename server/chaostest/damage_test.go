@@ -177,3 +177,10 @@ func (e *ensemble) requireNodes(c *client.Client, where string, paths []string) 
 		}
 	}
 }
+
+// A member runs without its log directory until the repair has created it.
+func TestMissingLogDirectoryHeals(t *testing.T) {
+	t.Parallel()
+	remove := func(f *os.File, _ int64) error { return os.RemoveAll(filepath.Dir(f.Name())) }
+	healDamage(t, []damageRow{{kind: "log/log.*", damage: fileDamage{"directory missing", remove}}})
+}
