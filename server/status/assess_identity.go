@@ -108,8 +108,8 @@ func (a *assessment) shrunken() {
 	}
 	if a.Voters < a.ExpectedVoters {
 		a.find(FewVoters, Degraded, 0, "troupe help membership", "only %d of %d expected voters are members: add servers with --join, or set "+
-			"bootstrapExpect=%d on all members if the smaller size is intended (if it has that value, add a voter and remove it with "+
-			"troupe leave)", a.Voters, a.ExpectedVoters, a.Voters)
+			"bootstrapExpect=%d on all members if the smaller size is intended (if it has that value, add a voter and remove it "+
+			"again)", a.Voters, a.ExpectedVoters, a.Voters)
 	}
 }
 

@@ -131,6 +131,9 @@ func (a *assessment) disks(f *Facts, name string) {
 		case f.State == Follower:
 			consequence = ": it serves reads but does not count toward the quorum"
 		}
+		if f.FilesUnusable {
+			consequence += "; check first that its volumes are mounted and accessible"
+		}
 		a.find(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
 		return
 	}
