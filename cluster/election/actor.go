@@ -126,6 +126,10 @@ func (a *electionActor) handle(ctx actor.Context) {
 		a.do(ctx, a.core.setStalled(m.Stalled, a.now()))
 	case SetMembers:
 		a.setMembers(ctx, m)
+	case Reconnect:
+		for _, id := range slices.Sorted(maps.Keys(a.links)) {
+			a.end(ctx, id)
+		}
 	case electionWake:
 		a.do(ctx, a.core.Tick(a.now()))
 	case link.Accepted:

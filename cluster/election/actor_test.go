@@ -333,6 +333,30 @@ func TestElectionForgetsLinksOfAnEarlierLife(t *testing.T) {
 	}
 }
 
+// After Reconnect, new links carry the next election.
+func TestReconnectReplacesLinks(t *testing.T) {
+	linksUp := 0
+	p := &panicOnce{kind: "election", bad: func(msg any) bool {
+		if _, up := msg.(PeerUp); up {
+			linksUp++
+		}
+		return false
+	}}
+	w := linktest.NewWorld(t, 1)
+	w.Wrap = p.wrap
+	list := electors(w, 3)
+	w.Run(5 * time.Second)
+	id := wantOneLeader(t, list...)
+	p.armed, linksUp = true, 0
+	list[id%3].tell(Reconnect{})
+	list[id%3].look()
+	w.Run(5 * time.Second)
+	wantLeader(t, id, list...)
+	if linksUp != 4 {
+		t.Errorf("%d ends of links came up, want both ends of two links", linksUp)
+	}
+}
+
 // A change of the membership ends links and begins others.
 func TestElectionFollowsTheMembership(t *testing.T) {
 	for seed := range uint64(5) {

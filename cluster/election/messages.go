@@ -124,3 +124,6 @@ type KnownProposal struct {
 	// Heard is the text of those.
 	Heard string
 }
+
+// Reconnect replaces all election links. Other servers learn this server's directory id only from a handshake.
+type Reconnect struct{}

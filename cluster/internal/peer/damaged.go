@@ -182,6 +182,7 @@ func (s *damaged) reload() {
 		}
 		if files.Identity.Directory != s.identity.Directory {
 			s.identity.load(files.Identity)
+			s.then(func() { s.send(Election, election.Reconnect{}) })
 		}
 		s.then(func() { s.load(nil, s.look) })
 	})
