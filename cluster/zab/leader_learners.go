@@ -79,6 +79,10 @@ func (l *Leader) LearnerInfo(m *messages.LearnerInfo, now int64) {
 		e.chooseEpoch()
 	case e != nil && e.step == savingAcceptedEpoch:
 		// The leader requests the promise once the epoch is durable.
+	case l.promisedRollCall(s):
+		// Without a vote, the learner may connect too late for the choice of the next epoch, so this server carries its promise there.
+		l.send(ToPeer, 0, &SaveEpoch{File: persistence.AcceptedEpochFile, Epoch: s.accepted})
+		fallthrough
 	case s.accepted > l.epoch && (l.counts(s) || l.missedBootstrap(s)):
 		// The learner has promised a later epoch to a leader that was never established, so it cannot follow this one.
 		l.end("server %d has accepted epoch %d, but this leader is starting epoch %d: a new election will choose an epoch that is high enough "+

@@ -19,6 +19,15 @@ import (
 // later epochs, and clients may have seen their zxids.
 const rollCallGap = 100
 
+// promisedRollCall reports whether a voter whose directory is not admitted has accepted a later epoch, as it does in a roll call that
+// fails. A much later epoch does not count, because it may belong to a recovery.
+func (l *Leader) promisedRollCall(s *learnerState) bool {
+	if !s.isNew || s.observer || !l.voter(s.id) || s.accepted <= l.epoch || s.accepted-l.epoch >= 10*rollCallGap {
+		return false
+	}
+	return s.credentials.Empty || roster.HasHistory(s.credentials, l.roster.current)
+}
+
 // rollCall is a roll call in progress.
 type rollCall struct {
 	leader  *Leader
