@@ -177,15 +177,23 @@ func (s *damaged) reload() {
 		}
 		files := outcome.Result.(Files)
 		if s.members.damage != nil && files.MembersErr == nil && files.MembersFound {
-			s.members.load(files)
-			s.members.unannounced = true
+			s.members.reload(files)
 		}
 		if files.Identity.Directory != s.identity.Directory {
-			s.identity.load(files.Identity)
-			s.then(func() { s.send(Election, election.Reconnect{}) })
+			s.then(func() { s.identity.load(files.Identity) }, func() { s.send(Election, election.Reconnect{}) })
 		}
 		s.then(func() { s.load(nil, s.look) })
 	})
+}
+
+// reload uses a stored membership that is readable again, unless other servers have reported a newer one meanwhile. It may wait.
+func (ms *membership) reload(files Files) {
+	learned := ms.Current()
+	ms.load(files)
+	ms.unannounced = true
+	if learned.Version > ms.m.config.Membership.Version && ms.Commit(learned) {
+		ms.tryStore()
+	}
 }
 
 // damageReason returns the reason and the remedy for a server that waits for a repair.
