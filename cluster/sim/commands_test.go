@@ -18,10 +18,23 @@ import (
 // messages.
 
 func (j *joining) commands() *commands {
-	return &commands{discover: j.discover, starting: j.starting, leave: j.leave, recover: decideRecovery, backup: takeBackup}
+	return &commands{
+		discover: j.discover, starting: j.starting, leave: j.leave, backup: takeBackup,
+		recover: decideRecovery, obstacle: recoveryObstacle, advise: readAdvice,
+	}
 }
 
 func decideRecovery(at *server, reachable []*server) (*persistence.RecoveryOrder, bool) {
+	report, order := compareSurvivors(at, reachable)
+	return order, report.Missing != ""
+}
+
+func recoveryObstacle(at *server, reachable []*server) string {
+	report, _ := compareSurvivors(at, reachable)
+	return report.Obstacle
+}
+
+func compareSurvivors(at *server, reachable []*server) (recovery.Report, *persistence.RecoveryOrder) {
 	var states []recovery.State
 	for _, s := range reachable {
 		now := s.life.board.Status()
@@ -42,8 +55,7 @@ func decideRecovery(at *server, reachable []*server) (*persistence.RecoveryOrder
 		}
 		states = append(states, a)
 	}
-	report, order := recovery.Decide(states, at.life.process.WallMs())
-	return order, report.Missing != ""
+	return recovery.Decide(states, at.life.process.WallMs())
 }
 
 // takeBackup confirms leadership with a quorum, waits until the tree has applied all committed transactions, and takes a snapshot.

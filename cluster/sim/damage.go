@@ -45,15 +45,16 @@ type damage struct {
 	apply func(r *rand.Rand, data []byte, used int) []byte
 }
 
+const sectorBytes = 512
+
 var damages = []damage{
 	{"has a flipped bit", func(r *rand.Rand, data []byte, used int) []byte {
 		data[r.IntN(used)] ^= 1 << r.IntN(8)
 		return data
 	}},
 	{"has a zeroed block", func(r *rand.Rand, data []byte, used int) []byte {
-		const sector = 512
-		start := r.IntN(used) / sector * sector
-		clear(data[start:min(start+sector, len(data))])
+		start := r.IntN(used) / sectorBytes * sectorBytes
+		clear(data[start:min(start+sectorBytes, len(data))])
 		return data
 	}},
 	{"is shortened", func(r *rand.Rand, data []byte, used int) []byte { return data[:r.IntN(used)] }},
@@ -103,6 +104,14 @@ func (s *server) verify(l *life) {
 			s.unverified = max(s.unverified-1, 0)
 		}
 		s.verify(l)
+	})
+}
+
+// maintain calls the store every second, as the server does.
+func (l *life) maintain() {
+	l.process.After(time.Second, func() {
+		l.store.Maintain(l.process.MonoUs())
+		l.maintain()
 	})
 }
 
@@ -174,6 +183,9 @@ func (w *World) hideFiles(fs *disk.FaultFS) {
 // files returns the paths of the files in a subdirectory of the server's own directory, apart from those that no start reads.
 func (s *server) files(subdirectory string) (paths []string) {
 	dir := path.Join(troupeDir, subdirectory)
+	if subdirectory == "log" {
+		dir = s.w.plan.layout().LogDir
+	}
 	names, _ := s.disk.ReadDir(dir)
 	for _, name := range names {
 		info, err := s.disk.Stat(path.Join(dir, name))
@@ -244,6 +256,9 @@ func losesSilently(intact, damaged *disk.MemFS) bool {
 		stopped, err := persistence.Inspect(m.CrashClone(nil), dataDir, "", func(string) {})
 		if err != nil {
 			return 0, err
+		}
+		if stopped.Doubt != nil {
+			return 0, errors.Join(stopped.Doubt, stopped.Close())
 		}
 		return stopped.Last, stopped.Close()
 	}

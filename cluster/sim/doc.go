@@ -15,6 +15,7 @@
 //	liveness a healthy majority must serve while (faults_permanent) the other machines stay faulty; device: disks that block
 //	shared   most or all disks are full, stalled or slow, and the ensemble must not make that worse
 //	damage   files are damaged while an intact quorum remains, and members must repair them
+//	doubts   several members doubt their files at once (doubts_faults), and an operator follows the status
 //	failover the leader fails with requests in flight (failover_faults, failover_clients), and connections must survive (failover_checks)
 //	         leaderless: when a server must be silent; xids: clients that restart them
 //	themes   fault profiles: runs that repeat a few kinds of faults
@@ -56,6 +57,10 @@
 // TestDamage flips bits in files, zeroes, shortens and deletes them, on running and on stopped servers (damage.go). It also restarts all
 // servers while they cannot read one kind of file. No acknowledged write may be lost, and all members must serve in the end.
 // TestPlantedBugInRepair shows that a member that cuts its log and votes is found.
+//
+// TestDoubts gives several members faults that come and go, often while the others lack the last writes (doubts.go). If a quorum is intact
+// afterwards, all members must serve without a command. Otherwise the operator does what the status and "recover" suggest, and no
+// recovery may discard a committed transaction that some disk can read. TestPlantedBugsInDoubts shows that the checks can fail.
 //
 // # Failover
 //

@@ -18,7 +18,7 @@ func (w *World) lastShared(s *server) (messages.Zxid, error) {
 	return w.lastSharedOn(s.disk, s.life.store.Dir())
 }
 
-// lastSharedOn is like lastShared for any disk with the given layout.
+// lastSharedOn is like lastShared for any disk with the given layout. If the log is damaged, last covers the part before the damage.
 func (w *World) lastSharedOn(d *disk.MemFS, dir *persistence.DataDir) (last messages.Zxid, err error) {
 	note := func(zxid uint64) {
 		if _, known := w.history.index[messages.Zxid(zxid)]; known {
@@ -34,7 +34,7 @@ func (w *World) lastSharedOn(d *disk.MemFS, dir *persistence.DataDir) (last mess
 	}
 	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: d, Dir: dir.LogDir, AnyStart: true})
 	if err != nil {
-		return 0, err
+		return last, err
 	}
 	defer r.Close()
 	for {
@@ -43,7 +43,7 @@ func (w *World) lastSharedOn(d *disk.MemFS, dir *persistence.DataDir) (last mess
 			return last, nil
 		}
 		if err != nil {
-			return 0, err
+			return last, err
 		}
 		note(record.Zxid)
 	}

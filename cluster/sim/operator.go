@@ -22,6 +22,10 @@ type commands struct {
 	// recover decides on a recovery requested at one server, based on the responses of the reachable servers. It returns a nil order if
 	// the recovery is refused. mayLose reports whether the operator is warned that acknowledged writes may be lost.
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
+	// obstacle returns the reason that recover gives for a refusal.
+	obstacle func(at *server, reachable []*server) string
+	// advise returns the findings and suggestions of a server's status, or "" unless the ensemble is down. It lets time pass.
+	advise func(at *server) string
 	// backup requests a backup from a server that considers itself the leader, and reports the last zxid in the backup.
 	backup func(leader *server, done func(messages.Zxid, error))
 	// checkStatus, if set, examines the health status after the last procedure. All members serve before and after it.
@@ -133,6 +137,9 @@ func (o *operator) work() {
 	for _, name := range o.plan.procedures {
 		all := procedures()
 		o.perform(all[slices.IndexFunc(all, func(p procedure) bool { return p.name == name })])
+	}
+	for range o.plan.incidents {
+		o.perform(procedure{name: "handle an incident", run: (*operator).runIncident})
 	}
 	o.calm()
 	if o.commands.checkStatus != nil {

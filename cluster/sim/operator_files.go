@@ -119,13 +119,16 @@ func (o *operator) demand(what string, done func() bool) {
 	if done() {
 		return
 	}
-	var reasons []string
+	o.fail(guardsYield, "expected that %s, but only %v serve; exclusions: %q", what, o.names((*server).serving), o.exclusions())
+}
+
+func (o *operator) exclusions() (reasons []string) {
 	for _, s := range o.reachable() {
 		if e := s.life.board.Status().Excluded; e != nil {
 			reasons = append(reasons, e.Reason)
 		}
 	}
-	o.fail(guardsYield, "expected that %s, but only %v serve; exclusions: %q", what, o.names((*server).serving), reasons)
+	return reasons
 }
 
 // put gives a stopped server a disk. The disk counts as a new volume, even if the server has used it before.

@@ -60,7 +60,10 @@ type plan struct {
 	leaderTimeout     time.Duration     // failover.leaderTimeout
 	withoutDetector   messages.ServerID // has failover.leaderTimeout=0
 	growth            growth
-	verifies          bool // servers verify their files in the background
+	verifies          bool     // servers verify their files in the background
+	separateLog       bool     // dataLogDir is a volume of its own
+	incidents         int      // see doubts.go
+	causes            []*cause // of those incidents
 }
 
 func newPlan(r *rand.Rand) plan {

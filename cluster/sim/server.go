@@ -43,6 +43,7 @@ type server struct {
 	lag        time.Duration // of its network
 	slowDisk   time.Duration // the longest time that its peer and its learner take for a message
 	diskFault  diskFault     // how its disk blocks
+	access     access        // which files it cannot open
 	standalone bool          // it starts as a standalone server
 	mounted    *disk.MemFS   // the disk with its log, until it serves without, or refuses to; nil: it has its log
 
@@ -55,6 +56,7 @@ type server struct {
 	off        bool // the operator has switched it off, and no fault starts it again
 	emptied    bool // its directory was emptied, and it has not served since, so the new directory may not be admitted yet
 	damaged    bool // a file has been damaged at some time
+	mayExit    bool // it has a fault for which it may exit or refuse to start
 	unverified int  // passes of the verification until its last damage is known to be repaired
 	vanished   bool // its machine was switched off without closing its connections
 	applied    messages.Zxid
@@ -148,9 +150,12 @@ func (s *server) start() {
 	l := &life{process: p, fs: disk.NewFaultFS(s.disk), board: &cluster.StatusBoard{}, newest: map[string]*actor.PID{}}
 	s.life, l.device = l, device{s: s, process: p}
 	s.w.hideFiles(l.fs)
-	if err := s.assemble(l); errors.Is(err, disk.ErrFull) {
+	if err := s.assemble(l); errors.Is(err, disk.ErrFull) && !s.mayExit {
 		s.kill("cannot start, its disk is full")
 		s.startIn(time.Second)
+	} else if err != nil && s.mayExit {
+		s.kill("cannot start: " + err.Error())
+		s.w.later(time.Second, s.start)
 	} else if err != nil {
 		s.w.fail("start", "%s cannot start: %v\n%s", s.name, err, s.disk.Tree())
 	}
@@ -183,7 +188,7 @@ func (s *server) assemble(l *life) (err error) {
 	reg.SkipACL(!s.w.checksACLs())
 	p := &s.w.plan
 	l.store, err = persistence.OpenStore(persistence.StoreOptions{
-		FS: watchedFS{deviceFS{l.fs, &l.device}, s}, DataDir: "data", LogDir: "data",
+		FS: watchedFS{deviceFS{accessFS{l.fs, &s.access}, &l.device}, s}, DataDir: dataDir, LogDir: p.logDir(),
 		NewDatabaseID: random.Uint64() | 1, SegmentBytes: p.segmentBytes, Compress: p.compress,
 		DistrustEmpty: p.distrustEmpty, Repairable: !s.standalone,
 		Notice: func(text string) { s.w.trace.say(s.name, "notice: %s", text) },
@@ -193,6 +198,9 @@ func (s *server) assemble(l *life) (err error) {
 	}
 	if p.verifies {
 		s.verify(l)
+	}
+	if p.verifies || s.w.operator != nil {
+		l.maintain()
 	}
 	l.options = p.actorOptions(s.id)
 	l.options.Stages = s.w.stages
@@ -375,6 +383,11 @@ func (w *World) reap() {
 		}
 		if s.mounted != nil && errors.Is(l.fatal, persistence.ErrLogMissing) {
 			s.remount("refuses to start without its log, which is then remounted")
+			continue
+		}
+		if s.mayExit {
+			s.kill("its process has exited")
+			w.later(time.Second, s.start)
 			continue
 		}
 		if !l.excused && !errors.Is(l.fatal, disk.ErrPowerCut) {

@@ -27,7 +27,7 @@ var (
 	all   = flag.String("log", "", "write every event to this file")
 	tail  = flag.Int("tail", 0, "number of events to print for a failure (0 for the default)")
 
-	faults = flag.String("faults", "", "comma-separated names of the faults that TestLiveness or TestSharedFaults uses (empty for all)")
+	faults = flag.String("faults", "", "comma-separated names of the faults of TestLiveness, TestSharedFaults or TestDoubts (empty for all)")
 )
 
 // figures are what many runs came to.
@@ -100,6 +100,11 @@ func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 
 func TestDamage(t *testing.T) {
 	runSeeds(t, 20, sim.WithDamage,
 		1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802, 1798675166744)
+}
+
+// TestDoubts runs seeds in which several members doubt their files at once. It takes the same flags as TestLiveness.
+func TestDoubts(t *testing.T) {
+	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithDoubts(o, *faults) }, 1, 5, 12, 49, 126)
 }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
