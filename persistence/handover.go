@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -101,7 +102,7 @@ func (h *handover) resumeOpenLog(t *tree.Tree) (*Recovered, error) {
 	return r, nil
 }
 
-func (h *handover) resume(t *tree.Tree) (*Recovered, error) {
+func (h *handover) resume(t *tree.Tree, recorded logend.End) (*Recovered, error) {
 	t.CloseSnapshot() // the role may have ended while one was being written
 	if r, err := h.resumeOpenLog(t); r != nil || err != nil {
 		return r, err
@@ -109,6 +110,9 @@ func (h *handover) resume(t *tree.Tree) (*Recovered, error) {
 	h.finish()
 	r := &Recovered{Tree: t, SnapshotZxid: t.LastZxid()}
 	end, err := h.store.dir.replay(r, func(Progress) {})
+	if err == nil { // opening the log replaces the record
+		err = h.store.dir.compareLog(recorded, messages.Zxid(end.last))
+	}
 	if err != nil {
 		return nil, err
 	}

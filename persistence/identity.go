@@ -82,14 +82,13 @@ func (s *Store) loadIdentity() error {
 		s.identity.Store(&id)
 		return nil //nolint:nilerr // Recover reports it
 	}
-	directory := messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
 	if text, err := json.Marshal(id); found && err == nil {
 		s.identityText = string(text)
 	}
 	switch {
 	case !found: // a new directory, or a directory written by a release that predates identity files
 		id.Member = !s.dir.Fresh && s.dir.small.Has(CurrentEpochFile)
-	case id.Directory != directory: // the data was removed, but this file remained
+	case !s.dir.owns(id): // the data was removed, but this file remained
 		id = Identity{}
 	}
 	id.Directory = messages.DirectoryID(s.dir.DatabaseID ^ id.Renewal)
@@ -130,8 +129,5 @@ func (d *DataDir) readIdentity() (id Identity, found bool, err error) {
 	return id, found, err
 }
 
-// wasRenewed reports whether a repair or a move has given the directory a new id. It has then belonged to an ensemble.
-func (d *DataDir) wasRenewed() bool {
-	id, _, _ := d.readIdentity()
-	return id.Renewal != 0 && uint64(id.Directory) == d.DatabaseID^id.Renewal
-}
+// owns reports whether an identity was written for the present data.
+func (d *DataDir) owns(id Identity) bool { return uint64(id.Directory) == d.DatabaseID^id.Renewal }

@@ -115,7 +115,7 @@ func (d *DataDir) findImport(snapshots []snapshot.File, segments []txnlog.Segmen
 	if len(snapshots) == 0 && d.state == stateReady {
 		return false, nil // the directory was in use and has lost its snapshots
 	}
-	if d.wasRenewed() && d.small.Has(unsyncedName) {
+	if id, _, _ := d.readIdentity(); d.owns(id) && id.Renewal != 0 && d.small.Has(unsyncedName) {
 		return false, nil // a repair has moved a later history aside, which a leader must replace
 	}
 	holds, err := zookeeper.Holds(d.fs, d.zookeeper.dataDir, d.zookeeper.logDir)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -75,9 +76,8 @@ func (d *DataDir) inspect() *inspection {
 	id, _, err := d.readIdentity()
 	note(&in.Identity, IdentityFile, err)
 	in.identity, in.WasMember = id, id.Member
-	own := uint64(id.Directory) == d.DatabaseID^id.Renewal
-	in.Admitted = own && id.AdmittedAs != 0
-	in.Renewed = own && id.Renewal != 0
+	in.Admitted = d.owns(id) && id.AdmittedAs != 0
+	in.Renewed = d.owns(id) && id.Renewal != 0
 	in.end, err = logend.Read(d.small)
 	note(&in.LogEnd, smallfile.LogEnd, err)
 	kind, _, err := d.readOrigin()
@@ -98,6 +98,7 @@ func (d *DataDir) inspect() *inspection {
 	in.Transactions = in.Segments || (in.Snapshots && snapshots[0].Zxid != 0)
 	in.Unmounted, in.logErr = d.checkLogDir()
 	in.LogShort = in.logErr != nil
+	in.OnVolume = in.Unmounted && slices.ContainsFunc(ownParents(d.o.LogDir, d.o.DataDir), d.mountPoint)
 	in.Unsynced = d.small.Has(unsyncedName)
 	in.Member, in.TrustEmpty, in.DistrustEmpty = d.o.repairable, d.o.TrustEmpty, d.o.DistrustEmpty
 	return in
@@ -148,9 +149,10 @@ func (in *inspection) doubt() error {
 		return in.cause(reason)
 	}
 	doubt := &Doubt{
-		Err: in.cause(reason), Last: in.last, Reached: max(in.last, messages.Zxid(in.end.Last)), Mark: in.mark,
-		Usable:  reason == startup.EpochLost || reason == startup.RecordLost || reason == startup.LogShort,
-		Blocked: verdict == startup.Abstain, Renewable: reason == startup.EpochLost,
+		Err: in.cause(reason), Last: in.last, Mark: in.mark,
+		Usable:      reason == startup.EpochLost || reason == startup.RecordLost || reason == startup.LogShort,
+		Blocked:     verdict == startup.Abstain || reason == startup.LogElsewhere,
+		Replaceable: reason == startup.LogElsewhere, Renewable: reason == startup.EpochLost,
 	}
 	doubt.Accepted, doubt.Current = in.epochs()
 	return doubt
@@ -168,7 +170,7 @@ func (in *inspection) cause(reason startup.Reason) error {
 		return fmt.Errorf("%s: %w, and so is the transaction log, but this directory has been used before; restore the files. If they are "+
 			"permanently lost: in an ensemble, %s; on a standalone server, remove %s to start with an empty tree",
 			d.SnapshotDir, ErrSnapshotMissing, txnlog.CopyRemedy, d.format)
-	case reason == startup.LogShort, in.Unmounted:
+	case reason == startup.LogShort, reason == startup.LogElsewhere, in.Unmounted:
 		return in.logErr
 	}
 	gravest := in.historyErr

@@ -73,10 +73,20 @@ func (d *DataDir) checkLogDir() (unmounted bool, err error) {
 	if end.Dir != "" && other != "" {
 		where, remedy = " (it was in "+other+")", txnlog.CopyRemedy
 	}
-	unmounted = !exists(d.fs, path.Dir(d.LogDir)) && !disk.MountPoint(cmp.Or(d.o.device, d.fs), d.o.LogDir)
+	unmounted = !exists(d.fs, path.Dir(d.LogDir)) && !d.mountPoint(d.o.LogDir)
 	return unmounted, fmt.Errorf("%w: %s does not exist%s, but %s has snapshots, so this server has run before; mount the log's disk, "+
 		"or set dataLogDir to the log's location. If the log is permanently lost: in an ensemble, %s; on a standalone server, create the log "+
 		"directory to continue without the log", ErrLogMissing, d.LogDir, where, d.SnapshotDir, remedy)
+}
+
+func (d *DataDir) mountPoint(dir string) bool { return disk.MountPoint(cmp.Or(d.o.device, d.fs), dir) }
+
+// ownParents returns the directories above logDir that do not contain dataDir.
+func ownParents(logDir, dataDir string) (dirs []string) {
+	for dir := path.Dir(logDir); dir != path.Dir(dir) && !messages.HasPathPrefix(dataDir, dir); dir = path.Dir(dir) {
+		dirs = append(dirs, dir)
+	}
+	return dirs
 }
 
 // compareLog returns an ErrLogMissing if the history, which ends at reached, is shorter than it is known to have been.

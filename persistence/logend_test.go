@@ -269,3 +269,98 @@ func TestLogLostOnFullDisk(t *testing.T) {
 		wantMissing(t, l, fmt.Sprintf("repair=%v", repair), "mount")
 	}
 }
+
+func wantDoubt(t *testing.T, s *Store) *Doubt {
+	t.Helper()
+	disktest.Must(t, s.Reopen())
+	_, err := s.Recover(noTime, nil)
+	doubt, ok := errors.AsType[*Doubt](err)
+	if !ok {
+		t.Fatalf("got %v, want a doubt", err)
+	}
+	return doubt
+}
+
+// killedMember is like killed, for an admitted member that has joined its ensemble.
+func killedMember(t *testing.T, logDir string) *life {
+	t.Helper()
+	l := killed(t, logDir)
+	s, _, err := l.open()
+	disktest.Must(t, err)
+	disktest.Must(t, s.SetIdentity(Identity{Roster: messages.Roster{Ensemble: 9, Confirmed: true}, AdmittedAs: 1, Member: true}))
+	disktest.Must(t, errors.Join(s.SetEpoch(AcceptedEpochFile, 7), s.SetEpoch(CurrentEpochFile, 7), s.Replicated(), s.Close()))
+	l.o.Repairable, l.o.DistrustEmpty = true, true
+	return l
+}
+
+// After a change of dataLogDir, a joined member offers no short history for a recovery, but accepts a leader's data.
+func TestJoinedMemberLeavesLogBehind(t *testing.T) {
+	for _, dirs := range [][2]string{{"", "/fast"}, {"/fast", ""}, {"/broken", "/fast"}} {
+		l := killedMember(t, dirs[0])
+		if dirs[0] == "/broken" {
+			disktest.RemoveAll(t, l.o.FS.(*disk.MemFS), dirs[0])
+		}
+		l.o.LogDir = dirs[1]
+		s, err := OpenStore(l.o)
+		disktest.Must(t, err)
+		doubt := wantDoubt(t, s)
+		if doubt.Usable || !doubt.Blocked {
+			t.Errorf("%v: a recovery may ignore the former log", dirs)
+		}
+		disktest.Must(t, errors.Join(s.Repair(doubt, 8), s.Reopen()))
+		if _, err := s.Recover(noTime, nil); err != nil || s.MayVote() {
+			t.Errorf("%v: after the repair, MayVote is %v and the error is %v", dirs, s.MayVote(), err)
+		}
+	}
+}
+
+func TestOwnParents(t *testing.T) {
+	for logDir, want := range map[string]string{"/mnt/fast/zk": "/mnt/fast /mnt", "/var/fast/zk": "/var/fast", "/var/zk": "", "log": ""} {
+		if got := strings.Join(ownParents(logDir, "/var/lib/zk"), " "); got != want {
+			t.Errorf("%s: got %q, want %q", logDir, got, want)
+		}
+	}
+}
+
+// A member must not vote when its log returns, if it has lost a promise in the meantime.
+func TestEpochLostWhileLogIsAway(t *testing.T) {
+	l := killedMember(t, "/fast")
+	m := l.o.FS.(*disk.MemFS)
+	moveLog(t, m, "/fast/troupe/log", "/away")
+	s, err := OpenStore(l.o)
+	disktest.Must(t, err)
+	wantDoubt(t, s)
+	disktest.Must(t, m.Remove(s.dir.small.Path(AcceptedEpochFile)))
+	moveLog(t, m, "/away", "/fast/troupe/log")
+	if doubt := wantDoubt(t, s); !doubt.Renewable {
+		t.Errorf("got %v, want a lost epoch", doubt)
+	}
+}
+
+// The end of a closed log is lost between two roles.
+func TestResumeComparesEndOfLog(t *testing.T) {
+	s := newRunningStore(t)
+	applied, err := s.ReadTree()
+	disktest.Must(t, errors.Join(err, s.r.Log.Roll(), s.r.ApplyHistory(history(1, 61, 62)), s.r.Log.Close()))
+	_, segments, err := s.dir.list()
+	disktest.Must(t, errors.Join(err, s.mem.Remove(segments[len(segments)-1].Path)))
+	if _, err := s.Resume(applied, noTime, nil); !errors.Is(err, ErrLogMissing) {
+		t.Errorf("got %v, want %v", err, ErrLogMissing)
+	}
+}
+
+// A volume that is mounted late may be in use by another server.
+func TestReopenLeavesLockedLogAlone(t *testing.T) {
+	l := killedMember(t, "/fast")
+	m := l.o.FS.(*disk.MemFS)
+	disktest.RemoveAll(t, m, "/fast/troupe")
+	s, err := OpenStore(l.o)
+	disktest.Must(t, err)
+	reserved := path.Join(s.dir.LogDir, "next"+disk.TempSuffix)
+	disktest.Must(t, errors.Join(disk.MkdirDurable(m, s.dir.LogDir), disk.WriteFileAtomic(m, reserved, nil)))
+	_, err = LockFolder(m, "/fast/troupe")
+	disktest.Must(t, err)
+	if err := s.Reopen(); !errors.Is(err, disk.ErrLocked) || !exists(m, reserved) {
+		t.Errorf("got %v; the other server's file exists: %v", err, exists(m, reserved))
+	}
+}

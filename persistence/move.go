@@ -3,7 +3,6 @@ package persistence
 import (
 	"errors"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -34,7 +33,7 @@ func RecordMove(fsys disk.FS, dataDir string, kept Memberships, renewal uint64, 
 	}
 	s := stopped.store
 	id, _, err := s.dir.readIdentity()
-	if err == nil && id.Roster.Confirmed && id.Directory == messages.DirectoryID(s.dir.DatabaseID^id.Renewal) {
+	if err == nil && id.Roster.Confirmed && s.dir.owns(id) {
 		id.Renewal, id.AdmittedAs, id.Trusted = renewal&^1, 0, trusted // a database id is odd, so the directory id is never 0
 		err = s.SetIdentity(id)
 	}

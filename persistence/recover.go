@@ -83,9 +83,10 @@ func (s *Store) inspect() *inspection {
 			in = s.dir.inspect()
 		}
 	}
-	// The server has these in memory since it opened the directory. A missing epoch has not been written yet.
+	// The server has these in memory since it opened the directory.
 	in.Identity, in.Membership = startup.Intact, startup.Intact
-	if in.Epochs == startup.Missing {
+	// Once it keeps copies of its files, a lost epoch is restored, so a missing one has not been written yet.
+	if _, tracking := s.files.baseZxid(); tracking && in.Epochs == startup.Missing {
 		in.Epochs = startup.Intact
 	}
 	return in
@@ -217,10 +218,11 @@ func (s *Store) Resume(kept *tree.Tree, clock func() int64, progress func(Progre
 	if s.handover.openLog() == nil {
 		s.handover.finish()
 	}
-	if s.inspect().doubt() != nil {
+	in := s.inspect()
+	if in.doubt() != nil {
 		return s.Recover(clock, progress)
 	}
-	r, err := s.handover.resume(kept)
+	r, err := s.handover.resume(kept, in.end)
 	if err != nil {
 		s.o.Notice(fmt.Sprintf("cannot reuse the in-memory tree; recovering from disk: %v", err))
 		return s.Recover(clock, progress)

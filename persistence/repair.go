@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // ErrRepairable marks an error of a member's store that Store.Repair resolves. See StoreOptions.Repairable.
@@ -19,14 +20,18 @@ type Doubt struct {
 	Err               error         // the cause and its remedy
 	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
 	Last              messages.Zxid // the end of the history that can be read
-	Reached           messages.Zxid // how far the history is known to have reached; at least Last
 	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
 	Mark *messages.RecoveryMark
 
 	Usable    bool // the history loads up to Last, so Store.Salvage can keep it
-	Blocked   bool // the cause is permissions or an unmounted volume, which the server does not repair
+	Blocked   bool // permissions, an unmounted volume or a changed dataLogDir may hide a longer history
 	Renewable bool // only an epoch is lost, so Store.Salvage gives up nothing but the directory's id
+	// Replaceable allows Store.Repair although the doubt is Blocked.
+	Replaceable bool
 }
+
+// NeedsOperator reports whether the server must leave its files unchanged even if there is a leader.
+func (d *Doubt) NeedsOperator() bool { return d.Blocked && !d.Replaceable }
 
 // Error returns the text of the cause.
 func (d *Doubt) Error() string { return d.Err.Error() }
@@ -42,7 +47,10 @@ func (s *Store) Reopen() error {
 		return nil
 	}
 	if d.doubted.LogShort && exists(d.fs, d.LogDir) { // the volume has been mounted
-		if err := errors.Join(d.createAndLock(true), d.dropTemps()); err != nil {
+		if err := d.createAndLock(true); err != nil {
+			return err
+		}
+		if err := d.dropTemps(); err != nil {
 			return err
 		}
 	}
@@ -54,11 +62,11 @@ func (s *Store) Reopen() error {
 
 // Repair moves this member's history and its damaged files aside, and turns the directory into a new one that does not vote until it has
 // synchronized. The caller must know of a leader that was elected without this server, and the log must be closed. The argument cause is
-// the error with ErrRepairable, and renewal must be random. If cause is a Doubt that is Blocked, Repair only returns it.
+// the error with ErrRepairable, and renewal must be random. If cause is a Doubt that needs an operator, Repair only returns it.
 //
 // After a crash at any step, the directory is either unchanged or does not vote, and whatever it still loads is a prefix of its history.
 func (s *Store) Repair(cause error, renewal uint64) error {
-	if doubt, ok := errors.AsType[*Doubt](cause); ok && doubt.Blocked {
+	if doubt, ok := errors.AsType[*Doubt](cause); ok && doubt.NeedsOperator() {
 		return cause
 	}
 	return s.giveUp(wholeHistory, cause, renewal)
@@ -110,7 +118,10 @@ func (s *Store) giveUp(what loss, cause error, renewal uint64) (err error) {
 	if err == nil {
 		pattern, err = d.moveAside(what)
 	}
-	if err != nil {
+	if err == nil && what != lostEpochs { // without a record, an old log in the default location would count as left behind
+		err = s.logEnd.TrySet(txnlog.End{})
+	}
+	if err != nil && !errors.Is(err, txnlog.ErrEndNotRecorded) {
 		return fmt.Errorf("repair the data directory: %w", err)
 	}
 	if what == wholeHistory {

@@ -22,7 +22,7 @@ func (d *DataDir) distrust() error {
 		return nil
 	}
 	const text = "This server has no data, or has lost some. It doesn't vote until it has copied a leader's.\n"
-	if err := disk.WriteFileAtomic(d.fs, path.Join(d.EpochDir, unsyncedName), []byte(text)); err != nil {
+	if err := disk.WriteFileAtomic(d.fs, d.small.Path(unsyncedName), []byte(text)); err != nil {
 		return fmt.Errorf("record that this server must not vote: %w", err)
 	}
 	d.unsynced.Store(true)

@@ -52,7 +52,7 @@ func (m *Machine) loadFailed(err error) {
 		switch {
 		case s.mayRenew(), leaderFound && doubt.Renewable:
 			s.repair(Salvage{Doubt: doubt, Renewal: m.config.Random()})
-		case leaderFound && !doubt.Blocked:
+		case leaderFound && !doubt.NeedsOperator():
 			s.repair(Repair{Cause: doubt, Renewal: m.config.Random()})
 		default:
 			s.seekLeader()
@@ -91,7 +91,7 @@ func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 	last, denied := ms.m.data.Tree.LastZxid(), disk.Denied(ms.damage)
 	mark, _ := persistence.RecoveryMarkOf(ms.m.data.Tree)
 	return &persistence.Doubt{
-		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Reached: last, Mark: mark,
+		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Mark: mark,
 		Usable: !denied, Blocked: denied,
 	}
 }
@@ -137,7 +137,7 @@ func (s *damaged) handle(event Event) {
 		s.reload()
 		s.then(func() { s.salvageFor(e) })
 	case *messages.Elected:
-		if !s.identity.barred() && !s.identity.damage.Blocked && e.Leader != s.config.Self {
+		if !s.identity.barred() && !s.identity.damage.NeedsOperator() && e.Leader != s.config.Self {
 			s.leaderFound = true
 			s.reload()
 		}
@@ -168,7 +168,8 @@ func (s *damaged) reload() {
 	s.onDisk(ReadFiles{}, func(outcome Done) {
 		if disk.Denied(outcome.Err) {
 			doubt := *s.identity.damage
-			doubt.Err, doubt.Blocked, doubt.Usable, doubt.Renewable = outcome.Err, true, false, false
+			doubt.Err, doubt.Blocked = outcome.Err, true
+			doubt.Usable, doubt.Renewable, doubt.Replaceable = false, false, false
 			outcome.Err = &doubt
 		}
 		if outcome.Err != nil {
@@ -198,7 +199,7 @@ func (ms *membership) reload(files Files) {
 
 // damageReason returns the reason and the remedy for a server that waits for a repair.
 func (id *identity) damageReason() string {
-	if id.damage.Blocked {
+	if id.damage.NeedsOperator() {
 		return fmt.Sprintf("server %d cannot load its files, and changes nothing until they are accessible: mount their volume, or correct "+
 			"their owner and permissions. The error is: %v", id.m.config.Self, id.damage)
 	}

@@ -40,6 +40,7 @@ type Facts struct {
 
 	LogShort  bool // the log's directory is missing, or the history ends before the recorded end
 	Unmounted bool // the log's volume appears not to be mounted
+	OnVolume  bool // a parent of dataLogDir is a mounted volume of its own, so Unmounted may be wrong
 	OtherLog  bool // dataLogDir has changed, or contains the log of another server
 }
 
@@ -64,6 +65,7 @@ const (
 	EpochLost      Reason = "an epoch is lost" // a new id is all that the directory needs
 	RecordLost     Reason = "a small file is lost"
 	LogShort       Reason = "the log has lost its end"
+	LogElsewhere   Reason = "the log may be elsewhere"
 	SnapshotsLost  Reason = "the snapshots are lost"
 	HistoryDamaged Reason = "the history does not load"
 	Inaccessible   Reason = "the files are inaccessible"
@@ -71,7 +73,8 @@ const (
 
 // Decide returns the verdict on a directory.
 func Decide(f Facts) (Verdict, Reason) {
-	irreplaceable := !f.Member || f.Standalone || f.OtherLog || (f.Transactions && !f.WasMember && !f.Unsynced)
+	onlyCopy := !f.Member || f.Standalone || (f.Transactions && !f.WasMember && !f.Unsynced)
+	irreplaceable := onlyCopy || f.OtherLog
 	if irreplaceable {
 		f.Membership = Intact // the peer refuses to start if it needs the file
 	}
@@ -89,12 +92,21 @@ func Decide(f Facts) (Verdict, Reason) {
 		return Start, None
 	case reason == EpochLost:
 		return Repair, reason
+	case f.givesUpLog() && !onlyCopy:
+		return Repair, LogElsewhere
 	case irreplaceable, f.worst() == Exhausted:
 		return Refuse, reason
 	case reason == Inaccessible:
 		return Abstain, reason
 	}
 	return Repair, reason
+}
+
+// givesUpLog reports whether a leader's data may replace a log that perhaps still exists in another place. Operators replace a log's disk
+// in this way, and choose it with db.autocreate=false.
+func (f Facts) givesUpLog() bool {
+	elsewhere := f.OtherLog || (f.Unmounted && f.OnVolume)
+	return f.DistrustEmpty && f.LogShort && elsewhere && f.History == Intact && f.worst() < Denied
 }
 
 func (f Facts) worst() Condition {
