@@ -45,7 +45,6 @@ type existing struct {
 	czxid             messages.Zxid
 	ephemeral         bool
 	masked            bool // the ACL was returned without password hashes
-	hasLogin          bool // the ACL has a sasl entry, like that of a subtree's owner
 	private           bool // see staysPrivate; determined only if the source's node is open
 	stays             bool // the node is in the source, or is an ancestor of an ephemeral node
 	whole             bool // the node was created as a copy of the source node, including the count of created children
@@ -138,7 +137,6 @@ func (p *Plan) readDestination(ctx context.Context) error {
 		p.now[relative(path, w.Path)] = &existing{
 			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: walkedCreates(w),
 			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),
-			hasLogin: slices.ContainsFunc(w.ACL, func(entry messages.ACL) bool { return entry.ID.Scheme == "sasl" }),
 		}
 		return nil
 	})
@@ -151,7 +149,7 @@ func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	case now == nil:
 	case n.Path != "" && p.now[parentOf(n.Path)] != nil && p.now[parentOf(n.Path)].private:
 		now.private = true
-	case now.hasLogin && !n.keepACL && messages.IsOpenACL(n.ACL):
+	case !n.keepACL && messages.IsOpenACL(n.ACL) && !now.hasACL(n.ACL):
 		now.private, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path))
 	}
 	return err

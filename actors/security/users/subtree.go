@@ -16,7 +16,7 @@ type Subtree struct {
 	User       string `json:"user"`
 	Quota      bool   `json:"quota,omitempty"`      // a quota was set together with the record, and is removed with it
 	Unfinished bool   `json:"unfinished,omitempty"` // nodes that predate the record may still be open
-	Previous   string `json:"previous,omitempty"`   // while Unfinished, the user who alone had access to the root
+	Previous   string `json:"previous,omitempty"`   // while Unfinished, the last owner, or the user who alone had access to the root
 }
 
 // ParseSubtrees decodes the stored subtrees. An empty text has none.

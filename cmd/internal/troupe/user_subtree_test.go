@@ -149,6 +149,11 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 	a.succeeds("user add blue --subtree /red --yes", "belongs to blue")
 	a.wantCreate(blue, "/red/a/b/mine", nil)
 	a.wantCreate(a.Connect(saslLogin("red", "secret")), "/red/new", messages.ErrNoAuth)
+
+	a.succeeds("cli setAcl /red sasl:blue:cdrwa,world:anyone:r", "")
+	a.succeeds("user remove blue", "removed")
+	a.succeeds("user add red --subtree /red --yes", "belongs to red")
+	a.wantCreate(a.Connect(saslLogin("red", "secret")), "/red/a/b/back", nil)
 }
 
 func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
@@ -161,6 +166,7 @@ func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
 		"cli import " + export + " /red/imported", "cli import " + export + " /red/imported",
 		"cli import -f -overwrite " + export + " /red/imported", "cli move -f /source /red/moved",
 		"cli set /red/old/a w", "backup restore --yes --path /red/old " + backup,
+		"cli create /red/ip v ip:127.0.0.1:cdrwa", "cli import -f -overwrite " + export + " /red/ip",
 		"cli create /outside v sasl:red:cdrwa", "cli import -f -overwrite " + export + " /outside",
 	} {
 		a.succeeds(command, "")

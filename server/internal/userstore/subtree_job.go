@@ -104,7 +104,9 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 	}
 	if n, exists := t.LookupString(path); exists && (j.planned[path].User != c.Name || messages.IsOpenACL(n.ACL())) {
 		j.progress.Existing = append(j.progress.Existing, path)
-		if acl := n.ACL(); len(acl) == 1 && slices.Equal(acl, privateACL(acl[0].ID.ID)) {
+		if owner := j.planned[path].User; owner != "" {
+			j.previous[path] = owner
+		} else if acl := n.ACL(); len(acl) == 1 && slices.Equal(acl, privateACL(acl[0].ID.ID)) {
 			j.previous[path] = acl[0].ID.ID
 		}
 	}

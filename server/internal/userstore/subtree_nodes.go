@@ -129,7 +129,7 @@ func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subt
 		wanted = privateACL(record.User)
 	case v.isRoot && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
 		wanted = slices.Concat(v.acl, slices.DeleteFunc(slices.Clone(current), func(entry messages.ACL) bool {
-			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID
+			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID || entry.ID == privateACL(record.Previous)[0].ID
 		}))
 	case messages.IsOpenACL(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
 		wanted = v.acl
