@@ -190,9 +190,14 @@ func (d *decision) mayVote(s *State) bool {
 
 // findBest chooses the server with the best data among current and former members. A server with a digest mismatch is the last resort.
 func (d *decision) findBest() {
-	var best *State
+	var candidates []*State
 	for i := range d.states {
-		s := &d.states[i]
+		candidates = append(candidates, &d.states[i])
+	}
+	// Partial histories come last, because an outdated complete one could otherwise displace a partial one that is the newest.
+	slices.SortStableFunc(candidates, func(a, b *State) int { return prefer(a, b, (*State).incomplete) })
+	var best *State
+	for _, s := range candidates {
 		if s != d.state(s.ID) || !d.survives(s) || s.unseen {
 			continue
 		}

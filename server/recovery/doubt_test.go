@@ -68,3 +68,15 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 		})
 	}
 }
+
+// Server 2 has a higher zxid than the partial history of server 1, but server 3 proves that it was never committed.
+func TestOutdatedHistoryDoesNotHideAPartialOne(t *testing.T) {
+	states := of(5, 0, 0, 0)
+	doubt := &persistence.Doubt{Usable: true, Err: errors.New("the cause")}
+	states[0].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 6, Last: messages.MakeZxid(3, 12), Abstains: true, Doubt: doubt}, true)
+	states[1].Current, states[1].Last = 4, messages.MakeZxid(4, 1)
+	states[2].Last = messages.MakeZxid(3, 10)
+	if r, _ := Decide(states, 5); r.DataOf != 1 {
+		t.Errorf("decided %+v", r)
+	}
+}
