@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -146,10 +147,20 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	if cutPower {
 		s.cutWithin(o.rand.IntN(30))
 	}
+	s.deliverOrder(order, 4)
+}
+
+// deliverOrder retries as the recovery service does, because a server in read-only mode rejects the first attempt.
+func (s *server) deliverOrder(order *persistence.RecoveryOrder, retries int) {
+	l := s.life
 	l.recovering = true
 	l.rt.System.Root.Send(l.peer, cluster.Recover{Order: order, Answer: func(err error) {
+		if errors.Is(err, cluster.ErrNotLooking) && retries > 0 {
+			l.process.After(50*time.Millisecond, func() { s.deliverOrder(order, retries-1) })
+			return
+		}
 		l.recovering = false
-		o.trace.say(s.name, "result of the recovery: %v", err)
+		s.w.trace.say(s.name, "result of the recovery: %v", err)
 	}})
 }
 
