@@ -329,7 +329,7 @@ func TestEpochLostWhileLogIsAway(t *testing.T) {
 	moveLog(t, m, "/fast/troupe/log", "/away")
 	s, err := OpenStore(l.o)
 	disktest.Must(t, err)
-	wantDoubt(t, s)
+	_ = wantDoubt(t, s)
 	disktest.Must(t, m.Remove(s.dir.small.Path(AcceptedEpochFile)))
 	moveLog(t, m, "/away", "/fast/troupe/log")
 	if doubt := wantDoubt(t, s); !doubt.Renewable {

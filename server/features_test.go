@@ -101,7 +101,7 @@ func factsForNonMember(t *testing.T, m *servertest.Member) string {
 	pid := root.Spawn(call.NewActor(runtime, o))
 	defer func() { _ = root.StopFuture(pid).Wait() }()
 	calls.Connect(root, pid)
-	r, err := calls.CallAt(t.Context(), (&joiner{m, t}).joinAddress(), "status", nil, nil)
+	r, err := calls.CallAt(t.Context(), (&joiner{Member: m, t: t}).joinAddress(), "status", nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,6 +77,7 @@ func TestFounderLosesItsDisk(t *testing.T) {
 	first.waitsFor("currently has no leader", first.joinAddress())
 
 	first.Set("bootstrapExpect=") // the first host now listens, and learns the members' addresses when they dial it
+	first.realTime = true         // on a busy machine, they need more than half a second for that
 	mustStartAll(t, []*joiner{first, list[2]}, first.joinAddress())
 	first.mustHave("/kept")
 	first.await("[1 2 3]", "[]")

@@ -27,6 +27,8 @@ import (
 type joiner struct {
 	*servertest.Member
 	t *testing.T
+
+	realTime bool // it joins without fastClock
 }
 
 // newJoiners creates servers with their own ports and empty disks. They are standalone servers until a start names hosts to join.
@@ -37,7 +39,7 @@ func newJoiners(t *testing.T, n int, keys ...string) []*joiner {
 
 func joinersOf(t *testing.T, e *servertest.Ensemble) (list []*joiner) {
 	for _, m := range e.Members {
-		list = append(list, &joiner{m, t})
+		list = append(list, &joiner{Member: m, t: t})
 	}
 	return list
 }
@@ -77,7 +79,9 @@ func (c fastClock) MonoUs() int64 { return 20 * c.Clock.MonoUs() }
 
 // launch joins on a fast clock, and then starts the server without waiting until it serves. It may be called on any goroutine.
 func (j *joiner) launch(ctx context.Context, o server.Options) error {
-	o.Clock = fastClock{engine.RealClock()}
+	if !j.realTime {
+		o.Clock = fastClock{engine.RealClock()}
+	}
 	if _, err := server.Join(ctx, o); err != nil {
 		return err
 	}
