@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/join"
@@ -141,4 +142,16 @@ func TestUnusedStandaloneServersJoin(t *testing.T) {
 	used.Set("bootstrapExpect=")
 	used.mustStart()
 	used.mustHave("/own")
+}
+
+func TestServerWithoutItsDataVolumeDoesNotJoin(t *testing.T) {
+	t.Parallel()
+	j := newJoiners(t, 1)[0]
+	j.mustStart()
+	j.mustWrite("/kept")
+	j.Stop()
+	j.Set("dataLogDir="+j.DataDir(), "dataDir="+t.TempDir(), "bootstrapExpect=3")
+	if _, err := server.Join(servertest.Context(t), j.options(j.joinAddress())); !errors.Is(err, persistence.ErrSnapshotMissing) {
+		t.Errorf("a join with only the log: %v", err)
+	}
 }

@@ -36,6 +36,9 @@ func Decide(states []State, nowMs int64) (Report, *persistence.RecoveryOrder) {
 	}
 	d.report.Possible, d.report.DataOf, d.report.Epoch = true, d.best.ID, o.Mark.Epoch
 	d.report.Missing = d.missing()
+	if d.report.Missing != "" {
+		d.report.Missing += d.unreadRecords()
+	}
 	for i := range d.report.Servers {
 		s := &d.report.Servers[i]
 		_, s.Stays = o.Members.Member(s.ID)

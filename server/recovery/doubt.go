@@ -3,6 +3,7 @@ package recovery
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
@@ -61,4 +62,16 @@ func (d *decision) doubtObstacle() string {
 		}
 	}
 	return ""
+}
+
+// unreadRecords returns a sentence for each server whose files may have transactions after the end of the history that it can load.
+func (d *decision) unreadRecords() string {
+	var text strings.Builder
+	for i := range d.states {
+		if s := &d.states[i]; s != d.best && s.incomplete() && s.Doubt != nil && s.Doubt.Cause != "" {
+			fmt.Fprintf(&text, ". Server %d may have later writes that it cannot load, so try to restore its files first: %s",
+				s.ID, messages.Printable(s.Doubt.Cause))
+		}
+	}
+	return text.String()
 }

@@ -62,6 +62,9 @@ func TestHistoriesOfAbstainingMembers(t *testing.T) {
 			if first := r.Servers[0]; first.Stays != (c.dataOf == 1) || first.Rejoins == first.Stays || (r.Missing == "") != c.complete {
 				t.Errorf("decided %+v", r)
 			}
+			if strings.Contains(r.Missing, "the cause") != (c.dataOf == 2) {
+				t.Errorf("possibly lost: %s", r.Missing)
+			}
 			if obstacle, _ := Recheck(order, states); obstacle != "" {
 				t.Errorf("the order meets %q", obstacle)
 			}

@@ -1,0 +1,26 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
+)
+
+// checkDataVolume returns an error if a server that is about to join has a transaction log but no data directory. The store would refuse
+// that too, but only after the join. Until then the server would appear to have lost its data, and a recovery would give up its log.
+func checkDataVolume(o Options) error {
+	data := o.Config.Data
+	own, log := path.Join(data.Dir, "troupe"), path.Join(data.LogDir, "troupe", "log")
+	if _, err := o.FS.Stat(own); !errors.Is(err, fs.ErrNotExist) || data.SnapTrustEmpty {
+		return nil
+	}
+	if segments, _ := txnlog.ListSegments(o.FS, log); len(segments) == 0 { // the store reports an unreadable directory
+		return nil
+	}
+	return fmt.Errorf("%s: %w, but there is a transaction log in %s; mount the disk of dataDir. If that disk is permanently lost, move "+
+		"the log away", own, persistence.ErrSnapshotMissing, log)
+}
