@@ -197,16 +197,23 @@ func (d *decision) findBest() {
 	for i := range d.states {
 		candidates = append(candidates, &d.states[i])
 	}
-	// Partial histories come last, because an outdated complete one could otherwise displace a partial one that is the newest.
+	// The comparison with a partial history is not transitive. The best complete history is therefore found first, and rules out all
+	// that are older, even if they have a higher zxid than the newest partial one.
 	slices.SortStableFunc(candidates, func(a, b *State) int { return prefer(a, b, (*State).incomplete) })
-	var best *State
+	var best, complete *State
 	for _, s := range candidates {
 		if s != d.state(s.ID) || !d.survives(s) || s.unseen {
+			continue
+		}
+		if complete != nil && intact(complete) && compareHistories(s, complete) < 0 {
 			continue
 		}
 		if best == nil || cmp.Or(prefer(s, best, intact), compareHistories(s, best), compareStandalone(s, best),
 			prefer(s, best, undoubted), prefer(s, best, d.isMember)) > 0 {
 			best = s
+		}
+		if !best.incomplete() {
+			complete = best
 		}
 	}
 	d.best = best

@@ -82,4 +82,8 @@ func TestOutdatedHistoryDoesNotHideAPartialOne(t *testing.T) {
 	if r, _ := Decide(states, 5); r.DataOf != 1 {
 		t.Errorf("decided %+v", r)
 	}
+	states[1].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 4, Last: states[1].Last, Abstains: true, Doubt: doubt}, true)
+	if r, _ := Decide(states, 5); r.DataOf != 1 {
+		t.Errorf("with two partial histories, decided %+v", r)
+	}
 }
