@@ -65,14 +65,16 @@ func (o *operator) runIncident() {
 	if len(o.plan.causes) == 0 {
 		o.fail("harness", "no fault has the requested name")
 	}
-	if o.settle(); o.failed() {
+	o.settle()
+	if o.failed() {
 		return
 	}
 	o.mayRefuse(messages.ErrNotReadOnly)
 	in, order := &incident{operator: o}, o.shuffled()
 	in.choose(order)
 	in.writeWithout(order[len(order)-pick(o.rand, 0, 1, len(order)/2, len(order)/2):])
-	if in.begin(); o.failed() {
+	in.begin()
+	if o.failed() {
 		return
 	}
 	o.startAll()
@@ -165,7 +167,8 @@ func (in *incident) endCauses() (permanent int) {
 	in.unmounted = 0
 	for _, i := range in.rand.Perm(len(in.doubters)) {
 		d := in.doubters[i]
-		if d.access.dataFull = false; d.end == nil {
+		d.access.dataFull = false
+		if d.end == nil {
 			permanent++
 			continue
 		}
@@ -190,7 +193,8 @@ func (in *incident) awaitAll(advised bool) {
 		if in.allServing() {
 			return
 		}
-		if in.resetExcluded(); advised {
+		in.resetExcluded()
+		if advised {
 			if advice = in.followAdvice(); round > 0 && (strings.Contains(advice, "--cut") || strings.Contains(advice, "No intact copy")) {
 				in.cutLogs()
 			}

@@ -151,7 +151,8 @@ func (o *operator) damageLastBlock(s *server) func() {
 	for _, file := range slices.Backward(s.files("log")) {
 		data := s.contents(file)
 		if last := len(bytes.TrimRight(data, "\x00")) - 1; last >= 0 {
-			if data[last] ^= 1; o.rand.IntN(2) == 0 {
+			data[last] ^= 1
+			if o.rand.IntN(2) == 0 {
 				clear(data[last/sectorBytes*sectorBytes:])
 			}
 			o.must(overwrite(s.disk, file, data))
