@@ -92,7 +92,7 @@ func (d *DataDir) findDatabase(snapshots []snapshot.File, segments []txnlog.Segm
 }
 
 // restoreDirRemedy is the remedy when a data directory has lost a file that cannot be rebuilt from its other files.
-const restoreDirRemedy = "restore the directory from a backup; in an ensemble, " + txnlog.CopyRemedy
+const restoreDirRemedy = "restore the directory from a backup; in an ensemble, " + copyRemedy
 
 // ReadDatabaseID returns the database id of a data directory, which is also stored in its snapshots and log segments. It takes no lock
 // and modifies nothing. It returns fs.ErrNotExist if the directory has no database, and a *disk.DamageError if the format file is

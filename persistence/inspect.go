@@ -12,7 +12,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/internal/startup"
-	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // A start has three steps. An inspection reads the files and changes nothing, startup.Decide judges its facts, and DataDir.validate,
@@ -158,6 +157,10 @@ func (in *inspection) doubt() error {
 	return doubt
 }
 
+// copyRemedy is the remedy for a member that has lost data. Only a leader proves that the member's remaining data is not the best copy.
+const copyRemedy = "wait until the other members have a leader, then move the troupe directory out of dataDir and dataLogDir, " +
+	"so that the server copies all data from the leader"
+
 // cause returns the error that describes a reason best.
 func (in *inspection) cause(reason startup.Reason) error {
 	d := in.dir
@@ -165,11 +168,11 @@ func (in *inspection) cause(reason startup.Reason) error {
 	case reason == startup.SnapshotsLost && in.Segments:
 		return fmt.Errorf("%s: %w, but there is a transaction log in %s; mount the disk of dataDir, restore the snapshots, or set "+
 			"snapshot.trust.empty=true to start from the log alone. If they are permanently lost: in an ensemble, %s",
-			d.SnapshotDir, ErrSnapshotMissing, d.LogDir, txnlog.CopyRemedy)
+			d.SnapshotDir, ErrSnapshotMissing, d.LogDir, copyRemedy)
 	case reason == startup.SnapshotsLost:
 		return fmt.Errorf("%s: %w, and so is the transaction log, but this directory has been used before; restore the files. If they are "+
 			"permanently lost: in an ensemble, %s; on a standalone server, remove %s to start with an empty tree",
-			d.SnapshotDir, ErrSnapshotMissing, txnlog.CopyRemedy, d.format)
+			d.SnapshotDir, ErrSnapshotMissing, copyRemedy, d.format)
 	case reason == startup.LogShort, reason == startup.LogElsewhere, in.Unmounted:
 		return in.logErr
 	}

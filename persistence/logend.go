@@ -71,7 +71,7 @@ func (d *DataDir) checkLogDir() (unmounted bool, err error) {
 	}
 	remedy := "create the directory " + path.Dir(d.LogDir) + " if it is missing, and the server copies the data once there is a leader"
 	if end.Dir != "" && other != "" {
-		where, remedy = " (it was in "+other+")", txnlog.CopyRemedy
+		where, remedy = " (it was in "+other+")", copyRemedy
 	}
 	unmounted = !exists(d.fs, path.Dir(d.LogDir)) && !d.mountPoint(d.o.LogDir)
 	return unmounted, fmt.Errorf("%w: %s does not exist%s, but %s has snapshots, so this server has run before; mount the log's disk, "+
@@ -115,5 +115,5 @@ func (d *DataDir) compareLog(end logend.End, reached messages.Zxid) error {
 	}
 	return fmt.Errorf("%w: this server had reached at least %v, but its snapshots and the log in %s end at %v; %s. If the files are "+
 		"permanently lost: in an ensemble, %s; on a standalone server, move %s away to continue without them",
-		ErrLogMissing, messages.Zxid(end.Last), d.LogDir, reached, remedy, txnlog.CopyRemedy, evidence)
+		ErrLogMissing, messages.Zxid(end.Last), d.LogDir, reached, remedy, copyRemedy, evidence)
 }
