@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"reflect"
 	"testing"
 
@@ -21,6 +22,8 @@ func fill(v reflect.Value, next *int) {
 	case kind == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fill(v.Index(0), next)
+	case v.Type() == reflect.TypeFor[error]():
+		v.Set(reflect.ValueOf(errors.New("an error")))
 	case kind == reflect.Bool:
 		v.SetBool(true)
 	case kind == reflect.String:
