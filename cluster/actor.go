@@ -102,6 +102,8 @@ func (a *peerActor) Receive(ctx actor.Context) {
 		a.names.refresh()
 	case Recover:
 		a.step(ctx, peer.Recover(m))
+	case Fence:
+		a.step(ctx, peer.Fence(m))
 	case MemberMoved:
 		a.step(ctx, peer.MemberMoved(m))
 	default:

@@ -86,6 +86,8 @@ func (j *diskJob) run(m *member) {
 		out.Err = store.Repair(t.Cause, t.Renewal)
 	case peer.Salvage:
 		out.Err = store.Salvage(t.Doubt, t.Renewal)
+	case peer.WithdrawVote:
+		out.Err = store.Dir().WithdrawVote()
 	case peer.CloseLog:
 		if err := t.State.Log.Close(); err != nil {
 			m.log.Warn().Err(err).Msg("failed to close the transaction log; the next start recovers whatever is on disk")

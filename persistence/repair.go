@@ -99,8 +99,7 @@ func (s *Store) giveUp(what loss, cause error, renewal uint64) (err error) {
 	s.logEnd.Forget()
 	d := s.dir
 	if what != lostEpochs {
-		d.permitted = false // a permit for the former data must not let the remaining data vote
-		err = errors.Join(d.spendPermits(), d.distrust())
+		err = d.WithdrawVote()
 	}
 	if err == nil && s.identityErr != nil {
 		_, err = d.quarantine.Move("", d.small.Path(IdentityFile))

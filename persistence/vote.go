@@ -29,6 +29,12 @@ func (d *DataDir) distrust() error {
 	return nil
 }
 
+// WithdrawVote durably prevents this server from voting until Synced is called, even if its files pass their checks again.
+func (d *DataDir) WithdrawVote() error {
+	d.permitted = false // a permit for the former data must not let the remaining data vote
+	return errors.Join(d.spendPermits(), d.distrust())
+}
+
 // spendPermits removes the "initialize" files once the directory has data.
 func (d *DataDir) spendPermits() error {
 	for _, name := range d.permits {

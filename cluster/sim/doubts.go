@@ -79,13 +79,19 @@ func (o *operator) runIncident() {
 	}
 	o.startAll()
 	o.proceedFor(pick(o.rand, time.Second, 3*time.Second, reloadAge))
+	var apart time.Duration
 	if o.rand.IntN(2) == 0 && !in.has(func(c *cause) bool { return c.looksEmpty }) {
 		o.heal()
 		o.pass(time.Second)
 		in.followAdvice()
+		if in.ordered != nil && o.rand.IntN(2) == 0 { // the faults end before the others hear of the recovery
+			apart = reloadAge
+			o.cutOff(2*apart, in.chosen(in.ordered))
+		}
 		o.proceed()
 	}
 	permanent := in.endCauses()
+	o.proceedFor(apart)
 	in.awaitAll(in.ordered != nil || 2*permanent > len(o.servers))
 	for _, d := range in.doubters {
 		d.mayExit = false
@@ -221,26 +227,39 @@ func (in *incident) followAdvice() string {
 	in.did(at, "suggested recovery ordered")
 	in.checkOrder(order)
 	in.ordered = &order.Mark
-	in.sendOrder(order, mayLose, false)
-	if in.majorityMayReturn(order) { // the command warns against restoring their files before they have rejoined
-		in.pass(2 * time.Second)
+	if in.commands.unfenced || in.fence(order) {
+		in.sendOrder(order, mayLose, false)
 	}
 	return advice
 }
 
-// majorityMayReturn reports whether the members that an order leaves out could elect a leader once their faults end.
-func (in *incident) majorityMayReturn(order *persistence.RecoveryOrder) bool {
-	returning := 0
-	for _, d := range in.doubters {
-		if _, stays := order.Members.Member(d.id); !stays && d.end != nil {
-			returning++
+// fence has the other members that doubt their files give up their votes, as the recovery service does. It reports whether all have.
+func (in *incident) fence(order *persistence.RecoveryOrder) bool {
+	asked, fenced := 0, 0
+	for _, s := range in.servers {
+		if c := s.life.board.Status().Candidacy; c == nil || c.Doubt == nil || int(s.id) == order.Mark.Server {
+			continue
 		}
+		asked++
+		s.life.rt.System.Root.Send(s.life.peer, cluster.Fence{Answer: func(err error) {
+			in.trace.say(s.name, "result of the fence: %v", err)
+			if err == nil {
+				fenced++
+			}
+		}})
 	}
-	return 2*returning > len(in.servers)
+	end := in.clock.us + reloadAge.Microseconds()
+	in.waitFor("the members are fenced or the command fails", func() bool { return fenced == asked || in.clock.us > end })
+	return fenced == asked && len(in.reachable()) == len(in.servers)
+}
+
+// chosen returns the server whose data a recovery keeps.
+func (o *operator) chosen(mark *messages.RecoveryMark) *server {
+	return o.servers[slices.IndexFunc(o.servers, func(s *server) bool { return int(s.id) == mark.Server })]
 }
 
 func (in *incident) checkOrder(order *persistence.RecoveryOrder) {
-	chosen := in.servers[slices.IndexFunc(in.servers, func(s *server) bool { return int(s.id) == order.Mark.Server })]
+	chosen := in.chosen(&order.Mark)
 	kept := in.readable(chosen)
 	for _, s := range in.servers {
 		if has := in.readable(s); has > kept {

@@ -45,6 +45,7 @@ func TestPlantedBugsInDoubts(t *testing.T) {
 	}{
 		{"a doubt is stored", "the log volume is mounted late", doubtEnds, beforeStart(storeDoubt)},
 		{"recover ignores members in doubt", "a small file is damaged", betterCopyKept, ignoreDoubters},
+		{"recover does not fence", "a small file is unreadable", "durability", omitFence},
 		{"the end of the log is not recorded", "the last block is damaged", "monotony", beforeStart(forgetLogEnd)},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
@@ -81,3 +82,5 @@ func ignoreDoubters(c *commands, _ *joining) {
 }
 
 func forgetLogEnd(s *server, _ *cluster.Options) { s.takeAway(path.Join(troupeDir, "endOfLog")) }
+
+func omitFence(c *commands, _ *joining) { c.unfenced = true }

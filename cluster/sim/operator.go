@@ -22,6 +22,8 @@ type commands struct {
 	// recover decides on a recovery requested at one server, based on the responses of the reachable servers. It returns a nil order if
 	// the recovery is refused. mayLose reports whether the operator is warned that acknowledged writes may be lost.
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
+	// unfenced is a planted bug: members that doubt their files keep their votes during a recovery.
+	unfenced bool
 	// obstacle returns the reason that recover gives for a refusal.
 	obstacle func(at *server, reachable []*server) string
 	// advise returns the findings and suggestions of a server's status, or "" unless the ensemble is down. It lets time pass.

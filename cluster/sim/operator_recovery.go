@@ -122,7 +122,7 @@ func (o *operator) orderRecovery(first bool) {
 }
 
 func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower bool) {
-	s := o.servers[slices.IndexFunc(o.servers, func(s *server) bool { return int(s.id) == order.Mark.Server })]
+	s := o.chosen(&order.Mark)
 	l := s.life
 	if l.recovering { // the command waits for the result
 		return

@@ -46,7 +46,7 @@ const CopyRemedy = "start the server with db.autocreate=false so that it copies 
 // behind a spot. It sets the bytes aside instead of destroying them.
 func CutRemedy(file string, off int64) string {
 	return "restore the file from a copy; in an ensemble, start the other members instead, from which this one then repairs itself" +
-		"; as a last resort, discard the log from this offset with: troupe log check --cut " +
+		"; as a last resort, discard the log from this offset, as the server's user, with: troupe log check --cut " +
 		messages.ShellWord(fmt.Sprintf("%s@%d", file, off))
 }
 

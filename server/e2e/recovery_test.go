@@ -23,7 +23,17 @@ import (
 )
 
 // recoverThrough runs a recovery through a survivor, as an operator would.
-func recoverThrough(t *testing.T, m *servertest.Member) (r recovery.Report) {
+func recoverThrough(t *testing.T, m *servertest.Member) recovery.Report {
+	t.Helper()
+	r, err := attemptRecovery(t, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// attemptRecovery waits until the preview allows a recovery, and then confirms it.
+func attemptRecovery(t *testing.T, m *servertest.Member) (r recovery.Report, err error) {
 	t.Helper()
 	ctx := servertest.Context(t)
 	port, err := adminport.Find(ctx, adminport.Options{Admin: m.AdminAddress(), HTTP: http.DefaultClient})
@@ -36,10 +46,8 @@ func recoverThrough(t *testing.T, m *servertest.Member) (r recovery.Report) {
 		}
 		return r.Possible
 	})
-	if err := port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &r); err != nil {
-		t.Fatal(err)
-	}
-	return r
+	err = port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &r)
+	return r, err
 }
 
 // createRetrying creates a node, and retries while the ensemble has no leader.
@@ -127,6 +135,39 @@ func TestMajorityLost(t *testing.T) {
 	write(110, 120)
 	if _, err := c.Exists(t.Context(), "/n0"); err != nil {
 		t.Errorf("/n0 is gone: %v", err)
+	}
+}
+
+// A majority whose files may return must give up its votes before another member's data is recovered.
+func TestRecoveryFencesMembersInDoubt(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true})
+	survivor := e.Members[0]
+	createRetrying(t, survivor.Connect(), "/kept")
+	e.StopAll()
+	for _, m := range e.Members[1:] {
+		if err := os.RemoveAll(filepath.Join(m.DataDir(), "troupe", "snapshots")); err != nil {
+			t.Fatal(err)
+		}
+		m.Start()
+		m.AwaitLog("cannot load its files")
+	}
+	survivor.Start()
+
+	blocker := filepath.Join(e.Members[2].DataDir(), "troupe", "unsynced"+disk.TempSuffix)
+	if err := os.MkdirAll(filepath.Join(blocker, "child"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := attemptRecovery(t, survivor); err == nil || !strings.Contains(err.Error(), "server 3 has not given up its vote") {
+		t.Fatalf("the recovery returned %v although server 3 cannot record the fence", err)
+	}
+	if err := os.RemoveAll(blocker); err != nil {
+		t.Fatal(err)
+	}
+	recoverThrough(t, survivor)
+	e.AwaitServing()
+	if _, err := e.Members[2].Connect().Exists(t.Context(), "/kept"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -38,6 +38,7 @@ var audiences = map[string]audience{
 	"standing":        anyServer,               // a removed server checks whether it is safe to stop
 	"recovery.state":  anyServer,               // former members and troupe recover check whether a leader exists
 	"recovery.order":  currentAndFormerMembers, // survivors may disagree on the membership
+	"recovery.fence":  currentAndFormerMembers,
 }
 
 const (

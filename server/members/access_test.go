@@ -34,6 +34,8 @@ func TestAudiences(t *testing.T) {
 		{name: "recovery.order", caller: former},
 		{name: "recovery.order", caller: unknown, refusal: notListed},
 		{name: "recovery.order", caller: duplicate, refusal: notCaller},
+		{name: "recovery.fence", caller: former},
+		{name: "recovery.fence", caller: unknown, refusal: notListed},
 		{name: "status", caller: member, fromMember: true},
 		{name: "status", caller: unknown},
 		{name: "status", caller: duplicate},

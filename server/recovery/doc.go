@@ -13,7 +13,7 @@
 //     passed since startup, and is withdrawn if one fails (watch.go).
 //   - A member that responds is not given up (responding.go). If the roster keeps it from voting, the mark lists it both as a survivor and
 //     as lost, so it may follow and is then added back. Standalone transactions do not count when histories are compared (standalone.go).
-//   - The history of a member that abstains counts too (doubt.go).
+//   - The history of a member that abstains counts too (doubt.go). Unless it is chosen, that member gives up its vote first (fence.go).
 //   - The mark lists all earlier recoveries. A leader rejects a learner whose history continues beyond the fork point of any recovery,
 //     which is the last transaction that the recovery kept. A learner that has served since a recovery refuses a snapshot that does not
 //     include that recovery.

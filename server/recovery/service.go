@@ -23,6 +23,7 @@ import (
 const (
 	stateCall = "recovery.state"
 	orderCall = "recovery.order"
+	fenceCall = "recovery.fence"
 )
 
 // Options connect a Service to its server.
@@ -32,6 +33,7 @@ type Options struct {
 	// TxnTime returns the time of a transaction in Unix milliseconds, or 0 if it is no longer in the log.
 	TxnTime func(messages.Zxid) int64
 	Peer    func(cluster.Recover) // sends the message to this server's quorum peer
+	Fence   func(cluster.Fence)   // likewise
 	Now     func() int64          // Unix milliseconds
 
 	Store      *persistence.Store  // if nil, there are no stored orders and no former addresses
@@ -61,33 +63,45 @@ func New(o Options) *Service {
 			return err
 		}
 		// This server may be able to reach members that the caller cannot.
-		if obstacle, _ := Recheck(&order, s.survey(ctx, s.addresses(&order))); obstacle != "" {
+		states := s.survey(ctx, s.addresses(&order))
+		if obstacle, _ := Recheck(&order, states); obstacle != "" {
 			return fmt.Errorf("%w: %s", ErrImpossible, obstacle)
 		}
-		if err := s.execute(ctx, &order); err != nil {
+		if err := s.execute(ctx, &order, states); err != nil {
 			return err
 		}
 		return json.NewEncoder(answer).Encode(true)
 	})
+	if o.Fence != nil {
+		o.Members.Handle(fenceCall, s.fenceSelf)
+	}
 	return s
 }
 
 // orderRetryInterval is the time between attempts to deliver an order to a server that is between two elections.
 const orderRetryInterval = 50 * time.Millisecond
 
-// execute passes the order to the quorum peer, so that the ensemble continues with this server's data.
-func (s *Service) execute(ctx context.Context, order *persistence.RecoveryOrder) error {
+// awaitPeer sends a request to the quorum peer and returns its answer.
+func awaitPeer(ctx context.Context, send func(answer func(error))) error {
+	result := make(chan error, 1)
+	send(func(err error) { result <- err })
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// execute makes the ensemble continue with this server's data. The states are those against which the order has been checked.
+func (s *Service) execute(ctx context.Context, order *persistence.RecoveryOrder, states []State) error {
+	if err := s.fenceOthers(ctx, states); err != nil {
+		return err
+	}
 	retry := time.NewTicker(orderRetryInterval)
 	defer retry.Stop()
 	for {
-		answer := make(chan error, 1)
-		s.o.Peer(cluster.Recover{Order: order, Answer: func(err error) { answer <- err }})
-		var err error
-		select {
-		case err = <-answer:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		err := awaitPeer(ctx, func(answer func(error)) { s.o.Peer(cluster.Recover{Order: order, Answer: answer}) })
 		if !errors.Is(err, cluster.ErrNotLooking) {
 			return err
 		}
@@ -209,7 +223,7 @@ func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	}
 	best := slices.IndexFunc(states, func(x State) bool { return x.ID == r.DataOf && x.reportsData() && x.Last == order.Mark.LastZxid })
 	if best == 0 {
-		return r, s.execute(ctx, order)
+		return r, s.execute(ctx, order, states)
 	}
 	_, err := members.AskAt[bool](ctx, s.o.Members, states[best].at.Election, orderCall, order)
 	return r, err

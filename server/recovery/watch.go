@@ -59,7 +59,8 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 		return false
 	}
 	s.ordered.Store(order.Mark.Epoch)
-	obstacle, temporary := Recheck(order, s.survey(ctx, s.addresses(order)))
+	states := s.survey(ctx, s.addresses(order))
+	obstacle, temporary := Recheck(order, states)
 	switch {
 	case ctx.Err() != nil: // the survey was interrupted
 		return false
@@ -73,7 +74,7 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 		if s.watch.passed++; s.watch.passed < orderChecks {
 			return false
 		}
-		if obstacle = s.runStoredOrder(ctx, order); obstacle == "" {
+		if obstacle = s.runStoredOrder(ctx, order, states); obstacle == "" {
 			return false // the next round retries if the order is still stored
 		}
 	}
@@ -86,10 +87,10 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 }
 
 // runStoredOrder passes the order to the quorum peer. It returns a reason if the order has not started and never will.
-func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder) (obstacle string) {
+func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder, states []State) (obstacle string) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	err := s.execute(ctx, order)
+	err := s.execute(ctx, order, states)
 	if s.watch.passed = 0; errors.Is(err, cluster.ErrOrderOutdated) {
 		return err.Error()
 	}

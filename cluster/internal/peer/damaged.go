@@ -136,6 +136,8 @@ func (s *damaged) handle(event Event) {
 	case Recover:
 		s.reload()
 		s.then(func() { s.salvageFor(e) })
+	case Fence:
+		s.onDisk(WithdrawVote{}, func(outcome Done) { s.answer(e.Answer, outcome.Err) })
 	case *messages.Elected:
 		if !s.identity.barred() && !s.identity.damage.NeedsOperator() && e.Leader != s.config.Self {
 			s.leaderFound = true

@@ -94,6 +94,8 @@ type (
 		Order  *persistence.RecoveryOrder
 		Answer func(error)
 	}
+	// Fence precedes another server's recovery; see cluster.Fence.
+	Fence struct{ Answer func(error) }
 )
 
 // The errors with which Recover is refused. Package cluster exports and documents them.

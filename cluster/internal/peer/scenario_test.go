@@ -240,6 +240,8 @@ func (w *world) defaultEvent(name string) Event {
 		return actors.ReplaceState{
 			With: &persistence.Replacement{}, Done: func(was *tree.Tree, err error) { answer(err, marker(was != nil, ", with the replaced tree")) },
 		}
+	case "Fence":
+		return Fence{Answer: done}
 	case "Recover":
 		epoch := messages.RecoveryEpoch(w.Epochs.Accepted)
 		mark := messages.RecoveryMark{Epoch: epoch, Server: 1, LastEpoch: w.Epochs.Current, LastZxid: w.Last}

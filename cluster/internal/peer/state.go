@@ -93,6 +93,8 @@ func (m *Machine) outdated(event Event) {
 		m.answer(func(err error) { e.Done(nil, err) }, m.notLeader())
 	case Recover:
 		m.answer(e.Answer, ErrNotLooking)
+	case Fence:
+		m.answer(e.Answer, fmt.Errorf("%w: server %d can load its files again", ErrOrderOutdated, m.config.Self))
 	case zookeeper.TakeOver:
 		m.following.joinOthers(e)
 	case *zab.LearnerActive:

@@ -78,6 +78,8 @@ type (
 		Doubt   *persistence.Doubt
 		Renewal uint64
 	}
+	// WithdrawVote keeps the directory from voting until it has synchronized.
+	WithdrawVote struct{}
 	// CloseLog closes the log of a state that no role will use.
 	CloseLog struct{ State *persistence.Recovered }
 	// StartShortage records in the state that the disk is full.
@@ -149,6 +151,7 @@ func (ExecuteOrder) isTask()      {}
 func (Clear) isTask()             {}
 func (Repair) isTask()            {}
 func (Salvage) isTask()           {}
+func (WithdrawVote) isTask()      {}
 func (CloseLog) isTask()          {}
 func (StartShortage) isTask()     {}
 func (CheckShortage) isTask()     {}

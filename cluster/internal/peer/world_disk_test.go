@@ -161,6 +161,8 @@ func (w *world) complete(task Task, out *Done) {
 		require(w.open == nil && w.pipeline == 0, "only data that is not in use is repaired")
 		w.Last, w.NoNodes, w.Epochs.Current, w.StoredErr, w.MayVote = 0, true, 0, nil, false
 		w.Directory, w.AdmittedAs, w.Member = w.Directory+100, 0, false
+	case WithdrawVote:
+		w.MayVote = false
 	case Salvage:
 		w.Directory, w.AdmittedAs, w.StoredErr = w.Directory+100, 0, nil
 	case PreparePipeline:

@@ -21,6 +21,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	o := recovery.Options{
 		Members: env.Members, Board: env.Board, TxnTime: env.Store.TxnTime, Now: env.Runtime.Clock.WallMs,
 		Peer:  func(m cluster.Recover) { system.Root.Send(system.NewLocalPID(cluster.PeerName()), m) },
+		Fence: func(m cluster.Fence) { system.Root.Send(system.NewLocalPID(cluster.PeerName()), m) },
 		Store: env.Store, Configured: env.Config.Ensemble.Membership, Log: env.Runtime.Log.With().Str("component", "recover").Logger(),
 	}
 	if _, port, err := net.SplitHostPort(env.ClientAddress()); err == nil {

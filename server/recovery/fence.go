@@ -1,0 +1,42 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// A member that doubts its files votes again as soon as they return. Before it has heard of a recovery, it could thus help the old
+// membership to elect a second leader. The server that executes an order therefore first has each such member give up its vote on disk.
+// The members that can still vote are no quorum, or there would be no order. If the recovery then fails, no history has changed, and the
+// next attempt compares all of them again.
+
+// fenceOthers returns nil once no other member that doubts its files can regain its vote without a leader.
+func (s *Service) fenceOthers(ctx context.Context, states []State) error {
+	d, err := compare(states)
+	if err != nil {
+		return err
+	}
+	for i := range d.states {
+		other := &d.states[i]
+		if other.Doubt == nil || other.Doubt.Cause == "" || other.ID == s.o.Members.Self() || !d.isMember(other) || d.otherEnsemble(other) {
+			continue
+		}
+		if _, err := members.AskAt[bool](ctx, s.o.Members, other.at.Election, fenceCall, nil); err != nil {
+			return fmt.Errorf("the ensemble was not recovered, because server %d has not given up its vote: %w; correct that if "+
+				"necessary, and run troupe recover again", other.ID, err)
+		}
+	}
+	return nil
+}
+
+func (s *Service) fenceSelf(ctx context.Context, _ *members.Request, reply io.Writer) error {
+	if err := awaitPeer(ctx, func(answer func(error)) { s.o.Fence(cluster.Fence{Answer: answer}) }); err != nil {
+		return err
+	}
+	return json.NewEncoder(reply).Encode(true)
+}
