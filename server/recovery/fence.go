@@ -27,8 +27,8 @@ func (s *Service) fenceOthers(ctx context.Context, states []State) error {
 			continue
 		}
 		if _, err := members.AskAt[bool](ctx, s.o.Members, other.at.Election, fenceCall, nil); err != nil {
-			return fmt.Errorf("the ensemble was not recovered, because server %d has not given up its vote: %w; correct that if "+
-				"necessary, and run troupe recover again", other.ID, err)
+			return fmt.Errorf("the ensemble was not recovered, because server %d has not given up its vote: %w; run troupe "+
+				"recover again. If the error remains, correct its cause, or stop that server and reset it after the recovery", other.ID, err)
 		}
 	}
 	return nil
