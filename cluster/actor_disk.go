@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -67,7 +68,7 @@ func (j *diskJob) run(m *member) {
 	case peer.WriteAwaited:
 		out.Err = store.SetFollowingPeer(t.ID)
 	case peer.WriteOrder:
-		out.Err = store.OrderRecovery(t.Order)
+		out.Err = writeOrder(store, out.Data, t.Order)
 
 	case peer.ProposeInFiles:
 		out.Err = m.Files.Propose(t.Members)
@@ -111,6 +112,14 @@ func (j *diskJob) run(m *member) {
 	default:
 		panic(fmt.Sprintf("the disk actor cannot perform the task %T", t))
 	}
+}
+
+// writeOrder refuses an order for which the log has no room, because a server exits if an order fails after it has started.
+func writeOrder(store *persistence.Store, data *persistence.Recovered, order *persistence.RecoveryOrder) error {
+	if proposal.NoRoom(data.Log) {
+		return fmt.Errorf("%s: %w; free some space, and run troupe recover again", store.Dir().LogDir, disk.ErrFull)
+	}
+	return store.OrderRecovery(order)
 }
 
 func readFiles(store *persistence.Store) (files peer.Files, err error) {

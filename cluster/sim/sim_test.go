@@ -77,7 +77,7 @@ func TestEnsembles(t *testing.T) {
 //	done; wait
 func TestOperator(t *testing.T) {
 	runSeeds(t, 24, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithOperator(o)) }, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21,
-		47500697)
+		47500697, 1798754365450)
 }
 
 // TestLiveness runs seeds in which a healthy majority must serve while the other machines stay faulty. It takes the same flags, and
