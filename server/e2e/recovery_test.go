@@ -164,7 +164,7 @@ func TestRecoveryFencesMembersInDoubt(t *testing.T) {
 	if err := os.RemoveAll(blocker); err != nil {
 		t.Fatal(err)
 	}
-	recoverThrough(t, survivor)
+	recoverThrough(t, e.Members[2]) // it fences itself too
 	e.AwaitServing()
 	if _, err := e.Members[2].Connect().Exists(t.Context(), "/kept"); err != nil {
 		t.Error(err)

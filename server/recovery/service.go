@@ -95,7 +95,7 @@ func awaitPeer(ctx context.Context, send func(answer func(error))) error {
 
 // execute makes the ensemble continue with this server's data. The states are those against which the order has been checked.
 func (s *Service) execute(ctx context.Context, order *persistence.RecoveryOrder, states []State) error {
-	if err := s.fenceOthers(ctx, states); err != nil {
+	if err := s.fenceOthers(ctx, s.o.Members.Self(), states); err != nil {
 		return err
 	}
 	retry := time.NewTicker(orderRetryInterval)
@@ -224,6 +224,10 @@ func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
 	best := slices.IndexFunc(states, func(x State) bool { return x.ID == r.DataOf && x.reportsData() && x.Last == order.Mark.LastZxid })
 	if best == 0 {
 		return r, s.execute(ctx, order, states)
+	}
+	// The chosen server may not reach all members that this one has announced, or may run release 0.3, which fences none.
+	if err := s.fenceOthers(ctx, r.DataOf, states); err != nil {
+		return r, err
 	}
 	_, err := members.AskAt[bool](ctx, s.o.Members, states[best].at.Election, orderCall, order)
 	return r, err

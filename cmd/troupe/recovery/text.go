@@ -63,7 +63,7 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		_, _ = fmt.Fprintf(w, " Server %d is an observer and will become a voter.", r.DataOf)
 	}
 	if len(rejoin) > 0 {
-		fmt.Fprintf(w, " Then %s will copy that data and be added back.", servers(rejoin))
+		fmt.Fprintf(w, " Then %s will copy that data and be added back. Until then, do not restore any files there.", servers(rejoin))
 	}
 	if len(lost) > 0 {
 		fmt.Fprintf(w, " The other servers cannot rejoin with their old data: %s.", strings.Join(lost, ", "))
