@@ -1,89 +1,46 @@
 package connection
 
 import (
-	"sync/atomic"
-	"time"
-
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/relay"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// chunkRead, streamEnded and restWritten come from the transport.
-type (
-	chunkRead     struct{ bytes []byte }
-	streamEnded   struct{ err error }
-	restWritten   struct{ err error }
-	handshakeLate struct{} // the time for the handshake is over
-	closeLate     struct{} // so is the time in which a client could read what was left for it
-)
-
-// connActor is the mailbox of Conn. It never blocks: it tries to write once, the transport writes what a socket doesn't take
-// at once, and more output waits until that is done.
+// connActor is the mailbox of Conn. It connects that logic with its socket, the stages and the server's budgets.
 type connActor struct {
 	engine.PrivateChildren
-	rt        *engine.Runtime
-	core      *Conn
-	transport engine.Transport
-	links     stage.Links
-	stats     *engine.ConnStats
-	id        messages.ConnID
+	rt     *engine.Runtime
+	core   *Conn
+	socket socket
+	links  stage.Links
+	stats  *engine.ConnStats
+	id     messages.ConnID
 
 	operators *operatorPort
-	relay     *relay.Conn // nil unless this is an operator connection that has completed its login
-	revoked   atomic.Bool // the stored user of this operator connection has been removed
-	relayed   bool        // the pending output includes a relay.Output
+	successor *operatorActor // receives all messages after an operator's login; nil before
 
-	suspended   *suspension // nil unless the server has lost its leader
-	awaitsLease bool        // the lease has lapsed, and leaseChanged will follow
-	readUs      int64       // when input was last read, in monotonic microseconds; 0 if the mailbox has been empty since
-	pending     any         // the message of the handshake that waits for a leader or the lease, or nil
-
-	handshake engine.Timer
+	handshake engine.Timer // sends handshakeLate
 	stranger  *sessionlessConn
 	upToDate  func() bool // tells whether all messages to this actor have been read
+	readUs    int64       // when input was last read, in monotonic microseconds; 0 if the mailbox has been empty since
+	resuming  bool        // an empty chunkRead is in the mailbox; see resumeInput
 	step      runningStep
-	unwatch   []func() bool // see watchUser
-	counted   int64         // this connection's share of the server's outstanding requests
-	known     int           // identities that the statistics have
-	out       Unwritten     // the output in hand
-	writing   bool          // it waits, for others' turn or for the client …
-	rest      []byte        // … to whom the transport writes this
-	taken     bool          // the client has taken something since closeLate was scheduled
+	users     userWatch
+	known     int // identities that the statistics have
 	limits    limitLink
 	budgets   *budgets
-	large     int64 // this connection's share of the budget for requests …
-	limited   int64 // … of the limit for large ones …
-	receiving int64 // … of the budget for incomplete requests …
-	holds     bool  // … and whether it has a share of the budget for output
-	paused    bool
-	resuming  bool // an empty chunkRead is in the mailbox; see resumeInput
-	leaving   bool // the connection ends as soon as its output is written
-	stopping  bool
-
-	// What the transport has read and this actor hasn't handled yet. A transport that is too far ahead pauses itself: this
-	// actor pauses it only when the mailbox is empty, which is too late for a busy client.
-	ahead atomic.Int64 // bytes
-	held  atomic.Bool  // the transport has paused itself; flow resumes it
+	share     share
 }
-
-// closeGrace is how long a client may take for the next restSize bytes of a connection that ends. Without a limit, a client
-// that doesn't read would hold the connection for ever.
-const closeGrace = 10 * time.Second
-
-// readAhead is how many bytes of one connection may wait in its mailbox: two reads of the transport.
-const readAhead = 128 << 10
 
 func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, reg *auth.Registry, id messages.ConnID, t engine.Transport,
 ) *connActor {
 	a := &connActor{
 		PrivateChildren: engine.PrivateChildren{Runtime: rt},
-		rt:              rt, links: links, transport: t, id: id, budgets: budgetsOf(rt),
+		rt:              rt, links: links, socket: socket{rt: rt, transport: t}, id: id, budgets: budgetsOf(rt),
 		core:  NewConn(id, t.Remote(), o, reg, links.LastZxid),
 		stats: &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t), Via: via(t)},
 	}
@@ -95,6 +52,10 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 
 // Receive implements actor.Actor.
 func (a *connActor) Receive(ctx actor.Context) {
+	if a.successor != nil {
+		a.successor.Receive(ctx)
+		return
+	}
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		a.start(ctx)
@@ -103,24 +64,30 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *messages.Output:
 		a.output(m)
 	case *messages.SessionReady, *messages.SessionRefused:
-		a.pending = m
+		a.core.wait.step = m
 		a.continueHandshake(ctx)
 	case *messages.CloseConn:
-		a.closeOnRequest(m)
+		if !a.core.operator { // an operator connection does not depend on the pipeline
+			a.core.noticeRejection(m.Rejection)
+			a.core.close(m.Reason, true)
+		}
 	case stage.Relink, Suspend, *suspension:
 		a.changeLeader(ctx)
 	case leaseChanged:
-		a.awaitsLease = false
+		a.core.wait.leaseChanged()
 	case delayEnded, keepAliveDue:
 		a.receiveDelay(ctx)
 	case handshakeLate:
-		a.handshakeLate(ctx)
+		a.handshakeLate()
 	case evictSessionless:
 		a.evict()
 	case closeLate:
-		a.closeLate(ctx)
+		if !a.socket.extendGrace() {
+			a.finish(ctx)
+		}
 	case restWritten:
-		a.restWritten(m.err)
+		a.socket.restWritten()
+		a.core.closeIfWriteFailed(m.err)
 	case *saslStep, saslTimedOut, userRemoved, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
@@ -129,8 +96,6 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.streamEnded(ctx, m.err)
 	case engine.Drained:
 		a.drained(ctx)
-	case relay.Output, relay.Consumed, relay.Closed:
-		a.receiveRelay(ctx)
 	case *actor.Stopping:
 		a.abort(ctx, "closed by the server", true)
 	default:
@@ -143,33 +108,21 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 		a.resumeInput(ctx)
 		return
 	}
-	a.ahead.Add(-int64(len(chunk)))
-	if a.revoked.Load() {
-		return
-	}
-	if a.relay != nil {
-		a.relay.Deliver(chunk)
+	a.socket.consumed(chunk)
+	if a.users.revoked.Load() {
 		return
 	}
 	a.rt.Metrics.BytesReceived.Add(int64(len(chunk)))
 	a.stats.BytesIn.Add(int64(len(chunk)))
 	if a.core.phase == phaseFirstBytes {
-		a.core.logins.encrypted = engine.IsEncrypted(a.transport)
+		a.core.logins.encrypted = engine.IsEncrypted(a.socket.transport)
 		a.stats.Encrypted.Store(a.core.logins.encrypted)
-		a.core.setCertificate(engine.PeerCertificate(a.transport))
+		a.core.setCertificate(engine.PeerCertificate(a.socket.transport))
 	}
-	a.readUs, a.core.leaderless = a.rt.Clock.MonoUs(), a.waitsForLeader()
+	a.readUs = a.rt.Clock.MonoUs()
 	a.send(ctx, a.core.Bytes(chunk, a.readUs))
 	a.becomeKnown()
-	a.handOver(ctx)
-}
-
-func (a *connActor) relinked(ctx actor.Context, m stage.Relink) {
-	if a.relay == nil { // an operator connection must not retain the pipeline
-		a.links = m.Links
-	}
-	a.endSuspension()
-	a.send(ctx, a.core.Relinked())
+	a.handOver()
 }
 
 // streamEnded ends a connection that has failed. One whose client has closed its direction still takes answers.
@@ -178,7 +131,6 @@ func (a *connActor) streamEnded(ctx actor.Context, err error) {
 		a.rt.Metrics.ConnDropped.Inc()
 	}
 	if err == nil {
-		a.core.leaderless = a.waitsForLeader()
 		a.core.InputEnded()
 		return
 	}
@@ -192,24 +144,13 @@ func (a *connActor) abort(ctx actor.Context, reason string, quiet bool) {
 }
 
 func (a *connActor) start(ctx actor.Context) {
-	self, root := ctx.Self(), a.rt.System.Root
-	a.rt.Conns.Add(engine.ConnEntry{ID: a.id, PID: self, Stats: a.stats})
-	a.awaitSession(ctx)
-	a.startLimits(self)
-	a.transport = a.rt.OnConnLoop(uint64(a.id), a.transport)
-	a.core.split.Release = engine.ChunkReleaser(a.transport)
-	a.transport.Start(func(chunk []byte, err error) {
-		if len(chunk) > 0 {
-			if a.ahead.Add(int64(len(chunk))) >= readAhead {
-				// Keep this order: flow runs once more after the chunk, sees held, and resumes.
-				a.transport.Pause(true)
-				a.held.Store(true)
-			}
-			root.Send(self, chunkRead{chunk})
-		} else {
-			root.Send(self, streamEnded{err})
-		}
-	})
+	a.socket.owner = ctx.Self()
+	a.rt.Conns.Add(engine.ConnEntry{ID: a.id, PID: ctx.Self(), Stats: a.stats})
+	a.awaitSession()
+	a.startLimits()
+	a.socket.transport = a.rt.OnConnLoop(uint64(a.id), a.socket.transport)
+	a.core.split.Release = engine.ChunkReleaser(a.socket.transport)
+	a.socket.transport.Start(a.socket.received)
 }
 
 func (a *connActor) noteAdmission(admitted bool, t *throttle) {
@@ -232,7 +173,7 @@ func (a *connActor) output(m *messages.Output) {
 	}
 	n := int64(m.Replies)
 	a.rt.CountOutstanding(-n)
-	a.counted -= n
+	a.share.outstanding -= n
 	s := a.stats
 	s.LastOp.Store(int32(m.Op))
 	s.LastXid.Store(m.Xid)
@@ -246,19 +187,19 @@ func (a *connActor) output(m *messages.Output) {
 	s.SumLatency.Add(m.Latency)
 	s.Replies.Add(n)
 	s.Sent.Add(n)
-	s.Outstanding.Store(a.counted)
+	s.Outstanding.Store(a.share.outstanding)
 }
 
 // drained sends the requests on, writes, and decides about reading and ending, once for everything that has come.
 func (a *connActor) drained(ctx actor.Context) {
-	if a.stopping {
+	if a.socket.closed() {
 		return
 	}
 	if len(a.core.identities) != a.known { // a connection only gains identities
 		ids := a.core.identities // declared here, as each one that is stored takes memory of its own
 		a.known = len(ids)
 		a.stats.Identities.Store(&ids)
-		a.watchUser(ctx)
+		a.watchUser()
 		a.send(ctx, a.core.identitiesChanged(a.rt.Clock.MonoUs()))
 	}
 	a.continueHandshake(ctx)
@@ -267,83 +208,87 @@ func (a *connActor) drained(ctx actor.Context) {
 		a.core.failAbandoned(a.rt.Clock.MonoUs())
 		a.forward(ctx)
 	}
-	a.readUs, a.core.leaderless = 0, a.waitsForLeader()
+	a.readUs = 0
 	a.write(ctx)
-	if a.stopping { // the connection has left the budgets
+	if a.socket.closed() { // the connection has left the budgets
 		return
 	}
 	a.flow(ctx)
-	if _, _, closing := a.core.Closing(); closing {
-		a.leave(ctx)
+	if _, _, closing := a.core.Closing(); closing && a.socket.drain() {
+		a.finish(ctx)
 	}
 }
 
 // forward answers the requests that have been read, or sends them to the pipeline.
 func (a *connActor) forward(ctx actor.Context) {
-	if a.core.batch == nil || !a.mayAnswer(ctx) {
+	if a.core.batch == nil || !a.mayAnswer() {
 		return
 	}
 	batch := a.core.TakeRequests()
 	n := int64(len(batch.Items))
-	a.counted += n
+	a.share.outstanding += n
 	a.rt.CountOutstanding(n)
 	a.rt.Metrics.PacketsReceived.Add(n)
 	a.stats.Received.Add(n)
-	a.stats.Outstanding.Store(a.counted)
+	a.stats.Outstanding.Store(a.share.outstanding)
 	if !a.answerReads(batch) {
 		ctx.Send(a.links.Entry(), batch)
 	}
 }
 
-// leave ends the connection when its output is written, or when the client has taken nothing for closeGrace.
-func (a *connActor) leave(ctx actor.Context) {
-	switch {
-	case !a.writing:
-		a.finish(ctx)
-	case !a.leaving:
-		a.leaving = true
-		a.handshake.Stop()
-		a.awaitReader(ctx)
-	}
-}
-
-func (a *connActor) awaitReader(ctx actor.Context) {
-	a.taken = false
-	self, root := ctx.Self(), a.rt.System.Root
-	a.handshake = a.rt.Clock.After(closeGrace, func() { root.Send(self, closeLate{}) })
-}
-
-func (a *connActor) closeLate(ctx actor.Context) {
-	if a.taken {
-		a.awaitReader(ctx)
+// write writes the pending output, and notifies the final stage if that waits for it.
+func (a *connActor) write(ctx actor.Context) {
+	if a.socket.stuck() && a.core.out.size() > a.core.opts.OutputLimit {
+		a.abort(ctx, "the client is not reading, and too much output is pending", false)
 		return
 	}
-	a.finish(ctx)
+	flushed, err := a.socket.write(a.takeOutput)
+	if !flushed {
+		a.core.closeIfWriteFailed(err)
+		return
+	}
+	a.rt.Metrics.Timeline.Replied(a.id, a.stats.LastZxid.Load(), a.rt.Clock.MonoUs)
+	if a.core.out.report {
+		a.core.out.report = false
+		a.tell(ctx, a.links.Final, &messages.OutputWritten{Conn: a.id})
+	}
+}
+
+func (a *connActor) takeOutput() Unwritten {
+	if a.core.out.size() == 0 {
+		return Unwritten{}
+	}
+	out := a.core.TakeOutput()
+	a.rt.Metrics.BytesSent.Add(int64(out.Bytes))
+	a.stats.BytesOut.Add(int64(out.Bytes))
+	return out
+}
+
+// release frees the timers, the memory and the shares of the server's limits that a client's connection holds.
+func (a *connActor) release() {
+	if a.handshake != nil { // nil if the actor failed before it was started
+		a.handshake.Stop()
+	}
+	a.core.wait.end()
+	a.endStep()
+	a.stranger.leave()
+	a.rt.Conns.Remove(a.id)
+	a.leaveBudgets()
+	a.endDelays()
+	a.core.out = outputQueue{}
+	a.core.dropInput()
+	a.rt.CountOutstanding(-a.share.outstanding)
 }
 
 // finish ends the connection. Its watches end with it, its session lives on. The connection leaves the ConnTable before it
 // reports its end: final relies on that.
 func (a *connActor) finish(ctx actor.Context) {
-	if a.stopping {
+	if a.socket.closed() {
 		return
 	}
-	a.stopping = true
-	a.transport.Close()
-	if a.handshake != nil { // nil if the actor failed before it was started
-		a.handshake.Stop()
-	}
-	a.endSuspension()
-	a.endStep()
-	a.unwatchUser()
-	a.endRelay()
-	a.stranger.leave()
-	a.rt.Conns.Remove(a.id)
-	a.leaveBudgets()
-	a.endDelays()
-	a.out = Unwritten{} // the socket lingers, and this actor with it
-	a.core.dropOutput()
-	a.core.dropInput()
-	a.rt.CountOutstanding(-a.counted)
+	a.socket.close()
+	a.users.stop()
+	a.release()
 	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
 	a.tell(ctx, a.links.Entry(), closed)
 	a.tell(ctx, a.links.Final, closed)

@@ -7,7 +7,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/failover"
 )
 
 // `flow` pauses or resumes reading from the client. While a client's output is backed up, the final stage holds back that
@@ -15,12 +14,11 @@ import (
 func (a *connActor) flow(ctx actor.Context) {
 	a.account(ctx)
 	pending := 0
-	if a.stuck() {
-		pending = a.out.Bytes + a.core.waiting()
+	if a.socket.stuck() {
+		pending = a.socket.out.inHand.Bytes + a.core.out.size()
 	}
-	pause := a.accountDelays(ctx) || a.core.Pause(a.rt.Outstanding(), pending) || a.stuck() && a.core.report ||
-		a.large > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget || a.relay != nil && a.relay.Full() ||
-		a.suspendedInputFull()
+	pause := a.accountDelays() || a.core.Pause(a.rt.Outstanding(), pending) || (a.socket.stuck() && a.core.out.report) ||
+		(a.share.requests > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget) || a.core.waitingInputFull()
 	if a.core.backlogged() {
 		if !pause && !a.resuming {
 			a.resuming = true
@@ -28,16 +26,13 @@ func (a *connActor) flow(ctx actor.Context) {
 		}
 		pause = true
 	}
-	held := a.held.Swap(false)
-	if pause == a.paused && !held {
-		return
+	if pause != a.socket.in.paused {
+		a.stats.Paused.Store(pause)
+		if pause {
+			a.rt.Metrics.ThrottleWaits.Inc()
+		}
 	}
-	if pause && !a.paused && a.relay == nil {
-		a.rt.Metrics.ThrottleWaits.Inc()
-	}
-	a.paused = pause
-	a.stats.Paused.Store(pause)
-	a.transport.Pause(pause)
+	a.socket.pause(pause)
 }
 
 // resumeInput translates more of the input that has already arrived. The connection triggers it by sending itself an empty chunk.
@@ -62,42 +57,48 @@ type budgets struct {
 	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
 	delayed atomic.Int64
 	limiter atomic.Pointer[Limiter]
-	lease   lease
+}
+
+// share is the amount that one connection contributes to the budgets of the same names.
+type share struct {
+	requests, limited, receiving int64
+	outstanding                  int64 // requests without a reply
+	output                       bool  // the ledger has an entry for the connection
 }
 
 // outputTooLarge orders a connection to close immediately and discard its remaining output.
 type outputTooLarge struct{}
 
 func budgetsOf(rt *engine.Runtime) *budgets {
-	return engine.Shared(rt, func() *budgets { return &budgets{lease: lease{Lease: engine.Shared(rt, failover.NewLease)}} })
+	return engine.Shared(rt, func() *budgets { return &budgets{} })
 }
 
 // account updates the amounts that this connection contributes to the budgets. The amounts stay at zero while the client keeps reading
 // and sends only small requests.
 func (a *connActor) account(ctx actor.Context) {
-	if n := int64(a.core.input.bytes); n != a.large {
-		a.budgets.requests.Add(n - a.large)
-		a.large = n
+	if n := int64(a.core.input.bytes); n != a.share.requests {
+		a.budgets.requests.Add(n - a.share.requests)
+		a.share.requests = n
 	}
-	if n := int64(a.core.input.limited); n != a.limited {
-		a.budgets.limited.Add(n - a.limited)
-		a.limited = n
+	if n := int64(a.core.input.limited); n != a.share.limited {
+		a.budgets.limited.Add(n - a.share.limited)
+		a.share.limited = n
 	}
-	if n := int64(a.core.receiving()); n != a.receiving {
-		total := a.budgets.receiving.Add(n - a.receiving)
-		if budget := a.core.receivingBudget(); n > a.receiving && total > budget {
+	if n := int64(a.core.receiving()); n != a.share.receiving {
+		total := a.budgets.receiving.Add(n - a.share.receiving)
+		if budget := a.core.receivingBudget(); n > a.share.receiving && total > budget {
 			a.rt.Metrics.LargeRejected.Inc()
 			a.core.close(fmt.Sprintf("large request rejected: incomplete requests are limited to %d bytes in total "+
 				"(a multiple of keeper.maxRequestSize)", budget), false)
 		}
-		a.receiving = n
+		a.share.receiving = n
 	}
-	if !a.stuck() || a.relay != nil { // the output of operator connections has its own limit
+	if !a.socket.stuck() {
 		a.releaseOutput()
 		return
 	}
-	held, evicted := a.budgets.output.record(a.id, a.core.backlog(&a.out, !a.holds), a.core.opts.OutputBudget)
-	a.holds = true
+	held, evicted := a.budgets.output.record(a.id, a.core.out.backlog(&a.socket.out.inHand, !a.share.output), a.core.opts.OutputBudget)
+	a.share.output = true
 	a.stats.Unwritten.Store(held)
 	for _, id := range evicted {
 		if e := a.rt.Conns.Entry(id); e.PID != nil {
@@ -108,8 +109,8 @@ func (a *connActor) account(ctx actor.Context) {
 }
 
 func (a *connActor) releaseOutput() {
-	if a.holds {
-		a.holds = false
+	if a.share.output {
+		a.share.output = false
 		a.stats.Unwritten.Store(0)
 		a.budgets.output.forget(a.id)
 	}
@@ -117,8 +118,8 @@ func (a *connActor) releaseOutput() {
 
 // leaveBudgets subtracts a closing connection's amounts from the budgets.
 func (a *connActor) leaveBudgets() {
-	a.budgets.requests.Add(-a.large)
-	a.budgets.limited.Add(-a.limited)
-	a.budgets.receiving.Add(-a.receiving)
+	a.budgets.requests.Add(-a.share.requests)
+	a.budgets.limited.Add(-a.share.limited)
+	a.budgets.receiving.Add(-a.share.receiving)
 	a.releaseOutput()
 }

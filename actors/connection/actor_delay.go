@@ -62,10 +62,9 @@ func (l *limitLink) admit(ids []messages.Identity, op messages.OpCode, body []by
 }
 
 // startLimits subjects the connection to the server's limiter, unless the server itself has opened it.
-func (a *connActor) startLimits(self *actor.PID) {
-	if _, own := a.transport.(trustedTransport); !own {
-		root := a.rt.System.Root
-		a.limits = limitLink{limiter: &a.budgets.limiter, wake: func(granted bool) { root.Send(self, delayEnded{granted}) }}
+func (a *connActor) startLimits() {
+	if _, own := a.socket.transport.(trustedTransport); !own {
+		a.limits = limitLink{limiter: &a.budgets.limiter, wake: func(granted bool) { a.socket.post(delayEnded{granted}) }}
 		a.core.limits = &a.limits
 	}
 }
@@ -77,7 +76,7 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 		a.send(ctx, a.core.resume(m.granted, now))
 	case keepAliveDue:
 		a.limits.timer = nil
-		if a.mayAnswer(ctx) {
+		if a.mayAnswer() {
 			a.send(ctx, a.core.keepAlive(a.rt.Clock.WallMs()-max(a.stats.LastReply.Load(), a.stats.Established), now))
 		}
 	}
@@ -85,7 +84,7 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 
 // accountDelays updates the connection's share of the memory for waiting requests, and schedules keepAlive. It reports whether the
 // connection must stop reading.
-func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
+func (a *connActor) accountDelays() (full bool) {
 	l, d := &a.limits, &a.core.delays
 	if d.bytes == 0 && l.bytes == 0 && d.probes == 0 {
 		return false
@@ -93,9 +92,8 @@ func (a *connActor) accountDelays(ctx actor.Context) (full bool) {
 	total := a.budgets.delayed.Add(int64(d.bytes) - l.bytes)
 	l.bytes = int64(d.bytes)
 	if l.timer == nil {
-		self, root := ctx.Self(), a.rt.System.Root
 		interval := time.Duration(a.core.timeout) * time.Millisecond / keepAlivesPerTimeout
-		l.timer = a.rt.Clock.After(interval, func() { root.Send(self, keepAliveDue{}) })
+		l.timer = a.socket.postAfter(interval, keepAliveDue{})
 	}
 	a.watchPeer(d.bytes > 0)
 	return a.core.delaysFull(total)
@@ -112,7 +110,7 @@ func (a *connActor) watchPeer(on bool) {
 	if on {
 		limit = time.Duration(a.core.timeout) * time.Millisecond
 	}
-	if t, ok := a.transport.(interface{ LimitUnacked(time.Duration) }); ok {
+	if t, ok := a.socket.transport.(interface{ LimitUnacked(time.Duration) }); ok {
 		t.LimitUnacked(limit)
 	}
 }

@@ -9,26 +9,25 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-func (a *connActor) awaitSession(ctx actor.Context) {
-	self, root := ctx.Self(), a.rt.System.Root
-	a.handshake = a.rt.Clock.After(a.core.opts.HandshakeTimeout, func() { root.Send(self, handshakeLate{}) })
+// handshakeLate signals that the time for the handshake is over.
+type handshakeLate struct{}
+
+func (a *connActor) awaitSession() {
+	a.handshake = a.socket.postAfter(a.core.opts.HandshakeTimeout, handshakeLate{})
 }
 
 // limitReattach ends the wait for an existing session in time for the client to try again before the session expires.
-func (a *connActor) limitReattach(ctx actor.Context, timeoutMs int32) {
+func (a *connActor) limitReattach(timeoutMs int32) {
 	if limit := time.Duration(timeoutMs) * time.Millisecond / 2; limit < a.core.opts.HandshakeTimeout {
 		a.handshake.Stop()
 		a.core.opts.HandshakeTimeout = limit
-		a.awaitSession(ctx)
+		a.awaitSession()
 	}
 }
 
-func (a *connActor) handshakeLate(ctx actor.Context) {
-	if a.relay != nil { // the timer fired while the login completed
-		return
-	}
-	if engine.ComputesHandshake(a.transport) { // the client waits for the server, which has many to serve
-		a.awaitSession(ctx)
+func (a *connActor) handshakeLate() {
+	if engine.ComputesHandshake(a.socket.transport) { // the client waits for the server, which has many to serve
+		a.awaitSession()
 		return
 	}
 	if a.core.HandshakeTimeout() {
@@ -41,14 +40,14 @@ func (a *connActor) continueHandshake(ctx actor.Context) {
 	if a.core.phase != phaseWaiting {
 		return
 	}
-	if s := a.suspended; s != nil && s.timer == nil {
-		a.awaitLeader(ctx)
+	if s := a.core.wait.suspension; s != nil && s.timer == nil {
+		a.awaitLeader()
 	}
-	if a.pending == nil || !a.mayAnswer(ctx) {
+	if a.core.wait.step == nil || !a.mayAnswer() {
 		return
 	}
-	step := a.pending
-	a.pending = nil
+	step := a.core.wait.step
+	a.core.wait.step = nil
 	switch m := step.(type) {
 	case *messages.Connect:
 		if !a.core.refuseIfBehind() {

@@ -230,7 +230,7 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 		c.upToDate = func() bool { return c.stats.InStages.Load() == 0 && inbox.Empty() }
 		c.operators, c.core.operatorAllowed, c.core.operatorOnly = operators, operators.serve != nil, held || spare
 		if suspend != nil {
-			c.suspended = &suspension{Suspend: *suspend}
+			c.core.wait.suspend(*suspend)
 		}
 		return c
 	})

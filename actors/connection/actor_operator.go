@@ -22,56 +22,94 @@ type operatorPort struct {
 	open  atomic.Int64
 }
 
-// handOver passes a connection that has completed its login to the HTTP server. The actor keeps the socket and relays the bytes, so the
-// connection still counts toward the listener's limits and closes with the listener.
-func (a *connActor) handOver(ctx actor.Context) {
-	if a.core.phase != phaseOperator || a.relay != nil {
+// handOver replaces this actor with an operatorActor once an operator has completed its login.
+func (a *connActor) handOver() {
+	if a.core.phase != phaseOperator {
 		return
 	}
-	self, root := ctx.Self(), a.rt.System.Root
-	a.relay = relay.New(engine.LocalAddress(a.transport), a.stats.Remote, func(event any) { root.Send(self, event) })
-	a.handshake.Stop()
-	a.stranger.leave()
-	a.rt.Conns.Remove(a.id) // it is not a client, so it does not appear in cons or in the connection count
-	a.links, a.core.lastZxid = stage.Links{}, nil
-	a.relay.Deliver(a.core.first)
-	a.core.first = nil
+	a.watchUser()
+	conn := relay.New(engine.LocalAddress(a.socket.transport), a.stats.Remote, a.socket.post)
+	conn.Deliver(a.core.first)
 	switch {
 	case a.operators.open.Add(1) > maxOperatorConns:
 		a.rt.Metrics.ConnRejected.Inc()
 		a.core.close(fmt.Sprintf("already %d operator connections", maxOperatorConns), true)
-	case !a.operators.serve(a.relay, a.core.identities):
+	case !a.operators.serve(conn, a.core.identities):
 		a.core.close("the server is not accepting operator connections", true)
 	default:
-		a.core.out = append(a.core.out, 0, 0, 0, 0) // the empty frame that completes the login
+		a.core.out.frames = append(a.core.out.frames, 0, 0, 0, 0) // the empty frame that completes the login
+		a.successor = &operatorActor{socket: &a.socket, users: &a.users, port: a.operators, relay: conn, out: a.core.out}
+		a.release()                          // it is not a client, so it does not appear in cons or in the connection count
+		a.links, a.core = stage.Links{}, nil // it must not retain the pipeline
+		return
 	}
+	a.operators.open.Add(-1)
 }
 
-// receiveRelay handles the events of the HTTP server's side of the connection.
-func (a *connActor) receiveRelay(ctx actor.Context) {
+// operatorActor relays the bytes between an operator's socket and the HTTP server. It takes over the mailbox of the connActor that has
+// handled the login, so no input is reordered, and the connection still counts toward the listener's limits and closes with the listener.
+type operatorActor struct {
+	socket  *socket
+	users   *userWatch
+	port    *operatorPort
+	relay   *relay.Conn
+	out     outputQueue
+	relayed bool // the pending output includes a relay.Output
+	done    bool // the connection closes when its output is written
+}
+
+// Receive implements actor.Actor.
+func (a *operatorActor) Receive(ctx actor.Context) {
+	if a.socket.closed() {
+		return
+	}
 	switch m := ctx.Message().(type) {
-	case relay.Output:
-		if !a.stopping {
-			a.core.out, a.relayed = append(a.core.out, m...), true
+	case chunkRead:
+		a.socket.consumed(m.bytes)
+		if !a.users.revoked.Load() {
+			a.relay.Deliver(m.bytes)
 		}
+	case relay.Output:
+		a.out.frames, a.relayed = append(a.out.frames, m...), true
+	case relay.Consumed: // drained resumes reading
 	case relay.Closed:
-		a.core.close("the operator connection is finished", true)
-	case relay.Consumed: // the flow method resumes reading
+		a.done = true
+	case streamEnded:
+		a.done = true
+		a.finishIf(ctx, m.err != nil)
+	case restWritten:
+		a.socket.restWritten()
+		a.finishIf(ctx, m.err != nil)
+	case closeLate:
+		a.finishIf(ctx, !a.socket.extendGrace())
+	case engine.Drained:
+		a.drained(ctx)
+	case userRemoved, *actor.Stopping:
+		a.finishIf(ctx, true)
+	case *messages.CloseConn, stage.Relink, Suspend: // a restore or a leadership transfer replaces the pipeline before it responds
+	case handshakeLate, saslTimedOut, evictSessionless, outputTooLarge: // these concern the login
+	default:
+		a.socket.rt.Unexpected(ctx, &a.socket.rt.Log)
 	}
 }
 
-// closeOnRequest closes a client's connection. An operator connection does not depend on the pipeline and stays open, because requests
-// such as a restore or a leadership transfer replace the pipeline before they respond.
-func (a *connActor) closeOnRequest(m *messages.CloseConn) {
-	if !a.core.operator {
-		a.core.noticeRejection(m.Rejection)
-		a.core.close(m.Reason, true)
+func (a *operatorActor) drained(ctx actor.Context) {
+	flushed, err := a.socket.write(a.out.take)
+	if flushed && a.relayed {
+		a.relayed = false
+		a.relay.Flushed()
 	}
+	a.socket.pause(a.relay.Full())
+	a.finishIf(ctx, err != nil || (a.done && a.socket.drain()))
 }
 
-func (a *connActor) endRelay() {
-	if a.relay != nil {
-		a.operators.open.Add(-1)
-		a.relay.End()
+func (a *operatorActor) finishIf(ctx actor.Context, finished bool) {
+	if !finished {
+		return
 	}
+	a.socket.close()
+	a.users.stop()
+	a.port.open.Add(-1)
+	a.relay.End()
+	ctx.Stop(ctx.Self())
 }

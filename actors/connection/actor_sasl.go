@@ -36,11 +36,10 @@ type runningStep struct {
 }
 
 func (a *connActor) startStep(ctx actor.Context, step *saslStep) {
-	self, root := ctx.Self(), a.rt.System.Root
 	a.step = runningStep{
 		step:    step,
 		pid:     ctx.Spawn(a.rt.PinnedProps("sasl", func() actor.Actor { return &saslActor{step} })),
-		timeout: a.rt.Clock.After(saslStepTimeout, func() { root.Send(self, saslTimedOut{step}) }),
+		timeout: a.socket.postAfter(saslStepTimeout, saslTimedOut{step}),
 	}
 }
 
@@ -50,7 +49,7 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		ctx.Stop(a.step.pid)
 		a.endStep()
 		a.send(ctx, a.core.resumeSASL(m, a.rt.Clock.MonoUs()))
-		a.handOver(ctx)
+		a.handOver()
 	case saslTimedOut:
 		if m.step == a.step.step {
 			a.core.close("SASL step timed out after "+saslStepTimeout.String(), false)
@@ -79,27 +78,31 @@ type userRemoved struct{}
 const operatorGrace = 5 * time.Second
 
 // watchUser arranges for the connection to close when one of its stored users is removed.
-func (a *connActor) watchUser(ctx actor.Context) {
+func (a *connActor) watchUser() {
 	if len(a.core.logins.unwatched) == 0 {
 		return
 	}
-	self, root, clock := ctx.Self(), a.rt.System.Root, a.rt.Clock
-	notify := func() { root.Send(self, userRemoved{}) }
-	onRemoval := notify
+	onRemoval := func() { a.socket.post(userRemoved{}) }
 	if a.core.operator {
 		onRemoval = func() {
-			a.revoked.Store(true)
-			clock.After(operatorGrace, notify)
+			a.users.revoked.Store(true)
+			a.socket.postAfter(operatorGrace, userRemoved{})
 		}
 	}
 	for _, watch := range a.core.logins.unwatched {
-		a.unwatch = append(a.unwatch, watch(onRemoval))
+		a.users.stops = append(a.users.stops, watch(onRemoval))
 	}
 	a.core.logins.unwatched = nil
 }
 
-func (a *connActor) unwatchUser() {
-	for _, stop := range a.unwatch {
+// userWatch watches the stored users who have logged in on a connection.
+type userWatch struct {
+	stops   []func() bool
+	revoked atomic.Bool // the user of an operator connection has been removed
+}
+
+func (w *userWatch) stop() {
+	for _, stop := range w.stops {
 		stop()
 	}
 }
@@ -125,5 +128,5 @@ func (a *connActor) reportMissingLogin(log *zerolog.Logger, e missingLogin) {
 	a.rt.Metrics.BadFrames.Inc()
 	lastMissingLoginOf(a.rt).Store(rejection{host: a.core.identities[0].ID, us: a.rt.Clock.MonoUs()})
 	engine.Limited(a.rt).On(log, zerolog.InfoLevel, e.advice).Stringer("session", a.core.session).Strs("identities", a.identityNames()).
-		Bool("tls", a.core.logins.encrypted).Msg("connection closed: " + a.core.closeReason + "; " + e.advice)
+		Bool("tls", a.core.logins.encrypted).Msg("connection closed: " + a.core.cause.reason + "; " + e.advice)
 }

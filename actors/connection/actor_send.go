@@ -20,9 +20,9 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 			a.rt.Metrics.ConnRequests.Inc()
 			if c, ok := s.Msg.(*messages.Connect); ok && c.Session != 0 {
 				a.rt.Metrics.ConnRevalidate.Inc()
-				a.limitReattach(ctx, c.Timeout)
+				a.limitReattach(c.Timeout)
 			}
-			a.pending = s.Msg
+			a.core.wait.step = s.Msg
 			a.continueHandshake(ctx)
 		case messages.SlotSessions:
 			ctx.Send(a.links.Touches(), s.Msg)
@@ -31,7 +31,7 @@ func (a *connActor) send(ctx actor.Context, out messages.Outbox) {
 		case slotCommands:
 			a.rt.Metrics.PacketsReceived.Inc()
 			a.stats.Received.Add(1)
-			ids, local := a.core.identities, engine.LocalAddress(a.transport)
+			ids, local := a.core.identities, engine.LocalAddress(a.socket.transport)
 			a.stats.Identities.Store(&ids) // some words require a role
 			a.stats.Local.Store(&local)
 			ctx.Send(a.links.Commands, s.Msg)

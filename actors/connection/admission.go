@@ -49,7 +49,7 @@ func (a *connActor) admitLarge(size int, whole bool) bool {
 	case !whole && used.Load()+int64(size) <= a.core.opts.LargeRequests:
 		return true
 	case whole && used.Add(int64(size)) <= a.core.opts.LargeRequests:
-		a.limited += int64(size)
+		a.share.limited += int64(size)
 		return true
 	case whole:
 		used.Add(-int64(size))

@@ -2,9 +2,15 @@ package connection
 
 import "fmt"
 
+// closeCause is the reason why a connection closes. It is the zero value until then.
+type closeCause struct {
+	reason string
+	quiet  bool // it is an everyday event
+}
+
 // HandshakeTimeout ends a connection that has no session yet, and reports whether it did.
 func (c *Conn) HandshakeTimeout() bool {
-	if c.session != 0 || c.closeReason != "" {
+	if c.session != 0 || c.cause.reason != "" {
 		return false
 	}
 	c.close(fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
@@ -32,16 +38,22 @@ func (c *Conn) closeIfAnswered() {
 // close notes that the connection ends when its output is written. The first reason counts. The end is logged for debugging
 // only if the reason is quiet: an everyday event.
 func (c *Conn) close(reason string, quiet bool) {
-	if c.closeReason == "" {
+	if c.cause.reason == "" {
 		if reason == "" {
 			reason = "closed"
 		}
-		c.closeReason, c.closeQuiet = reason, quiet
+		c.cause = closeCause{reason, quiet}
 	}
 	c.phase = phaseClosed
 }
 
+func (c *Conn) closeIfWriteFailed(err error) {
+	if err != nil {
+		c.close("write failed: "+err.Error(), true)
+	}
+}
+
 // Closing reports whether the connection ends, and why.
 func (c *Conn) Closing() (reason string, quiet, closing bool) {
-	return c.closeReason, c.closeQuiet, c.closeReason != ""
+	return c.cause.reason, c.cause.quiet, c.cause.reason != ""
 }

@@ -52,7 +52,7 @@ type Conn struct {
 	stream         *keeperwire.Stream // nil unless the handshake has requested one of ClickHouse's formats
 	legacy         bool               // the client doesn't know the readOnly field
 	reasons        bool               // the client has asked for the reasons of rejections
-	leaderless     bool               // the connection waits for a leader or the lease; the actor sets it
+	wait           waiting
 	asked          connectRequest
 	session        messages.SessionID
 	timeout        int32
@@ -70,21 +70,13 @@ type Conn struct {
 	outstanding    int64              // requests without an answer
 	input          input
 	delays         delays
-	out            []byte           // the newest output
-	pieces         []messages.Piece // of out, see messages.Output
-	full           []Unwritten      // what comes before it
-	fullBytes      int              // of full …
-	fullMemory     int              // … which take so many of memory
-	fullPieces     int              // number of pieces in full
-	newPieces      int              // number of pieces queued since the last backlog
-	report         bool             // final wants to know when all that is written
+	out            outputQueue
 	authFailed     bool
 	keeper         bool // the client knows ClickHouse Keeper's protocol; see noteKeeper
 	allowsReadOnly bool // the client accepts a read-only server
 	linearizable   bool // the client's reads are linearizable
 	inputEnded     bool // the client sends nothing more, but may still read
-	closeReason    string
-	closeQuiet     bool // the reason is an everyday event
+	cause          closeCause
 }
 
 // NewConn makes the connection of a client at remote (ip:port). lastZxid returns the last transaction in this server's tree.
@@ -235,14 +227,14 @@ func (c *Conn) enqueue(r messages.Request) {
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
-	c.out, start = jute.BeginFrame(c.out)
-	c.out = jute.AppendReplyHeader(c.out, jute.ReplyHeader{Xid: xid, Err: code})
+	c.out.frames, start = jute.BeginFrame(c.out.frames)
+	c.out.frames = jute.AppendReplyHeader(c.out.frames, jute.ReplyHeader{Xid: xid, Err: code})
 	return start
 }
 
 func (c *Conn) reply(xid int32, code messages.ErrCode) {
 	start := c.replyHeader(xid, code)
-	c.out = jute.EndFrame(c.out, start)
+	c.out.frames = jute.EndFrame(c.out.frames, start)
 }
 
 // fail answers a request or its placeholder with an error.
@@ -253,7 +245,7 @@ func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
 	}
 	client := clientcode.Client{Own: c.reasons, ClickHouse: c.stream != nil, Keeper: r.Keeper || c.keeper}
 	start := c.replyHeader(r.Xid, code)
-	c.out = jute.EndFrame(client.AppendFailure(c.out, r.Op, r.Body, code), start)
+	c.out.frames = jute.EndFrame(client.AppendFailure(c.out.frames, r.Op, r.Body, code), start)
 }
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker

@@ -77,7 +77,7 @@ func TestConnAnswersOldClientsInTheirForm(t *testing.T) {
 
 func TestConnCutsOffClientsFromTheFuture(t *testing.T) {
 	c := testConn(t)
-	if out := c.Bytes(connectFrame(101, 10000, 0, false), 0); out != nil || len(c.out) > 0 {
+	if out := c.Bytes(connectFrame(101, 10000, 0, false), 0); out != nil || len(c.out.frames) > 0 {
 		t.Error("a client that has seen more than this server got an answer")
 	}
 	wantClosed(t, c, "0x65")
@@ -273,7 +273,7 @@ func TestConnOfAReadOnlyServer(t *testing.T) {
 	o.ReadOnly = true
 	for _, r := range []jute.ConnectRequest{{}, {HasReadOnly: true}} {
 		c := NewConn(7, "127.0.0.1:4000", o, actortest.Auth(t), func() messages.Zxid { return 100 })
-		if out := c.Bytes(frame(r.Append(nil)), 0); out != nil || len(c.out) > 0 {
+		if out := c.Bytes(frame(r.Append(nil)), 0); out != nil || len(c.out.frames) > 0 {
 			t.Errorf("%+v got an answer", r)
 		}
 		wantClosed(t, c, "read-only mode")

@@ -170,7 +170,7 @@ func (c *Conn) awaitsInputEnd() bool { return c.handshakeIsHeld() && !c.delays.p
 func (c *Conn) resume(granted bool, nowUs int64) messages.Outbox {
 	d := &c.delays
 	d.head = nil
-	if c.closeReason != "" || d.abandoned {
+	if c.cause.reason != "" || d.abandoned {
 		return nil
 	}
 	if m := d.handshake; m != nil {
@@ -217,7 +217,7 @@ func (c *Conn) takeFirst() delayedRequest {
 // failAbandoned answers abandoned requests with an error, once that keeps the replies in order, and forwards the closeSession after them.
 func (c *Conn) failAbandoned(nowUs int64) {
 	d := &c.delays
-	if c.batch != nil || c.outstanding > 0 || c.closeReason != "" {
+	if c.batch != nil || c.outstanding > 0 || c.cause.reason != "" {
 		return
 	}
 	c.cancelDelay()
@@ -263,7 +263,7 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	d := &c.delays
 	stalled := d.stalled || c.phase == phaseClosed
 	d.stalled, d.probes = false, 0
-	if d.queue.Len() == 0 || c.closeReason != "" {
+	if d.queue.Len() == 0 || c.cause.reason != "" {
 		return nil
 	}
 	if d.closing {

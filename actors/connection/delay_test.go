@@ -247,17 +247,17 @@ func (w *watchedTransport) LimitUnacked(limit time.Duration) { w.limits = append
 
 func TestWaitingRequestsWatchThePeer(t *testing.T) {
 	limits, transport := &fakeLimits{}, &watchedTransport{}
-	a := &connActor{core: limitedConn(t, limits, 1), transport: transport, budgets: &budgets{}}
+	a := &connActor{core: limitedConn(t, limits, 1), socket: socket{transport: transport}, budgets: &budgets{}}
 	a.limits.timer = struct{ engine.Timer }{} // keepAlive is already scheduled
-	if a.accountDelays(nil) || len(transport.limits) != 1 {
+	if a.accountDelays() || len(transport.limits) != 1 {
 		t.Fatalf("a short queue stops reading, or has set the limits %v", transport.limits)
 	}
 	a.core.Bytes(bytes.Repeat(requestFrame(2, messages.OpGetData), maxDelayed/delayedOverhead+1), 3000)
-	a.accountDelays(nil)
-	a.accountDelays(nil)
+	a.accountDelays()
+	a.accountDelays()
 	limits.tokens = maxDelayed
 	a.core.resume(true, 3000)
-	a.accountDelays(nil)
+	a.accountDelays()
 	if want := []time.Duration{time.Duration(a.core.timeout) * time.Millisecond, 0}; !slices.Equal(transport.limits, want) {
 		t.Errorf("the limits were %v, want %v", transport.limits, want)
 	}

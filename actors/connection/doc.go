@@ -4,6 +4,9 @@
 // close. It sends batches of requests to the request processor (or the first custom stage), session touches to the session tracker, and
 // bytes to the socket.
 //
+// Besides the phase of the protocol, a connection has three independent states: waiting (waiting.go), writing (writing.go) and closing
+// (actor_socket.go). After an operator's login, another actor takes over the socket (actor_operator.go).
+//
 // Invariants:
 //
 //   - Requests are forwarded in the order in which the client sent them, and frames reach the client in the order in which they arrive
@@ -15,7 +18,7 @@
 //   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
 //   - Requests that a Limiter delays wait here, in order, and keep their session alive (delay.go).
 //   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).
-//   - While the server has lost its leader (actor_suspend.go) or its lease has lapsed (actor_lease.go), no request is forwarded or
+//   - While the server has lost its leader or its lease has lapsed (waiting.go), no request is forwarded or
 //     answered, except for authentication. Handshakes wait too, but only briefly.
 //   - A connection removes itself from the connection table before it reports that it has closed.
 package connection

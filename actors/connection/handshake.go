@@ -38,7 +38,7 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 		r.Timeout = keeperDefaultTimeout
 	}
 	c.asked = connectRequest{lastZxidSeen: r.LastZxidSeen, atUs: nowUs, timeout: min(r.Timeout, c.opts.MaxTimeout)}
-	if !c.leaderless && c.refuseIfBehind() { // otherwise the next leader may bring this server up to date
+	if !c.wait.active() && c.refuseIfBehind() { // otherwise the next leader may bring this server up to date
 		return nil
 	}
 	c.reasons = r.HasReadOnly && c.stream == nil && jute.WantsReasons(frame, &r)
@@ -64,7 +64,7 @@ func (c *Conn) refuseIfBehind() bool {
 
 // handshakeIsHeld reports whether the handshake waits for a limit or for a leader.
 func (c *Conn) handshakeIsHeld() bool {
-	return c.delays.handshake != nil || (c.leaderless && c.phase == phaseWaiting)
+	return c.delays.handshake != nil || (c.wait.active() && c.phase == phaseWaiting)
 }
 
 // SessionReady answers the handshake and continues with what has arrived meanwhile.
@@ -91,12 +91,13 @@ func (c *Conn) connectResponse(r jute.ConnectResponse) {
 		r.ProtocolVersion = c.stream.Version
 	}
 	var start int
-	c.out, start = jute.BeginFrame(c.out)
-	if c.out = r.Append(c.out); c.reasons {
+	c.out.frames, start = jute.BeginFrame(c.out.frames)
+	c.out.frames = r.Append(c.out.frames)
+	if c.reasons {
 		if c.opts.ProvesSessions {
-			c.out = jute.AppendProvesSessions(c.out)
+			c.out.frames = jute.AppendProvesSessions(c.out.frames)
 		}
-		c.out = jute.AppendGivesReasons(c.out)
+		c.out.frames = jute.AppendGivesReasons(c.out.frames)
 	}
-	c.out = jute.EndFrame(c.out, start)
+	c.out.frames = jute.EndFrame(c.out.frames, start)
 }

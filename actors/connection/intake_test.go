@@ -48,7 +48,7 @@ func deliver(c *Conn, input []byte, size int) (notices []any) {
 }
 
 func written(c *Conn) (all []byte) {
-	for c.waiting() > 0 {
+	for c.out.size() > 0 {
 		for u := c.TakeOutput(); u.Bytes > 0; u.Wrote() {
 			all = append(all, u.Next()...)
 		}
@@ -113,7 +113,8 @@ func TestOnlyClickHouseIsToldNotNow(t *testing.T) {
 	}
 	c := keeperConn(t)
 	c.opts.RejectReason = "no leader"
-	if deliver(c, handshake(0), 100); c.waiting() > 0 {
+	deliver(c, handshake(0), 100)
+	if c.out.size() > 0 {
 		t.Error("a client with a plain handshake got a response")
 	}
 }
@@ -142,7 +143,7 @@ func TestLimitDependsOnTheClient(t *testing.T) {
 				if deliver(c, v.input, size); v.closed != "" {
 					wantClosed(t, c, v.closed)
 				} else if got := taken(c); len(got) == 0 || len(got[len(got)-1].Body) != len(large)-12 {
-					t.Errorf("the large request did not pass: %q", c.closeReason)
+					t.Errorf("the large request did not pass: %q", c.cause.reason)
 				}
 			})
 		}
@@ -223,14 +224,14 @@ func TestTranslatedOutputKeepsSharedDataInTheBudget(t *testing.T) {
 		Pieces: []messages.Piece{{At: 8, Data: data, Own: true}},
 	})
 	inHand := c.TakeOutput()
-	if b := c.backlog(&inHand, true); b.pieces != 1 || b.private > 2*translateSize || c.waiting() != 8+len(data)-translateSize {
-		t.Errorf("after the first part: %d pieces, %d private bytes, %d bytes waiting", b.pieces, b.private, c.waiting())
+	if b := c.out.backlog(&inHand, true); b.pieces != 1 || b.private > 2*translateSize || c.out.size() != 8+len(data)-translateSize {
+		t.Errorf("after the first part: %d pieces, %d private bytes, %d bytes waiting", b.pieces, b.private, c.out.size())
 	}
 	got := slices.Concat(inHand.Next(), written(c))
 	if want := frame(append(binary.BigEndian.AppendUint64(nil, 1<<64-1), data...)); !bytes.Equal(got, want) {
 		t.Errorf("got %d bytes starting with %x, want %d starting with %x", len(got), got[:16], len(want), want[:16])
 	}
-	if b := c.backlog(&Unwritten{}, true); b.pieces != 0 || b.private != 0 {
+	if b := c.out.backlog(&Unwritten{}, true); b.pieces != 0 || b.private != 0 {
 		t.Errorf("at the end: %+v", b)
 	}
 }

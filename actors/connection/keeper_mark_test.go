@@ -50,10 +50,10 @@ func TestClickHouseWithoutALoginGetsACodeThatItKnows(t *testing.T) {
 	} {
 		conn := serving(t)
 		conn.opts.RequireScheme = []string{"digest"}
-		conn.dropOutput()
+		conn.out = outputQueue{}
 		conn.Bytes(requestFrame(1, messages.OpGetData, (&jute.PathWatch{Path: []byte(path)}).Append(nil)...), 3000)
-		if d := jute.NewDecoder(conn.out[4:]); jute.DecodeReplyHeader(&d).Err != want {
-			t.Errorf("%s: got the reply %x, want the code %d", path, conn.out, want)
+		if d := jute.NewDecoder(conn.out.frames[4:]); jute.DecodeReplyHeader(&d).Err != want {
+			t.Errorf("%s: got the reply %x, want the code %d", path, conn.out.frames, want)
 		}
 	}
 }

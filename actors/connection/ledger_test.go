@@ -91,10 +91,10 @@ func TestLedgerFollowsTheQueue(t *testing.T) {
 		if r.IntN(2) == 0 {
 			continue
 		}
-		l.record(1, c.backlog(&inHand, !holds), 1<<40)
+		l.record(1, c.out.backlog(&inHand, !holds), 1<<40)
 		holds = true
 		want := 0
-		for _, u := range append(slices.Clone(c.full), inHand, c.newest()) {
+		for _, u := range append(slices.Clone(c.out.full), inHand, c.out.newest()) {
 			want += cap(u.frames)
 			for _, p := range u.pieces {
 				if p.Own {

@@ -22,7 +22,7 @@ const maxLoginFrame = jute.RequestHeaderSize + 4 + maxSASLToken
 // startLogin acknowledges the marker at the start of c.first.
 func (c *Conn) startLogin() messages.Outbox {
 	c.operator, c.phase = true, phaseLogin
-	c.out = append(c.out, jute.OperatorMarker...)
+	c.out.frames = append(c.out.frames, jute.OperatorMarker...)
 	c.first = c.first[len(jute.OperatorMarker):]
 	return c.login()
 }

@@ -71,7 +71,7 @@ func TestConnectionThatNeitherReadsNorWritesIsClosed(t *testing.T) {
 	for _, silentMs := range []int64{int64(c.timeout) - 1, int64(c.timeout)} {
 		c.delays.stalled = true
 		touches := len(c.keepAlive(silentMs, silentMs*1000))
-		if closed := c.closeReason != ""; closed != (silentMs == int64(c.timeout)) || (closed && touches > 0) {
+		if closed := c.cause.reason != ""; closed != (silentMs == int64(c.timeout)) || (closed && touches > 0) {
 			t.Errorf("after %d ms the connection is closed: %v, with %d touches", silentMs, closed, touches)
 		}
 	}

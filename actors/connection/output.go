@@ -2,6 +2,7 @@ package connection
 
 import (
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -11,21 +12,7 @@ const maxCoalesce = 32 << 10
 
 // Output queues frames produced by the stages.
 func (c *Conn) Output(m *messages.Output) {
-	if len(c.out) > 0 && (len(c.out) >= maxCoalesce || len(m.Frames) > turnSize) && len(c.out)+len(m.Frames) > cap(c.out) {
-		c.seal()
-	}
-	if len(c.out) == 0 {
-		c.out, c.pieces = m.Frames, m.Pieces // common case: nothing else is pending, so nothing is copied
-	} else {
-		before := len(c.out)
-		c.out = append(engine.ReserveBuffer(c.out, len(m.Frames)), m.Frames...)
-		engine.GiveBuffer(m.Frames)
-		for _, p := range m.Pieces {
-			c.pieces = append(c.pieces, messages.Piece{At: before + p.At, Data: p.Data, Own: p.Own})
-		}
-	}
-	c.newPieces += len(m.Pieces)
-	c.report = c.report || m.Report
+	c.out.add(m)
 	c.outstanding -= int64(m.Replies)
 	c.input.replies(m.Replies)
 	if m.Close {
@@ -34,21 +21,51 @@ func (c *Conn) Output(m *messages.Output) {
 	c.closeIfAnswered()
 }
 
-// seal moves the newest output to the queue of buffers that are no longer extended.
-func (c *Conn) seal() {
-	c.full = append(c.full, c.newest())
-	c.fullBytes += c.full[len(c.full)-1].Bytes
-	c.fullMemory += cap(c.out)
-	c.fullPieces += len(c.pieces)
-	c.out, c.pieces = nil, nil
-}
-
 // TakeOutput removes and returns the oldest part of the pending output.
 func (c *Conn) TakeOutput() (u Unwritten) {
 	if c.stream != nil {
-		return c.takeTranslated()
+		return c.out.takeTranslated(c.stream)
 	}
-	return c.takePlain()
+	return c.out.take()
+}
+
+// outputQueue holds the output that the socket has not taken yet.
+type outputQueue struct {
+	frames     []byte           // the newest output
+	pieces     []messages.Piece // of frames, see messages.Output
+	full       []Unwritten      // the output before it
+	fullBytes  int              // length of full
+	fullMemory int              // capacity of the buffers in full
+	fullPieces int              // number of pieces in full
+	newPieces  int              // number of pieces queued since the last backlog
+	report     bool             // the final stage waits until all of it is written
+}
+
+func (q *outputQueue) add(m *messages.Output) {
+	if len(q.frames) > 0 && (len(q.frames) >= maxCoalesce || len(m.Frames) > turnSize) && len(q.frames)+len(m.Frames) > cap(q.frames) {
+		q.seal()
+	}
+	if len(q.frames) == 0 {
+		q.frames, q.pieces = m.Frames, m.Pieces // common case: nothing else is pending, so nothing is copied
+	} else {
+		before := len(q.frames)
+		q.frames = append(engine.ReserveBuffer(q.frames, len(m.Frames)), m.Frames...)
+		engine.GiveBuffer(m.Frames)
+		for _, p := range m.Pieces {
+			q.pieces = append(q.pieces, messages.Piece{At: before + p.At, Data: p.Data, Own: p.Own})
+		}
+	}
+	q.newPieces += len(m.Pieces)
+	q.report = q.report || m.Report
+}
+
+// seal moves the newest output to the queue of buffers that are no longer extended.
+func (q *outputQueue) seal() {
+	q.full = append(q.full, q.newest())
+	q.fullBytes += q.full[len(q.full)-1].Bytes
+	q.fullMemory += cap(q.frames)
+	q.fullPieces += len(q.pieces)
+	q.frames, q.pieces = nil, nil
 }
 
 // translateSize is how many bytes of output are translated at a time. The rest stays in its plain form, in which large data is shared
@@ -56,59 +73,56 @@ func (c *Conn) TakeOutput() (u Unwritten) {
 const translateSize = 128 << 10
 
 // takeTranslated removes the oldest bytes of the pending output and returns them in the format of the client's stream.
-func (c *Conn) takeTranslated() Unwritten {
-	if len(c.full) == 0 {
-		c.seal()
+func (q *outputQueue) takeTranslated(stream *keeperwire.Stream) Unwritten {
+	if len(q.full) == 0 {
+		q.seal()
 	}
-	oldest := &c.full[0]
+	oldest := &q.full[0]
 	bytes, pieces := oldest.Bytes, oldest.pieces
 	frames := engine.TakeBuffer()
 	for left := translateSize; left > 0 && oldest.Bytes > 0; {
 		part := oldest.Next()
 		part = part[:min(len(part), left)]
-		frames = c.stream.Write(frames, part)
+		frames = stream.Write(frames, part)
 		oldest.wrote(len(part))
 		left -= len(part)
 	}
 	done := len(pieces) - len(oldest.pieces)
 	clear(pieces[:done])
-	c.fullBytes, c.fullPieces = c.fullBytes-(bytes-oldest.Bytes), c.fullPieces-done
+	q.fullBytes, q.fullPieces = q.fullBytes-(bytes-oldest.Bytes), q.fullPieces-done
 	if oldest.Bytes == 0 {
-		engine.GiveBuffer(c.takePlain().frames)
+		engine.GiveBuffer(q.take().frames)
 	}
 	return Unwritten{frames: frames, Bytes: len(frames)}
 }
 
-func (c *Conn) takePlain() (u Unwritten) {
-	if len(c.full) > 0 {
-		u, c.full[0] = c.full[0], u
-		c.full = c.full[1:]
-		c.fullBytes -= u.Bytes
-		c.fullMemory -= cap(u.frames)
-		c.fullPieces -= len(u.pieces)
+func (q *outputQueue) take() (u Unwritten) {
+	if len(q.full) > 0 {
+		u, q.full[0] = q.full[0], u
+		q.full = q.full[1:]
+		q.fullBytes -= u.Bytes
+		q.fullMemory -= cap(u.frames)
+		q.fullPieces -= len(u.pieces)
 		return u
 	}
-	u = c.newest()
-	c.out, c.pieces = nil, nil
+	u = q.newest()
+	q.frames, q.pieces = nil, nil
 	return u
 }
 
-func (c *Conn) dropOutput() {
-	c.out, c.pieces, c.full, c.fullBytes, c.fullMemory, c.fullPieces = nil, nil, nil, 0, 0, 0
+func (q *outputQueue) newest() Unwritten {
+	return Unwritten{frames: q.frames, pieces: q.pieces, Bytes: len(q.frames) + dataLength(q.pieces)}
 }
 
-func (c *Conn) newest() Unwritten {
-	return Unwritten{frames: c.out, pieces: c.pieces, Bytes: len(c.out) + dataLength(c.pieces)}
-}
-
-// `waiting` returns the number of bytes still to be written.
-func (c *Conn) waiting() int { return c.fullBytes + len(c.out) + dataLength(c.pieces) }
+// size returns the number of bytes still to be written.
+func (q *outputQueue) size() int { return q.fullBytes + len(q.frames) + dataLength(q.pieces) }
 
 // `backlog` describes the pending output, which starts with the output in hand. If `all` is true, it lists every piece as added.
-func (c *Conn) backlog(inHand *Unwritten, all bool) backlog {
-	b := backlog{private: int64(cap(inHand.frames) + c.fullMemory + cap(c.out)), pieces: len(inHand.pieces) + c.fullPieces + len(c.pieces)}
-	missing := min(c.newPieces, b.pieces)
-	if c.newPieces = 0; all {
+func (q *outputQueue) backlog(inHand *Unwritten, all bool) backlog {
+	b := backlog{private: int64(cap(inHand.frames) + q.fullMemory + cap(q.frames)), pieces: len(inHand.pieces) + q.fullPieces + len(q.pieces)}
+	missing := min(q.newPieces, b.pieces)
+	q.newPieces = 0
+	if all {
 		missing = b.pieces
 	}
 	b.added = make([]messages.Piece, missing)
@@ -117,9 +131,9 @@ func (c *Conn) backlog(inHand *Unwritten, all bool) backlog {
 		missing -= n
 		copy(b.added[missing:], pieces[len(pieces)-n:])
 	}
-	prepend(c.pieces)
-	for i := len(c.full) - 1; i >= 0 && missing > 0; i-- {
-		prepend(c.full[i].pieces)
+	prepend(q.pieces)
+	for i := len(q.full) - 1; i >= 0 && missing > 0; i-- {
+		prepend(q.full[i].pieces)
 	}
 	prepend(inHand.pieces)
 	return b

@@ -6,7 +6,7 @@ import "github.com/troupekeeper/troupe/messages"
 // outstanding. It reports whether the whole batch was answered. Any remaining requests must go through the pipeline.
 func (a *connActor) answerReads(batch *messages.Requests) (all bool) {
 	waits := a.core.outstanding > int64(len(batch.Items))
-	if a.links.Reads == nil || a.upToDate == nil || waits || a.writing {
+	if a.links.Reads == nil || a.upToDate == nil || waits || a.socket.out.state != writeIdle {
 		return false
 	}
 	n, out := a.links.Reads.Answer(batch.Items, a.upToDate)

@@ -131,5 +131,5 @@ func (c *Conn) saslFailed(xid int32, err error) {
 
 func (c *Conn) replyToken(xid int32, code messages.ErrCode, token []byte) {
 	start := c.replyHeader(xid, code)
-	c.out = jute.EndFrame(jute.AppendBuffer(c.out, token), start)
+	c.out.frames = jute.EndFrame(jute.AppendBuffer(c.out.frames, token), start)
 }

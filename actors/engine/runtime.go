@@ -36,6 +36,8 @@ type Runtime struct {
 	System  *actor.ActorSystem
 	Conns   *ConnTable
 	Metrics *Metrics
+	// Lease is set by the failure detector, and checked by the connections and the session tracker.
+	Lease Lease
 	// StartedMs is the time at which the runtime was created, as Clock.WallMs returns it.
 	StartedMs int64
 	// outstanding counts requests that were read and not answered yet, for globalOutstandingLimit.

@@ -9,7 +9,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/failover"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -158,7 +157,7 @@ func (a *trackerActor) tick(ctx actor.Context) {
 // extendDuringLapse restarts all timeouts while the leader's lease has lapsed, as a new leader would. Clients are neither answered nor
 // admitted during that time, so their silence proves nothing.
 func (a *trackerActor) extendDuringLapse(ctx actor.Context) {
-	if a.local || !engine.Shared(a.env.Runtime, failover.NewLease).Lapsed(a.env.Clock.MonoUs()) {
+	if a.local || !a.env.Lease.Lapsed(a.env.Clock.MonoUs()) {
 		return
 	}
 	var sessions []messages.SessionInfo

@@ -21,36 +21,53 @@ type Suspend struct {
 	Handshake func(sessionTimeout, unanswered time.Duration) time.Duration
 }
 
-// suspension is the state of a suspended connection. It is also the message of its own timer.
-type suspension struct {
-	Suspend
-	timer engine.Timer // nil until the client has sent a connect request
+// SetLease sets the server's lease; see engine.Lease.Set.
+func SetLease(rt *engine.Runtime, untilUs int64) { rt.Lease.Set(untilUs) }
+
+type leaseChanged struct{}
+
+// mayAnswer reports whether the connection may forward requests and answer the handshake. If not, a later message ends the wait.
+func (a *connActor) mayAnswer() bool {
+	w := &a.core.wait
+	if !w.active() && a.leaseLapsed() {
+		a.rt.Lease.Notify(func() { a.socket.post(leaseChanged{}) })
+		if a.leaseLapsed() {
+			w.state = awaitsLease
+		}
+	}
+	return !w.active()
 }
 
-// maxSuspendedRequests is the number of waiting requests at which a suspended connection stops reading. Until then it notices when its
-// client leaves.
-const maxSuspendedRequests = 64
+// leaseLapsed reads the clock only if no input has just been read. The time of that input is later than the arrival of every request.
+func (a *connActor) leaseLapsed() bool {
+	now := a.readUs
+	if now == 0 {
+		now = a.rt.Clock.MonoUs()
+	}
+	return !a.core.opts.ReadOnly && a.rt.Lease.Lapsed(now)
+}
 
 func (a *connActor) changeLeader(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case Suspend:
-		a.endSuspension()
-		a.suspended = &suspension{Suspend: m}
-		a.awaitLeader(ctx)
+		a.core.wait.suspend(m)
+		a.awaitLeader()
 	case *suspension:
-		if m == a.suspended {
-			a.awaitLeader(ctx)
+		if m == a.core.wait.suspension {
+			a.awaitLeader()
 		}
 	case stage.Relink:
-		a.relinked(ctx, m)
+		a.links = m.Links
+		a.core.wait.end()
+		a.send(ctx, a.core.Relinked())
 	}
 }
 
 // awaitLeader closes a suspended connection whose time is up, and otherwise schedules the next check. A connection that has not requested
 // a session needs no leader, because it may still carry a four-letter word or an operator's login.
-func (a *connActor) awaitLeader(ctx actor.Context) {
-	if a.core.operator || a.stopping {
-		a.suspended = nil
+func (a *connActor) awaitLeader() {
+	if a.core.operator || a.socket.closed() {
+		a.core.wait.end()
 		return
 	}
 	var wait time.Duration
@@ -61,13 +78,13 @@ func (a *connActor) awaitLeader(ctx actor.Context) {
 		wait = a.handshakeWait()
 	}
 	if wait > 0 {
-		s, self, root := a.suspended, ctx.Self(), a.rt.System.Root
-		s.timer = a.rt.Clock.After(wait, func() { root.Send(self, s) })
+		s := a.core.wait.suspension
+		s.timer = a.socket.postAfter(wait, s)
 	}
 }
 
 func (a *connActor) sessionWait() time.Duration {
-	wait := a.suspended.Remaining(time.Duration(a.core.timeout) * time.Millisecond)
+	wait := a.core.wait.suspension.Remaining(time.Duration(a.core.timeout) * time.Millisecond)
 	if wait <= 0 {
 		const reason = "no new leader within failover.holdClients or half of the session timeout"
 		log := a.rt.Log.With().Str("component", "connection").Logger()
@@ -78,26 +95,11 @@ func (a *connActor) sessionWait() time.Duration {
 }
 
 func (a *connActor) handshakeWait() (wait time.Duration) {
-	if r, limit := a.core.asked, a.suspended.Handshake; limit != nil {
+	if r, limit := a.core.asked, a.core.wait.suspension.Handshake; limit != nil {
 		wait = limit(time.Duration(r.timeout)*time.Millisecond, time.Duration(a.rt.Clock.MonoUs()-r.atUs)*time.Microsecond)
 	}
 	if wait <= 0 {
 		a.core.notNow("the server is looking for a leader")
 	}
 	return wait
-}
-
-func (a *connActor) endSuspension() {
-	if s := a.suspended; s != nil && s.timer != nil {
-		s.timer.Stop()
-	}
-	a.suspended = nil
-}
-
-// waitsForLeader reports whether the connection is suspended or has found the lease lapsed.
-func (a *connActor) waitsForLeader() bool { return a.suspended != nil || a.awaitsLease }
-
-// suspendedInputFull reports whether a connection that waits for a leader or the lease holds enough requests to stop reading.
-func (a *connActor) suspendedInputFull() bool {
-	return a.waitsForLeader() && a.core.batch != nil && len(a.core.batch.Items) >= maxSuspendedRequests
 }
