@@ -20,7 +20,8 @@ type HeartbeatAck struct {
 	TimeoutMs int64
 }
 
-// Suspicion reports that the sender has lost a leader. It is repeated while that holds. Leader is 0 to withdraw the report.
+// Suspicion reports that the sender has lost a leader. It is repeated while that holds. Leader is 0 to withdraw the report, or
+// to show only that the sender is reachable.
 type Suspicion struct {
 	From, Leader ServerID
 	Term         uint64

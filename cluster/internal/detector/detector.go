@@ -85,7 +85,7 @@ type Detector struct {
 	leader    messages.ServerID // of this server's role; 0 while it is looking
 	lease     *lease            // nil unless this server leads
 	watch     *watch            // nil if it leads, or has had no heartbeat since its role began
-	departure *departure        // nil unless it may still turn out to be a false alarm
+	departure departure
 }
 
 type suspicion struct {
@@ -107,6 +107,9 @@ func (d *Detector) SetRole(leader messages.ServerID, round uint64) {
 		return
 	}
 	d.leader, d.lease = leader, nil
+	if leader != 0 && leader != d.departure.leader {
+		d.departure.replaced = true
+	}
 	if leader != 0 && d.watch != nil {
 		d.watch.retract()
 		d.watch = nil
@@ -124,7 +127,7 @@ func (d *Detector) LinkUp(id messages.ServerID, incarnation uint64, takesPart bo
 	} else if d.lease != nil && !d.lease.lapsed {
 		delete(d.lease.promises, id) // the server has restarted without a detector, so it no longer leaves early
 	}
-	d.heardFrom(id, now)
+	d.heardFrom(id, nil, now)
 }
 
 // LinkDown records the end of an election link. closed is true if the other server has ended it, which a failed machine cannot do.
@@ -144,7 +147,7 @@ func (d *Detector) ForgetLinks() {
 
 // Receive handles a message that has arrived on an election link.
 func (d *Detector) Receive(from messages.ServerID, msg any, now int64) {
-	d.heardFrom(from, now)
+	d.heardFrom(from, msg, now)
 	switch m := msg.(type) {
 	case *messages.Heartbeat:
 		d.heartbeat(m, now)
@@ -172,19 +175,6 @@ func (d *Detector) heartbeat(m *messages.Heartbeat, now int64) {
 		d.watch = &watch{d: d, leader: m.From}
 	}
 	d.watch.heartbeat(m, now)
-}
-
-// heardFrom recognizes a leader that was abandoned although it was only late.
-func (d *Detector) heardFrom(id messages.ServerID, now int64) {
-	left := d.departure
-	if left == nil || left.leader != id {
-		return
-	}
-	d.departure = nil
-	silentMs := now - left.heardAt
-	if left.incarnation == d.incarnations[id] && silentMs <= left.waitedMs+needlessFactor*d.o.TimeoutMs {
-		d.falseAlarm(left.waitedMs, silentMs, now)
-	}
 }
 
 // Update draws the conclusions from the inputs and the time. It must be called after each input, and at Output.WakeAt.

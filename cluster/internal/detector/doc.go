@@ -13,6 +13,7 @@
 //
 //   - A learner leaves early only if it and a quorum of voters have each received nothing from the leader for their timeouts. This is the
 //     purpose of Raft's PreVote. Time in which the learner itself did not run does not count (watch.go).
+//   - An outage of all links deposes no leader (watch.go), and the timeout grows only if elections do not help (departure.go).
 //   - The leader's lease ends before an election that this package has caused can succeed (lease.go).
 //   - The detector only ever ends a role earlier than syncLimit would. Zab's safety does not depend on it.
 //

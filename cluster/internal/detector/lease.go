@@ -71,8 +71,10 @@ func (l *lease) update(rules []quorum.Rule, now int64) Lease {
 		l.promises[id] = promise{sentAt: p.sentAt, until: min(p.until, now+l.usable(d.timeout.ms))}
 	}
 	until, contactAt := l.evaluate(rules, now)
-	// A late reply may not suffice to renew the lease. Only a longer timeout helps then.
-	if l.lapsed && contactAt > max(l.contactAt, l.alarmAt) && now-contactAt <= d.o.SyncLimitMs {
+	if l.lapsed && now >= until && contactAt-l.contactAt < d.timeout.ms/4 {
+		contactAt = l.contactAt // the reply was in flight when the links failed, and its sender may have left since
+	}
+	if until != 0 && (l.stalled(now) || l.repliedLate(contactAt, now)) {
 		l.alarmAt, due = now, true
 		d.falseAlarm(d.timeout.ms, now-l.contactAt, now)
 	}
@@ -88,6 +90,18 @@ func (l *lease) update(rules []quorum.Rule, now int64) Lease {
 		d.wakeBy(until)
 	}
 	return Lease{UntilMs: until, Lapsed: lapsed, ContactMs: l.contactAt}
+}
+
+// stalled reports whether this process has just missed its timeout, by so little that an election gains less than the timeout.
+func (l *lease) stalled(now int64) bool {
+	silentMs := now - l.beatAt + intervalMs(l.d.timeout.ms)
+	return l.beatAt != 0 && silentMs >= l.d.timeout.ms && silentMs < 2*l.d.o.TimeoutMs
+}
+
+// repliedLate reports whether a quorum still follows during a lapse. Its late replies may not suffice to renew the lease, and only a longer
+// timeout helps then.
+func (l *lease) repliedLate(contactAt, now int64) bool {
+	return l.lapsed && contactAt > max(l.contactAt, l.alarmAt) && now-contactAt <= l.d.o.SyncLimitMs
 }
 
 // evaluate returns the end of the lease, which is 0 if there is none, and the last contact with a quorum.

@@ -1,10 +1,19 @@
 package detector
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"slices"
 
-// needlessFactor decides whether the replacement of a leader was needless: it was if that leader's process is heard again within so many
-// configured timeouts after the departure. Otherwise the election has spared the clients a long wait.
-const needlessFactor = 3
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// Silence is evidence against the leader only if the network works. A learner that has missed two heartbeats therefore starts to send empty
+// Suspicions, which show the others that they can still hear it. A learner that does not receive these from a quorum is isolated. When the
+// isolation ends, the leader gets as long again, and at least one timeout, because TCP doubles its retransmission interval and links return
+// one by one. Only then does the learner accuse the leader, by naming it in its Suspicions.
+//
+// A learner whose timeout has passed joins another server's accusation immediately. The last member of a quorum to lose the leader is not
+// isolated, so a real failure is noticed no later than the timeout. That also holds with release 0.3, which ignores empty Suspicions and
+// accuses without this check. These rules only delay a departure, so they break no promise that the lease relies on.
 
 // watch is the detector's state on a server that has had a heartbeat from a leader. It outlasts the learner's role until the next one
 // begins, because the other members need this server's suspicion for their quorum.
@@ -21,15 +30,10 @@ type watch struct {
 	pausedMs  int64 // how long this server did not run since heardAt
 	lapsedAt  int64 // the leader's last contact with a quorum if its lease has lapsed; otherwise 0
 
-	suspects bool
-	repeatAt int64 // when the suspicion is sent again
-}
-
-// departure is a role that the detector has ended.
-type departure struct {
-	leader            messages.ServerID
-	incarnation       uint64
-	heardAt, waitedMs int64
+	suspects bool  // the timeout has passed
+	accuses  bool  // the others have been notified of that
+	accuseAt int64 // the end of the wait that follows an isolation
+	repeatAt int64 // when the next Suspicion is due
 }
 
 func (w *watch) waitMs() int64 { return max(w.timeoutMs, w.d.timeout.ms) }
@@ -60,16 +64,17 @@ func (w *watch) heard(at, now int64) {
 	}
 	w.retract()
 	w.heardAt, w.pausedMs = at, min(w.pausedMs, now-at)
+	w.accuseAt = 0
 }
 
 // paused records that this server has not run for a time. The leader's messages may be waiting in a socket.
 func (w *watch) paused(ms, now int64) { w.pausedMs = min(w.pausedMs+ms, now-w.heardAt) }
 
 func (w *watch) retract() {
-	if w.suspects {
-		w.suspects = false
+	if w.accuses {
 		w.d.broadcast(&messages.Suspicion{From: w.d.o.Self})
 	}
+	w.suspects, w.accuses = false, false
 }
 
 // update suspects or abandons the leader if it is time, and returns the state of the leader's lease.
@@ -80,6 +85,7 @@ func (w *watch) update(e Ensemble, now int64) Lease {
 		w.lapsedAt = 0 // only the election link is silent, so no heartbeat would ever report the renewal
 	}
 	d.wakeBy(now + intervalMs(w.waitMs()))
+	w.checkIsolation(e, now)
 	switch deadline := max(w.promised, w.heardAt+w.waitMs()+w.pausedMs); {
 	case !w.leads:
 		w.retract()
@@ -89,10 +95,40 @@ func (w *watch) update(e Ensemble, now int64) Lease {
 	default:
 		w.suspect(e, now)
 	}
+	w.report(now)
 	if w.lapsedAt == 0 || d.leader != w.leader {
 		return Lease{}
 	}
 	return Lease{UntilMs: w.lapsedAt, Lapsed: true, ContactMs: w.lapsedAt}
+}
+
+// checkIsolation postpones the accusation if no quorum has been heard for half of the timeout.
+func (w *watch) checkIsolation(e Ensemble, now int64) {
+	since := w.heardAt + w.pausedMs
+	heard := func(id messages.ServerID) bool {
+		return id == w.d.o.Self || now-max(since, w.d.suspicions[id].at) < w.waitMs()/2
+	}
+	if !isQuorum(e.Rules, heard) {
+		w.accuseAt = now + max(now-since, w.waitMs()) + intervalMs(w.waitMs()) // the isolation may last until the next check
+	}
+}
+
+// report sends a Suspicion at each interval while the leader is silent.
+func (w *watch) report(now int64) {
+	if !w.leads {
+		return
+	}
+	interval := intervalMs(w.waitMs())
+	if due := max(w.repeatAt, w.heardAt+2*interval); now < due {
+		w.d.wakeBy(due)
+		return
+	}
+	m := &messages.Suspicion{From: w.d.o.Self}
+	if w.accuses {
+		m.Leader, m.Term = w.leader, w.term
+	}
+	w.d.broadcast(m)
+	w.repeatAt = now + interval
 }
 
 func (w *watch) suspect(e Ensemble, now int64) {
@@ -100,17 +136,17 @@ func (w *watch) suspect(e Ensemble, now int64) {
 	if !w.suspects && w.follows() {
 		d.out.Events = append(d.out.Events, Suspected{Leader: w.leader, SilentMs: now - w.heardAt})
 	}
-	if !w.suspects || now >= w.repeatAt {
-		w.suspects, w.repeatAt = true, now+intervalMs(w.waitMs())
-		d.broadcast(&messages.Suspicion{From: d.o.Self, Leader: w.leader, Term: w.term})
-	}
+	w.suspects = true
 	hasLost := func(id messages.ServerID) bool {
 		s := d.suspicions[id]
 		return id == d.o.Self || e.HasNextLeader(id) || (s.Leader == w.leader && s.Term == w.term && now-s.at <= w.waitMs())
 	}
+	if !w.accuses && (now >= w.accuseAt || slices.ContainsFunc(d.reachable(), hasLost)) {
+		w.accuses, w.repeatAt = true, now
+	}
 	early := w.waitMs() < d.o.SyncLimitMs // otherwise the learner's own limit applies, and the lease relies on that
 	if early && d.leader == w.leader && isQuorum(e.Rules, hasLost) && d.o.Contacts.abandon(w.leader, w.heardAt) {
-		d.departure = &departure{leader: w.leader, incarnation: d.incarnations[w.leader], heardAt: w.heardAt, waitedMs: w.waitMs()}
+		d.depart(w, now)
 		d.out.Events = append(d.out.Events, Abandoned{Leader: w.leader})
 	}
 }
