@@ -129,29 +129,28 @@ func (g *gate) setOutdated(e DataOutdated) {
 // suspend withdraws the view of a role that has lost its leader, and lets the clients wait for the next one. Each connection has its own
 // timer, so nothing in the peer can delay the disconnect.
 func (g *gate) suspend(generation int, contactMs int64) {
-	m := g.m
 	g.outdated = max(g.outdated, generation)
 	if !g.servesUpTo(generation) {
 		return
 	}
-	waiting := g.holding
-	g.withdrawView()
-	g.suspended = m.config.HoldClients > 0
-	if !waiting {
-		g.holdClients(contactMs)
+	if g.holding {
+		contactMs = g.lapse.ContactMs
 	}
+	g.awaitLeader(contactMs)
 }
 
-// holdClients starts the wait of connected and new clients, or disconnects them if failovers are disabled.
-func (g *gate) holdClients(contactMs int64) {
-	m := g.m
-	if m.config.HoldClients <= 0 {
-		m.send(Listeners, connection.Hold{Reason: reasonLooking})
-		m.emit(RejectClients{Reason: reasonLooking})
+// awaitLeader starts the wait of connected and new clients for the next leader, or disconnects them if failovers are disabled.
+func (g *gate) awaitLeader(contactMs int64) {
+	if g.m.config.HoldClients <= 0 {
+		g.close(reasonLooking, reasonLooking)
 		return
 	}
-	m.emit(SuspendClients{HoldLimits{Limit: m.config.HoldClients, Silent: time.Duration(m.nowMs()-contactMs) * time.Millisecond}})
+	g.withdrawView()
+	g.suspended = true
+	g.m.emit(SuspendClients{HoldLimits{Limit: g.m.config.HoldClients, Silent: g.since(contactMs)}})
 }
+
+func (g *gate) since(ms int64) time.Duration { return time.Duration(g.m.nowMs()-ms) * time.Millisecond }
 
 func (g *gate) leaseLapsed(e LeaseLapsed) {
 	g.lapse = &e
@@ -161,37 +160,37 @@ func (g *gate) leaseLapsed(e LeaseLapsed) {
 	}
 }
 
+// hold lets the clients wait for a renewal. HoldClients starts only with the end of the role, because this server would keep its clients
+// until then without a detector (F5). The wait is safe at any length, because nothing is answered.
 func (g *gate) hold() {
 	g.holding = true
-	g.holdClients(g.lapse.ContactMs)
+	limit := g.m.config.SyncLimit + g.m.config.HoldClients
+	g.m.emit(SuspendClients{HoldLimits{Limit: limit, Silent: g.since(g.lapse.ContactMs), Lapse: true}})
 }
 
 // leaseRenewed resumes the service. During a transfer, the event may only mean that the election has started, so the clients keep waiting
 // until the successor is established.
 func (g *gate) leaseRenewed() {
+	lapse := g.lapse
 	g.lapse = nil
 	if !g.holding {
 		return
 	}
 	s, established := g.m.state.(*serving)
 	if !established {
-		g.withdrawView()
-		g.suspended = g.m.config.HoldClients > 0
+		g.awaitLeader(lapse.ContactMs)
 		return
 	}
 	env := &s.pipeline.env
-	if g.m.config.HoldClients <= 0 {
-		g.open(env.Role)
-		return
-	}
 	g.m.send(Listeners, stage.Relink{Role: env.Role, Epoch: env.Epoch})
 	g.publishView()
 }
 
 // HoldLimits decides how long a connection waits for a new leader.
 type HoldLimits struct {
-	Limit  time.Duration // Config.HoldClients
+	Limit  time.Duration // Config.HoldClients, plus SyncLimit during a lapse
 	Silent time.Duration // the time between the last contact with the leader and the start of the wait
+	Lapse  bool          // the leader may still renew its lease
 }
 
 const (
@@ -207,8 +206,14 @@ const (
 // The other members may still have a leader, which expires the session. A client sends something at least every third of its timeout, so
 // half the timeout after the last contact leaves it a sixth to reconnect. A hung leader is noticed later than that if the timeout is
 // short. Such a session gets a moment anyway if an election can succeed, because a new leader restarts its timeout.
+//
+// A lapse may use half of that sixth, because the last contact precedes an outage, and the renewal follows its end.
 func (h HoldLimits) Remaining(timeout, waited time.Duration, reachesQuorum func() bool) time.Duration {
-	if safe := min(h.Limit, timeout/2-h.Silent) - waited; safe > 0 {
+	share := timeout / 2
+	if h.Lapse {
+		share += timeout / 12
+	}
+	if safe := min(h.Limit, share-h.Silent) - waited; safe > 0 {
 		return safe
 	}
 	if grace := min(h.Limit, electionGrace, timeout/4) - waited; grace > 0 && reachesQuorum() {

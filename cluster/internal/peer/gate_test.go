@@ -22,7 +22,7 @@ func TestHowLongAConnectionWaitsForALeader(t *testing.T) {
 	} {
 		var waited time.Duration
 		for more := time.Duration(1); more > 0; waited += more {
-			more = HoldLimits{c.limit, c.silent}.Remaining(c.timeout, waited, func() bool { return c.quorum })
+			more = HoldLimits{Limit: c.limit, Silent: c.silent}.Remaining(c.timeout, waited, func() bool { return c.quorum })
 		}
 		if waited != c.want {
 			t.Errorf("%s: %v, want %v", name, waited, c.want)
