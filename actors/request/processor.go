@@ -27,6 +27,7 @@ type newPassword func(id messages.SessionID) []byte
 type Processor struct {
 	lookup       sessionLookup
 	password     newPassword
+	firstID      messages.SessionID // of the sessions that this processor opens
 	nextID       messages.SessionID
 	lastRequest  messages.RequestID
 	ensemble     bool           // there is a leader, which is asked about syncs and about sessions that this server may not know yet
@@ -66,7 +67,7 @@ const (
 // New makes a processor. firstID is the first session id to give out.
 func New(lookup sessionLookup, firstID messages.SessionID, password newPassword) *Processor {
 	return &Processor{
-		lookup: lookup, password: password, nextID: firstID, longest: messages.MaxTxnBytes,
+		lookup: lookup, password: password, firstID: firstID, nextID: firstID, longest: messages.MaxTxnBytes,
 		bound: map[messages.SessionID]messages.ConnID{}, closing: map[messages.SessionID]messages.ConnID{},
 		moved: map[messages.ConnID]movedSession{},
 	}

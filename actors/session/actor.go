@@ -189,15 +189,22 @@ func (a *trackerActor) touches(ctx actor.Context, m *messages.Touches) {
 
 // revalidate gives a live session its new timeout and reports whether the session lives. In an ensemble prep is also told
 // which server owns the session now, before the client can ask anything there.
+//
+// The leader repeats the limit of actors/request/session_timeout.go, because a member may not have applied a new session yet.
 func (a *trackerActor) revalidate(ctx actor.Context, m *messages.Revalidate) {
 	valid := a.wheel.Alive(m.Session)
 	answer := &messages.Revalidated{Server: m.Server, Conn: m.Conn, Session: m.Session, Timeout: m.Timeout}
-	if a.env.Role == stage.RoleLeader {
-		password, known := a.env.Password(m.Session)
-		valid = valid && known && bytes.Equal(password, m.Password)
-	}
+	a.env.Tree.Peek(func(t *tree.Tree) {
+		stored, known := t.Session(m.Session)
+		if known && a.env.Role == stage.RoleLeader && messages.ServerID(m.Session>>56) != m.Server {
+			answer.Timeout = min(m.Timeout, stored.Timeout)
+		}
+		if a.env.Role == stage.RoleLeader {
+			valid = valid && known && bytes.Equal(stored.Password, m.Password)
+		}
+	})
 	if answer.Valid = valid; valid {
-		a.placed(ctx)(a.wheel.Open(m.Session, m.Timeout, a.now()))
+		a.placed(ctx)(a.wheel.Open(m.Session, answer.Timeout, a.now()))
 	}
 	if a.env.Role == stage.RoleLeader && m.Server != a.env.Options.SessionServer {
 		a.env.Metrics.Revalidate.Inc()
