@@ -33,6 +33,7 @@ func (a *connActor) mayAnswer() bool {
 		a.rt.Lease.Notify(func() { a.socket.post(leaseChanged{}) })
 		if a.leaseLapsed() {
 			w.state = awaitsLease
+			a.limitLeaseWait()
 		}
 	}
 	return !w.active()
@@ -44,7 +45,24 @@ func (a *connActor) leaseLapsed() bool {
 	if now == 0 {
 		now = a.rt.Clock.MonoUs()
 	}
-	return !a.core.opts.ReadOnly && a.rt.Lease.Lapsed(now)
+	lapsed, _ := a.core.sessionLease(a.rt.Lease.Confirmed(), now)
+	return !a.core.opts.ReadOnly && (lapsed || a.rt.Lease.Lapsed(now))
+}
+
+// limitLeaseWait closes a connection that has waited too long for its session's lease, and otherwise schedules the next check.
+func (a *connActor) limitLeaseWait() {
+	lapsed, waitMs := a.core.sessionLease(a.rt.Lease.Confirmed(), a.rt.Clock.MonoUs())
+	if lapsed && waitMs > 0 {
+		a.core.wait.timer = a.socket.postAfter(time.Duration(waitMs)*time.Millisecond, leaseChanged{})
+	} else if lapsed {
+		a.stopWaiting("no contact with the leader for more than half of the session timeout")
+	}
+}
+
+func (a *connActor) stopWaiting(reason string) {
+	log := a.rt.Log.With().Str("component", "connection").Logger()
+	engine.Limited(a.rt).On(&log, zerolog.WarnLevel, reason).Stringer("session", a.core.session).Msg("disconnecting the client: " + reason)
+	a.core.close(reason, true)
 }
 
 func (a *connActor) changeLeader(ctx actor.Context) {
@@ -86,10 +104,7 @@ func (a *connActor) awaitLeader() {
 func (a *connActor) sessionWait() time.Duration {
 	wait := a.core.wait.suspension.Remaining(time.Duration(a.core.timeout) * time.Millisecond)
 	if wait <= 0 {
-		const reason = "no new leader within failover.holdClients or half of the session timeout"
-		log := a.rt.Log.With().Str("component", "connection").Logger()
-		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, reason).Stringer("session", a.core.session).Msg("disconnecting the client: " + reason)
-		a.core.close(reason, true)
+		a.stopWaiting("no new leader within failover.holdClients or half of the session timeout")
 	}
 	return wait
 }

@@ -7,8 +7,9 @@ import "sync/atomic"
 // Each connection checks the lease itself, so a process that was suspended answers nothing that has waited in its sockets, even before any
 // actor has noticed the pause. Authentication, four-letter words, operator connections and read-only mode are exempt.
 type Lease struct {
-	untilUs atomic.Int64
-	waiters atomic.Pointer[leaseWaiter]
+	untilUs     atomic.Int64
+	confirmedUs atomic.Int64
+	waiters     atomic.Pointer[leaseWaiter]
 }
 
 type leaseWaiter struct {
@@ -20,6 +21,20 @@ type leaseWaiter struct {
 // From that time until a later call extends it, connections forward no request and answer no handshake.
 func (l *Lease) Set(untilUs int64) {
 	l.untilUs.Store(untilUs)
+	l.wake()
+}
+
+// Confirm records that the leader was still receiving this server's reports of active sessions at most half a tick before a monotonic
+// time. Each connection derives from that how long its own session is safe. 0 means no limit, as on the leader.
+func (l *Lease) Confirm(atUs int64) {
+	l.confirmedUs.Store(atUs)
+	l.wake()
+}
+
+// Confirmed returns the last argument of Confirm.
+func (l *Lease) Confirmed() int64 { return l.confirmedUs.Load() }
+
+func (l *Lease) wake() {
 	for w := l.waiters.Swap(nil); w != nil; w = w.next {
 		w.wake()
 	}
@@ -31,7 +46,7 @@ func (l *Lease) Lapsed(nowUs int64) bool {
 	return until != 0 && nowUs >= until
 }
 
-// Notify makes the next Set call wake, which must not block. A concurrent Set may miss it, so the caller checks the lease again.
+// Notify makes the next Set or Confirm call wake, which must not block. A concurrent call may miss it, so the caller checks again.
 func (l *Lease) Notify(wake func()) {
 	w := &leaseWaiter{wake: wake, next: l.waiters.Load()}
 	for !l.waiters.CompareAndSwap(w.next, w) {

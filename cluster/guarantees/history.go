@@ -24,6 +24,8 @@ type Options struct {
 	SplitSessionEnds bool
 	// KeepAlives indicates that the service may send ping replies that the client has not requested.
 	KeepAlives bool
+	// SessionLeases indicates that every member has a failure detector, so that F5 applies.
+	SessionLeases bool
 	// ZooKeeper indicates that the service is ZooKeeper 3.8.
 	ZooKeeper bool
 

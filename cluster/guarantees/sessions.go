@@ -86,9 +86,24 @@ func (c *checker) checkSessions() {
 		restored := s.end != nil && s.end.body == nil
 		if s.ended.happened() && !restored && (closing == nil || s.ended.before(closing.sent)) {
 			c.checkTimeout(s)
+			c.checkPings(s)
 		}
 		if closing != nil && closing.outcome == succeeded && !c.beyondLog(closing.zxid) && !c.options.LocalSessions {
 			c.expect(closing.committed == closing.zxid, "G5", "the log lacks the acknowledged request %v", closing)
+		}
+	}
+}
+
+// checkPings checks F5: no ping that is sent after a session's expiry is answered. Connections that the client has left do not count.
+func (c *checker) checkPings(s *session) {
+	if !c.options.SessionLeases {
+		return
+	}
+	for i, conn := range s.connections {
+		for _, p := range conn.pings {
+			left := i+1 < len(s.connections) && s.connections[i+1].sent.before(p.sent)
+			c.expect(left || !s.ended.before(p.sent) || !p.answered.happened(), "F5",
+				"%s answered a ping that session %v sent at %v, but at %v %s", conn.server, s.id, p.sent.time, s.ended.time, s.evidence)
 		}
 	}
 }
@@ -101,7 +116,7 @@ func (c *checker) checkTimeout(s *session) {
 		}
 		timeout := conn.timeout
 		for _, other := range s.connections {
-			if other.timeout > 0 {
+			if other.timeout > 0 && !other.answered.before(conn.sent) { // a reconnect replaces the timeout
 				timeout = min(timeout, other.timeout)
 			}
 		}

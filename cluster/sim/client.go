@@ -155,6 +155,9 @@ func (c *client) connect(s *server) {
 		r := jute.ConnectRequest{
 			Timeout: c.timeout, Password: c.password, Session: c.session, LastZxidSeen: v.last, HasReadOnly: true,
 		}
+		if c.session != 0 && messages.ServerID(c.session>>56) != s.id && !c.w.plan.localSessions {
+			r.Timeout *= 2 // as if this member had a higher maxSessionTimeout
+		}
 		if c.password == nil {
 			r.Password = make([]byte, messages.PasswordLength)
 		}

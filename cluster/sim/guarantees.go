@@ -30,6 +30,7 @@ func (w *World) startClientHistory() {
 		Now:        func() time.Duration { return time.Duration(w.clock.us) * time.Microsecond },
 		ClockDrift: float64(p.drift) / 1000, LocalSessions: p.localSessions, LocalUpgrading: p.localUpgrading,
 		SplitSessionEnds: p.mostEnded > 0, LinearizableReads: p.linearizable, SkipACL: !w.checksACLs(), EnforceQuota: p.fullAPI,
+		SessionLeases: p.leaderTimeout > 0 && p.leaderTimeout < p.syncTime() && p.withoutDetector == 0 && p.drift == 0,
 	}
 	if w.abilities != nil {
 		o.Encode, o.Decode = addPrefix, removePrefix

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -18,6 +19,8 @@ type sceneConn struct {
 	split    jute.Splitter
 	session  messages.SessionID
 	password []byte
+	timeout  time.Duration // as granted
+	record   *guarantees.Connection
 	seen     messages.Zxid // the lastZxidSeen of a connection that continues this one
 	xid      int32
 	pending  []*sceneCall
@@ -40,6 +43,7 @@ type sceneCall struct {
 func (e *scene) dial(s *server, timeout time.Duration, former *sceneConn) *sceneConn {
 	e.conns++
 	c := &sceneConn{e: e, s: s, host: fmt.Sprint("client", e.conns), split: jute.Splitter{Limit: 1 << 20}, xid: int32(1000 * e.conns)}
+	c.record = e.witnessed.Connection(c.host, s.name)
 	r := jute.ConnectRequest{Timeout: int32(timeout.Milliseconds()), Password: make([]byte, messages.PasswordLength), HasReadOnly: true}
 	if former != nil {
 		r.Session, r.Password, r.LastZxidSeen = former.session, former.password, former.seen
@@ -80,10 +84,13 @@ func (c *sceneConn) granted() *sceneConn {
 
 // write ignores errors, because the connection's end is also reported to received.
 func (c *sceneConn) write(body []byte) {
-	_, _ = c.t.TryWrite(append(jute.AppendInt(nil, int32(len(body))), body...))
+	frame := frameOf(body)
+	c.record.Sent(frame)
+	_, _ = c.t.TryWrite(frame)
 }
 
 func (c *sceneConn) received(chunk []byte, _ error) {
+	c.record.Received(chunk)
 	if len(chunk) == 0 || c.split.Feed(chunk) != nil {
 		c.closed = true
 		c.t.Close()
@@ -93,10 +100,14 @@ func (c *sceneConn) received(chunk []byte, _ error) {
 		if !c.ready {
 			r, err := jute.DecodeConnectResponse(frame)
 			c.session, c.password, c.ready = r.Session, append([]byte(nil), r.Password...), err == nil
+			c.timeout = time.Duration(r.Timeout) * time.Millisecond
 			continue
 		}
 		d := jute.NewDecoder(frame)
 		h := jute.DecodeReplyHeader(&d)
+		if h.Xid == messages.XidPing {
+			continue
+		}
 		if h.Xid == messages.XidWatchEvent {
 			c.events++
 			continue
@@ -112,6 +123,11 @@ func (c *sceneConn) send(op messages.OpCode, body []byte) *sceneCall {
 	c.pending = append(c.pending, &sceneCall{conn: c})
 	c.write(append(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: c.xid, Op: op}), body...))
 	return c.pending[len(c.pending)-1]
+}
+
+// ping sends a ping, whose reply appears only in the clients' history.
+func (c *sceneConn) ping() {
+	c.write(jute.AppendRequestHeader(nil, jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}))
 }
 
 func (c *sceneConn) create(path string) *sceneCall {

@@ -94,7 +94,7 @@ func TestSharedFaults(t *testing.T) {
 
 // TestFailover runs seeds in which the leader fails while requests are in flight, and takes the same flags. The statistics show how many
 // connections were kept, and why the others were closed.
-func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 5, 6) }
+func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 5, 6, 84000111) }
 
 // TestDamage runs seeds in which files are damaged, and takes the same flags. The statistics count each kind of damage.
 func TestDamage(t *testing.T) {

@@ -100,6 +100,16 @@ func (a *learnerActor) reportDiskWait(ctx actor.Context) {
 	}
 }
 
+// confirmSessions extends the leases of this server's sessions (actors/connection/session_lease.go), because the leader has received a
+// message that was sent at the given time. Only a round trip on this link proves that, since it carries the touches. The confirmation
+// comes with the next heartbeat, so half a tick of its age is no delay.
+func (a *learnerActor) confirmSessions(sentAt int64) {
+	if lease := &a.env.Runtime.Lease; a.contact != nil {
+		at := min(a.env.now(), sentAt+a.env.Limits.Tick/2)
+		lease.Confirm(max(lease.Confirmed(), at*1000))
+	}
+}
+
 // ping answers the leader's heartbeat, and tells it whose clients are alive.
 func (a *learnerActor) ping(ctx actor.Context, m *messages.Ping) {
 	if m.Heard > a.heardBeat {
@@ -109,7 +119,11 @@ func (a *learnerActor) ping(ctx actor.Context, m *messages.Ping) {
 		return
 	}
 	if a.start.ZooKeeper == nil {
+		before := a.age.heardAt
 		a.age.heartbeat(m, a.env.now())
+		if a.age.heardAt != before {
+			a.confirmSessions(a.age.heardAt)
+		}
 	}
 	ctx.Send(a.link, &messages.Pong{Server: a.env.Self.ID, Beat: m.Beat, DiskFull: a.diskFull})
 	if a.links != nil {

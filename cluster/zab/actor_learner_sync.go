@@ -241,6 +241,7 @@ func (a *learnerActor) active(ctx actor.Context, m *messages.UpToDate) {
 		a.age.lagging = a.start.InPlace == nil // a learner without clients starts under the stricter limit
 		a.age.check(&a.env.Limits, a.last(), a.env.now())
 	}
+	a.confirmSessions(a.env.now()) // UpToDate is the reply to an acknowledgment
 	state := a.state
 	a.state = nil
 	a.env.Runtime.Metrics.Jobs.Clear(engine.JobSyncLearner)

@@ -24,6 +24,7 @@ func (o *Limits) transferLagLimit() int64 { return o.lagLimit() + o.Tick }
 // dataAge is a learner's measurement. Times are in monotonic milliseconds.
 type dataAge struct {
 	currentAt int64 // the tree has everything that was committed at this time
+	heardAt   int64 // when the newest Pong that the leader has confirmed was sent
 	lagging   bool
 	pongs     []sentBeat // not confirmed yet, oldest first
 	goals     []ageGoal  // not reached yet, oldest first
@@ -47,6 +48,7 @@ func (d *dataAge) heartbeat(m *messages.Ping, now int64) {
 		n++
 	}
 	if n > 0 {
+		d.heardAt = d.pongs[n-1].at
 		d.goals, d.pongs = append(d.goals, ageGoal{m.Last, d.pongs[n-1].at}), d.pongs[n:]
 	}
 	// Linearizable reads cause thousands of heartbeats per second, and a sample is enough.
