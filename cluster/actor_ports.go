@@ -119,6 +119,7 @@ func (p *ports) portsOf(g *portGroup, own messages.Member) (all []openPort) {
 func (p *ports) listen(ctx actor.Context, g *portGroup, port openPort, acceptor engine.Acceptor) (err error) {
 	o := link.DefaultListenerOptions()
 	o.Links[messages.ForElection] = p.m.electionLinks()
+	o.Links[messages.ForLearning] = p.m.learnerLinks()
 	targets := []link.SetTarget{g.target}
 	if g == &p.election {
 		targets = append(targets, link.SetTarget{Purpose: messages.ForCalls, Target: p.m.Calls})

@@ -45,6 +45,7 @@ func (m *member) environment() *zab.Environment {
 		Tick: tick, InitLimit: tick * int64(m.InitLimit), SyncLimit: tick * int64(m.SyncLimit),
 		EpochWait: m.EpochWait.Milliseconds(), Window: m.CommitLogCount, WindowBytes: min(cmp.Or(m.CommitLogBytes, windowBytes), windowBytes),
 		SnapSyncs: m.MaxSnapSyncs, DiffSyncs: m.MaxDiffSyncs, LastCounter: m.LastCounter,
+		HeldBytes: m.learnerLinks().OutputLimit / 2, // they are put on the link together
 	}
 	if l.EpochWait <= 0 {
 		l.EpochWait = min(2000, l.InitLimit)
@@ -74,6 +75,15 @@ func (m *member) electionLinks() link.Options {
 	o.Heartbeats = m.detects()
 	if m.ElectionSilence > 0 {
 		o.SilenceLimit = max(m.ElectionSilence, minSilence)
+	}
+	return o
+}
+
+// learnerLinks returns the limits of a leader's links to its learners. A learner that keeps up must have space for all writes in flight.
+func (m *member) learnerLinks() link.Options {
+	o := link.LearningOptions()
+	if m.Actors != nil && m.Actors.Prep.MaxUnapplied > 0 {
+		o.OutputLimit = 4 * min(m.Actors.Prep.MaxUnapplied, o.OutputLimit/4)
 	}
 	return o
 }

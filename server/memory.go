@@ -22,6 +22,7 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 	}
 	line.Int64("limit_bytes", limit).Int64("available_bytes", available).Msg(text)
 	env.MemoryLimit, s.options.Prep.MemoryLimit = monitor.Lowest, func() int64 { return monitor.Lowest().Bytes }
+	s.options.Prep.MaxUnapplied = unappliedBytes(available)
 	if bytes := s.config.Limits.ClientMemoryBytes(available); bytes > 0 {
 		s.options.ClientMemory = &stage.ClientMemory{Limit: bytes}
 	}
@@ -34,6 +35,15 @@ func (s *Server) startMemory(env *command.Environment) (feature.Parts, error) {
 	}
 	monitor.Start(s.runtime, func() int64 { return env.Tree().Memory }, findings)
 	return feature.Parts{Stop: monitor.Stop, Findings: findings, Metrics: memory.ClientMetrics(clients)}, nil
+}
+
+// unappliedBytes returns the memory for writes in flight, so that a follower that stops reading costs an eighth of the available memory.
+// The minimum leaves space on its link for the parts of a snapshot. The result is 0 if the available memory is unknown.
+func unappliedBytes(available int64) int {
+	if available <= 0 {
+		return 0
+	}
+	return int(min(max(available/32, 8<<20), 64<<20))
 }
 
 // commitLogBytes returns the memory for a leader's recent transactions: 2% of the available memory, so that a restore can still hold two

@@ -1,6 +1,7 @@
 package prep
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/troupekeeper/troupe/actors/auth"
@@ -22,7 +23,8 @@ const maxChanges = 256 << 10
 
 // Crowded reports whether requests must wait until more of the proposed transactions have been applied.
 func (p *Processor) Crowded() bool {
-	return p.inFlight.bytes >= maxUnapplied || p.Outstanding() >= maxChanges || p.overlayIncomplete() ||
+	limit := min(cmp.Or(p.opts.MaxUnapplied, maxUnapplied), maxUnapplied)
+	return p.inFlight.bytes >= limit || p.Outstanding() >= maxChanges || p.overlayIncomplete() ||
 		(p.quotaChanges.blocked && p.quotasOutdated())
 }
 

@@ -86,6 +86,14 @@ func TestSessionEndGoesOnWithTheNextLeader(t *testing.T) {
 	}
 }
 
+func TestPrepHonorsALowerLimitForUnappliedWrites(t *testing.T) {
+	d := newKit(t, stage.PrepOptions{MaxUnapplied: 1 << 20})
+	d.prep.inFlight.add(1 << 20)
+	if !d.prep.Crowded() {
+		t.Error("prep accepts further writes")
+	}
+}
+
 // The size of proposed but unapplied transactions is limited. Further requests wait.
 func TestPrepTakesNoMoreThanCanBeApplied(t *testing.T) {
 	d := newKit(t, stage.PrepOptions{})

@@ -204,6 +204,9 @@ type PrepOptions struct {
 	MaxEphemeralBytes int64
 	// MemoryLimit returns the size of the tree in bytes above which writes may not grow it. A nil function or the result 0 means no limit.
 	MemoryLimit func() int64
+	// MaxUnapplied is the size in bytes of proposed but unapplied transactions at which further writes wait. Zero means 64 MiB, which is also
+	// the highest value. A leader queues at most four times as much for each learner.
+	MaxUnapplied int
 	// MaxTxn is the maximum size in bytes of a transaction or a write request. Zero means messages.MaxTxnBytes.
 	MaxTxn int
 	// MaxEnded is the maximum size in bytes of the paths in one CloseSessionTxn. Zero means 8 MiB.

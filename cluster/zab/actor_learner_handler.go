@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"strconv"
 	"time"
 
@@ -200,10 +201,10 @@ func (a *learnerHandlerActor) broadcast(ctx actor.Context, msg any) {
 		return
 	}
 	a.held = append(a.held, msg)
-	if p, ok := msg.(link.Packed); ok && a.bytes <= heldLimit {
+	if p, ok := msg.(link.Packed); ok && a.bytes <= a.maxHeld() {
 		a.bytes += len(p.Frames)
 	}
-	if a.bytes > heldLimit {
+	if a.bytes > a.maxHeld() {
 		a.held = nil
 		if a.synced {
 			a.dropIfOverflowed(ctx)
@@ -211,9 +212,11 @@ func (a *learnerHandlerActor) broadcast(ctx actor.Context, msg any) {
 	}
 }
 
+func (a *learnerHandlerActor) maxHeld() int { return cmp.Or(a.env.Limits.HeldBytes, heldLimit) }
+
 // dropIfOverflowed drops the learner if broadcast was discarded, because the learner would miss those transactions.
 func (a *learnerHandlerActor) dropIfOverflowed(ctx actor.Context) bool {
-	overflowed := a.bytes > heldLimit
+	overflowed := a.bytes > a.maxHeld()
 	if overflowed && !a.over {
 		a.drop(ctx, "too many proposals accumulated during its synchronization; it will reconnect and catch up from the log")
 	}

@@ -18,6 +18,7 @@ type Limits struct {
 	EpochWait   int64  // for which a new leader waits for a quorum's epochs
 	Window      int    // committed transactions to keep for learners that come back
 	WindowBytes int64  // of them at most; what isn't durable here yet stays all the same
+	HeldBytes   int    // of proposals that wait for a learner's synchronization; 0 means 128 MiB
 	SnapSyncs   int    // learners that are sent a snapshot at a time; 0: no limit
 	DiffSyncs   int    // learners that are sent transactions that they lack at a time; 0: no limit
 	LastCounter uint32 // of an epoch, at which the next one begins; 0: shortly before there are no more
