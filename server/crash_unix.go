@@ -4,6 +4,7 @@ package server
 
 import (
 	"os"
+	"os/signal"
 	"runtime/debug"
 
 	"golang.org/x/sys/unix"
@@ -15,6 +16,7 @@ import (
 // A core dump would contain the tree, passwords and private keys, so there is none unless the operator sets GOTRACEBACK=crash. A process
 // that is marked as not dumpable would also be closed to its own user's profilers and debuggers, so limits are used instead.
 func abortOnCrash() {
+	panicOnFatalSignal()
 	if os.Getenv("GOTRACEBACK") == "crash" {
 		return
 	}
@@ -27,4 +29,19 @@ func abortOnCrash() {
 	// If the hard limit is 0, such a handler still runs on Linux. This filter leaves all memory out of its dump.
 	_ = os.WriteFile("/proc/self/coredump_filter", []byte("0"), 0o600)
 	debug.SetTraceback("crash")
+}
+
+// panicOnFatalSignal turns a fatal signal from another process into a panic, which prints the stacks and aborts immediately. The runtime's
+// own handler would stop all goroutines, send SIGQUIT to its threads and wait ten seconds for them, because the server catches that signal.
+func panicOnFatalSignal() {
+	fatal := make(chan os.Signal, 1)
+	for _, name := range []string{"SIGABRT", "SIGBUS", "SIGEMT", "SIGFPE", "SIGILL", "SIGSEGV", "SIGSTKFLT", "SIGSYS", "SIGTRAP"} {
+		if s := unix.SignalNum(name); s != 0 { // not every system has all of them
+			signal.Notify(fatal, s)
+		}
+	}
+	go func() {
+		s := <-fatal
+		panic("received the fatal signal " + unix.SignalName(s.(unix.Signal)))
+	}()
 }

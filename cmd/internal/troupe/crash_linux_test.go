@@ -25,7 +25,7 @@ func init() {
 	signal.Notify(signals, syscall.SIGUSR1)
 	go func() {
 		<-signals
-		if kind == "panic" {
+		if kind == "panic: " {
 			panic("planted")
 		}
 		new(sync.Mutex).Unlock()
@@ -34,7 +34,11 @@ func init() {
 
 func TestCrashEndsWithASignalAndNoCoreDump(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []string{"panic", "fatal error"} {
+	for kind, trigger := range map[string]syscall.Signal{
+		"panic: ": syscall.SIGUSR1, "fatal error: ": syscall.SIGUSR1,
+		// The runtime's own handler, which takes ten seconds, prints other texts.
+		"fatal signal SIGABRT": syscall.SIGABRT, "fatal signal SIGSEGV": syscall.SIGSEGV,
+	} {
 		p := cmdtest.Command(t, "/bin/sh", "-c", `ulimit -c "$(ulimit -H -c)" && exec "$@"`, "sh", cmdtest.Executable(t), "serve",
 			"--client-port", "0", "--data-dir", t.TempDir(), "--set", "admin.enableServer=false").Env(crashVariable+"="+kind, "GOTRACEBACK=")
 		p.Cmd.Dir = t.TempDir()
@@ -43,11 +47,11 @@ func TestCrashEndsWithASignalAndNoCoreDump(t *testing.T) {
 		if err == nil && strings.Trim(string(filter), "0\n") != "" {
 			t.Errorf("a dump would contain the memory %s", filter)
 		}
-		p.Signal(syscall.SIGUSR1)
+		p.Signal(trigger)
 		result := p.Wait()
 		status := p.Cmd.ProcessState.Sys().(syscall.WaitStatus)
-		if status.Signal() != syscall.SIGABRT || status.CoreDump() || !strings.Contains(result.Stderr, kind+": ") {
-			t.Errorf("after a %s: %v", kind, p.Cmd.ProcessState)
+		if status.Signal() != syscall.SIGABRT || status.CoreDump() || !strings.Contains(result.Stderr, kind) {
+			t.Errorf("after %q: %v", kind, p.Cmd.ProcessState)
 		}
 	}
 }
