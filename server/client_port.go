@@ -13,7 +13,7 @@ import (
 // connections to the old address are refused.
 type clientPort struct {
 	listen func(address string) (engine.Acceptor, error)
-	wrap   func(engine.Transport) engine.Transport // adds TLS to each connection; nil for plaintext
+	tls    *engine.TLSPort // adds TLS to each connection; nil for plaintext
 	// runtime provides the event loop that accepts connections. If it is nil, a goroutine accepts them. It must be set before Start.
 	runtime *engine.Runtime
 
@@ -38,8 +38,8 @@ func (p *clientPort) Start(accepted func(engine.Transport), failed func(error)) 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.accepted, p.failed = accepted, failed
-	if p.wrap != nil {
-		p.accepted = func(t engine.Transport) { accepted(p.wrap(t)) }
+	if p.tls != nil {
+		p.accepted = func(t engine.Transport) { p.tls.Admit(t, accepted) }
 	}
 	p.activate(p.current)
 }

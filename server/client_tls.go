@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"strings"
+	"sync"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
@@ -20,6 +21,7 @@ type clientPorts struct {
 // openClientPorts opens the configured client ports. On error nothing stays open.
 func (s *Server) openClientPorts() (p *clientPorts, err error) {
 	p = &clientPorts{handshakes: engine.NewHandshakes(s.config.Client.MaxHandshakes)}
+	p.handshakes.OnOverload(func() { s.runtime.NoteOverload() })
 	encrypt := engine.TLSPort{Framed: true, Handshakes: p.handshakes, FirstByte: s.config.Client.FirstByte, Failed: s.handshakeFailed}
 	if s.config.UsesClientTLS() {
 		source, err := s.config.ClientTLSSource(s.certificatesRead("listener"))
@@ -40,12 +42,12 @@ func (s *Server) openClientPorts() (p *clientPorts, err error) {
 			p.Close()
 			return nil, config.ListenError("secureClientPort", address, err)
 		}
-		p.secure.wrap = encrypt.Wrap
+		p.secure.tls = &encrypt
 	}
 	if s.config.Client.PortUnification && p.plain != nil {
 		either := encrypt
 		either.AcceptPlain = true
-		p.plain.wrap = either.Wrap
+		p.plain.tls = &either
 	}
 	return p, nil
 }
@@ -63,7 +65,10 @@ func clientTLS(source *tlsconfig.Source, handshakes *engine.Handshakes) *tls.Con
 		}
 		check := chosen.VerifyConnection
 		chosen.VerifyConnection = func(state tls.ConnectionState) error {
-			if len(state.PeerCertificates) > 0 && onlyForMetrics(state.PeerCertificates[0]) {
+			if len(state.PeerCertificates) == 0 {
+				return check(state)
+			}
+			if onlyForMetrics(state.PeerCertificates[0]) {
 				return errors.New("the certificate that troupe init has issued for Prometheus is valid only on the metrics port")
 			}
 			return handshakes.Outside(func() error { return check(state) }) // the check may make a network request
@@ -91,8 +96,14 @@ func (p *clientPorts) all() (ports []*clientPort) {
 
 // Start implements engine.Acceptor.
 func (p *clientPorts) Start(accepted func(engine.Transport), failed func(error)) {
+	var mu sync.Mutex // the listener relies on the order of the calls, and the ports make them on different goroutines
+	inOrder := func(t engine.Transport) {
+		mu.Lock()
+		defer mu.Unlock()
+		accepted(t)
+	}
 	for _, port := range p.all() {
-		port.Start(accepted, failed)
+		port.Start(inOrder, failed)
 	}
 }
 

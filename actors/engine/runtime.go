@@ -41,12 +41,13 @@ type Runtime struct {
 	// StartedMs is the time at which the runtime was created, as Clock.WallMs returns it.
 	StartedMs int64
 	// outstanding counts requests that were read and not answered yet, for globalOutstandingLimit.
-	outstanding atomic.Int64
-	directReads atomic.Int64 // requests ever that connections have answered themselves
-	panics      atomic.Int64
-	shared      sync.Map // by type, see Shared
-	census      census
-	diskStall   atomic.Pointer[DiskStall]
+	outstanding  atomic.Int64
+	directReads  atomic.Int64 // requests ever that connections have answered themselves
+	panics       atomic.Int64
+	shared       sync.Map     // by type, see Shared
+	overloadedUs atomic.Int64 // see NoteOverload; 0 if it was never called
+	census       census
+	diskStall    atomic.Pointer[DiskStall]
 }
 
 // Shared returns the one T of a server; the first call makes it. It lives as long as the runtime, so it is the place for

@@ -92,6 +92,13 @@ func (s *polledSocket) local() string {
 	return ""
 }
 
+// peek reports whether a read would return immediately, and whether the other side has ended the stream. It is called before Start.
+func (s *polledSocket) peek() (input, ended bool) {
+	state := []unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN | unix.POLLRDHUP}}
+	_, _ = unix.Poll(state, 0) // after a failure, the socket counts as silent
+	return state[0].Revents != 0, state[0].Revents&^unix.POLLIN != 0
+}
+
 // Start implements Transport.
 func (s *polledSocket) Start(received func(chunk []byte, err error)) {
 	if s.fd < 0 {

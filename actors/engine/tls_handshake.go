@@ -1,16 +1,13 @@
 package engine
 
 import (
-	"container/list"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io"
 	"net"
 	"net/netip"
-	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -80,107 +77,41 @@ func TLSBegun(t Transport) bool {
 	return ok && secure.begun.Load()
 }
 
-// Handshakes limits how many TLS handshakes use the CPU at the same time, to leave CPU time for established clients. A handshake gives
-// up its slot while it waits for its client. It then resumes ahead of new handshakes, so a burst of connections does not starve
-// handshakes in progress.
+// startHandshake is called, on any goroutine, when the handshake leaves the queue. It has a slot if err is nil.
+func (t *tlsTransport) startHandshake(err error) {
+	if err != nil {
+		t.post(func() { t.handshakeDone(nil, err) })
+		return
+	}
+	go t.runHandshake()
+}
+
+// cancelQueued ends a handshake that has not started, because its connection is gone.
+func (t *tlsTransport) cancelQueued() {
+	if t.phase == tlsHandshaking && t.port.Handshakes.cancel(t.queued) {
+		t.phase = tlsFailed
+		t.handshakeDone(nil, net.ErrClosed)
+		t.reportEnd(net.ErrClosed)
+	}
+}
+
+// growStack enlarges the stack of a new goroutine while it is nearly empty. The runtime would otherwise copy it several times from deep
+// inside the handshake.
 //
-// Handshakes also limits how many handshakes may wait for their clients. Above that limit, the handshake that has waited longest is
-// aborted.
-type Handshakes struct {
-	maxIdle int // 0 means no limit
-
-	mu    sync.Mutex
-	free  int
-	begun FIFO[func()]
-	fresh FIFO[func()]
-	idle  *list.List // *tlsTransport values that are waiting for their clients, oldest first
-
-	running atomic.Int64 // handshakes in progress, counted from their first byte
-}
-
-// NewHandshakes returns a limiter that lets handshakes use half of the CPUs, and lets up to maxIdle handshakes wait for their clients.
-// A maxIdle of zero means no limit.
-func NewHandshakes(maxIdle int) *Handshakes {
-	return &Handshakes{free: max(runtime.GOMAXPROCS(0)/2, 1), maxIdle: maxIdle, idle: list.New()}
-}
-
-// Running returns the number of handshakes in progress.
-func (h *Handshakes) Running() int64 { return h.running.Load() }
-
-// enter calls the `run` callback as soon as a slot is free. The callback must not block, and the slot must later be released by calling
-// leave.
-func (h *Handshakes) enter(begun bool, run func()) {
-	h.mu.Lock()
-	if h.free == 0 {
-		if begun {
-			h.begun.Add(run)
-		} else {
-			h.fresh.Add(run)
-		}
-		h.mu.Unlock()
-		return
-	}
-	h.free--
-	h.mu.Unlock()
-	run()
-}
-
-func (h *Handshakes) leave() {
-	h.mu.Lock()
-	next := &h.begun
-	if next.Len() == 0 {
-		next = &h.fresh
-	}
-	if next.Len() == 0 {
-		h.free++
-		h.mu.Unlock()
-		return
-	}
-	run := *next.First()
-	next.Drop(1)
-	h.mu.Unlock()
-	run()
-}
-
-// wait registers a handshake as waiting for its client. If that exceeds the limit, it returns the longest-waiting handshake, which the
-// caller must abort. Otherwise it returns nil.
-func (h *Handshakes) wait(t *tlsTransport) (oldest *tlsTransport) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	t.idle = h.idle.PushBack(t)
-	if h.maxIdle == 0 || h.idle.Len() <= h.maxIdle {
-		return nil
-	}
-	return h.idle.Remove(h.idle.Front()).(*tlsTransport)
-}
-
-// stopWaiting records that a handshake is no longer waiting for its client.
-func (h *Handshakes) stopWaiting(t *tlsTransport) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if t.idle != nil {
-		h.idle.Remove(t.idle) // no-op if it was already removed
-	}
-}
-
-// Outside releases the handshake's slot while fn blocks, for example to download a CRL.
-func (h *Handshakes) Outside(fn func() error) error {
-	h.leave()
-	err := fn()
-	again := make(chan struct{})
-	h.enter(true, func() { close(again) })
-	<-again
-	return err
+//go:noinline
+func growStack(i int) byte {
+	var frame [12 << 10]byte
+	return frame[i]
 }
 
 // runHandshake is the body of the handshake goroutine.
 func (t *tlsTransport) runHandshake() {
 	var unread []byte
-	err := net.ErrClosed
-	switch {
-	case t.port.negotiate != nil:
+	var err error
+	if t.port.negotiate != nil {
 		unread, err = t.runNegotiation()
-	case !t.gone.Load():
+	} else {
+		growStack(0)
 		t.conn = tls.Server(&t.wire, t.port.Config)
 		err = t.conn.Handshake()
 	}
@@ -199,6 +130,7 @@ func (t *tlsTransport) await() {
 func (t *tlsTransport) asleep() {
 	t.running.Store(false)
 	t.flush()
+	t.endArrival()
 	if t.resume(); t.running.Load() {
 		return
 	}
@@ -229,7 +161,7 @@ func (t *tlsTransport) resume() {
 		t.wire.end = streamEnd(t.endErr)
 	}
 	t.unblock()
-	t.port.Handshakes.enter(true, func() { t.more <- struct{}{} })
+	t.port.Handshakes.reenter(func() { t.more <- struct{}{} })
 }
 
 func (t *tlsTransport) unblock() {

@@ -41,13 +41,14 @@ type tlsTransport struct {
 	endReported    bool          // the end of the input was reported to the `received` callback
 	begun          atomic.Bool   // the client has sent its first byte
 	running        atomic.Bool   // the handshake goroutine is running or waiting for a slot
+	queued         *list.Element // this connection's entry in Handshakes.fresh
 	idle           *list.Element // this connection's entry in Handshakes.idle
 	more           chan struct{}
 	firstByteTimer *time.Timer // closes a connection that sends nothing
 	closing        bool
-	gone           atomic.Bool // the connection is closing or its input has ended, so a queued handshake can be skipped
-	paused         bool        // paused by the actor
-	full           bool        // reading is paused because too much arrived during the handshake
+	arriving       bool // it holds a slot; see TLSPort.Admit
+	paused         bool // paused by the actor
+	full           bool // reading is paused because too much arrived during the handshake
 
 	conn    *tls.Conn
 	wire    tlsWire
@@ -120,7 +121,7 @@ func (t *tlsTransport) Start(received func(chunk []byte, err error)) {
 func (t *tlsTransport) take(chunk []byte, err error) {
 	if len(chunk) == 0 {
 		t.ended, t.endErr = true, err
-		t.gone.Store(true)
+		t.cancelQueued()
 	}
 	if t.loop != nil && t.phase != tlsOpen { // only an open connection consumes the chunk immediately
 		chunk = CopyChunk(chunk)
@@ -168,10 +169,11 @@ func (t *tlsTransport) firstByte(chunk []byte) {
 		t.running.Store(true)
 		t.port.Handshakes.running.Add(1)
 		t.wire = tlsWire{in: chunk, await: t.await, remote: t.Remote()}
-		t.port.Handshakes.enter(false, func() { go t.runHandshake() })
+		t.queued = t.port.Handshakes.enter(t.startHandshake)
 	case t.port.AcceptPlain:
 		t.phase = tlsPlain
 		t.plain.Store(true)
+		t.endArrival()
 		t.received(chunk, nil)
 		t.pump()
 	default:
@@ -188,6 +190,7 @@ func (t *tlsTransport) handshakeDone(unread []byte, err error) {
 	t.running.Store(false)
 	t.port.Handshakes.running.Add(-1)
 	t.wire.await = nil
+	t.endArrival()
 	if t.closing || t.phase != tlsHandshaking {
 		return
 	}
@@ -368,9 +371,10 @@ func (t *tlsTransport) Close() {
 		if t.unwatch != nil {
 			t.unwatch()
 		}
-		t.gone.Store(true)
+		t.cancelQueued()
 		t.rest, t.done, t.arrived = nil, nil, nil
 		t.resume() // wakes a sleeping handshake so that it exits
 		t.inner.Close()
+		t.endArrival()
 	})
 }

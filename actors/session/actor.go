@@ -24,6 +24,8 @@ type trackerActor struct {
 	numbers map[string]int64     // bucket numbers by child, until the child has stopped
 	timer   engine.Timer
 	local   bool // it tracks the sessions that only this server knows
+
+	learnerOverloadedUntil int64 // monotonic milliseconds; see overloadMark
 }
 
 type (
@@ -146,7 +148,11 @@ func (a *trackerActor) arm(ctx actor.Context) {
 
 func (a *trackerActor) tick(ctx actor.Context) {
 	a.extendDuringLapse(ctx)
-	a.wheel.Tick(a.now())
+	now := a.now()
+	if now < a.learnerOverloadedUntil || a.env.OverloadedWithin(overloadLinger) {
+		a.placed(ctx)(a.wheel.postpone(now))
+	}
+	a.wheel.Tick(now)
 	for _, bucket := range a.called() {
 		ctx.Send(a.buckets[bucket], due{sessions: a.wheel.Members(bucket)})
 		delete(a.buckets, bucket)
@@ -183,6 +189,9 @@ func (a *trackerActor) called() (numbers []int64) {
 func (a *trackerActor) touches(ctx actor.Context, m *messages.Touches) {
 	now := a.now()
 	for _, id := range m.Sessions {
+		if id == overloadMark {
+			a.learnerOverloadedUntil = now + a.wheel.tick // a learner reports twice per tick
+		}
 		a.placed(ctx)(a.wheel.touchRemote(id, now))
 	}
 }

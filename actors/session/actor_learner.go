@@ -43,6 +43,9 @@ func (a *learnerTrackerActor) Receive(ctx actor.Context) {
 }
 
 func (a *learnerTrackerActor) tell(ctx actor.Context) {
+	if a.env.OverloadedWithin(overloadLinger) {
+		a.touched[overloadMark] = struct{}{}
+	}
 	if len(a.touched) == 0 {
 		return
 	}

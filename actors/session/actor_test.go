@@ -32,6 +32,7 @@ type reporting struct {
 	entry, learner, lead *actor.PID
 	expired              map[messages.SessionID]time.Duration // when the leader asked prep to close each session
 	reports              int
+	runtimes             map[stage.Role]*engine.Runtime
 }
 
 // newReporting starts the trackers. The leader's heartbeats start after the given delay.
@@ -39,11 +40,12 @@ func newReporting(t *testing.T, role stage.Role, localSessions bool, firstHeartb
 	r := &reporting{t: t, clock: actortest.NewClock(), steps: actortest.NewSteps(), expired: map[messages.SessionID]time.Duration{}}
 	rt := engine.NewRuntime(engine.World{Clock: r.clock, Dispatchers: r.steps, Fatal: func(err error) { t.Error(err) }})
 	r.root = rt.System.Root
+	r.runtimes = map[stage.Role]*engine.Runtime{stage.RoleLeader: rt, role: engine.NewRuntime(rt.World)}
 	options := stage.DefaultOptions()
 	options.Conn.TickMs, options.Conn.PromptTouches = tick.Milliseconds(), true
 	r.options = options.Conn
 	spawn := func(newTracker func(*stage.Env) actor.Actor, role stage.Role, links stage.Links) *actor.PID {
-		env := &stage.Env{Runtime: rt, Links: links, Options: &options, Role: role, Tree: tree.NewShared(tree.New())}
+		env := &stage.Env{Runtime: r.runtimes[role], Links: links, Options: &options, Role: role, Tree: tree.NewShared(tree.New())}
 		return r.root.Spawn(rt.SharedProps("sessions", func() actor.Actor { return newTracker(env) }))
 	}
 	prep := actortest.Hearer(func(msg any) {
@@ -146,5 +148,31 @@ func TestRegularPingsAreReportedOnlyWithHeartbeats(t *testing.T) {
 	r.clock.Advance(r.client(1, 0, timeout/3, timeout/2)+tick, r.settle)
 	if r.reports != 0 {
 		t.Errorf("the learner has sent %d reports without a heartbeat", r.reports)
+	}
+}
+
+func TestOverloadPostponesExpiryForALimitedTime(t *testing.T) {
+	const short, limit = 2 * tick, 30 * time.Second
+	for _, role := range []stage.Role{stage.RoleLeader, stage.RoleFollower} {
+		for _, c := range []struct{ timeout, overload, touch, want time.Duration }{
+			{timeout: timeout, overload: 3 * timeout, want: timeout + limit},
+			{timeout: short, overload: timeout, want: 4 * short},
+			{timeout: short, overload: timeout, touch: 3 * short, want: 7 * short},
+			{timeout: timeout, overload: timeout + 5*tick, want: timeout + 6*tick},
+			{timeout: timeout, overload: timeout / 2, want: timeout},
+		} {
+			r := newReporting(t, stage.RoleFollower, false, tick/4)
+			start := r.now()
+			r.root.Send(r.lead, &messages.SessionOpened{Session: 1, Timeout: int32(c.timeout.Milliseconds())})
+			r.settle()
+			for at := time.Second; at <= c.overload; at += time.Second {
+				r.clock.After(at, r.runtimes[role].NoteOverload)
+			}
+			r.clock.After(c.touch, func() { r.root.Send(r.learner, &messages.Touch{Session: 1}) })
+			r.clock.Advance(3*timeout, r.settle)
+			if lasted := r.expired[1] - start; lasted < c.want || lasted > c.want+2*tick {
+				t.Errorf("%v, %+v: the session has lasted for %v", role, c, lasted)
+			}
+		}
 	}
 }

@@ -12,4 +12,5 @@
 //     between two reports to the timeout of other members' clients.
 //   - After the process has been paused, it expires no session until it has handled the touches from that period.
 //   - A leader whose lease has lapsed expires no global session.
+//   - While a member is overloaded, expiry is postponed for a limited time (overload.go).
 package session

@@ -23,8 +23,9 @@ type Wheel struct {
 }
 
 type wheelSession struct {
-	timeout int32
-	bucket  int64
+	timeout     int32
+	bucket      int64
+	postponedMs int64 // how much of the deadline is due to overload; see postpone
 }
 
 // NewWheel makes an empty wheel that begins at now.
@@ -79,7 +80,7 @@ func (w *Wheel) place(id messages.SessionID, s *wheelSession, to int64) (bucket 
 		return to, false
 	}
 	w.leave(id, s)
-	s.bucket = to
+	s.bucket, s.postponedMs = to, 0
 	if first = w.buckets[to] == nil; first {
 		w.buckets[to] = map[messages.SessionID]struct{}{}
 	}

@@ -158,6 +158,9 @@
     - - connection_limit address_connection_limit
       - A member has reached `maxCnxns`, or an address `maxClientCnxns`, which is a note.
       - Close leaked connections, or raise the key.
+    - - handshake_overload
+      - "*Note.* TLS clients connected faster than a member could admit them, within the last minute."
+      - Add CPU, or find the clients that keep [reconnecting](limits.md#many-reconnects).
     - - few_files
       - A server uses 85% of its file descriptors.
       - Raise `LimitNOFILE` or `ulimit -n`.

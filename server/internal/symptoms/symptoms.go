@@ -1,6 +1,8 @@
 package symptoms
 
 import (
+	"slices"
+
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
@@ -9,7 +11,9 @@ const findingsHelp = "troupe help findings"
 
 // Start starts the feature.
 func Start(env *command.Environment) (feature.Parts, error) {
-	ofClients := func() []feature.Finding { return append(connectionFindings(env), loginFindings(env)...) }
+	ofClients := func() []feature.Finding {
+		return slices.Concat(connectionFindings(env), loginFindings(env), overloadFindings(env.Runtime))
+	}
 	if env.Board == nil || env.Members == nil {
 		return feature.Parts{Findings: ofClients}, nil
 	}

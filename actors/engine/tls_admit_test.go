@@ -1,0 +1,45 @@
+package engine
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// arrival is an accepted socket that nothing reads.
+type arrival struct {
+	idleTransport
+	input, ended, closed bool
+}
+
+func (a *arrival) peek() (input, ended bool) { return a.input, a.ended }
+func (a *arrival) Close()                    { a.closed = true }
+
+func TestAdmissionHoldsBackAHerd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		port, overloaded := testPort(), false
+		port.Handshakes.arrivals.free = 1
+		port.Handshakes.OnOverload(func() { overloaded = true })
+		var last *tlsTransport
+		arrive := func(a arrival) *arrival {
+			port.Admit(&a, func(t Transport) { last = t.(*tlsTransport) })
+			return &a
+		}
+		arrive(arrival{}) // a silent client takes no slot
+		first, old, newer := arrive(arrival{input: true}), arrive(arrival{input: true}), arrive(arrival{input: true})
+		gone := arrive(arrival{input: true, ended: true})
+		if last.inner != first || overloaded {
+			t.Fatalf("admitted %+v instead of the first connection with input; overloaded: %v", last.inner, overloaded)
+		}
+		<-time.After(overloadWait)
+		last.Close()
+		if last.inner != newer || !gone.closed || !overloaded {
+			t.Fatalf("the newest live connection is admitted: %v, closed the gone one: %v", last.inner == newer, gone.closed)
+		}
+		<-time.After(maxHandshakeWait)
+		last.asleep()
+		if last.inner != newer || !old.closed || port.Handshakes.arrivals.free != 1 {
+			t.Errorf("closed the old connection: %v, free slots: %d", old.closed, port.Handshakes.arrivals.free)
+		}
+	})
+}

@@ -1,0 +1,34 @@
+package session
+
+import (
+	"time"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// A client that waits for its TLS handshake cannot renew its session, and the server cannot know which session it has. While any member
+// is overloaded, every expiry is therefore postponed. The limit applies to each session, so no sequence of floods can exceed it.
+const (
+	// A session is postponed by at most postponedTimeouts times its timeout, and by at most maxPostponedMs.
+	postponedTimeouts = 3
+	maxPostponedMs    = 30_000
+	// overloadLinger is how long an overload counts after its last sign. Clients pause before they try again.
+	overloadLinger = 3 * time.Second
+	// overloadMark in a learner's report means that the learner is overloaded. No session has this id, so older leaders ignore it.
+	overloadMark messages.SessionID = 0
+)
+
+// postpone moves the sessions that would expire now to the next tick, except for those that have reached their limit.
+func (w *Wheel) postpone(now int64) (bucket int64, moved bool) {
+	bucket = now/w.tick + 1
+	for from := w.due + 1; from < bucket; from++ {
+		for id := range w.buckets[from] {
+			s := w.sessions[id]
+			if total := s.postponedMs + (bucket-from)*w.tick; total <= min(postponedTimeouts*int64(s.timeout), maxPostponedMs) {
+				w.place(id, s, bucket)
+				s.postponedMs, moved = total, true
+			}
+		}
+	}
+	return bucket, moved
+}
