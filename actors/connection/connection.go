@@ -245,8 +245,12 @@ func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
 		r = &was
 	}
 	client := clientcode.Client{Own: c.reasons, ClickHouse: c.stream != nil, Keeper: r.Keeper || c.keeper}
+	results := client.AppendFailure(nil, r.Op, r.Body, code)
+	if results != nil {
+		code = messages.ErrOK
+	}
 	start := c.replyHeader(r.Xid, code)
-	c.out.frames = jute.EndFrame(client.AppendFailure(c.out.frames, r.Op, r.Body, code), start)
+	c.out.frames = jute.EndFrame(append(c.out.frames, results...), start)
 }
 
 // touch reports that the client is alive, but only when that moves the session's deadline to another tick: so the tracker

@@ -26,10 +26,20 @@ func (enc *encoder) library(c *connState, r *messages.Request) clientcode.Client
 	return clientcode.Client{Own: enc.isOwnClient(c), Legacy: legacy, ClickHouse: c.clickHouse, Keeper: r.Keeper}
 }
 
-// appendFailure completes the reply to a multi whose header has an error code. A read-only server replies exactly as ZooKeeper does.
-func (enc *encoder) appendFailure(c *connState, r *messages.Request, sent messages.ErrCode) {
+// replyCode replies with a code and no record, except that most clients get the error of a multi in its results. A read-only server replies
+// exactly as ZooKeeper does. `by` may be nil.
+func (enc *encoder) replyCode(c *connState, r *messages.Request, zxid messages.Zxid, code messages.ErrCode, by *messages.Rejection) {
+	start := enc.begin(c, r, zxid, code)
+	o := &c.pending
+	body := len(o.Frames)
 	if r.Op == messages.OpMulti && !enc.readOnly {
-		c.pending.Frames = enc.library(c, r).AppendFailure(c.pending.Frames, r.Op, r.Body, sent)
+		o.Frames = enc.library(c, r).AppendFailure(o.Frames, r.Op, r.Body, enc.clientCode(c, r, code))
+	}
+	hasResults := len(o.Frames) > body
+	enc.appendReason(c, by)
+	enc.end(c, r, start)
+	if hasResults {
+		clear(o.Frames[body-4 : body]) // the code in the header, which the custom stages have now seen
 	}
 }
 
@@ -67,9 +77,7 @@ func (enc *encoder) reject(c *connState, r *messages.Request, code messages.ErrC
 		enc.end(c, r, start)
 		return
 	}
-	start := enc.begin(c, r, enc.zxid(), code)
-	enc.appendReason(c, by)
-	enc.end(c, r, start)
+	enc.replyCode(c, r, enc.zxid(), code, by)
 }
 
 // appendReason appends a rejection record to the current reply, if there is a rejection and the client has asked for reasons.

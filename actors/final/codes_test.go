@@ -105,7 +105,7 @@ func TestCodeOfTheMemoryLimit(t *testing.T) {
 func TestClickHouseFindsAFailedOperationInARejectedMulti(t *testing.T) {
 	remove := jute.MultiOp{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/a", Version: -1}}
 	for kind, wantResults := range map[string]bool{
-		"ClickHouse": true, "ClickHouse without keeper.compatible": true, "ZooKeeper": false, "Troupe": false,
+		"ClickHouse": true, "ClickHouse without keeper.compatible": true, "Troupe": false,
 	} {
 		k := codeClient(t, kind)
 		r := messages.Request{Conn: 1, Op: messages.OpMulti, Keeper: k.keeper, Body: jute.AppendMulti(nil, []jute.MultiOp{remove, remove})}
@@ -124,6 +124,27 @@ func TestClickHouseFindsAFailedOperationInARejectedMulti(t *testing.T) {
 			if len(got) != 2 || got[0].Err != messages.ErrSystemError || got[1].Err != messages.ErrRuntimeInconsistency {
 				t.Errorf("%s: got %v with %+v", kind, reply.ReplyHeader.Err, got)
 			}
+		}
+	}
+}
+
+// aiozk loses its connection if a reply has both, and the C client ends its process if there are no results.
+func TestRefusedMultiHasEitherACodeOrResults(t *testing.T) {
+	const code = messages.ErrBadArguments
+	body := jute.AppendMulti(nil, []jute.MultiOp{{Op: messages.OpDelete, Record: jute.PathVersion{Path: "/a"}}})
+	r := messages.Request{Conn: 1, Op: messages.OpMulti, Body: body}
+	for _, kind := range []string{"ZooKeeper", "legacy", "Troupe"} {
+		for _, refusal := range []messages.Delivery{{Request: r, Refusal: &messages.Completion{Err: code}}, {Request: stage.Rejected(&r, code)}} {
+			k := codeClient(t, kind)
+			k.deliver(refusal)
+			got := k.replies()[0]
+			if kind == "Troupe" {
+				k.want(got.ReplyHeader.Err, code)
+			} else {
+				k.want(got.ReplyHeader.Err, messages.ErrOK)
+				k.want(jute.DecodeMultiResults(&got.Decoder)[0].Err, code)
+			}
+			k.want(len(got.Rest()), 0)
 		}
 	}
 }

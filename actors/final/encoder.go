@@ -72,9 +72,6 @@ func (enc *encoder) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 		header.Err = enc.clientCode(c, r, code)
 	}
 	o.Frames = jute.AppendReplyHeader(o.Frames, header)
-	if code != messages.ErrOK {
-		enc.appendFailure(c, r, header.Err)
-	}
 	if code == messages.ErrMarshalling {
 		enc.metrics.BadRecords.Inc()
 	}
@@ -147,8 +144,7 @@ func (enc *encoder) show(o *messages.Output, r *messages.Request, start int) {
 
 // header encodes a reply that has only a header.
 func (enc *encoder) header(c *connState, r *messages.Request, zxid messages.Zxid, code messages.ErrCode) {
-	start := enc.begin(c, r, zxid, code)
-	enc.end(c, r, start)
+	enc.replyCode(c, r, zxid, code, nil)
 }
 
 // fail replies with a result code and the zxid of the state in which it was determined.

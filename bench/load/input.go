@@ -110,6 +110,9 @@ func (l *loop) answer(s *Session, body []byte) error {
 		return fmt.Errorf("session with %v: %w", s.addr, err)
 	}
 	p := s.waiting.pop()
+	if p.op == wire.OpMulti && h.Code == wire.CodeOK {
+		h.Code = wire.MultiCode(record)
+	}
 	if err := s.checkAnswer(p, h, record); err != nil {
 		l.rec.fail(err)
 		return fmt.Errorf("abandoned the session with %v after a wrong reply", s.addr)

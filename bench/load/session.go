@@ -300,7 +300,7 @@ func (s *Session) checkAnswer(p outstanding, h wire.ReplyHeader, record []byte) 
 		return fmt.Errorf("zxid decreased from %#x to %#x (%s)", s.zxid, h.Zxid, p.op)
 	}
 	if h.Code != wire.CodeOK {
-		if len(record) != 0 && p.op != wire.OpMulti && p.op != wire.OpRecipe { // Troupe adds results to the error of a multi
+		if len(record) != 0 && p.op != wire.OpMulti && p.op != wire.OpRecipe { // a failed multi has results
 			return fmt.Errorf("error reply to %s has %d bytes, want 0", p.op, len(record))
 		}
 		return nil

@@ -99,20 +99,33 @@ func CheckChildren(record []byte, keys *keyspace.Keyspace, dir uint32) error {
 	return nil
 }
 
+// multiHeaderBytes is the size of the header of each result of a multi.
+const multiHeaderBytes = 4 + 1 + 4
+
+// MultiCode returns the error code of a multi. Every result of a failed multi has type -1 and an error code, which is 0 for the
+// operations before the failed one.
+func MultiCode(record []byte) int32 {
+	for ; len(record) >= multiHeaderBytes+4 && int32(be.Uint32(record)) == -1; record = record[multiHeaderBytes+4:] {
+		if code := int32(be.Uint32(record[multiHeaderBytes:])); code != CodeOK {
+			return code
+		}
+	}
+	return CodeOK
+}
+
 // CheckMulti checks that the reply to a multi contains a valid Stat for each set.
 func CheckMulti(record []byte, count, size int) error {
-	const headerBytes = 4 + 1 + 4
-	if want := count*(headerBytes+StatBytes) + headerBytes; len(record) != want {
+	if want := count*(multiHeaderBytes+StatBytes) + multiHeaderBytes; len(record) != want {
 		return fmt.Errorf("reply to a multi of %d sets has %d bytes, want %d", count, len(record), want)
 	}
 	for i := range count {
 		if code := int32(be.Uint32(record)); code != OpSet.Code() || record[4] != 0 {
 			return fmt.Errorf("reply to a multi contains a result of type %d, want %d", code, OpSet.Code())
 		}
-		if err := CheckStat(record[headerBytes:headerBytes+StatBytes], size); err != nil {
+		if err := CheckStat(record[multiHeaderBytes:multiHeaderBytes+StatBytes], size); err != nil {
 			return fmt.Errorf("set %d of a multi: %w", i, err)
 		}
-		record = record[headerBytes+StatBytes:]
+		record = record[multiHeaderBytes+StatBytes:]
 	}
 	if record[4] != 1 {
 		return fmt.Errorf("reply to a multi has no terminator after %d results", count)

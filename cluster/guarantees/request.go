@@ -93,16 +93,10 @@ func (r *request) isWrite() bool {
 	return r.op.IsWrite() && r.op != messages.OpCloseSession && r.op != messages.OpCheck
 }
 
-// result decodes the reply. An error reply may be followed by its reason or by the results of a multi, but no other reply has further
-// bytes.
+// result decodes the reply. An error reply may be followed by its reason, but no other reply has further bytes.
 func (r *request) result() (model.Result, error) {
 	d := jute.NewDecoder(r.reply)
 	result := model.Decode(r.op, r.header.Err, &d, r.keeper)
-	if r.op == messages.OpMulti && r.header.Err != messages.ErrOK && !r.conn.givesReasons && len(r.reply) > 0 {
-		if parts := jute.DecodeMultiResults(&d); len(parts) > 0 && parts[0].Err != r.header.Err {
-			return result, fmt.Errorf("the first result after %v has the code %d", result, int32(parts[0].Err))
-		}
-	}
 	if rest := d.Rest(); d.Err() == nil && len(rest) > 0 && (!r.conn.givesReasons || jute.DecodeRejection(rest) == nil) {
 		return result, fmt.Errorf("%d unexpected bytes follow %v", len(rest), result)
 	}

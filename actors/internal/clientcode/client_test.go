@@ -62,7 +62,6 @@ func TestRefusedMultiHasResults(t *testing.T) {
 		want   []messages.ErrCode
 	}{
 		"two operations": {jute.AppendMulti(nil, []jute.MultiOp{remove, remove}), []messages.ErrCode{code, messages.ErrRuntimeInconsistency}},
-		"empty":          {jute.AppendMulti(nil, nil), nil},
 		"discarded":      {nil, []messages.ErrCode{code}},
 	} {
 		d := jute.NewDecoder(Client{}.AppendFailure(nil, messages.OpMulti, c.record, code))
@@ -73,6 +72,9 @@ func TestRefusedMultiHasResults(t *testing.T) {
 		if d.Err() != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %d, want %d: %v", name, got, c.want, d.Err())
 		}
+	}
+	if got := (Client{}).AppendFailure(nil, messages.OpMulti, jute.AppendMulti(nil, nil), code); got != nil {
+		t.Errorf("an empty multi gets %x, which means success", got)
 	}
 	for _, c := range []Client{{Own: true}, {ClickHouse: true}, {Keeper: true}} {
 		if got := c.AppendFailure(nil, messages.OpMulti, nil, code); got != nil {

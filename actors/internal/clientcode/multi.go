@@ -5,13 +5,12 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// AppendFailure appends what must follow an error code in a reply header. op and record are those of the request, and record may be
-// incomplete.
+// AppendFailure appends the results that report the failure of a whole multi, and nothing for any other request. op and record are those
+// of the request, and record may be incomplete. If there are results, the reply's header must have no error code.
 //
-// That is nothing, except for a multi: the C client's zoo_multi ignores the header's code and decodes results, and ends the process if
-// there are none. The first operation gets the code. Other libraries read only the header, so Kazoo still raises the error. A connection
-// that cannot be the C client's gets nothing: Troupe's own client expects the reason of a rejection here, and ClickHouse ends its session
-// if a reply has further bytes. A malformed request gets the same reply as from ZooKeeper.
+// ZooKeeper sends either a code in the header or results, and aiozk loses its connection if it gets both. The C client's zoo_multi ends the
+// process if there are no results, so the first operation gets the code. The code stays in the header for a connection that cannot be the
+// C client's, for a multi without operations, and, as in ZooKeeper, for a malformed request.
 func (c Client) AppendFailure(dst []byte, op messages.OpCode, record []byte, code messages.ErrCode) []byte {
 	if op != messages.OpMulti || code == messages.ErrOK || code == messages.ErrMarshalling || c.Own || c.ClickHouse || c.Keeper {
 		return dst
@@ -23,8 +22,11 @@ func (c Client) AppendFailure(dst []byte, op messages.OpCode, record []byte, cod
 	}
 	d, before := jute.NewDecoder(record), len(dst)
 	jute.ScanMulti(&d, add)
-	if len(dst) == before && d.Err() != nil { // the record of an oversized request has been discarded
-		add(op, 0)
+	if len(dst) == before {
+		if d.Err() == nil {
+			return dst
+		}
+		add(op, 0) // the record of an oversized request has been discarded
 	}
 	return jute.AppendMultiEnd(dst)
 }

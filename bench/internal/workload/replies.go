@@ -50,7 +50,7 @@ func (r *runner) Answered(s *load.Session, op wire.Op, _ uint32, code int32) {
 		c.zxid = s.Reply().Zxid
 	}
 	if k == opMulti && code == wire.CodeOK {
-		code = multiCode(s.Answer())
+		code = wire.MultiCode(s.Answer())
 	}
 	if code != wire.CodeOK {
 		if code == wire.CodeNoNode && q.node != nil {
@@ -235,17 +235,6 @@ func (r *runner) checkList(c *client, q *request, record []byte) error {
 
 // headerBytes is the size of the header of each result of a multi.
 const headerBytes = 4 + 1 + 4
-
-// multiCode returns the error code of a multi. Every result of a failed multi has type -1 and an error code, which is 0 for the
-// operations before the failed one.
-func multiCode(record []byte) int32 {
-	for ; len(record) >= headerBytes+4 && statInt(record, 0) == -1; record = record[headerBytes+4:] {
-		if code := statInt(record, headerBytes); code != wire.CodeOK {
-			return code
-		}
-	}
-	return wire.CodeOK
-}
 
 // checkMulti verifies the results of a multi and returns the bytes after them.
 func (r *runner) checkMulti(c *client, parts []write, record []byte) (rest []byte, err error) {

@@ -23,7 +23,7 @@ from concurrent.futures import Future
 from harness import eventually
 
 TMP = os.environ["INTEROP_TMP"]
-NAMES = ("java", "c", "kazoo", "gozk", "rust-zookeeper", "rust-zookeeper-client", "node-zookeeper", "node-zookeeper-client")
+NAMES = ("java", "c", "kazoo", "gozk", "rust-zookeeper", "rust-zookeeper-client", "node-zookeeper", "node-zookeeper-client", "aiozk")
 TIMEOUT = 12  # of each session, in seconds
 PING, EVENT = -2, -1  # xids
 
@@ -67,9 +67,17 @@ class Spy:
         while port := self._port:
             client, _ = self._listener.accept()
             if self._port:
-                server, pending = socket.create_connection(("127.0.0.1", port)), []
-                for arguments in (client, server, self._request, pending), (server, client, self._reply, pending):
-                    threading.Thread(target=self._forward, args=arguments, daemon=True).start()
+                threading.Thread(target=self._serve, args=(client, port), daemon=True).start()
+
+    def _serve(self, client, port):
+        server, pending = socket.create_connection(("127.0.0.1", port)), []
+        if client.recv(4, socket.MSG_PEEK | socket.MSG_WAITALL) == b"srvr":  # aiozk requests the version before each connection
+            with client, server:
+                server.sendall(client.recv(64))
+                client.sendall(server.makefile("rb").read())
+            return
+        threading.Thread(target=self._forward, args=(server, client, self._reply, pending), daemon=True).start()
+        self._forward(client, server, self._request, pending)
 
     def _forward(self, source, target, note, pending):
         try:

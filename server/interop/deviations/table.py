@@ -24,7 +24,7 @@ from servers import NODES, Admission
 
 HOLD = TIMEOUT * 3 / 2  # seconds, after which the session of a silent client would have expired
 ROWS = []
-JAVA, C, KAZOO, GOZK, RUST, RUST_CLIENT, NODE, NODE_CLIENT = NAMES
+JAVA, C, KAZOO, GOZK, RUST, RUST_CLIENT, NODE, NODE_CLIENT, AIOZK = NAMES
 LEGACY = GOZK, NODE_CLIENT  # their handshake lacks the read-only field
 NO_MULTI = {(RUST, NODE): "unsupported"}
 admission = Admission()
@@ -185,13 +185,13 @@ def set_quota(server):
     server.admin.create("/zookeeper/quota/test/zookeeper_stats", b"count=0,bytes=0")
 
 
-@row("-125", {LEGACY: "-8", (C, RUST, NODE): "unknown"}, keys={"enforceQuota": "true"})
+@row("-125", {LEGACY: "-8", (C, RUST, NODE, AIOZK): "unknown"}, keys={"enforceQuota": "true"})
 def quota(server, sessions):
     set_quota(server)
     return refused(sessions, "set", "a", 1000)
 
 
-@row("-125", {LEGACY: "-8", C: "unknown", **NO_MULTI}, keys={"enforceQuota": "true"})
+@row("-125", {LEGACY: "-8", (C, AIOZK): "unknown", **NO_MULTI}, keys={"enforceQuota": "true"})
 def quota_in_multi(server, sessions):
     set_quota(server)
     return refused(sessions, "multi", "a", 1000)
@@ -200,12 +200,12 @@ def quota_in_multi(server, sessions):
 RATELIMIT = {"stages": "ratelimit", **{"stage.ratelimit." + k: v for k, v in dict(prefix="/test", rate=1, wait=0, writes="true").items()}}
 
 
-@row("-127", {LEGACY: "-8", RUST: "unknown"}, keys=RATELIMIT)
+@row("-127", {LEGACY: "-8", (RUST, AIOZK): "unknown"}, keys=RATELIMIT)
 def ratelimit_stage(server, sessions):
     return refused(sessions, "set", "a", 1, attempts=100)
 
 
-@row("-127", {LEGACY: "-8", **NO_MULTI}, keys=RATELIMIT)
+@row("-127", {LEGACY: "-8", AIOZK: "unknown", **NO_MULTI}, keys=RATELIMIT)
 def ratelimit_stage_in_multi(server, sessions):
     return refused(sessions, "multi", "a", 1, attempts=100)
 
@@ -235,7 +235,8 @@ def oversized_multi_with_error(server, sessions):
     return refused(sessions, "multi", "a", 20_000)
 
 
-@row("-124", {(*LEGACY, RUST_CLIENT): "-115", RUST: "unknown"}, keys={"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
+@row("-124", {(*LEGACY, RUST_CLIENT): "-115", (RUST, AIOZK): "unknown"},
+     keys={"enforce.auth.enabled": "true", "enforce.auth.schemes": "digest"})
 def authentication_required(server, sessions):
     return refused(sessions, "get", "a", 0, readable=False)
 
