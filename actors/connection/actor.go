@@ -77,6 +77,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.core.wait.leaseChanged()
 	case delayEnded, keepAliveDue:
 		a.receiveDelay(ctx)
+	case *messages.Connect: // the request processor has lowered the timeout
+		a.limitReattach(m.Timeout)
 	case handshakeLate:
 		a.handshakeLate()
 	case evictSessionless:

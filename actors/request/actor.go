@@ -135,7 +135,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 		a.requests(m)
 		a.flushEarly(ctx)
 	case *messages.Connect:
-		a.connect(a.limitTimeout(m))
+		a.connectWithLimit(m)
 	case *messages.Revalidated:
 		a.core.Revalidated(m)
 	case *messages.ConnClosed:

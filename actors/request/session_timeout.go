@@ -5,6 +5,15 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
+// connectWithLimit returns a request whose timeout it has lowered to the connection, which must then end a waiting handshake sooner.
+func (a *requestActor) connectWithLimit(m *messages.Connect) {
+	limited := a.limitTimeout(m)
+	if conn := a.env.Conns.PID(m.Conn); conn != nil && limited != m {
+		a.env.System.Root.Send(conn, limited)
+	}
+	a.connect(limited)
+}
+
 // limitTimeout limits the timeout of a reconnect to the one that is stored with the session. The next leader knows no other, and no
 // transaction that released servers can apply changes it. Raised limits of the configuration therefore apply only to new sessions.
 //
