@@ -43,3 +43,43 @@ func TestAdmissionHoldsBackAHerd(t *testing.T) {
 		}
 	})
 }
+
+func TestBlockedVerificationHoldsBackNoConnection(t *testing.T) {
+	synctest.Test(t, blockedVerification)
+}
+
+func blockedVerification(t *testing.T) {
+	port := testPort()
+	port.Handshakes.arrivals.free = 1
+	var admitted []Transport
+	for range 3 {
+		port.Admit(&arrival{input: true}, func(t Transport) { admitted = append(admitted, t) })
+	}
+	expect := func(n int) {
+		t.Helper()
+		if len(admitted) != n {
+			t.Fatalf("admitted %d connections, want %d", len(admitted), n)
+		}
+	}
+	_ = port.Handshakes.Outside(func() error {
+		expect(2)
+		return nil
+	})
+	admitted[0].Close()
+	expect(2)
+	admitted[1].Close()
+	expect(3)
+}
+
+func TestAbortedHandshakeCountsAsOverload(t *testing.T) {
+	port, overloaded := &TLSPort{Handshakes: NewHandshakes(1)}, false
+	port.Handshakes.OnOverload(func() { overloaded = true })
+	for i, want := range []bool{false, true} {
+		side := port.Wrap(idleTransport{}).(*tlsTransport)
+		side.phase, side.received = tlsHandshaking, func([]byte, error) {}
+		side.asleep()
+		if overloaded != want {
+			t.Errorf("overloaded is %v with %d waiting handshakes", overloaded, i+1)
+		}
+	}
+}

@@ -142,6 +142,7 @@ func (t *tlsTransport) asleep() {
 // evict aborts the handshake if it is still waiting for its client.
 func (t *tlsTransport) evict() {
 	if t.phase == tlsHandshaking && !t.running.Load() {
+		t.port.Handshakes.reportOverload()
 		t.fail(ErrHandshakes)
 	}
 }

@@ -44,7 +44,7 @@ func NewHandshakes(maxIdle int) *Handshakes {
 	return &Handshakes{slots: slots{free: n}, arrivals: slots{free: n * arrivalsPerSlot}, maxIdle: maxIdle, idle: list.New()}
 }
 
-// OnOverload sets a function that is called repeatedly while new handshakes wait too long, and must not block. Call it before any use.
+// OnOverload sets a function that is called while handshakes wait too long or are aborted. It must not block. Call it before any use.
 func (h *Handshakes) OnOverload(f func()) { h.overloaded, h.arrivals.overloaded = f, f }
 
 // Running returns the number of handshakes in progress.
@@ -71,10 +71,13 @@ func (h *Handshakes) stopWaiting(t *tlsTransport) {
 	}
 }
 
-// Outside releases the handshake's slot while fn blocks, for example to download a CRL.
+// Outside releases the handshake's slot while fn blocks, for example to download a CRL. It also admits one more connection meanwhile,
+// because a resumed TLS session is verified before the first reply, while it still holds a slot of arrivals.
 func (h *Handshakes) Outside(fn func() error) error {
 	h.leave()
+	h.arrivals.leave()
 	err := fn()
+	h.arrivals.reclaim()
 	again := make(chan struct{})
 	h.reenter(func() { close(again) })
 	<-again
@@ -121,6 +124,13 @@ func (s *slots) leave() {
 	s.free++
 }
 
+// reclaim undoes a leave without waiting. If no slot is free, the next one is not assigned.
+func (s *slots) reclaim() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.free--
+}
+
 // cancel removes a new handshake from the queue, and reports whether it was still there.
 func (s *slots) cancel(e *list.Element) bool {
 	s.mu.Lock()
@@ -161,10 +171,16 @@ func (s *slots) unlockAndDispatch() {
 		}
 	}
 	s.mu.Unlock()
-	if overloaded && s.overloaded != nil {
-		s.overloaded()
+	if overloaded {
+		s.reportOverload()
 	}
 	for _, call := range calls {
 		call()
+	}
+}
+
+func (s *slots) reportOverload() {
+	if s.overloaded != nil {
+		s.overloaded()
 	}
 }
