@@ -58,7 +58,7 @@ type Conn struct {
 	timeout        int32
 	deadline       int64 // session deadline that the last reported touch led to, in ticks
 	touched        int64 // time of that touch, monotonic milliseconds
-	silence        silence
+	silences       [2]silence
 	lastInput      int64 // when bytes last arrived, monotonic microseconds
 	orderPingUntil int64 // until when a ping waits for earlier requests, in monotonic microseconds; see noteInput
 	identities     []messages.Identity

@@ -9,12 +9,14 @@ package connection
 // after the start of that silence, until the touch that has ended it is confirmed.
 //
 // Requests then wait, because the outage may end. At C + 7T/12, the connection is closed. That outlasts an outage of T/2, and a client that
-// pings every T/3 can still continue its session at another member.
+// pings every T/3 can still continue its session at another member. The wait always outlasts half a tick, because that is the longest
+// interval between the heartbeats of a healthy leader.
 
 // minLeaseTimeoutMs replaces shorter session timeouts, whose leases would lapse with ordinary delays.
 const minLeaseTimeoutMs = 1500
 
-// silence is a client's last long period without a request, in monotonic milliseconds.
+// silence is a client's long period without a request, in monotonic milliseconds. Only the last two matter: if an earlier one is
+// unconfirmed, C + T/3 has passed.
 type silence struct{ from, to int64 }
 
 func (c *Conn) leaseTimeoutMs() int64 { return max(int64(c.timeout), minLeaseTimeoutMs) }
@@ -22,7 +24,7 @@ func (c *Conn) leaseTimeoutMs() int64 { return max(int64(c.timeout), minLeaseTim
 // recordSilence is called before each touch.
 func (c *Conn) recordSilence(nowMs int64) {
 	if c.touched != 0 && nowMs-c.touched > c.leaseTimeoutMs()*2/5 {
-		c.silence = silence{from: c.touched, to: nowMs}
+		c.silences = [2]silence{c.silences[1], {from: c.touched, to: nowMs}}
 	}
 }
 
@@ -33,8 +35,10 @@ func (c *Conn) sessionLease(confirmedUs, nowUs int64) (lapsed bool, waitMs int64
 	}
 	confirmed, now, timeout := confirmedUs/1000, nowUs/1000, c.leaseTimeoutMs()
 	until := confirmed + timeout/3
-	if s := c.silence; s.to != 0 && s.to >= confirmed-c.opts.TickMs/2 {
-		until = min(until, s.from+timeout)
+	for _, s := range c.silences {
+		if s.to != 0 && s.to >= confirmed-c.opts.TickMs/2 {
+			until = min(until, s.from+timeout)
+		}
 	}
-	return now >= until, confirmed + timeout*7/12 - now
+	return now >= until, confirmed + max(timeout, c.opts.TickMs)*7/12 - now
 }
