@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/config"
@@ -210,7 +211,7 @@ func (k *fileCheck) security(s *Server) {
 		k.add(err)
 	}
 	if path := c.SASL.InitialUsers; path != "" {
-		text, err := os.ReadFile(path)
+		text, err := limited.ReadFile(path, limited.Text)
 		if err == nil {
 			_, err = users.Parse([]byte(messages.DecodeSecret(text)))
 		}

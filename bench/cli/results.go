@@ -49,6 +49,10 @@ func readResults[T any](c *cobra.Command, name string, read func(name string, in
 		return none, fmt.Errorf("read the results: %w", err)
 	}
 	defer in.Close()
+	const maxBytes = 256 << 20
+	if in.Size() > maxBytes {
+		return none, fmt.Errorf("read %s: file too large: the maximum is %s", in.Name, messages.FormatSize(maxBytes))
+	}
 	return read(in.Name, messages.NewTextReader(in.Reader(c.Context())))
 }
 

@@ -189,6 +189,14 @@ func defaultBans() []Ban {
 				"goroutines live in the dispatcher, the mailbox and the sockets (actors/engine, cluster/link).",
 		},
 		{
+			Name: "unlimited-read", Package: "os", Names: []string{"ReadFile"}, Except: testKits,
+			Where: []string{
+				"actors", "bench/cli", "cmd/internal/provision", "cmd/internal/troupe", "cmd/internal/usercmd", "cmd/troupe/backup",
+				"cmd/troupe/moving", "cmd/troupe/shell/commands", "server/bucket", "server/config", "server/connect", "server/stages",
+			},
+			Instead: "A file that a user names may have any size: use persistence/limited or server/userfile.",
+		},
+		{
 			Name: "sleep-in-test", Package: "time", Names: []string{"Sleep"}, Tests: true, Where: []string{"*"},
 			Instead: "Wait on the event itself: a channel, a probe, a poll with a deadline, or a testing/synctest bubble.",
 		},

@@ -3,6 +3,7 @@ package bucket
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // decodeVariables makes the library read the keys in the environment like all other secrets, and AWS_CA_BUNDLE like all other
@@ -26,7 +28,13 @@ func decodeVariables(o *config.LoadOptions) error {
 	if keys != env.Credentials && keys.HasKeys() {
 		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return keys, nil })
 	}
-	bundle, unreadable := os.ReadFile(env.CustomCABundle) // the library reports the error
+	for _, name := range []string{env.CustomCABundle, env.SharedConfigFile, env.SharedCredentialsFile, env.WebIdentityTokenFilePath,
+		os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE")} {
+		if info, err := os.Stat(name); err == nil && info.Size() > limited.Text { // the library would read all of it
+			return fmt.Errorf("read %s: file too large: the maximum is %d bytes", name, limited.Text)
+		}
+	}
+	bundle, unreadable := limited.ReadFile(env.CustomCABundle, limited.Text) // the library reports the error
 	if unreadable == nil {
 		o.CustomCABundle = bytes.NewReader(keystore.AsPEM(bundle))
 	}

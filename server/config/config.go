@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net"
-	"os"
 	"sort"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
@@ -375,11 +375,4 @@ func (c *Config) ClientListen() string {
 // fileMax bounds what is read of any configuration file. Real ones have a few kilobytes; a larger one is a mistake.
 const fileMax = 1 << 20
 
-func readFile(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return readLimited(f, fileMax)
-}
+func readFile(path string) ([]byte, error) { return limited.ReadFile(path, fileMax) }

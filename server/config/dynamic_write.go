@@ -198,10 +198,5 @@ func (f *MembershipFiles) fill(name, text string) (err error) {
 
 // read reads a whole file of the size that configurations have.
 func (f *MembershipFiles) read(name string) ([]byte, error) {
-	file, err := f.fs.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	return readLimited(file, fileMax)
+	return disk.ReadSmallFile(f.fs, name, fileMax)
 }

@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -146,20 +145,6 @@ type sourceEntry struct {
 	origin   sourcePlace
 	endLine  int  // last line of the entry, files only
 	resolved bool // value is a relative path that resolvePaths has made absolute
-}
-
-// errTooLarge is returned for a configuration file beyond its size limit.
-var errTooLarge = errors.New("file too large")
-
-func readLimited(r io.Reader, limit int64) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, limit+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) > limit {
-		return nil, fmt.Errorf("%w: more than %d bytes", errTooLarge, limit)
-	}
-	return data, nil
 }
 
 // fileError explains why a file could not be read: which one it is, what happened, what to do.

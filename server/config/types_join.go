@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // Join configures how this server joins an ensemble without a server.N line in the configuration.
@@ -41,7 +41,7 @@ func (c *Config) JoinToken() (string, error) {
 	key, token := "join.token", c.Join.Token
 	if c.Join.TokenFile != "" {
 		key = "join.tokenFile"
-		text, err := os.ReadFile(c.Join.TokenFile)
+		text, err := limited.ReadFile(c.Join.TokenFile, limited.Text)
 		if err != nil {
 			return "", c.Unusable(key, fmt.Errorf("failed to read the join token: %w", err))
 		}

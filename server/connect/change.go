@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
@@ -36,7 +36,7 @@ func (f *Flags) Change(change func(*profile.Text) error) error {
 	if f.path() == "" {
 		return errors.New("cannot locate the contexts file: neither $XDG_CONFIG_HOME nor $HOME is set")
 	}
-	text, err := os.ReadFile(f.path())
+	text, err := limited.ReadFile(f.path(), limited.Text)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

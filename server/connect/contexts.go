@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
 
@@ -55,7 +56,7 @@ func (f *Flags) Current() (string, error) {
 	if f.path() == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(f.currentFile())
+	text, err := limited.ReadFile(f.currentFile(), limited.Text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}

@@ -3,11 +3,12 @@ package connect
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
 // credentials collects the credentials from all sources. Errors never contain them.
@@ -39,20 +40,20 @@ func (r *resolver) credentials() error {
 }
 
 func (r *resolver) credentialFile(path string) error {
-	text, err := os.ReadFile(path)
+	text, err := limited.ReadFile(path, limited.Text)
 	if err != nil {
 		return err
 	}
 	r.checkFile(path)
-	var errs []error
-	n := 0
-	for line := range strings.Lines(messages.DecodeSecret(text)) {
-		n++
-		if line = strings.TrimRight(line, "\r\n"); line != "" && line[0] != '#' {
-			errs = append(errs, r.credential(value{line, fmt.Sprintf("%s:%d", path, n)}, false))
+	for i, line := range properties.Lines(messages.DecodeSecret(text)) {
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		if err := r.credential(value{line, fmt.Sprintf("%s:%d", path, i+1)}, false); err != nil {
+			return err // a wrong file would have an error in every line
 		}
 	}
-	return errors.Join(errs...)
+	return nil
 }
 
 // credential parses scheme:credential. The shown argument is true if the credential was given on the command line.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/security/login"
@@ -12,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/sasl/gssapi"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // login selects the SASL mechanism. It uses the first source that specifies a mechanism. A source that specifies two mechanisms is an
@@ -80,7 +80,7 @@ func (m *passwordLogin) Fallback() sasl.Mechanism { return m.fallback }
 func (r *resolver) saslPassword(user value) (string, error) {
 	for _, s := range r.sources {
 		if files := s.get(saslPrefix + withPasswordFile); len(files) > 0 {
-			text, err := os.ReadFile(files[0].text)
+			text, err := limited.ReadFile(files[0].text, limited.Text)
 			if err != nil {
 				return "", fmt.Errorf("%s: %w", files[0].place, err)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/config/shellfile"
 	"github.com/troupekeeper/troupe/server/connect/profile"
@@ -109,7 +110,7 @@ func fromProperties(all map[string]value) source {
 
 // clientConfiguration reads the file given with zkCli's -client-configuration option.
 func clientConfiguration(path string) (map[string]value, error) {
-	file, err := os.ReadFile(path)
+	file, err := limited.ReadFile(path, limited.Text)
 	if err = cmp.Or(err, keeperfiles.CheckFile(path, file)); err != nil {
 		return nil, fmt.Errorf("--client-configuration: %w", err)
 	}
@@ -129,7 +130,7 @@ func clientConfiguration(path string) (map[string]value, error) {
 func jvmFlags(getenv func(string) string) map[string]value {
 	var set map[string]string
 	if dir := getenv("ZOOCFGDIR"); dir != "" {
-		if file, err := os.ReadFile(filepath.Join(dir, "java.env")); err == nil { // the file is optional
+		if file, err := limited.ReadFile(filepath.Join(dir, "java.env"), limited.Text); err == nil { // the file is optional
 			set = shellfile.Read(string(messages.DecodeText(file)), getenv).Variables
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // endpointKeys are the settings of an endpoint, apart from its timeout.
@@ -56,7 +56,7 @@ func loadEndpoint(id string, s custom.Settings, conns int) (*endpoint, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if file := s.Text("caFile"); file != "" {
-		pem, err := os.ReadFile(file)
+		pem, err := limited.ReadFile(file, limited.Keys)
 		config.RootCAs = x509.NewCertPool()
 		switch {
 		case u.Scheme != "https":
@@ -83,7 +83,7 @@ func loadSigningKeys(id string, s custom.Settings) (keys [][]byte, err error) {
 		if text != "" {
 			return nil, &custom.SettingError{Key: name, Problem: "set either secret or secretFile, not both"}
 		}
-		content, err := os.ReadFile(file)
+		content, err := limited.ReadFile(file, limited.Text)
 		if err != nil {
 			return nil, &custom.SettingError{Key: "secretFile", Problem: "failed to read the secret: " + err.Error()}
 		}

@@ -3,13 +3,13 @@ package login
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // reloadInterval is the minimum time between two reads of the file.
@@ -34,7 +34,7 @@ func (o *Options) mechanism(from mechanismFactory) (sasl.Mechanism, error) {
 }
 
 func (o *Options) read() ([]byte, error) {
-	text, err := os.ReadFile(o.file())
+	text, err := limited.ReadFile(o.file(), limited.Text)
 	if err != nil {
 		return nil, fmt.Errorf("JAAS configuration: %w", err)
 	}

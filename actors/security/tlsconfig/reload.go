@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // `settled` is how old a file's modification time must be before it can be relied on to detect the next change. On some file systems,
@@ -31,7 +33,7 @@ func (f files) read(path string) ([]byte, error) {
 	case info.IsDir():
 		text, err = readNames(path)
 	default:
-		text, err = os.ReadFile(path)
+		text, err = limited.ReadFile(path, limited.Keys)
 	}
 	if err != nil {
 		f[path] = fileState{}

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 //go:embed templates/*.tmpl
@@ -51,8 +53,8 @@ func writeModule(dir, name string, src source) error {
 
 // render returns the module's files by name.
 func render(name string, src source) (map[string][]byte, error) {
-	mod, modErr := os.ReadFile(filepath.Join(src.dir, "go.mod"))
-	sum, sumErr := os.ReadFile(filepath.Join(src.dir, "go.sum"))
+	mod, modErr := limited.ReadFile(filepath.Join(src.dir, "go.mod"), limited.Text)
+	sum, sumErr := limited.ReadFile(filepath.Join(src.dir, "go.sum"), limited.Text)
 	if err := errors.Join(modErr, sumErr); err != nil {
 		return nil, fmt.Errorf("cannot read Troupe's source code: %w", err)
 	}

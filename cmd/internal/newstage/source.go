@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const troupeModule = "github.com/troupekeeper/troupe"
@@ -98,7 +99,7 @@ func cloneAround(path string) string {
 var moduleLine = regexp.MustCompile(`(?m)^module ` + regexp.QuoteMeta(troupeModule) + `\s*$`)
 
 func isClone(dir string) bool {
-	text, err := os.ReadFile(filepath.Join(dir, "go.mod"))
+	text, err := limited.ReadFile(filepath.Join(dir, "go.mod"), limited.Text)
 	return err == nil && moduleLine.Match(text)
 }
 

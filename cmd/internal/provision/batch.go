@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const (
@@ -92,7 +93,7 @@ func (b *batch) write() error {
 	}
 	for _, name := range b.obsolete {
 		path := filepath.Join(b.dir, name)
-		old, err := os.ReadFile(path)
+		old, err := limited.ReadFile(path, limited.Keys)
 		if err == nil {
 			err = os.Remove(path)
 		}
@@ -125,7 +126,7 @@ func (b *batch) makeDir(dir string) error {
 }
 
 func (b *batch) writeFile(path string, f file) error {
-	if old, err := os.ReadFile(path); f.replace && !errors.Is(err, fs.ErrNotExist) {
+	if old, err := limited.ReadFile(path, limited.Keys); f.replace && !errors.Is(err, fs.ErrNotExist) {
 		if err == nil {
 			err = replaceFile(path, f.data, f.mode)
 		}

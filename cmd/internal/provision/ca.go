@@ -11,12 +11,12 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const (
@@ -74,8 +74,8 @@ func newCA(k kind, now time.Time, units ...string) (*ca, []byte, error) {
 // loadCA reads the CA that issues new certificates from the admin's directory.
 func loadCA(dir string, k kind) (*ca, error) {
 	certFile, keyFile := filepath.Join(dir, adminDir, k.caFile()), filepath.Join(dir, adminDir, k.caKeyFile())
-	certs, errCerts := os.ReadFile(certFile)
-	key, errKey := os.ReadFile(keyFile)
+	certs, errCerts := limited.ReadFile(certFile, limited.Keys)
+	key, errKey := limited.ReadFile(keyFile, limited.Keys)
 	c, err := keystore.Parse(slices.Concat(keystore.AsPEM(certs), keystore.AsPEM(key)), "")
 	err = cmp.Or(errCerts, errKey, err)
 	if err == nil && len(c.Keys) == 0 {

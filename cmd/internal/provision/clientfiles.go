@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // The files below the admin's directory are for clients. There, member-ca.pem has only certificates, because Java's CertificateFactory
@@ -92,7 +92,7 @@ func (b *batch) splitTrust(dir string, text []byte) ([]byte, error) {
 
 // addKeyP12 adds a PKCS12 copy of a new keystore. A renewal keeps the password, which is in the application's settings.
 func (b *batch) addKeyP12(dir string, text []byte) error {
-	stored, err := os.ReadFile(filepath.Join(b.dir, dir, keyPasswordFile))
+	stored, err := limited.ReadFile(filepath.Join(b.dir, dir, keyPasswordFile), limited.Keys)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -110,7 +110,7 @@ func (b *batch) addKeyP12(dir string, text []byte) error {
 // mayReplaceP12 reports whether a PKCS12 file may be written. A file with another password is the user's own, and causes a warning.
 func (b *batch) mayReplaceP12(dir, name, password string) bool {
 	path := filepath.Join(b.dir, dir, name)
-	old, _ := os.ReadFile(path) // writing the file reports the error
+	old, _ := limited.ReadFile(path, limited.Keys) // writing the file reports the error
 	if _, _, _, err := pkcs12.DecodeChain(old, password); errors.Is(err, pkcs12.ErrIncorrectPassword) {
 		b.warn("%s was not updated, because it has an unknown password: update it yourself, or remove it and run troupe cert renew", path)
 		return false

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // hostLists are the generated files in the admin's directory that list the hosts.
@@ -192,7 +193,7 @@ func (b *batch) extend(added []host, remaining *settings, configs []*hostConfig,
 	}
 	shared := sharedFiles()
 	for i, f := range shared {
-		if shared[i].data, err = os.ReadFile(filepath.Join(b.dir, adminDir, f.path)); err != nil {
+		if shared[i].data, err = limited.ReadFile(filepath.Join(b.dir, adminDir, f.path), limited.Keys); err != nil {
 			return err
 		}
 	}
@@ -263,7 +264,7 @@ func (b *batch) updateLists(old, next *settings) error {
 			return err
 		}
 		path := filepath.Join(b.dir, adminDir, f.path)
-		if current, err := os.ReadFile(path); err != nil || !bytes.Equal(current, before) {
+		if current, err := limited.ReadFile(path, limited.Keys); err != nil || !bytes.Equal(current, before) {
 			b.warn("%s was edited or removed, so it was not updated: change its list of hosts yourself", path)
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
@@ -29,7 +30,7 @@ func readConfigs(dir string, hosts []host) (list []*hostConfig, err error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		text, errRead := os.ReadFile(path)
+		text, errRead := limited.ReadFile(path, limited.Text)
 		if err != nil || errRead != nil {
 			return nil, errors.Join(err, errRead)
 		}

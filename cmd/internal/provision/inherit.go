@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
@@ -187,7 +188,7 @@ func (b *batch) prevailingFile(name string, existing []*hostConfig) (data []byte
 	for _, c := range existing {
 		path := filepath.Join(b.dir, string(c.host), name)
 		if info, errStat := os.Stat(path); errStat == nil {
-			text, errRead := os.ReadFile(path)
+			text, errRead := limited.ReadFile(path, limited.Keys)
 			texts[c], holders, mode, err = string(text), append(holders, c), mode&info.Mode(), errors.Join(err, errRead)
 		}
 	}

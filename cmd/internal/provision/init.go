@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const initLong = `Writes the files of a secure ensemble: TLS only, separate CAs for members and clients, required logins, a join token,
@@ -255,11 +256,11 @@ func (i *initCommand) printChange(out io.Writer, c hostChange, voters int) {
 
 // otherToken returns the path of a host's join token that differs from the one in the admin's directory, or "" if there is none.
 func otherToken(dir string, hosts []host) string {
-	original, _ := os.ReadFile(filepath.Join(dir, adminDir, tokenFile)) // it has just been copied
+	original, _ := limited.ReadFile(filepath.Join(dir, adminDir, tokenFile), limited.Text) // it has just been copied
 	decode := func(file []byte) string { return strings.TrimSpace(messages.DecodeSecret(file)) }
 	for _, h := range hosts {
 		path := filepath.Join(dir, string(h), tokenFile)
-		if token, err := os.ReadFile(path); err == nil && decode(token) != decode(original) {
+		if token, err := limited.ReadFile(path, limited.Text); err == nil && decode(token) != decode(original) {
 			return path
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/keystore"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/revocation"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // issuedFile is the list of all certificates in the admin's directory. It only grows.
@@ -34,7 +34,7 @@ troupe cert renew skips a revoked holder unless you name it, and troupe cert cli
 
 // readPEM returns the contents of a file. A missing file is empty.
 func readPEM(path ...string) (keystore.Contents, error) {
-	text, err := os.ReadFile(filepath.Join(path...))
+	text, err := limited.ReadFile(filepath.Join(path...), limited.Keys)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return keystore.Contents{}, err
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/bucket"
 )
 
@@ -124,7 +124,7 @@ func (s *settings) check() error {
 // loadSettings reads the settings in a directory that `troupe init` has written.
 func loadSettings(dir string) (*settings, error) {
 	path := filepath.Join(dir, adminDir, settingsFile)
-	text, err := os.ReadFile(path)
+	text, err := limited.ReadFile(path, limited.Text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not exist: name the directory that troupe init has written", path)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/profile"
 )
@@ -254,7 +255,7 @@ func editCommand() *cobra.Command {
 				os.Remove(draft.Name())
 				return fmt.Errorf("nothing was saved: %w", err)
 			}
-			text, err := os.ReadFile(draft.Name())
+			text, err := limited.ReadFile(draft.Name(), limited.Text)
 			if err != nil {
 				return err
 			}

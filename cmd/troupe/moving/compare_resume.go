@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/compare"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -51,7 +52,8 @@ func (c *compareRun) loadCheckpoint() (*compare.Position, error) {
 	if c.resume == "-" || userfile.IsStream(c.resume) {
 		return nil, fmt.Errorf("--resume: %s is not a regular file: the file is rewritten as the comparison proceeds", c.resume)
 	}
-	text, err := os.ReadFile(c.resume)
+	const maxBytes = 256 << 20
+	text, err := limited.ReadFile(c.resume, maxBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

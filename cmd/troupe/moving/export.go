@@ -22,6 +22,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -298,7 +299,7 @@ func (e *exportRun) loadDir(name string) (state, error) {
 	if s.ensemble, err = persistence.ReadEnsembleID(disk.OSFS{}, filepath.ToSlash(data)); err != nil {
 		return state{}, errors.Join(err, stopped.Close())
 	}
-	if id, err := os.ReadFile(filepath.Join(data, "myid")); err == nil {
+	if id, err := limited.ReadFile(filepath.Join(data, "myid"), limited.Text); err == nil {
 		s.myID = bytes.TrimSpace(messages.DecodeText(id))
 	}
 	return s, stopped.Close()

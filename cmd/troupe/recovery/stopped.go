@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/keeperfiles"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -182,7 +183,7 @@ func (c *command) locators(configs []string) (find []func() (*dataDir, error)) {
 			if err := keeperfiles.Check(disk.OSFS{}, dir); err != nil {
 				return nil, err
 			}
-			text, err := os.ReadFile(filepath.Join(dir, "myid"))
+			text, err := limited.ReadFile(filepath.Join(dir, "myid"), limited.Text)
 			if errors.Is(err, os.ErrNotExist) {
 				return nil, fmt.Errorf("%s has no myid file: specify the server's zoo.cfg instead", dir)
 			}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/server/config/properties"
 )
 
@@ -58,7 +59,7 @@ func Read(path string, keys []string) (*File, error) {
 		return nil, err
 	}
 	f.Mode = info.Mode()
-	text, err := os.ReadFile(path)
+	text, err := limited.ReadFile(path, limited.Text)
 	if err != nil {
 		return nil, err
 	}

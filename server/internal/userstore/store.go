@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -18,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -56,7 +56,7 @@ func readInitial(c *config.Config) (*users.Table, error) {
 		return nil, nil
 	}
 	var t *users.Table
-	text, err := os.ReadFile(c.SASL.InitialUsers)
+	text, err := limited.ReadFile(c.SASL.InitialUsers, limited.Text)
 	if err == nil {
 		t, err = users.Parse([]byte(messages.DecodeSecret(text)))
 	}

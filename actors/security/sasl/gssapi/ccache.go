@@ -9,6 +9,8 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/credentials"
 	"github.com/jcmturner/gokrb5/v8/messages"
+
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // readCache loads the tickets from the credential cache that kinit writes, and returns the cache's principal.
@@ -17,7 +19,7 @@ func (t *tickets) readCache() (principal, error) {
 	if err != nil {
 		return principal{}, err
 	}
-	content, err := os.ReadFile(path)
+	content, err := limited.ReadFile(path, limited.Keys)
 	if errors.Is(err, os.ErrNotExist) {
 		return principal{}, fmt.Errorf("credential cache %s not found: run kinit; if krb5.conf specifies a different cache, first export "+
 			"KRB5CCNAME=FILE:%s", path, path)
@@ -61,7 +63,7 @@ func cachePath(name string) (string, error) {
 	case kind == "DIR" && strings.HasPrefix(path, ":"):
 		return path[1:], nil
 	case kind == "DIR":
-		primary, err := os.ReadFile(filepath.Join(path, "primary"))
+		primary, err := limited.ReadFile(filepath.Join(path, "primary"), limited.Keys)
 		if errors.Is(err, os.ErrNotExist) {
 			return filepath.Join(path, "tkt"), nil
 		}

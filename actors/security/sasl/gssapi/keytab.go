@@ -15,6 +15,8 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 	"github.com/jcmturner/gokrb5/v8/types"
+
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // keyFile is a keytab. It is reloaded when it changes, so new keys need no restart.
@@ -45,7 +47,7 @@ func openKeyFile(path string) (*keyFile, error) {
 }
 
 func (f *keyFile) read(info os.FileInfo) error {
-	content, err := os.ReadFile(f.path)
+	content, err := limited.ReadFile(f.path, limited.Keys)
 	if err != nil {
 		return err
 	}

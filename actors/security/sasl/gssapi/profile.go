@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 // profile holds the settings of krb5.conf, whose syntax MIT Kerberos calls a profile. The parser accepts the files that MIT Kerberos or
@@ -75,7 +76,7 @@ func (p *profile) readFile(file string, depth int) error {
 	if depth > maxIncludeDepth {
 		return errors.New("includes are cyclic or nested too deeply")
 	}
-	text, err := os.ReadFile(file)
+	text, err := limited.ReadFile(file, limited.Text)
 	if err != nil {
 		return err
 	}

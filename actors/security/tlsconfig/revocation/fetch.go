@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"os"
 	"time"
+
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 const (
@@ -69,7 +71,7 @@ func fetch(ctx context.Context, at string) ([]byte, error) {
 		if !info.Mode().IsRegular() || info.Size() > maxListSize {
 			return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", where.Path, maxListSize)
 		}
-		return os.ReadFile(where.Path)
+		return limited.ReadFile(where.Path, maxListSize)
 	}
 	return nil, errors.New("unsupported URL scheme: only http, https and file are supported")
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/limited"
 )
 
 func editCommand() *Command {
@@ -42,7 +43,7 @@ func runEdit(ctx context.Context, env *Env, a Arguments) error {
 		return fmt.Errorf("the editor failed, and nothing was saved: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx) // some editors use Ctrl-C as a key, and this process also receives the signal
-	after, err := os.ReadFile(file)
+	after, err := limited.ReadFile(file, dataMax)
 	if err != nil {
 		return err
 	}
