@@ -85,5 +85,6 @@ func (s *Server) imported(p *persistence.Import) {
 	s.log.Info().Str("component", "recovery").Str("snapshot", p.Snapshot).Int64("replayed", p.Replayed).Int64("digests_checked", p.Checked).
 		Int("nodes", p.Tree.Summary().Nodes).Int("sessions", p.Tree.SessionCount()).Stringer("zookeeper_zxid", p.Last).Stringer("zxid", p.Zxid).
 		Str("digest", fmt.Sprintf("%016x", p.Digest)).Int64("ms", p.Took.Milliseconds()).
-		Msg("imported ZooKeeper's data; the original files are unchanged, keep them until you have verified the data")
+		Msg("imported ZooKeeper's data; the original files are unchanged, keep them until you have verified the data. " +
+			"Backups of version-2 miss all later writes: replace them with troupe backup")
 }

@@ -194,6 +194,7 @@ func load(in sources) (*Config, []Warning, error) {
 	l.cfg.File, l.cfg.properties = in.path, map[string]string{}
 	l.gather()
 	l.resolvePaths()
+	l.checkOtherReadings()
 	l.apply()
 	l.reportDoubts()
 	l.applyServers()

@@ -42,8 +42,11 @@ type volumeContents struct {
 	unreadable   bool
 }
 
+// found reports whether the directory is known to hold data.
+func (c volumeContents) found() bool { return c.ownSnapshots || c.zkSnapshots || c.ownLog || c.zkLog }
+
 // any reports whether the directory holds data, or might.
-func (c volumeContents) any() bool { return c.ownSnapshots || c.zkSnapshots || c.anyLog() }
+func (c volumeContents) any() bool { return c.found() || c.unreadable }
 
 // anyLog reports whether the directory holds a transaction log, or might.
 func (c volumeContents) anyLog() bool { return c.ownLog || c.zkLog || c.unreadable }
@@ -94,6 +97,13 @@ func (l *loader) addVolumes() {
 	}
 	if l.checkAccess(data) && l.checkAccess(log) {
 		l.checkOtherVolumes(data, log, mounts)
+	}
+	if !l.contents(data).ownSnapshots && !l.contents(log).ownLog {
+		l.checkUnknownVolumes(data, log, mounts)
+	}
+	if mounts.anonymous(log) && !mounts.anonymous(data) {
+		l.warnings = append(l.warnings, Warning{Source: log, Text: "the transaction log is on an anonymous volume, so removing the container, " +
+			"as docker compose down does, loses writes. Stop the container, copy this directory to a named volume, and mount that here"})
 	}
 	if l.confluent && !l.contents(data).any() && !l.contents(log).any() {
 		l.warnings = append(l.warnings, Warning{Source: data, Text: "there is no data yet. If this container replaces cp-zookeeper, " +
@@ -205,7 +215,7 @@ func (l *loader) checkOtherVolumes(data, log string, mounts mountPoints) {
 				usedBelow := strings.HasPrefix(data, dir+"/") || strings.HasPrefix(log, dir+"/")
 				if !usedBelow && (mounts[dir] || dir == layout.data && mounts.hold(layout.root, dir)) {
 					l.warnings = append(l.warnings, Warning{Source: dir, Text: fmt.Sprintf("this volume is not used; %s: mount the volume there, "+
-						"or set TROUPE_%s=%s", inUse, envName(key), dir)})
+						"or set TROUPE_%s=%s", inUse, envName(key), dir) + moveFirst})
 				}
 				continue
 			}
@@ -260,10 +270,16 @@ func (l *loader) mountPoints() mountPoints {
 	for line := range strings.Lines(string(text)) {
 		const source, target = 3, 4 // field numbers; see proc_pid_mountinfo(5)
 		if fields := strings.Fields(line); len(fields) > target {
-			mounts[fields[target]] = !anonymousVolume.MatchString(fields[source])
+			mounts[strings.ReplaceAll(fields[target], `\040`, " ")] = !anonymousVolume.MatchString(fields[source])
 		}
 	}
 	return mounts
+}
+
+// anonymous reports whether an anonymous volume is mounted at dir.
+func (m mountPoints) anonymous(dir string) bool {
+	named, mounted := m[dir]
+	return mounted && !named
 }
 
 // hold reports whether dir is on a volume that is mounted at root or below it. The image declares no volumes there, so even an

@@ -55,6 +55,7 @@ const (
 	officialFiles  = "/data/version-2/snapshot.0 /datalog/version-2/log.1 "
 	bitnamiFiles   = "/bitnami/zookeeper/data/version-2/snapshot.0 /bitnami/zookeeper/data/version-2/log.1 "
 	confluentFiles = "/var/lib/zookeeper/data/version-2/snapshot.0 /var/lib/zookeeper/log/version-2/log.1 "
+	unknownFiles   = "/opt/zk/data/version-2/snapshot.0 "
 	unwrittenFiles = "/data/troupe/snapshots/snapshot.0 /data/troupe/log/ "
 	writtenFiles   = "/data/troupe/snapshots/snapshot.0 /data/troupe/log/log.1 "
 	bitnamiDirs    = "/bitnami/zookeeper/data /bitnami/zookeeper/data"
@@ -93,6 +94,14 @@ var volumeCases = []volumeCase{
 	{name: "own data moved", files: writtenFiles + "/x/troupe/snapshots/snapshot.0", env: "ZOO_DATA_DIR=/x", dirs: "/x /x", text: "holds"},
 	{name: "unconfirmed", files: bitnamiFiles, env: "TROUPE_DATA_DIR=/data", text: "to confirm the choice"},
 	{name: "confirmed", files: bitnamiFiles, env: "TROUPE_DATA_DIR=/data TROUPE_DATA_LOG_DIR=/data", dirs: "/data /data", text: "holds data"},
+
+	{name: "anonymous log volume", files: officialFiles, mounts: "/data", dirs: "/data /datalog", text: "/datalog: the transaction log is on"},
+	{name: "named log volume", files: officialFiles, mounts: "/data /datalog", dirs: "/data /datalog"},
+	{name: "unknown image", files: unknownFiles, mounts: "/opt/zk/data", text: "set TROUPE_DATA_DIR=/opt/zk/data"},
+	{name: "unknown image's parent", files: unknownFiles, mounts: "/opt", text: "set TROUPE_DATA_DIR=/opt/zk/data"},
+	{name: "unknown chosen", files: unknownFiles, mounts: "/opt", env: "TROUPE_DATA_DIR=/opt/zk/data", dirs: "/opt/zk/data /opt/zk/data"},
+	{name: "unknown image declined", files: unknownFiles, mounts: "/opt", env: "TROUPE_DATA_DIR=/data", dirs: "/data /data", text: "holds"},
+	{name: "unknown image and own data", files: unknownFiles + unwrittenFiles, mounts: "/opt", dirs: "/data /data"},
 
 	{name: "official user", files: officialFiles, owners: map[string]account{"/data": {1000, 1000}}, text: "--user 1000:1000"},
 	{name: "foreign log", files: officialFiles, owners: map[string]account{"/datalog": {7, 8}}, text: "runAsUser: 7 and runAsGroup: 8"},

@@ -48,6 +48,9 @@ var (
 	comment = regexp.MustCompile(`\s#`)
 )
 
+// moveFirst ends all advice that changes a path.
+const moveFirst = ". Before you do, stop the server and move any existing data to the new location"
+
 // pathRemark says where a path leads that may be meant otherwise. Nothing in it is resolved, as in ZooKeeper.
 func pathRemark(path string, from originKind) string {
 	full, err := filepath.Abs(path)
@@ -59,7 +62,7 @@ func pathRemark(path string, from originKind) string {
 	}
 	if from == originFile && !filepath.IsAbs(path) && !strings.HasPrefix(path, ".") {
 		return "the path is relative to the server's working directory and currently resolves " +
-			"to " + full + "; use an absolute path, or start it with ./ if " +
+			"to " + full + "; use that absolute path, or start it with ./ if " +
 			"this is intended"
 	}
 	return ""
@@ -67,7 +70,7 @@ func pathRemark(path string, from originKind) string {
 
 func literalPathRemark(full string) string {
 	return "the path is used literally: quotes, ~, variables and Windows drive letters are not interpreted. It resolves to " + full +
-		"; use a plain path"
+		"; use a plain path" + moveFirst
 }
 
 // commentHint says that a comment in the line of a setting is none, "" if there is nothing like it.
@@ -75,7 +78,11 @@ func (e sourceEntry) commentHint() string {
 	if e.origin.kind != originFile || hides(e.key) || !comment.MatchString(e.value) {
 		return ""
 	}
-	return "; the text after # is part of the value, not a comment: move the comment to its own line"
+	hint := "; the text after # is part of the value, not a comment: move the comment to its own line"
+	if name := canonicalName(e.key); name == "dataDir" || name == "dataLogDir" || name == "backup.dir" {
+		hint += moveFirst
+	}
+	return hint
 }
 
 // idleSetting has no effect though it asks for something.

@@ -126,6 +126,7 @@ func (r *importReport) write(w io.Writer, i *importRun) {
 			fmt.Fprintf(w, "  - %s\n", messages.Printable(line))
 		}
 	}
+	_, _ = fmt.Fprintln(w, "\nTroupe never writes to version-2, so backups of that directory go stale: replace them with troupe backup.")
 	if r.Imported {
 		fmt.Fprintf(w, "\nZooKeeper's files are unchanged. Next, run: %s\n", messages.Printable(i.serve()))
 		return
