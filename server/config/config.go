@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -207,6 +208,11 @@ func load(in sources) (*Config, []Warning, error) {
 		// until each value by itself is right.
 		l.cfg.resolve()
 		l.validate()
+	}
+	if p, variable := l.dispensableProblem(); variable != "" {
+		in.env = slices.Concat(in.env, []string{variable + "="})
+		c, warnings, err := load(in)
+		return c, append(warnings, Warning{Source: p.Source, Key: p.Key, Text: "ignored, as in ZooKeeper's image: " + p.Text}), err
 	}
 	if len(l.problems) > 0 {
 		return nil, l.warnings, &Error{Problems: l.problems, cause: l.transient}

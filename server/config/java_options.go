@@ -26,6 +26,8 @@ var (
 	sectionKey = regexp.MustCompile(`(?i)sasl.?(server.?config|login.?context)`)
 	// clientTLSPort matches every spelling of the keys that enable TLS for clients.
 	clientTLSPort = regexp.MustCompile(`(?i)secure.?client.?port|port.?unification|TLS_CLIENT_ENABLE`)
+	// notableOption matches the options whose loss is reported even in a variable that other programs share: TLS, JMX and agents.
+	notableOption = regexp.MustCompile(`^-(Djdk\.tls\.|Dcom\.sun\.management\.|javaagent:|agent(lib|path):)`)
 	// fileOnlyKey matches the keys that locate the data and the ensemble, which ZooKeeper never reads from system properties.
 	fileOnlyKey = regexp.MustCompile(`^(data(Log)?Dir|dynamicConfigFile|clientPort(Address)?|(server|group|weight)\.)$`)
 )
@@ -53,7 +55,9 @@ func (l *loader) jvmEntries(scripts startScripts) []sourceEntry {
 		}
 	}
 	l.warnInactive()
-	for _, idle := range []struct{ name, why string }{{"ZK_SERVER_HEAP", noHeap}, {"JMXPORT", noJava}} {
+	for _, idle := range []struct{ name, why string }{
+		{"ZK_SERVER_HEAP", noHeap}, {"JMXPORT", noJava}, {"JMX_PORT", noJava}, {"KAFKA_JMX_PORT", noJava}, {"KAFKA_JMX_HOSTNAME", noJava},
+	} {
 		if l.env[idle.name] != "" {
 			l.idle = append(l.idle, idleSetting{origin: sourcePlace{kind: originJVM, name: idle.name, by: l.scripts[idle.name]}, why: idle.why})
 		}
@@ -104,7 +108,7 @@ func (l *loader) optionEntries(v javaValue, all []javaValue) []sourceEntry {
 		case isSetting && (!v.shared || l.acceptShared(entry, key, all)):
 			entries = append(entries, entry)
 		case isSetting, !strings.HasPrefix(word, "-"): // A word without a dash may be the rest of a password that contains a space.
-		case !v.shared && v.origin.name != "ZOOMAIN", strings.HasPrefix(property, "jdk.tls."):
+		case !v.shared && v.origin.name != "ZOOMAIN", notableOption.MatchString(word):
 			foreign = append(foreign, word)
 		}
 	}

@@ -1,0 +1,35 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// dispensableProblem returns a problem and the variable that causes it, if ZooKeeper's image ignores that variable. It returns "" if there
+// is none. A variable that affects security, the data directories or the membership is never dispensable, because Troupe applies it, and
+// the server must not run unprotected, empty or standalone after a typo.
+func (l *loader) dispensableProblem() (Problem, string) {
+	for _, name := range l.sortedNames() {
+		origin, key := l.entries[name].origin, l.keys[name]
+		essential := key.affectsSecurity() || key.family || key.path || name == "myid" || (key.own && name != "log.level")
+		at := slices.IndexFunc(l.problems, func(p Problem) bool { return p.Source == "environment "+origin.name })
+		if at >= 0 && origin.kind == originZoo && !essential && l.imageIgnores(origin.name) {
+			return l.problems[at], origin.name
+		}
+	}
+	return Problem{}, ""
+}
+
+// imageIgnores reports whether the image that this container replaces does not read a ZOO_* or ZOOKEEPER_* variable.
+func (l *loader) imageIgnores(variable string) bool {
+	if rest, ok := strings.CutPrefix(variable, confluentPrefix); ok {
+		return !isConfluentVariable(rest)
+	}
+	variable = strings.TrimSuffix(variable, "_FILE")
+	if l.imageDataDir == "" || strings.HasPrefix(variable, "ZOO_CFG_") || officialDefaults[variable] != "" {
+		return false
+	}
+	_, listed := imageVariables[strings.TrimPrefix(variable, "ZOO_")]
+	bitnami := (listed && variable != "ZOO_PORT") || bitnamiVariables[variable] || variable == "ZOO_MAX_SESSION_TIMEOUT"
+	return !bitnami || l.bitnamiVariable() == ""
+}
