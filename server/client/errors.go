@@ -16,7 +16,7 @@ var (
 	ErrSessionExpired = error(messages.ErrSessionExpired)              // a server or the client has ended the session
 	ErrAuthFailed     = error(messages.ErrAuthFailed)                  // a credential was refused
 	ErrClosedByServer = errors.New("the server closed the connection") // in a handshake: it has no leader, or is at a limit
-	ErrHTTP           = errors.New("this port serves HTTP")            // an admin port, or another service
+	ErrHTTP           = errors.New("this port serves HTTP; connect to the server's clientPort, which is 2181 by default")
 )
 
 // ErrTooLarge means that a request exceeds Options.MaxRequest or the server's jute.maxbuffer, or that a reply exceeds Options.MaxReply.

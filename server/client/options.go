@@ -94,6 +94,10 @@ type Auth struct {
 // ParseServers is a low-level function that splits a connection string "host:port,host:port/chroot", as Dial does. chroot is "" if the
 // string has none.
 func ParseServers(s string) (servers []string, chroot string, err error) {
+	if strings.Contains(s, "://") {
+		return nil, "", errors.New("invalid server address: expected host:port of a client port, such as zk1:2181, " +
+			"without http:// or another scheme")
+	}
 	if i := strings.IndexByte(s, '/'); i >= 0 {
 		s, chroot = s[:i], s[i:]
 		if chroot == "/" {

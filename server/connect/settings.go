@@ -111,7 +111,7 @@ func (f *Flags) Connection() (*Connection, error) {
 	if err := r.findSources(); err != nil {
 		return nil, err
 	}
-	return r.c, errors.Join(r.applyToOwnFlags(), r.credentials(), r.tls(), r.login())
+	return r.c, errors.Join(r.applyToOwnFlags(), r.credentials(), r.tls(), r.login(), r.useContainerServer())
 }
 
 // resolver holds the state of one call to Connection.

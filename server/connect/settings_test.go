@@ -169,3 +169,22 @@ func TestServerKeepsQuiet(t *testing.T) {
 		}
 	}
 }
+
+func TestContainerServerIsTheDefault(t *testing.T) {
+	t.Setenv("ZOOKEEPER_CLIENT_PORT", "22181")
+	image := map[string]string{"TROUPE_DEFAULTS": "dataDir=/data"}
+	for want, g := range map[string]given{
+		"local": {}, "127.0.0.1:22181": {variables: image}, "zk1": {variables: image, args: "--servers zk1"},
+	} {
+		if got, _, err := g.connect(t); err != nil || got != want+" tls=false" {
+			t.Errorf("got %q, %v; want %s", got, err, want)
+		}
+	}
+}
+
+func TestCommentsInAContext(t *testing.T) {
+	g := given{args: "--context a", profiles: "[a] # ours\nserver = zk1/app  # old: zk2\nprotected = true ; yes\nauth = digest:ann:x #y\n"}
+	if got, c, err := g.connect(t); err != nil || got != "zk1/app tls=false digest:ann:x #y" || !c.Context.Protected {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

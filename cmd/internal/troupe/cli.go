@@ -104,7 +104,7 @@ func newCLICommand() *cobra.Command {
 		for _, note := range append(to.Notes, shownCredential(flags.Args())...) {
 			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", note)
 		}
-		if o.Admin == "" && !flags.Changed("server") { // no server was named
+		if o.Admin == "" && !flags.Changed("server") && o.Servers == operate.DefaultServer { // no server was named
 			o.Admin = commands.DefaultAdmin
 		}
 		o.Version, o.Out, o.Err, o.In = cliVersion(), cmd.OutOrStdout(), cmd.ErrOrStderr(), os.Stdin

@@ -69,9 +69,16 @@ func unknownCommand(root *cobra.Command, args []string) error {
 	}
 	if c == root && isShellCommand(word) && !strings.EqualFold(meant, word) {
 		meant = "troupe cli " + word
+	} else if c == root && usualNames[word] != "" {
+		meant = "troupe " + usualNames[word]
 	}
 	return operate.UsageError{Err: fmt.Errorf("unknown command %q%s; see %s --help", strings.TrimPrefix(c.CommandPath()+" "+word, "troupe "),
 		didYouMean("", meant), c.CommandPath())}
+}
+
+// usualNames maps the commands of zkServer.sh and other programs to Troupe's.
+var usualNames = map[string]string{
+	"start": "serve", "start-foreground": "serve", "run": "serve", "shell": "cli", "client": "cli", "zkCli": "cli", "connect": "cli",
 }
 
 func isShellCommand(word string) bool {

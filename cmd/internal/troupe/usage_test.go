@@ -22,6 +22,8 @@ func TestWrongWords(t *testing.T) {
 		"user ad ann":               "did you mean add?",
 		"user --tls list":           "--tls must come after the command: write troupe user list first",
 		"user --a=b --tls list":     "--tls must come after",
+		"start zoo.cfg":             "did you mean troupe serve?",
+		"shell":                     "did you mean troupe cli?",
 		"limit lst":                 "did you mean list?",
 		"consumer skp webhook":      "did you mean skip?",
 		"codec retier encrypt":      "did you mean retire?",

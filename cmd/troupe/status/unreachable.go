@@ -49,6 +49,9 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 	for line := range strings.Lines(err.Error()) {
 		fmt.Fprintf(out, "  %s\n", messages.Printable(strings.TrimRight(line, "\n")))
 	}
+	if errors.Is(err, client.ErrHTTP) { // the error has the remedy
+		return exitDown
+	}
 	if advice := c.secureAdvice(ctx, err); advice != "" {
 		_, _ = fmt.Fprint(out, advice)
 		return exitDown

@@ -1,6 +1,7 @@
 package adminport_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -83,5 +84,24 @@ func TestAddressesThatCannotBeMeant(t *testing.T) {
 		if err := o.Check(); err != nil {
 			t.Errorf("%+v: %v", o, err)
 		}
+	}
+}
+
+// timedOut is a transport on which every request times out.
+type timedOut struct{}
+
+func (timedOut) RoundTrip(*http.Request) (*http.Response, error) {
+	return nil, context.DeadlineExceeded
+}
+
+func TestAdminPortInPlaceOfClientPort(t *testing.T) {
+	address := port(t, http.NotFound).String()
+	o := adminport.Options{Servers: address, HTTP: &http.Client{Transport: timedOut{}}}
+	if err := o.Check(); err == nil || !strings.Contains(err.Error(), "without http://") {
+		t.Errorf("a URL: %v", err)
+	}
+	o.Servers = strings.TrimPrefix(address, "http://")
+	if _, err := adminport.Find(t.Context(), o); !errors.Is(err, client.ErrHTTP) {
+		t.Errorf("an HTTP port: %v", err)
 	}
 }

@@ -103,6 +103,11 @@ func Find(ctx context.Context, o Options) (*Port, error) {
 	if p != nil {
 		return p, nil
 	}
+	if errors.Is(none, context.DeadlineExceeded) { // an HTTP server takes the handshake for the start of a request
+		if p, _ := first(ctx, servers, probeHTTP); p != nil {
+			return nil, &NotFoundError{fmt.Errorf("%s: %w, or pass the address with --admin", p, client.ErrHTTP)}
+		}
+	}
 	return nil, &NotFoundError{errors.Join(none.Tried, joinUnique(tried))}
 }
 
@@ -158,10 +163,21 @@ func first(ctx context.Context, servers []string, try func(context.Context, stri
 // probeClientPort checks that a client port accepts operator requests. Any HTTP response proves that.
 func probeClientPort(ctx context.Context, c *http.Client, server string) (*Port, error) {
 	p := &Port{base: (&url.URL{Scheme: clientport.Scheme, Host: server}).String(), http: c}
-	if err := p.Get(ctx, "/healthz", nil, nil); err != nil && !errors.As(err, new(*Error)) {
-		return nil, err
+	return p, p.responds(ctx)
+}
+
+// probeHTTP checks whether a supposed client port responds to HTTP. It sends no credentials.
+func probeHTTP(ctx context.Context, server string) (*Port, error) {
+	p := &Port{base: "http://" + server, http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	return p, p.responds(ctx)
+}
+
+// responds returns nil if the port sends any HTTP response.
+func (p *Port) responds(ctx context.Context) error {
+	if err := p.Get(ctx, "/healthz", nil, nil); !errors.As(err, new(*Error)) {
+		return err
 	}
-	return p, nil
+	return nil
 }
 
 // joinUnique is like errors.Join but drops duplicates, which occur when several members share a host.

@@ -47,7 +47,7 @@ func (t *Text) Bytes() []byte {
 
 // section returns a profile's header entry followed by its settings, or nil if the profile does not exist.
 func (t *Text) section(name string) []properties.Entry {
-	entries, _ := properties.Parse([]byte(strings.Join(t.lines, "\n")))
+	entries, _ := parseEntries([]byte(strings.Join(t.lines, "\n")))
 	isName := func(e properties.Entry) bool { return strings.HasPrefix(e.Key, "[") }
 	from := slices.IndexFunc(entries, func(e properties.Entry) bool { return e.Key == "["+name+"]" })
 	if from < 0 {
@@ -131,6 +131,8 @@ func (t *Text) checkStored(name, key string, values []string) error {
 			cause = "the file format does not keep whitespace at the start or end of a value"
 		} else if !utf8.ValidString(value) {
 			cause = "the value is not valid UTF-8"
+		} else if comment.MatchString(value) && !literalKey.MatchString(key) {
+			cause = "a part of the value would be read as a comment"
 		}
 	}
 	return fmt.Errorf("cannot store %s in context %s: %s", key, name, cause)

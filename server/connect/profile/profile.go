@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,13 +68,30 @@ func Read(path string, keys []string) (*File, error) {
 	return f, err
 }
 
+var (
+	comment = regexp.MustCompile(`(^|\s+)(#|;\s).*`)
+	// literalKey matches the keys of passwords and paths, whose values may contain any character.
+	literalKey = regexp.MustCompile(`(auth|password|file|store|jaas)$`)
+)
+
+// parseEntries is like properties.Parse, but removes a comment after a header or a value.
+func parseEntries(text []byte) ([]properties.Entry, []properties.Error) {
+	entries, wrong := properties.Parse(text)
+	for i, e := range entries {
+		if !literalKey.MatchString(e.Key) {
+			entries[i].Value = comment.ReplaceAllString(e.Value, "")
+		}
+	}
+	return entries, wrong
+}
+
 // Parse parses the contents of a profiles file. path is used in error messages.
 func Parse(path string, text []byte, keys []string) (profiles []Profile, err error) {
 	var errs []error
 	fail := func(line int, format string, args ...any) {
 		errs = append(errs, fmt.Errorf("%s:%d: %s", path, line, fmt.Sprintf(format, args...)))
 	}
-	entries, wrong := properties.Parse(text)
+	entries, wrong := parseEntries(text)
 	for _, w := range wrong {
 		fail(w.Line, "%s", w.Text)
 	}

@@ -113,10 +113,8 @@ func Explain(err error) string {
 		return err.Error()
 	case errors.Is(err, client.ErrUnfit):
 		return err.Error() + remedy(err)
-	case errors.Is(err, client.ErrNoServer) && byStage(err):
+	case errors.Is(err, client.ErrNoServer) && (byStage(err) || errors.Is(err, client.ErrHTTP)):
 		return capital(err.Error())
-	case errors.Is(err, client.ErrNoServer) && errors.Is(err, client.ErrHTTP):
-		return capital(err.Error()) + remedy(err)
 	case errors.Is(err, client.ErrNoServer) && errors.Is(err, client.ErrClosedByServer):
 		return capital(err.Error()) + "; the server may be electing a leader (-w waits until it is ready), " +
 			"or may have reached its connection limit for this address (maxClientCnxns)"
@@ -149,8 +147,6 @@ func Explain(err error) string {
 // remedy is what makes the shell fit a server that answers, but not to a client that is set up as this one.
 func remedy(err error) string {
 	switch {
-	case errors.Is(err, client.ErrHTTP):
-		return "; connect to the server's clientPort, which is 2181 by default"
 	case errors.Is(err, client.ErrTLSNeeded):
 		return "; connect with --tls"
 	case errors.Is(err, client.ErrNoTLS):
