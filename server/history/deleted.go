@@ -59,8 +59,14 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 		return nil, err
 	}
 	b := &builder{path: path, nodes: map[string]*Node{}, deletion: found, begun: begun}
+	if path == messages.RootPath { // no transaction creates the root
+		b.put(&Node{Path: path, ACL: messages.WorldACL(messages.PermAll)})
+	}
 	if err := r.build(b, begun-1); err != nil {
 		return nil, err
+	}
+	if path == messages.RootPath {
+		b.drop(messages.SystemPath) // the loop drops its descendants
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.nodes)) {
 		if name != path && b.nodes[messages.ParentPath(name)] == nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -38,7 +39,7 @@ var ErrParentMissing = errors.New("the parent node does not exist")
 func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryRun bool, progress func(Undeleted)) (Undeleted, error) {
 	u := &undeletion{Target: t, Subtree: s, as: as, left: make([]int, 0, len(s.Nodes)), progress: progress}
 	u.result = Undeleted{Nodes: len(s.Nodes), Examples: []string{}}
-	if !messages.ValidPath(as) || messages.HasPathPrefix(as, messages.SystemPath) || as == messages.RootPath {
+	if !messages.ValidPath(as) || messages.HasPathPrefix(as, messages.SystemPath) || (as == messages.RootPath && s.Path != as) {
 		return u.result, fmt.Errorf("cannot restore to %q: the path is invalid or reserved", as)
 	}
 	if !dryRun {
@@ -77,7 +78,9 @@ type undeletion struct {
 }
 
 // destination returns the path that a node is restored to.
-func (u *undeletion) destination(n *history.Node) string { return u.as + n.Path[len(u.Path):] }
+func (u *undeletion) destination(n *history.Node) string {
+	return path.Join(u.as, n.Path[len(u.Path):])
+}
 
 // compare determines which nodes are missing.
 func (u *undeletion) compare() error {

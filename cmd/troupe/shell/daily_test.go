@@ -149,3 +149,23 @@ func TestConnectForgetsAdminOfOtherEnsemble(t *testing.T) {
 		t.Errorf("the admin address is %q: %v", s.opts.Admin, err)
 	}
 }
+
+func TestOlderFormsOfZkCli(t *testing.T) {
+	runSteps(t, Options{Servers: shelltest.StartServer(t)},
+		step{"create /a x", ".*"}, step{"set /a y 7", "version No is not valid : /a"}, step{"set /a y 0", ""},
+		step{"delete /a 0", "version No is not valid : /a"}, step{"delete -v 0 /a 1", "Too many arguments.*"}, step{"delete /a 1", ""},
+		step{"create /b x", ".*"}, step{"get /b watch", "x"}, step{"ls /b true", `\[\]`}, step{"get /b c", "Too many arguments.*"},
+	)
+}
+
+func TestPrintedUndoRestoresTheRoot(t *testing.T) {
+	address := servertest.Standalone(t).Address()
+	runSteps(t, Options{Servers: address}, step{"create -p /a/b/c x", ".*"}, step{"create /d y", ".*"})
+	for _, chroot := range []string{"", "/a"} {
+		o := Options{Servers: address + chroot, Terminal: true, OutTerminal: true}
+		_, out := single(t, o, "deleteall", "/")
+		_, undo, _ := strings.Cut(strings.TrimSpace(out), "undo this with: ")
+		runSteps(t, o, step{undo + " -yes", ".*Restored at /: .*"})
+		runSteps(t, Options{Servers: address}, step{"get /a/b/c", "x"}, step{"get /d", "y"})
+	}
+}

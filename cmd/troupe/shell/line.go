@@ -39,7 +39,8 @@ type collector struct {
 	lines int      // all so far
 }
 
-// add takes a line and gives back the command that ends with it. One without words is a comment or an empty line.
+// add takes a line and gives back the command that ends with it. One without words is a comment or an empty line. A line
+// includes the CR that ends it, but not an LF.
 func (c *collector) add(line string) (done command, complete bool) {
 	if c.lines++; len(c.text) == 0 && strings.HasPrefix(line, "#") {
 		return command{}, true
@@ -48,7 +49,8 @@ func (c *collector) add(line string) (done command, complete bool) {
 	if c.split.add(line); c.split.quote != 0 {
 		return command{}, false
 	}
-	done = command{words: c.split.words, text: strings.Join(c.text, "\n"), line: c.lines - len(c.text) + 1}
+	text := strings.ReplaceAll(strings.Join(c.text, "\n"), "\r\n", "\r")
+	done = command{words: c.split.words, text: text, line: c.lines - len(c.text) + 1}
 	c.split, c.text = splitter{}, nil
 	return done, true
 }
@@ -65,7 +67,7 @@ func (c *collector) err() error {
 func parse(text string) ([]command, error) {
 	var c collector
 	var found []command
-	for line := range strings.SplitSeq(text, "\n") {
+	for line := range strings.SplitSeq(strings.ReplaceAll(text, "\r", "\r\n"), "\n") {
 		if cmd, complete := c.add(line); complete && len(cmd.words) > 0 {
 			found = append(found, cmd)
 		}
@@ -92,12 +94,15 @@ type splitter struct {
 	column int    // where it began
 	open   []byte // the word with that quote, so far
 	lines  int
+	atCR   bool // the last line has brought its own line end
 }
 
 // add takes the next line of the command.
 func (s *splitter) add(line string) {
 	if s.lines++; s.lines > 1 {
-		s.open = append(s.open, '\n')
+		if !s.atCR {
+			s.open = append(s.open, '\n')
+		}
 		s.split(line, true)
 		return
 	}
@@ -124,6 +129,7 @@ func endsAtBackslash(line string) bool {
 // split takes the words of a line, with backslashes that escape a quote or without. It tells whether the reading makes sense: behind
 // the quote that ends a word there is a blank or nothing, and no quote is left over.
 func (s *splitter) split(line string, escapes bool) (sensible bool) {
+	s.atCR = strings.HasSuffix(line, "\r")
 	sensible = true
 	rest := line
 	for {

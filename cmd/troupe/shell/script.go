@@ -2,6 +2,7 @@ package shell
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,7 @@ func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
 	code := 0
 	lines := bufio.NewScanner(messages.NewTextReader(r))
 	lines.Buffer(make([]byte, 0, 4096), lineMax)
+	lines.Split(scanLines)
 	var c collector
 	for !s.ended && ctx.Err() == nil && lines.Scan() {
 		if lines.Err() != nil { // the read failed or was interrupted, so the line may be incomplete
@@ -71,6 +73,14 @@ func (s *Shell) runScript(ctx context.Context, r io.Reader) int {
 		return 1
 	}
 	return code
+}
+
+// scanLines is like bufio.ScanLines, but a CR without an LF also ends a line. That CR stays in the line, because it is data within quotes.
+func scanLines(data []byte, atEOF bool) (advance int, line []byte, err error) {
+	if i := bytes.IndexAny(data, "\r\n"); i >= 0 && data[i] == '\r' && i+1 < len(data) && data[i+1] != '\n' {
+		return i + 1, data[:i+1], nil
+	}
+	return bufio.ScanLines(data, atEOF)
 }
 
 // scriptPlace is put in front of the errors of a script, in the form that editors and other tools know.

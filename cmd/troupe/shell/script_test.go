@@ -43,4 +43,6 @@ func TestScriptInput(t *testing.T) {
 	}()
 	script(ctx, r, 1, "Interrupted")
 	script(t.Context(), strings.NewReader("ls /"), 0, "[a, zookeeper]")
+	script(t.Context(), strings.NewReader("# a comment\rcreate /b\rcreate /c\r\nget /none\r"), 1, "Created /c\nstdin:4: ")
+	script(t.Context(), strings.NewReader("set /b '1\r2\r\n3'\nget --json /b"), 0, `"1\r2\n3"`)
 }

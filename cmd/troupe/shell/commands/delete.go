@@ -82,8 +82,8 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 		return env.Show(tree, func() { env.printf("%s: %s; %s\n", messages.OneLine(a.rest[0]), describeMeasured(m), tree.watched()) })
 	}
 	change := Change{
-		Place: a.rest[0], Doing: "delete " + describeMeasured(m) + " at and below " + a.rest[0], Nodes: consentCount(m.Nodes, m.Ephemerals),
-		Deletes: true, Forced: a.has("f"),
+		Place: a.rest[0], Doing: "delete " + describeMeasured(m) + " at and below " + a.rest[0],
+		Nodes: deletionCount(p.Path, consentCount(m.Nodes, m.Ephemerals)), Deletes: true, Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
 		return err

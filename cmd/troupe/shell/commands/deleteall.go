@@ -19,7 +19,8 @@ const manyNodes = 100
 func deleteAllCommand() *Command {
 	return &Command{
 		Name: "deleteall", Usage: "path [-b batch size]", Least: 1, Most: 1,
-		About:   "deletes a node and all its descendants. On a terminal it asks before deleting many nodes. Ctrl-C stops it between batches",
+		About: "deletes a node and all its descendants. On a terminal it asks before deleting / or many nodes. " +
+			"Ctrl-C stops it between batches",
 		Example: "deleteall /services/mail -b 500",
 		Options: []Option{
 			{"b", "batch size", fmt.Sprintf("nodes to delete per request (default %d); each batch is atomic", client.DefaultBatch)},
@@ -53,11 +54,18 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	nodes := u.Total.Nodes
 	change := Change{
 		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", operate.Count(nodes, "node"), a.rest[0]),
-		Nodes: int(nodes), Deletes: true,
+		Nodes: deletionCount(path, int(nodes)), Deletes: true,
 		Forced: a.has("f"),
 	}
 	if err := env.Consent(change); err != nil {
 		return err
+	}
+	undo := asWord(path)
+	if path == messages.RootPath && env.readable() { // the root remains, so the log has no deletion of it
+		if err := c.Sync(ctx, path); err != nil {
+			return err
+		}
+		undo += " -at " + c.LastZxid().String()
 	}
 	n, err := env.deleteTree(ctx, subtree.Place{Client: c, Path: path}, size, nodes, progress)
 	if err != nil {
@@ -69,9 +77,17 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 		}
 		env.printf("Deleted %s.\n", operate.Count(n, "node"))
 		if path == a.rest[0] { // undelete does not reach other contexts
-			env.printf("On a Troupe server, you can undo this with: undelete %s\n", asWord(path))
+			env.printf("On a Troupe server, you can undo this with: undelete %s\n", undo)
 		}
 	})
+}
+
+// deletionCount returns the node count to pass to Consent for a subtree. It is raised for the root, so that the user is always prompted.
+func deletionCount(path string, nodes int) int {
+	if path == messages.RootPath {
+		return max(nodes, manyNodes+1)
+	}
+	return nodes
 }
 
 // asWord returns a path as it must be typed at the prompt.

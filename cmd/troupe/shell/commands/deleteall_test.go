@@ -2,12 +2,14 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/connect"
 )
 
 // TestDeleteAllInBatches deletes a tree that needs many requests.
@@ -41,6 +43,12 @@ func TestDeleteAllInBatches(t *testing.T) {
 	stop()
 	if err := run(ctx, env, "create /t"); err != nil {
 		t.Fatal(err)
+	}
+	env.Confirm = func(string) bool { return false }
+	for _, line := range []string{"deleteall /", "delete -r /"} {
+		if err := run(ctx, env, line); !errors.Is(err, connect.ErrUnchanged) {
+			t.Errorf("%s without consent: %v", line, err)
+		}
 	}
 	if err := run(stopped, env, "deleteall /t"); err == nil || Explain(err) != "Interrupted" {
 		t.Fatalf("an interrupted deleteall: %v", err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -153,7 +154,7 @@ func (env *Env) readMembers(ctx context.Context, file string) (string, error) {
 		return "", fmt.Errorf("Error processing %s: %w", file, err)
 	}
 	var members []string
-	for line := range strings.Lines(string(messages.DecodeText(data))) {
+	for _, line := range properties.Lines(string(messages.DecodeText(data))) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "server.") {
 			members = append(members, line)
 		}

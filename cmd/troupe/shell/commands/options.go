@@ -178,8 +178,28 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 			return a, &hinted{a.Misuse("Unrecognized option: %s (put -- before data that starts with a dash)", word), c.optionHint(name)}
 		}
 	}
+	a.readOlderForm()
 	err := a.readForm()
 	return a, err
+}
+
+// readOlderForm converts the last argument of ZooKeeper 3.4's forms, such as "get /a watch" and "delete /a 0", to its option. As in zkCli,
+// even "false" sets a watch.
+func (a *Arguments) readOlderForm() {
+	last := a.cmd.Most
+	if len(a.rest)-1 != last {
+		return
+	}
+	word := a.rest[last]
+	switch {
+	case slices.Contains([]string{"get", "ls", "stat"}, a.cmd.Name) && slices.Contains([]string{"watch", "true", "false", "1"}, word):
+		a.set["w"] = []string{""}
+	case slices.Contains([]string{"delete", "set", "setAcl"}, a.cmd.Name) && isNumber(word) && !a.has("v"):
+		a.set["v"] = []string{word}
+	default:
+		return
+	}
+	a.rest = a.rest[:last]
 }
 
 // optionHint returns advice for an unknown option, or "".

@@ -66,18 +66,16 @@ func runSetQuota(ctx context.Context, env *Env, a Arguments) error {
 func (env *Env) warnUnenforced(ctx context.Context) {
 	const key = "enforceQuota"
 	text := "hard limits are enforced only by servers that have " + key + "=true"
-	if env.Admin != "" {
-		ctx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
-		defer cancel()
-		settings := map[string]any{}
-		server, err := env.findAdmin(ctx, false)
-		if err == nil && server.ask(ctx, http.MethodGet, "system_properties", nil, &settings) == nil {
-			switch settings[key] {
-			case "true":
-				return
-			case "false":
-				text = "[Warning]: this server does not enforce hard limits: it has " + key + "=false"
-			}
+	ctx, cancel := dns.WithTimeout(ctx, adminProbeTimeout)
+	defer cancel()
+	settings := map[string]any{}
+	server, err := env.findAdmin(ctx, false)
+	if err == nil && server.ask(ctx, http.MethodGet, "system_properties", nil, &settings) == nil {
+		switch settings[key] {
+		case "true":
+			return
+		case "false":
+			text = "[Warning]: this server does not enforce hard limits: it has " + key + "=false"
 		}
 	}
 	env.warn(text)
