@@ -84,9 +84,13 @@ func (f *compareFlags) printSaved(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	var failed error
+	if (saved.Verdict != "" && saved.Verdict != load.VerdictPassed) || len(saved.Unanswered) > 0 {
+		failed = errors.New("the saved run failed or was interrupted")
+	}
 	f.judge(saved)
 	var text strings.Builder
 	_ = saved.WriteTextWithin(&text, screen.Width(c.OutOrStdout())) // A Builder does not fail.
 	_, err = io.WriteString(c.OutOrStdout(), messages.PrintableLines(text.String()))
-	return unlessPipeClosed(err)
+	return errors.Join(unlessPipeClosed(err), failed)
 }

@@ -70,6 +70,17 @@ func TestFromRejectsInvalidInput(t *testing.T) {
 	}
 }
 
+func TestFromExitsWithTheSavedVerdict(t *testing.T) {
+	t.Parallel()
+	for verdict, want := range map[string]int{"": 0, "passed": 0, "failed": 1, "interrupted": 1} {
+		cmd := exec.CommandContext(t.Context(), servertest.Binary(t), "bench", "compare", "--from=-")
+		cmd.Stdin = strings.NewReader(`{"samples": [{}], "verdict": "` + verdict + `"}`)
+		if output, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != want {
+			t.Errorf("verdict %q: %v, want exit code %d:\n%s", verdict, err, want, output)
+		}
+	}
+}
+
 func TestKilledCommandLeavesNoData(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
