@@ -335,5 +335,6 @@ scaleDownJob:
   # Run the Job before a rollback. The deployer must be allowed to create Jobs and to list ResourceQuotas and LimitRanges.
   rollback: true
   # During a rollback, a Role lets the service account read pods and claims, and delete this release's StatefulSet, pods and Job.
-  # Set this to false if the deployer may not create Roles, as with Kubernetes' role edit.
-  rbac: true
+  # Set this to true if the deployer may create Roles, which Kubernetes' role edit does not allow. If it is not set, a new release has no
+  # Role, and an existing one keeps its choice.
+  # rbac: true

@@ -44,6 +44,9 @@ func newRelease(t *testing.T) *release {
 
 // tryUpgrade installs or upgrades the release. Values from earlier calls are kept. Shorter delays keep the tests quick.
 func (r *release) tryUpgrade(values string, flags ...string) error {
+	if r.chart == chart && !slices.Contains(flags, deployer) {
+		values = "scaleDownJob.rbac=true," + values
+	}
 	if !slices.Contains(flags, "--values") { // the validation is slow, and the values files cover all templates
 		flags = append(flags, "--disable-openapi-validation")
 	}

@@ -52,24 +52,26 @@ func TestDeployerWithoutRolesUpgradesFromReleasedChart(t *testing.T) {
 	r.upgrade("scaleDownJob.rbac=false", deployer)
 }
 
-// A deployer that could not create the hooks of a rollback learns that at the installation, and can do without them.
+// The default values need only the role edit. A deployer that requests a Role without the right learns that before a rollback.
 func TestDeployerWithoutRoles(t *testing.T) {
 	r := newRelease(t)
 	r.grantEdit()
-	await(t, "the advice to do without a Role", func() error {
-		if err := r.tryUpgrade("replicaCount=3", deployer); !strings.Contains(fmt.Sprint(err), "set scaleDownJob.rbac=false") {
-			return fmt.Errorf("got %w", err)
-		}
-		return nil
-	})
+	await(t, "the installation", func() error { return r.tryUpgrade("replicaCount=3", deployer) })
+	r.start()
+	r.startWriter()
+	r.settle(3)
+	r.upgrade("image.tag=missing", deployer)
+	r.awaitPods(2, 1)
+	check(t, r.rollBack("1", deployer))
+	r.settle(3)
+
+	if err := r.tryUpgrade("scaleDownJob.rbac=true", deployer); !strings.Contains(fmt.Sprint(err), "set scaleDownJob.rbac=false") {
+		t.Fatalf("a deployer that may not read Roles got %v", err)
+	}
 	r.kubectl("create", "role", "reader", "--verb=get", "--resource=roles")
 	r.kubectl("create", "rolebinding", "reader", "--role", "reader", "--user", "deployer")
-	if err := r.tryUpgrade("replicaCount=3", deployer); !strings.Contains(fmt.Sprint(err), "forbidden") {
+	if err := r.tryUpgrade("scaleDownJob.rbac=true", deployer); !strings.Contains(fmt.Sprint(err), "forbidden") {
 		t.Fatalf("a deployer that may only read Roles got %v", err)
-	}
-	r.upgrade("scaleDownJob.rbac=false", deployer)
-	if hooks := r.hooks(); strings.Contains(hooks, "kind: Role") || !strings.Contains(hooks, "prepare-rollback") {
-		t.Errorf("wrong hooks:\n%s", hooks)
 	}
 }
 

@@ -14,6 +14,16 @@ a template cannot ask for a right without failing if it is missing.
 {{- if or .Release.IsInstall (dig "metadata" "annotations" "troupe/check-rollback" "" $live) }}{{ include "troupe.hasCluster" . }}{{ end -}}
 {{- end -}}
 
+{{/*
+Prints true if the rollback Job gets a Role. Without a value, a release keeps what it has. A new release has none, because the deployer may
+not be allowed to create one.
+*/}}
+{{- define "troupe.hasRollbackRole" -}}
+{{- $live := lookup "v1" "ConfigMap" (include "troupe.namespace" .) (include "troupe.fullname" .) -}}
+{{- $previous := and $live (dig "metadata" "annotations" "troupe/rollback-role" "true" $live | eq "true") -}}
+{{- if dig "rbac" $previous .Values.scaleDownJob }}true{{ end -}}
+{{- end -}}
+
 {{/* The resources of a Job. A quota that makes the members limit their CPU requires the same of a Job. */}}
 {{- define "troupe.jobResources" -}}
 {{- $limits := dict "memory" "256Mi" -}}
@@ -68,7 +78,7 @@ not apply, and the defaults of a LimitRange make the members' share of the usage
 {{- define "troupe.hasRollbackJob" -}}
 {{- if eq (toString .Values.scaleDownJob.rollback) "false" -}}
 {{- else if not (include "troupe.checksRollback" .) -}}
-  {{- if and (include "troupe.hasCluster" .) (dig "rbac" true .Values.scaleDownJob) -}}
+  {{- if and (include "troupe.hasCluster" .) (include "troupe.hasRollbackRole" .) -}}
     {{- include "troupe.warn" (list . (print "a rollback creates a Role, and your right to do so was not checked. If you lack it, as with "
       "the role edit, set scaleDownJob.rbac=false, and pass --no-hooks to roll back to a revision without that value")) -}}
   {{- end -}}
@@ -80,7 +90,7 @@ not apply, and the defaults of a LimitRange make the members' share of the usage
     {{- include "troupe.warn" (list $ (print . " leaves no room for the rollback Job, so a rollback to this revision is not checked and "
       "removes no members. Pass --no-hooks to roll back to a revision that has the Job")) -}}
   {{- else -}}
-    {{- if dig "rbac" true .Values.scaleDownJob -}}
+    {{- if include "troupe.hasRollbackRole" . -}}
       {{- $_ := lookup "rbac.authorization.k8s.io/v1" "Role" $namespace "a rollback needs a Role; to do without, set scaleDownJob.rbac=false" -}}
     {{- end -}}
     true

@@ -11,7 +11,7 @@ rendered for the earlier revision, so that Job examines the cluster itself.
 {{- $running := lookup "apps/v1" "StatefulSet" (include "troupe.namespace" .) $name }}
 {{- $cleanup := dict "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $rollback := include "troupe.hasRollbackJob" . }}
-{{- $rbac := and $rollback (dig "rbac" true .Values.scaleDownJob) | empty | not }}
+{{- $rbac := and $rollback (include "troupe.hasRollbackRole" .) | empty | not }}
 {{- $jobs := dict "rollback" (list "prepare-rollback" $name (print "--release=" .Release.Name) (print "--replicas=" .Values.replicaCount)
   (print "--release-namespace=" .Release.Namespace) (print "--namespace=" (include "troupe.namespace" .))
   (print "--image=" (include "troupe.container" . | fromYaml).image)
