@@ -62,7 +62,8 @@ var (
 	deterministic = []string{"actors", "cluster", "messages", "persistence"}
 	plumbing      = filesOf("actors", "actors/engine", "actors/engine/metric", "actors/engine/timeline", "actors/stage", "actors/custom",
 		"actors/internal/steps", "actors/internal/family")
-	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/readahead", "actors/security/tlsconfig",
+	edges = filesOf("actors/engine", "cluster/link", "persistence/disk", "persistence/limited", "persistence/readahead",
+		"actors/security/tlsconfig",
 		"actors/security/tlsconfig/revocation", "actors/security/sasl/*", "actors/security/login", "actors/internal/relay",
 		"actors/security/dns", "actors/security/users")
 	testKits = filesOf("actors/actortest", "actors/stagetest", "cluster/clustertest", "cluster/link/linktest", "cluster/sim",
@@ -92,7 +93,7 @@ func DefaultPolicy() *Policy {
 			"persistence": {"persistence", "messages"},
 			"actors":      {"actors", "persistence", "messages"},
 			// Both sides of a connection use it, so it knows no actors.
-			"actors/security": {"actors/security", "messages"},
+			"actors/security": {"actors/security", "persistence/limited", "messages"},
 			// The test kit runs custom stages in a real ensemble, and no server imports it.
 			"actors/stagetest": {"cluster", "actors", "persistence", "messages"},
 			"cluster":          {"cluster", "actors", "persistence", "messages"},

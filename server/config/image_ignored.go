@@ -27,7 +27,7 @@ func (l *loader) imageIgnores(variable string) bool {
 	}
 	variable = strings.TrimSuffix(variable, "_FILE")
 	if l.imageDataDir == "" || strings.HasPrefix(variable, "ZOO_CFG_") || officialDefaults[variable] != "" {
-		return false
+		return l.confluent
 	}
 	_, listed := imageVariables[strings.TrimPrefix(variable, "ZOO_")]
 	bitnami := (listed && variable != "ZOO_PORT") || bitnamiVariables[variable] || variable == "ZOO_MAX_SESSION_TIMEOUT"

@@ -18,7 +18,7 @@ func (m memoryVolumes) list(dir string) (names []string, err error) {
 		return nil, fs.ErrPermission
 	}
 	for _, file := range m.files {
-		if rest, ok := strings.CutPrefix(file, dir+"/"); ok {
+		if rest, ok := strings.CutPrefix(file, strings.TrimSuffix(dir, "/")+"/"); ok {
 			name, _, _ := strings.Cut(rest, "/")
 			names = append(names, name)
 		}

@@ -10,14 +10,14 @@ import (
 func TestDataUnderAnotherReadingOfThePath(t *testing.T) {
 	start := func(line string, files ...string) (*Config, []Warning, error) {
 		return load(sources{
-			path: "zoo.cfg", text: []byte("clientPort=2181\n" + line), env: []string{"HOME=/home/zk"},
+			path: "zoo.cfg", text: []byte("clientPort=2181\n" + line), env: []string{"HOME=/people/zk"},
 			readFile: memoryFiles{}.read, volumes: memoryVolumes{files: files},
 		})
 	}
 	advice := regexp.MustCompile(`write (.*) in zoo.cfg`)
 	for _, c := range []struct{ written, actual string }{
 		{"/数据", "/æ\u0095°æ\u008d®"}, {"/数据", "/??????"}, {"/caf\xe9", "/café"}, {"/voilà", "/voilÃ\u00a0"},
-		{"/zk", "/zk  # the data"}, {"/zk/", "/zk/ # the data"}, {"/zk", `"/zk"`}, {"/home/zk/data", "~/data"},
+		{"/zk", "/zk  # the data"}, {"/zk/", "/zk/ # the data"}, {"/zk", `"/zk"`}, {"/people/zk/data", "~/data"},
 	} {
 		stray := c.actual + "/version-2/snapshot.0"
 		_, _, err := start("dataDir="+c.written, stray)

@@ -42,15 +42,19 @@ type collector struct {
 // add takes a line and gives back the command that ends with it. One without words is a comment or an empty line. A line
 // includes the CR that ends it, but not an LF.
 func (c *collector) add(line string) (done command, complete bool) {
-	if c.lines++; len(c.text) == 0 && strings.HasPrefix(line, "#") {
-		return command{}, true
+	if c.split.atCR { // a CR within quotes is data, so the line continues
+		c.text[len(c.text)-1] += line
+	} else {
+		c.lines++
+		if len(c.text) == 0 && strings.HasPrefix(line, "#") {
+			return command{}, true
+		}
+		c.text = append(c.text, line)
 	}
-	c.text = append(c.text, line)
 	if c.split.add(line); c.split.quote != 0 {
 		return command{}, false
 	}
-	text := strings.ReplaceAll(strings.Join(c.text, "\n"), "\r\n", "\r")
-	done = command{words: c.split.words, text: text, line: c.lines - len(c.text) + 1}
+	done = command{words: c.split.words, text: strings.Join(c.text, "\n"), line: c.lines - len(c.text) + 1}
 	c.split, c.text = splitter{}, nil
 	return done, true
 }

@@ -19,8 +19,7 @@ const manyNodes = 100
 func deleteAllCommand() *Command {
 	return &Command{
 		Name: "deleteall", Usage: "path [-b batch size]", Least: 1, Most: 1,
-		About: "deletes a node and all its descendants. On a terminal it asks before deleting / or many nodes. " +
-			"Ctrl-C stops it between batches",
+		About:   "deletes a node and all its descendants. On a terminal it asks before deleting many nodes. Ctrl-C stops it between batches",
 		Example: "deleteall /services/mail -b 500",
 		Options: []Option{
 			{"b", "batch size", fmt.Sprintf("nodes to delete per request (default %d); each batch is atomic", client.DefaultBatch)},
