@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/finding"
 )
 
 // Question describes a status query: the server that received it, its time, and the members whose status that server requested.
@@ -77,7 +79,14 @@ func Assess(q Question, answers []Answer) *Report {
 	return a.Report
 }
 
-func (a *assessment) find(code string, s Severity, member messages.ServerID, next, text string, args ...any) {
+// find adds a finding that suggests the catalog's command.
+func (a *assessment) find(code string, s Severity, member messages.ServerID, text string, args ...any) {
+	a.advise(code, s, member, "", text, args...)
+}
+
+// advise is like find, but suggests the command next unless that is empty.
+func (a *assessment) advise(code string, s Severity, member messages.ServerID, next, text string, args ...any) {
+	next = cmp.Or(next, strings.Replace(finding.KindOf(code).Next, "ID", fmt.Sprint(member), 1))
 	a.Findings = append(a.Findings, Finding{Code: code, Severity: s, Member: member, Text: fmt.Sprintf(text, args...), Next: next})
 }
 
@@ -114,7 +123,7 @@ func (a *assessment) standalone() {
 		if m.Facts != nil && !m.Facts.Responsive {
 			problem = "its request pipeline does not respond"
 		}
-		a.find(NotServing, Down, m.ID, bundleCommand, "the server is not serving clients%s", because(problem))
+		a.find(NotServing, Down, m.ID, "the server is not serving clients%s", because(problem))
 	}
 	a.Members = append(a.Members, m)
 }
@@ -173,7 +182,7 @@ func (a *assessment) findLeader() {
 			if first.Membership != second.Membership {
 				consequence = "their memberships differ, so both may accept writes; stop the side that clients should not use"
 			}
-			a.find(TwoLeaders, Degraded, second.ID, bundleCommand, "server %d and server %d are both leaders, in epochs %d and %d: %s",
+			a.find(TwoLeaders, Degraded, second.ID, "server %d and server %d are both leaders, in epochs %d and %d: %s",
 				first.ID, second.ID, first.Epoch, second.Epoch, consequence)
 			f = first
 		}

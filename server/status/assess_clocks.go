@@ -30,7 +30,7 @@ func (a *assessment) clocks() {
 			direction = "behind"
 		}
 		if difference.Abs() > maxClockDifference {
-			a.find(clocksDiffer, Degraded, m.ID, "timedatectl", "the clock of %s is %s %s the other members, which affects backups, TTL nodes "+
+			a.find(clocksDiffer, Degraded, m.ID, "the clock of %s is %s %s the other members, which affects backups, TTL nodes "+
 				"and certificates", m.name(), Span(difference.Abs()), direction)
 		}
 	}

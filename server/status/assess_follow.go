@@ -53,17 +53,17 @@ func (a *assessment) following() {
 	a.VotersInStep = inSync[true]
 	a.releases()
 	if has, reason := a.copied(); reach == 0 && !has {
-		a.find(NoZooKeeper, Down, 0, "troupe help migration", "no server has reached ZooKeeper yet, so clients are waiting%s", because(reason))
+		a.find(NoZooKeeper, Down, 0, "no server has reached ZooKeeper yet, so clients are waiting%s", because(reason))
 		return
 	}
 	if reach == 0 {
-		a.find(NoZooKeeper, Down, 0, "troupe takeover --dry-run", "no server can reach a ZooKeeper leader, so writes are waiting: either "+
+		a.advise(NoZooKeeper, Down, 0, "troupe takeover --dry-run", "no server can reach a ZooKeeper leader, so writes are waiting: either "+
 			"ZooKeeper is electing a leader, or it has stopped and these servers can take over")
 		return
 	}
 	a.summary = fmt.Sprintf("%d of %d servers follow ZooKeeper at %s and are in sync", a.VotersInStep, a.Voters, leader)
 	if a.VotersInStep*2 > a.Voters {
-		a.find(FollowsZooKeeper, Note, 0, "troupe takeover --dry-run", "these servers follow ZooKeeper's leader until the takeover")
+		a.find(FollowsZooKeeper, Note, 0, "these servers follow ZooKeeper's leader until the takeover")
 	}
 }
 
@@ -87,17 +87,17 @@ func (a *assessment) followed(m *Member, others bool) bool {
 	f := m.Facts.Following
 	switch {
 	case f == nil:
-		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s does not follow ZooKeeper, but other servers do", m.name())
+		a.advise(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s does not follow ZooKeeper, but other servers do", m.name())
 	case f.Phase == zookeeper.PhaseStopped:
 		a.stopped(m)
 	case f.Phase == zookeeper.PhaseCopying:
-		a.find(MemberBehind, Note, m.ID, "troupe status --watch", "%s has been copying ZooKeeper's data for %s", m.name(),
+		a.advise(MemberBehind, Note, m.ID, "troupe status --watch", "%s has been copying ZooKeeper's data for %s", m.name(),
 			spanOfSeconds(f.PhaseSeconds))
 	case f.Phase == zookeeper.PhaseLooking && others:
-		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s has not found a ZooKeeper leader for %s%s", m.name(),
+		a.find(MemberOut, Degraded, m.ID, "%s has not found a ZooKeeper leader for %s%s", m.name(),
 			spanOfSeconds(f.PhaseSeconds), because(f.Reason))
 	case f.Phase == zookeeper.PhaseFollowing && f.BehindSeconds >= int64(maxLag/time.Second):
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s has been lagging behind ZooKeeper for %s, currently by %s",
+		a.find(MemberBehind, Degraded, m.ID, "%s has been lagging behind ZooKeeper for %s, currently by %s",
 			m.name(), spanOfSeconds(f.BehindSeconds), messages.Plural(f.Behind, "transaction"))
 	default:
 		return f.Phase == zookeeper.PhaseFollowing
@@ -107,6 +107,6 @@ func (a *assessment) followed(m *Member, others bool) bool {
 
 // stopped reports a member that serves no clients because its tree differs from ZooKeeper's.
 func (a *assessment) stopped(m *Member) {
-	a.find(MemberOut, Degraded, m.ID, "troupe help migration", "%s does not follow ZooKeeper and serves no clients: %s", m.name(),
+	a.advise(MemberOut, Degraded, m.ID, "troupe help migration", "%s does not follow ZooKeeper and serves no clients: %s", m.name(),
 		m.Facts.Following.Reason)
 }

@@ -42,13 +42,12 @@ func (a *assessment) outsider(id messages.ServerID) bool {
 func (a *assessment) exclusion(m *Member) {
 	switch f := m.Facts; {
 	case f.Excluded == nil:
-		a.find(EnsembleIDs, Degraded, m.ID, splitHelp, "%s belongs to ensemble %s, not to %s: stop it, and start it with its own data "+
+		a.find(EnsembleIDs, Degraded, m.ID, "%s belongs to ensemble %s, not to %s: stop it, and start it with its own data "+
 			"directory or an empty one", m.name(), f.EnsembleID, a.EnsembleID)
 	case f.Excluded.Kind == string(cluster.ExcludedDigest):
-		a.find(DigestMismatch, Degraded, m.ID, bundleCommand, "%s has a different tree digest and serves no clients: %s", m.name(),
-			f.Excluded.Reason)
+		a.find(DigestMismatch, Degraded, m.ID, "%s has a different tree digest and serves no clients: %s", m.name(), f.Excluded.Reason)
 	default:
-		a.find(MemberExcluded, Degraded, m.ID, inspectCommand(m.ID), "%s does not vote: %s", m.name(), f.Excluded.Reason)
+		a.find(MemberExcluded, Degraded, m.ID, "%s does not vote: %s", m.name(), f.Excluded.Reason)
 	}
 }
 
@@ -85,13 +84,13 @@ func (a *assessment) otherServers() {
 		}
 		for _, l := range f.SecondLeaders {
 			if !a.has(SecondLeader, l.Server) {
-				a.find(SecondLeader, Degraded, l.Server, splitHelp, "the ensemble is split: server %d was removed by a recovery but serves clients "+
+				a.find(SecondLeader, Degraded, l.Server, "the ensemble is split: server %d was removed by a recovery but serves clients "+
 					"at %s under another leader; save a backup from that server if you need its writes, then stop it", l.Server, l.Address)
 			}
 		}
 		for _, r := range f.Refusals {
 			if !a.has(PeerRefused, r.Server) && !a.outsider(r.Server) && !a.outsider(id) { // the exclusion is the cause
-				a.find(PeerRefused, Degraded, r.Server, splitHelp, "server %d refuses connections from a server that claims to be server %d: "+
+				a.find(PeerRefused, Degraded, r.Server, "server %d refuses connections from a server that claims to be server %d: "+
 					"%s", id, r.Server,
 					r.Reason)
 			}
@@ -107,7 +106,7 @@ func (a *assessment) shrunken() {
 		}
 	}
 	if a.Voters < a.ExpectedVoters {
-		a.find(FewVoters, Degraded, 0, "troupe help membership", "only %d of %d expected voters are members: add servers with --join, or set "+
+		a.find(FewVoters, Degraded, 0, "only %d of %d expected voters are members: add servers with --join, or set "+
 			"bootstrapExpect=%d on all members if the smaller size is intended (if it has that value, add a voter and remove it "+
 			"again)", a.Voters, a.ExpectedVoters, a.Voters)
 	}

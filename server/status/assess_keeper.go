@@ -67,8 +67,7 @@ func (a *assessment) keeperFlags() {
 				continue // it has the setting, which a leader of an earlier release does not pass on
 			}
 			if text, known := blockerTexts[b.Reason]; known && !a.has(KeeperFlagsOff, b.Server) {
-				a.find(KeeperFlagsOff, Note, b.Server, "troupe help clickhouse", "ClickHouse Keeper's feature flags are off because server %d %s",
-					b.Server, text)
+				a.find(KeeperFlagsOff, Note, b.Server, "ClickHouse Keeper's feature flags are off because server %d %s", b.Server, text)
 			}
 		}
 	}

@@ -76,10 +76,9 @@ func (m *Member) name() string {
 func (a *assessment) checkMember(m *Member) {
 	switch {
 	case m.Earlier:
-		a.find(EarlierRelease, Note, m.ID, "troupe help rolling-upgrades",
-			"%s runs an early 0.1 build that cannot report its status: upgrade it too", m.name())
+		a.find(EarlierRelease, Note, m.ID, "%s runs an early 0.1 build that cannot report its status: upgrade it too", m.name())
 	case a.answers[m.ID].Unjoined:
-		a.find(MemberExcluded, Degraded, m.ID, watchCommand, "%s does not vote: it has lost its data, and waits for a leader to admit its new "+
+		a.advise(MemberExcluded, Degraded, m.ID, watchCommand, "%s does not vote: it has lost its data, and waits for a leader to admit its new "+
 			"data directory", m.name())
 	case m.Answered && a.keptOutBy(m.ID) != 0:
 		return // the finding of that leader names the cause
@@ -88,12 +87,12 @@ func (a *assessment) checkMember(m *Member) {
 		if m.AwaySeconds != nil && *m.AwaySeconds > 0 {
 			away = "has been unreachable for " + spanOfSeconds(*m.AwaySeconds)
 		}
-		a.find(MemberAway, Degraded, m.ID, inspectCommand(m.ID), "%s %s%s", m.name(), away, because(m.Problem))
+		a.find(MemberAway, Degraded, m.ID, "%s %s%s", m.name(), away, because(m.Problem))
 	case !m.Answered && m.ID != a.Leader:
-		a.find(MemberSilent, Degraded, m.ID, inspectCommand(m.ID), "%s does not respond%s", m.name(), because(m.Problem))
+		a.find(MemberSilent, Degraded, m.ID, "%s does not respond%s", m.name(), because(m.Problem))
 	}
 	if m.LagSeconds != nil && m.State != Away && *m.LagSeconds >= int64(maxLag/time.Second) {
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s is %s (%s) behind the leader", m.name(),
+		a.find(MemberBehind, Degraded, m.ID, "%s is %s (%s) behind the leader", m.name(),
 			spanOfSeconds(*m.LagSeconds), messages.Plural(*m.LagZxids, "transaction"))
 	}
 	if m.Facts != nil {
@@ -105,7 +104,7 @@ func (a *assessment) checkMember(m *Member) {
 // checkFalseAlarms explains recent elections that were needless, and why the next failover may take longer.
 func (a *assessment) checkFalseAlarms(m *Member) {
 	if alarms := m.Facts.FalseAlarms; alarms != nil && alarms.LastSeconds < int64(recentFalseAlarm/time.Second) {
-		a.find(falseAlarms, Note, m.ID, "troupe help failover", "%s had a false alarm %s ago (%d since its start), and now waits %d ms for a "+
+		a.find(falseAlarms, Note, m.ID, "%s had a false alarm %s ago (%d since its start), and now waits %d ms for a "+
 			"silent leader: a failed leader is replaced only after that time, so locks of shorter sessions may be lost. Heartbeats were late, "+
 			"so check for overload, pauses and packet loss, or raise failover.leaderTimeout", m.name(),
 			spanOfSeconds(alarms.LastSeconds), alarms.Count, alarms.TimeoutMs)
@@ -123,44 +122,44 @@ func (a *assessment) checkState(m *Member) {
 	switch {
 	case f.DiskStalled: // it has its own finding
 	case f.failing() != nil:
-		a.find(roleFails, Degraded, m.ID, troubleshootingHelp, "%s keeps failing to lead or to follow the leader: %s", m.name(), f.Outage.Reason)
+		a.find(roleFails, Degraded, m.ID, "%s keeps failing to lead or to follow the leader: %s", m.name(), f.Outage.Reason)
 	case known && !l.Connected && f.Leader == a.Leader && f.established():
-		a.find(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
+		a.advise(MemberOut, Degraded, m.ID, watchCommand, "%s has lost its connection to the leader", m.name())
 	case !f.Responsive:
-		a.find(MemberStuck, Degraded, m.ID, bundleCommand, "the request pipeline of %s does not respond", m.name())
+		a.find(MemberStuck, Degraded, m.ID, "the request pipeline of %s does not respond", m.name())
 	case f.LeaseLapsed && f.established() && f.Leader == m.ID:
-		a.find(leaseLapsed, Degraded, m.ID, watchCommand, "%s is the leader, but lets its clients wait, because it has lost contact with a "+
+		a.find(leaseLapsed, Degraded, m.ID, "%s is the leader, but lets its clients wait, because it has lost contact with a "+
 			"quorum and may have been replaced", m.name())
 	case f.LeaseLapsed && f.established():
-		a.find(leaseLapsed, Degraded, m.ID, watchCommand, "%s lets its clients wait, because its leader, server %d, has lost contact with a "+
+		a.find(leaseLapsed, Degraded, m.ID, "%s lets its clients wait, because its leader, server %d, has lost contact with a "+
 			"quorum and may have been replaced", m.name(), f.Leader)
 	case f.Lagging && f.Leader == a.Leader && !a.has(MemberBehind, m.ID):
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients, because its data is more than syncLimit old: "+
+		a.find(MemberBehind, Degraded, m.ID, "%s serves no clients, because its data is more than syncLimit old: "+
 			"check its disk and its link to the leader", m.name())
 	case f.Leader == a.Leader && f.established() && !f.Serving && f.ID != a.Leader && !a.has(MemberBehind, m.ID):
-		a.find(MemberBehind, Degraded, m.ID, inspectCommand(m.ID), "%s serves no clients until it has caught up with the leader", m.name())
+		a.find(MemberBehind, Degraded, m.ID, "%s serves no clients until it has caught up with the leader", m.name())
 	case f.Unsteady && f.Leader == a.Leader && f.established() && !a.has(MemberBehind, m.ID):
-		a.find(MemberBehind, Degraded, m.ID, watchCommand, "%s has caught up, but does not count as in sync yet, because it recently "+
+		a.advise(MemberBehind, Degraded, m.ID, watchCommand, "%s has caught up, but does not count as in sync yet, because it recently "+
 			"lagged or repeatedly lost contact with the leader", m.name())
 	case a.Leader == 0 || f.Leader == a.Leader && f.established():
 	case f.Leader == a.Leader:
-		a.find(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,
+		a.advise(MemberOut, Degraded, m.ID, "troupe status --watch", "%s has been syncing with the leader (%s) for %s", m.name(), f.Phase,
 			spanOfSeconds(f.StateSeconds))
 	case f.Following != nil && f.Following.Phase == zookeeper.PhaseStopped:
 		a.stopped(m)
 	case f.Following != nil:
-		a.find(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, but the other servers have their own leader: "+
+		a.advise(MemberOut, Degraded, m.ID, "troupe takeover --dry-run", "%s follows ZooKeeper, but the other servers have their own leader: "+
 			"they took over without it, or their configuration lacks followZookeeper", m.name())
 	case f.State != Leader || !a.has(TwoLeaders, m.ID):
-		a.find(MemberOut, Degraded, m.ID, inspectCommand(m.ID), "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
+		a.find(MemberOut, Degraded, m.ID, "%s is not following the leader: its state has been %s for %s", m.name(), f.State,
 			spanOfSeconds(f.StateSeconds))
 	}
 	if m.Role == "" {
-		a.find(NoMember, Degraded, m.ID, inspectCommand(m.ID), "%s is not a member of the ensemble that it follows", m.name())
+		a.find(NoMember, Degraded, m.ID, "%s is not a member of the ensemble that it follows", m.name())
 	}
 	// A server in leader election learns of a reconfiguration once it finds the leader.
 	if a.leader != nil && f.established() && f.Membership != a.leader.Membership {
-		a.find(Memberships, Degraded, m.ID, inspectCommand(m.ID), "%s has a different membership than the leader: %s instead of %s", m.name(),
+		a.find(Memberships, Degraded, m.ID, "%s has a different membership than the leader: %s instead of %s", m.name(),
 			versionOf(f.Membership), versionOf(a.leader.Membership))
 	}
 }
@@ -176,7 +175,7 @@ func (a *assessment) unlistedLearners() {
 			continue
 		}
 		name := (&Member{ID: l.ID, ClientAddress: l.Address}).name()
-		a.find(unlistedLearner, Note, 0, "troupe help membership", "%s is not a member, but follows the leader and receives all data: add it, "+
+		a.find(unlistedLearner, Note, 0, "%s is not a member, but follows the leader and receives all data: add it, "+
 			"stop it, or keep it out with a join token that it does not have", name)
 	}
 }
@@ -210,5 +209,5 @@ func (a *assessment) releases() {
 	for _, version := range slices.Sorted(maps.Keys(by)) {
 		all = append(all, fmt.Sprintf("%s: %s", version, strings.Join(by[version], ", ")))
 	}
-	a.find(Releases, Note, 0, "troupe roll --dry-run", "the members run different releases (%s): finish the upgrade", strings.Join(all, "; "))
+	a.find(Releases, Note, 0, "the members run different releases (%s): finish the upgrade", strings.Join(all, "; "))
 }

@@ -56,6 +56,6 @@ func (a *assessment) findMemory(t *TreeMemory, consequence string) {
 	if t.percent() >= 100 {
 		code = MemoryFull
 	}
-	a.find(code, Degraded, t.LimitMember, "troupe help limits", "the tree uses %d%% of the memory limit of %s (%s of %s): %s",
+	a.find(code, Degraded, t.LimitMember, "the tree uses %d%% of the memory limit of %s (%s of %s): %s",
 		int(t.percent()), owner.name(), messages.FormatSize(t.UsedBytes), messages.FormatSize(t.LimitBytes), consequence)
 }

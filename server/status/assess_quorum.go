@@ -101,12 +101,12 @@ func (a *assessment) quorum() {
 	met, expected, waits := a.awaitsBootstrap()
 	switch {
 	case waits:
-		a.find(AwaitsBootstrap, Down, 0, watchCommand, "waiting for bootstrap: found %d of %d servers (bootstrapExpect); start the others%s",
+		a.find(AwaitsBootstrap, Down, 0, "waiting for bootstrap: found %d of %d servers (bootstrapExpect); start the others%s",
 			met, expected, aside(a.unresolved()))
 	case a.Leader != 0 && !a.responds(a.Leader):
 		a.leaderSilent()
 	case a.Leader != 0 && a.rule.Quorum(a.takesPart) && !slices.ContainsFunc(a.ids(), a.inSync):
-		a.find(NotServing, Down, 0, bundleCommand, "no member's request pipeline responds, so writes are unavailable")
+		a.find(NotServing, Down, 0, "no member's request pipeline responds, so writes are unavailable")
 	case a.Leader != 0 && a.rule.Quorum(a.takesPart):
 		a.Writable = a.rule.Quorum(a.acknowledges) && !a.full(a.Leader)
 		a.tolerance(v)
@@ -122,11 +122,11 @@ func (a *assessment) leaderSilent() {
 	a.Writable = true
 	learners := slices.DeleteFunc(a.ids(), func(id messages.ServerID) bool { return a.answers[id].Facts == nil || !a.inBroadcast(id) })
 	if learners = slices.DeleteFunc(learners, func(id messages.ServerID) bool { return id == a.Asked }); len(learners) == 0 {
-		a.find(LeaderSilent, Degraded, a.Leader, watchCommand, "server %d still follows the leader, server %d, but gets no status from it (%s): "+
+		a.find(LeaderSilent, Degraded, a.Leader, "server %d still follows the leader, server %d, but gets no status from it (%s): "+
 			"the leader may have just failed, or the link between the two is slow", a.Asked, a.Leader, a.answers[a.Leader].Problem)
 		return
 	}
-	a.find(LeaderSilent, Degraded, a.Leader, watchCommand, "server %d cannot reach the leader, server %d (%s), but that leader is still "+
+	a.find(LeaderSilent, Degraded, a.Leader, "server %d cannot reach the leader, server %d (%s), but that leader is still "+
 		"followed by %s: check the network between the two, unless the leader has just failed", a.Asked, a.Leader,
 		a.answers[a.Leader].Problem, serverList(learners))
 }
@@ -134,30 +134,30 @@ func (a *assessment) leaderSilent() {
 // tolerance adds the findings about the failures that an ensemble with a leader would not survive.
 func (a *assessment) tolerance(v tolerance.Voters) {
 	if !a.rule.Quorum(a.acknowledges) && !slices.ContainsFunc(a.Members, func(m Member) bool { return m.Facts != nil && m.Facts.LogFull }) {
-		a.find(NoQuorum, Down, 0, watchCommand, "too few voters have free disk space: writes are unavailable until space is freed")
+		a.find(NoQuorum, Down, 0, "too few voters have free disk space: writes are unavailable until space is freed")
 	}
 	if pairs := v.Unlinked(v.Reliable); len(pairs) > 0 {
 		consequence := ""
 		if !v.Survives(a.Leader) && a.spares(v.Reliable) {
 			consequence = ", so no new leader could be elected if the leader failed"
 		}
-		a.find(linkDown, Degraded, 0, troubleshootingHelp, "%s%s%s", linksDown(pairs), consequence, aside(a.unresolved()))
+		a.find(linkDown, Degraded, 0, "%s%s%s", linksDown(pairs), consequence, aside(a.unresolved()))
 	}
 	// The finding for a full disk explains its consequences itself.
 	v.InSync = a.current
 	switch {
 	case a.spares(v.Reliable) && !a.rule.Quorum(v.Remaining(a.Leader)):
-		a.find(OneMoreLoss, Degraded, 0, troubleshootingHelp, "a failure of the leader could stop writes: too few of the other voters have "+
+		a.find(OneMoreLoss, Degraded, 0, "a failure of the leader could stop writes: too few of the other voters have "+
 			"usable files and a disk that is fast enough for an election")
 	case !a.OneMoreLoss || a.spares(v.Reliable):
 	case a.spares(a.rule.Votes):
-		a.find(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",
+		a.advise(OneMoreLoss, Degraded, 0, a.inspectMissing(v), "one more failure would stop writes: %d of %d voters are in sync%s",
 			a.VotersInStep, a.Voters, aside(cmp.Or(a.keptOut(), a.hindrances(), a.cutOff())))
 	case a.Voters == 1:
-		a.find(NoSpare, Note, 0, "troupe help deployment", "server %d is the only voter, so its failure would stop writes: use three or five "+
+		a.find(NoSpare, Note, 0, "server %d is the only voter, so its failure would stop writes: use three or five "+
 			"voters to survive a failure", a.Leader)
 	default:
-		a.find(NoSpare, Note, 0, "troupe help deployment", "even with all %d voters up, a single failure would stop writes: use three or five "+
+		a.find(NoSpare, Note, 0, "even with all %d voters up, a single failure would stop writes: use three or five "+
 			"voters to survive a failure", a.Voters)
 	}
 }
@@ -191,7 +191,7 @@ func (a *assessment) cutOff() string {
 // commits adds a finding if the leader's proposals are not being committed.
 func (a *assessment) commits() {
 	if a.leader != nil && a.leader.CommitWaitSeconds >= int64(maxLag/time.Second) {
-		a.find(commitsStalled, Degraded, 0, troubleshootingHelp, "a write has been waiting for %s for a quorum to log it: the followers' disks "+
+		a.find(commitsStalled, Degraded, 0, "a write has been waiting for %s for a quorum to log it: the followers' disks "+
 			"or their links to the leader, server %d, are too slow", spanOfSeconds(a.leader.CommitWaitSeconds), a.Leader)
 	}
 }

@@ -51,7 +51,7 @@ func (a *assessment) resources(m *Member) {
 	a.disks(f, name)
 	a.fsyncs(f, name)
 	if f.FilesAllowed > 0 && float64(f.FilesOpen) > maxOpenFilesRatio*float64(f.FilesAllowed) {
-		a.find(FewFiles, Degraded, f.ID, "troupe help findings",
+		a.find(FewFiles, Degraded, f.ID,
 			"%s has %d of %d allowed files open: raise the limit (LimitNOFILE, ulimit -n)",
 			name, f.FilesOpen, f.FilesAllowed)
 	}
@@ -63,7 +63,6 @@ func (a *assessment) resources(m *Member) {
 // fsyncs adds a finding for a slow disk. The slower a disk is, the fewer samples the window has, so with few samples the most recent
 // fsync counts as well. Only a single slow fsync that a fast one has followed is no more than a note, because any disk pauses occasionally.
 func (a *assessment) fsyncs(f *Facts, name string) {
-	const next = "iostat -x 5 3"
 	var typical, p99 float64
 	samples := math.Round(f.Load.Fsyncs.PerSecond * f.Load.OverSeconds)
 	if r := f.Load.Fsyncs; r.P99Millis != nil {
@@ -78,10 +77,9 @@ func (a *assessment) fsyncs(f *Facts, name string) {
 	switch {
 	case !tolerance.Working(f.Condition): // it has its own finding
 	case typical >= fsyncVerySlow || f.DiskSlow:
-		a.find(SlowFsync, Degraded, f.ID, next, "the disk of %s is very slow: an fsync takes %.0f ms, and every write waits for one",
-			name, typical)
+		a.find(SlowFsync, Degraded, f.ID, "the disk of %s is very slow: an fsync takes %.0f ms, and every write waits for one", name, typical)
 	case p99 >= fsyncVerySlow || (p99 >= fsyncSlow && samples >= minFsyncs):
-		a.find(SlowFsync, Note, f.ID, next, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
+		a.find(SlowFsync, Note, f.ID, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
 	}
 }
 
@@ -112,7 +110,7 @@ func (a *assessment) features(m *Member) {
 		if f.Degraded {
 			severity = Degraded
 		}
-		a.find(f.Code, severity, m.ID, f.Next, "%s: %s", m.name(), f.Text)
+		a.advise(f.Code, severity, m.ID, f.Next, "%s: %s", m.name(), f.Text)
 	}
 }
 
@@ -134,21 +132,21 @@ func (a *assessment) disks(f *Facts, name string) {
 		if f.FilesUnusable {
 			consequence += "; check first that its volumes are mounted and accessible"
 		}
-		a.find(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
+		a.advise(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
 		return
 	}
 	for _, d := range f.Disks {
 		look := "df -h " + d.Path
 		switch hours := d.FullInHours; {
 		case hours != nil && *hours <= fullSoon:
-			a.find(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
+			a.advise(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		case d.FreeBytes < minDiskFree:
-			a.find(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
+			a.advise(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
 		case d.FreeInodes < min(minFreeInodes, d.Inodes/10):
-			a.find(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %s left, and each new snapshot or log file needs one",
+			a.advise(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %s left, and each new snapshot or log file needs one",
 				name, d.Path, messages.Plural(d.FreeInodes, "inode"))
 		case hours != nil && *hours <= fullLater:
-			a.find(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
+			a.advise(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
 		}
 	}
 }
@@ -166,7 +164,7 @@ func (a *assessment) stalled(f *Facts, name string) {
 	case standalone:
 		consequence = "so writes may stop"
 	}
-	a.find(diskStalled, severity, f.ID, troubleshootingHelp, "the disk of %s has stalled: %s, %s", name, symptom, consequence)
+	a.find(diskStalled, severity, f.ID, "the disk of %s has stalled: %s, %s", name, symptom, consequence)
 }
 
 func logPath(f *Facts) string {
@@ -177,24 +175,22 @@ func logPath(f *Facts) string {
 }
 
 func (a *assessment) certificate(id messages.ServerID, name string, c Certificate) {
-	const next = "troupe help tls"
 	left := c.Ends.Sub(a.Time)
 	due, urgent := tlsconfig.Expiry{Lifetime: time.Duration(c.LifetimeSeconds) * time.Second}.Margins()
 	switch {
 	case left <= 0:
-		a.find(Expires, Degraded, id, next, "%s has expired, so %s may fail to establish new connections for %s: renew the "+
+		a.find(Expires, Degraded, id, "%s has expired, so %s may fail to establish new connections for %s: renew the "+
 			"file", c.File, name, c.UsedFor)
 	case c.Kind == Revocations && c.LifetimeSeconds == 0: // it may be reissued every few days
 	case left <= urgent:
-		a.find(Expires, Degraded, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
+		a.find(Expires, Degraded, id, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	case left <= due:
-		a.find(Expires, Note, id, next, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
+		a.find(Expires, Note, id, "%s, which %s uses for %s, expires in %s: renew the file", c.File, name, c.UsedFor, Span(left))
 	}
 }
 
 // backups checks that the newest backup across all members is recent enough.
 func (a *assessment) backups() {
-	const next = "troupe backup save" // it works even if backup.dir does not
 	if !a.Backup.Configured {
 		return
 	}
@@ -202,7 +198,7 @@ func (a *assessment) backups() {
 	late := every + every/10 + backupLate
 	if at := a.Backup.LastGood; at != nil {
 		if age := a.Time.Sub(*at); age > late {
-			a.find(OldBackup, Degraded, 0, next, "the last successful backup is %s old, but one is due every %s", Span(age), Span(every))
+			a.find(OldBackup, Degraded, 0, "the last successful backup is %s old, but one is due every %s", Span(age), Span(every))
 		}
 		return
 	}
@@ -213,6 +209,6 @@ func (a *assessment) backups() {
 		}
 	}
 	if a.Backup.Failures > 0 || up > int64(firstBackupLate/time.Second) {
-		a.find(NoBackup, Degraded, 0, next, "backups are configured, but backup.dir has no valid backup of this ensemble yet")
+		a.find(NoBackup, Degraded, 0, "backups are configured, but backup.dir has no valid backup of this ensemble yet")
 	}
 }

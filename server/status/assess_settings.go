@@ -35,7 +35,7 @@ func (a *assessment) compareSettings(all []*Member) {
 			// Absolute paths alone may be one share at different mount points. A directory of the service is reported as a relative one.
 			severity, consequence = Degraded, ", so the location of the backups depends on the leader"
 		}
-		a.find(settingsDiffer, severity, 0, "troupe help deployment", "the members differ in %s (%s)%s: give all of them the same value, and "+
+		a.find(settingsDiffer, severity, 0, "the members differ in %s (%s)%s: give all of them the same value, and "+
 			"restart them", key, describeGroups(values, groups), consequence)
 	}
 }

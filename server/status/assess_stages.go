@@ -34,7 +34,6 @@ func (a *assessment) stages() {
 
 // checkStage reports a stage that does not do its work. The text omits the stage's error, which may name nodes.
 func (a *assessment) checkStage(m *Member, s *Stage) {
-	next := inspectCommand(m.ID)
 	if s.broken() {
 		what, remedy := "has failed", "fix the cause of its last error"
 		switch s.State {
@@ -43,7 +42,7 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		case stageUnstable:
 			what = fmt.Sprintf("keeps failing (%d failures)", s.Failures)
 		}
-		a.find(StageFailed, Degraded, m.ID, next, "stage %s on %s %s%s: %s%s", s.ID, m.name(), what, s.consequence(), remedy, s.skipAdvice())
+		a.find(StageFailed, Degraded, m.ID, "stage %s on %s %s%s: %s%s", s.ID, m.name(), what, s.consequence(), remedy, s.skipAdvice())
 	}
 	c := s.Consumer
 	if c == nil {
@@ -52,10 +51,10 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 	switch {
 	case s.broken():
 	case c.Failing:
-		a.find(ConsumerFailing, Degraded, m.ID, next, "stage %s on %s cannot process commits and is retrying: fix the cause of its last error%s",
+		a.find(ConsumerFailing, Degraded, m.ID, "stage %s on %s cannot process commits and is retrying: fix the cause of its last error%s",
 			s.ID, m.name(), s.skipAdvice())
 	case c.LagSeconds >= int64(maxConsumerLag/time.Second):
-		a.find(ConsumerBehind, Degraded, m.ID, next, "stage %s on %s is %s (%s) behind: speed up its receiver, or raise "+
+		a.find(ConsumerBehind, Degraded, m.ID, "stage %s on %s is %s (%s) behind: speed up its receiver, or raise "+
 			"stage.%s.batch", s.ID, m.name(), spanOfSeconds(c.LagSeconds), messages.Plural(c.Lag, "commit"), s.ID)
 	}
 	if c.LastGap != nil {
@@ -70,7 +69,7 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		case custom.GapSkipped.String():
 			event = "missed commits %s ago, because an admin skipped them"
 		}
-		a.find(ConsumerGap, severity, m.ID, "troupe help findings", "stage %s on %s %s: resynchronize its receiver%s",
+		a.find(ConsumerGap, severity, m.ID, "stage %s on %s %s: resynchronize its receiver%s",
 			s.ID, m.name(), fmt.Sprintf(event, Span(age)), expiry)
 	}
 }

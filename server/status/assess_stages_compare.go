@@ -11,9 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// stagesHelp explains how to give all members the same stages.
-const stagesHelp = "troupe help custom-builds"
-
 // compareStages reports differences between the members in the stages that all of them must run alike: enforcing stages and durable
 // consumers. A member is compared only for the stages that run in a role that it can have.
 func (a *assessment) compareStages(ids []string) {
@@ -49,7 +46,7 @@ func (a *assessment) compareStages(ids []string) {
 	a.compareOrder(all)
 	if len(unknown) > 0 {
 		slices.SortFunc(unknown, func(x, y *Member) int { return cmp.Compare(x.ID, y.ID) })
-		a.find(StagesUnknown, Note, 0, "troupe help rolling-upgrades", "the stages of %s cannot be compared, because an early 0.1 build "+
+		a.find(StagesUnknown, Note, 0, "the stages of %s cannot be compared, because an early 0.1 build "+
 			"does not report all of them: finish the upgrade", servers(slices.Compact(unknown)))
 	}
 }
@@ -101,7 +98,7 @@ func (a *assessment) missingStage(s *Stage, having, lacking []*Member) {
 	case !s.runsAs(Follower) && !s.runsAs(Observer):
 		consequence = "it stops running if the leadership moves there"
 	}
-	a.find(code, Degraded, member, stagesHelp, "stage %s is enabled on %s but not on %s, so %s: run the same build and stages on all members",
+	a.find(code, Degraded, member, "stage %s is enabled on %s but not on %s, so %s: run the same build and stages on all members",
 		s.ID, servers(having), servers(lacking), consequence)
 }
 
@@ -140,7 +137,7 @@ func (a *assessment) compareStage(id string, having []*Member) {
 		}
 	}
 	if len(differences) > 0 {
-		a.find(StagesDiffer, Degraded, 0, stagesHelp, "stage %s differs between the members in %s: use the same build and settings on all "+
+		a.find(StagesDiffer, Degraded, 0, "stage %s differs between the members in %s: use the same build and settings on all "+
 			"members", id, strings.Join(differences, " and "))
 	}
 }
@@ -171,7 +168,7 @@ func (a *assessment) compareOrder(all []*Member) {
 				}
 				seen[pair] = true
 				if values, groups := groupBy(all, func(m *Member) string { return order(m, x.ID, y.ID) }); len(groups) > 1 {
-					a.find(StagesDiffer, Degraded, 0, stagesHelp, "stages %s and %s run in a different order (%s): list them in the same order "+
+					a.find(StagesDiffer, Degraded, 0, "stages %s and %s run in a different order (%s): list them in the same order "+
 						"on all members", x.ID, y.ID, describeGroups(values, groups))
 				}
 			}

@@ -24,11 +24,10 @@ func (a *assessment) waits(v tolerance.Voters) {
 	a.Uncertain = a.rule.Quorum(a.unseen)
 	cause, next := a.electionFailure(v)
 	if cause == "" {
-		a.find(NoLeader, Down, 0, watchCommand, "no leader%s: writes are unavailable until the members elect one%s", a.lookingFor(),
-			aside(a.hindrances()))
+		a.find(NoLeader, Down, 0, "no leader%s: writes are unavailable until the members elect one%s", a.lookingFor(), aside(a.hindrances()))
 		return
 	}
-	a.find(NoLeader, Down, 0, next, "no leader%s: %s", a.lookingFor(), cause)
+	a.advise(NoLeader, Down, 0, next, "no leader%s: %s", a.lookingFor(), cause)
 }
 
 // available reports whether a member responds and may vote.
@@ -104,12 +103,12 @@ func (a *assessment) noQuorum() {
 	silent := slices.DeleteFunc(slices.Clone(a.rule.Voters()), a.responds)
 	hindered := a.hindrances()
 	if len(silent) == 0 && a.awaitsRollCall() {
-		a.find(NoLeader, Down, 0, watchCommand, "no leader%s: too few data directories are admitted, but all voters respond and are "+
+		a.find(NoLeader, Down, 0, "no leader%s: too few data directories are admitted, but all voters respond and are "+
 			"looking for the member with the newest data", a.lookingFor())
 		return
 	}
 	if len(silent) == 0 {
-		a.find(NoQuorum, Down, 0, a.remedy(), "all voters respond, but too few can vote: %s", hindered)
+		a.advise(NoQuorum, Down, 0, a.remedy(), "all voters respond, but too few can vote: %s", hindered)
 		return
 	}
 	state := fmt.Sprintf("%d of %d voters do not respond (%s)", len(silent), a.Voters, idList(silent))
@@ -129,10 +128,10 @@ func (a *assessment) noQuorum() {
 		advice = "start them, or check the network between the members"
 	}
 	if a.Uncertain {
-		a.find(NoQuorum, Down, 0, next, "server %d has no quorum and cannot tell whether the others have one: %s; %s", a.Asked, state, advice)
+		a.advise(NoQuorum, Down, 0, next, "server %d has no quorum and cannot tell whether the others have one: %s; %s", a.Asked, state, advice)
 		return
 	}
-	a.find(NoQuorum, Down, 0, next, "%s: writes are unavailable until enough of them return; %s", state, advice)
+	a.advise(NoQuorum, Down, 0, next, "%s: writes are unavailable until enough of them return; %s", state, advice)
 }
 
 // guardWaits reports whether enough voters respond for a quorum, but some of them may vote only after an absent voter has returned. The
@@ -305,9 +304,9 @@ func (a *assessment) unresolved() string {
 // a member that does not respond is only a symptom.
 func (a *assessment) names() {
 	if text := a.describeNames(func(n UnresolvedName) bool { return a.responds(n.Server) && !n.Cached }); text != "" {
-		a.find(namesUnresolved, Degraded, 0, troubleshootingHelp, "%s, so some members cannot connect to each other", text)
+		a.find(namesUnresolved, Degraded, 0, "%s, so some members cannot connect to each other", text)
 	} else if text := a.describeNames(func(n UnresolvedName) bool { return a.responds(n.Server) }); text != "" {
-		a.find(namesUnresolved, Note, 0, troubleshootingHelp, "%s: the members use the last known addresses, but a member that is restarted "+
+		a.find(namesUnresolved, Note, 0, "%s: the members use the last known addresses, but a member that is restarted "+
 			"cannot rejoin until DNS works", text)
 	}
 }

@@ -99,9 +99,6 @@ const (
 	recoverAfter = time.Minute
 )
 
-// bundleCommand creates a support bundle for further analysis.
-const bundleCommand = "troupe status --bundle troupe-status.tar.gz"
-
 const (
 	watchCommand        = "troupe status --watch"
 	troubleshootingHelp = "troupe help troubleshooting"

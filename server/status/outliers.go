@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/finding"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
@@ -16,9 +17,8 @@ import (
 
 const (
 	// maxOutliers is the number of nodes that a report names for each kind of finding.
-	maxOutliers   = 5
-	limitsCommand = "troupe help limits"
-	hiddenNode    = "a node that an ACL hides"
+	maxOutliers = 5
+	hiddenNode  = "a node that an ACL hides"
 )
 
 // outlierKinds describes each kind of finding. The first slash in a text must belong to the node's path.
@@ -42,11 +42,11 @@ func (c *Collector) outliers() (found []Finding) {
 			for _, o := range all[:min(len(all), maxOutliers)] {
 				path := o.Node.Path()
 				text := kind.text(o.Node, path, c.env.Keeper)
-				found = append(found, Finding{Code: kind.code, Severity: Note, Text: text, Next: limitsCommand, Path: path})
+				found = append(found, Finding{Code: kind.code, Severity: Note, Text: text, Next: finding.KindOf(kind.code).Next, Path: path})
 			}
 			if more := len(all) - maxOutliers; more > 0 {
 				text := fmt.Sprintf("%d nodes have %s; only the first %d are listed", len(all), kind.rest, maxOutliers)
-				found = append(found, Finding{Code: kind.code, Severity: Note, Text: text, Next: limitsCommand})
+				found = append(found, Finding{Code: kind.code, Severity: Note, Text: text, Next: finding.KindOf(kind.code).Next})
 			}
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/internal/finding"
 	"github.com/troupekeeper/troupe/server/internal/quotas"
 )
 
@@ -19,7 +20,7 @@ func fullQuotas(t *tree.Tree) (found []Finding) {
 		if u.Ratio() < nearQuota {
 			break
 		}
-		f := Finding{Code: quotaNearLimit, Severity: Note, Next: limitsCommand}
+		f := Finding{Code: quotaNearLimit, Severity: Note, Next: finding.KindOf(quotaNearLimit).Next}
 		if i == maxOutliers {
 			f.Text = fmt.Sprintf("more subtrees are near a hard quota; only the %d fullest are listed", maxOutliers)
 			return append(found, f)

@@ -35,7 +35,7 @@ func (r *Report) Reconcile(views []View) {
 	}
 	reported := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Code == TwoLeaders || f.Code == ServersDisagree })
 	if len(leaders) > 1 && !reported {
-		a.find(TwoLeaders, Degraded, 0, splitHelp, "the named servers are not one ensemble: more than one is a leader or standalone (%s)",
+		a.advise(TwoLeaders, Degraded, 0, splitHelp, "the named servers are not one ensemble: more than one is a leader or standalone (%s)",
 			strings.Join(leaders, " and "))
 	}
 	if revised := a.reviseQuorum(views, served); revised || len(r.Findings) > before {
@@ -128,7 +128,7 @@ func (r *Report) knowledge() []int {
 // compare reports how another server's report contradicts this one.
 func (a *assessment) compare(v View) {
 	if difference := a.difference(v.Report); difference != "" {
-		a.find(ServersDisagree, Degraded, 0, splitHelp, "the named servers are not one ensemble: %s %s", v.Server, difference)
+		a.find(ServersDisagree, Degraded, 0, "the named servers are not one ensemble: %s %s", v.Server, difference)
 	}
 	for _, f := range v.Report.Findings {
 		if f.showsSplit() && !a.has(f.Code, f.Member) {

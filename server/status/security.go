@@ -118,8 +118,7 @@ func (c *Collector) addSecurity(ctx context.Context, answers []Answer) {
 			// The call and stored users were introduced in the same release.
 			if errors.Is(err, members.ErrEarlierRelease) && c.env.Auth.StoredUsers().Table() != nil {
 				answer.Facts.findings = append(answer.Facts.findings, feature.Finding{
-					Code: lacksUsers, Next: "troupe help upgrading",
-					Text: "stored users cannot log in, because this member runs release 0.1: upgrade it",
+					Code: lacksUsers, Text: "stored users cannot log in, because this member runs release 0.1: upgrade it",
 				})
 			}
 			if err == nil && r.Security != nil {
@@ -143,25 +142,25 @@ func (a *assessment) security() {
 			compared = append(compared, m)
 		}
 		for _, text := range m.Facts.Security.FailedReloads {
-			a.find(reloadFailed, Degraded, m.ID, securityHelp, "%s uses the previous contents and may not work after a restart, because it "+
+			a.find(reloadFailed, Degraded, m.ID, "%s uses the previous contents and may not work after a restart, because it "+
 				"failed to reload %s", m.name(), text)
 		}
 		for _, file := range m.Facts.Security.NotInUse {
-			a.find(fileNotInUse, Note, m.ID, "troupe help tls", "%s has changed, but is not in use yet on %s: restart the server, and set "+
+			a.find(fileNotInUse, Note, m.ID, "%s has changed, but is not in use yet on %s: restart the server, and set "+
 				"client.certReload=true to avoid that in the future", file, m.name())
 		}
 	}
 	revokes := slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.revokes })
 	for _, m := range known {
 		if revokes && m.Facts.Security.shared == nil {
-			a.find(crlIgnored, Note, m.ID, "troupe help tls", "%s accepts revoked certificates, because it runs release 0.2 or earlier, "+
+			a.find(crlIgnored, Note, m.ID, "%s accepts revoked certificates, because it runs release 0.2 or earlier, "+
 				"which ignores the CRLs in truststores: upgrade it", m.name())
 		}
 	}
 	a.compareSecurity(compared)
 	a.compareSettings(compared)
 	if slices.ContainsFunc(known, func(m *Member) bool { return m.Facts.Security.rootShouldBeClosed() }) {
-		a.find(rootOpen, Note, 0, securityHelp, "every client can change /, because sasl.rootUsers applies only to a new database: close /, "+
+		a.find(rootOpen, Note, 0, "every client can change /, because sasl.rootUsers applies only to a new database: close /, "+
 			"/zookeeper and /zookeeper/quota with troupe cli setAcl")
 	}
 	texts, groups := groupBy(known, func(m *Member) string { return strings.Join(m.Facts.Security.Open, ", ") })
@@ -170,7 +169,7 @@ func (a *assessment) security() {
 		if len(group) == 1 {
 			subject = group[0].name() + " is"
 		}
-		a.find(openToNetwork, Note, 0, securityHelp, "%s open to the network: %s", subject, texts[i])
+		a.find(openToNetwork, Note, 0, "%s open to the network: %s", subject, texts[i])
 	}
 }
 
@@ -194,12 +193,7 @@ func (a *assessment) compareSecurity(all []*Member) {
 		if slices.Contains([]string{"sessionRequireClientSASLAuth", "enforce.auth.enabled", "skipACL"}, key) {
 			severity = Degraded
 		}
-		a.find(securityDiffers, severity, 0, securityHelp, "the members differ in %s (%s): use the same security settings on all members",
+		a.find(securityDiffers, severity, 0, "the members differ in %s (%s): use the same security settings on all members",
 			key, describeGroups(values, groups))
 	}
-}
-
-// aboutPosture reports whether a finding would show an unauthenticated caller where the ensemble is weak.
-func (f Finding) aboutPosture() bool {
-	return slices.Contains([]string{openToNetwork, securityDiffers, settingsDiffer, reloadFailed, fileNotInUse, rootOpen, crlIgnored}, f.Code)
 }

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/finding"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -52,9 +52,8 @@ func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer i
 
 // withoutDetails returns a finding for a caller that is not a member, or whose link is too slow to verify it in time.
 func withoutDetails(f feature.Finding) feature.Finding {
-	if !publicFindings[f.Code] {
-		text := cmp.Or(publicTexts[f.Code], "it has the finding "+f.Code)
-		f.Text, f.Next = text+" (query that server directly for the details)", watchCommand
+	if kind := finding.KindOf(f.Code); !kind.Public {
+		f.Text, f.Next = kind.Text+" (query that server directly for the details)", watchCommand
 	}
 	return f
 }

@@ -77,7 +77,7 @@ func Findings(env *command.Environment, schedule *backup.Schedule) []feature.Fin
 	}
 	f := feature.Finding{
 		Code: "backup_failing", Degraded: server{env}.leads(),
-		Text: "scheduled backups fail and are retried every minute: " + messages.Printable(err.Error()), Next: "troupe help backup-and-restore",
+		Text: "scheduled backups fail and are retried every minute: " + messages.Printable(err.Error()),
 	}
 	if bucket.IsURL(env.Config.Backup.Dir) {
 		f.Next = "troupe help object-storage"
@@ -92,7 +92,7 @@ func shortened(schedule *backup.Schedule) []feature.Finding {
 		return nil
 	}
 	return []feature.Finding{{
-		Code: "backup_history_shortened", Next: "troupe backup list",
+		Code: "backup_history_shortened",
 		Text: "the backup history was shortened at " + stamp(at) + ": either old backups or logs were removed to leave disk space " +
 			"for the data (enlarge the disk or move backup.dir), or the server purged log files before they were copied (keep more " +
 			"snapshots or use a faster backup.dir)",

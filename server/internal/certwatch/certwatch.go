@@ -25,7 +25,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	check := func(context.Context) {
 		var found []feature.Finding
 		for _, p := range env.Certificates.Check() {
-			found = append(found, feature.Finding{Code: p.Code, Degraded: p.Serious, Text: p.Text, Next: "troupe help tls"})
+			found = append(found, feature.Finding{Code: p.Code, Degraded: p.Serious, Text: p.Text})
 			known := slices.ContainsFunc(*findings.Load(), func(f feature.Finding) bool { return f.Code == p.Code && f.Degraded })
 			if p.Serious && !known {
 				env.Runtime.Log.Warn().Str("component", "peer").Msg("this member has a problem: " + p.Text)

@@ -79,7 +79,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 func (s service) findings() (list []feature.Finding) {
 	for _, c := range Missing(s.env) {
 		list = append(list, feature.Finding{
-			Code: "codec_missing", Degraded: true, Next: "troupe help custom-builds",
+			Code: "codec_missing", Degraded: true,
 			Text: "the codec " + c.ID + " is missing or has another path, so the values in its subtree are refused: use a build with the codec",
 		})
 	}

@@ -1,6 +1,7 @@
 package feature
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/finding"
 )
 
 // Namespace is the prefix of the name of each of Troupe's own metrics.
@@ -44,10 +46,10 @@ type Route struct {
 
 // Finding is a problem of one server. Every member's status report shows it after the name of that server.
 type Finding struct {
-	Code     string `json:"code"`     // the kind of finding, in snake case
+	Code     string `json:"code"`     // an entry in the catalog of package finding
 	Degraded bool   `json:"degraded"` // false for a note, which does not change the verdict
 	Text     string `json:"text"`     // one sentence without a period; it must not name a node, because no ACL is checked
-	Next     string `json:"next"`     // the command to run next
+	Next     string `json:"next"`     // the command to run next; if empty, FindingsOf takes it from the catalog
 	// KeepsOut is a healthy member that cannot join because of this problem, or 0. The status does not blame that member.
 	KeepsOut messages.ServerID `json:"keeps_out,omitempty"`
 }
@@ -128,6 +130,9 @@ func FindingsOf(s *Set) (all []Finding) {
 	for _, find := range sources {
 		all = append(all, findingsOrPanic(find)...)
 	}
+	for i, f := range all {
+		all[i].Next = cmp.Or(f.Next, finding.KindOf(f.Code).Next)
+	}
 	return all
 }
 
@@ -136,7 +141,7 @@ func findingsOrPanic(find func() []Finding) (findings []Finding) {
 		if recover() != nil { // the value is not reported, because it may name a node
 			name := runtime.FuncForPC(reflect.ValueOf(find).Pointer()).Name()
 			findings = []Finding{{
-				Code: "feature_failed", Degraded: true, Text: "the status check " + path.Base(name) + " panicked", Next: "troupe help troubleshooting",
+				Code: "feature_failed", Degraded: true, Text: "the status check " + path.Base(name) + " panicked",
 			}}
 		}
 	}()

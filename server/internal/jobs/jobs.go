@@ -58,7 +58,7 @@ func findings(env *command.Environment, name, text string) (all []feature.Findin
 		if err == nil {
 			continue
 		}
-		f := feature.Finding{Code: name + "_failing", Degraded: true, Text: text, Next: "troupe help findings", KeepsOut: job.Learner}
+		f := feature.Finding{Code: name + "_failing", Degraded: true, Text: text, KeepsOut: job.Learner}
 		if job.Learner != 0 {
 			f.Text += fmt.Sprintf(" to synchronize server %d", job.Learner)
 		}

@@ -120,7 +120,6 @@ func (s *store) findings() []feature.Finding {
 	if invalid != nil {
 		return []feature.Finding{{
 			Code: "limits_unreadable", Degraded: true, Text: "no limits on clients are enforced: " + invalid.Error(),
-			Next: "troupe help client-limits",
 		}}
 	}
 	if status, member := s.env.Ensemble(); len(active) == 0 || member && status.Leader != s.env.Members.Self() {
@@ -130,7 +129,7 @@ func (s *store) findings() []feature.Finding {
 	if len(active) == 1 {
 		text = "1 limit on clients is in effect"
 	}
-	return []feature.Finding{{Code: "client_limits", Text: text, Next: "troupe limit list"}}
+	return []feature.Finding{{Code: "client_limits", Text: text}}
 }
 
 func (s *store) metrics() []prometheus.Collector {

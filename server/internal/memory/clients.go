@@ -59,7 +59,7 @@ func pressureOn(m *stage.ClientMemory, kind, plural string, use, other *stage.Me
 }
 
 func (p pressure) finding() feature.Finding {
-	f, state := feature.Finding{Code: p.kind + "_memory_low", Degraded: true, Next: "troupe cli top -group address"}, "will soon be"
+	f, state := feature.Finding{Code: p.kind + "_memory_low", Degraded: true}, "will soon be"
 	h, usedUp := p.largest, p.free < usedUpBytes
 	if usedUp || h != nil && h.Full {
 		f.Code, state = p.kind+"_memory_full", "are"

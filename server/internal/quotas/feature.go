@@ -44,7 +44,7 @@ func (r reporter) findings() []feature.Finding {
 		return nil
 	}
 	return []feature.Finding{{
-		Code: "quota_not_enforced", Next: "troupe help limits",
+		Code: "quota_not_enforced",
 		Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
 	}}
 }

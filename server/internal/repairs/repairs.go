@@ -25,8 +25,6 @@ const (
 	recurringWindow  = time.Hour
 	// maxEntries limits the entries of each kind.
 	maxEntries = 16
-
-	help = "troupe help disaster-recovery"
 )
 
 // journal is the part of the store that the reporter reads.
@@ -135,33 +133,33 @@ func (e entries) within(age, now time.Duration) []entry {
 }
 
 func (r *reporter) findings() (all []feature.Finding) {
-	add := func(code string, degraded bool, text, next string) {
-		all = append(all, feature.Finding{Code: code, Degraded: degraded, Text: messages.Printable(text), Next: next})
+	add := func(code string, degraded bool, text string) {
+		all = append(all, feature.Finding{Code: code, Degraded: degraded, Text: messages.Printable(text)})
 	}
 	if problems, failure := r.store.Damage(); len(problems) > 0 {
 		text := problems[0] + "; the repair is pending"
 		if failure != nil {
 			text = problems[0] + "; the repair has failed and will be retried: " + failure.Error()
 		}
-		add("files_damaged", true, text, help)
+		add("files_damaged", true, text)
 	}
 	if err := r.store.Obstacle(); err != nil {
-		add("files_inaccessible", true, "it cannot access its files, so it could not take part in an election or restart: "+err.Error(), help)
+		add("files_inaccessible", true, "it cannot access its files, so it could not take part in an election or restart: "+err.Error())
 	}
 	if id, ok := r.store.StoredID(); ok && r.id != nil && id != *r.id {
 		add("id_changed", true, fmt.Sprintf("the file myid contains %d, but this server runs as %d; correct the file before the next start",
-			id, *r.id), help)
+			id, *r.id))
 	}
 	repairs, truncations := r.update()
 	now := r.now()
 	if n := len(repairs.within(recurringWindow, now)); n >= recurringRepairs {
-		add("damage_recurs", true, fmt.Sprintf("files were repaired %d times within an hour, so the disk may be failing", n), help)
+		add("damage_recurs", true, fmt.Sprintf("files were repaired %d times within an hour, so the disk may be failing", n))
 	}
 	for _, e := range repairs.within(repairShown, now) {
-		add("files_repaired", false, e.text(), help)
+		add("files_repaired", false, e.text())
 	}
 	for _, e := range truncations.within(truncationShown, now) {
-		add("log_truncated", false, e.text(), help)
+		add("log_truncated", false, e.text())
 	}
 	return all
 }

@@ -19,7 +19,6 @@ const (
 	// would flicker for an application whose connections come and go.
 	recentRejection = 10 * time.Second
 	maxAddresses    = 5 // that one finding names
-	listClients     = "troupe cli top -group address"
 )
 
 // connectionFindings reports the connection limits that are reached now, or that have just caused a rejection.
@@ -37,7 +36,7 @@ func connectionFindings(env *command.Environment) (found []feature.Finding) {
 	rejected := connection.RejectedSince(env.Runtime, env.Runtime.Clock.MonoUs()-recentRejection.Microseconds())
 	if limits.MaxTotal > 0 && (total >= limits.MaxTotal || slices.Contains(rejected, "")) {
 		found = append(found, feature.Finding{
-			Code: "connection_limit", Degraded: true, Next: listClients,
+			Code: "connection_limit", Degraded: true,
 			Text: fmt.Sprintf("new connections are rejected because of maxCnxns=%d: close unused ones, or raise the limit", limits.MaxTotal),
 		})
 	}
@@ -53,7 +52,7 @@ func connectionFindings(env *command.Environment) (found []feature.Finding) {
 		names += fmt.Sprintf(" and %d more", len(full)-maxAddresses)
 	}
 	return append(found, feature.Finding{
-		Code: "address_connection_limit", Next: listClients,
+		Code: "address_connection_limit",
 		Text: fmt.Sprintf("new connections from %s are rejected because of maxClientCnxns=%d: fix the application that leaks "+
 			"connections, or raise the limit", names, limits.MaxPerIP),
 	})

@@ -64,7 +64,7 @@ func (e elections) finding(nowUs int64) []feature.Finding {
 		return nil
 	}
 	return []feature.Finding{{
-		Code: "repeated_elections", Next: findingsHelp,
+		Code: "repeated_elections",
 		Text: fmt.Sprintf("the ensemble has had %d unplanned elections in the last %.0f minutes, the latest %v ago: check the members' logs "+
 			"for crashes, slow disks and network failures", count, electionWindow.Minutes(), age.Round(time.Second)),
 	}}

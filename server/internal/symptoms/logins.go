@@ -20,7 +20,7 @@ func loginFindings(env *command.Environment) []feature.Finding {
 		return nil
 	}
 	return []feature.Finding{{
-		Code: "login_missing", Next: "troupe help applications",
+		Code: "login_missing",
 		Text: fmt.Sprintf("clients without a valid login were refused (%d since the server started, the latest from %s): the server's "+
 			"log shows what they presented", rt.Metrics.LoginMissing.Load(), address),
 	}}

@@ -13,7 +13,7 @@ func overloadFindings(rt *engine.Runtime) []feature.Finding {
 		return nil
 	}
 	return []feature.Finding{{
-		Code: "handshake_overload", Next: "troupe help limits",
+		Code: "handshake_overload",
 		Text: "overloaded within the last minute: clients connected faster than their TLS handshakes could be completed, so session expiry " +
 			"was postponed; give the server more CPU, or find the clients that keep reconnecting",
 	}}

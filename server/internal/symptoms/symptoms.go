@@ -7,8 +7,6 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-const findingsHelp = "troupe help findings"
-
 // Start starts the feature.
 func Start(env *command.Environment) (feature.Parts, error) {
 	ofClients := func() []feature.Finding {

@@ -229,5 +229,5 @@ func (s *store) findings() []feature.Finding {
 		return nil
 	}
 	text := fmt.Sprintf("no stored user can log in: %v", s.invalid)
-	return []feature.Finding{{Code: "users_unreadable", Degraded: true, Text: text, Next: "troupe help users"}}
+	return []feature.Finding{{Code: "users_unreadable", Degraded: true, Text: text}}
 }

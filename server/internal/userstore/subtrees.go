@@ -126,11 +126,11 @@ func (s *store) subtreeFindings() []feature.Finding {
 	}
 	if err != nil {
 		text := fmt.Sprintf("new nodes in the subtrees of users may be open: %v, then repeat each troupe user add --subtree", err)
-		return []feature.Finding{{Code: "subtrees_not_enforced", Text: text, Next: "troupe user list"}}
+		return []feature.Finding{{Code: "subtrees_not_enforced", Text: text}}
 	}
 	if owners := s.ownersOfOpen(all); len(owners) > 0 && s.decides() {
 		return []feature.Finding{{
-			Code: "subtree_open", Next: "troupe user list",
+			Code: "subtree_open",
 			Text: "every client can change a subtree of " + strings.Join(owners, ", ") + ", because its root has the open ACL: unless that " +
 				"is intended, repeat its troupe user add --subtree, and check that the application does not set that ACL",
 		}}

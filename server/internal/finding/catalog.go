@@ -1,0 +1,41 @@
+package finding
+
+import (
+	_ "embed"
+	"sync"
+
+	"go.yaml.in/yaml/v3"
+)
+
+//go:embed catalog.yaml
+var catalog []byte
+
+// Kind describes the findings that have one code. The fields are explained in catalog.yaml.
+type Kind struct {
+	Code, Text, Next string
+	Public, Secret   bool
+}
+
+var kinds = sync.OnceValue(func() map[string]Kind {
+	var sections []struct{ Rows []struct{ Kinds []Kind } }
+	if err := yaml.Unmarshal(catalog, &sections); err != nil {
+		panic(err)
+	}
+	byCode := map[string]Kind{}
+	for _, s := range sections {
+		for _, row := range s.Rows {
+			for _, k := range row.Kinds {
+				byCode[k.Code] = k
+			}
+		}
+	}
+	return byCode
+})
+
+// KindOf returns the entry for a code. An unknown code, which a member of a later release may send, gets a generic one.
+func KindOf(code string) Kind {
+	if k, ok := kinds()[code]; ok {
+		return k
+	}
+	return Kind{Code: code, Text: "it has the finding " + code, Next: "troupe help findings"}
+}
