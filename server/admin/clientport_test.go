@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // TestOnlyARoleProtectsAnOperatorConnection checks that slow requests from callers without a role cannot occupy all operator connections.
@@ -22,7 +23,7 @@ func TestOnlyARoleProtectsAnOperatorConnection(t *testing.T) {
 	}
 	defer a.Close()
 	entered := make(chan (<-chan struct{}))
-	a.served = a.handler([]route{{pattern: "/", need: access.Viewer, summary: true, handler: func(_ http.ResponseWriter, r *http.Request) {
+	a.served = a.handler([]feature.Route{{Pattern: "/", Need: access.Viewer, Summary: true, Handler: func(_ http.ResponseWriter, r *http.Request) {
 		entered <- r.Context().Done()
 		<-r.Context().Done()
 	}}})

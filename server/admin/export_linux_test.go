@@ -42,14 +42,14 @@ type ServedRoute struct {
 func (a *Server) ServedRoutes() map[string]ServedRoute {
 	all, request := map[string]ServedRoute{}, httptest.NewRequest(http.MethodGet, "/", http.NoBody)
 	for _, r := range a.routes() {
-		if r.pattern == "/" || strings.HasPrefix(r.pattern, "/commands/") { // the handler of unknown paths, and the commands
+		if r.Pattern == "/" || strings.HasPrefix(r.Pattern, "/commands/") { // the handler of unknown paths, and the commands
 			continue
 		}
-		name := strings.TrimSuffix(r.pattern, "{$}")
+		name := strings.TrimSuffix(r.Pattern, "{$}")
 		if name[0] == '/' { // these handlers check the method themselves
 			name = "GET " + name
 		}
-		all[name] = ServedRoute{Need: r.rule(request).Need, Strict: r.strict(), Parameters: r.parameters}
+		all[name] = ServedRoute{Need: ruleOf(&r, request).Need, Strict: strict(&r), Parameters: r.Parameters}
 	}
 	for _, c := range command.List() {
 		method := http.MethodGet

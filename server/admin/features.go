@@ -71,13 +71,15 @@ func (a *Server) startConsole() (p feature.Parts, _ error) {
 	p.Stop = service.Close
 	machine, _ := os.Hostname() // IP addresses still work without a host name
 	for _, r := range service.Routes() {
-		if !r.Open && !c.AdminAccess.Required {
-			r.Handler = onlySafeNames(c.Admin, machine, r.Handler)
-		}
-		p.Routes = append(p.Routes, feature.Route{
+		route := feature.Route{
 			Pattern: r.Pattern, Need: r.Need, Always: r.Guarded, SameOrigin: !r.Open, Handler: r.Handler, Parameters: r.Parameters,
-			Static: r.Open,
-		})
+		}
+		if r.Open {
+			route.RuleFor = staticRule
+		} else if !c.AdminAccess.Required {
+			route.Handler = onlySafeNames(c.Admin, machine, r.Handler)
+		}
+		p.Routes = append(p.Routes, route)
 	}
 	return p, nil
 }

@@ -11,19 +11,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // probeRoutes returns the routes of the probes. Like /healthz, they are open to everyone, except for the routes that change state or
 // list the hosts of all members.
-func (a *Server) probeRoutes() []route {
-	return []route{
-		{pattern: "GET /livez", need: access.Nobody, handler: a.probeHandler("livez", a.prober.Live)},
-		{pattern: "GET /readyz", need: access.Nobody, handler: a.probeHandler("readyz", a.prober.ReadyAndResponsive)},
-		{pattern: "GET /safe-to-stop", need: access.Nobody, handler: a.safeToStopRoute, parameters: []string{"member", "wait", "verbose"}},
-		{pattern: "GET /restart", need: access.Viewer, handler: a.restartPlanRoute},
-		{pattern: "POST /restart", need: access.Operator, changes: true, handler: a.restartRoute,
-			parameters: []string{"member", "force"}},
-		{pattern: "POST /move-leader", need: access.Operator, changes: true, handler: a.moveLeaderRoute, parameters: []string{"to"}},
+func (a *Server) probeRoutes() []feature.Route {
+	return []feature.Route{
+		{Pattern: "GET /livez", Need: access.Nobody, Handler: a.probeHandler("livez", a.prober.Live)},
+		{Pattern: "GET /readyz", Need: access.Nobody, Handler: a.probeHandler("readyz", a.prober.ReadyAndResponsive)},
+		{Pattern: "GET /safe-to-stop", Need: access.Nobody, Handler: a.safeToStopRoute, Parameters: []string{"member", "wait", "verbose"}},
+		{Pattern: "GET /restart", Need: access.Viewer, Handler: a.restartPlanRoute},
+		{Pattern: "POST /restart", Need: access.Operator, SameOrigin: true, Handler: a.restartRoute,
+			Parameters: []string{"member", "force"}},
+		{Pattern: "POST /move-leader", Need: access.Operator, SameOrigin: true, Handler: a.moveLeaderRoute, Parameters: []string{"to"}},
 	}
 }
 

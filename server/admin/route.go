@@ -5,76 +5,57 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// route is one entry of the table in routes.go. Its pattern is an http.ServeMux pattern.
-//
-// While no login is configured, anyone who can reach the admin port has the viewer role, and the owner needs no role. The owner is root or
-// the server's own user on this machine.
-type route struct {
-	pattern string
-	need    access.Role
-	always  bool // the owner needs the role too, unless the ACL of / grants it all permissions
-	data    bool // see access.Rule.Data
-	summary bool // see access.Rule.Summary
-	changes bool // cross-origin requests are rejected
-	handler http.HandlerFunc
-	// parameters lists the allowed query parameters. A POST with any other parameter is rejected. A GET is checked in the same way only if
-	// the list is not nil.
-	parameters []string
-
-	ruleFor func(*http.Request) access.Rule                             // if set, it replaces need, always, data and summary
-	reject  func(http.ResponseWriter, *http.Request, *access.Rejection) // if nil, rejections are sent as plain text
-}
-
-// rule returns the rule that applies to a request.
-func (r *route) rule(q *http.Request) access.Rule {
-	if r.ruleFor != nil {
-		return r.ruleFor(q)
+// ruleOf returns the rule that applies to a request.
+func ruleOf(r *feature.Route, q *http.Request) access.Rule {
+	if r.RuleFor != nil {
+		return r.RuleFor(q)
 	}
-	rule := access.Rule{Need: r.need, Exempt: access.Everyone, Data: r.data, Summary: r.summary}
+	rule := access.Rule{Need: r.Need, Exempt: access.Everyone, Data: r.Data, Summary: r.Summary}
 	switch {
-	case r.always:
+	case r.Always:
 		rule.Exempt = access.OwnerOfOpenRoot
-	case r.need > access.Viewer:
+	case r.Need > access.Viewer:
 		rule.Exempt = access.Owner
 	}
 	return rule
 }
 
 // strict reports whether the route rejects query parameters that it does not list.
-func (r *route) strict() bool {
-	return r.parameters != nil || strings.HasPrefix(r.pattern, http.MethodPost)
+func strict(r *feature.Route) bool {
+	return r.Parameters != nil || strings.HasPrefix(r.Pattern, http.MethodPost)
 }
 
 // handler serves the given routes.
-func (a *Server) handler(routes []route) http.Handler {
+func (a *Server) handler(routes []feature.Route) http.Handler {
 	mux := http.NewServeMux()
 	for _, r := range routes {
-		mux.Handle(r.pattern, a.guarded(&r))
+		mux.Handle(r.Pattern, a.guarded(&r))
 	}
 	return forbidTrace(mux)
 }
 
 // guarded wraps a route's handler with its access checks.
-func (a *Server) guarded(r *route) http.Handler {
-	h := http.Handler(r.handler)
-	if r.strict() {
-		h = a.onlyParameters(r.parameters, h)
+func (a *Server) guarded(r *feature.Route) http.Handler {
+	h := http.Handler(r.Handler)
+	if strict(r) {
+		h = a.onlyParameters(r.Parameters, h)
 	}
-	if r.changes {
+	if r.SameOrigin {
 		h = sameOriginOnly(h)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
-		q, rejection := a.authorizer.Authorize(q, r.rule(q))
+		q, rejection := a.authorizer.Authorize(q, ruleOf(r, q))
 		switch {
 		case rejection == nil:
 			if access.AtClientPort(q) && access.CallerOf(q.Context()).Role >= access.Viewer {
 				a.operators.keep(q)
 			}
 			h.ServeHTTP(w, q)
-		case r.reject != nil:
-			r.reject(w, q, rejection)
+		case r.Reject != nil:
+			r.Reject(w, q, rejection)
 		default:
 			rejection.ServeHTTP(w, q)
 		}

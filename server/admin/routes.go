@@ -15,36 +15,38 @@ import (
 
 // routes returns the admin server's own routes and those of the features, each with the role that it requires. The manual's text for
 // each route is in testdata/routes.yaml.
-func (a *Server) routes() []route {
-	return slices.Concat([]route{
-		{pattern: "GET /members", need: access.Viewer, summary: true, handler: a.membersRoute},
-		{pattern: "GET /status", need: access.Viewer, summary: true, handler: a.statusRoute},
-		{pattern: "GET /actors", need: access.Viewer, handler: a.actorsRoute},
-		{pattern: "GET /status/bundle", need: access.Operator, changes: true, handler: a.bundleRoute},
-		{pattern: "POST /leave", need: access.Operator, changes: true, handler: a.leaveRoute, parameters: []string{"member"}},
-		{pattern: "GET /backups", need: access.Admin, changes: true, handler: a.backupListRoute},
-		{pattern: "GET /restore", need: access.Viewer, handler: a.restoredRoute},
-		{pattern: "GET /recovery", need: access.Viewer, handler: a.env.Recovery.Look(a.writeJSON)},
-		{pattern: "POST /recovery", need: access.Admin, changes: true, handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
-			parameters: []string{"agreed"}},
-		{pattern: "/", need: access.Viewer, handler: http.NotFound},
-	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), a.featureRoutes())
+func (a *Server) routes() []feature.Route {
+	return slices.Concat([]feature.Route{
+		{Pattern: "GET /members", Need: access.Viewer, Summary: true, Handler: a.membersRoute},
+		{Pattern: "GET /status", Need: access.Viewer, Summary: true, Handler: a.statusRoute},
+		{Pattern: "GET /actors", Need: access.Viewer, Handler: a.actorsRoute},
+		{Pattern: "GET /status/bundle", Need: access.Operator, SameOrigin: true, Handler: a.bundleRoute},
+		{Pattern: "POST /leave", Need: access.Operator, SameOrigin: true, Handler: a.leaveRoute, Parameters: []string{"member"}},
+		{Pattern: "GET /backups", Need: access.Admin, SameOrigin: true, Handler: a.backupListRoute},
+		{Pattern: "GET /restore", Need: access.Viewer, Handler: a.restoredRoute},
+		{Pattern: "GET /recovery", Need: access.Viewer, Handler: a.env.Recovery.Look(a.writeJSON)},
+		{Pattern: "POST /recovery", Need: access.Admin, SameOrigin: true, Handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
+			Parameters: []string{"agreed"}},
+		{Pattern: "/", Need: access.Viewer, Handler: http.NotFound},
+	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), feature.RoutesOf(&a.env.Features))
 }
 
 // dataRoutes returns the routes that read or replace data regardless of ACLs. History counts as a snapshot, because it reveals the same
 // values.
-func (a *Server) dataRoutes() []route {
+func (a *Server) dataRoutes() []feature.Route {
 	c := a.env.Config.Admin
-	data := func(pattern string, h http.HandlerFunc, parameters []string) route {
-		return route{pattern: pattern, need: access.Admin, always: true, data: true, changes: true, handler: h, parameters: parameters}
+	data := func(pattern string, h http.HandlerFunc, parameters []string) feature.Route {
+		return feature.Route{
+			Pattern: pattern, Need: access.Admin, Always: true, Data: true, SameOrigin: true, Handler: h, Parameters: parameters,
+		}
 	}
-	reads := func(pattern string, h http.HandlerFunc) route {
+	reads := func(pattern string, h http.HandlerFunc) feature.Route {
 		return data(pattern, ifEnabled(c.SnapshotEnabled, "admin.snapshot.enabled", h), nil)
 	}
-	replaces := func(pattern string, h http.HandlerFunc, parameters ...string) route {
+	replaces := func(pattern string, h http.HandlerFunc, parameters ...string) feature.Route {
 		return data(pattern, ifEnabled(c.RestoreEnabled, "admin.restore.enabled", h), parameters)
 	}
-	return []route{
+	return []feature.Route{
 		reads("GET /backup", a.backupRoute),
 		reads("GET /history", a.historyRoute),
 		reads("GET /history/value", a.historyValueRoute),
@@ -55,14 +57,14 @@ func (a *Server) dataRoutes() []route {
 }
 
 // commandRoutes returns the routes of the admin commands.
-func (a *Server) commandRoutes() []route {
+func (a *Server) commandRoutes() []feature.Route {
 	base := "/" + strings.Trim(a.env.Config.Admin.CommandURL, "/")
 	commands := &httpCommands{env: a.env, base: base, log: a.log, streams: a.streams(), watchLists: a.slots.watchLists}
-	return []route{
-		{pattern: base, need: access.Viewer, handler: commands.list},
-		{pattern: base + "/{$}", need: access.Viewer, handler: commands.list},
-		{pattern: base + "/{name}", ruleFor: commandRule, reject: commands.reject, handler: commands.command},
-		{pattern: "/healthz", need: access.Nobody, handler: commands.health},
+	return []feature.Route{
+		{Pattern: base, Need: access.Viewer, Handler: commands.list},
+		{Pattern: base + "/{$}", Need: access.Viewer, Handler: commands.list},
+		{Pattern: base + "/{name}", RuleFor: commandRule, Reject: commands.reject, Handler: commands.command},
+		{Pattern: "/healthz", Need: access.Nobody, Handler: commands.health},
 	}
 }
 
@@ -88,47 +90,33 @@ func commandRule(r *http.Request) access.Rule {
 }
 
 // optionalRoutes returns the routes of the metrics and of the console's login, if they are enabled.
-func (a *Server) optionalRoutes() (list []route) {
+func (a *Server) optionalRoutes() (list []feature.Route) {
 	if a.env.Config.Console.Enabled {
 		logIn := func(w http.ResponseWriter, r *http.Request) { a.authorizer.LogIn(w, r) }
 		logOut := func(w http.ResponseWriter, r *http.Request) { a.authorizer.LogOut(w, r) }
-		list = append(list, route{pattern: "POST /console/api/login", need: access.Viewer, changes: true, handler: logIn},
-			route{pattern: "POST /console/api/logout", need: access.Nobody, changes: true, handler: logOut})
+		list = append(list, feature.Route{Pattern: "POST /console/api/login", Need: access.Viewer, SameOrigin: true, Handler: logIn},
+			feature.Route{Pattern: "POST /console/api/logout", Need: access.Nobody, SameOrigin: true, Handler: logOut})
 	}
 	if a.env.Config.Admin.Metrics {
-		list = append(list, route{pattern: "/metrics", need: access.Viewer, handler: a.metricsRoute(a.registry()).ServeHTTP})
+		list = append(list, feature.Route{Pattern: "/metrics", Need: access.Viewer, Handler: a.metricsRoute(a.registry()).ServeHTTP})
 	}
 	return list
 }
 
 // clientRoutes returns the routes that show the ensemble's clients to the shell and to scripts.
-func (a *Server) clientRoutes() []route {
+func (a *Server) clientRoutes() []feature.Route {
 	c := a.env.Clients
-	view := func(pattern string, answer clients.Answer) route {
-		return route{pattern: pattern, need: access.Viewer, handler: clients.Handler(answer, a.writeJSON, nil)}
+	view := func(pattern string, answer clients.Answer) feature.Route {
+		return feature.Route{Pattern: pattern, Need: access.Viewer, Handler: clients.Handler(answer, a.writeJSON, nil)}
 	}
 	end := clients.Handler(c.AnswerEnd, a.writeJSON, func(r *http.Request, parameters url.Values, err error) {
 		a.auditAs(clients.AuditEnd(parameters))(r, err != nil)
 	})
-	return []route{
+	return []feature.Route{
 		view("GET /sessions", c.AnswerList), view("GET /sessions/{id}", c.AnswerSession), view("GET /sessions/{id}/legacy", c.AnswerLegacy),
 		view("GET /locks", c.AnswerLocks), view("GET /watchers", c.AnswerWatchers),
-		{pattern: "POST /sessions/{id}/end", need: access.Operator, always: true, changes: true, handler: end},
+		{Pattern: "POST /sessions/{id}/end", Need: access.Operator, Always: true, SameOrigin: true, Handler: end},
 	}
-}
-
-// featureRoutes returns the routes of the server's features.
-func (a *Server) featureRoutes() (list []route) {
-	for _, r := range feature.RoutesOf(&a.env.Features) {
-		list = append(list, route{
-			pattern: r.Pattern, need: r.Need, always: r.Always, data: r.Data, handler: r.Handler, parameters: r.Parameters,
-			changes: r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" "),
-		})
-		if r.Static {
-			list[len(list)-1].ruleFor = staticRule
-		}
-	}
-	return list
 }
 
 // staticRule lets a browser without credentials load the console's files, which contain the login form and no data.

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -33,15 +34,21 @@ type Parts struct {
 }
 
 // Route is an admin route. The admin server authorizes each request before it calls the handler.
+//
+// While no login is configured, anyone who can reach the admin port has the viewer role, and the owner needs no role. The owner is root or
+// the server's own user on this machine.
 type Route struct {
 	Pattern    string      // an http.ServeMux pattern
-	Need       access.Role // at least access.Viewer
-	Always     bool        // the server's own user needs the role too, unless the ACL of / grants it all permissions
+	Need       access.Role // for a feature, at least access.Viewer
+	Always     bool        // the owner needs the role too, unless the ACL of / grants it all permissions
 	Data       bool        // see access.Rule.Data
-	Static     bool        // the response is a fixed file, which a browser may load before its user logs in
-	SameOrigin bool        // cross-origin requests are rejected; implied unless the pattern's method is GET
+	Summary    bool        // see access.Rule.Summary
+	SameOrigin bool        // cross-origin requests are rejected; for a feature, implied unless the pattern's method is GET
 	Parameters []string    // the allowed query parameters; nil allows none in a POST and all in other requests
 	Handler    http.HandlerFunc
+
+	RuleFor func(*http.Request) access.Rule                             // if set, it replaces Need, Always, Data and Summary
+	Reject  func(http.ResponseWriter, *http.Request, *access.Rejection) // if nil, rejections are sent as plain text
 }
 
 // Finding is a problem of one server. Every member's status report shows it after the name of that server.
@@ -99,8 +106,10 @@ func (s *Set) add(p Parts) error {
 		if r.Need < access.Viewer {
 			return fmt.Errorf("start a feature: the route %s requires no role: set Need", r.Pattern)
 		}
+		r.SameOrigin = r.SameOrigin || !strings.HasPrefix(r.Pattern, http.MethodGet+" ")
+		s.routes = append(s.routes, r)
 	}
-	s.routes, s.metrics = append(s.routes, p.Routes...), append(s.metrics, p.Metrics...)
+	s.metrics = append(s.metrics, p.Metrics...)
 	if p.Findings != nil {
 		s.findings = append(s.findings, p.Findings)
 	}
