@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/admin"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // serveEarlyProbes reports on the admin port that this process is alive but not ready while it waits for its ensemble or reads
 // ZooKeeper's data. Otherwise a container would be killed by its liveness probe. The real admin server takes over the port afterward.
-// The state must start with "wait", which troupe status matches.
+// The state must start with "wait", which earlier releases of troupe status match.
 func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func()) {
 	c := s.config.Admin
 	if !c.Enabled || c.Port == 0 {
@@ -26,6 +27,7 @@ func (s *Server) serveEarlyProbes(state string, reason func() string) (stop func
 	lives := map[string]bool{"/livez": true, "/" + strings.Trim(c.CommandURL, "/") + "/ruok": true}
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !lives[r.URL.Path] {
+			errcode.NotJoined.SetHeader(w)
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		text := state

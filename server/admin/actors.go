@@ -6,7 +6,7 @@ import "net/http"
 func (a *Server) actorsRoute(w http.ResponseWriter, r *http.Request) {
 	actors, err := a.status.ActorsOf(r.Context(), r.URL.Query().Get("member"))
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		failText(w, http.StatusBadRequest, err)
 		return
 	}
 	a.writeJSON(w, http.StatusOK, actors)

@@ -26,11 +26,11 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	allowIncomplete, err := flag(r.URL.Query(), "allow_incomplete")
 	verify, verifyErr := flag(r.URL.Query(), "verify")
 	if err = errors.Join(err, verifyErr); err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		failText(w, http.StatusBadRequest, err)
 		return
 	}
 	if err := a.slots.backups.acquire(r.Context()); err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		failText(w, http.StatusServiceUnavailable, err)
 		return
 	}
 	defer a.slots.backups.release()
@@ -38,7 +38,7 @@ func (a *Server) backupRoute(w http.ResponseWriter, r *http.Request) {
 	defer finish()
 	stream, err := a.takeBackup(r, allowIncomplete)
 	if err != nil {
-		http.Error(w, err.Error(), backupStatus(err))
+		failText(w, backupStatus(err), err)
 		return
 	}
 	defer stream.Close()

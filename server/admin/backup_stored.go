@@ -14,15 +14,13 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
 // backupFileCall returns a file in a member's backup.dir, preceded by its size as a big-endian int64. Its argument is the file's name.
 const backupFileCall = "backup-file"
-
-// noSuchBackup is part of the error for a missing file. Other members match it, because calls return errors as text.
-const noSuchBackup = "has no backup named"
 
 // storedBackup is an open backup in backup.dir.
 type storedBackup struct {
@@ -84,7 +82,7 @@ func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err 
 	if !remote || errors.Is(err, members.ErrEarlierRelease) {
 		stored, err = a.openStoredBackup(r.Context(), name)
 	}
-	if err != nil && strings.Contains(err.Error(), noSuchBackup) {
+	if errors.Is(err, errcode.NoSuchBackup) {
 		return nil, http.StatusNotFound, err
 	}
 	return stored, http.StatusInternalServerError, err
@@ -109,11 +107,11 @@ func (a *Server) openStoredBackup(ctx context.Context, name string) (*storedBack
 	}
 	dir := a.env.Config.Backup.Dir
 	if dir == "" {
-		return nil, fmt.Errorf("the server %s %s, because backup.dir is not set", noSuchBackup, name)
+		return nil, errcode.NoSuchBackup.Mark(fmt.Errorf("the server has no backup named %s, because backup.dir is not set", name))
 	}
 	f, err := bucket.MountForReading(ctx, a.env.FS, dir).Open(bucket.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s %s %s; see troupe backup list", dir, noSuchBackup, name)
+		return nil, errcode.NoSuchBackup.Mark(fmt.Errorf("%s has no backup named %s; see troupe backup list", dir, name))
 	}
 	if err != nil {
 		return nil, err

@@ -64,10 +64,10 @@ func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 		sub, err := subscribe(feed, r)
 		switch {
 		case errors.Is(err, stages.ErrFeedNotYet):
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+			failText(w, http.StatusServiceUnavailable, err)
 			return
 		case err != nil:
-			http.Error(w, err.Error(), http.StatusBadRequest)
+			failText(w, http.StatusBadRequest, err)
 			return
 		}
 		// A reader may have closed its direction of the connection behind the request, which ends the request's context. Whether it

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/stages"
@@ -39,7 +40,7 @@ func (a *Server) acquireHistorySlot(w http.ResponseWriter, r *http.Request) (pac
 func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 	v := a.env.View()
 	if v == nil {
-		a.fail(w, http.StatusServiceUnavailable, errors.New("this server is not currently serving"))
+		a.fail(w, http.StatusServiceUnavailable, errNotServing)
 		return history.Source{}, false
 	}
 	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree}, true
@@ -47,6 +48,7 @@ func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
 
 // fail sends an error as JSON.
 func (a *Server) fail(w http.ResponseWriter, status int, err error) {
+	errcode.Of(err).SetHeader(w)
 	a.writeJSON(w, status, map[string]string{"error": err.Error()})
 }
 

@@ -238,7 +238,7 @@ func (a *Server) backupTree(w http.ResponseWriter, r *http.Request) (*tree.Tree,
 	}
 	now := a.env.View()
 	if now == nil {
-		return nil, errors.New("this server is not currently serving")
+		return nil, errNotServing
 	}
 	state, err := archive.TreeAt(r.Context(), archive.Place{
 		FS: a.env.FS, Backups: a.env.Config.Backup.Dir, Store: a.env.Store, Upto: now.LastZxid(), Tree: now.Tree,

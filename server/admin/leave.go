@@ -44,7 +44,7 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	by := access.CallerOf(r.Context())
 	a.env.Audit.Operator(by.IDs, by.Address, "leave", err != nil)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusConflict)
+		failText(w, http.StatusConflict, err)
 		return
 	}
 	none := []messages.ServerID{}

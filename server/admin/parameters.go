@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // onlyParameters rejects requests with an unknown query parameter. Otherwise a request with a misspelled "dry_run" parameter would
@@ -20,7 +22,7 @@ func (a *Server) onlyParameters(known []string, next http.Handler) http.Handler 
 				if len(known) > 0 {
 					allowed = "allowed: " + strings.Join(known, ", ")
 				}
-				err = fmt.Errorf("%s has no parameter %q; %s", r.URL.Path, key, allowed)
+				err = errcode.UnknownParameter.Mark(fmt.Errorf("%s has no parameter %q; %s", r.URL.Path, key, allowed))
 			}
 		}
 		if err != nil {

@@ -120,13 +120,13 @@ func (a *Server) restartRoute(w http.ResponseWriter, r *http.Request) {
 		force, err = flag(query, "force")
 	}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		failText(w, http.StatusBadRequest, err)
 		return
 	}
 	err = a.prober.Restart(r.Context(), id, force)
 	a.auditRoute(r, "restart", err)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusConflict)
+		failText(w, http.StatusConflict, err)
 		return
 	}
 	a.writeJSON(w, http.StatusAccepted, map[string]messages.ServerID{"restarting": id})
@@ -142,7 +142,7 @@ func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 	moved, err := a.prober.MoveLeader(r.Context(), messages.ServerID(to))
 	a.auditRoute(r, "move_leader", err)
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusConflict)
+		failText(w, http.StatusConflict, err)
 		return
 	}
 	a.writeJSON(w, http.StatusOK, moved)

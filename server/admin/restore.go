@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -34,12 +35,12 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		progress, err = flag(query, "progress")
 	}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
+		failText(w, http.StatusBadRequest, err)
 		return
 	}
 	stored, status, err := a.namedBackup(r)
 	if err != nil {
-		http.Error(w, "nothing was restored: "+err.Error(), status)
+		failText(w, status, fmt.Errorf("nothing was restored: %w", err))
 		return
 	}
 	if stored != nil {
@@ -52,6 +53,7 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		err := a.restore(w, r, wanted, stored, sum.Add)
 		if err != nil {
 			sum.Fail(err)
+			errcode.Of(err).SetHeader(w)
 			a.writeJSON(w, sum.Status, sum)
 			return
 		}
@@ -74,6 +76,7 @@ func (a *Server) restoreRoute(w http.ResponseWriter, r *http.Request) {
 		failed := &restore.Report{}
 		failed.Fail(err)
 		if !started {
+			errcode.Of(err).SetHeader(w)
 			a.writeJSON(w, failed.Status, failed)
 			return
 		}
@@ -146,7 +149,7 @@ func (a *Server) restoredRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	restored, err := a.env.Restores.Restored(r.Context(), messages.Zxid(zxid))
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		failText(w, http.StatusServiceUnavailable, err)
 		return
 	}
 	a.writeJSON(w, http.StatusOK, struct {

@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
@@ -70,4 +72,12 @@ func ifEnabled(enabled bool, key string, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, r.URL.Path+" is disabled by "+key+"=false: remove that setting and restart the server", http.StatusServiceUnavailable)
 	}
+}
+
+var errNotServing = errcode.NoLeader.Mark(errors.New("this server is not currently serving"))
+
+// failText sends an error as plain text.
+func failText(w http.ResponseWriter, status int, err error) {
+	errcode.Of(err).SetHeader(w)
+	http.Error(w, err.Error(), status)
 }

@@ -32,7 +32,7 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 		}
 		facts, err := a.status.FactsOf(r.Context(), messages.ServerID(id))
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusBadGateway)
+			failText(w, http.StatusBadGateway, err)
 			return
 		}
 		a.writeJSON(w, http.StatusOK, facts)
@@ -43,7 +43,7 @@ func (a *Server) statusRoute(w http.ResponseWriter, r *http.Request) {
 // produce.
 func (a *Server) bundleRoute(w http.ResponseWriter, r *http.Request) {
 	if err := a.slots.bundles.acquire(r.Context()); err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		failText(w, http.StatusServiceUnavailable, err)
 		return
 	}
 	defer a.slots.bundles.release()

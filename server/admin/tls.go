@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // portTLS holds the TLS settings of a port. The first byte from a client shows whether it uses TLS.
@@ -147,6 +148,7 @@ func (t *portTLS) secured(next http.Handler) http.Handler {
 		}
 		if r.TLS == nil && t.force {
 			w.Header().Set("Connection", "close")
+			errcode.HTTPSOnly.SetHeader(w)
 			http.Error(w, "this port accepts only HTTPS", http.StatusBadRequest)
 			return
 		}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 const (
@@ -20,29 +20,10 @@ const (
 	applyInterval = time.Millisecond
 )
 
-// unconfirmedText is the prefix of an unconfirmedError's message. Other members match this prefix, because calls between members return
-// errors as text.
-const unconfirmedText = "no quorum has confirmed that the backup would contain every acknowledged write"
-
-// unconfirmedError reports that a leader could not prove that it is still the leader.
-type unconfirmedError struct{ text string }
-
+// unconfirmed returns the error of a leader that could not prove that it is still the leader. It matches ErrNoLeader.
 func unconfirmed(reason any) error {
-	return unconfirmedError{fmt.Sprintf("%s (%v); try again or use another member", unconfirmedText, reason)}
-}
-
-// Error implements error.
-func (e unconfirmedError) Error() string { return e.text }
-
-// Is makes the error match ErrNoLeader.
-func (unconfirmedError) Is(target error) bool { return target == ErrNoLeader }
-
-// typed converts an error that another member sent as text back into an unconfirmedError, if it was one.
-func typed(err error) error {
-	if strings.Contains(err.Error(), unconfirmedText) {
-		return unconfirmedError{err.Error()}
-	}
-	return err
+	return errcode.NoLeader.Mark(fmt.Errorf("no quorum has confirmed that the backup would contain every acknowledged write (%v); "+
+		"try again or use another member", reason))
 }
 
 // withConfirmTimeout runs a quorum round with a timeout on the server's clock.

@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -84,7 +85,8 @@ func (s *Stream) Close() error {
 }
 
 // ErrNoLeader indicates that no server can create a backup at the moment.
-var ErrNoLeader = errors.New("the ensemble currently has no leader or is following ZooKeeper; try again, or see `troupe status`")
+var ErrNoLeader = errcode.NoLeader.Mark(
+	errors.New("the ensemble currently has no leader or is following ZooKeeper; try again, or see `troupe status`"))
 
 // Take requests from the leader a backup that contains every write acknowledged before the call. It returns once the leader has written
 // its snapshot. It waits for an election for a few seconds. The error matches ErrNoLeader if no quorum confirmed the leader.
@@ -137,7 +139,7 @@ func (s *Service) take(ctx context.Context, o takeRequest) (*Stream, error) {
 	}
 	if err != nil {
 		_ = answer.Close()
-		return nil, typed(err)
+		return nil, err
 	}
 	return stream, nil
 }

@@ -147,7 +147,7 @@ func (c *Candidate) enter(ctx context.Context, r Request, address, challenge str
 	case mismatch != "":
 		return 0, m, retryablef("%s %s", address, mismatch)
 	case a.Problem != "":
-		return a.ID, m, problem{a.Problem, a.Final}
+		return a.ID, m, a.err()
 	}
 	if m, err = messages.ParseMembership(a.Members); err == nil && m.Version == 0 {
 		return 0, m, retryablef("the leader has not committed its first membership yet")

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -130,7 +131,7 @@ func AnswerOf(id messages.ServerID, m messages.Membership, err error) Answer {
 		return Answer{ID: id, Members: m.String()}
 	}
 	var p problem
-	return Answer{ID: id, Problem: err.Error(), Final: errors.As(err, &p) && p.final}
+	return Answer{ID: id, Problem: err.Error(), Final: errors.As(err, &p) && p.final, Code: errcode.Of(err)}
 }
 
 // leads reports whether this server is an established leader.
@@ -180,7 +181,7 @@ func (h *Host) toLeader(ctx context.Context, name string, request any, forwarded
 	case err != nil:
 		return 0, m, retryablef("failed to contact the leader: %v", err)
 	case a.Problem != "":
-		return a.ID, m, problem{a.Problem, a.Final}
+		return a.ID, m, a.err()
 	}
 	m, err = messages.ParseMembership(a.Members)
 	return a.ID, m, err

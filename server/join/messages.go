@@ -1,6 +1,11 @@
 package join
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"cmp"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
+)
 
 // The names of the calls between servers.
 const (
@@ -91,9 +96,15 @@ type Answer struct {
 	ID      messages.ServerID `json:"id"`
 	Members string            `json:"members"` // the membership after the request was granted; empty if there is a Problem
 	Problem string            `json:"problem"`
-	Final   bool              `json:"final"` // retrying will not help
+	Final   bool              `json:"final"`          // retrying will not help
+	Code    errcode.Code      `json:"code,omitempty"` // of the Problem
 
 	BootstrapExpect int `json:"bootstrap_expect,omitempty"` // the leader's value, for a server that joins without one
+}
+
+// err returns the Problem as an error.
+func (a Answer) err() error {
+	return cmp.Or(a.Code, errcode.OfText(a.Problem)).Mark(problem{a.Problem, a.Final})
 }
 
 // Departure requests the removal of one member. It is sent on behalf of an operator, or by a stopping server whose absence would break

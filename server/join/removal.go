@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -145,7 +146,9 @@ func RemoveHost(ctx context.Context, calls *members.Calls, m messages.Membership
 	return who.ID, left, err
 }
 
-func notMember(id messages.ServerID) error { return finalf("server %d is not a member", id) }
+func notMember(id messages.ServerID) error {
+	return errcode.NotMember.Mark(finalf("server %d is not a member", id))
+}
 
 func remove(ctx context.Context, calls *members.Calls, d Departure) (left messages.Membership, err error) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
@@ -158,13 +161,13 @@ func remove(ctx context.Context, calls *members.Calls, d Departure) (left messag
 		switch {
 		case err != nil:
 			return err
-		case wasMember && attempts > 1 && a.Problem == notMember(d.ID).Error():
+		case wasMember && attempts > 1 && errors.Is(a.err(), errcode.NotMember):
 			// A leader failed after it had proposed the removal, and its successor has committed it. This server may not have applied it yet.
 			left = calls.Members()
 			left.Members = slices.DeleteFunc(slices.Clone(left.Members), func(m messages.Member) bool { return m.ID == d.ID })
 			return nil
 		case a.Problem != "":
-			return problem{a.Problem, a.Final}
+			return a.err()
 		}
 		if left, err = messages.ParseMembership(a.Members); err != nil {
 			return err

@@ -21,13 +21,13 @@ import (
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // ErrEarlierRelease means that a member runs a release that does not support calls, or does not support this call.
 var ErrEarlierRelease = errors.New("it runs release 0.2 or earlier, which does not support this request")
 
-// ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble. Other members
-// match its text, which must not change.
+// ErrNotJoined means that a server cannot handle a call because it is still waiting to join or bootstrap an ensemble.
 var ErrNotJoined = errors.New("it has not joined an ensemble yet")
 
 // Request is an incoming call.
@@ -48,8 +48,8 @@ func (r *Request) Read(arguments any) error {
 	return nil
 }
 
-// Handler handles a call. The response is streamed to the caller as it is written. An error reaches the caller as text, after the data
-// already written. The context is canceled when the caller cancels or the server stops.
+// Handler handles a call. The response is streamed to the caller as it is written. An error reaches the caller as its text and its
+// errcode.Code, after the data already written. The context is canceled when the caller cancels or the server stops.
 type Handler func(ctx context.Context, r *Request, answer io.Writer) error
 
 // Options identifies this server and the other members.
@@ -121,10 +121,10 @@ func (c *Calls) handle(ctx context.Context, m *messages.Call, caller *call.Voice
 	h := c.handlers[name]
 	c.mu.RUnlock()
 	if h == nil && c.o.Self == 0 && c.actor.Load() != nil { // a standalone server receives no calls from others
-		return ErrNotJoined
+		return errcode.NotJoined.Mark(ErrNotJoined)
 	}
 	if h == nil {
-		return fmt.Errorf("%s%q", noHandler, name)
+		return errcode.UnknownCall.Mark(fmt.Errorf("no handler for calls of the name %q", name))
 	}
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -143,10 +143,6 @@ func (c *Calls) handle(ctx context.Context, m *messages.Call, caller *call.Voice
 	}
 	return h(ctx, r, answer)
 }
-
-// noHandler is the prefix of the error from a member that supports calls, but not this one. Other members match it, so it must not
-// change.
-const noHandler = "no handler for calls of the name "
 
 // Self returns this server's id, or 0 if it is standalone.
 func (c *Calls) Self() messages.ServerID { return c.o.Self }

@@ -1,16 +1,16 @@
 package members
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 )
 
@@ -33,6 +33,7 @@ type stream struct {
 	once    sync.Once
 
 	part *messages.CallPart // the part being read
+	code errcode.Code       // of the failure in the last part
 	err  error              // returned by all later reads
 }
 
@@ -77,18 +78,14 @@ func (s *stream) Credit(parts uint32) {
 	}
 }
 
-// earlierReleases are substrings of the errors that releases without support for calls send when they refuse a call link. The three cases
-// are a link to a member, a link to an unknown server, and a link from a server that has no id yet. These phrases are part of the protocol,
-// because 0.1 members match them too. Do not reword them.
-var earlierReleases = []string{"unknown purpose", "looks for server 0,", "a server without an id"}
-
 // Ended is called when the call ends. Further writes fail, and reads fail once the parts already received have been read.
 func (s *stream) Ended(reason string) {
-	if slices.ContainsFunc(earlierReleases, func(text string) bool { return strings.Contains(reason, text) }) {
+	code := errcode.OfLink(reason)
+	if code == errcode.UnknownCall {
 		s.cancel(fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease))
 		return
 	}
-	s.cancel(leadercall.Transient(fmt.Errorf("%s: %s", s.peer, reason)))
+	s.cancel(leadercall.Transient(code.Mark(fmt.Errorf("%s: %s", s.peer, reason))))
 }
 
 // connected returns the stream's voice, and reports whether its link has come up.
@@ -126,14 +123,7 @@ func (s *stream) Read(b []byte) (int, error) {
 // next advances to the next part after the current one has been read.
 func (s *stream) next() {
 	if s.part != nil && s.part.Last {
-		s.err = io.EOF
-		if text := s.part.Failure; strings.HasPrefix(text, noHandler) {
-			s.err = fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease)
-		} else if text == ErrNotJoined.Error() {
-			s.err = fmt.Errorf("%s: %w", s.peer, ErrNotJoined)
-		} else if text != "" {
-			s.err = fmt.Errorf("%s: %s", s.peer, text)
-		}
+		s.err = s.end(s.part.Failure)
 		if s.called {
 			s.cancel(s.err)
 		}
@@ -154,7 +144,22 @@ func (s *stream) next() {
 		}
 	}
 	if !s.part.Last {
+		s.code = errcode.Code(s.part.Failure)
 		s.voice.Credit(1)
+	}
+}
+
+// end returns the error for the last part. The codes about the peer itself are dropped, so that this server cannot pass them on.
+func (s *stream) end(failure string) error {
+	switch code := cmp.Or(s.code, errcode.OfText(failure)); {
+	case failure == "":
+		return io.EOF
+	case code == errcode.UnknownCall:
+		return fmt.Errorf("%s: %w", s.peer, ErrEarlierRelease)
+	case code == errcode.NotJoined:
+		return fmt.Errorf("%s: %w", s.peer, ErrNotJoined)
+	default:
+		return code.Mark(fmt.Errorf("%s: %s", s.peer, failure))
 	}
 }
 
@@ -186,8 +191,11 @@ func (s *stream) sendPart(p *messages.CallPart) error {
 	return nil
 }
 
-// finish sends the last part, with err if it is not nil.
+// finish sends the last part, with err if it is not nil. The error's code precedes it in an empty part, which earlier releases skip.
 func (s *stream) finish(err error) {
+	if code := errcode.Of(err); code != "" {
+		_ = s.sendPart(&messages.CallPart{Failure: string(code)})
+	}
 	last := &messages.CallPart{Last: true}
 	if err != nil {
 		last.Failure = err.Error()

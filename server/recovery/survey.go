@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/clientport"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/srvr"
@@ -142,7 +143,7 @@ func parseSrvr(a Address, text string) *State {
 		s.State = mode
 	case a.Guessed, mode == "standalone": // it may be the querying server itself, or an unrelated one
 		return nil
-	case mode == "" && !strings.Contains(text, "not currently serving"):
+	case mode == "" && errcode.OfText(text) != errcode.NoLeader:
 		return nil
 	}
 	return s

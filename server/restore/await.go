@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 const (
@@ -45,7 +46,7 @@ func (s *Service) awaitSessions(ctx context.Context, emit func(*Report)) error {
 	}
 }
 
-var errNoSession = errors.New("the ensemble does not accept new sessions yet")
+var errNoSession = errcode.AwaitsSessions.Mark(errors.New("the ensemble does not accept new sessions yet"))
 
 // trySession opens a session and sends a request through the leader, because opening a local session does not involve the leader. On
 // failure it returns only after the whole timeout, so callers need no backoff of their own.

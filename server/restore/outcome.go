@@ -8,11 +8,11 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -68,7 +68,7 @@ func (s *Service) serveRestored(ctx context.Context, r *members.Request, answer 
 // AwaitsSessions reports whether an error from Restored, which may have crossed the network, means that the data has been restored but
 // the ensemble still refuses new sessions.
 func AwaitsSessions(err error) bool {
-	return err != nil && strings.Contains(err.Error(), errNoSession.Error())
+	return errors.Is(err, errcode.AwaitsSessions) || (err != nil && errcode.OfText(err.Error()) == errcode.AwaitsSessions)
 }
 
 // resolve queries all members for the outcome of a restore whose leader has not reported it. The argument sum holds that leader's

@@ -127,11 +127,11 @@ func (a *assessment) noQuorum() {
 	case slices.ContainsFunc(silent, a.unseen):
 		advice = "start them, or check the network between the members"
 	}
+	text := fmt.Sprintf("%s: writes are unavailable until enough of them return; %s", state, advice)
 	if a.Uncertain {
-		a.advise(NoQuorum, Down, 0, next, "server %d has no quorum and cannot tell whether the others have one: %s; %s", a.Asked, state, advice)
-		return
+		text = fmt.Sprintf("server %d has no quorum and cannot tell whether the others have one: %s; %s", a.Asked, state, advice)
 	}
-	a.advise(NoQuorum, Down, 0, next, "%s: writes are unavailable until enough of them return; %s", state, advice)
+	a.Findings = append(a.Findings, Finding{Code: NoQuorum, Severity: Down, Text: text, Next: next, Cause: a.unresolved()})
 }
 
 // guardWaits reports whether enough voters respond for a quorum, but some of them may vote only after an absent voter has returned. The
@@ -311,17 +311,14 @@ func (a *assessment) names() {
 	}
 }
 
-// unresolvedText precedes a list of host names.
-const unresolvedText = "DNS does not resolve "
-
 // describeNames describes the selected host names that any responding member cannot resolve, or returns "".
 func (a *assessment) describeNames(selected func(UnresolvedName) bool) string {
 	var hosts []string
-	for _, answer := range a.answers {
-		if answer.Facts == nil {
+	for _, m := range a.Members {
+		if m.Facts == nil {
 			continue
 		}
-		for _, n := range answer.Facts.Unresolved {
+		for _, n := range m.Facts.Unresolved {
 			if selected(n) {
 				hosts = append(hosts, n.Host)
 			}
@@ -331,7 +328,7 @@ func (a *assessment) describeNames(selected func(UnresolvedName) bool) string {
 		return ""
 	}
 	slices.Sort(hosts)
-	return unresolvedText + strings.Join(slices.Compact(hosts), ", ")
+	return "DNS does not resolve " + strings.Join(slices.Compact(hosts), ", ")
 }
 
 // lookingFor describes how long the members have been without a leader.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,11 +62,7 @@ func (a *assessment) reviseQuorum(views []View, served bool) bool {
 		return false
 	}
 	a.Uncertain, f.Next = a.Uncertain && a.mayBeQuorum(rest), troubleshootingHelp
-	cause := "check the election ports in the firewall and the addresses in the membership"
-	if _, names, found := strings.Cut(f.Text, unresolvedText); found {
-		names, _, _ = strings.Cut(names, ";")
-		cause = unresolvedText + names
-	}
+	cause := cmp.Or(f.Cause, a.unresolved(), "check the election ports in the firewall and the addresses in the membership")
 	f.Text = fmt.Sprintf("no leader: server %d cannot reach the election port of %s, which this command can reach; %s", a.Asked,
 		serverList(running), cause)
 	return true

@@ -65,6 +65,8 @@ type Finding struct {
 	Next     string            `json:"next"`   // the command to run next
 	// Path is the node that the finding is about. It is empty if there is none, or if the caller may not read the node.
 	Path string `json:"path,omitempty"`
+	// Cause is the part of the text of no_quorum that describes a problem with host names, if there is one.
+	Cause string `json:"cause,omitempty"`
 }
 
 // Member is a member of the ensemble, or a queried server that is not a member.

@@ -8,12 +8,12 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/finding"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
@@ -112,13 +112,13 @@ func (c *Collector) unjoined(ctx context.Context, id messages.ServerID) bool {
 
 func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect bool) Answer {
 	r, err := members.Ask[factsResponse](ctx, c.env.Members, id, callFacts, nil)
-	if err != nil && !refused(err) && !errors.Is(err, members.ErrEarlierRelease) && c.unjoined(ctx, id) {
+	if err != nil && !errors.Is(err, errcode.PortClosed) && !errors.Is(err, members.ErrEarlierRelease) && c.unjoined(ctx, id) {
 		return Answer{ID: id, Unjoined: true, Problem: members.ErrNotJoined.Error()}
 	}
 	if err != nil {
 		return Answer{
 			ID: id, Earlier: errors.Is(err, members.ErrEarlierRelease), Problem: members.Problem(err, callTimeout),
-			RecentContact: c.recentContact(id), Stopped: refused(err) && !c.mayBeRunning(id),
+			RecentContact: c.recentContact(id), Stopped: errors.Is(err, errcode.PortClosed) && !c.mayBeRunning(id),
 		}
 	}
 	f := r.Facts
@@ -144,11 +144,6 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 		}
 	}
 	return Answer{ID: id, Facts: f}
-}
-
-// refused reports whether a call failed because no process listens on the member's port. The error of a call is text.
-func refused(err error) bool {
-	return strings.Contains(err.Error(), "connection refused") || strings.Contains(err.Error(), "actively refused") // the latter on Windows
 }
 
 // mayBeRunning reports whether the election link to a member is up or has timed out. A process that ends closes its links, so a refused

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // New returns the backup command.
@@ -126,10 +127,9 @@ func (d *document) write(w io.Writer) {
 // credentials although the missing quorum is the real problem.
 func saveRefusal(err error, allowIncomplete bool) error {
 	var refusal *adminport.Error
-	if !allowIncomplete && errors.As(err, &refusal) &&
-		(strings.Contains(refusal.Text, " serving") || strings.Contains(refusal.Text, "has no leader")) {
-		return fmt.Errorf("nothing was saved: %s has no leader, so no quorum can confirm that a backup is complete; troupe status shows why. "+
-			"To save this member's own data, which may lack acknowledged writes, add --allow-incomplete", refusal.Port)
+	if !allowIncomplete && errors.As(err, &refusal) && refusal.Code == errcode.NoLeader {
+		return fmt.Errorf("nothing was saved: %s has no leader or has just lost it, so no quorum can confirm that a backup is complete; "+
+			"troupe status shows why. To save this member's own data, which may lack acknowledged writes, add --allow-incomplete", refusal.Port)
 	}
 	return fmt.Errorf("nothing was saved: %w", err)
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -49,10 +49,8 @@ func notStarted(err error) bool {
 
 // explainRejection adds the remedy if a member of an earlier release has rejected a backup's name or --keep-users.
 func explainRejection(err error) error {
-	if rejection := (*adminport.Error)(nil); errors.As(err, &rejection) && strings.Contains(rejection.Text, `no parameter "name"`) {
-		return fmt.Errorf("%w; this member runs release 0.1: use an upgraded member, or copy the file to this machine", err)
-	} else if rejection != nil && strings.Contains(rejection.Text, `no parameter "keep_users"`) {
-		return fmt.Errorf("%w; this member runs release 0.2 or earlier, which lacks --keep-users: use an upgraded member", err)
+	if errors.Is(err, errcode.UnknownParameter) {
+		return fmt.Errorf("%w; this member runs release 0.2 or earlier: use an upgraded member", err)
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/status"
 )
 
@@ -120,7 +120,7 @@ func (c *command) reportOf(ctx context.Context, server string) *status.Report {
 // waiting turns the response of a server that has not found its ensemble yet into a report. It returns any other error unchanged.
 func waiting(err error) (*status.Report, error) {
 	var response *adminport.Error
-	if !errors.As(err, &response) || response.Status != http.StatusServiceUnavailable || !strings.HasPrefix(response.Text, "wait") {
+	if !errors.As(err, &response) || response.Code != errcode.NotJoined {
 		return nil, err
 	}
 	text := "the server is not a member of an ensemble yet: " + response.Text

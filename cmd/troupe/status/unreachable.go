@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/srvr"
 )
 
@@ -70,7 +71,7 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 			"  next: troupe help security\n")
 		return exitDown
 	}
-	if waits, _ := waiting(err); running || waits != nil || (refused != nil && refused.Text == "this port accepts only HTTPS") {
+	if running || errors.Is(err, errcode.NotJoined) || errors.Is(err, errcode.HTTPSOnly) {
 		_, _ = fmt.Fprintf(out, "Servers are running. Run the command on one of their machines, where the admin port is open on loopback, or "+
 			"specify the admin address\n"+
 			"  next: troupe status --admin HOST:PORT%s     # admin.serverAddress and admin.serverPort in zoo.cfg\n",
@@ -126,7 +127,7 @@ func probeClientPort(ctx context.Context, server string) probeResult {
 	if mode := srvr.Parse(text).Mode; mode != "" {
 		return probeResult{true, fmt.Sprintf("%s (client port): serving as %s", server, mode), mode}
 	}
-	if !strings.Contains(text, "not currently serving") {
+	if errcode.OfText(text) != errcode.NoLeader {
 		return probeResult{running: true, text: server + " (client port): running, but it does not answer a plaintext srvr: it may require " +
 			"TLS, or this machine may be at its connection limit (maxClientCnxns)"}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // Rejection is the response to an unauthorized request. Text starts with ZooKeeper's wording.
@@ -21,6 +22,7 @@ type Rejection struct {
 	Wait   time.Duration // with StatusTooManyRequests, the delay before the next attempt
 
 	ownLogin bool // the web page has its own login form
+	code     errcode.Code
 }
 
 // ownLoginHeader is a request header sent by web pages that have their own login form. Rejections of such requests avoid the usual
@@ -30,6 +32,7 @@ const ownLoginHeader = "X-Troupe-Login"
 
 // Header writes the status code and its headers. The caller writes the body.
 func (f *Rejection) Header(w http.ResponseWriter) {
+	f.code.SetHeader(w)
 	switch f.Status {
 	case http.StatusUnauthorized:
 		if f.ownLogin {
@@ -50,7 +53,7 @@ func (f *Rejection) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	_, _ = fmt.Fprintln(w, f.Text)
 }
 
-// notServing explains why the ACL of / is unknown. troupe backup save matches the word "serving".
+// notServing explains why the ACL of / is unknown.
 const notServing = "This ZooKeeper instance is not currently serving requests, so it cannot check permissions on /: see `troupe status`"
 
 // sentences joins the parts that are not empty.
@@ -71,7 +74,7 @@ func (z *Authorizer) explain(c *Caller, rule Rule) *Rejection {
 	}
 	switch {
 	case c.rootACL == nil && !c.refused && c.granted == Nobody && (z.rootGrants(c) || c.owner && !z.o.Closed):
-		return &Rejection{Status: http.StatusServiceUnavailable, Text: sentences(notServing, z.remedy(c, rule))}
+		return &Rejection{Status: http.StatusServiceUnavailable, Text: sentences(notServing, z.remedy(c, rule)), code: errcode.NoLeader}
 	case !valid && (c.refused || c.basic): // a 401 makes a browser prompt for another password
 		return &Rejection{Status: http.StatusUnauthorized, Text: sentences("Not authenticated: the user name or password is wrong, or the "+
 			"user lacks the role "+rule.Need.String(), z.remedy(c, rule))}
@@ -94,11 +97,11 @@ func (z *Authorizer) explainAnonymous(c *Caller, rule Rule) *Rejection {
 	case z.hasUsers(rule.Need):
 		text += ", so provide a user name and password"
 	case c.owner && !z.o.Closed && rule.Exempt == OwnerOfOpenRoot && z.loggedIn(c):
-		return &Rejection{Status: http.StatusServiceUnavailable, Text: notServing}
+		return &Rejection{Status: http.StatusServiceUnavailable, Text: notServing, code: errcode.NoLeader}
 	default:
 		text += ", but no such user is configured"
 	}
-	return &Rejection{Status: http.StatusUnauthorized, Text: sentences(text, z.remedy(c, rule), notServing)}
+	return &Rejection{Status: http.StatusUnauthorized, Text: sentences(text, z.remedy(c, rule), notServing), code: errcode.NoLeader}
 }
 
 // remedy explains how a caller can get access.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // alwaysAllowed is the four-letter word that works without being whitelisted, as in ZooKeeper, because zkServer.sh status uses it.
@@ -78,6 +79,9 @@ func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) (
 	name = cmd.about().Names[0]
 	result, err := runCommand(env, cmd, cmd.about().idle, args)
 	Audit(env, cmd.about(), by, err != nil)
+	if code := errcode.Of(err); code != "" {
+		return formatJSON(name, fields{{"error_code", code}}, err.Error())
+	}
 	if err != nil {
 		return formatJSON(name, nil, err.Error())
 	}
@@ -93,7 +97,7 @@ func RejectionJSON(name, why string) ([]byte, error) {
 }
 
 // formatJSON encodes a response: the command's own fields, followed by "command" and "error", which every response has.
-func formatJSON(name string, result commandResult, problem string) ([]byte, error) {
+func formatJSON(name string, result any, problem string) ([]byte, error) {
 	if result == nil {
 		result = emptyResult{}
 	}

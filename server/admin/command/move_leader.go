@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // moveLeaderCommand lets another server lead before work on this one: the ensemble goes on after a moment,
@@ -52,7 +53,7 @@ func (moveLeaderCommand) run(env *Environment, a url.Values) (commandResult, err
 	case !found || m.Role != messages.Participant:
 		return nil, fmt.Errorf("server %d cannot become leader: it is not one of the voters %v", to, s.Members.Voters())
 	case s.State != messages.Leading:
-		return nil, fmt.Errorf("this server is not the leader; send the request to the leader, server %d", s.Leader)
+		return nil, errcode.NotLeader.Mark(fmt.Errorf("this server is not the leader; send the request to the leader, server %d", s.Leader))
 	case to == s.ID:
 		return moveLeaderResult{From: s.ID, To: to}, nil
 	case env.MoveLeader == nil:

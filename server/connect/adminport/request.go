@@ -1,6 +1,7 @@
 package adminport
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 const (
@@ -22,10 +25,14 @@ type Error struct {
 	Status int // HTTP status code
 	Text   string
 	Port   string
+	Code   errcode.Code
 }
 
 // Error implements error.
 func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Port, e.Text) }
+
+// Is reports whether the target is the error's code.
+func (e *Error) Is(target error) bool { return target == e.Code }
 
 // Do sends a request and returns the response, whose body the caller must close. Any status other than 2xx results in an *Error. A
 // request body is sent only after the server has answered with 100 Continue.
@@ -79,7 +86,9 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 	}
 	defer resp.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorSize))
-	return nil, &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
+	e := &Error{Status: resp.StatusCode, Text: errorText(resp, text), Port: p.String()}
+	e.Code = cmp.Or(errcode.Code(resp.Header.Get(errcode.Header)), errcode.OfText(e.Text))
+	return nil, e
 }
 
 // retryableBody is a request body that can be sent again as long as none of it has been read. That is the case when the server demands

@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 const (
@@ -165,7 +166,10 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	}
 	body, err := a.send(ctx, method, path, arguments)
 	var failed *adminport.Error
-	var common struct{ Error *string }
+	var common struct {
+		Error *string
+		Code  errcode.Code `json:"error_code"`
+	}
 	switch {
 	case errors.As(err, &failed) && (rejected(failed) || failed.Status == http.StatusTooManyRequests):
 		return fmt.Errorf("%s: %w: %s", a.port, errAdminRejects, failed.Text)
@@ -176,7 +180,7 @@ func (a admin) ask(ctx context.Context, method, name string, arguments url.Value
 	case json.Unmarshal(body, &common) != nil:
 		return unexpected(http.StatusOK)
 	case common.Error != nil:
-		return errors.New(*common.Error)
+		return cmp.Or(common.Code, errcode.OfText(*common.Error)).Mark(errors.New(*common.Error))
 	}
 	return json.Unmarshal(body, answer)
 }
@@ -191,7 +195,7 @@ func (a admin) callPath(ctx context.Context, method, path string, parameters url
 	case failed != nil && failed.Status == http.StatusNotFound && isHTML(failed):
 		return fmt.Errorf("the server at %s does not support this request: it may be running ZooKeeper", a.port)
 	case failed != nil:
-		return errors.New(failed.Text)
+		return failed.Code.Mark(errors.New(failed.Text))
 	case err != nil:
 		return err
 	}

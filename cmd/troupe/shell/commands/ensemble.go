@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config/properties"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/userfile"
 )
@@ -222,9 +223,6 @@ func moveLeaderCommand() *Command {
 	}
 }
 
-// notLeader starts the error with which a follower rejects the command move_leader.
-const notLeader = "this server is not the leader"
-
 func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	id, err := strconv.ParseUint(a.Word(0), 10, 8)
 	if err != nil {
@@ -238,7 +236,7 @@ func runMoveLeader(ctx context.Context, env *Env, a Arguments) error {
 	to := url.Values{"to": {strconv.FormatUint(id, 10)}}
 	err = server.ask(ctx, http.MethodPost, "move_leader", to, &answer)
 	// The command validates the id on any member, but only the leader executes it. The route forwards the request to the leader.
-	if err != nil && strings.HasPrefix(err.Error(), notLeader) {
+	if errors.Is(err, errcode.NotLeader) {
 		err = server.callPath(ctx, http.MethodPost, "/move-leader", to, &answer)
 	}
 	if err != nil {

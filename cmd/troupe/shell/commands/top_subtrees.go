@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
+	"github.com/troupekeeper/troupe/server/errcode"
 )
 
 // subtreesJSON is a list of subtrees whose table rows are the subtrees.
@@ -64,7 +64,7 @@ func (env *Env) topSubtrees(ctx context.Context, a Arguments, query url.Values) 
 	return env.refresh(ctx, 0, topInterval-topFirstInterval, func(erase func()) error {
 		var l subtreesJSON
 		err := server.callPath(ctx, http.MethodGet, "/sessions", query, &l.Subtrees)
-		if err != nil && strings.HasPrefix(err.Error(), `cannot group clients by "path"`) {
+		if errors.Is(err, errcode.UnknownParameter) {
 			return errors.New("the server runs release 0.1, which cannot group by path: connect to an upgraded member")
 		}
 		if err != nil {
