@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -24,6 +25,7 @@ type memberNames struct {
 	lines     peer.ResolveNames
 	scheduled bool     // a refreshNames message is due
 	stale     []string // the hosts whose last known addresses were in use at the last refresh
+	loopback  string   // the result of LoopbackProblem at the last refresh
 }
 
 func isHostName(host string) bool {
@@ -104,8 +106,44 @@ func (n *memberNames) refresh() {
 			m.log.Info().Str("host", host).Msg("a member's host name resolves again")
 		}
 	}
-	n.stale, n.scheduled = stale, false
+	loopback := m.Board.LoopbackProblem()
+	if loopback != "" && loopback != n.loopback && !m.ListenOnAllIPs {
+		m.log.Warn().Msg(loopback)
+	}
+	n.stale, n.loopback, n.scheduled = stale, loopback, false
 	n.resolve(n.lines)
+}
+
+// debianHostAddress is the address that Debian and Ubuntu give a machine's own name in /etc/hosts.
+const debianHostAddress = "127.0.1.1"
+
+// LoopbackProblem explains that this server's own name resolves to a loopback address although another member is on another machine, or
+// returns "". That is harmless if the server listens on all addresses. LoopbackProblem never blocks.
+func (b *StatusBoard) LoopbackProblem() string {
+	names, s := b.names.Load(), b.Status()
+	self, ok := s.Members.Member(s.ID)
+	if names == nil || !ok || !isHostName(self.Addresses[0].Host) {
+		return ""
+	}
+	resolve := func(m messages.Member) net.IP {
+		if known := names.Peek(m.Addresses[0].Host).Values; len(known) > 0 {
+			return net.ParseIP(known[0])
+		}
+		return net.ParseIP(m.Addresses[0].Host)
+	}
+	own := resolve(self)
+	elsewhere := func(m messages.Member) bool {
+		ip := resolve(m)
+		contact, _ := b.Contact(m.ID)
+		// A port forward gives another machine a loopback address too.
+		forwarded := own.String() == debianHostAddress && ip.IsLoopback() && !ip.Equal(own) && !contact.Up && s.State == messages.Looking
+		return ip.IsGlobalUnicast() || forwarded
+	}
+	if !own.IsLoopback() || !slices.ContainsFunc(s.Members.Members, elsewhere) {
+		return ""
+	}
+	return fmt.Sprintf("server %d resolves its own name %s to %v, where other machines cannot reach it (correct its /etc/hosts or set "+
+		"quorumListenOnAllIPs=true, and restart it)", s.ID, self.Addresses[0].Host, own)
 }
 
 // awaitsFirstLookup reports whether the first lookup of the host in address is still in progress.

@@ -314,7 +314,7 @@ func (s *Server) ownHost(ctx context.Context, host string) (string, error) {
 		r := s.members.Lookup(ctx, name)
 		addresses, err := r.Values, r.Err
 		if err == nil {
-			if outside && slices.ContainsFunc(addresses, local) {
+			if outside && !s.config.Ensemble.ListenOnAllIPs && slices.ContainsFunc(addresses, local) {
 				log.Warn().Msgf("%s resolves to %s here, which other machines cannot reach: set join.address or quorumListenOnAllIPs=true",
 					name, addresses[0])
 			}

@@ -10,6 +10,8 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/codecs"
 	"github.com/troupekeeper/troupe/server/internal/startcheck"
@@ -85,7 +87,8 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 		}
 	}()
 	stdlog.SetFlags(0)
-	stdlog.SetOutput(Component(log.logger, "library")) // otherwise library output would block on a hung reader
+	// Library output would otherwise block on a hung reader. A logger adds no level to the lines that it receives as a writer.
+	stdlog.SetOutput(Component(log.logger, "library").With().Str(zerolog.LevelFieldName, zerolog.LevelWarnValue).Logger())
 	for _, w := range warnings {
 		log.logger.Warn().Str(componentField, "configuration").Msg(w.String())
 	}
@@ -132,6 +135,7 @@ func joinUntil(stop <-chan struct{}, o Options) (joined Options, stopped bool, e
 		}
 	}()
 	if joined, err = Join(ctx, o); err != nil && ctx.Err() != nil {
+		o.Log.Info().Msg("stopped during startup")
 		return o, true, nil
 	}
 	return joined, false, err
@@ -159,7 +163,7 @@ func (s *Server) serveUntil(stop <-chan struct{}, started func()) error {
 	started()
 	select {
 	case <-stop:
-		s.Stop()
+		s.stopOnSignal()
 		return nil
 	case <-s.restart.Wanted():
 		s.log.Info().Str("program", s.restart.Program()).Msg("restarting")
@@ -175,13 +179,20 @@ func (s *Server) serveUntil(stop <-chan struct{}, started func()) error {
 	}
 }
 
+// stopOnSignal logs both ends of the shutdown, so that it can be told from a kill and from a shutdown that hangs.
+func (s *Server) stopOnSignal() {
+	s.log.Info().Str(componentField, "server").Msg("received a signal; stopping")
+	s.Stop()
+	s.log.Info().Str(componentField, "server").Msg("the server has stopped")
+}
+
 // stopStart stops a server during startup. It does not wait for a long recovery, which has no external effects yet and simply runs
 // again at the next start.
 func (s *Server) stopStart(start <-chan error) error {
 	select {
 	case err := <-start:
 		if err == nil {
-			s.Stop()
+			s.stopOnSignal()
 		}
 	case <-time.After(startAbortTimeout):
 		s.log.Info().Msg("stopped during startup")

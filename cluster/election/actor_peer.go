@@ -33,6 +33,9 @@ func DefaultPeerOptions() PeerOptions {
 // can't tell where to before there is a link.
 const lostDialBacks = 2
 
+// startGrace is how long a member may take to start or restart before its missing link is logged as a warning.
+const startGrace = time.Minute
+
 type (
 	// electionRetry is the end of a pause; one of an earlier pause has another number.
 	electionRetry struct{ pause uint64 }
@@ -59,7 +62,7 @@ type electionPeerActor struct {
 	link         *actor.PID // dialled or adopted
 	up           bool       // PeerUp was said
 	asksDialBack bool       // the link is a dial-back request
-	since        int64      // when it came up, monotonic microseconds
+	since        int64      // when it came up or was first missed, monotonic microseconds
 	peer         messages.Hello
 	next         *actor.PID // is adopted when the link is down
 	nextRemote   string
@@ -96,6 +99,7 @@ func NewPeer(rt *engine.Runtime, network link.Network, self link.Identity, m lin
 func (a *electionPeerActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
+		a.since = a.rt.Clock.MonoUs()
 		if a.pairing.asksDialBack() {
 			a.retryLater(ctx)
 		} else {
@@ -287,12 +291,15 @@ func (a *electionPeerActor) linkDown(ctx actor.Context, m link.Down) {
 	}
 	switch {
 	case a.up:
+		a.since = a.rt.Clock.MonoUs()
 		a.log.Info().Msg("election link down: " + m.Reason)
 		ctx.Send(a.election, PeerDown{ID: a.member.ID, TimedOut: timedOut(m.Cause)})
 	case a.answeredRequest(parseRefusal(m)):
 	case a.logLimit.Allow(m.Reason, a.rt.Clock.MonoUs()):
 		level := zerolog.InfoLevel
-		if m.Cause == link.DownRejected || m.Cause == link.DownConnectionRefused { // the host is up, but the member does not accept links
+		starting := m.Cause == link.DownConnectionRefused || parseRefusal(m) == refusalJoining
+		overdue := a.rt.Clock.MonoUs()-a.since > startGrace.Microseconds()
+		if (starting && overdue) || (!starting && m.Cause == link.DownRejected) {
 			level = zerolog.WarnLevel
 		}
 		a.log.WithLevel(level).Msg("no election link yet: " + m.Reason)

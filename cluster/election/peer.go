@@ -102,16 +102,20 @@ type refusal uint8
 const (
 	refusalOther        refusal = iota // any other reason, or the link was not refused
 	refusalWithDialBack                // the member dials back, or has already done so
+	refusalJoining                     // the server has not learned yet that it is a member
 )
 
 // parseRefusal classifies the end of a link. A refusal carries only text on the wire, and this is the only function that reads that text.
-// Members that run 0.1 match the same two texts, so they must not be reworded.
+// Members that run 0.1 match the first two texts, so they must not be reworded.
 func parseRefusal(down link.Down) refusal {
 	if down.Cause != link.DownRejected {
 		return refusalOther
 	}
 	if strings.Contains(down.Reason, dialBack.String()) || strings.Contains(down.Reason, rejectKept.String()) {
 		return refusalWithDialBack
+	}
+	if strings.Contains(down.Reason, "is trying to join") {
+		return refusalJoining
 	}
 	return refusalOther
 }

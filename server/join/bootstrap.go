@@ -49,7 +49,7 @@ type Sighting struct {
 	Unresolved bool     // the name does not resolve
 	Final      bool     // the queried server will never admit a member; see Problem
 
-	timedOut       bool   // the query ended without a response or an error from the server
+	closed         bool   // no process listens at the address
 	wrongToken     bool   // the server responded, but its join token differs from this server's; see Problem
 	claimedMembers string // the membership in such a response
 }

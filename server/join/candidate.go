@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/security/dns"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -47,6 +48,7 @@ type Candidate struct {
 	waits      string
 	overhearAt int64 // see watchedTransport
 	waitLog    Calm
+	responded  sync.Map // the keys are the addresses that have responded as election ports
 }
 
 const (
@@ -201,7 +203,7 @@ func exchange(ctx context.Context, calls *members.Calls, t token, own Presence, 
 	case errors.Is(err, members.ErrEarlierRelease):
 		return Sighting{Address: address, Final: true, Problem: "runs an early 0.1 build that does not support --join: upgrade all members first"}
 	case err != nil:
-		return Sighting{Address: address, Problem: address + ":" + lastPart(err), timedOut: ctx.Err() != nil}
+		return Sighting{Address: address, Problem: address + ":" + lastPart(err), closed: errors.Is(err, errcode.PortClosed)}
 	case mismatch != "":
 		return Sighting{Address: address, Problem: address + " " + mismatch, wrongToken: true, claimedMembers: response.Members}
 	}
@@ -251,14 +253,15 @@ func (c *Candidate) queryPort(ctx context.Context, host, port string, here bool)
 		return own
 	}
 	s := c.query(ctx, address)
+	_, responded := c.responded.Load(address)
 	switch {
 	case s.Problem == "" || s.Final || s.wrongToken:
+		c.responded.Store(address, true)
 		return s
 	case isOwn(clients):
 		return own
-	case s.timedOut && port == strconv.Itoa(c.Line.Addresses[0].ElectionPort):
-		// A client port would have closed the connection, so this is the election port of a slow server. If it requires TLS, a client's
-		// handshake would make that server log a wrong sslQuorum setting.
+	case clients == address && (s.closed || responded || port == strconv.Itoa(c.Line.Addresses[0].ElectionPort)):
+		// This may be the election port of a server that is starting. A client's handshake would make it log a wrong sslQuorum setting.
 		return s
 	}
 	return c.queryAsClient(ctx, clients, s)

@@ -179,7 +179,7 @@ func (a *assessment) findLeader() {
 				first, second = second, first
 			}
 			consequence := "the older leader cannot commit writes and should step down within seconds"
-			if first.Membership != second.Membership {
+			if membershipDifference(first, second) != "" {
 				consequence = "their memberships differ, so both may accept writes; stop the side that clients should not use"
 			}
 			a.find(TwoLeaders, Degraded, second.ID, "server %d and server %d are both leaders, in epochs %d and %d: %s",

@@ -42,7 +42,7 @@ func (a *assessment) member(id messages.ServerID) Member {
 	}
 	if unspecified(m.ClientAddress) && len(line.Addresses) > 0 {
 		_, port, _ := net.SplitHostPort(m.ClientAddress)
-		m.ClientAddress = net.JoinHostPort(line.Addresses[0].Host, port)
+		m.ClientAddress = net.JoinHostPort(a.hostOf(line), port)
 	}
 	if id == a.Leader {
 		m.LagZxids, m.LagSeconds, m.AwaySeconds = new(int64), new(int64), new(int64)
@@ -52,6 +52,19 @@ func (a *assessment) member(id messages.ServerID) Member {
 		m.AwaySeconds = &a.leader.StateSeconds
 	}
 	return m
+}
+
+// hostOf returns the host in a member's line. For a wildcard address, it returns the host by which another member knows it.
+func (a *assessment) hostOf(line messages.Member) string {
+	for _, id := range a.ids() {
+		if f := a.answers[id].Facts; f != nil && net.ParseIP(line.Addresses[0].Host).IsUnspecified() {
+			theirs, _ := messages.ParseMembership(f.Membership) // empty if it is invalid
+			if known, ok := theirs.Member(line.ID); ok {
+				line = known
+			}
+		}
+	}
+	return line.Addresses[0].Host
 }
 
 // unspecified reports whether an address is a wildcard address.
@@ -158,9 +171,10 @@ func (a *assessment) checkState(m *Member) {
 		a.find(NoMember, Degraded, m.ID, "%s is not a member of the ensemble that it follows", m.name())
 	}
 	// A server in leader election learns of a reconfiguration once it finds the leader.
-	if a.leader != nil && f.established() && f.Membership != a.leader.Membership {
-		a.find(Memberships, Degraded, m.ID, "%s has a different membership than the leader: %s instead of %s", m.name(),
-			versionOf(f.Membership), versionOf(a.leader.Membership))
+	if a.leader != nil && f.established() {
+		if difference := membershipDifference(f, a.leader); difference != "" {
+			a.find(Memberships, Degraded, m.ID, "%s has a different membership than the leader: %s", m.name(), difference)
+		}
 	}
 }
 
@@ -180,12 +194,33 @@ func (a *assessment) unlistedLearners() {
 	}
 }
 
-// versionOf describes a membership by its version and member ids.
-func versionOf(membership string) string {
-	m, err := messages.ParseMembership(membership)
-	if err != nil {
-		return "an unknown version"
+// membershipDifference describes how the membership of one server differs from that of another, or returns "". The hosts of those two are
+// ignored, because a server's own line only specifies where it listens, and often has 0.0.0.0.
+func membershipDifference(f, other *Facts) string {
+	got, _ := messages.ParseMembership(f.Membership) // empty if it is invalid
+	want, _ := messages.ParseMembership(other.Membership)
+	if versionOf(got) != versionOf(want) {
+		return versionOf(got) + " instead of " + versionOf(want)
 	}
+	samePorts := func(x, y messages.MemberAddress) bool {
+		return x.QuorumPort == y.QuorumPort && x.ElectionPort == y.ElectionPort
+	}
+	for i, line := range got.Members {
+		wanted, own := want.Members[i], line.ID == f.ID || line.ID == other.ID
+		equivalent := own && line.Role == wanted.Role && slices.EqualFunc(line.Addresses, wanted.Addresses, samePorts)
+		if !equivalent && !line.Equal(wanted) {
+			return fmt.Sprintf("server.%d=%v instead of %v", line.ID, line, wanted)
+		}
+	}
+	got.Members = want.Members
+	if !got.Equal(want) {
+		return "other groups or weights"
+	}
+	return ""
+}
+
+// versionOf describes a membership by its version and member ids.
+func versionOf(m messages.Membership) string {
 	ids := make([]string, len(m.Members))
 	for i, one := range m.Members {
 		ids[i] = strconv.Itoa(int(one.ID))

@@ -65,6 +65,8 @@ type Facts struct {
 	Lagging           bool             `json:"lagging"`              // it follows a leader, but its data is too old to serve clients
 	Unresolved        []UnresolvedName `json:"unresolved,omitempty"` // host names of members that it cannot resolve
 	Outage            *Outage          `json:"outage,omitempty"`     // absent if it is serving, or no role has ended yet
+	// Loopback explains that it listens for members on a loopback address by mistake. It is normally empty.
+	Loopback string `json:"loopback,omitempty"`
 	// Recoverable is true if it abstains, but has a history with which troupe recover could continue.
 	Recoverable bool `json:"recoverable,omitempty"`
 	// LeaseLapsed is true while its clients wait because its leader, which may be itself, has lost contact with a quorum.

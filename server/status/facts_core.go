@@ -44,6 +44,9 @@ func CoreFacts(env *command.Environment) *Facts {
 	for _, n := range env.Board.UnresolvedNames() {
 		f.Unresolved = append(f.Unresolved, UnresolvedName{Server: n.Server, Host: n.Host, Cached: len(n.Cached) > 0})
 	}
+	if !env.Config.Ensemble.ListenOnAllIPs {
+		f.Loopback = env.Board.LoopbackProblem()
+	}
 	f.SecondLeaders = append(f.SecondLeaders, env.Recovery.SecondLeaders()...)
 	if end := s.LastEnd; end != nil && (!f.Serving || f.State == ReadOnly) && !s.LeaseLapsed {
 		f.Outage = &Outage{

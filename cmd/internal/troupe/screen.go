@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/server"
@@ -75,7 +77,7 @@ func reachable(address string) string {
 func recoveryProgress(c config.Logging) func(persistence.Progress) {
 	var w io.Writer = output.Stderr()
 	if logger, err := server.NewLogger(w, c, false, time.Now); err == nil && c.File == "" && !isTerminal(os.Stderr) {
-		w = server.Component(logger, "recovery")
+		w = server.Component(logger, "recovery").With().Str(zerolog.LevelFieldName, zerolog.LevelInfoValue).Logger()
 	}
 	line := screen.ProgressFor(w, time.Second)
 	return func(p persistence.Progress) {

@@ -169,6 +169,12 @@
         - code: names_unresolved
           public: true
           next: troupe help troubleshooting
+    - meaning: "*Note.* A member's own name resolves to a loopback address such as `127.0.1.1`, so other machines cannot connect to it."
+      fix: Correct its `/etc/hosts` or set `quorumListenOnAllIPs=true`, and restart it.
+      kinds:
+        - code: name_on_loopback
+          public: true
+          next: troupe help findings
     - meaning: A clock is off by more than ten seconds.
       fix: Synchronize it.
       kinds:
