@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// checkInterval is how often the schedule is checked. Archiving of finished log segments can lag by this much.
+	// checkInterval is how often the schedule is checked. Archiving can lag by this much.
 	checkInterval = 10 * time.Second
 	// retryAfter is the delay before retrying a failed backup.
 	retryAfter = time.Minute
@@ -62,7 +62,7 @@ type ScheduleOptions struct {
 	Log     zerolog.Logger
 }
 
-// Schedule saves backups when they are due, archives finished log segments next to them, and removes old files. If several servers
+// Schedule saves backups when they are due, archives the log next to them, and removes old files. If several servers
 // share the directory, each does only the work that the others have not done. It counts and removes only this ensemble's files.
 type Schedule struct {
 	o         ScheduleOptions

@@ -68,7 +68,7 @@ func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
 	}
 	if withRanges {
 		var err error
-		if c.Ranges, err = p.ranges(ctx, &cache); err != nil {
+		if c.Ranges, err = p.ranges(ctx, &cache, c); err != nil {
 			if errors.Is(err, ErrShared) {
 				err = fmt.Errorf("%w: select one with --from-ensemble ID", err)
 			}
@@ -87,12 +87,15 @@ func entryOf(b *lineage.Backup) Entry {
 	return e
 }
 
-// ranges follows the logs from the oldest snapshot or backup, and after each gap from the next one.
-func (p Place) ranges(ctx context.Context, cache *lineage.Cache) ([]Range, error) {
+// ranges follows the logs from the oldest snapshot or backup, and after each gap from the next one. It adds to c.Problems.
+func (p Place) ranges(ctx context.Context, cache *lineage.Cache, c *Catalog) ([]Range, error) {
 	defer lineage.Hold(p.Store, p.Backups)()
 	line, err := p.open(cache)
 	if err != nil {
 		return nil, err
+	}
+	for _, err := range line.UnreadableSegments(0) {
+		c.Problems = append(c.Problems, err.Error())
 	}
 	w := &walker{place: p, line: line, log: line.Cursor()}
 	defer w.log.Close()

@@ -15,7 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
-// Copier copies finished log segments to the backup directory. It is not safe for concurrent use.
+// Copier copies log segments to the backup directory. It is not safe for concurrent use.
 type Copier struct {
 	// Admit is called before a segment of the given size, which ends at the zxid last, is copied to a directory. An error ends the copying.
 	// Admit may be nil.
@@ -30,8 +30,15 @@ type Copier struct {
 	pause   int64         // the number of calls that must pass before its next upload
 }
 
-// currentBytesPerCopy limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
-const currentBytesPerCopy = 4 << 20
+const (
+	// currentBytesPerUpload limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
+	currentBytesPerUpload = 4 << 20
+	// currentBytesPerCopy gives the same rate for a directory, which the schedule checks six times as often.
+	currentBytesPerCopy = currentBytesPerUpload / 6
+	// currentSuffix ends the name of the directory for unfinished segments. Releases up to 0.3 read it like the log of another server. Among
+	// the finished segments, they would take a partial copy for a complete one.
+	currentSuffix = "-current"
+)
 
 // Copy archives the finished log segments of p.Store that contain zxids greater than the argument after, which is the zxid of the
 // oldest backup. It returns the number of segments copied. It starts where the copies made by earlier leaders end. It copies only
@@ -41,8 +48,7 @@ const currentBytesPerCopy = 4 << 20
 // purged before its upload starts, Copy uploads no later one until a new backup has bridged the gap. Every server can thus tell from the
 // end of the archive that a backup is needed.
 //
-// A bucket also gets the committed part of the unfinished segment, which later calls replace with a longer one. A directory does not,
-// because release 0.1.0 would never complete such a copy.
+// Copy also archives the committed part of the unfinished segment, which later calls replace with a longer one.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	p = p.mounted()
 	if !bucket.IsURL(p.Backups) {
@@ -60,7 +66,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 		c.reportGap(to, p.Upto)
 	}
 	for _, l := range h.Archived {
-		if l.Dir == to || len(l.Segments) == 0 {
+		if l.Dir == to || l.Dir == to+currentSuffix || len(l.Segments) == 0 {
 			continue
 		}
 		if end := l.Last(len(l.Segments) - 1); h.Usable(l, end) {
@@ -90,9 +96,7 @@ func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 			copied++
 		}
 	}
-	if bucket.IsURL(to) {
-		err = c.copyCurrent(p, h, to, after)
-	}
+	err = c.copyCurrent(p, h, to, after)
 	return copied, cmp.Or(err, bucket.Failure(p.FS))
 }
 
@@ -114,7 +118,7 @@ func (c *Copier) admit(fsys disk.FS, s *lineage.Segment, last messages.Zxid, to 
 	return nil
 }
 
-// copyCurrent uploads the committed part of the newest segment that has one, if it goes beyond the zxid after.
+// copyCurrent archives the committed part of the newest segment that has one, if it goes beyond the zxid after.
 func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messages.Zxid) error {
 	var current *lineage.Segment
 	for _, s := range h.Own.Segments {
@@ -133,24 +137,36 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 	if last <= after {
 		return nil
 	}
+	rate := int64(currentBytesPerUpload)
+	if !bucket.IsURL(to) {
+		to, rate = to+currentSuffix, currentBytesPerCopy
+		if c.Admit != nil {
+			if err := c.Admit(size, last); err != nil {
+				return err
+			}
+		}
+		if err := h.Label(to); err != nil {
+			return err
+		}
+	}
 	done, err := copySegment(p, current, to, size)
 	if err != nil && !errors.Is(err, errPurged) {
 		return err
 	}
 	if c.current = last; done {
-		c.segment, c.pause = current.Path, size/currentBytesPerCopy
+		c.segment, c.pause = current.Path, size/rate
 	}
 	return nil
 }
 
 var errPurged = errors.New("the segment was purged after the scan")
 
-// copySegment copies a segment into the directory to, unless it is there already. For a bucket, a size other than 0 selects only the
-// start of the segment, and a shorter object is replaced. A damaged segment is reported to the store and is not copied.
+// copySegment copies a segment into the directory to, unless it is there already. A size other than 0 selects only the start of the
+// segment. It replaces a partial copy that is shorter. A damaged segment is reported to the store and is not copied.
 func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied bool, err error) {
 	fsys, name := p.FS, bucket.Join(to, path.Base(s.Path))
 	existing, err := fsys.Stat(name)
-	if err == nil && !bucket.IsURL(name) {
+	if err == nil && size == 0 && !bucket.IsURL(name) {
 		return false, nil
 	}
 	in, err := fsys.Open(s.Path)
@@ -173,10 +189,14 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 			return false, fmt.Errorf("copy log file: %w", err)
 		}
 	}
-	if !bucket.IsURL(name) {
-		return true, copyFile(fsys, in, name)
+	if bucket.IsURL(name) {
+		return true, upload(fsys, io.LimitReader(in, size), size, name)
 	}
-	return true, upload(fsys, io.LimitReader(in, size), size, name)
+	err = copyFile(fsys, io.LimitReader(in, size), name)
+	if err == nil && whole {
+		err = disk.RemoveIfExists(fsys, path.Join(to+currentSuffix, path.Base(name)))
+	}
+	return true, err
 }
 
 // upload copies a file to a bucket and verifies the object by reading it back. It keeps an object that cannot be read, or that still

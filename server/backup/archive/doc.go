@@ -5,7 +5,7 @@
 // finished log segments of every server that has been the leader, as log/<database id>/log.<zxid>. Segment boundaries differ between
 // servers, so a reader switches from one server's log to the next by zxid. Several ensembles may share the directory, and it may hold
 // branches that a recovery abandoned. Package server/internal/lineage selects the files that lead to the current state; no others are
-// used or removed. The directory may be an s3:// URL; see package server/bucket. A bucket also has the committed part of a leader's
+// used or removed. The directory may be an s3:// URL; see package server/bucket. Both also have the committed part of a leader's
 // unfinished segment, which remains partial if another server takes over.
 //
 // Invariant: a state is returned only if no transaction before it is missing. Otherwise the error identifies the missing transactions.

@@ -78,7 +78,11 @@ func treeAt(ctx context.Context, p Place, when When, progress func(persistence.P
 	defer w.log.Close()
 	zxid, newest := when.Zxid, false
 	if !when.Time.IsZero() {
-		if zxid, newest, err = w.find(ctx, when.Time); err != nil {
+		zxid, newest, err = w.find(ctx, when.Time)
+		if newest && p.Store == nil {
+			err = w.checkEnd(zxid)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("reconstruct the state at %s: %w", when.Time.Local().Format(timeLayout), err)
 		}
 	}
@@ -120,6 +124,14 @@ func (w *walker) build(ctx context.Context, zxid messages.Zxid, progress func(pe
 	return nil, err
 }
 
+// checkEnd returns an error if the history may end at a zxid only because a file is unreadable.
+func (w *walker) checkEnd(last messages.Zxid) error {
+	if damage := cmp.Or(w.log.Damage(), w.line.UnreadableAfter(last)); damage != nil {
+		return fmt.Errorf("%w after %v: %w", ErrIncomplete, last, damage)
+	}
+	return nil
+}
+
 // progressEvery is the number of transactions between progress reports.
 const progressEvery = 16384
 
@@ -135,8 +147,8 @@ func (w *walker) apply(
 		s, err := w.next(ctx)
 		switch {
 		case errors.Is(err, io.EOF) && zxid == lineage.Unlimited:
-			if damage := cmp.Or(w.log.Damage(), w.line.UnreadableAfter(t.LastZxid())); damage != nil {
-				return nil, fmt.Errorf("%w after %v: %w", ErrIncomplete, t.LastZxid(), damage)
+			if err := w.checkEnd(t.LastZxid()); err != nil {
+				return nil, err
 			}
 			return &State{Tree: t, Time: at, Newest: true}, nil
 		case errors.As(err, new(*gapError)) && zxid == lineage.Unlimited:

@@ -89,33 +89,38 @@ func readBackup(fsys disk.FS, file string) (Backup, error) {
 	return Backup{file, r.Info(), r.Directory()}, nil
 }
 
-// listSegments returns the segments in a directory whose headers can be read. A Cursor treats an unreadable segment as a gap.
-func (c *Cache) listSegments(fsys disk.FS, dir string) ([]*Segment, error) {
+// listSegments sets l.Segments to the segments whose headers can be read, and records the others. A Cursor treats those as gaps.
+func (c *Cache) listSegments(l *Log) error {
+	fsys, dir := l.fs, l.Dir
 	files, err := txnlog.ListSegments(fsys, dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return err
 	}
-	var list []*Segment
 	known := map[string]*Segment{}
-	for _, f := range files {
+	for i, f := range files {
 		s := c.segments[dir][f.Path]
 		if s == nil {
 			prev, chain, err := txnlog.ReadLinks(fsys, f)
 			if err != nil {
+				last := f.First
+				if i+1 < len(files) {
+					last = files[i+1].First - 1
+				}
+				l.skipped = append(l.skipped, skippedSegment{messages.Zxid(last), err})
 				continue
 			}
 			s = &Segment{Path: f.Path, First: messages.Zxid(f.First), prev: messages.Zxid(prev), chain: messages.Zxid(chain)}
 		}
-		if bucket.IsURL(dir) { // the size is in the listing
+		if s.last != 0 || i == len(files)-1 { // the copy of an unfinished segment grows
 			if stat, err := fsys.Stat(f.Path); err == nil && stat.Size != s.size {
 				s.size, s.last, s.compared, s.shared = stat.Size, 0, false, false
 			}
 		}
-		list, known[f.Path] = append(list, s), s
+		l.Segments, known[f.Path] = append(l.Segments, s), s
 	}
 	if c.segments == nil {
 		c.segments = map[string]map[string]*Segment{}
 	}
 	c.segments[dir] = known
-	return list, nil
+	return nil
 }

@@ -149,8 +149,7 @@ func (h *History) openStore() error {
 		}
 	}
 	h.Own = &Log{Dir: dir.LogDir, Directory: messages.DirectoryID(dir.DatabaseID), fs: h.o.FS, limit: Unlimited}
-	h.Own.Segments, err = new(Cache).listSegments(h.o.FS, dir.LogDir) // not cached, because truncation changes these files
-	return err
+	return new(Cache).listSegments(h.Own) // not cached, because truncation changes these files
 }
 
 // logs returns all logs, the server's own first.

@@ -1,6 +1,8 @@
 package lineage
 
 import (
+	"errors"
+	"io/fs"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -18,6 +20,13 @@ type Log struct {
 	label       label
 	limit       messages.Zxid // later records are on another branch
 	unconfirmed []span
+	skipped     []skippedSegment
+}
+
+// skippedSegment is a segment whose header is unreadable, or that was removed during the scan.
+type skippedSegment struct {
+	last messages.Zxid // the zxid before the next segment or, without one, its own first zxid
+	err  error
 }
 
 // Segment is one file of a Log.
@@ -28,7 +37,7 @@ type Segment struct {
 	// from the header: the zxid of the state before First, and the zxid of the last record in the preceding file
 	prev, chain      messages.Zxid
 	last             messages.Zxid // cached for a log's newest file
-	size             int64         // of an object, when last was cached
+	size             int64         // of the file, when last was cached
 	compared, shared bool          // the result of endsInOwnLog
 }
 
@@ -79,19 +88,38 @@ func (h *History) Committed(s *Segment) (size int64, last messages.Zxid) {
 	return size, last
 }
 
+// UnreadableSegments returns an error for each segment that has an unreadable header and may have ancestors of the present state after a
+// zxid.
+func (h *History) UnreadableSegments(after messages.Zxid) (problems []error) {
+	for _, l := range h.logs() {
+		for _, s := range l.skipped {
+			if s.last > after && s.last <= h.o.Upto && !errors.Is(s.err, fs.ErrNotExist) {
+				problems = append(problems, s.err)
+			}
+		}
+	}
+	return problems
+}
+
 // Detached reports whether the server's log lacks transactions that are newer than everything in the backup directory, because it has
-// purged them or has caught up from a snapshot. Archiving that log then leaves a gap that only a new backup bridges.
+// purged them or has caught up from a snapshot, or whether a segment after the newest backup is unreadable. Archiving that log then leaves
+// a gap that only a new backup bridges.
 func (h *History) Detached() bool {
 	if h.Own == nil || len(h.Backups) == 0 {
 		return false
 	}
+	newest := h.Backups[len(h.Backups)-1].Info.Zxid
+	if len(h.UnreadableSegments(newest)) > 0 {
+		return true
+	}
 	var start messages.Zxid // the server's log is contiguous after this zxid
 	for i, s := range h.Own.Segments {
-		if i == 0 || s.prev != s.chain {
+		afterSkipped := slices.ContainsFunc(h.Own.skipped, func(k skippedSegment) bool { return k.last+1 == s.First })
+		if i == 0 || s.prev != s.chain || afterSkipped {
 			start = s.prev
 		}
 	}
-	return h.Backups[len(h.Backups)-1].Info.Zxid < start && !slices.ContainsFunc(h.Archived, func(l *Log) bool {
+	return newest < start && !slices.ContainsFunc(h.Archived, func(l *Log) bool {
 		n := len(l.Segments)
 		if n == 0 {
 			return false

@@ -89,6 +89,15 @@ func (h *History) Claim() (string, error) {
 	return h.ownCopy, replaceLabel(h.o.FS, h.ownCopy, own, label{h.ensemble, h.Own.Directory, h.Timelines})
 }
 
+// Label labels a further directory for copies of the server's own log.
+func (h *History) Label(dir string) error {
+	old, err := readLabel(h.o.FS, dir)
+	if err != nil {
+		return err
+	}
+	return replaceLabel(h.o.FS, dir, old, label{h.ensemble, h.Own.Directory, h.Timelines})
+}
+
 // openDirectory lists this ensemble's files in the backup directory.
 func (h *History) openDirectory() error {
 	if h.o.Dir == "" {
@@ -148,7 +157,7 @@ func (h *History) listArchived() (logs []*Log, err error) {
 			l.label, err = readLabel(h.o.FS, l.Dir)
 		}
 		if foreign := wanted != 0 && l.label.Ensemble != 0 && l.label.Ensemble != wanted; err == nil && !foreign {
-			l.Segments, err = h.o.Cache.listSegments(h.o.FS, l.Dir)
+			err = h.o.Cache.listSegments(l)
 		}
 		switch {
 		case err == nil:
