@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path"
+	"slices"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 	"github.com/troupekeeper/troupe/server/members"
@@ -43,6 +47,7 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 			return members.Ask[*archive.Catalog](ctx, a.env.Members, id, backupListCall, withRanges)
 		})
 		if leaderErr == nil {
+			a.addOtherMembers(r.Context(), c)
 			a.writeJSON(w, http.StatusOK, c)
 			return
 		}
@@ -57,9 +62,40 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if leaderErr != nil {
-		c.Problems = append(c.Problems, fmt.Sprintf("these are the files of server %d, not those of the leader: %v", c.Server, leaderErr))
+		c.Problems = append(c.Problems, fmt.Sprintf("this list is from server %d, not from the leader: %v", c.Server, leaderErr))
+		a.addOtherMembers(r.Context(), c)
 	}
 	a.writeJSON(w, http.StatusOK, c)
+}
+
+// otherListsTimeout limits the wait for the other members' catalogs. The console waits eight seconds for the whole list.
+const otherListsTimeout = 5 * time.Second
+
+// addOtherMembers adds the backups that only other members have, because they saved them on their own disks as earlier leaders. A name is
+// listed once, so that it identifies the file to restore.
+func (a *Server) addOtherMembers(ctx context.Context, c *archive.Catalog) {
+	if bucket.IsURL(c.Dir) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, otherListsTimeout)
+	defer cancel()
+	for _, other := range members.AskAll[archive.Catalog](ctx, a.env.Members, backupListCall, false) {
+		if other.Err != nil && other.ID != c.Server {
+			c.Problems = append(c.Problems, fmt.Sprintf("cannot list the backups on server %d: %s", other.ID,
+				members.Problem(other.Err, otherListsTimeout)))
+		}
+		for _, e := range other.Value.Backups {
+			if other.ID != c.Server && indexOfBackup(c, path.Base(e.File)) < 0 {
+				e.Server = other.ID
+				c.Backups = append(c.Backups, e)
+			}
+		}
+	}
+	slices.SortStableFunc(c.Backups, func(x, y archive.Entry) int { return x.Time.Compare(y.Time) })
+}
+
+func indexOfBackup(c *archive.Catalog, name string) int {
+	return slices.IndexFunc(c.Backups, func(e archive.Entry) bool { return path.Base(e.File) == name })
 }
 
 // leaderID returns this server's leader, or 0 if it has none.
@@ -91,10 +127,12 @@ func (a *Server) registerBackupListCall() {
 		if err := r.Read(&withRanges); err != nil {
 			return err
 		}
-		if err := a.slots.history.acquire(ctx); err != nil {
-			return err
+		if withRanges { // the headers alone are cheap, and the caller may hold this server's last slot
+			if err := a.slots.history.acquire(ctx); err != nil {
+				return err
+			}
+			defer a.slots.history.release()
 		}
-		defer a.slots.history.release()
 		c, err := a.catalog(ctx, withRanges)
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func checkBackupName(name string) error {
 }
 
 // namedBackup opens the backup that a request names with ?name, or returns nil if it names none. Like the catalog, the file comes from
-// the leader. The status is the HTTP status for the error.
+// the leader, or else from another member. The status is the HTTP status for the error.
 func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err error) {
 	query := r.URL.Query()
 	if !query.Has("name") {
@@ -83,7 +83,13 @@ func (a *Server) namedBackup(r *http.Request) (_ *storedBackup, status int, err 
 		stored, err = a.openStoredBackup(r.Context(), name)
 	}
 	if errors.Is(err, errcode.NoSuchBackup) {
-		return nil, http.StatusNotFound, err
+		var others archive.Catalog
+		a.addOtherMembers(r.Context(), &others)
+		i := indexOfBackup(&others, name)
+		if i < 0 {
+			return nil, http.StatusNotFound, err
+		}
+		stored, err = receiveBackupFile(a.env.Members.Call(r.Context(), others.Backups[i].Server, backupFileCall, name, nil))
 	}
 	return stored, http.StatusInternalServerError, err
 }

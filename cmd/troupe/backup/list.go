@@ -135,6 +135,8 @@ func writeCatalog(w io.Writer, c *archive.Catalog) {
 		fmt.Fprintf(w, "no backups in %s\n", where)
 	default:
 		fmt.Fprintf(w, "backups in %s:\n", where)
+	}
+	if len(c.Backups) > 0 {
 		writeEntries(w, c)
 	}
 	if len(c.Ranges) > 0 {
@@ -168,6 +170,9 @@ func writeEntries(w io.Writer, c *archive.Catalog) {
 			ensemble = "-"
 		} else if c.Ensemble != "" && ensemble != c.Ensemble {
 			file += " (another ensemble)"
+		}
+		if b.Server != 0 {
+			file += fmt.Sprintf(" (on server %d)", b.Server)
 		}
 		if b.Incomplete {
 			file += " (possibly incomplete)"

@@ -126,7 +126,7 @@
         allow_incomplete: if that backup cannot be taken, send this server's own data
         verify: complete the response only if the backup is valid
     GET /backups:
-      help: The backups in the leader's `backup.dir`, or in this server's if the leader cannot list them.
+      help: The backups in `backup.dir` of all members. A file that the leader lacks has the field `server`.
       parameters: {ranges: add the ranges that a point-in-time restore covers}
     GET /restore:
       help: Reports whether a restore has been applied, for a caller that lost its connection.

@@ -33,6 +33,8 @@ type Entry struct {
 	Nodes      uint64    `json:"nodes"`
 	Ensemble   string    `json:"ensemble"` // empty if the ensemble had no id yet
 	Incomplete bool      `json:"possibly_incomplete"`
+	// Server is the member that has the file, or 0 if Catalog.Server has it.
+	Server messages.ServerID `json:"server,omitempty"`
 }
 
 // Range is a part of the history without gaps: TreeAt can reconstruct every state in it, provided that the backups are intact.

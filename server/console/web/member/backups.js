@@ -12,7 +12,7 @@ import { missingRole, nameOf } from "./terms.js";
 /** @typedef {import("./terms.js").Props} Props */
 /**
  * The response of /backups.
- * @typedef {{file: string, time: string, zxid: string, file_bytes: number, nodes: number, ensemble: string, possibly_incomplete: boolean}} Entry
+ * @typedef {{file: string, time: string, zxid: string, file_bytes: number, nodes: number, ensemble: string, possibly_incomplete: boolean, server?: number}} Entry
  * @typedef {{dir: string, server?: number, ensemble?: string, backups: Entry[], problems: string[]}} Catalog
  */
 
@@ -116,7 +116,7 @@ function Scheduled({ report }) {
   const row = (/** @type {Entry} */ entry) => html`<li key=${entry.file}>
     <span><b>${span(Date.parse(report.time) - Date.parse(entry.time))} ago</b> <span class="dim">${time(Date.parse(entry.time))}</span></span>
     <span>
-      ${bytes(entry.file_bytes)}, ${noun(entry.nodes, "node")}
+      ${bytes(entry.file_bytes)}, ${noun(entry.nodes, "node")}${entry.server ? `, on server ${entry.server}` : ""}
       ${entry.possibly_incomplete && html`, <span class="warn">possibly incomplete</span>`}
       ${entry.ensemble && value?.ensemble && entry.ensemble !== value.ensemble && html`, <span class="warn">of another ensemble</span>`}
     </span>
