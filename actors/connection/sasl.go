@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -125,7 +126,9 @@ func (c *Conn) saslFailed(xid int32, err error) {
 		return
 	}
 	c.authFailed = true
-	c.replyToken(xid, code, nil)
+	if c.operator || !errors.Is(err, users.ErrNotRestored) { // clients retry after a lost connection, but never after a refusal
+		c.replyToken(xid, code, nil)
+	}
 	c.close(err.Error(), errors.Is(err, sasl.ErrRefused) || errors.Is(err, auth.ErrRefused))
 }
 

@@ -109,6 +109,9 @@ func (s *Schedule) Listed() (all []file.Info) {
 	return all
 }
 
+// Starting reports whether the first listing of the directory has neither finished nor failed.
+func (s *Schedule) Starting() bool { return s.listed.Load() == nil && s.Problem() == nil }
+
 // Failures returns the number of failed backups and log copies since the server started.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 

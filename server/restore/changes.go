@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/internal/protection"
@@ -40,6 +41,8 @@ type Changes struct {
 	Subtrees []Subtree `json:"subtrees"` // largest changes first; changes outside the listed subtrees are counted under "/"
 	// UsersDiffer means that the restore replaces the stored users by ones with other names, passwords or roles.
 	UsersDiffer bool `json:"users_differ,omitempty"`
+	// DroppedUsers names the current users that the backup lacks.
+	DroppedUsers []string `json:"dropped_users,omitempty"`
 	// OpensRoot means that the backup's ACL of / lets every client change it, and the current one does not.
 	OpensRoot bool `json:"opens_root,omitempty"`
 	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
@@ -65,13 +68,27 @@ func compare(live *tree.Shared, backup *tree.Tree, kept ...string) Changes {
 	c.flush()
 	out := Changes{Sessions: sessions, Subtrees: grouped(c.by), Details: &c.details}
 	if then := protection.StoredUsers(backup); then != nil {
-		live.Read(func(t *tree.Tree) { out.UsersDiffer = !bytes.Equal(protection.StoredUsers(t), then) })
+		var now []byte
+		live.Read(func(t *tree.Tree) { now = bytes.Clone(protection.StoredUsers(t)) })
+		out.UsersDiffer, out.DroppedUsers = !bytes.Equal(now, then), droppedUsers(now, then)
 	}
 	live.Read(func(t *tree.Tree) { out.OpensRoot = protection.OpenRoot(backup) && !protection.OpenRoot(t) })
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
 	return out
+}
+
+// droppedUsers returns the names that only the first of two encoded tables has. An invalid table has no users.
+func droppedUsers(now, then []byte) (names []string) {
+	current, _ := users.Parse(now)
+	restored, _ := users.Parse(then)
+	for _, u := range current.All() {
+		if _, kept := restored.Find(u.Name); !kept {
+			names = append(names, u.Name)
+		}
+	}
+	return names
 }
 
 // comparison runs while the server holds two trees, so it keeps little more than the names of the nodes that only the live tree has.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -17,6 +18,8 @@ import (
 type Directory struct {
 	// Update, if not nil, calls Set if the users have changed. It runs before each login, and must be set before the first one.
 	Update func()
+	// AwaitsRestore, if not nil, reports whether a restore may be about to bring more users. It must be set before the first login.
+	AwaitsRestore func() bool
 
 	table      atomic.Pointer[Table]
 	unverified atomic.Pointer[Table] // the argument of SetUnverified
@@ -27,6 +30,9 @@ type Directory struct {
 	changed context.Context //nolint:containedctx // canceled by the next Set; nil until NextChange is called
 	notify  context.CancelFunc
 }
+
+// ErrNotRestored is part of the error for an unknown user while Directory.AwaitsRestore reports true.
+var ErrNotRestored = errors.New("this ensemble is empty, and the user may be in a backup that has not been restored yet")
 
 // lifetime is a context that is canceled when the user with this id is removed or gets a lower role.
 type lifetime struct {
@@ -193,6 +199,7 @@ type exchange struct {
 	selected  sasl.Exchange   // nil before the first step
 	life      context.Context //nolint:containedctx // see lifetime
 	claimed   string          // the stored user that the client has named; any other name could be a misplaced password
+	unknown   bool            // the client has named a user that has no password here
 }
 
 func (e *exchange) secrets(name string) []digestmd5.Secret {
@@ -203,6 +210,7 @@ func (e *exchange) secrets(name string) []digestmd5.Secret {
 	if source, ok := e.mechanism.configured.(secretSource); ok {
 		list = append(list, source.Secrets(name)...)
 	}
+	e.unknown = len(list) == 0
 	return list
 }
 
@@ -220,6 +228,9 @@ func (e *exchange) Step(token []byte) (reply []byte, done bool, err error) {
 	reply, done, err = e.selected.Step(token)
 	if err != nil && e.claimed != "" {
 		err = fmt.Errorf("%w; check the client's password for the stored user %s", err, e.claimed)
+	}
+	if awaits := e.mechanism.directory.AwaitsRestore; err != nil && e.unknown && awaits != nil && awaits() {
+		err = fmt.Errorf("%w: %w", sasl.ErrRefused, ErrNotRestored)
 	}
 	return reply, done, err
 }

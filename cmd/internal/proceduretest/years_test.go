@@ -322,8 +322,8 @@ func (o *owner) rebuild(share string) {
 	o.start(o.listed...)
 	o.shell("cp first.password prod/admin/password")
 	r := o.expect(status.Degraded, notRestored)
-	if err := o.app.session(o.t.Context(), o.e.Leader(), o.app.verify); !errors.Is(err, messages.ErrAuthFailed) {
-		o.t.Fatalf("the empty ensemble does not refuse the application's login: %v", err)
+	if err := o.app.session(o.t.Context(), o.e.Leader(), o.app.verify); !errors.Is(err, client.ErrClosedByServer) {
+		o.t.Fatalf("the empty ensemble does not make the application retry: %v", err)
 	}
 	command := r.Findings[0].Next
 	if want := "troupe backup restore " + share + " --from-ensemble " + lost; command != want {

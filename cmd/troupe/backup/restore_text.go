@@ -36,6 +36,9 @@ func writePlan(w io.Writer, plan *restore.Report) {
 		fmt.Fprintln(w, "users: the backup's users, passwords and roles replace the current ones, including your own login. Make sure that you\n"+
 			"know an admin's password from that time. Unless you are rebuilding a lost ensemble, add --keep-users to keep the current ones")
 	}
+	if len(c.DroppedUsers) > 0 {
+		fmt.Fprintln(w, "warning: the restore removes the users that the backup lacks:", messages.Printable(strings.Join(c.DroppedUsers, ", ")))
+	}
 	warnOfOpenRoot(w, c)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")

@@ -60,6 +60,9 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
+	if stored := env.Auth.StoredUsers(); stored != nil {
+		stored.AwaitsRestore = func() bool { return awaitsRestore(env, schedule) }
+	}
 	findings := func() []feature.Finding { return Findings(env, schedule) }
 	return feature.Parts{
 		Stop: schedule.Start(env.Runtime), Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},

@@ -11,6 +11,7 @@ import (
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
@@ -30,22 +31,17 @@ type ensemble struct {
 	members     messages.Membership
 	since       time.Time // it has been running since this time or longer
 	systemNodes uint64    // a backup with more nodes has data of clients
+	restored    bool
+	empty       bool // clients have created no nodes
 }
 
-// notRestored reports that this ensemble started empty next to the backups of another one, which it may have replaced. That is certain
-// enough to degrade the status if the two have a member address in common, or if an empty standalone server follows a standalone server.
-func notRestored(env *command.Environment, listed []file.Info) []feature.Finding {
-	view, id, now := env.View(), env.Store.EnsembleID(), time.UnixMilli(env.Runtime.Clock.WallMs())
-	if view == nil || id == 0 || !slices.ContainsFunc(listed, func(b file.Info) bool { return b.Ensemble != id }) {
-		return nil
-	}
+func describe(env *command.Environment, state *tree.Shared, now time.Time) ensemble {
 	status, _ := env.Ensemble()
-	own := ensemble{id: id, members: status.Members, since: now}
-	var restored, empty bool
-	view.Tree.Read(func(t *tree.Tree) {
+	own := ensemble{id: env.Store.EnsembleID(), members: status.Members, since: now}
+	state.Read(func(t *tree.Tree) {
 		root, _ := t.LookupString(messages.RootPath)
 		quota, _ := t.LookupString(messages.QuotaPath) // a restore sets the mzxid of every node, and clients do not write to this one
-		restored, empty = t.ForkPoint() != 0 || persistence.IsRestore(quota.Mzxid()), root.NumChildren() == 1
+		own.restored, own.empty = t.ForkPoint() != 0 || persistence.IsRestore(quota.Mzxid()), root.NumChildren() == 1
 		own.systemNodes = uint64(min(t.Summary().Nodes, maxSystemNodes))
 		left := sampledNodes
 		root.Children(func(n tree.Node) bool { // the nodes may be older than the backups that retention has left
@@ -56,8 +52,30 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 			return left > 0
 		})
 	})
+	return own
+}
+
+// awaitsRestore reports whether this ensemble is still empty, and backup.dir may have the backups of one that it replaces.
+func awaitsRestore(env *command.Environment, schedule *backup.Schedule) bool {
+	view, now := env.View(), time.UnixMilli(env.Runtime.Clock.WallMs())
+	if view == nil {
+		return false
+	}
+	own, starting := describe(env, view.Tree, now), schedule.Starting()
+	earlier, _ := predecessor(schedule.Listed(), own, now)
+	return own.empty && !own.restored && (starting || earlier.Ensemble != 0)
+}
+
+// notRestored reports that this ensemble started empty next to the backups of another one, which it may have replaced. That is certain
+// enough to degrade the status if the two have a member address in common, or if an empty standalone server follows a standalone server.
+func notRestored(env *command.Environment, listed []file.Info) []feature.Finding {
+	view, id, now := env.View(), env.Store.EnsembleID(), time.UnixMilli(env.Runtime.Clock.WallMs())
+	if view == nil || id == 0 || !slices.ContainsFunc(listed, func(b file.Info) bool { return b.Ensemble != id }) {
+		return nil
+	}
+	own := describe(env, view.Tree, now)
 	earlier, sameMembers := predecessor(listed, own, now)
-	if restored || earlier.Ensemble == 0 || now.Sub(own.since) > recentLoss {
+	if own.restored || earlier.Ensemble == 0 || now.Sub(own.since) > recentLoss {
 		return nil
 	}
 	dir := env.Config.Backup.Dir
@@ -66,7 +84,7 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 	}
 	recent := now.Sub(earlier.Time) < recentLoss
 	return []feature.Finding{{
-		Code: "backup_not_restored", Degraded: sameMembers && (empty || (recent && earlier.Members != "")),
+		Code: "backup_not_restored", Degraded: sameMembers && (own.empty || (recent && earlier.Members != "")),
 		Text: fmt.Sprintf("this ensemble started empty, but backup.dir has backups of ensemble %v until %s; if that one has lost its disks, "+
 			"stop the clients and run troupe backup restore (see troupe help disaster-recovery)", earlier.Ensemble, stamp(earlier.Time)),
 		Next: fmt.Sprintf("troupe backup restore %s --from-ensemble %v", messages.ShellWord(dir), earlier.Ensemble),
