@@ -9,8 +9,8 @@ type Call struct {
 	Arguments []byte
 }
 
-// CallPart is one part of the request body or the response. The Last field marks the final part. The Failure field may be set only in
-// the final part, and explains why the data is incomplete.
+// CallPart is one part of the request body or the response. The Last field marks the final part. In that part, the Failure field
+// explains why the data is incomplete. In the part before it, that field may have the error's code.
 type CallPart struct {
 	Bytes   []byte
 	Last    bool

@@ -42,3 +42,14 @@ func TestElectionAfterARestoreIsPlanned(t *testing.T) {
 		return fmt.Errorf("the last restore returned %+v", r)
 	})
 }
+
+func TestOwnNameOnLoopbackIsReported(t *testing.T) {
+	t.Parallel()
+	dns := servertest.NewDNS(t)
+	m := servertest.New(t, servertest.Options{Voters: 3, DNS: dns}).Members[0]
+	dns.Set(m.HostName(), "127.0.1.1")
+	m.Start()
+	servertest.Eventually(t, "the status names the cause", func() bool {
+		return strings.Contains(m.HTTP("GET", "/status", "").Body, "its own name s1.test to 127.0.1.1")
+	})
+}

@@ -47,7 +47,7 @@ func (p *consumerPlace) readSnapshot() {
 
 // snapshotRemedy is the advice for a snapshot that keeps failing. Retries use the queued copies, so repairing a node is not enough.
 func (p *consumerPlace) snapshotRemedy() string {
-	return "if a node is the cause, repair it and run: troupe set " + positionPath(p.a.stage.ID) + " " + snapshotText
+	return "if a node is the cause, repair it and run: troupe cli set " + positionPath(p.a.stage.ID) + " " + snapshotText
 }
 
 // restartSnapshotIfRequested starts the snapshot again if a client has written the position node in txn. The node's text cannot show such

@@ -99,7 +99,7 @@ func TestSnapshotIsExactAtItsEndDespiteConcurrentWrites(t *testing.T) {
 		churn(s.Connect(), random, model, 120)
 		m.credit = 0
 		superuser(s).Set(positionNode, "snapshot")
-		if p := progress(s, "sink"); !strings.Contains(p.LastError, "troupe set "+positionNode+" snapshot") || p.FailingTo != 0 {
+		if p := progress(s, "sink"); !strings.Contains(p.LastError, "troupe cli set "+positionNode+" snapshot") || p.FailingTo != 0 {
 			t.Errorf("a failing snapshot must be reported, but not be skippable: %+v", p)
 		}
 		history := map[messages.Zxid]map[string]string{}

@@ -62,7 +62,8 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if leaderErr != nil {
-		c.Problems = append(c.Problems, fmt.Sprintf("this list is from server %d, not from the leader: %v", c.Server, leaderErr))
+		c.Problems = append(c.Problems,
+			fmt.Sprintf("the directory and the ranges are those of server %d, not those of the leader: %v", c.Server, leaderErr))
 		a.addOtherMembers(r.Context(), c)
 	}
 	a.writeJSON(w, http.StatusOK, c)

@@ -23,10 +23,11 @@ func TestOnlyARoleProtectsAnOperatorConnection(t *testing.T) {
 	}
 	defer a.Close()
 	entered := make(chan (<-chan struct{}))
-	a.served = a.handler([]feature.Route{{Pattern: "/", Need: access.Viewer, Summary: true, Handler: func(_ http.ResponseWriter, r *http.Request) {
-		entered <- r.Context().Done()
-		<-r.Context().Done()
-	}}})
+	a.served = a.handler([]feature.Route{{Pattern: "/", Need: access.Viewer, Summary: true,
+		Handler: func(_ http.ResponseWriter, r *http.Request) {
+			entered <- r.Context().Done()
+			<-r.Context().Done()
+		}}})
 	serve := a.ServeClientPort()
 	request := func(ids ...messages.Identity) (canceled <-chan struct{}) {
 		client, server := net.Pipe()

@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -171,5 +172,16 @@ func TestCancelStopsTheHandler(t *testing.T) {
 	<-ended
 	if _, err := io.ReadAll(r); !errors.Is(err, context.Canceled) {
 		t.Errorf("the caller hears %v", err)
+	}
+}
+
+func TestCodeReachesTheCaller(t *testing.T) {
+	calls := two(t)
+	calls[0].Handle("coded", func(context.Context, *members.Request, io.Writer) error {
+		return errcode.NoSuchBackup.Mark(errors.New("any text"))
+	})
+	_, err := members.Ask[int](t.Context(), calls[1], 1, "coded", nil)
+	if !errors.Is(err, errcode.NoSuchBackup) || err.Error() != "server 1: any text" {
+		t.Errorf("got %v with the code %q", err, errcode.Of(err))
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // The CI step "long" sets this flag.
-var longFlag = flag.Bool("long", false, "run all cases of TestFullOutput and TestSuggestedCommandsResolve, not a sample")
+var longFlag = flag.Bool("long", false, "run all cases of the slow tests, not a sample")
 
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == codecBuildName {

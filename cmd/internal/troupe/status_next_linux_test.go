@@ -24,11 +24,11 @@ import (
 func TestSuggestionsParse(t *testing.T) {
 	t.Parallel()
 	var lines []string
-	literal := regexp.MustCompile(`"troupe ([a-z][^"]*)"`)
-	samples := strings.NewReplacer("%d", "3", "--from-ensemble %v", "--from-ensemble 5f1c0e9a7b3d2c48")
+	literal := regexp.MustCompile(`(?:"|next: )troupe ([a-z][^"\n]*)`)
+	samples := strings.NewReplacer("%d", "3", "ID", "3", "--from-ensemble %v", "--from-ensemble 5f1c0e9a7b3d2c48")
 	for _, dir := range []string{"../../../server/status", "../../../server/internal"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-			if err != nil || filepath.Ext(path) != ".go" || strings.HasSuffix(path, "_test.go") {
+			if err != nil || !slices.Contains([]string{".go", ".yaml"}, filepath.Ext(path)) || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
 			text, err := os.ReadFile(path)

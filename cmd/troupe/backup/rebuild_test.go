@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
@@ -136,4 +137,48 @@ func TestInterruptedPreviewRestoresNothing(t *testing.T) {
 	if r := stop(); r.Err == nil || !strings.Contains(r.Output, "nothing was restored") {
 		t.Error(r)
 	}
+}
+
+func TestLoginsDuringARebuild(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start := func(user string) *servertest.Member {
+		initial := filepath.Join(t.TempDir(), "initial")
+		if err := os.WriteFile(initial, must[[]byte](t)(users.Initial(user, "secret")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		e := servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys("backup.dir="+dir, "users.initialFile="+initial)})
+		c := e.Connect()
+		servertest.Eventually(t, "the users are stored", func() bool {
+			_, err := c.Exists(t.Context(), messages.UsersTablePath)
+			return errors.Is(err, messages.ErrNoAuth)
+		})
+		return e.Members[0]
+	}
+	m, file := start("ann"), filepath.Join(dir, "last.backup")
+	login := func(user, password string, want error) {
+		t.Helper()
+		c, err := client.Connect(t.Context(), client.Options{
+			Servers: []string{m.Address()}, Timeout: servertest.Timeout, SASL: digestmd5.NewClient(digestmd5.Clients, user, password),
+		})
+		if err == nil {
+			_ = c.Close()
+		}
+		if !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", user, err, want)
+		}
+	}
+	succeed(t, "save", file, "--admin", m.AdminAddress(), "--auth", "digest:ann:secret")
+	login("bob", "secret", client.ErrAuthFailed)
+	m.Stop()
+
+	m = start("bob")
+	login("ann", "secret", client.ErrClosedByServer)
+	login("bob", "wrong", client.ErrAuthFailed)
+	out := succeed(t, "restore", file, "--yes", "--admin", m.AdminAddress(), "--auth", "digest:bob:secret")
+	if !strings.Contains(out, "removes the users that the backup lacks: bob") {
+		t.Error(out)
+	}
+	login("ann", "secret", nil)
+	login("bob", "secret", client.ErrAuthFailed)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -55,6 +56,9 @@ func TestRestoreListedName(t *testing.T) {
 			if err == nil {
 				_ = resp.Body.Close()
 			}
+			if errors.Is(err, errcode.NoSuchBackup) != (want == http.StatusNotFound) {
+				t.Errorf("%v, name %q: %#v has the wrong code", m, name, err)
+			}
 			if refusal := (*adminport.Error)(nil); !errors.As(err, &refusal) || refusal.Status != want {
 				t.Errorf("%v, name %q: got %v, want status %d", m, name, err, want)
 			}
@@ -70,5 +74,23 @@ func TestOtherSchemesAreRefused(t *testing.T) {
 		if !errors.As(err, new(operate.UsageError)) || !strings.Contains(err.Error(), "unsupported URL scheme gs://") {
 			t.Errorf("%s: %v", command, err)
 		}
+	}
+}
+
+func TestBackupOnAFollowersOwnDisk(t *testing.T) {
+	t.Parallel()
+	e := servertest.New(t, servertest.Options{Voters: 2, OnDisk: true})
+	dirs := map[*servertest.Member]string{}
+	for _, m := range e.Members {
+		dirs[m] = t.TempDir()
+		m.Set("backup.dir=" + dirs[m])
+	}
+	follower := e.StartAll().Follower()
+	succeed(t, "save", filepath.Join(dirs[follower], "old.backup"), "--admin", follower.AdminAddress())
+	for _, m := range e.Members {
+		if out := succeed(t, "list", "--admin", m.AdminAddress()); strings.Count(out, "old.backup (on "+follower.String()+")") != 1 {
+			t.Error(out)
+		}
+		succeed(t, "restore", "old.backup", "--dry-run", "--admin", m.AdminAddress())
 	}
 }

@@ -62,7 +62,7 @@ func (m *member) append(epoch, counter uint32, at int, path string, data []byte)
 	disktest.Must(m.t, m.state.Log.Sync())
 }
 
-// archive saves a backup and copies the finished log segments.
+// archive saves a backup and copies the log.
 func (m *member) archive(at int) {
 	info, directory := backup.Of(m.state.Tree.Summary(), second(at), "", ""), m.store.Dir().DatabaseID
 	info.Ensemble = m.store.EnsembleID()
@@ -121,7 +121,7 @@ func TestEnsemblesShareADirectory(t *testing.T) {
 			t.Errorf("history of the other ensemble's node: %+v, %v", changes, err)
 		}
 		removed, err := ours.place().RemoveLog(ours.state.Tree.LastZxid())
-		if left, _ := txnlog.ListSegments(fsys, logDir(backups, 2)); err != nil || removed != 2 || len(left) != 2 {
+		if left, _ := txnlog.ListSegments(fsys, logDir(backups, 2)); err != nil || removed != 3 || len(left) != 2 {
 			t.Errorf("removed %d segments, and left %d of the other ensemble: %v", removed, len(left), err)
 		}
 	}
@@ -259,7 +259,7 @@ func TestUnfinishedSegmentsInBucket(t *testing.T) {
 	archive(a, 0x300000003, 0x300000003) // this one is completed
 
 	for counter := range uint32(8) {
-		write(3, 4+counter, make([]byte, currentBytesPerCopy/8))
+		write(3, 4+counter, make([]byte, currentBytesPerUpload/8))
 	}
 	archive(a, 0x30000000b, 0x30000000b)
 	write(3, 12, nil)

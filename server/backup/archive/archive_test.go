@@ -80,9 +80,12 @@ func (p *past) write(epoch uint32) {
 	p.note(p.now)
 }
 
-func (p *past) backup() {
+func (p *past) backup() { p.backupOf(9) }
+
+// backupOf saves a backup with the database id of a server.
+func (p *past) backupOf(databaseID uint64) {
 	info := backup.Of(p.tree().Summary(), time.UnixMilli(p.now), "0.1.0", "")
-	_, err := backup.SaveTree(p.fs, fmt.Sprintf("%s/%x%s", backups, uint64(info.Zxid), Suffix), p.tree(), 9, info)
+	_, err := backup.SaveTree(p.fs, fmt.Sprintf("%s/%x%s", backups, uint64(info.Zxid), Suffix), p.tree(), databaseID, info)
 	disktest.Must(p.t, err)
 }
 
@@ -144,6 +147,7 @@ func TestTreeAtEachTransaction(t *testing.T) {
 	if _, err := TreeAt(t.Context(), alone, When{Zxid: first - 1}, nil); err == nil {
 		t.Error("a state before the first backup was found")
 	}
+	p.write(3)
 	if _, err := TreeAt(t.Context(), alone, When{Zxid: p.tree().LastZxid()}, nil); err == nil {
 		t.Error("a state that isn't copied yet was found")
 	}
@@ -196,8 +200,9 @@ func TestMissingLogIsNoticed(t *testing.T) {
 	}
 	p.backup() // a new backup makes states after the gap available again
 	p.check(alone, p.tree().LastZxid(), p.tree().LastZxid())
+	// One finished segment is missing, and the unfinished one is removed too.
 	removed, err := RemoveLog(p.fs, backups, p.tree().LastZxid())
-	if left, _ := txnlog.ListSegments(p.fs, logDir(backups, 1)); err != nil || removed != len(segments)-1 || len(left) > 0 {
+	if left, _ := txnlog.ListSegments(p.fs, logDir(backups, 1)); err != nil || removed != len(segments) || len(left) > 0 {
 		t.Errorf("removed %d of %d: %v", removed, len(segments), err)
 	}
 }

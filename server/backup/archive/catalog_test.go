@@ -25,14 +25,12 @@ func TestCatalogRangesEndAtGaps(t *testing.T) {
 	disktest.Must(t, err)
 	disktest.Must(t, p.fs.Remove(segments[2].Path))
 	disktest.Must(t, disk.WriteFileAtomic(p.fs, backups+"/damaged"+Suffix, []byte("not a backup")))
-	archived, err := txnlog.LastZxid(p.fs, logDir(backups, 1), 1)
-	disktest.Must(t, err)
 
 	c, err := Place{FS: p.fs, Backups: backups}.Catalog(t.Context(), true)
 	if err != nil || len(c.Backups) != 2 || len(c.Problems) != 1 || len(c.Ranges) != 2 {
 		t.Fatalf("%+v, %v", c, err)
 	}
-	for i, end := range []uint64{segments[2].First - 1, archived} {
+	for i, end := range []uint64{segments[2].First - 1, uint64(p.tree().LastZxid())} {
 		if r := c.Ranges[i]; r.FromZxid != c.Backups[i].Zxid || r.ToZxid != messages.Zxid(end).String() || r.Present {
 			t.Errorf("range %d: %+v, want it to end at %#x", i, r, end)
 		}

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,7 +83,7 @@ func (w *walker) next(ctx context.Context) (*step, error) {
 		return &step{restore: &t}, nil
 	}
 	if next, more := w.log.Resume(); more {
-		return nil, &gapError{after: at, next: next}
+		return nil, &gapError{after: at, next: next, reason: cmp.Or(w.line.UnreadableSegments(at)...)}
 	}
 	if w.place.Store != nil && at < w.place.Upto {
 		reason := w.log.Damage()
