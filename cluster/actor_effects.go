@@ -234,6 +234,9 @@ func measure(metrics *engine.Metrics, e peer.Measure) {
 var logLevels = [...]zerolog.Level{peer.Info: zerolog.InfoLevel, peer.Warn: zerolog.WarnLevel, peer.Error: zerolog.ErrorLevel}
 
 func (m *member) writeLog(e peer.Log) {
+	if e.Level == peer.Warn && m.Stopping != nil && m.Stopping() { // members that stop together lose their leader or their quorum
+		e.Level = peer.Info
+	}
 	var line *zerolog.Event
 	if e.Limit == "" {
 		line = m.log.WithLevel(logLevels[e.Level])

@@ -99,6 +99,8 @@ type Options struct {
 	// lapsed. It is for the simulation.
 	Lagging func(*actors.View)
 	Failed  func(error)
+	// Stopping, if not nil, reports whether the server is shutting down.
+	Stopping func() bool
 }
 
 // MembershipFiles are configuration files that name the members. What goes wrong with them costs the files, not the membership.

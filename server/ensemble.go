@@ -190,7 +190,7 @@ func (s *Server) startPeer() (err error) {
 		NotifyMin: e.NotificationMin, NotifyMax: e.NotificationMax,
 		Actors: &s.options, Auth: s.env.Auth, Store: s.store, Listeners: []*actor.PID{s.listener, s.loopbackListener}, Commands: s.commands,
 		InProcess: s.loopbackListener, Board: s.board, Joined: c.Join.Joined, Moved: s.o.moved,
-		Progress: s.recoveryProgress, Failed: s.fatal, Follow: s.followOptions(),
+		Progress: s.recoveryProgress, Failed: s.fatal, Stopping: s.stopping.Load, Follow: s.followOptions(),
 		MoveClients: func(own messages.Member) error { return s.client.Move(config.MemberClientListen(own)) },
 	}
 	if !c.Join.Joined { // a server that joins has waited for the others before it became a member

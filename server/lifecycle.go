@@ -16,6 +16,7 @@ const stopPatience = 10 * time.Second
 // Stop stops the features, closes the stages' sessions and the clients' connections, stops the stages, syncs and closes the log, and
 // unlocks the data directory. It may be called more than once, and before Start.
 func (s *Server) Stop() {
+	s.stopping.Store(true)
 	s.once.Do(s.stop)
 }
 

@@ -350,7 +350,7 @@ func TestLocalDirectoryNamedLikeBucket(t *testing.T) {
 	s.finishSegment()
 	s.checkAfter(0)
 	state, err := archive.TreeAt(t.Context(), archive.Place{FS: s.disk, Backups: dir}, archive.Latest(), nil)
-	if err != nil || state.Tree.LastZxid() != s.env.View().LastZxid()-1 {
+	if err != nil || state.Tree.LastZxid() != s.env.View().LastZxid() {
 		t.Errorf("rebuilt %+v, %v", state, err)
 	}
 }

@@ -111,9 +111,11 @@ type Server struct {
 	calls            *actor.PID
 	diskMonitor      *actor.PID // nil on a member of an ensemble
 
-	once   sync.Once
-	failed chan error // the first error that ends the server
-	ready  chan struct{}
+	once sync.Once
+
+	stopping atomic.Bool // Stop has been called
+	failed   chan error  // the first error that ends the server
+	ready    chan struct{}
 }
 
 // complete fills in what was left open.

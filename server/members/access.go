@@ -167,7 +167,8 @@ func (c *Calls) dialBack(ctx context.Context, address string, caller messages.He
 		return fmt.Errorf("server %d cannot reach server %d at %s to confirm the call (%s): check that address and the firewall",
 			c.o.Self, caller.From, address, Problem(err, confirmTimeout))
 	case !confirmed:
-		return fmt.Errorf("server %d at %s did not make this call: check whether two servers use that id", caller.From, address)
+		return fmt.Errorf("server %d at %s did not make this call: check whether two servers use that id, unless the call has timed out",
+			caller.From, address)
 	}
 	return nil
 }

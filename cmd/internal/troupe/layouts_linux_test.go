@@ -13,6 +13,8 @@ import (
 // overloadWarning matches the warnings that are true on an overloaded machine.
 var overloadWarning = regexp.MustCompile(`silent|false alarm|fsync|slow|stall|timed out|timeout`)
 
+var lastStop = regexp.MustCompile(`(?s).*received a signal; stopping"}\n(.*the server has stopped.*)`)
+
 // TestShippedLayoutsLogNoWarnings starts, rolls and stops each layout. Only its security may cause a warning.
 func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 	t.Parallel()
@@ -52,9 +54,17 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 				_, err := e.Run("status", "--server", e.ConnectString())
 				return err
 			})
+			for _, m := range e.Members {
+				checkHealthyLog(t, m, m.Log())
+			}
 			e.StopAll()
 			for _, m := range e.Members {
-				checkHealthyLog(t, m)
+				// Until a member has received its own signal, the stop of the others is a failure.
+				stop := lastStop.FindStringSubmatch(m.Log())
+				if stop == nil {
+					t.Fatalf("%v did not log its stop", m)
+				}
+				checkHealthyLog(t, m, stop[1])
 			}
 		})
 	}
@@ -87,16 +97,13 @@ func joinTheOthers(e *servertest.Ensemble, m *servertest.Member) {
 	m.Flags = []string{"--join", strings.Join(hosts, ","), "--bootstrap-expect", "3"}
 }
 
-func checkHealthyLog(t *testing.T, m *servertest.Member) {
-	for line := range strings.Lines(m.Log()) {
+func checkHealthyLog(t *testing.T, m *servertest.Member, log string) {
+	for line := range strings.Lines(log) {
 		var entry struct{ Level, Component, Message string }
 		if json.Unmarshal([]byte(line), &entry) != nil || entry.Level == "" {
 			t.Errorf("%v logged a line without a level: %s", m, line)
 		} else if entry.Level != "info" && entry.Component != "security" && !overloadWarning.MatchString(entry.Message) {
 			t.Errorf("%v logged: %s", m, line)
 		}
-	}
-	if !strings.Contains(m.Log(), "the server has stopped") {
-		t.Errorf("%v did not log its stop", m)
 	}
 }
