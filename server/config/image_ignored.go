@@ -9,11 +9,16 @@ import (
 // is none. A variable that affects security, the data directories or the membership is never dispensable, because Troupe applies it, and
 // the server must not run unprotected, empty or standalone after a typo.
 func (l *loader) dispensableProblem() (Problem, string) {
+	essential := map[string]bool{} // by variable, which may set several keys
+	for name, entry := range l.entries {
+		if key := l.keys[name]; key.affectsSecurity() || key.family || key.path || name == "myid" || (key.own && name != "log.level") {
+			essential[entry.origin.name] = true
+		}
+	}
 	for _, name := range l.sortedNames() {
-		origin, key := l.entries[name].origin, l.keys[name]
-		essential := key.affectsSecurity() || key.family || key.path || name == "myid" || (key.own && name != "log.level")
-		at := slices.IndexFunc(l.problems, func(p Problem) bool { return p.Source == "environment "+origin.name })
-		if at >= 0 && origin.kind == originZoo && !essential && l.imageIgnores(origin.name) {
+		origin := l.entries[name].origin
+		at := slices.IndexFunc(l.problems, func(p Problem) bool { return p.Key != "" && p.Source == "environment "+origin.name })
+		if at >= 0 && origin.kind == originZoo && !essential[origin.name] && l.imageIgnores(origin.name) {
 			return l.problems[at], origin.name
 		}
 	}

@@ -26,3 +26,15 @@ func TestVariablesWithoutEffectInAnImage(t *testing.T) {
 		}
 	}
 }
+
+func TestTypoNeverDropsAnEssentialSetting(t *testing.T) {
+	for _, variable := range []string{
+		"ZOO_CFG_EXTRA=tickTime=soon dataDir=/zk", "ZOO_CFG_EXTRA=tickTime=soon sessionRequireClientSASLAuth=true",
+		"ZOO_CFG_EXTRA=snapCount=100 sessionRequireClientSASLAuth:true",
+	} {
+		env := []string{"ZOOKEEPER_CLIENT_PORT=2181", "TROUPE_DEFAULTS=dataDir=/data", variable}
+		if _, warnings, err := load(sources{env: env, readFile: memoryFiles{}.read}); err == nil {
+			t.Errorf("%s: the server starts with %v", variable, warnings)
+		}
+	}
+}
