@@ -92,8 +92,11 @@ type Auth struct {
 }
 
 // ParseServers is a low-level function that splits a connection string "host:port,host:port/chroot", as Dial does. chroot is "" if the
-// string has none.
+// string has none. Quotes around the string, which files of settings and variables pass on literally, are ignored.
 func ParseServers(s string) (servers []string, chroot string, err error) {
+	if last := len(s) - 1; last > 0 && s[0] == s[last] && (s[0] == '"' || s[0] == '\'') {
+		s = s[1:last]
+	}
 	if strings.Contains(s, "://") {
 		return nil, "", errors.New("invalid server address: expected host:port of a client port, such as zk1:2181, " +
 			"without http:// or another scheme")

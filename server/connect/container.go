@@ -24,5 +24,8 @@ func (r *resolver) useContainerServer() error {
 	if c.Client.SecurePort > 0 && (port <= 0 || r.c.TLS != nil) {
 		host, port = c.Client.SecureAddress, c.Client.SecurePort
 	}
-	return flag.Value.Set(net.JoinHostPort(cmp.Or(host, "127.0.0.1"), strconv.Itoa(port)))
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return flag.Value.Set(net.JoinHostPort(host, strconv.Itoa(port)))
 }

@@ -188,3 +188,15 @@ func TestCommentsInAContext(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestContainerServerOnAllAddresses(t *testing.T) {
+	t.Setenv("ZOO_MY_ID", "1")
+	t.Setenv("ZOO_DATA_DIR", t.TempDir())
+	g := given{variables: map[string]string{"TROUPE_DEFAULTS": "dataDir=/data"}}
+	for _, address := range []string{"2182", "0.0.0.0:2182", "[::]:2182"} {
+		t.Setenv("ZOO_SERVERS", "server.1=127.0.0.1:2888:3888;"+address+" server.2=127.0.0.2:2888:3888;2181")
+		if got, _, err := g.connect(t); err != nil || got != "127.0.0.1:2182 tls=false" {
+			t.Errorf("%s: got %q, %v", address, got, err)
+		}
+	}
+}

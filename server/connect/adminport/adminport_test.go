@@ -105,3 +105,10 @@ func TestAdminPortInPlaceOfClientPort(t *testing.T) {
 		t.Errorf("an HTTP port: %v", err)
 	}
 }
+
+func TestClientPortInPlaceOfAdminPort(t *testing.T) {
+	p := port(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }) // a client port closes the connection too
+	if err := p.Get(t.Context(), "/status", nil, nil); err == nil || !strings.Contains(err.Error(), "pass it with --server") {
+		t.Errorf("got %v", err)
+	}
+}

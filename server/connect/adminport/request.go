@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/troupekeeper/troupe/server/errcode"
 )
@@ -75,6 +76,9 @@ func (p *Port) send(ctx context.Context, q request) (*http.Response, error) {
 		var inner *url.Error // unwrapped because it repeats the address
 		if errors.As(err, &inner) {
 			err = inner.Err
+		}
+		if strings.HasPrefix(p.base, "http") && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
+			err = fmt.Errorf("the connection was closed without a response (%w); if this is a client port, pass it with --server", err)
 		}
 		if strings.HasPrefix(err.Error(), p.String()+": ") {
 			return nil, err
