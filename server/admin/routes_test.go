@@ -172,8 +172,8 @@ func TestRoles(t *testing.T) {
 	all, routes, passed := classes(), a.routes(), false
 	served := map[string]bool{}
 	for i := range routes {
-		routes[i].handler = func(http.ResponseWriter, *http.Request) { passed = true }
-		served[routes[i].pattern] = true
+		routes[i].Handler = func(http.ResponseWriter, *http.Request) { passed = true }
+		served[routes[i].Pattern] = true
 	}
 	for _, about := range command.List() {
 		served["/commands/"+about.Names[0]] = true

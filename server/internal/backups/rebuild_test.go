@@ -36,7 +36,8 @@ func TestPredecessor(t *testing.T) {
 		{"a postdated backup", []file.Info{own, backup(2, elsewhere, 5), backup(2, elsewhere, 99)}, 2, false},
 		{"an empty ensemble in between", []file.Info{backup(3, here, 7), own, withData(backup(2, here, 5))}, 2, true},
 	} {
-		if got, same := predecessor(c.listed, ensemble{1, members, now, 4}, now); got.Ensemble != c.want || same != c.same {
+		own := ensemble{id: 1, members: members, since: now, systemNodes: 4}
+		if got, same := predecessor(c.listed, own, now); got.Ensemble != c.want || same != c.same {
 			t.Errorf("%s: ensemble %v, same members %v", c.name, got.Ensemble, same)
 		}
 	}
