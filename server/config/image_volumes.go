@@ -101,14 +101,25 @@ func (l *loader) addVolumes() {
 	if !l.contents(data).ownSnapshots && !l.contents(log).ownLog {
 		l.checkUnknownVolumes(data, log, mounts)
 	}
-	if mounts.anonymous(log) && !mounts.anonymous(data) {
-		l.warnings = append(l.warnings, Warning{Source: log, Text: "the transaction log is on an anonymous volume, so removing the container, " +
-			"as docker compose down does, loses writes. Stop the container, copy this directory to a named volume, and mount that here"})
-	}
+	l.checkAnonymousLog(data, log, mounts)
 	if l.confluent && !l.contents(data).any() && !l.contents(log).any() {
 		l.warnings = append(l.warnings, Warning{Source: data, Text: "there is no data yet. If this container replaces cp-zookeeper, " +
 			"its data may be in anonymous volumes: mount them at " + confluentLayout.data + " and " + confluentLayout.log})
 	}
+}
+
+// checkAnonymousLog warns of a log that disappears with the container, unless the server has neither a named volume nor data to import.
+func (l *loader) checkAnonymousLog(data, log string, mounts mountPoints) {
+	imports := !l.contents(data).ownSnapshots && (l.contents(data).zkSnapshots || l.contents(log).zkLog)
+	if !mounts.anonymous(log) || (mounts.anonymous(data) && !imports) {
+		return
+	}
+	text := "the transaction log is on an anonymous volume, so removing the container, as docker compose down does, loses writes. " +
+		"Stop the container, copy this directory to a named volume, and mount that here"
+	if data != log && mounts.anonymous(data) {
+		text += ". Do the same for " + data
+	}
+	l.warnings = append(l.warnings, Warning{Source: log, Text: text})
 }
 
 func (l *loader) setVolume(key, dir string) {

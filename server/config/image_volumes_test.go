@@ -64,12 +64,12 @@ const (
 
 var volumeCases = []volumeCase{
 	{name: "empty", dirs: "/data /data"},
-	{name: "official", files: officialFiles, dirs: "/data /datalog"},
-	{name: "official with one directory", files: "/data/version-2/snapshot.0 /data/version-2/log.1", dirs: "/data /data"},
+	{name: "official", files: officialFiles, dirs: "/data /datalog", text: "Do the same for /data"},
+	{name: "official with one directory", files: "/data/version-2/snapshot.0 /data/version-2/log.1", dirs: "/data /data", text: "anonymous"},
 	{name: "official with two logs", files: officialFiles + "/data/version-2/log.5", text: "TROUPE_DATA_LOG_DIR=/datalog"},
-	{name: "official after a refused start", files: officialFiles + "/data/troupe/log/", dirs: "/data /datalog"},
+	{name: "official after a refused start", files: officialFiles + "/data/troupe/log/", dirs: "/data /datalog", text: "anonymous"},
 	{name: "official after the import", files: officialFiles + unwrittenFiles + "/datalog/troupe/log/", dirs: "/data /datalog"},
-	{name: "official with --data-dir", files: officialFiles, env: "TROUPE_DATA_DIR=/data", dirs: "/data /datalog"},
+	{name: "official with --data-dir", files: officialFiles, env: "TROUPE_DATA_DIR=/data", dirs: "/data /datalog", text: "anonymous"},
 	{name: "Bitnami", files: bitnamiFiles, dirs: bitnamiDirs},
 	{name: "Bitnami with a log volume", files: bitnamiFiles, env: "ZOO_DATA_LOG_DIR=/log", dirs: "/bitnami/zookeeper/data /log"},
 	{name: "Bitnami ignores ZOO_DATA_DIR", files: bitnamiFiles, env: "ZOO_DATA_DIR=/x", text: "TROUPE_DATA_DIR=/bitnami/zookeeper/data"},
