@@ -2,6 +2,7 @@ package backups
 
 import (
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"time"
@@ -126,6 +127,9 @@ func predecessor(listed []file.Info, own ensemble, now time.Time) (found file.In
 func shareAddress(text string, members messages.Membership) bool {
 	then, _ := messages.ParseMembership(text) // empty if it is invalid
 	for _, old := range then.Members {
+		if len(then.Members) > 1 && net.ParseIP(old.Addresses[0].Host).IsUnspecified() {
+			continue // unrelated ensembles have the same wildcard in a member's own line
+		}
 		if slices.ContainsFunc(members.Members, func(m messages.Member) bool { return slices.Contains(m.Addresses, old.Addresses[0]) }) {
 			return true
 		}

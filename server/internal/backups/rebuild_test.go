@@ -42,3 +42,16 @@ func TestPredecessor(t *testing.T) {
 		}
 	}
 }
+
+func TestWildcardIsNoSharedAddress(t *testing.T) {
+	const wildcard = "server.1=0.0.0.0:2888:3888\n"
+	members, err := messages.ParseMembership(wildcard + "server.2=zk2:2888:3888\nversion=0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for host, want := range map[string]bool{"zk2": true, "other": false} {
+		if got := shareAddress(wildcard+"server.2="+host+":2888:3888\nversion=0", members); got != want {
+			t.Errorf("%s: got %v, want %v", host, got, want)
+		}
+	}
+}
