@@ -43,15 +43,29 @@ func (f *compareFlags) report(c *cobra.Command, comparisons []*compare.Compariso
 	return failed
 }
 
-// judge applies --goals to a comparison.
+// These texts start the failures that --goals adds. Saved results contain them, so do not reword them.
+const (
+	goalMissed    = "goal missed: "
+	noGoalChecked = "no goal was checked: "
+)
+
+// measurementFailed reports whether a saved run was interrupted, or failed for another reason than its goals.
+func measurementFailed(saved *compare.Comparison) bool {
+	onlyGoals := len(saved.Failures) > 0 && !slices.ContainsFunc(saved.Failures, func(failure string) bool {
+		return !strings.HasPrefix(failure, goalMissed) && !strings.HasPrefix(failure, noGoalChecked)
+	})
+	return len(saved.Unanswered) > 0 || (saved.Verdict != "" && saved.Verdict != load.VerdictPassed && !onlyGoals)
+}
+
+// judge applies --goals to a comparison. An interrupted one keeps its verdict.
 func (f *compareFlags) judge(comparison *compare.Comparison) {
 	comparison.HideGoals = !f.goals
 	if f.goals && comparison.Verdict == load.VerdictPassed && len(comparison.Goals()) == 0 {
-		comparison.Conclude(errors.New("no goal was checked: goals need the loads of two servers, standalone or with --ensemble 3"), false)
+		comparison.Conclude(errors.New(noGoalChecked+"goals need the loads of two servers, standalone or with --ensemble 3"), false)
 	}
 	for _, g := range comparison.Goals() {
-		if f.goals && !g.Reached() {
-			comparison.Conclude(fmt.Errorf("goal missed: %s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)
+		if f.goals && !g.Reached() && comparison.Verdict != load.VerdictInterrupted {
+			comparison.Conclude(fmt.Errorf(goalMissed+"%s: %s (%s), goal %g", g.Measure, g.Figure, g.Unit, g.Bound), false)
 		}
 	}
 }
@@ -85,7 +99,7 @@ func (f *compareFlags) printSaved(c *cobra.Command) error {
 		return err
 	}
 	var failed error
-	if (saved.Verdict != "" && saved.Verdict != load.VerdictPassed) || len(saved.Unanswered) > 0 {
+	if measurementFailed(saved) {
 		failed = errors.New("the saved run failed or was interrupted")
 	}
 	f.judge(saved)

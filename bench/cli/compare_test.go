@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/load"
 )
 
 func TestKillsZeroSkipsFreezesUnlessTheyAreRequested(t *testing.T) {
@@ -33,6 +36,16 @@ func TestQuietSuppressesStatusLines(t *testing.T) {
 		stop()
 		if stderr.String() != want {
 			t.Errorf("quiet %v: printed %q, want %q", quiet, stderr.String(), want)
+		}
+	}
+}
+
+func TestSavedGoalsDoNotAffectTheExitCode(t *testing.T) {
+	for failures, want := range map[string]bool{"goal missed: get": false, "no goal was checked: x": false, "crash,goal missed: get": true} {
+		var saved compare.Comparison
+		saved.Verdict, saved.Failures = load.VerdictFailed, strings.Split(failures, ",")
+		if got := measurementFailed(&saved); got != want {
+			t.Errorf("%s: got %v, want %v", failures, got, want)
 		}
 	}
 }
