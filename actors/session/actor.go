@@ -190,7 +190,7 @@ func (a *trackerActor) touches(ctx actor.Context, m *messages.Touches) {
 	now := a.now()
 	for _, id := range m.Sessions {
 		if id == overloadMark {
-			a.learnerOverloadedUntil = now + a.wheel.tick // a learner reports twice per tick
+			a.learnerOverloadedUntil = now + a.wheel.tick + overloadLinger.Milliseconds() // its next report may be late
 		}
 		a.placed(ctx)(a.wheel.touchRemote(id, now))
 	}
