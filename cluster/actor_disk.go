@@ -10,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
@@ -116,8 +115,8 @@ func (j *diskJob) run(m *member) {
 
 // writeOrder refuses an order for which the log has no room, because a server exits if an order fails after it has started.
 func writeOrder(store *persistence.Store, data *persistence.Recovered, order *persistence.RecoveryOrder) error {
-	if proposal.NoRoom(data.Log) {
-		return fmt.Errorf("%s: %w; free some space, and run troupe recover again", store.Dir().LogDir, disk.ErrFull)
+	if _, err := data.Log.Headroom(); err != nil && proposal.NoRoom(data.Log) {
+		return fmt.Errorf("%w; correct that, and run troupe recover again", err)
 	}
 	return store.OrderRecovery(order)
 }
