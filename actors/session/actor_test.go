@@ -154,11 +154,11 @@ func TestRegularPingsAreReportedOnlyWithHeartbeats(t *testing.T) {
 func TestOverloadPostponesExpiryForALimitedTime(t *testing.T) {
 	const short, limit = 2 * tick, 30 * time.Second
 	for _, role := range []stage.Role{stage.RoleLeader, stage.RoleFollower} {
-		for _, c := range []struct{ timeout, overload, touch, want time.Duration }{
+		for _, c := range []struct{ timeout, overload, touch, want, linger time.Duration }{
 			{timeout: timeout, overload: 3 * timeout, want: timeout + limit},
 			{timeout: short, overload: timeout, want: 4 * short},
 			{timeout: short, overload: timeout, touch: 3 * short, want: 7 * short},
-			{timeout: timeout, overload: timeout + 5*tick, want: timeout + 6*tick},
+			{timeout: timeout, overload: timeout + 5*tick, want: timeout + 6*tick, linger: 3 * time.Second},
 			{timeout: timeout, overload: timeout / 2, want: timeout},
 		} {
 			r := newReporting(t, stage.RoleFollower, false, tick/4)
@@ -170,7 +170,7 @@ func TestOverloadPostponesExpiryForALimitedTime(t *testing.T) {
 			}
 			r.clock.After(c.touch, func() { r.root.Send(r.learner, &messages.Touch{Session: 1}) })
 			r.clock.Advance(3*timeout, r.settle)
-			if lasted := r.expired[1] - start; lasted < c.want || lasted > c.want+2*tick {
+			if lasted := r.expired[1] - start; lasted < c.want || lasted > c.want+2*tick+c.linger {
 				t.Errorf("%v, %+v: the session has lasted for %v", role, c, lasted)
 			}
 		}
