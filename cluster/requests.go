@@ -14,7 +14,8 @@ type Recover struct {
 }
 
 // Fence asks a server that cannot load its files to give up its vote until it has synchronized, because another server is about to execute
-// a recovery order. Its history is unchanged. Any other server answers with ErrOrderOutdated. Answer is called once and must not block.
+// a recovery order. It reads its files again first, and answers with ErrOrderOutdated if they have returned. Answer is called once, and
+// must not block.
 type Fence struct{ Answer func(error) }
 
 // ErrNotLooking is returned by a server that is not currently looking for a leader. A retry may succeed.

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/internal/startup"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // A start has three steps. An inspection reads the files and changes nothing, startup.Decide judges its facts, and DataDir.validate,
@@ -113,6 +114,9 @@ func (in *inspection) compare(r *Recovered, err error) {
 	if r != nil {
 		in.last = r.Tree.LastZxid()
 		in.mark, _ = RecoveryMarkOf(r.Tree) // the quorum peer logs an unreadable mark
+	} else { // no snapshot loads, but the log may be the only copy of its transactions
+		last, _ := txnlog.LastZxid(in.dir.fs, in.dir.LogDir, in.dir.DatabaseID)
+		in.last = messages.Zxid(last)
 	}
 	if r != nil && in.LogShort && errors.Is(err, fs.ErrNotExist) {
 		return // there is no log, so the snapshot is the whole history

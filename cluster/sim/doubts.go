@@ -54,6 +54,7 @@ type incident struct {
 	doubters []*doubter
 	// unmounted is the newest transaction that a member has recorded as the end of a log that is not mounted.
 	unmounted messages.Zxid
+	advised   bool                   // the operator has confirmed a recovery, which may have failed
 	ordered   *messages.RecoveryMark // of the last recovery order, or nil
 }
 
@@ -92,7 +93,11 @@ func (o *operator) runIncident() {
 	}
 	permanent := in.endCauses()
 	o.proceedFor(apart)
-	in.awaitAll(in.ordered != nil || 2*permanent > len(o.servers))
+	if !in.advised && o.rand.IntN(3) == 0 && !in.has(func(c *cause) bool { return c.looksEmpty }) {
+		o.heal()
+		in.followAdvice() // before the members have read their files again
+	}
+	in.awaitAll(in.advised || 2*permanent > len(o.servers))
 	for _, d := range in.doubters {
 		d.mayExit = false
 	}
@@ -224,10 +229,11 @@ func (in *incident) followAdvice() string {
 		in.did(at, "suggested recovery refused")
 		return in.commands.obstacle(at, in.servers)
 	}
-	in.did(at, "suggested recovery ordered")
-	in.checkOrder(order)
-	in.ordered = &order.Mark
+	in.advised = true
 	if in.commands.unfenced || in.fence(order) {
+		in.did(at, "suggested recovery ordered")
+		in.checkOrder(order)
+		in.ordered = &order.Mark
 		in.sendOrder(order, mayLose, false)
 	}
 	return advice

@@ -42,6 +42,7 @@ var causes = []cause{
 	{name: "the log volume is mounted late", begin: (*operator).unmountLogVolume, separateLog: true},
 	{name: "the data volume is mounted late", begin: (*operator).unmountDataVolume, looksEmpty: true},
 	{name: "the segments return late", begin: (*operator).removeSegments, idle: true},
+	{name: "the snapshots return late", begin: (*operator).removeSnapshots},
 	{name: "a small file is unreadable", begin: (*operator).hideSmallFile, running: true},
 	{name: "a small file is damaged and restored", begin: (*operator).flipSmallFile},
 	{name: "a small file is damaged", begin: permanently((*operator).flipSmallFile)},
@@ -132,6 +133,18 @@ func (o *operator) removeSegments(s *server) func() {
 			s.kill("is killed to restore its segments")
 		}
 		if !s.up() && bytes.Equal(s.contents(record), end) {
+			s.putBack(files)
+		}
+	}
+}
+
+// removeSnapshots empties the snapshots' directory. The files return unless the member has started a repair.
+func (o *operator) removeSnapshots(s *server) func() {
+	dir, record := o.plan.layout().SnapshotDir, path.Join(troupeDir, "endOfLog")
+	files, end := s.takeAway(dir), s.contents(record)
+	o.must(disk.MkdirDurable(s.disk, dir))
+	return func() {
+		if bytes.Equal(s.contents(record), end) {
 			s.putBack(files)
 		}
 	}

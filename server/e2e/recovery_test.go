@@ -146,7 +146,7 @@ func TestRecoveryFencesMembersInDoubt(t *testing.T) {
 	createRetrying(t, survivor.Connect(), "/kept")
 	e.StopAll()
 	for _, m := range e.Members[1:] {
-		if err := os.RemoveAll(filepath.Join(m.DataDir(), "troupe", "snapshots")); err != nil {
+		if err := os.RemoveAll(filepath.Join(m.DataDir(), "troupe", "log")); err != nil {
 			t.Fatal(err)
 		}
 		m.Start()
@@ -169,6 +169,30 @@ func TestRecoveryFencesMembersInDoubt(t *testing.T) {
 	if _, err := e.Members[2].Connect().Exists(t.Context(), "/kept"); err != nil {
 		t.Error(err)
 	}
+}
+
+// Survivors that have all lost the ensemble's id get a new one. The member that they have given up must not stop them when it returns.
+func TestRecoveryWithoutIdentities(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true})
+	first, lost := e.Members[0], e.Members[2]
+	createRetrying(t, lost.Connect(), "/kept")
+	lost.AwaitLog("stored the ensemble id")
+	e.StopAll()
+	for _, m := range e.Members[:2] {
+		if err := os.WriteFile(filepath.Join(m.DataDir(), "troupe", persistence.IdentityFile), []byte("damaged\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		m.Start()
+		m.AwaitLog("cannot load its files")
+	}
+	recoverThrough(t, first)
+	c := first.Connect()
+	servertest.Eventually(t, "both survivors vote", func() bool { return len(configuredVoters(t, c)) == 2 })
+
+	lost.Start()
+	first.AwaitLog("ensemble id mismatch")
+	createRetrying(t, c, "/kept/later")
 }
 
 // TestStoppedSurvivor stores a recovery order in a stopped server's data directory and checks that the next start executes it.

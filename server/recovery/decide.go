@@ -314,7 +314,9 @@ func (d *decision) dataObstacle() string {
 		return "None of the surviving servers has the ensemble's data. Restore from a backup instead"
 	}
 	for i := range d.states {
-		if s := &d.states[i]; !d.otherEnsemble(s) && !d.empty(s) && !d.best.Mark.Continues(s.Mark) {
+		s := &d.states[i]
+		related := !d.otherEnsemble(s) || s.Excluded == cluster.ExcludedOlderEnsemble // a recovery changes the id if no survivor knows it
+		if related && !d.empty(s) && !d.best.Mark.Continues(s.Mark) {
 			return fmt.Sprintf("Servers %d and %d were recovered separately, and each may have writes that the other lacks: decide which server's "+
 				"data to keep, then stop the other server and leave it out of the command", d.best.ID, s.ID)
 		}

@@ -87,3 +87,12 @@ func TestOutdatedHistoryDoesNotHideAPartialOne(t *testing.T) {
 		t.Errorf("with two partial histories, decided %+v", r)
 	}
 }
+
+// Server 1 was recovered under a new id, and server 2 has returned with the former one.
+func TestRecoveredHistoryWithANewIDIsNotGivenUp(t *testing.T) {
+	states := of(3, 9, 7)
+	states[0].Excluded, states[0].Mark = cluster.ExcludedOlderEnsemble, &messages.RecoveryMark{Epoch: 1 << 20}
+	if r, _ := Decide(states, 3); !strings.Contains(r.Obstacle, "decide which") {
+		t.Errorf("decided %+v", r)
+	}
+}

@@ -20,6 +20,8 @@ const (
 	// orderChecks is the number of consecutive checks that a stored order must pass. Members that start together need a moment to open
 	// their ports.
 	orderChecks = 2
+	// startupRounds is the number of calls to Watch during which a member may have opened only some of its ports.
+	startupRounds = 5
 	// probeRounds is the number of calls to Watch between probes of the abandoned addresses.
 	probeRounds = 3
 	// alarmRepeatMs is the time between log messages about the same second leader.
@@ -61,6 +63,9 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	s.ordered.Store(order.Mark.Epoch)
 	states := s.survey(ctx, s.addresses(order))
 	obstacle, temporary := Recheck(order, states)
+	if obstacle != "" && s.watch.rounds < startupRounds && slices.ContainsFunc(states, func(x State) bool { return x.State == Running }) {
+		temporary = true
+	}
 	switch {
 	case ctx.Err() != nil: // the survey was interrupted
 		return false

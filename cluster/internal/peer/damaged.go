@@ -86,6 +86,22 @@ func (m *Machine) salvageFor(e Recover) {
 	})
 }
 
+// fence gives up the vote, unless the files have changed since the recovery compared them: the operator may just have restored them. They
+// are not read again for a repeated request, so that the retries of a recovery succeed even if loading takes long. It may wait.
+func (s *damaged) fence(e Fence) {
+	compared := s.identity.damage
+	if s.in.MayVote {
+		s.reload()
+	}
+	s.then(func() {
+		if now := s.identity.damage; now == nil || now.Last != compared.Last || now.Blocked {
+			s.outdated(e)
+			return
+		}
+		s.onDisk(WithdrawVote{}, func(outcome Done) { s.answer(e.Answer, outcome.Err) })
+	})
+}
+
 // doubt describes a member whose history has just been loaded, but whose membership is lost.
 func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 	last, denied := ms.m.data.Tree.LastZxid(), disk.Denied(ms.damage)
@@ -137,7 +153,7 @@ func (s *damaged) handle(event Event) {
 		s.reload()
 		s.then(func() { s.salvageFor(e) })
 	case Fence:
-		s.onDisk(WithdrawVote{}, func(outcome Done) { s.answer(e.Answer, outcome.Err) })
+		s.fence(e)
 	case *messages.Elected:
 		if !s.identity.barred() && !s.identity.damage.NeedsOperator() && e.Leader != s.config.Self {
 			s.leaderFound = true

@@ -280,6 +280,7 @@ func (id *identity) forLeader() (*zab.LeaderIdentity, error) {
 	}
 	origin := roster.Seeded
 	switch {
+	case id.Renewal != 0 && m.status.Recovery != nil: // all survivors have lost the id, so a lost minority must not outrank them
 	case id.Member:
 		origin = roster.Upgraded
 	case id.empty, id.fromZooKeeper, m.following.mark.State != "": // an import needs no command, so it may be repeated by accident

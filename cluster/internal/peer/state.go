@@ -94,7 +94,7 @@ func (m *Machine) outdated(event Event) {
 	case Recover:
 		m.answer(e.Answer, ErrNotLooking)
 	case Fence:
-		m.answer(e.Answer, fmt.Errorf("%w: server %d can load its files again", ErrOrderOutdated, m.config.Self))
+		m.answer(e.Answer, fmt.Errorf("%w: the files of server %d have changed", ErrOrderOutdated, m.config.Self))
 	case zookeeper.TakeOver:
 		m.following.joinOthers(e)
 	case *zab.LearnerActive:

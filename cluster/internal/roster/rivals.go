@@ -22,7 +22,7 @@ type Origin uint64
 const (
 	Upgraded Origin = 0 // the members had been serving without an id
 	Empty    Origin = 1 // the founders had no data or only ZooKeeper's, or the origin is unknown
-	Seeded   Origin = 2 // the first leader had restored or standalone data
+	Seeded   Origin = 2 // the first leader had restored, recovered or standalone data
 )
 
 // NewID returns an ensemble id that consists of random bits and an origin.

@@ -43,6 +43,9 @@ func describe(env *command.Environment, state *tree.Shared, now time.Time) ensem
 		root, _ := t.LookupString(messages.RootPath)
 		quota, _ := t.LookupString(messages.QuotaPath) // a restore sets the mzxid of every node, and clients do not write to this one
 		own.restored, own.empty = t.ForkPoint() != 0 || persistence.IsRestore(quota.Mzxid()), root.NumChildren() == 1
+		if _, recovered := t.LookupString(messages.RecoveryPath); recovered && !own.empty { // the survivors may have lost the former id
+			own.restored = true
+		}
 		own.systemNodes = uint64(min(t.Summary().Nodes, maxSystemNodes))
 		left := sampledNodes
 		root.Children(func(n tree.Node) bool { // the nodes may be older than the backups that retention has left
