@@ -306,6 +306,9 @@ func (in *incident) forked(s *server) bool {
 		return false
 	}
 	in.must(stopped.Close())
+	if stopped.DataLost { // it reports no epoch to the leader
+		stopped.Current = 0
+	}
 	_, forked := in.ordered.ForkedFrom(stopped.Current, stopped.Last)
 	return forked
 }
