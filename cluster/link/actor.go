@@ -273,7 +273,11 @@ func (a *linkActor) deliver(ctx actor.Context, msgs []any, err error) {
 	} else if errors.Is(err, ErrRejected) {
 		a.flush(ctx) // this side's credentials let the other side log the reason too
 	}
-	a.fail(ctx, zerolog.WarnLevel, causeOf(err), err.Error())
+	level := zerolog.WarnLevel
+	if errors.Is(err, errNoID) {
+		level = zerolog.DebugLevel
+	}
+	a.fail(ctx, level, causeOf(err), err.Error())
 }
 
 // greeted goes on when the other side's Hello has come.

@@ -87,6 +87,9 @@ const (
 	keepPieces = 4
 )
 
+// errNoID is routine while an ensemble forms, because the members learn their ids at different times.
+var errNoID = errors.New("the server at this address is not a member yet and is trying to join")
+
 // ErrRejected says that the other side wants no link.
 var ErrRejected = errors.New("refused")
 
@@ -289,6 +292,8 @@ func (l *Stream) hello(h messages.Hello) error {
 		return fmt.Errorf("both sides have server id %d: each server needs a unique id", self)
 	case h.From == 0 && !unnamed:
 		return errors.New("received a Hello from a server without an id: ids must be between 1 and 255")
+	case self == 0 && h.To != 0:
+		return errNoID
 	case h.To != self && !(h.To == 0 && h.Purpose == messages.ForCalls):
 		return fmt.Errorf("server %d tried to reach server %d, but this address belongs to server %d: compare the addresses in their "+
 			"configurations",

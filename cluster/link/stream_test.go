@@ -398,3 +398,9 @@ func FuzzLink(f *testing.F) {
 		}
 	})
 }
+
+func TestServerWithoutAnIDBlamesNoAddress(t *testing.T) {
+	if _, err := NewAcceptedStream(0, 1, ElectionOptions()).Bytes(clustertest.Frames(t, hello(3, 1))); !errors.Is(err, errNoID) {
+		t.Errorf("got %v, want %v", err, errNoID)
+	}
+}
