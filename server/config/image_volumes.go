@@ -98,9 +98,7 @@ func (l *loader) addVolumes() {
 	if l.checkAccess(data) && l.checkAccess(log) {
 		l.checkOtherVolumes(data, log, mounts)
 	}
-	if !l.contents(data).ownSnapshots && !l.contents(log).ownLog {
-		l.checkUnknownVolumes(data, log, mounts)
-	}
+	l.checkUnknownVolumes(data, log, mounts)
 	l.checkAnonymousLog(data, log, mounts)
 	if l.confluent && !l.contents(data).any() && !l.contents(log).any() {
 		l.warnings = append(l.warnings, Warning{Source: data, Text: "there is no data yet. If this container replaces cp-zookeeper, " +

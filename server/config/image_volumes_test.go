@@ -56,6 +56,7 @@ const (
 	bitnamiFiles   = "/bitnami/zookeeper/data/version-2/snapshot.0 /bitnami/zookeeper/data/version-2/log.1 "
 	confluentFiles = "/var/lib/zookeeper/data/version-2/snapshot.0 /var/lib/zookeeper/log/version-2/log.1 "
 	unknownFiles   = "/opt/zk/data/version-2/snapshot.0 "
+	nestedFiles    = "/v/troupe/snapshots/snapshot.0 /v/d/version-2/snapshot.0"
 	unwrittenFiles = "/data/troupe/snapshots/snapshot.0 /data/troupe/log/ "
 	writtenFiles   = "/data/troupe/snapshots/snapshot.0 /data/troupe/log/log.1 "
 	bitnamiDirs    = "/bitnami/zookeeper/data /bitnami/zookeeper/data"
@@ -101,7 +102,12 @@ var volumeCases = []volumeCase{
 	{name: "unknown image's parent", files: unknownFiles, mounts: "/opt", text: "set TROUPE_DATA_DIR=/opt/zk/data"},
 	{name: "unknown chosen", files: unknownFiles, mounts: "/opt", env: "TROUPE_DATA_DIR=/opt/zk/data", dirs: "/opt/zk/data /opt/zk/data"},
 	{name: "unknown image declined", files: unknownFiles, mounts: "/opt", env: "TROUPE_DATA_DIR=/data", dirs: "/data /data", text: "holds"},
-	{name: "unknown image and own data", files: unknownFiles + unwrittenFiles, mounts: "/opt", dirs: "/data /data"},
+	{name: "unknown image and own data", files: unknownFiles + writtenFiles, mounts: "/opt", dirs: "/data /data", text: "leaves behind"},
+	{name: "copy after an import", files: unknownFiles + writtenFiles + "/data/version-2/snapshot.0", mounts: "/opt", dirs: "/data /data"},
+	{name: "copy", files: "/backup/version-2/snapshot.0", mounts: "/backup", text: "another server, set TROUPE_DATA_DIR=/data "},
+	{name: "neighbor", files: "/v/1/version-2/snapshot.0", mounts: "/v", env: "ZOO_DATA_DIR=/v/2", dirs: "/v/2 /v/2", text: "server, ignore"},
+	{name: "restart above the data", files: nestedFiles, mounts: "/v", env: "ZOO_DATA_DIR=/v", dirs: "/v /v", text: "TROUPE_DATA_DIR=/v/d"},
+	{name: "empty tree left behind", files: nestedFiles, mounts: "/v", env: "TROUPE_DATA_DIR=/v/d", dirs: "/v/d /v/d"},
 
 	{name: "official user", files: officialFiles, owners: map[string]account{"/data": {1000, 1000}}, text: "--user 1000:1000"},
 	{name: "foreign log", files: officialFiles, owners: map[string]account{"/datalog": {7, 8}}, text: "runAsUser: 7 and runAsGroup: 8"},

@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf16"
 )
 
@@ -82,9 +83,50 @@ func asciiProperty(value string) string {
 	})
 }
 
-// checkUnknownVolumes searches the top of all volumes for the data of an image whose layout is unknown. It is meant for the first start
-// only, because a hung network volume must not block a restart. A dataDir that the user has set may share its volume with other servers.
+// restartSearchTimeout keeps a hung network volume from blocking a restart.
+const restartSearchTimeout = 2 * time.Second
+
+// checkUnknownVolumes reports the data of an image whose layout is unknown. That data may also be a copy, or belong to another server.
 func (l *loader) checkUnknownVolumes(data, log string, mounts mountPoints) {
+	own := l.contents(data)
+	restart := own.ownSnapshots || l.contents(log).ownLog
+	if restart && own.zkSnapshots { // the server did not start empty
+		return
+	}
+	var timeout <-chan time.Time
+	if restart {
+		timeout = time.After(restartSearchTimeout)
+	}
+	result := make(chan map[string]volumeContents, 1)
+	go func() { result <- l.searchVolumes(data, log, mounts) }()
+	var found map[string]volumeContents
+	select {
+	case found = <-result:
+	case <-timeout:
+	}
+	for _, dir := range slices.Sorted(maps.Keys(found)) {
+		c, key := found[dir], "dataLogDir"
+		if own.found() && (c.ownSnapshots || c.ownLog) && !strings.HasPrefix(dir, data+"/") {
+			continue // another server uses it, or this one has left it
+		}
+		if c.ownSnapshots || c.zkSnapshots {
+			key = "dataDir"
+		}
+		text := "this volume holds data that the server does not serve. If it is a backup or belongs to another server, "
+		remedy := ". Only if it is this server's current data, " + l.switchRemedy(key, dir, data)
+		if restart && key == "dataDir" {
+			remedy += ", which leaves behind the writes in " + data
+		}
+		if l.entries["dataDir"].origin.kind != originDefault || own.found() || restart {
+			l.warnings = append(l.warnings, Warning{Source: dir, Text: text + "ignore this warning" + remedy})
+		} else {
+			l.problems = append(l.problems, Problem{Source: dir, Text: text + "set TROUPE_DATA_DIR=" + data + " to start without it" + remedy})
+		}
+	}
+}
+
+// searchVolumes returns the directories with data at the top of all volumes, except for those in use and those of known images.
+func (l *loader) searchVolumes(data, log string, mounts mountPoints) map[string]volumeContents {
 	dirs := map[string]bool{}
 	for mount := range mounts {
 		if systemMount.MatchString(mount) {
@@ -100,20 +142,11 @@ func (l *loader) checkUnknownVolumes(data, log string, mounts mountPoints) {
 		delete(dirs, known.data)
 		delete(dirs, known.log)
 	}
-	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		c := l.contents(dir)
-		if !c.found() || sameDirectory(dir, data) || sameDirectory(dir, log) {
-			continue
-		}
-		key := "dataLogDir"
-		if c.ownSnapshots || c.zkSnapshots {
-			key = "dataDir"
-		}
-		text := "this volume holds data that the server does not serve. To serve it, " + l.switchRemedy(key, dir, data)
-		if l.entries["dataDir"].origin.kind != originDefault || l.contents(data).found() {
-			l.warnings = append(l.warnings, Warning{Source: dir, Text: text})
-		} else {
-			l.problems = append(l.problems, Problem{Source: dir, Text: text + ". To start without it, set TROUPE_DATA_DIR=" + data})
+	found := map[string]volumeContents{}
+	for dir := range dirs {
+		if c := l.contents(dir); c.found() && !sameDirectory(dir, data) && !sameDirectory(dir, log) {
+			found[dir] = c
 		}
 	}
+	return found
 }
