@@ -81,6 +81,7 @@ func (env *Env) deleteBelow(ctx context.Context, a Arguments, p subtree.Place) e
 		tree := measuredTree{m, env.watchesOf(ctx, a.rest[0])}
 		return env.Show(tree, func() { env.printf("%s: %s; %s\n", messages.OneLine(a.rest[0]), describeMeasured(m), tree.watched()) })
 	}
+	m.Nodes = deletable(ctx, p.Client, p.Path, m.Nodes)
 	change := Change{
 		Place: a.rest[0], Doing: "delete " + describeMeasured(m) + " at and below " + a.rest[0],
 		Nodes: deletionCount(p.Path, consentCount(m.Nodes, m.Ephemerals)), Deletes: true, Forced: a.has("f"),

@@ -50,7 +50,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	if err != nil {
 		return err
 	}
-	nodes := u.Total.Nodes
+	nodes := deletable(ctx, c, path, u.Total.Nodes)
 	change := Change{
 		Place: a.rest[0], Doing: fmt.Sprintf("delete %s at and below %s", operate.Count(nodes, "node"), a.rest[0]),
 		Nodes: deletionCount(path, int(nodes)), Deletes: true,
@@ -59,7 +59,7 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 	if err := env.Consent(change); err != nil {
 		return err
 	}
-	undo := asWord(path)
+	undo := env.undeleteCommand(path)
 	if path == messages.RootPath && env.readable() { // the root remains, so the log has no deletion of it
 		if err := c.Sync(ctx, path); err != nil {
 			return err
@@ -75,10 +75,35 @@ func runDeleteAll(ctx context.Context, env *Env, a Arguments) error {
 			return
 		}
 		env.printf("Deleted %s.\n", operate.Count(n, "node"))
-		if path == a.rest[0] { // undelete does not reach other contexts
-			env.printf("On a Troupe server, you can undo this with: undelete %s\n", undo)
+		if n > 0 && path == a.rest[0] { // undelete does not reach other contexts
+			env.printf("On a Troupe server, you can undo this with: %s\n", undo)
 		}
 	})
+}
+
+// deletable returns how many of a subtree's nodes a deletion removes. The root and /zookeeper remain.
+func deletable(ctx context.Context, c *client.Client, path string, nodes int64) int64 {
+	if path != messages.RootPath {
+		return nodes
+	}
+	if c.ServerPath(messages.SystemPath) == messages.SystemPath {
+		if u, err := c.Usage(ctx, messages.SystemPath, client.UsageOptions{Most: 1}); err == nil { // otherwise the count is only too high
+			nodes -= u.Total.Nodes
+		}
+	}
+	return max(nodes-1, 0)
+}
+
+// undeleteCommand returns the command that restores a path, in the form for the place where the user has typed this one.
+func (env *Env) undeleteCommand(path string) string {
+	if env.In == nil { // at the prompt
+		return "undelete " + asWord(path)
+	}
+	target := "--server " + messages.ShellWord(env.Servers)
+	if name := env.Contexts.Own.Name; name != "" {
+		target = "--context " + messages.ShellWord(name)
+	}
+	return messages.OneLine("troupe cli " + target + " undelete " + messages.ShellWord(path))
 }
 
 // deletionCount returns the node count to pass to Consent for a subtree. It is raised for the root, so that the user is always prompted.

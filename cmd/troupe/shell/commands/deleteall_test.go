@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/shelltest"
@@ -44,7 +45,12 @@ func TestDeleteAllInBatches(t *testing.T) {
 	if err := run(ctx, env, "create /t"); err != nil {
 		t.Fatal(err)
 	}
-	env.Confirm = func(string) bool { return false }
+	env.Confirm = func(question string) bool {
+		if !strings.Contains(question, "Delete 1 node") {
+			t.Errorf("the question counts nodes that remain: %s", question)
+		}
+		return false
+	}
 	for _, line := range []string{"deleteall /", "delete -r /"} {
 		if err := run(ctx, env, line); !errors.Is(err, connect.ErrUnchanged) {
 			t.Errorf("%s without consent: %v", line, err)

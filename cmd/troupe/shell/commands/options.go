@@ -228,7 +228,11 @@ func (a Arguments) checkCount() error {
 		return c.missingArguments()
 	}
 	if len(a.rest) > c.Most {
-		return a.Misuse("Too many arguments: unexpected %q for %s; put quotes around data with spaces", a.rest[c.Most], c.Name)
+		hint := ""
+		if strings.Contains(c.Usage, "data") {
+			hint = "; put quotes around data with spaces"
+		}
+		return a.Misuse("Too many arguments: unexpected %q for %s%s", a.rest[c.Most], c.Name, hint)
 	}
 	return nil
 }
