@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 	"github.com/troupekeeper/troupe/server/members"
@@ -117,6 +118,11 @@ func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog
 		return nil, err
 	}
 	c.Server = a.env.Members.Self()
+	for _, f := range feature.FindingsOf(&a.env.Features) {
+		if f.Code == "backup_failing" {
+			c.Problems = append(c.Problems, "recent writes may be only in the servers' own logs, and not in backup.dir, because "+f.Text)
+		}
+	}
 	return c, nil
 }
 

@@ -103,6 +103,10 @@ func (a *assessment) features(m *Member) {
 		if f.Code == syncFailing && (a.has(roleFails, m.ID) || a.outsider(m.ID)) {
 			continue // another finding has the same cause
 		}
+		if f.Code == notRestored && a.othersDiffer(f) {
+			f.Text += "; the members have different backups, so merge their directories into one and restore from that"
+			f.Next = "troupe help disaster-recovery"
+		}
 		if f.Code == notRestored && slices.ContainsFunc(a.Findings, func(x Finding) bool { return strings.HasSuffix(x.Text, f.Text) }) {
 			continue // the members share the directory
 		}
@@ -112,6 +116,12 @@ func (a *assessment) features(m *Member) {
 		}
 		a.advise(f.Code, severity, m.ID, f.Next, "%s: %s", m.name(), f.Text)
 	}
+}
+
+// othersDiffer reports whether a member has a finding with the same code but another text.
+func (a *assessment) othersDiffer(f feature.Finding) bool {
+	differs := func(x feature.Finding) bool { return x.Code == f.Code && x.Text != f.Text }
+	return slices.ContainsFunc(a.Members, func(m Member) bool { return m.Facts != nil && slices.ContainsFunc(m.Facts.findings, differs) })
 }
 
 func (a *assessment) disks(f *Facts, name string) {

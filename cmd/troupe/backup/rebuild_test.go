@@ -182,3 +182,32 @@ func TestLoginsDuringARebuild(t *testing.T) {
 	login("ann", "secret", nil)
 	login("bob", "secret", client.ErrAuthFailed)
 }
+
+func TestRebuildWithADirectoryPerMember(t *testing.T) {
+	t.Parallel()
+	initial := filepath.Join(t.TempDir(), "initial")
+	if err := os.WriteFile(initial, must[[]byte](t)(users.Initial("admin", "secret")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	lost := servertest.Standalone(t)
+	e := servertest.New(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("users.initialFile=" + initial)})
+	for i, m := range e.Members {
+		dir := t.TempDir()
+		m.Set("backup.dir=" + dir)
+		if i > 0 {
+			must[messages.Stat](t)(lost.Connect().Set(t.Context(), "/", nil, -1))
+			succeed(t, "save", filepath.Join(dir, "old.backup"), "--admin", lost.AdminAddress())
+		}
+	}
+	m := e.StartAll().Members[0]
+	servertest.Eventually(t, "the status advises a merge", func() bool {
+		status := m.HTTP("GET", "/status", "", "Authorization", "digest admin:secret").Body
+		return strings.Contains(status, "merge their directories") && !strings.Contains(status, "--from-ensemble")
+	})
+	_, err := client.Connect(t.Context(), client.Options{
+		Servers: []string{m.Address()}, Timeout: servertest.Timeout, SASL: digestmd5.NewClient(digestmd5.Clients, "ann", "secret"),
+	})
+	if !errors.Is(err, client.ErrClosedByServer) {
+		t.Errorf("the member without backups does not make the client retry: %v", err)
+	}
+}

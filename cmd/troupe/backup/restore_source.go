@@ -97,6 +97,10 @@ func (r *restoreRun) selectListed(ctx context.Context, openErr error) error {
 			return nil
 		}
 	}
+	if len(catalog.Problems) > 0 {
+		return fmt.Errorf("%w; troupe backup list does not show such a backup either, but may be incomplete: %s", openErr,
+			messages.Printable(strings.Join(catalog.Problems, "; ")))
+	}
 	return fmt.Errorf("%w; troupe backup list does not show such a backup either", openErr)
 }
 

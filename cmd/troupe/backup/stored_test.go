@@ -79,7 +79,7 @@ func TestOtherSchemesAreRefused(t *testing.T) {
 
 func TestBackupOnAFollowersOwnDisk(t *testing.T) {
 	t.Parallel()
-	e := servertest.New(t, servertest.Options{Voters: 2, OnDisk: true})
+	e := servertest.New(t, servertest.Options{Voters: 3, OnDisk: true})
 	dirs := map[*servertest.Member]string{}
 	for _, m := range e.Members {
 		dirs[m] = t.TempDir()
@@ -93,4 +93,20 @@ func TestBackupOnAFollowersOwnDisk(t *testing.T) {
 		}
 		succeed(t, "restore", "old.backup", "--dry-run", "--admin", m.AdminAddress())
 	}
+	admin := "--admin=" + e.Leader().AdminAddress()
+	fail(t, "an older backup on another server", "restore", "--at=24h", "--dry-run", admin)
+	follower.Stop()
+	fail(t, "cannot list the backups on "+follower.String(), "restore", "old.backup", "--dry-run", admin)
+}
+
+func TestListWarnsOfAFailingArchive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "log"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m := servertest.Start(t, servertest.Options{OnDisk: true, Keys: servertest.Keys("backup.dir=" + dir)}).Members[0]
+	servertest.Eventually(t, "the list has a warning", func() bool {
+		return strings.Contains(succeed(t, "list", "--admin", m.AdminAddress()), "only in the servers' own logs")
+	})
 }

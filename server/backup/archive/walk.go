@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
 
@@ -180,6 +181,11 @@ func (w *walker) tooOld(what string) error {
 	others := ""
 	if n := w.line.Foreign; n > 0 {
 		others = fmt.Sprintf("; %s of another history in %s can be restored only by name", messages.Plural(n, "backup"), w.place.Backups)
+	}
+	if w.place.Store != nil && w.place.Backups != "" && !bucket.IsURL(w.place.Backups) {
+		what += " on this server"
+		others += "; if troupe backup list shows an older backup on another server, pass a copy of that server's backup.dir to " +
+			"troupe backup restore"
 	}
 	if len(w.line.Bases) == 0 {
 		return errors.New("there is no backup and no snapshot" + others)

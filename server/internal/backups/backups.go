@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
+	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/restore"
 )
 
@@ -60,12 +61,16 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
 	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
+	var search *periodic.Task
 	if stored := env.Auth.StoredUsers(); stored != nil {
-		stored.AwaitsRestore = func() bool { return awaitsRestore(env, schedule) }
+		wait := &restoreWait{env: env, schedule: schedule}
+		stored.AwaitsRestore = wait.awaits
+		search = periodic.Start(env.Runtime, periodic.Options{Name: "backup-search", Interval: searchInterval, Run: wait.search})
 	}
+	stop := schedule.Start(env.Runtime)
 	findings := func() []feature.Finding { return Findings(env, schedule) }
 	return feature.Parts{
-		Stop: schedule.Start(env.Runtime), Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
+		Stop: func() { search.Stop(); stop() }, Metrics: []prometheus.Collector{jobs.Gauge("backup", findings)},
 		Findings: func() []feature.Finding {
 			return slices.Concat(notRestored(env, schedule.Listed()), findings(), shortened(schedule))
 		},

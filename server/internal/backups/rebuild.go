@@ -12,7 +12,6 @@ import (
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
@@ -59,17 +58,6 @@ func describe(env *command.Environment, state *tree.Shared, now time.Time) ensem
 	return own
 }
 
-// awaitsRestore reports whether this ensemble is still empty, and backup.dir may have the backups of one that it replaces.
-func awaitsRestore(env *command.Environment, schedule *backup.Schedule) bool {
-	view, now := env.View(), time.UnixMilli(env.Runtime.Clock.WallMs())
-	if view == nil {
-		return false
-	}
-	own, starting := describe(env, view.Tree, now), schedule.Starting()
-	earlier, _ := predecessor(schedule.Listed(), own, now)
-	return own.empty && !own.restored && (starting || earlier.Ensemble != 0)
-}
-
 // notRestored reports that this ensemble started empty next to the backups of another one, which it may have replaced. That is certain
 // enough to degrade the status if the two have a member address in common, or if an empty standalone server follows a standalone server.
 func notRestored(env *command.Environment, listed []file.Info) []feature.Finding {
@@ -78,27 +66,41 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 		return nil
 	}
 	own := describe(env, view.Tree, now)
-	earlier, sameMembers := predecessor(listed, own, now)
-	if own.restored || earlier.Ensemble == 0 || now.Sub(own.since) > recentLoss {
+	candidates := predecessors(listed, own, now)
+	if own.restored || len(candidates) == 0 || now.Sub(own.since) > recentLoss {
 		return nil
 	}
 	dir := env.Config.Backup.Dir
 	if full, err := filepath.Abs(dir); err == nil && !bucket.IsURL(dir) {
 		dir = full
 	}
-	recent := now.Sub(earlier.Time) < recentLoss
-	return []feature.Finding{{
-		Code: "backup_not_restored", Degraded: sameMembers && (own.empty || (recent && earlier.Members != "")),
-		Text: fmt.Sprintf("this ensemble started empty, but backup.dir has backups of ensemble %v until %s; if that one has lost its disks, "+
-			"stop the clients and run troupe backup restore (see troupe help disaster-recovery)", earlier.Ensemble, stamp(earlier.Time)),
-		Next: fmt.Sprintf("troupe backup restore %s --from-ensemble %v", messages.ShellWord(dir), earlier.Ensemble),
-	}}
+	return []feature.Finding{restoreAdvice(dir, candidates, own, now)}
 }
 
-// predecessor returns the newest backup of the ensemble that this one has most likely replaced, or the zero value. It prefers an ensemble
-// with data of clients, then one with the same members, then the latest. An ensemble that has run alongside this one does not count.
-// listed is sorted by zxid.
-func predecessor(listed []file.Info, own ensemble, now time.Time) (found file.Info, sameMembers bool) {
+// restoreAdvice suggests a restore of the first candidate. A backup does not show whether the log after it has data of clients, so the
+// advice mentions the other candidates too.
+func restoreAdvice(dir string, candidates []file.Info, own ensemble, now time.Time) feature.Finding {
+	earlier := candidates[0]
+	recent, sameMembers := now.Sub(earlier.Time) < recentLoss, shareAddress(earlier.Members, own.members)
+	f := feature.Finding{
+		Code: "backup_not_restored", Degraded: sameMembers && (own.empty || (recent && earlier.Members != "")),
+		Text: fmt.Sprintf("this ensemble started empty, but backup.dir has backups of ensemble %v until %s (zxid %v); if that one has lost its "+
+			"disks, stop the clients and run troupe backup restore (see troupe help disaster-recovery)",
+			earlier.Ensemble, stamp(earlier.Time), earlier.Zxid),
+		Next: fmt.Sprintf("troupe backup restore %s --from-ensemble %v", messages.ShellWord(dir), earlier.Ensemble),
+	}
+	if len(candidates) > 1 {
+		f.Text += fmt.Sprintf("; it also has backups of %s, which troupe backup list shows, so compare them with --dry-run first",
+			messages.Plural(len(candidates)-1, "other earlier ensemble"))
+	}
+	return f
+}
+
+// predecessors returns the newest backup of each ensemble that this one may have replaced, the most likely first. It prefers an ensemble
+// with data of clients, then one with the same members, then the latest. Among those with empty backups it prefers the earliest, because
+// the later ones started next to its backups, like this one. An ensemble that has run alongside this one does not count. listed is sorted
+// by zxid.
+func predecessors(listed []file.Info, own ensemble, now time.Time) (found []file.Info) {
 	if i := slices.IndexFunc(listed, func(b file.Info) bool { return b.Ensemble == own.id }); i >= 0 && listed[i].Time.Before(own.since) {
 		own.since = listed[i].Time
 	}
@@ -106,24 +108,24 @@ func predecessor(listed []file.Info, own ensemble, now time.Time) (found file.In
 	for _, b := range listed {
 		excluded[b.Ensemble] = excluded[b.Ensemble] || (b.Time.After(own.since) && !b.Time.After(now))
 	}
-	best := -1
 	for _, b := range slices.Backward(listed) {
-		if excluded[b.Ensemble] {
-			continue
+		if !excluded[b.Ensemble] {
+			found = append(found, b)
 		}
 		excluded[b.Ensemble] = true // its other backups are older
-		rank, same := 0, shareAddress(b.Members, own.members)
-		if b.Nodes > own.systemNodes {
-			rank = 2
-		}
-		if same {
-			rank++
-		}
-		if rank > best || (rank == best && b.Time.After(found.Time)) {
-			found, sameMembers, best = b, same, rank
-		}
 	}
-	return found, sameMembers
+	rank := func(b file.Info) []int64 {
+		var same int64
+		if shareAddress(b.Members, own.members) {
+			same = 1
+		}
+		if b.Nodes > own.systemNodes {
+			return []int64{1, same, b.Time.UnixMilli()}
+		}
+		return []int64{0, same, -b.Time.UnixMilli()}
+	}
+	slices.SortStableFunc(found, func(x, y file.Info) int { return slices.Compare(rank(y), rank(x)) })
+	return found
 }
 
 // shareAddress reports whether the membership in a backup has an address of one of the members, or whether both are empty.

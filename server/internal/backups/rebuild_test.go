@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -29,7 +30,8 @@ func TestPredecessor(t *testing.T) {
 		same   bool
 	}{
 		{"only its own", []file.Info{own}, 0, false},
-		{"the same hosts, twice", []file.Info{own, backup(2, here, 5), backup(3, here, 1), backup(4, elsewhere, 9)}, 2, true},
+		{"the same hosts, twice", []file.Info{own, withData(backup(2, here, 5)), withData(backup(3, here, 1))}, 2, true},
+		{"data only in the first one's log", []file.Info{own, backup(2, here, 2), backup(3, here, 5), backup(4, elsewhere, 1)}, 2, true},
 		{"other hosts", []file.Info{own, backup(2, elsewhere, 5)}, 2, false},
 		{"a neighbor that is running", []file.Info{own, backup(2, elsewhere, 5), backup(2, elsewhere, 15)}, 0, false},
 		{"a running neighbor with the same names", []file.Info{own, backup(2, here, 5), backup(2, here, 15)}, 0, false},
@@ -37,7 +39,14 @@ func TestPredecessor(t *testing.T) {
 		{"an empty ensemble in between", []file.Info{backup(3, here, 7), own, withData(backup(2, here, 5))}, 2, true},
 	} {
 		own := ensemble{id: 1, members: members, since: now, systemNodes: 4}
-		if got, same := predecessor(c.listed, own, now); got.Ensemble != c.want || same != c.same {
+		var got file.Info
+		if all := predecessors(c.listed, own, now); len(all) > 0 {
+			got = all[0]
+			if f := restoreAdvice("/b", all, own, now); strings.Contains(f.Text, "compare them") != (len(all) > 1) {
+				t.Errorf("%s: %s", c.name, f.Text)
+			}
+		}
+		if same := shareAddress(got.Members, members); got.Ensemble != c.want || same != c.same {
 			t.Errorf("%s: ensemble %v, same members %v", c.name, got.Ensemble, same)
 		}
 	}

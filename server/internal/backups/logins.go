@@ -1,0 +1,68 @@
+package backups
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	file "github.com/troupekeeper/troupe/persistence/backup"
+	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/backup"
+	"github.com/troupekeeper/troupe/server/backup/archive"
+	"github.com/troupekeeper/troupe/server/bucket"
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+const (
+	// searchInterval is how often a member of an empty ensemble asks the others for their backups, until none of them has an earlier one.
+	searchInterval = time.Second
+	searchTimeout  = 5 * time.Second
+)
+
+// restoreWait decides whether an unknown user may be in a backup that has not been restored yet.
+type restoreWait struct {
+	env      *command.Environment
+	schedule *backup.Schedule
+	ruledOut atomic.Bool // the other members have no backups that this ensemble waits for
+}
+
+// awaits reports whether this ensemble is still empty, and a member may have the backups of one that it replaces.
+func (w *restoreWait) awaits() bool {
+	view, now := w.env.View(), time.UnixMilli(w.env.Runtime.Clock.WallMs())
+	if view == nil {
+		return false
+	}
+	own := describe(w.env, view.Tree, now)
+	return own.empty && !own.restored && (w.elsewhere() || w.schedule.Starting() || len(predecessors(w.schedule.Listed(), own, now)) > 0)
+}
+
+// elsewhere reports whether such backups may be on another member's disk.
+func (w *restoreWait) elsewhere() bool {
+	return !w.ruledOut.Load() && !bucket.IsURL(w.env.Config.Backup.Dir) && len(w.env.Members.IDs()) > 1
+}
+
+// search lists the members' backups. A member that does not respond may have some.
+func (w *restoreWait) search(ctx context.Context) {
+	view, now := w.env.View(), time.UnixMilli(w.env.Runtime.Clock.WallMs())
+	if view == nil || !w.elsewhere() {
+		return
+	}
+	own := describe(w.env, view.Tree, now)
+	if !own.empty || own.restored {
+		w.ruledOut.Store(true)
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	var listed []file.Info
+	for _, answer := range members.AskAll[archive.Catalog](ctx, w.env.Members, "backup-list", false) {
+		if answer.Err != nil {
+			return
+		}
+		for _, e := range answer.Value.Backups {
+			id, _ := archive.ParseEnsemble(e.Ensemble) // 0 if the backup has no id
+			listed = append(listed, file.Info{Ensemble: id, Time: e.Time})
+		}
+	}
+	w.ruledOut.Store(len(predecessors(listed, own, now)) == 0)
+}
