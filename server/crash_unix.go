@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
+	"runtime/pprof"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -31,7 +33,7 @@ func abortOnCrash() {
 	debug.SetTraceback("crash")
 }
 
-// panicOnFatalSignal turns a fatal signal from another process into a panic, which prints the stacks and aborts immediately. The runtime's
+// panicOnFatalSignal turns a fatal signal from another process into a panic, which aborts immediately. The runtime's
 // own handler would stop all goroutines, send SIGQUIT to its threads and wait ten seconds for them, because the server catches that signal.
 func panicOnFatalSignal() {
 	fatal := make(chan os.Signal, 1)
@@ -41,7 +43,26 @@ func panicOnFatalSignal() {
 		}
 	}
 	go func() {
-		s := <-fatal
-		panic("received the fatal signal " + unix.SignalName(s.(unix.Signal)))
+		reason := "received the fatal signal " + unix.SignalName((<-fatal).(unix.Signal))
+		printStacksAndDetach(reason)
+		panic(reason)
 	}()
+}
+
+// printStacksAndDetach gives standard error a second for the stacks, and then replaces it. A panic would stop all goroutines, and then
+// wait indefinitely for a reader that hangs.
+func printStacksAndDetach(reason string) {
+	printed := make(chan struct{})
+	go func() {
+		defer close(printed)
+		_, _ = os.Stderr.WriteString(reason + "\n\n") // a failure cannot be reported
+		_ = pprof.Lookup("goroutine").WriteTo(os.Stderr, 2)
+	}()
+	select {
+	case <-printed:
+	case <-time.After(time.Second):
+	}
+	if null, err := unix.Open(os.DevNull, unix.O_WRONLY, 0); err == nil {
+		_ = unix.Dup2(null, unix.Stderr) // after a failure, the panic prints the stacks again
+	}
 }
