@@ -45,13 +45,15 @@ func (a *connActor) leaseLapsed() bool {
 	if now == 0 {
 		now = a.rt.Clock.MonoUs()
 	}
-	lapsed, _ := a.core.sessionLease(a.rt.Lease.Confirmed(), now)
+	lapsed, _ := a.core.sessionLease(a.rt.Lease.Confirmed(), now, a.onLeader())
 	return !a.core.opts.ReadOnly && (lapsed || a.rt.Lease.Lapsed(now))
 }
 
+func (a *connActor) onLeader() bool { return a.links.Proposal != nil }
+
 // limitLeaseWait closes a connection that has waited too long for its session's lease, and otherwise schedules the next check.
 func (a *connActor) limitLeaseWait() {
-	lapsed, waitMs := a.core.sessionLease(a.rt.Lease.Confirmed(), a.rt.Clock.MonoUs())
+	lapsed, waitMs := a.core.sessionLease(a.rt.Lease.Confirmed(), a.rt.Clock.MonoUs(), a.onLeader())
 	if lapsed && waitMs > 0 {
 		a.core.wait.timer = a.socket.postAfter(time.Duration(waitMs)*time.Millisecond, leaseChanged{})
 	} else if lapsed {

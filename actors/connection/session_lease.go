@@ -11,6 +11,9 @@ package connection
 // Requests then wait, because the outage may end. At C + 7T/12, the connection is closed. That outlasts an outage of T/2, and a client that
 // pings every T/3 can still continue its session at another member. The wait always outlasts half a tick, because that is the longest
 // interval between the heartbeats of a healthy leader.
+//
+// A leader that is cut off may have a successor, so the same limits apply to its sessions. There, C is at most half a tick after the last
+// contact with a quorum. Silences do not matter, because the leader has its own touches.
 
 // minLeaseTimeoutMs replaces shorter session timeouts, whose leases would lapse with ordinary delays.
 const minLeaseTimeoutMs = 1500
@@ -29,14 +32,14 @@ func (c *Conn) recordSilence(nowMs int64) {
 }
 
 // sessionLease reports whether the session may have expired. If so, it also returns how long the connection may wait.
-func (c *Conn) sessionLease(confirmedUs, nowUs int64) (lapsed bool, waitMs int64) {
+func (c *Conn) sessionLease(confirmedUs, nowUs int64, onLeader bool) (lapsed bool, waitMs int64) {
 	if confirmedUs == 0 || c.session == 0 {
 		return false, 0
 	}
 	confirmed, now, timeout := confirmedUs/1000, nowUs/1000, c.leaseTimeoutMs()
 	until := confirmed + timeout/3
 	for _, s := range c.silences {
-		if s.to != 0 && s.to >= confirmed-c.opts.TickMs/2 {
+		if !onLeader && s.to != 0 && s.to >= confirmed-c.opts.TickMs/2 {
 			until = min(until, s.from+timeout)
 		}
 	}

@@ -24,7 +24,7 @@ func TestSessionLease(t *testing.T) {
 			nowUs = (startMs + ms) * 1000
 			conn.touch(nowUs)
 		}
-		if lapsed, waitMs := conn.sessionLease((startMs+c.confirmed)*1000, nowUs); lapsed != c.lapsed || (waitMs <= 0) != c.closes {
+		if lapsed, waitMs := conn.sessionLease((startMs+c.confirmed)*1000, nowUs, false); lapsed != c.lapsed || (waitMs <= 0) != c.closes {
 			t.Errorf("%s: lapsed is %v, and the connection may wait for %d ms", name, lapsed, waitMs)
 		}
 	}

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -161,16 +162,22 @@ func (a *trackerActor) tick(ctx actor.Context) {
 }
 
 // extendDuringLapse restarts all timeouts while the leader's lease has lapsed, as a new leader would. Clients are neither answered nor
-// admitted during that time, so their silence proves nothing.
+// admitted during that time, so their silence proves nothing. Short sessions are locked out earlier, once the leader has had no contact
+// with a quorum for a third of their timeout (actors/connection/session_lease.go).
 func (a *trackerActor) extendDuringLapse(ctx actor.Context) {
-	if a.local || !a.env.Lease.Lapsed(a.env.Clock.MonoUs()) {
+	const ordinaryDelayMs = 500 // locks out no session
+	nowUs := a.env.Clock.MonoUs()
+	lapsed, cutOffMs := a.env.Lease.Lapsed(nowUs), (nowUs-cmp.Or(a.env.Lease.Confirmed(), nowUs))/1000
+	if a.local || (!lapsed && cutOffMs < ordinaryDelayMs) {
 		return
 	}
 	var sessions []messages.SessionInfo
 	a.env.Tree.Peek(func(t *tree.Tree) { sessions = t.Sessions() })
 	now := a.now()
 	for _, s := range sessions {
-		a.placed(ctx)(a.wheel.touchRemote(s.Session, now))
+		if lapsed || cutOffMs >= int64(s.Timeout)/3 {
+			a.placed(ctx)(a.wheel.touchRemote(s.Session, now))
+		}
 	}
 }
 

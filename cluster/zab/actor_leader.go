@@ -171,7 +171,7 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 }
 
 func (a *leaderActor) begin(ctx actor.Context, now int64) {
-	a.env.Runtime.Lease.Confirm(0) // this server tracks the sessions itself
+	a.env.Runtime.Lease.Confirm(0) // until this leader is established
 	s := a.start
 	a.core = NewLeader(a.env.Self.ID, a.env.Limits, s.Members, s.Accepted, s.Current, s.Last, now)
 	a.core.passedOver, a.core.moves, a.core.pace = s.PassedOver, s.Moves, *a.env.pace()

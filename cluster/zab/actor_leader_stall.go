@@ -46,8 +46,8 @@ func (a *leaderActor) tick(now int64) {
 	health.waits.record(a.env.Runtime.DiskStall().Age.Milliseconds())
 	was := health.reason
 	a.core.Tick(now)
-	if d := detector.Of(a.env.Runtime); d != nil && a.core.pings.repliedAt != 0 {
-		d.Contacts.QuorumReplied(a.core.pings.repliedAt)
+	if d := detector.Of(a.env.Runtime); d != nil {
+		a.extendLeases(d.Contacts, now)
 	}
 	if health.reason != was {
 		a.log.Warn().Msg("giving up the leadership: " + health.reason)
@@ -55,6 +55,17 @@ func (a *leaderActor) tick(now int64) {
 	if health.slowCommits {
 		health.slowCommits = false
 		*a.recentResignations(now) = resignations{count: min(health.resignations+1, maxResignations), at: now}
+	}
+}
+
+func (a *leaderActor) extendLeases(contacts *detector.Contacts, now int64) {
+	if at := a.core.pings.repliedAt; at != 0 {
+		contacts.QuorumReplied(at)
+	}
+	if lease := &a.env.Runtime.Lease; a.core.Active() {
+		if atUs := a.core.sessionsConfirmedAt(contacts.QuorumAcknowledged(), now) * 1000; atUs != lease.Confirmed() {
+			lease.Confirm(atUs)
+		}
 	}
 }
 

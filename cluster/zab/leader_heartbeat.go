@@ -1,7 +1,6 @@
 package zab
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -56,7 +55,7 @@ func (l *Leader) beat(now int64) uint64 {
 	l.pinged = now
 	l.pings.sent(l.syncs.beat, now)
 	l.each(func(s *learnerState) {
-		l.send(ToLearner, s.id, &messages.Ping{Beat: l.syncs.beat, Heard: s.beat, Last: l.committed})
+		l.send(ToLearner, s.id, &messages.Ping{Beat: l.syncs.beat, Heard: l.confirmedBeat(s, now), Last: l.committed})
 	})
 	return l.syncs.beat
 }
@@ -171,7 +170,7 @@ func (l *Leader) Tick(now int64) {
 	l.health.check(elapsed, now)
 	l.finishTransfer()
 	l.pings.update(l)
-	if now-l.pinged >= min(l.limits.Tick/2, cmp.Or(l.limits.PingInterval, l.limits.Tick)) && !l.ended {
+	if now-l.pinged >= l.limits.pingInterval() && !l.ended {
 		l.beat(now)
 	}
 }

@@ -11,6 +11,7 @@ import (
 type Contacts struct {
 	learner  atomic.Pointer[Contact]
 	quorumAt atomic.Int64
+	ackedAt  atomic.Int64
 }
 
 // Contact is one learner's record of the messages from its leader.
@@ -32,6 +33,9 @@ func (c *Contacts) Follow(leader messages.ServerID, now int64) *Contact {
 
 // QuorumReplied records that a quorum has replied to a Ping that this server has sent at the given time.
 func (c *Contacts) QuorumReplied(sentAt int64) { c.quorumAt.Store(sentAt) }
+
+// QuorumAcknowledged returns when this server sent the newest Heartbeat that a quorum has acknowledged, or 0.
+func (c *Contacts) QuorumAcknowledged() int64 { return c.ackedAt.Load() }
 
 // Heard records a message from the leader. If it returns false, the learner must end its role, and must not reply to the message: the
 // leader would take the reply for a promise.

@@ -156,6 +156,9 @@ func (d *Detector) Receive(from messages.ServerID, msg any, now int64) {
 			d.lease.acknowledged(m)
 		}
 	case *messages.Suspicion:
+		if d.lease != nil && now-d.suspicions[from].at < d.timeout.ms/2 { // a server that was only paused sends at most one
+			d.lease.outage = true
+		}
 		d.suspicions[from] = suspicion{*m, now}
 	case *messages.Notification:
 		if w := d.watch; w != nil && w.leader == from && m.State != messages.Leading {

@@ -1,6 +1,7 @@
 package detector
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -46,6 +47,8 @@ type lease struct {
 	contactAt int64 // when the newest message that a quorum has acknowledged was sent
 	alarmAt   int64 // when this lease last caused a false alarm
 	lapsed    bool
+	outage    bool  // a running server has missed heartbeats during this lapse
+	lateAt    int64 // when a quorum first replied during this lapse
 }
 
 type promise struct{ sentAt, until int64 }
@@ -81,6 +84,9 @@ func (l *lease) update(rules []quorum.Rule, now int64) Lease {
 	l.contactAt = max(l.contactAt, contactAt)
 
 	lapsed := until != 0 && now >= until
+	if !lapsed {
+		l.outage, l.lateAt = false, 0
+	}
 	if due || lapsed != l.lapsed {
 		l.lapsed = lapsed
 		l.beat(now)
@@ -92,16 +98,23 @@ func (l *lease) update(rules []quorum.Rule, now int64) Lease {
 	return Lease{UntilMs: until, Lapsed: lapsed, ContactMs: l.contactAt}
 }
 
-// stalled reports whether this process has just missed its timeout, by so little that an election gains less than the timeout.
+// stalled reports whether this process has just missed its lease, by so little that an election gains less than the timeout.
 func (l *lease) stalled(now int64) bool {
 	silentMs := now - l.beatAt + intervalMs(l.d.timeout.ms)
-	return l.beatAt != 0 && silentMs >= l.d.timeout.ms && silentMs < 2*l.d.o.TimeoutMs
+	return l.beatAt != 0 && silentMs >= l.usable(l.d.timeout.ms) && silentMs < 2*l.d.o.TimeoutMs
 }
 
 // repliedLate reports whether a quorum still follows during a lapse. Its late replies may not suffice to renew the lease, and only a longer
-// timeout helps then.
+// timeout helps then. It does not help against an outage, so the replies after one count only if the lapse persists. The same applies to
+// replies to Pings, which may overtake the signs of an outage.
 func (l *lease) repliedLate(contactAt, now int64) bool {
-	return l.lapsed && contactAt > max(l.contactAt, l.alarmAt) && now-contactAt <= l.d.o.SyncLimitMs
+	if !l.lapsed || contactAt <= max(l.contactAt, l.alarmAt) || now-contactAt > l.d.o.SyncLimitMs {
+		return false
+	}
+	l.lateAt = cmp.Or(l.lateAt, now)
+	lost := contactAt-l.contactAt >= l.usable(l.d.timeout.ms) // the heartbeats in between got no reply
+	excused := l.outage || lost || contactAt > l.d.o.Contacts.QuorumAcknowledged()
+	return !excused || now-l.lateAt >= l.d.timeout.ms
 }
 
 // evaluate returns the end of the lease, which is 0 if there is none, and the last contact with a quorum.
@@ -112,7 +125,9 @@ func (l *lease) evaluate(rules []quorum.Rule, now int64) (until, contactAt int64
 	}
 	pingAt := l.d.o.Contacts.quorumAt.Load()
 	until = max(l.reachedByQuorum(rules, func(p promise) int64 { return p.until }), pingAt+l.usable(l.d.o.TimeoutMs))
-	return until, max(l.reachedByQuorum(rules, func(p promise) int64 { return p.sentAt }), pingAt)
+	ackedAt := l.reachedByQuorum(rules, func(p promise) int64 { return p.sentAt })
+	l.d.o.Contacts.ackedAt.Store(ackedAt)
+	return until, max(ackedAt, pingAt)
 }
 
 // reachedByQuorum returns the highest value that the promises of a quorum reach, or 0. This server belongs to that quorum.
