@@ -202,11 +202,9 @@ func (d *Detector) Update(e Ensemble, now int64) Output {
 	return out
 }
 
-// falseAlarm counts a false alarm. waitedMs is the wait that has turned out to be too short, or 0 if the alarm has had no effect.
+// falseAlarm raises the timeout and reports that. waitedMs is the wait that has turned out to be too short.
 func (d *Detector) falseAlarm(waitedMs, silentMs, now int64) {
-	if waitedMs > 0 {
-		d.timeout.grow(waitedMs, now)
-	}
+	d.timeout.grow(waitedMs, now)
 	d.alarms, d.lastAlarmAt = d.alarms+1, now
 	d.out.Events = append(d.out.Events, FalseAlarm{SilentMs: silentMs, TimeoutMs: d.timeout.ms})
 }

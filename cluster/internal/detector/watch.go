@@ -43,12 +43,12 @@ func (w *watch) follows() bool {
 }
 
 func (w *watch) heartbeat(m *messages.Heartbeat, now int64) {
-	w.heard(now, now)
 	w.term, w.leads, w.beatAt, w.timeoutMs, w.lapsedAt = m.Term, true, now, m.TimeoutMs, 0
 	w.promised = max(w.promised, now+m.TimeoutMs)
 	if m.LapsedMs > 0 {
 		w.lapsedAt = max(now-m.LapsedMs, 1)
 	}
+	w.heard(now, now)
 	if w.follows() {
 		w.d.send(w.leader, &messages.HeartbeatAck{From: w.d.o.Self, Term: m.Term, SentMs: m.SentMs, TimeoutMs: m.TimeoutMs})
 	}
@@ -59,12 +59,19 @@ func (w *watch) heard(at, now int64) {
 	if at <= w.heardAt {
 		return
 	}
-	if w.suspects && w.follows() { // no quorum has agreed, so a longer timeout would prevent nothing and delay the next failover
-		w.d.falseAlarm(0, at-w.heardAt, now)
+	if w.suspects && w.follows() && !w.outage() {
+		// No quorum has agreed, so the false alarm is only counted. A longer timeout would prevent nothing and delay the next failover.
+		w.d.alarms, w.d.lastAlarmAt = w.d.alarms+1, now
 	}
 	w.retract()
 	w.heardAt, w.pausedMs = at, min(w.pausedMs, now-at)
 	w.accuseAt = 0
+}
+
+// outage reports whether the current silence is known to have affected other servers too.
+func (w *watch) outage() bool {
+	missedLeader := func(id messages.ServerID) bool { return w.d.suspicions[id].at > w.heardAt }
+	return w.lapsedAt != 0 || slices.ContainsFunc(w.d.reachable(), missedLeader)
 }
 
 // paused records that this server has not run for a time. The leader's messages may be waiting in a socket.
