@@ -73,6 +73,13 @@ var banCases = []ruleCase{
 		"persistence/disk/sync.go":  body("", "go f()"),
 	}, nil},
 
+	{"unlimited-read", "in the configuration", map[string]string{
+		"server/config/a.go": body(`import "os"`, `os.ReadFile("a")`),
+	}, []string{"server/config/a.go:6"}},
+	{"unlimited-read", "in a test", map[string]string{
+		"server/config/a_test.go": body(`import "os"`, `os.ReadFile("a")`),
+	}, nil},
+
 	{"sleep-in-test", "anywhere", map[string]string{
 		"server/a_test.go": body(`import "time"`, "time.Sl"+"eep(1)"),
 		"cmd/x/a_test.go":  body(`import "time"`, "f := time.Sleep"),
