@@ -17,13 +17,16 @@ const (
 	// searchInterval is how often a member of an empty ensemble asks the others for their backups, until none of them has an earlier one.
 	searchInterval = time.Second
 	searchTimeout  = 5 * time.Second
+	// searchAttempts is the number of searches after which a member that does not respond is ignored.
+	searchAttempts = 120
 )
 
 // restoreWait decides whether an unknown user may be in a backup that has not been restored yet.
 type restoreWait struct {
 	env      *command.Environment
 	schedule *backup.Schedule
-	ruledOut atomic.Bool // the other members have no backups that this ensemble waits for
+	ruledOut atomic.Int64 // the number of members when none had backups that this ensemble waits for; a new member may have some
+	searches int
 }
 
 // awaits reports whether this ensemble is still empty, and a member may have the backups of one that it replaces.
@@ -38,7 +41,7 @@ func (w *restoreWait) awaits() bool {
 
 // elsewhere reports whether such backups may be on another member's disk.
 func (w *restoreWait) elsewhere() bool {
-	return !w.ruledOut.Load() && !bucket.IsURL(w.env.Config.Backup.Dir) && len(w.env.Members.IDs()) > 1
+	return !bucket.IsURL(w.env.Config.Backup.Dir) && int64(len(w.env.Members.IDs())) > max(1, w.ruledOut.Load())
 }
 
 // search lists the members' backups. A member that does not respond may have some.
@@ -48,15 +51,17 @@ func (w *restoreWait) search(ctx context.Context) {
 		return
 	}
 	own := describe(w.env, view.Tree, now)
+	size := int64(len(w.env.Members.IDs()))
 	if !own.empty || own.restored {
-		w.ruledOut.Store(true)
+		w.ruledOut.Store(size)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
+	w.searches++
 	var listed []file.Info
 	for _, answer := range members.AskAll[archive.Catalog](ctx, w.env.Members, "backup-list", false) {
-		if answer.Err != nil {
+		if answer.Err != nil && w.searches < searchAttempts {
 			return
 		}
 		for _, e := range answer.Value.Backups {
@@ -64,5 +69,7 @@ func (w *restoreWait) search(ctx context.Context) {
 			listed = append(listed, file.Info{Ensemble: id, Time: e.Time})
 		}
 	}
-	w.ruledOut.Store(len(predecessors(listed, own, now)) == 0)
+	if len(predecessors(listed, own, now)) == 0 {
+		w.ruledOut.Store(size)
+	}
 }
