@@ -20,8 +20,8 @@ const (
 	// orderChecks is the number of consecutive checks that a stored order must pass. Members that start together need a moment to open
 	// their ports.
 	orderChecks = 2
-	// startupRounds is the number of calls to Watch during which a member may have opened only some of its ports.
-	startupRounds = 5
+	// startupChecks is the number of checks of a stored order during which a member may have opened only some of its ports.
+	startupChecks = 5
 	// probeRounds is the number of calls to Watch between probes of the abandoned addresses.
 	probeRounds = 3
 	// alarmRepeatMs is the time between log messages about the same second leader.
@@ -31,6 +31,7 @@ const (
 // watch holds the state that only Watch uses.
 type watch struct {
 	orderDone bool   // there is no stored order, or it has been run or withdrawn
+	checks    int    // of the stored order
 	passed    int    // consecutive checks that the stored order has passed
 	delayed   string // the last logged reason for delaying the order
 	rounds    int
@@ -63,7 +64,8 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 	s.ordered.Store(order.Mark.Epoch)
 	states := s.survey(ctx, s.addresses(order))
 	obstacle, temporary := Recheck(order, states)
-	if obstacle != "" && s.watch.rounds < startupRounds && slices.ContainsFunc(states, func(x State) bool { return x.State == Running }) {
+	s.watch.checks++
+	if obstacle != "" && s.watch.checks <= startupChecks && slices.ContainsFunc(states, func(x State) bool { return x.State == Running }) {
 		temporary = true
 	}
 	switch {
