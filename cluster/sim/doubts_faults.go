@@ -123,28 +123,39 @@ func (o *operator) unmountDataVolume(s *server) func() {
 	}
 }
 
+// empty removes the files of a directory. The returned function reports whether the member has not started to replace them. The record of
+// the log's end does not suffice for that, because a repaired log can end where the former one did.
+func (s *server) empty(dir string) (files map[string][]byte, unrepaired func() bool) {
+	record := path.Join(troupeDir, "endOfLog")
+	files, end := s.takeAway(dir), s.contents(record)
+	s.w.must(disk.MkdirDurable(s.disk, dir))
+	return files, func() bool {
+		names, _ := s.disk.ReadDir(dir)
+		replaced := slices.ContainsFunc(names, func(name string) bool {
+			return strings.HasPrefix(name, "log.0") || strings.HasPrefix(name, "snapshot.")
+		})
+		return !replaced && bytes.Equal(s.contents(record), end)
+	}
+}
+
 // removeSegments empties the log's directory. The files return unless the member has started a repair.
 func (o *operator) removeSegments(s *server) func() {
-	dir, record := o.plan.layout().LogDir, path.Join(troupeDir, "endOfLog")
-	files, end := s.takeAway(dir), s.contents(record)
-	o.must(disk.MkdirDurable(s.disk, dir))
+	files, unrepaired := s.empty(o.plan.layout().LogDir)
 	return func() {
-		if s.excludedAs(cluster.ExcludedDamaged) && bytes.Equal(s.contents(record), end) {
+		if s.excludedAs(cluster.ExcludedDamaged) && unrepaired() {
 			s.kill("is killed to restore its segments")
 		}
-		if !s.up() && bytes.Equal(s.contents(record), end) {
+		if !s.up() && unrepaired() {
 			s.putBack(files)
 		}
 	}
 }
 
-// removeSnapshots empties the snapshots' directory. The files return unless the member has started a repair.
+// removeSnapshots is like removeSegments, but the member keeps running when its snapshots return.
 func (o *operator) removeSnapshots(s *server) func() {
-	dir, record := o.plan.layout().SnapshotDir, path.Join(troupeDir, "endOfLog")
-	files, end := s.takeAway(dir), s.contents(record)
-	o.must(disk.MkdirDurable(s.disk, dir))
+	files, unrepaired := s.empty(o.plan.layout().SnapshotDir)
 	return func() {
-		if bytes.Equal(s.contents(record), end) {
+		if unrepaired() {
 			s.putBack(files)
 		}
 	}
