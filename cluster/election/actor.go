@@ -284,12 +284,13 @@ func (a *electionActor) spawnLater(ctx actor.Context, id messages.ServerID) {
 	a.pauses[id] = a.rt.Clock.After(respawnPause, func() { root.Send(self, electionRespawn{id}) })
 }
 
-// end stops an electionpeer.
+// end stops an electionpeer after the messages in its mailbox. One of them may be an accepted link, which would otherwise stay open
+// without an owner, and keep the other server from dialing again.
 func (a *electionActor) end(ctx actor.Context, id messages.ServerID) {
 	if l := a.links[id]; !l.ending {
 		l.ending = true
 		a.links[id] = l
-		ctx.Stop(l.pid)
+		ctx.Poison(l.pid)
 	}
 }
 

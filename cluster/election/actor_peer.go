@@ -131,8 +131,10 @@ func (a *electionPeerActor) Receive(ctx actor.Context) {
 		}
 	case *actor.Stopping, *actor.Restarting:
 		a.stopTimer()
-		if a.link != nil {
-			ctx.Send(a.link, link.Close{Reason: "this server is closing the election link"})
+		for _, pid := range []*actor.PID{a.link, a.next} {
+			if pid != nil {
+				ctx.Send(pid, link.Close{Reason: "this server is closing the election link"})
+			}
 		}
 	default:
 		a.rt.Unexpected(ctx, &a.log)

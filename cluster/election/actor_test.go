@@ -408,3 +408,26 @@ func TestElectionRefusesItsOwnID(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 }
+
+// A link that is handed to an election peer just before that is replaced must be closed, so that the other server dials again at once.
+func TestReplacedElectionPeerClosesAcceptedLinks(t *testing.T) {
+	w := linktest.NewWorld(t, 0)
+	e := newElector(w, 1, 1, membersOf(2))
+	hello := messages.Hello{From: 3, To: 1, Incarnation: 1, Purpose: messages.ForElection}
+	var probes []*linktest.Probe
+	for _, name := range []string{"first", "second"} {
+		probe, pid := linktest.NewProbe(e.rt, name, nil)
+		probes = append(probes, probe)
+		e.tell(link.Accepted{Link: pid, Peer: hello})
+	}
+	grown := membersOf(3)
+	grown.Others = grown.Others[1:]
+	e.tell(grown)
+	w.Run(0)
+	for i, probe := range probes {
+		got := probe.Take()
+		if !slices.ContainsFunc(got, func(msg any) bool { _, closes := msg.(link.Close); return closes }) {
+			t.Errorf("link %d was not closed: it received %+v", i, got)
+		}
+	}
+}

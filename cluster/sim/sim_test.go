@@ -109,7 +109,7 @@ func TestDoubts(t *testing.T) {
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.
-func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38) }
+func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38, 1798761508114) }
 
 // TestProcedures runs seeds in which the operator only works on data directories and server.N lines, and takes the same flags. TestOperator
 // mixes these procedures with the others.
