@@ -79,6 +79,12 @@ func (p *poller) openAlarm() error {
 
 // listen arms the alarm and then checks for events, so that it misses none. It is called again when the alarm has fired.
 func (p *poller) listen(alarm uintptr) bool {
+	// gVisor does not signal the alarm again until its previous event has been read. Reading an event also disarms the alarm.
+	if p.readEvents(alarm, 0) > 0 {
+		if p.found = p.watch(0); p.found > 0 {
+			return true
+		}
+	}
 	if err := p.setAlarm(alarm, unix.EPOLLIN); err != nil {
 		p.found = p.block(-1)
 		return true
@@ -110,8 +116,11 @@ func (p *poller) look() {
 
 // watch asks the kernel for events without telling Go's scheduler, so this goroutine keeps its processor. Signals end the
 // wait, also those of a scheduler that wants the processor back.
-func (p *poller) watch(milliseconds uintptr) int {
-	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(p.epoll), uintptr(unsafe.Pointer(&p.events[0])),
+func (p *poller) watch(milliseconds uintptr) int { return p.readEvents(uintptr(p.epoll), milliseconds) }
+
+// readEvents fills p.events from an epoll instance, and returns their number.
+func (p *poller) readEvents(epoll, milliseconds uintptr) int {
+	n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&p.events[0])),
 		uintptr(len(p.events)), milliseconds, 0, 0)
 	if errno != 0 {
 		return 0

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"runtime"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -138,5 +140,38 @@ func TestSocketsAreReadBeforeTheLastWork(t *testing.T) {
 		if first, _ := <-order, <-order; first != "request" {
 			t.Fatal("the fsync ran before the request was read")
 		}
+	}
+}
+
+func TestAlarmFiresRepeatedly(t *testing.T) {
+	p := newPoller()
+	defer p.close()
+	if err := p.alarm.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 10 {
+		err := p.alarmRaw.Read(func(alarm uintptr) bool {
+			found := p.listen(alarm)
+			if !found {
+				p.wakeUp()
+			}
+			return found
+		})
+		if err != nil || p.found != 1 {
+			t.Fatalf("wait %d found %d events: %v", i, p.found, err)
+		}
+	}
+}
+
+// gVisor, the kernel of sandboxed containers, has its own implementation of epoll.
+func TestAlarmUnderGVisor(t *testing.T) {
+	t.Parallel()
+	out, err := exec.CommandContext(t.Context(), "runsc", "--root", t.TempDir(), "--ignore-cgroups", "--network=none", "do",
+		os.Args[0], "-test.v", "-test.run=^TestAlarmFiresRepeatedly$").CombinedOutput()
+	if err != nil && !strings.Contains(string(out), "=== RUN") {
+		t.Skipf("gVisor needs runsc and root: %v: %s", err, out)
+	}
+	if !strings.Contains(string(out), "--- PASS") {
+		t.Errorf("%v:\n%s", err, out)
 	}
 }
