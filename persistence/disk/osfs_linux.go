@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -22,8 +23,33 @@ func writeBack(f *os.File, off, length int64) error {
 
 // allocate reserves blocks and grows the file; they read as zeros.
 func allocate(f *os.File, off, length int64) error {
+	if off == 0 {
+		overwriteInPlace(int(f.Fd()))
+	}
 	return unix.Fallocate(int(f.Fd()), 0, off, length)
 }
+
+// overwriteInPlace turns off copy-on-write for an empty file on btrfs, like chattr +C. Otherwise, only the first write to a reserved
+// block would succeed on a full disk. Errors are ignored, because the file is usable either way.
+func overwriteInPlace(fd int) {
+	const compress, noCompress, noCopyOnWrite = 0x4, 0x400, 0x800000 // FS_COMPR_FL, FS_NOCOMP_FL and FS_NOCOW_FL
+	var s unix.Statfs_t
+	if unix.Fstatfs(fd, &s) != nil || uint32(s.Type) != unix.BTRFS_SUPER_MAGIC {
+		return
+	}
+	flags, err := unix.IoctlGetUint32(fd, unix.FS_IOC_GETFLAGS)
+	if err != nil {
+		return
+	}
+	// The flag is rejected while the file has a compression flag, which it may have inherited from its directory.
+	flags &^= compress | noCompress
+	_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(flags))
+	_ = unix.IoctlSetPointerInt(fd, unix.FS_IOC_SETFLAGS, int(flags|noCopyOnWrite))
+}
+
+// freeBytes converts the free blocks, which Linux counts in Frsize. Bsize is only the preferred size of a transfer, and is 256 times as
+// large on Docker Desktop's mounts.
+func freeBytes(s *unix.Statfs_t) int64 { return int64(s.Bavail * uint64(cmp.Or(s.Frsize, s.Bsize))) }
 
 // soleUser tells whether no other descriptor for a file is open, in any process: only then the system grants a write lease.
 func soleUser(f *os.File) bool {

@@ -19,3 +19,5 @@ func allocate(*os.File, int64, int64) error { return unix.EOPNOTSUPP }
 
 // soleUser can't be found out, so a removed file is freed at once.
 func soleUser(*os.File) bool { return false }
+
+func freeBytes(s *unix.Statfs_t) int64 { return int64(s.Bavail) * int64(s.Bsize) }

@@ -50,7 +50,7 @@ func (OSFS) Free(dir string) (int64, error) {
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, fmt.Errorf("get free space of %s: %w", dir, err)
 	}
-	return int64(s.Bavail) * int64(s.Bsize), nil //nolint:unconvert // the type of Bsize depends on the platform
+	return freeBytes(&s), nil
 }
 
 func identifyByStat(name string) (id fileID, size int64, err error) {
