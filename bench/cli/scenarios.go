@@ -223,7 +223,7 @@ type startup struct {
 	Command      []string `json:"command"`
 	Key          string   `json:"key"`
 	SecondsFirst float64  `json:"seconds_to_first_read"`
-	RSSBytes     int64    `json:"rss_bytes"`
+	RSSBytes     int64    `json:"rss_bytes"` // 0 if unknown
 }
 
 func startCommand() *cobra.Command {
@@ -250,8 +250,11 @@ func startCommand() *cobra.Command {
 			return err
 		}
 		if f.json != "-" {
-			if _, err := fmt.Fprintf(c.OutOrStdout(), "first read of %s after %.2f s, server memory %s\n",
-				s.Key, s.SecondsFirst, messages.FormatSize(s.RSSBytes)); err != nil {
+			line := fmt.Sprintf("first read of %s after %.2f s", s.Key, s.SecondsFirst)
+			if s.RSSBytes > 0 {
+				line += ", server memory " + messages.FormatSize(s.RSSBytes)
+			}
+			if _, err := fmt.Fprintln(c.OutOrStdout(), line); err != nil {
 				return err
 			}
 		}
@@ -274,11 +277,11 @@ func timeStart(ctx context.Context, cfg load.Config, key uint32, limit time.Dura
 	if err != nil {
 		return nil, err
 	}
-	usage, usageErr := usage.Read(p.PID())
+	used, _ := usage.Read(p.PID()) // zero if the system has no /proc
 	if err := p.Stop(); err != nil {
 		return nil, err
 	}
 	return &startup{
-		Command: argv, Key: cfg.Keys.Path(key), SecondsFirst: float64(took) / second, RSSBytes: usage.RSSBytes,
-	}, usageErr
+		Command: argv, Key: cfg.Keys.Path(key), SecondsFirst: float64(took) / second, RSSBytes: used.RSSBytes,
+	}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/usage"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -122,5 +123,14 @@ func TestSelectedRowsIncludeWhatTheyRequire(t *testing.T) {
 		if _, err := selectRows(pattern, nil); err == nil {
 			t.Errorf("%s is accepted", pattern)
 		}
+	}
+}
+
+func TestIdleCPUIsOmittedOnlyWithoutProc(t *testing.T) {
+	t.Parallel()
+	output, err := compareCommand(t, measureIdleCPU, "--idle=2", "--idle-hold=100ms", "--out", t.TempDir(), "--dir", t.TempDir()).CombinedOutput()
+	_, unreadable := usage.Read(os.Getpid())
+	if err != nil || strings.Contains(string(output), "has no /proc") != (unreadable != nil) {
+		t.Errorf("%v:\n%s", err, output)
 	}
 }

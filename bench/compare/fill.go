@@ -118,12 +118,10 @@ func (c *comparer) timeStarts(ctx context.Context, servers *subject.Servers, cfg
 	if err != nil {
 		return err
 	}
-	used, err := usage.Read(p.PID())
-	if err != nil {
-		return errors.Join(err, p.Stop())
-	}
 	c.add(measureStart, name, 1, took.Seconds(), nil)
-	c.add(measureStartMemory, name, 1, float64(used.RSSBytes)/float64(c.cfg.FillKeys), nil)
+	if used, err := usage.Read(p.PID()); err == nil { // otherwise the system has no /proc
+		c.add(measureStartMemory, name, 1, float64(used.RSSBytes)/float64(c.cfg.FillKeys), nil)
+	}
 	if c.cfg.FillKeys < snapshotKeys {
 		return p.Stop()
 	}
