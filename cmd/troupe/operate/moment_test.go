@@ -1,6 +1,8 @@
 package operate
 
 import (
+	"go/build"
+	"slices"
 	"testing"
 	"time"
 
@@ -8,6 +10,7 @@ import (
 )
 
 func TestMoment(t *testing.T) {
+	t.Setenv("TZ", "")
 	now := time.Date(2026, 5, 4, 10, 30, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
 		"2h":                   now.Add(-2 * time.Hour),
@@ -27,5 +30,24 @@ func TestMoment(t *testing.T) {
 		if _, _, err := Moment("--at", text, now); err == nil {
 			t.Errorf("%q is a moment", text)
 		}
+	}
+}
+
+func TestLocalTimeNeedsAKnownZone(t *testing.T) {
+	now := time.Date(2026, 5, 4, 10, 30, 0, 0, time.UTC) // Go falls back to UTC
+	for zone, known := range map[string]bool{"": true, "UTC0": true, ":/etc/localtime": true, "Asia/Shangai": false, "CST-8": false} {
+		t.Setenv("TZ", zone)
+		for text, local := range map[string]bool{"03:12": true, "2026-01-31": true, "2h": false, "2026-01-31T03:12:00+08:00": false} {
+			if _, _, err := Moment("--at", text, now); (err != nil) != (local && !known) {
+				t.Errorf("TZ=%s, %s: got %v", zone, text, err)
+			}
+		}
+	}
+}
+
+// Loading a zone would prove nothing on a machine that has the files which the image lacks.
+func TestTimeZonesAreEmbedded(t *testing.T) {
+	if p, err := build.ImportDir(".", 0); err != nil || !slices.Contains(p.Imports, "time/tzdata") {
+		t.Errorf("the package does not import time/tzdata: %v", err)
 	}
 }
