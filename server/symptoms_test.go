@@ -45,6 +45,7 @@ func TestElectionAfterARestoreIsPlanned(t *testing.T) {
 
 func TestOwnNameOnLoopbackIsReported(t *testing.T) {
 	t.Parallel()
+	servertest.NeedAddress(t, "127.0.1.1")
 	dns := servertest.NewDNS(t)
 	m := servertest.New(t, servertest.Options{Voters: 3, DNS: dns}).Members[0]
 	dns.Set(m.HostName(), "127.0.1.1")

@@ -73,6 +73,7 @@ func TestLeaderChangesWithoutDNS(t *testing.T) {
 
 func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
 	t.Parallel()
+	servertest.NeedAddress(t, "127.0.0.3")
 	dns := servertest.NewDNS(t)
 	dns.Slow(700 * time.Millisecond)
 	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns})

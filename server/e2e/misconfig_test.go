@@ -134,6 +134,8 @@ func occupyPort(t *testing.T, port int) (free func()) {
 // again, and the log says so. A server that comes back elsewhere is found under its name.
 func TestHostNamesOfMembers(t *testing.T) {
 	t.Parallel()
+	servertest.NeedAddress(t, "127.0.0.2")
+	servertest.NeedAddress(t, "127.0.0.3")
 	dns := servertest.NewDNS(t)
 	e := servertest.New(t, servertest.Options{Voters: 3, DNS: dns})
 	dns.Set("s2.test", "")

@@ -67,14 +67,20 @@ func (n *loopback) add(m *Member) ports {
 	return p
 }
 
-// sharedPorts returns the same ports for all members. It skips the test on a system such as macOS, which has only one loopback address.
-func (n *loopback) sharedPorts(m *Member) ports {
-	n.t.Helper()
-	l, err := net.Listen("tcp", net.JoinHostPort(n.ip(m), "0"))
+// NeedAddress skips the test unless it can listen on a loopback address. macOS has only 127.0.0.1.
+func NeedAddress(t testing.TB, ip string) {
+	t.Helper()
+	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
 	if err != nil {
-		n.t.Skipf("the production profile needs a loopback address for each server: %v", err)
+		t.Skipf("the test needs the loopback address %s: %v", ip, err)
 	}
 	_ = l.Close()
+}
+
+// sharedPorts returns the same ports for all members.
+func (n *loopback) sharedPorts(m *Member) ports {
+	n.t.Helper()
+	NeedAddress(n.t, n.ip(m))
 	if len(m.e.Members) > 0 {
 		return m.e.Members[0].ports
 	}

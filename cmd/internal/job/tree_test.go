@@ -5,6 +5,7 @@ package job
 import (
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"syscall"
 	"testing"
@@ -37,6 +38,9 @@ func TestTreeWithoutReaperRemembersOrphansButNotTheirIDs(t *testing.T) {
 }
 
 func TestSignalSparesALaterProcessWithTheSameID(t *testing.T) {
+	if _, err := os.Stat("/proc/thread-self"); err != nil && runtime.GOOS == "linux" {
+		t.Skipf("Linux has no process table without /proc: %v", err)
+	}
 	child := exec.CommandContext(t.Context(), "sleep", "600")
 	if err := child.Start(); err != nil {
 		t.Fatal(err)

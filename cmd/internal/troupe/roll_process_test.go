@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -88,8 +87,8 @@ func installProgram(t *testing.T, path, from string) {
 // runsProgram reports whether process pid is running the binary that is currently at path.
 func runsProgram(t *testing.T, pid int, path string) bool {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		return true // only Linux exposes this
+	if _, err := os.Stat("/proc/" + strconv.Itoa(os.Getpid())); err != nil {
+		return true // only /proc exposes this
 	}
 	runs, err := os.Stat("/proc/" + strconv.Itoa(pid) + "/exe")
 	if err != nil {

@@ -15,7 +15,7 @@ func TestContextCommand(t *testing.T) {
 	for _, name := range []string{"TROUPE_CONTEXT", "TROUPE_PROFILE", "TROUPE_SERVER"} {
 		t.Setenv(name, "")
 	}
-	t.Setenv("VISUAL", "sed -i s/blue/green/")
+	t.Setenv("VISUAL", "sed -i.bak s/blue/green/")
 	for _, c := range []struct{ line, out, err string }{
 		{"", "", "There are no contexts yet"},
 		{"add prod --server zk1:2181 --protected --auth digest:ann:geheim", "", "$TROUPE_AUTH"},
