@@ -57,12 +57,12 @@ jobs:
           node-version: 22
       - uses: dtolnay/rust-toolchain@stable # for Rust's client libraries
         if: matrix.step == 'interop'
-      - uses: mamba-org/setup-micromamba@v2 # these steps install programs from conda-forge
+      - uses: mamba-org/setup-micromamba@v3 # these steps install programs from conda-forge
         if: matrix.step == 'chart' || matrix.step == 'bucket'
         with:
           init-shell: none
       # A cache cannot be changed, so each run on main saves one under a new key, and the next run restores the newest.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         id: cache
         with:
           path: |
@@ -78,7 +78,7 @@ jobs:
         env:
           CI_KEEP: 1
           STEP: ${{ matrix.step }}
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: ${{ !cancelled() && github.ref == 'refs/heads/main' && env.CACHE == matrix.step }}
         with:
           path: |
@@ -88,23 +88,36 @@ jobs:
           key: ${{ steps.cache.outputs.cache-primary-key }}
       - name: Upload the logs
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: logs-${{ matrix.step }}
           path: |
             /tmp/troupe-ci.*/*.log
             /tmp/troupe-ci.*/*.out
 
+  # .ci/run needs Linux, so this job runs the tests directly.
+  darwin:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - run: go test ./...
+
   # One result for rules that protect a branch.
   ci:
-    needs: step
+    needs: [step, darwin]
     if: ${{ !cancelled() }}
     runs-on: ubuntu-latest
     timeout-minutes: 5
     steps:
-      - run: test "$RESULT" = success
+      - run: test "$RESULTS" = "success success"
         env:
-          RESULT: ${{ needs.step.result }}
+          RESULTS: ${{ needs.step.result }} ${{ needs.darwin.result }}
 
   # The step packages skips this test, because its container cannot create cgroups.
   runc:
@@ -125,3 +138,22 @@ jobs:
           go run ./cmd/troupe/deploy/build -platforms linux/amd64
           go test -C cmd/troupe/deploy/build/packager -exec sudo -v -run '^TestImageRunsInRunc$' . -dist "$PWD/dist" | tee runc.out
           grep -q '^--- PASS: TestImageRunsInRunc' runc.out
+
+  # The step test skips these tests, because its container has neither loop devices nor gVisor.
+  kernels:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - name: Test full file systems and gVisor
+        shell: bash # sets pipefail
+        run: |
+          sudo apt-get update -q
+          sudo apt-get install -y -q btrfs-progs xfsprogs runsc
+          go test -exec sudo -v -run '^Test(ReservedSpaceIsWritableOnAFullDisk|AlarmUnderGVisor)$' ./persistence/disk ./actors/engine | tee kernels.out
+          test "$(grep -cE -- '--- PASS: .*(/ext4|/xfs|/btrfs|GVisor) ' kernels.out)" = 4

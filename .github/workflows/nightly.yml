@@ -43,10 +43,11 @@ jobs:
         if: matrix.step == 'chaos' || matrix.step == 'kill'
         run: |
           trap 'sudo chown -R "$USER" /tmp/troupe-ci.*' EXIT # for the upload
-          sudo --preserve-env --set-home env "PATH=$PATH" .ci/run ${{ matrix.step }}
+          sudo --preserve-env=CI,CI_KEEP,CI_TIMEOUT,CHAOS_SECONDS,CHAOS_PARTITIONS,KILL_ROUNDS,GOTOOLCHAIN \
+            --set-home env "PATH=$PATH" .ci/run ${{ matrix.step }}
       - name: Upload the logs and the failing inputs
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: ${{ matrix.step }}
           path: |

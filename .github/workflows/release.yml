@@ -41,7 +41,7 @@ jobs:
           go-version: "1.26"
           check-latest: true # the binaries contain the standard library, so they need its security fixes
           cache: false # a release must not depend on files that other workflows can write
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - name: Build the binaries, packages and images
         run: go run ./cmd/troupe/deploy/build -version "$GITHUB_REF_NAME"
       - name: Package the chart
@@ -55,7 +55,7 @@ jobs:
           cd dist
           helm template "troupe-$version.tgz" | grep -F "$REGISTRY/troupe:$version"
           sha256sum "troupe-$version.tgz" >>SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: dist
           path: dist
@@ -66,10 +66,10 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 15
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: dist
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - name: Push the image and the chart
         env:
           REGISTRY_USER: ${{ vars.REGISTRY_USER }}
@@ -91,7 +91,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: dist
       - name: Create the release
