@@ -128,7 +128,8 @@ func TestSelectedRowsIncludeWhatTheyRequire(t *testing.T) {
 
 func TestIdleCPUIsOmittedOnlyWithoutProc(t *testing.T) {
 	t.Parallel()
-	output, err := compareCommand(t, measureIdleCPU, "--idle=2", "--idle-hold=100ms", "--out", t.TempDir(), "--dir", t.TempDir()).CombinedOutput()
+	rows := measureIdleCPU + "|^get w32 c8$"
+	output, err := compareCommand(t, rows, "--idle=2", "--idle-hold=100ms", "--out", t.TempDir(), "--dir", t.TempDir()).CombinedOutput()
 	_, unreadable := usage.Read(os.Getpid())
 	if err != nil || strings.Contains(string(output), "has no /proc") != (unreadable != nil) {
 		t.Errorf("%v:\n%s", err, output)

@@ -33,7 +33,7 @@ func TestStatusNamesAConnectionLimit(t *testing.T) {
 
 func TestOperatorsAreAdmittedAtAConnectionLimit(t *testing.T) {
 	t.Parallel()
-	m := servertest.Standalone(t, "maxClientCnxns=1")
+	m := servertest.Standalone(t, "maxClientCnxns=1", "admin.viewers=ip:127.0.0.1") // macOS recognizes no local user on the client port
 	sessionWire(t, m.Address(), servertest.Timeout)
 	if r, err := dialWire(t, m.Address()).handshake(servertest.Timeout, 0, make([]byte, 16)); err == nil {
 		t.Fatalf("a session above the limit: %+v", r)

@@ -3,6 +3,7 @@ package troupe
 import (
 	"errors"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -15,10 +16,14 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// runLimit runs troupe limit at a member's client port.
+// runLimit runs troupe limit at a member's client port, or at its admin port on systems that recognize a local user only there.
 func runLimit(t *testing.T, m *servertest.Member, args string) string {
 	t.Helper()
-	r := cmdtest.Run(t, limitcmd.New(), append(strings.Fields(args), "--server", m.Address())...)
+	port := "--server=" + m.Address()
+	if runtime.GOOS != "linux" {
+		port = "--admin=" + m.AdminAddress()
+	}
+	r := cmdtest.Run(t, limitcmd.New(), append(strings.Fields(args), port)...)
 	if r.Err != nil {
 		t.Fatalf("limit %s: %v", args, r.Err)
 	}

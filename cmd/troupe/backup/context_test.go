@@ -15,7 +15,7 @@ import (
 )
 
 func TestRestoreInAContext(t *testing.T) {
-	home, m := t.TempDir(), servertest.Standalone(t)
+	home, m := t.TempDir(), servertest.Standalone(t, "admin.admins=ip:127.0.0.1") // macOS recognizes no local user on the client port
 	t.Setenv("XDG_CONFIG_HOME", home)
 	server := "server = " + m.Address()
 	profiles := "[ro]\n" + server + "\nreadonly = true\n[prod]\n" + server + "\nprotected = true\n[app]\n" + server + "/app\n"
