@@ -23,6 +23,7 @@ import (
 type ensembleFlags struct {
 	servers, observers, basePort int
 	folder                       string
+	pairs                        []string // the arguments of --set, which also apply to an existing ensemble
 }
 
 // New returns the command.
@@ -34,14 +35,16 @@ func New() *cobra.Command {
 		Long: "Starts an ensemble on this machine, with one process and one directory per server, and shows which server is the leader.\n" +
 			"On a terminal, you can kill, stop, pause and restart servers from the keyboard. The data directory is kept and reused by\n" +
 			"the next run. All servers listen on loopback only, so use this command for experiments and tests.",
-		Example: "  troupe ensemble\n  troupe ensemble --servers 5 --observers 1 --data-dir ./five",
-		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+		Example: "  troupe ensemble\n  troupe ensemble --servers 5 --observers 1 --data-dir ./five\n" +
+			"  troupe ensemble --set console.write=true",
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	c.Flags().IntVar(&f.servers, "servers", 3, "number of voting servers")
 	c.Flags().IntVar(&f.observers, "observers", 0, "number of observers")
 	c.Flags().IntVar(&f.basePort, "base-port", 2181, "client port of the first server; the others use the following ports")
 	c.Flags().StringVar(&f.folder, "data-dir", "./troupe-ensemble", "directory for configuration, data and logs")
+	c.Flags().StringArrayVar(&f.pairs, "set", nil, "set a configuration key on all servers, for this run only: --set key=value")
 	return c
 }
 
@@ -49,12 +52,20 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	if runtime.GOOS == "windows" {
 		return errors.New("the server does not run on Windows: use Linux, macOS or a container")
 	}
+	settings, err := parseSettings(f.pairs)
+	if err != nil {
+		return operate.UsageError{Err: err}
+	}
 	out := cmd.OutOrStdout()
 	layout, release, err := f.layout(cmd, out)
 	if err != nil {
 		return err
 	}
 	defer release()
+	layout.Settings = settings
+	if err := layout.checkSettings(cmd.ErrOrStderr()); err != nil {
+		return operate.UsageError{Err: err}
+	}
 	binary, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("cannot locate the troupe binary to start the servers: %w", err)
@@ -62,7 +73,13 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	quit := make(chan os.Signal, 2)
 	signal.Notify(quit, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE) // who reads this has gone
 	live := screen.Width(out) > 0
-	e := newEnsemble(layout, func(config string) *exec.Cmd { return exec.Command(binary, "serve", config) }, out, live)
+	e := newEnsemble(layout, func(config string) *exec.Cmd {
+		args := []string{"serve", config}
+		for _, pair := range f.pairs {
+			args = append(args, "--set", pair)
+		}
+		return exec.Command(binary, args...)
+	}, out, live)
 
 	if runs, err := e.startUnless(cmd.Context(), quit, e.start); !runs {
 		return err

@@ -8,7 +8,7 @@ import (
 // the user may have edited them.
 func (l ensembleLayout) consoleAddress() string {
 	for _, s := range l.Servers {
-		c, _, err := offline.LoadConfig(l.configFile(s.ID), nil, nil)
+		c, _, err := offline.LoadConfig(l.configFile(s.ID), nil, l.Settings)
 		if err == nil && c.Console.Enabled && c.Admin.Enabled && s.AdminPort != 0 {
 			return c.AdminTLS.Scheme() + "://" + loopback(s.AdminPort) + "/"
 		}

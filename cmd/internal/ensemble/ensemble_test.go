@@ -85,6 +85,9 @@ func TestEnsembleFolder(t *testing.T) {
 			t.Errorf("warning: %v", w)
 		}
 	}
+	if c.Client.MaxPerIP != 0 {
+		t.Errorf("a benchmark could open only %d connections", c.Client.MaxPerIP)
+	}
 	self, ok := c.Ensemble.Self()
 	if !ok || self.Role != messages.Observer || !c.Ensemble.Distributed() || c.ClientListen() != "127.0.0.1:2183" {
 		t.Errorf("server 3 is %v, listens at %s", self, c.ClientListen())

@@ -5,10 +5,12 @@ package ensemble
 import (
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -23,7 +25,7 @@ func TestKilledEnsembleStopsItsServers(t *testing.T) {
 		}
 	})
 	start := func() *cmdtest.Process {
-		p := cmdtest.Command(t, binary, "ensemble", "--data-dir", l.Folder).Start()
+		p := cmdtest.Command(t, binary, "ensemble", "--data-dir", l.Folder, "--set", "maxClientCnxns=77").Start()
 		p.Stdout.Await(t, "the data is kept")
 		return p
 	}
@@ -38,6 +40,11 @@ func TestKilledEnsembleStopsItsServers(t *testing.T) {
 	first := start()
 	if r := cmdtest.Command(t, binary, "roll", "--admin", loopback(l.Servers[0].AdminPort), "--yes").Run(); r.Code != 0 {
 		t.Fatal(r)
+	}
+	for _, s := range l.Servers {
+		if conf, err := client.FourLetterWord(t.Context(), s.client(), "conf"); !strings.Contains(conf, "maxClientCnxns=77\n") {
+			t.Errorf("server %d lacks the value of --set: %v\n%s", s.ID, err, conf)
+		}
 	}
 	pids, err := l.serving()
 	if err != nil || len(pids) != len(l.Servers) {

@@ -53,8 +53,9 @@ func (s ensembleServer) member() messages.Member {
 
 // ensembleLayout is a folder with a subfolder for each server, named by its id: zoo.cfg, the log, and data with myid.
 type ensembleLayout struct {
-	Folder  string // absolute
-	Servers []ensembleServer
+	Folder   string // absolute
+	Servers  []ensembleServer
+	Settings map[string]string // override the files in this run
 }
 
 func (l ensembleLayout) dir(id int) string        { return filepath.Join(l.Folder, strconv.Itoa(id)) }
@@ -133,10 +134,11 @@ func (l ensembleLayout) config(s ensembleServer) string {
 	}
 	data := strings.ReplaceAll(filepath.Join(l.dir(s.ID), "data"), `\`, `\\`)
 	return "# Written by troupe ensemble and yours to change: the next start takes it as it is.\n" +
-		"tickTime=1000\ninitLimit=10\nsyncLimit=5\n" +
+		"tickTime=1000\ninitLimit=20\nsyncLimit=10\n" + // as long as in deploy/ensemble.cfg, so that a busy follower keeps its clients
 		"dataDir=" + data + "\n" +
 		"admin.serverPort=" + strconv.Itoa(s.AdminPort) + "\n" +
 		"4lw.commands.whitelist=*\n" +
+		"maxClientCnxns=0\n" + // all clients have the same address
 		"standaloneEnabled=false\nreconfigEnabled=true\n" + m.Lines()
 }
 

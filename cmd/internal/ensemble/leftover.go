@@ -53,7 +53,7 @@ func (l ensembleLayout) serving() (map[int]int, error) {
 	found := map[int]int{}
 	for pid, line := range commands {
 		for _, s := range l.Servers {
-			if strings.HasSuffix(line, " serve "+l.configFile(s.ID)) {
+			if command, _, _ := strings.Cut(line, " --set "); strings.HasSuffix(command, " serve "+l.configFile(s.ID)) {
 				found[s.ID] = pid
 			}
 		}

@@ -1,0 +1,44 @@
+package ensemble
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/troupekeeper/troupe/cmd/internal/offline"
+	"github.com/troupekeeper/troupe/server/config"
+)
+
+// layoutKey matches the keys that give each server its own id, ports and directory, in the spellings that --set accepts.
+var layoutKey = regexp.MustCompile(`(?i)^(zookeeper\.|--)?(client.?port|data.?(log.?)?dir|admin.?server.?port|my.?id|server\.\d+)$`)
+
+// parseSettings returns the values of --set by key. It omits the key stages, which only the servers can evaluate.
+func parseSettings(pairs []string) (map[string]string, error) {
+	settings := map[string]string{}
+	for _, pair := range pairs {
+		key, value, ok := strings.Cut(pair, "=")
+		key = strings.TrimSpace(key)
+		switch {
+		case !ok || key == "":
+			return nil, fmt.Errorf("invalid --set %q: expected key=value", config.HideSecrets(pair))
+		case layoutKey.MatchString(key):
+			return nil, fmt.Errorf("cannot --set %s, because each server has its own id, ports and directory: use --servers, --base-port "+
+				"and --data-dir, or edit each server's zoo.cfg", key)
+		case key != "stages":
+			settings[key] = value
+		}
+	}
+	return settings, nil
+}
+
+// checkSettings returns an error for invalid settings. It prints the warnings about them, which the servers would only log.
+func (l ensembleLayout) checkSettings(out io.Writer) error {
+	_, warnings, err := offline.LoadConfig(l.configFile(l.Servers[0].ID), nil, l.Settings)
+	for _, w := range warnings {
+		if _, set := l.Settings[w.Key]; set {
+			fmt.Fprintln(out, "warning:", w)
+		}
+	}
+	return err
+}
