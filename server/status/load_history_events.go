@@ -37,7 +37,14 @@ type eventDetector struct {
 	members           messages.Membership // at that time
 	learners          []messages.ServerID // in sync with this leader at the last check
 	backups, failures int64
+
+	transfers int64            // Status.Transfers when this server's last role was established
+	lastEnd   *cluster.RoleEnd // likewise
+	waited    int              // checks that a transfer has taken so far
 }
+
+// maxTransferChecks is the number of checks that a leadership transfer may take before it counts as a loss. It covers zab.TransferLimit.
+const maxTransferChecks = 3
 
 func serverName(id messages.ServerID) string { return (&Member{ID: id}).name() }
 
@@ -45,17 +52,24 @@ func serverName(id messages.ServerID) string { return (&Member{ID: id}).name() }
 func (d *eventDetector) ensemble(s cluster.Status) (events []event) {
 	wasEstablished, learners := d.established, d.learners
 	d.established, d.learners = s.Phase == zab.PhaseBroadcast && s.Leader != 0 && !s.FollowsZooKeeper(), nil
+	// A transfer is not recorded as the end of a role. The old leader stops broadcasting before it counts the transfer.
+	planned := s.LastEnd == d.lastEnd && (s.Transfers > d.transfers || (s.Leader == s.ID && s.Epoch == d.epoch))
 	if !d.established {
-		if wasEstablished {
+		if wasEstablished && planned && d.waited < maxTransferChecks {
+			d.established = true
+			d.waited++
+		} else if wasEstablished {
 			events = append(events, event{Kind: eventLoss, Subject: s.ID, Text: serverName(s.ID) + " started looking for a leader"})
 		}
 		return events
 	}
 	// A follower that has just started cannot tell how long ago its leader was elected.
 	if s.Epoch != d.epoch && (d.epoch != 0 || s.Leader == s.ID) {
-		events = append(events, event{
-			Kind: eventElection, Key: fmt.Sprint("epoch ", s.Epoch), Text: fmt.Sprintf("server %d became the leader in epoch %d", s.Leader, s.Epoch),
-		})
+		text := fmt.Sprintf("server %d became the leader in epoch %d", s.Leader, s.Epoch)
+		if planned && wasEstablished {
+			text += " after a planned transfer"
+		}
+		events = append(events, event{Kind: eventElection, Key: fmt.Sprint("epoch ", s.Epoch), Text: text})
 	}
 	if change := membershipChange(d.members, s.Members); d.epoch != 0 && s.Members.Version != d.members.Version && change != "" {
 		events = append(events, event{Kind: eventMembership, Key: "version " + s.Members.Version.String(), Text: "membership changed: " + change})
@@ -69,6 +83,9 @@ func (d *eventDetector) ensemble(s cluster.Status) (events []event) {
 		if _, member := s.Members.Member(id); member && s.Epoch == d.epoch && !slices.Contains(d.learners, id) {
 			events = append(events, event{Kind: eventLoss, Subject: id, Text: "the leader lost contact with " + serverName(id)})
 		}
+	}
+	if s.Epoch != d.epoch || !planned { // otherwise the old role may still be draining
+		d.transfers, d.lastEnd, d.waited = s.Transfers, s.LastEnd, 0
 	}
 	d.epoch, d.members = s.Epoch, s.Members
 	return events

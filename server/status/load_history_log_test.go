@@ -130,6 +130,40 @@ func TestEventsOfAMember(t *testing.T) {
 	}
 }
 
+func TestATransferIsNotLostContact(t *testing.T) {
+	state := func(phase zab.Phase, leader messages.ServerID, epoch uint32, transfers int64) cluster.Status {
+		return cluster.Status{PeerStatus: cluster.PeerStatus{ID: 1, Leader: leader, Epoch: epoch, Transfers: transfers}, Phase: phase}
+	}
+	draining, looking := state(zab.PhaseSynchronization, 1, 4, 0), state(zab.PhaseDiscovery, 0, 0, 1)
+	done, failed := state(zab.PhaseBroadcast, 2, 5, 1), looking
+	failed.LastEnd = &cluster.RoleEnd{}
+	const loss, election = "server 1 started looking for a leader", "server 2 became the leader in epoch 5"
+	const transfer = election + " after a planned transfer"
+	for name, c := range map[string]struct {
+		states []cluster.Status
+		want   []string
+	}{
+		"between two checks":      {[]cluster.Status{done}, []string{transfer}},
+		"during checks":           {[]cluster.Status{draining, looking, done}, []string{transfer}},
+		"counted in the old role": {[]cluster.Status{state(zab.PhaseBroadcast, 1, 4, 1), looking, done}, []string{transfer}},
+		"it fails":                {[]cluster.Status{looking, failed}, []string{loss}},
+		"it takes too long":       {[]cluster.Status{looking, looking, looking, looking, looking, done}, []string{loss, election}},
+		"a loss follows":          {[]cluster.Status{done, looking}, []string{transfer, loss}},
+	} {
+		var d eventDetector
+		d.ensemble(state(zab.PhaseBroadcast, 1, 4, 0))
+		var got []string
+		for _, s := range c.states {
+			for _, e := range d.ensemble(s) {
+				got = append(got, e.Text)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 func TestAnElectionIsListedOnce(t *testing.T) {
 	e := &event{Kind: eventElection, Key: "epoch 2"}
 	c := chartsOf([]record{{Member: 1, Us: secondUs, Event: e}, {Member: 2, Us: 2 * secondUs, Event: e}}, 3*secondUs, 3000)
