@@ -5,7 +5,6 @@ import (
 	"net"
 	"os"
 
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -26,15 +25,12 @@ type Me struct {
 
 func (s *Service) me(r *Request) (any, error) {
 	me := configured(s.env.Config.Console)
-	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), []string{}
+	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), r.users()
 	me.LoginSchemes = s.missingSchemes(r.Caller)
 	me.NoQuorum = s.withoutLeader() >= electionGrace
 	if me.Ensemble == "" {
 		hostname, _ := os.Hostname() // empty on failure
 		me.Ensemble = defaultName(s.env.ClientAddress(), cmp.Or(hostname, "localhost"))
-	}
-	for _, id := range r.Caller.IDs {
-		me.Users = append(me.Users, id.Scheme+":"+auth.UserName(id))
 	}
 	return me, nil
 }

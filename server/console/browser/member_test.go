@@ -20,6 +20,7 @@ func TestMemberPage(t *testing.T) {
 	var log output.Recent
 	logger := zerolog.New(&log)
 	logger.Warn().Str("component", "stage").Msg("the <b>index</b> is slow")
+	logger.Error().Str("stack", "goroutine 7 [running]:\nmain.check()\n\tmain.go:12").Msg("a stage panicked")
 	keys := map[string]string{"reconfigEnabled": "true"}
 	s := open(t, servertest.Options{Voters: 3, Keys: keys, Change: func(m *servertest.Member, o *server.Options) {
 		if m.ID == 2 {
@@ -36,6 +37,10 @@ func TestMemberPage(t *testing.T) {
 	s.await(`document.documentElement.scrollWidth <= 390`)
 	s.click("Server 2")
 	s.see("the <b>index</b> is slow")
+	s.see("a stage panicked")
+	s.await(`!document.body.innerText.includes("goroutine")`)
+	s.click("Stack trace")
+	s.see("main.check()")
 	s.await(`document.querySelector('main a[href="/console/pipeline?member=2"]') !== null`)
 	s.Members[1].Stop()
 	s.see("What to do")

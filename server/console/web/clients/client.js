@@ -1,6 +1,6 @@
 // Client details shared by the Clients and Locks pages.
 
-import { noun, span, visible } from "../lib/format.js";
+import { identities, noun, span, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { html } from "../vendor/preact.js";
 
@@ -21,7 +21,7 @@ export const SessionLink = ({ id }) =>
 /** Displays the address and users of a client, or that it is disconnected. @param {{client: Client}} props */
 export function From({ client }) {
   const { state, address, via, users, tls, left_ms } = client;
-  const details = [via && `via the ${via}`, ...users, tls === false && "no TLS"].filter(Boolean).join(", ");
+  const details = [via && `via the ${via}`, identities(users), tls === false && "no TLS"].filter(Boolean).join(", ");
   if (address) return html`<span class="mono">${visible(address)}</span> <span class="dim">${visible(details)}</span>`;
   const left = left_ms === null ? "" : `, expires in ${span(left_ms)}`;
   return state === "gone"

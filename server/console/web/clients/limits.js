@@ -1,7 +1,7 @@
 // Limits on clients, as in `troupe limit`: the list, and the dialogs that add and remove one.
 
 import { get } from "../lib/api.js";
-import { count, span, visible } from "../lib/format.js";
+import { count, identities, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
 import { Ask, Problem, useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
@@ -23,7 +23,7 @@ const durations = [
 /** @param {Selector & {path_hidden?: boolean}} selector */
 function describe({ address, user, path, path_hidden }) {
   const subtree = path_hidden ? "a path that ACLs hide" : path && `path ${path}`;
-  return visible([address && `address ${address}`, user && `user ${user}`, subtree].filter(Boolean).join(" and "));
+  return visible([address && `address ${address}`, user && `user ${identities([user])}`, subtree].filter(Boolean).join(" and "));
 }
 
 /** Returns the selectors that match a client. It has none if it is disconnected or exempt. @param {Client} client @returns {Selector[]} */

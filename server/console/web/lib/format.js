@@ -59,3 +59,16 @@ export function visible(text) {
 
 /** Formats a count with its singular or plural noun. @param {number} n @param {string} one @param {string} [more] */
 export const noun = (n, one, more = `${one}s`) => `${count(n)} ${n === 1 ? one : more}`;
+
+/**
+ * Formats the identities of one client, such as "sasl:admin (superuser)".
+ * @param {string[] | string} users a list, or one that the server has joined with commas
+ */
+export function identities(users) {
+  const all = Array.isArray(users) ? users : users.split(", ");
+  // A SASL password also proves a digest identity of the same name, which would only repeat the user.
+  const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && all.includes(one.replace("digest:", "sasl:"));
+  const names = visible(all.filter((one) => one !== "super:" && !repeats(one)).join(", "));
+  if (!all.includes("super:")) return names;
+  return names ? `${names} (superuser)` : "superuser";
+}

@@ -2,17 +2,12 @@
 
 import { html, useState } from "../vendor/preact.js";
 import { user } from "./api.js";
-import { visible } from "./format.js";
+import { identities, visible } from "./format.js";
 import { to } from "./route.js";
 import { Ask } from "./widgets.js";
 
 /** Returns the identities that the user has authenticated as, or "" if there are none. @param {string[]} users */
-function namesOf(users) {
-  // A SASL password also proves a digest identity of the same name, which would only repeat the user.
-  const repeats = (/** @type {string} */ one) => one.startsWith("digest:") && users.includes(one.replace("digest:", "sasl:"));
-  const named = users.filter((one) => !one.startsWith("ip:") && !repeats(one)).map((one) => (one === "super:" ? "superuser" : one));
-  return visible(named.join(", "));
-}
+const namesOf = (users) => identities(users.filter((one) => !one.startsWith("ip:")));
 
 /**
  * Shows the current user and a button to log in or out. The button is available even if the server has rejected the user.
@@ -20,10 +15,11 @@ function namesOf(users) {
  */
 export function User({ users, onUser }) {
   const active = user.get() && (!users.length || namesOf(users) !== ""); // an expired login leaves the user anonymous
-  const label = `${users.length ? `${namesOf(users) || "anonymous"} · ` : ""}${active ? "log out" : "log in"}`;
+  const name = users.length ? namesOf(users.filter((one) => one !== "super:")) || "anonymous" : "";
+  const label = html`<span>${name}</span>${name && " · "}${active ? "log out" : "log in"}`;
   if (!active) return html`<${LoginButton} look="link dim user" onUser=${onUser}>${label}<//>`;
   const leave = () => user.clear().then(onUser, onUser);
-  return html`<button type="button" class="link dim user" title=${label} onClick=${leave}>${label}</button>`;
+  return html`<button type="button" class="link dim user" title=${namesOf(users)} onClick=${leave}>${label}</button>`;
 }
 
 /** Returns the last failure of a login, a function that submits a form with Credentials, and one that clears the failure. @param {() => void} done */
@@ -46,8 +42,8 @@ function useLogin(done) {
 function Credentials({ failure }) {
   return html`<p class="dim">Log in with the SASL or digest password that you use as a client. The login lasts 12 hours, or until you log out.</p>
     ${failure && html`<p key="failure" class="notice warn" role="alert">${visible(failure)}</p>`}
-    <p key="user"><label>User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
-    <p key="password"><label>Password <input name="password" type="password" autocomplete="current-password" /></label></p>`;
+    <p key="user"><label class="login-field">User <input name="user" autocomplete="username" autocapitalize="none" required autofocus /></label></p>
+    <p key="password"><label class="login-field">Password <input name="password" type="password" autocomplete="current-password" /></label></p>`;
 }
 
 /** A button that opens the login dialog. @param {{look?: string, onUser: () => void, children?: any}} props */
@@ -73,7 +69,7 @@ export function LoginForm({ onUser }) {
     event.preventDefault();
     submit(/** @type {HTMLFormElement} */ (event.target));
   };
-  return html`<form class="card" aria-label="Log in" onSubmit=${login}>
+  return html`<form class="card login" aria-label="Log in" onSubmit=${login}>
     <header><h1>${user.get() ? "Log in again" : "Login required"}</h1></header>
     <${Credentials} failure=${failure} />
     <div><button class="go">Log in</button></div>

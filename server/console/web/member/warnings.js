@@ -33,7 +33,7 @@ function List({ id }) {
   return html`
     ${error && html`<p class="warn">${sentence(error.message)} Read the log on its machine instead.</p>`}
     ${!error && !warnings.length && html`<p class="dim">${value ? "It has logged no warnings." : "Loading…"}</p>`}
-    <ul class="member-list member-warnings">${(all ? warnings : warnings.slice(0, initialRows)).map((warning) => html`<${Line} warning=${warning} />`)}</ul>
+    <ul class="member-list member-warnings">${(all ? warnings : warnings.slice(0, initialRows)).map((warning) => html`<${Line} key=${warning.level + warning.component + warning.text} warning=${warning} />`)}</ul>
     ${warnings.length > initialRows && html`<p><button type="button" class="link" onClick=${() => setAll(!all)}>${all ? "Show fewer warnings" : `Show all ${warnings.length} warnings`}</button></p>`}
     ${hidden > 0 && html`<p class="dim">${noun(hidden, "line is", "lines are")} truncated at a path that the ACLs may not let you list. Admins see complete lines.</p>`}`;
 }
@@ -42,15 +42,16 @@ function List({ id }) {
 function Line({ warning }) {
   const at = Date.parse(warning.time);
   const error = warning.level !== "warn";
+  const text = warning.text.replace(/ stack=(?=goroutine \d)/, "\n");
+  const [message, ...lines] = text.split("\n").map((line) => visible(line.replaceAll("\t", "  ")));
+  const stack = lines.some((line) => line.startsWith("goroutine "));
   return html`<li>
     <span class="when dim">${at > 0 && time(at)}</span>
     <${Health} verdict=${error ? "down" : "degraded"}>${error ? "Error" : "Warning"}<//>
     <span class="component dim">${visible(warning.component)}</span>
-    <span class="text">${warning.text
-      .split("\n")
-      .map((line) => visible(line.replaceAll("\t", "  ")))
-      .join("\n")}
-      ${warning.count > 1 && html` <span class="dim">(${count(warning.count)} times)</span>`}
-    </span>
+    <div class="text">
+      ${message}${warning.count > 1 && html` <span class="dim">(${count(warning.count)} times)</span>`}
+      ${lines.length > 0 && html`<details><summary>${stack ? "Stack trace" : "More"}</summary><pre>${lines.join("\n")}</pre></details>`}
+    </div>
   </li>`;
 }

@@ -1,7 +1,7 @@
 // The sessions related to a node: the author of its value, its owner, and its watchers.
 
 import { Failure, get } from "../lib/api.js";
-import { noun, span, visible } from "../lib/format.js";
+import { identities, noun, span, visible } from "../lib/format.js";
 import { to } from "../lib/route.js";
 import { useAnswer } from "../lib/widgets.js";
 import { html, useState } from "../vendor/preact.js";
@@ -16,8 +16,8 @@ export const Session = ({ id }) => html`<a class="mono" href=${to("clients", { s
 
 /** @param {Client} client */
 function from({ state, address, users, left_ms }) {
-  const named = users.filter((one) => !one.startsWith("ip:")).map(visible);
-  const parts = [address && `from ${visible(address)}`, named.length && `as ${named.join(", ")}`];
+  const named = identities(users.filter((one) => !one.startsWith("ip:")));
+  const parts = [address && `from ${visible(address)}`, named && `as ${named}`];
   if (state === "gone") parts.push(`not connected${left_ms === null ? "" : `, expires in ${span(left_ms)}`}`);
   return parts.filter(Boolean).join(" ");
 }

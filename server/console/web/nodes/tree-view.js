@@ -3,7 +3,7 @@
 // One branch is the listed one: the filter and the page in the URL apply to it. Every other branch shows one page, and becomes the listed
 // branch when the user pages through it.
 
-import { ago, bytes, count, noun, visible } from "../lib/format.js";
+import { ago, bytes, count, identities, noun, visible } from "../lib/format.js";
 import { html, useMemo } from "../vendor/preact.js";
 import { Name, spoken, toNodes } from "./names.js";
 import { useTreeKeys } from "./tree-keys.js";
@@ -99,7 +99,7 @@ function Branch({ id, path, level, shared }) {
 function noteOf(path, list, error, above, shared) {
   if (error?.code === "NoAuth") {
     const refusal = `You do not have permission to list the children of ${visible(path)}.`;
-    const users = shared.users.map(visible).join(", ") || "none";
+    const users = identities(shared.users) || "none";
     return above ? refusal : `${refusal} Your identities: ${users}. To use another one, click “log in” at the top of the page.`;
   }
   if (error?.code === "NoNode") return "This node no longer exists.";

@@ -3,7 +3,7 @@
 import { Value } from "../changes/difference.js";
 import { useChanges } from "../changes/follow.js";
 import { Stages } from "../changes/stages.js";
-import { count, noun, time, visible } from "../lib/format.js";
+import { count, identities, noun, time, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { Hidden } from "../lib/widgets.js";
 import { DecodeSwitch, NodeLink, useStoredCopies } from "../nodes/names.js";
@@ -81,6 +81,6 @@ function Row({ change }) {
 /** @param {{change: Change}} props */
 function Who({ change }) {
   if (!change.session) return html`<span class="dim">the server</span>`;
-  const who = [change.user, change.address].filter(Boolean).join(" · ");
+  const who = [identities(change.user ?? ""), change.address].filter(Boolean).join(" · ");
   return html`<a class="dim" href=${to("clients", { session: change.session })} title=${`session ${change.session}`}>${who ? visible(who) : change.session}</a>`;
 }

@@ -5,7 +5,7 @@ import { selectorsOf, useLimits } from "../clients/limits.js";
 import { Session } from "../clients/session.js";
 import { Subtrees } from "../clients/subtrees.js";
 import { get } from "../lib/api.js";
-import { bytes, count, noun, span, visible } from "../lib/format.js";
+import { bytes, count, identities, noun, span, visible } from "../lib/format.js";
 import { go, to } from "../lib/route.js";
 import { Problem, useAnswer } from "../lib/widgets.js";
 import { html, useRef } from "../vendor/preact.js";
@@ -71,7 +71,7 @@ function Tools({ query }) {
   const change = (/** @type {Record<string, string>} */ what, replace = false) => go(to("clients", { ...query, ...what }), replace);
   const only = [
     address && `from ${address}`,
-    user && (user === "none" ? "without a user" : `as ${user}`),
+    user && (user === "none" ? "without a user" : `as ${identities([user])}`),
     state && "with a disconnected client",
   ].filter(Boolean);
   const byPath = group === "path";
@@ -125,7 +125,7 @@ function Groups({ list, group, by, query, action }) {
     <thead><tr><th>${group === "user" ? "User" : "Address"}</th><${Titles} by=${by} query=${query} names=${titles} />${action && html`<td />`}</tr></thead>
     <tbody>${list.groups.map(
       (one) => html`<tr key=${one.name}>
-        <td class="what"><a class="mono" href=${to("clients", { ...query, group: "", by: "", [group]: one.name })}>${one.name === "none" && group === "user" ? "no user" : visible(one.name)}</a></td>
+        <td class="what"><a class="mono" href=${to("clients", { ...query, group: "", by: "", [group]: one.name })}>${one.name === "none" && group === "user" ? "no user" : identities(one.name)}</a></td>
         <td class="n" data-name="Clients">${count(one.clients)}</td>
         ${columns.map(([, title, , show]) => html`<td class="n" data-name=${title}>${show(one)}</td>`)}
         ${action && html`<td class="n">${one.name && one.name !== "none" && action({ [group]: one.name })}</td>`}
