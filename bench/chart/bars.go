@@ -1,6 +1,6 @@
 package chart
 
-// Bars compares subjects by several measures. Each row has a scale of its own,
+// Bars compares subjects by several measures. By default, each row has a scale of its own,
 // from 0 to its longest bar, since rows differ in unit and size.
 type Bars struct {
 	Title string
@@ -9,6 +9,8 @@ type Bars struct {
 	Names []string // of the subjects
 	Inks  []int    // which of the colours for data each has
 	Rows  []BarRow
+	// SharedScale draws all rows to one scale, for rows that have the same unit.
+	SharedScale bool
 }
 
 // BarRow is one measure of all subjects.
@@ -76,11 +78,17 @@ func (b *Bars) Draw(c Canvas) {
 func (b *Bars) drawRow(c Canvas, row BarRow, y float64) {
 	c.Text(Point{edge, y + 11}, cut(row.Label, noteSize, false, barsLabel-edge-8), Style{Size: noteSize, Ink: InkText})
 	c.Text(Point{edge, y + 11 + rowHeight - 3}, cut(row.Unit, labelSize, false, barsLabel-edge-8), Style{Size: labelSize, Ink: InkMuted})
+	scaled := []BarRow{row}
+	if b.SharedScale {
+		scaled = b.Rows
+	}
 	longest, widest := 0.0, 0.0
-	for i, v := range row.Values {
-		if finite(v) {
-			longest = max(longest, v, row.spread(i)[1])
-			widest = max(widest, textWidth(row.text(i), labelSize, false))
+	for _, r := range scaled {
+		for i, v := range r.Values {
+			if finite(v) {
+				longest = max(longest, v, r.spread(i)[1])
+				widest = max(widest, textWidth(r.text(i), labelSize, false))
+			}
 		}
 	}
 	room := barsWidth - barsLabel - edge - widest - 6

@@ -107,6 +107,20 @@ func TestBarsDoNotOverlap(t *testing.T) {
 		}})
 }
 
+func TestBarsWithASharedScale(t *testing.T) {
+	b := &Bars{Names: []string{"a"}, Inks: []int{0}, SharedScale: true, Rows: []BarRow{{Values: []float64{50}}, {Values: []float64{200}}}}
+	check(t, "shared scale", b)
+	width := func(row BarRow) float64 {
+		n := &notepad{}
+		b.drawRow(n, row, 0)
+		corners := n.points[len(n.points)-2:]
+		return corners[1].X - corners[0].X
+	}
+	if short, long := width(b.Rows[0]), width(b.Rows[1]); math.Abs(long-4*short) > 0.01 {
+		t.Errorf("50 and 200 have the widths %v and %v", short, long)
+	}
+}
+
 func TestFormats(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{Short(0), "0"}, {Short(999), "999"}, {Short(1234567), "1.23M"}, {Short(12000), "12k"}, {Short(0.5), "0.5"}, {Short(99.96), "100"},

@@ -124,7 +124,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 		f.shareKeys(c)
 	}
 	f.identifyServers(ctx)
-	clear := f.progress(c.ErrOrStderr())
+	clear := f.progress(c)
 	var results []*load.Result
 	var failed error
 	for _, scenario := range scenarios {
@@ -171,6 +171,9 @@ func (f *flags) connect(c *cobra.Command) error {
 		for _, note := range to.Notes {
 			fmt.Fprintln(c.ErrOrStderr(), "warning:", note)
 		}
+		if f.access.Named && !f.oneDocument(c) {
+			warnOfIgnoredServers(c, f.servers, "pass --servers or --context, or set TROUPE_BENCH_FROM_ENV=true")
+		}
 		f.cfg.Access = client.Access{TLS: to.TLS, SASL: to.SASL, Auth: to.Auth}
 	}
 	servers, chroot, err := protocol.ParseServers(f.servers)
@@ -214,8 +217,10 @@ func (f *flags) countInstead(c *cobra.Command) {
 	}
 }
 
-// progress arranges for a progress line if standard error is a terminal.
-func (f *flags) progress(stderr io.Writer) (clear func()) {
+// progress names the servers, and arranges for a progress line if standard error is a terminal.
+func (f *flags) progress(c *cobra.Command) (clear func()) {
+	f.nameServers(c)
+	stderr := c.ErrOrStderr()
 	if f.quiet || screen.Width(stderr) == 0 {
 		return func() {}
 	}

@@ -61,3 +61,33 @@ func TestServerFlagAndDefaultPort(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoredServerVariableIsReported(t *testing.T) {
+	for _, c := range []struct {
+		variable, fromEnv, args, server string
+		warns                           bool
+	}{
+		{"zk1", "", "-q", "127.0.0.1:2181", true},
+		{"zk1", "true", "", "zk1:2181", false},
+		{"zk1", "", "-s zk2", "zk2:2181", false},
+		{"zk1", "", "-q --json -", "127.0.0.1:2181", false},
+		{"127.0.0.1:2181", "", "", "127.0.0.1:2181", false},
+	} {
+		t.Setenv("TROUPE_SERVER", c.variable)
+		t.Setenv("TROUPE_BENCH_FROM_ENV", c.fromEnv)
+		var out strings.Builder
+		f, command := &flags{}, &cobra.Command{}
+		command.SetOut(&out)
+		command.SetErr(&out)
+		f.bind(command)
+		if err := command.ParseFlags(strings.Fields(c.args)); err != nil {
+			t.Fatal(err)
+		}
+		if err := f.connect(command); err != nil {
+			t.Fatal(err)
+		}
+		if f.cfg.Servers[0] != c.server || strings.Contains(out.String(), "ignores TROUPE_SERVER="+c.variable) != c.warns {
+			t.Errorf("%+v: got %v and %q", c, f.cfg.Servers, &out)
+		}
+	}
+}

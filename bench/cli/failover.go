@@ -19,11 +19,12 @@ func failoverCommand() *cobra.Command {
 	clients, threshold := 0, 50*time.Millisecond
 	c := &cobra.Command{
 		Use: "failover", Short: "Write continuously and report outages while you kill servers", Args: cobra.NoArgs,
-		Long: `Each client writes every 5 ms while you kill and restart servers. For each outage, the report shows
-how long no client could write and how long it took until all could write again. Clients resume their
-sessions on the next server in the list. The report counts these disconnects and the failed requests,
-separately for surviving and killed servers. The run fails if a session is lost, or if a reply shows
-that a write was lost, repeated or reordered.`,
+		Long: `Each client writes every 5 ms while you kill and restart servers. Clients resume their sessions on
+the next server in the list. The report begins with the disconnected clients and the longest pause, and
+counts disconnects and failed requests separately for surviving and killed servers. It then lists the
+outages with a disconnect and the three longest others: how long no client could write, and how long
+it took until all could. --json and --html have every outage.
+The run fails if a session is lost, or if a reply shows that a write was lost, repeated or reordered.`,
 		Example: "  troupe bench failover -s 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 -d 2m --html failover.html",
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -40,7 +41,7 @@ that a write was lost, repeated or reordered.`,
 			return err
 		}
 		version := f.identifyServers(ctx)
-		clear := f.progress(c.ErrOrStderr())
+		clear := f.progress(c)
 		report, err := failover.Run(ctx, f.cfg, clients, threshold)
 		clear()
 		if report == nil {

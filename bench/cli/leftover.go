@@ -55,7 +55,7 @@ func (l *leftovers) announce(c *cobra.Command) {
 // print prints a cleanup command for each root that remains.
 func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
 	f := l.flags.Load()
-	if f == nil || f.quiet && f.stdoutTaken() && outputsMerged(c) { // a script parses both streams as one document
+	if f == nil || f.oneDocument(c) {
 		return nil
 	}
 	for _, root := range l.trail.Roots() {
@@ -64,6 +64,11 @@ func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
 		}
 	}
 	return err
+}
+
+// oneDocument reports whether a script parses standard output and standard error as one document.
+func (f *flags) oneDocument(c *cobra.Command) bool {
+	return f.quiet && f.stdoutTaken() && outputsMerged(c)
 }
 
 // outputsMerged reports whether standard output and standard error go to the same file or pipe.

@@ -85,7 +85,9 @@ func serversOf(name string) (string, error) {
 
 func (f *recordFlags) run(c *cobra.Command, name string) error {
 	c.SilenceUsage = true
-	if f.context != "" && !c.Flags().Changed("servers") {
+	if f.context == "" {
+		warnOfIgnoredServers(c, f.servers, "pass --servers or --context")
+	} else if !c.Flags().Changed("servers") {
 		var err error
 		if f.servers, err = serversOf(f.context); err != nil {
 			return wrongUse(fmt.Errorf("--context: %w", err))

@@ -38,6 +38,9 @@ func TestEveryReportNamesTheServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err, out)
 		}
+		if !strings.HasPrefix(out, "sending load to "+address+"\n") || !strings.Contains(out, " at "+address+"\n") {
+			t.Errorf("%s: the address is missing before the run or in the report:\n%s", line, out)
+		}
 		reports := []string{out}
 		for _, file := range []string{json, html} {
 			text, err := os.ReadFile(file)

@@ -71,7 +71,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	}
 	f.shareKeys(c)
 	version := f.identifyServers(ctx)
-	clear := f.progress(c.ErrOrStderr())
+	clear := f.progress(c)
 	report, err := way.Run(ctx, f.cfg, ports)
 	clear()
 	if err != nil {

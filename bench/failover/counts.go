@@ -95,6 +95,11 @@ func (o *Outage) disconnected(w *writer, why error) {
 		return
 	}
 	server := w.at
+	o.tracker.dropped[w.key]++
+	if !slices.Contains(w.lostServers, server) {
+		w.lostServers = append(w.lostServers, server)
+		o.lostClients[o.cfg.Servers[server]]++
+	}
 	if network, ok := errors.AsType[*net.OpError](why); ok {
 		why = network.Err // without the local port, which differs for each connection
 	}

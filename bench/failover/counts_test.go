@@ -65,10 +65,10 @@ func TestSpoiledRepliesAreCounted(t *testing.T) {
 				t.Fatalf("got %+v and %v, want %+v", r, err, c.want)
 			}
 			var text strings.Builder
-			want := fmt.Sprintf("surviving servers: %d disconnects, %d failed requests\nkilled servers: 0 disconnects, 0 failed requests\n"+
-				"wrong replies: %d\n", c.want.Surviving.Disconnects, c.want.Surviving.FailedRequests, c.want.WrongReplies)
-			if err := r.WriteText(&text); err != nil || !strings.HasSuffix(text.String(), want) {
-				t.Errorf("got %q and %v, want the end %q", text.String(), err, want)
+			want := fmt.Sprintf("surviving servers: %s\nkilled servers: 0 disconnects, 0 failed requests\nwrong replies: %d\n",
+				c.want.Surviving.text(), c.want.WrongReplies)
+			if err := r.WriteText(&text); err != nil || !strings.Contains(text.String(), want) {
+				t.Errorf("got %q and %v, want %q in it", text.String(), err, want)
 			}
 		})
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // This file measures outages that the caller causes. Clients write for a fixed duration, and every interruption of their writes is
@@ -47,6 +48,7 @@ func Run(ctx context.Context, cfg load.Config, clients int, threshold time.Durat
 	err = o.Stop() // awaits the writes in flight, which count
 	report := o.tracker.finish(cmp.Or(o.tracker.end, time.Now()))
 	report.Servers, report.Window, report.Interrupted, report.Impact = cfg.Servers, cfg.Window, interrupted, &o.impact
+	report.Disconnected = o.lostClients
 	for _, text := range slices.Sorted(maps.Keys(o.causes)) {
 		report.Messages = append(report.Messages, load.Message{Text: text, Count: o.causes[text]})
 	}
@@ -77,7 +79,7 @@ func (o *Outage) watch(ctx context.Context, cfg load.Config) (interrupted bool) 
 		case now := <-ticker.C:
 			o.mu.Lock()
 			p := load.Progress{
-				Scenario: "failover", Phase: fmt.Sprintf("%d outages", len(o.tracker.breaks)), Elapsed: now.Sub(began), Limit: cfg.Duration,
+				Scenario: "failover", Phase: messages.Plural(len(o.tracker.breaks), "outage"), Elapsed: now.Sub(began), Limit: cfg.Duration,
 				Answers: o.tracker.writes, PerSecond: float64(o.tracker.writes-last) / reportInterval.Seconds(),
 				Left: cfg.Duration - now.Sub(began),
 			}

@@ -57,6 +57,7 @@ type Outage struct {
 	unattributed []Losses
 	impact       Impact
 	causes       map[string]int64 // the number of disconnects by their cause
+	lostClients  map[string]int   // see Report.Disconnected
 }
 
 // Times says how long after a mark a write begun after it was
@@ -83,7 +84,7 @@ func start(cfg load.Config, clients int, prepare func(*Outage)) (*Outage, error)
 	}
 	// A value must have room for its number.
 	cfg.Keys.ValueBytes = max(cfg.Keys.ValueBytes, keyspace.ValueHeadBytes)
-	o := &Outage{cfg: cfg, stop: make(chan struct{}), causes: map[string]int64{}}
+	o := &Outage{cfg: cfg, stop: make(chan struct{}), causes: map[string]int64{}, lostClients: map[string]int{}}
 	o.SetReplyTimeout(outageReply)
 	for i := range clients {
 		w := &writer{outage: o, key: uint32(i), at: i % len(cfg.Servers)}

@@ -13,6 +13,7 @@ type tracker struct {
 	began     time.Time
 	lastAny   time.Time
 	last      []time.Time // of each client; zero once it has stopped
+	dropped   []int       // disconnects of each client since its last write
 	breaks    []trackedBreak
 	course    []int64
 	writes    int64
@@ -22,14 +23,15 @@ type tracker struct {
 }
 
 type trackedBreak struct {
-	from, to time.Time
-	nobody   time.Duration
-	clients  map[int]struct{}
-	lasting  bool
+	from, to    time.Time
+	nobody      time.Duration
+	clients     map[int]struct{}
+	lasting     bool
+	disconnects int
 }
 
 func newTracker(clients int, threshold time.Duration, now time.Time) *tracker {
-	t := &tracker{threshold: threshold, began: now, lastAny: now}
+	t := &tracker{threshold: threshold, began: now, lastAny: now, dropped: make([]int, clients)}
 	for range clients {
 		t.last = append(t.last, now)
 	}
@@ -40,6 +42,7 @@ func newTracker(clients int, threshold time.Duration, now time.Time) *tracker {
 func (t *tracker) wrote(client int, now time.Time) {
 	t.gap(client, now, false)
 	t.last[client], t.lastAny = now, now
+	t.dropped[client] = 0
 	t.writes++
 	step := int(now.Sub(t.began) / courseStep)
 	for len(t.course) <= step {
@@ -60,6 +63,7 @@ func (t *tracker) gap(client int, now time.Time, lasting bool) {
 	}
 	b := &t.breaks[len(t.breaks)-1]
 	b.clients[client] = struct{}{}
+	b.disconnects += t.dropped[client]
 	b.to, b.lasting = now, b.lasting || lasting
 	if since.Before(b.from) {
 		b.from = since
@@ -92,7 +96,7 @@ func (t *tracker) finish(now time.Time) *Report {
 	for _, b := range t.breaks {
 		f.Breaks = append(f.Breaks, Break{
 			AtSeconds: b.from.Sub(t.began).Seconds(), NobodyMS: ms(b.nobody), AllMS: ms(b.to.Sub(b.from)),
-			Clients: len(b.clients), Lasting: b.lasting,
+			Clients: len(b.clients), Lasting: b.lasting, Disconnects: b.disconnects,
 		})
 	}
 	return f

@@ -25,8 +25,9 @@ type writer struct {
 	recalled atomic.Bool // set until the writer has written on its first server again
 
 	// These fields are guarded by Outage.mu.
-	trouble error // why the writer is disconnected
-	counts  Counts
+	trouble     error // why the writer is disconnected
+	counts      Counts
+	lostServers []int // indexes of the servers from which it has been disconnected
 }
 
 // run writes until the measurement stops, and then verifies the writer's key.

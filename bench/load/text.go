@@ -32,7 +32,7 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	var notes strings.Builder
 	for i, r := range results {
 		if r.ServerVersion != "" && (i == 0 || r.ServerVersion != results[i-1].ServerVersion) {
-			notes.WriteString("server: " + r.ServerVersion + "\n")
+			notes.WriteString("server: " + summary.Server(r.ServerVersion, r.Servers) + "\n")
 		}
 		for _, l := range summary.Rows(r.Latency, r.Answers) {
 			t.Rows = append(t.Rows, slices.Concat([]string{

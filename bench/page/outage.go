@@ -5,6 +5,7 @@ package page
 import (
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/chart"
@@ -17,18 +18,18 @@ import (
 func OfFailOver(f *failover.Report) *Page {
 	p := &Page{
 		Title: "troupe bench: failover",
-		Lead: []string{fmt.Sprintf(
-			"%d clients on %s, each writing every 5 ms unless it is waiting for a reply; ran for %.1f s from %s; showing outages longer than %.0f "+
-				"ms.",
-			f.Clients, strings.Join(f.Servers, ", "), f.Seconds, f.Began, f.ThresholdMS)},
+		Lead: append(f.Summary(), fmt.Sprintf(
+			"%s on %s, each writing every 5 ms unless it is waiting for a reply; ran for %.1f s from %s; showing outages longer than %.0f ms.",
+			messages.Plural(f.Clients, "client"), strings.Join(f.Servers, ", "), f.Seconds, f.Began, f.ThresholdMS)),
 	}
 	p.SetOutcome(f.Outcome)
 	if f.ServerVersion != "" {
 		p.Lead = append(p.Lead, "Server: "+f.ServerVersion)
 	}
-	table := Table{Head: []string{"outage", "at", "clients", "no client could write for", "all clients recovered after"}}
-	bars := &chart.Bars{Title: "Outages", Note: "each row has its own scale; shorter is better",
+	table := Table{Head: []string{"outage", "at", "clients", "disconnects", "no client could write for", "all clients recovered after"}}
+	bars := &chart.Bars{Title: "Outages", Note: "those with a disconnect and the longest others; shorter is better", SharedScale: true,
 		Names: []string{"no client can write", "some clients cannot write"}, Inks: []int{0, 1}}
+	var rows []chart.BarRow
 	for i, b := range f.Breaks {
 		nobody, all := chart.Duration(b.NobodyMS*1e3), chart.Duration(b.AllMS*1e3)
 		value := b.NobodyMS
@@ -40,11 +41,16 @@ func OfFailOver(f *failover.Report) *Page {
 		}
 		name := fmt.Sprintf("outage %d", i+1)
 		table.Rows = append(table.Rows, []string{
-			name, fmt.Sprintf("%.1f s", b.AtSeconds), fmt.Sprintf("%d of %d", b.Clients, f.Clients), nobody, all,
+			name, fmt.Sprintf("%.1f s", b.AtSeconds), fmt.Sprintf("%d of %d", b.Clients, f.Clients), strconv.Itoa(b.Disconnects), nobody, all,
 		})
-		bars.Rows = append(bars.Rows, chart.BarRow{
-			Label: name, Unit: fmt.Sprintf("at %.1f s", b.AtSeconds), Values: []float64{value, b.AllMS}, Texts: []string{nobody, all},
-		})
+		when := fmt.Sprintf("at %.1f s", b.AtSeconds)
+		if b.Disconnects > 0 {
+			when += ", " + messages.Plural(b.Disconnects, "disconnect")
+		}
+		rows = append(rows, chart.BarRow{Label: name, Unit: when, Values: []float64{value, b.AllMS}, Texts: []string{nobody, all}})
+	}
+	for _, i := range f.Notable() {
+		bars.Rows = append(bars.Rows, rows[i])
 	}
 	course := &chart.Lines{Title: "Writes over time",
 		Note: fmt.Sprintf("acknowledged writes of all clients, in %.0f ms intervals", 1000*f.StepSeconds),
@@ -54,15 +60,14 @@ func OfFailOver(f *failover.Report) *Page {
 		line.X, line.Y = append(line.X, float64(i+1)*f.StepSeconds), append(line.Y, float64(n)/f.StepSeconds)
 	}
 	course.Series = append(course.Series, line)
-	section := Section{Title: "Outages", Tables: []Table{table}, Drawings: []chart.Drawing{course}}
-	if len(f.Breaks) == 0 {
-		section.Text, section.Tables = []string{"There were no outages."}, nil
-	} else {
-		section.Drawings = append(section.Drawings, bars)
-	}
-	p.Sections = append(p.Sections, section)
 	if f.Impact != nil {
 		p.Sections = append(p.Sections, impactSection(f))
+	}
+	if len(f.Breaks) == 0 {
+		p.Sections = append(p.Sections, Section{Title: "Outages", Text: []string{"There were no outages."}, Drawings: []chart.Drawing{course}})
+	} else {
+		p.Sections = append(p.Sections,
+			Section{Title: "Outages", Drawings: []chart.Drawing{course, bars}}, Section{Title: "All outages", Tables: []Table{table}})
 	}
 	return p
 }

@@ -1,3 +1,3 @@
-// Package summary provides the rows and cells that the text table and the HTML table of a run share. It never returns a percentile that
+// Package summary provides the rows, cells and lines that the text and HTML reports of runs share. It never returns a percentile that
 // the number of samples does not support.
 package summary

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -62,4 +63,12 @@ func Percentiles(l figure.Latency, format func(us float64) string, percents ...f
 		}
 	}
 	return cells
+}
+
+// Server describes the servers of a run by their version and, if they are known, their addresses.
+func Server(version string, addresses []string) string {
+	if len(addresses) == 0 {
+		return version
+	}
+	return version + " at " + strings.Join(addresses, ",")
 }
