@@ -124,7 +124,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 		f.shareKeys(c)
 	}
 	f.identifyServers(ctx)
-	clear := f.progress(c)
+	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
 	var failed error
 	for _, scenario := range scenarios {
@@ -217,10 +217,8 @@ func (f *flags) countInstead(c *cobra.Command) {
 	}
 }
 
-// progress names the servers, and arranges for a progress line if standard error is a terminal.
-func (f *flags) progress(c *cobra.Command) (clear func()) {
-	f.nameServers(c)
-	stderr := c.ErrOrStderr()
+// progress arranges for a progress line if standard error is a terminal.
+func (f *flags) progress(stderr io.Writer) (clear func()) {
 	if f.quiet || screen.Width(stderr) == 0 {
 		return func() {}
 	}

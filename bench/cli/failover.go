@@ -41,7 +41,7 @@ The run fails if a session is lost, or if a reply shows that a write was lost, r
 			return err
 		}
 		version := f.identifyServers(ctx)
-		clear := f.progress(c)
+		clear := f.progress(c.ErrOrStderr())
 		report, err := failover.Run(ctx, f.cfg, clients, threshold)
 		clear()
 		if report == nil {

@@ -105,7 +105,7 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 		}
 	}
 	version := f.identifyServers(ctx)
-	erase := f.progress(c)
+	erase := f.progress(c.ErrOrStderr())
 	o.Measure = func(ctx context.Context, rate float64) (*load.Result, error) {
 		defer erase()
 		cfg := f.cfg

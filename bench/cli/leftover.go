@@ -43,13 +43,14 @@ func leftoversOf(c *cobra.Command) *leftovers {
 	return l
 }
 
-// announce prints the cleanup command in advance, for the endings at which nothing can be printed.
+// announce prints the cleanup command in advance, for the endings at which nothing can be printed, and names the servers.
 func (l *leftovers) announce(c *cobra.Command) {
 	f := l.flags.Load()
 	if f == nil || c.Name() == "clean" || f.quiet && screen.Width(c.ErrOrStderr()) == 0 || f.stdoutTaken() && outputsMerged(c) {
 		return
 	}
 	_, _ = fmt.Fprintln(c.ErrOrStderr(), "if this run is killed, remove its znodes with:", f.cleanupCommand(c, f.cfg.Keys.Root))
+	_, _ = fmt.Fprintln(c.ErrOrStderr(), "sending load to", strings.Join(f.cfg.Servers, ","))
 }
 
 // print prints a cleanup command for each root that remains.

@@ -105,7 +105,6 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, fmt.Errorf("open the recording: %w", err))
 	}
 	defer in.Close()
-	f.nameServers(c)
 	report, err := replay.Run(ctx, cfg, func() io.Reader { return in.Reader(ctx) })
 	if report == nil {
 		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, err)

@@ -129,7 +129,7 @@ func (f *runFlags) read(ctx context.Context, c *cobra.Command, name string) (*wo
 
 // measure runs the workload and prints its results, also after a failure.
 func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Workload) error {
-	clearProgress := f.progress(c)
+	clearProgress := f.progress(c.ErrOrStderr())
 	report, err := workload.Run(ctx, f.cfg, w)
 	clearProgress()
 	for _, warning := range report.Warnings {

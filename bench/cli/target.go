@@ -5,19 +5,11 @@ package cli
 import (
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/server/connect"
 )
-
-// nameServers prints the servers before they receive load.
-func (f *flags) nameServers(c *cobra.Command) {
-	if !f.quiet && !f.cfg.ServerInside && (!f.stdoutTaken() || !outputsMerged(c)) {
-		_, _ = fmt.Fprintln(c.ErrOrStderr(), "sending load to", strings.Join(f.cfg.Servers, ","))
-	}
-}
 
 // warnOfIgnoredServers warns if a command uses its default servers although the environment selects others for the remaining commands.
 func warnOfIgnoredServers(c *cobra.Command, servers, remedy string) {

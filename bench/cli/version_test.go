@@ -38,7 +38,7 @@ func TestEveryReportNamesTheServer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err, out)
 		}
-		if !strings.HasPrefix(out, "sending load to "+address+"\n") || !strings.Contains(out, " at "+address+"\n") {
+		if !strings.Contains(out, "sending load to "+address+"\n") || !strings.Contains(out, " at "+address+"\n") {
 			t.Errorf("%s: the address is missing before the run or in the report:\n%s", line, out)
 		}
 		reports := []string{out}

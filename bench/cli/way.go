@@ -71,7 +71,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	}
 	f.shareKeys(c)
 	version := f.identifyServers(ctx)
-	clear := f.progress(c)
+	clear := f.progress(c.ErrOrStderr())
 	report, err := way.Run(ctx, f.cfg, ports)
 	clear()
 	if err != nil {

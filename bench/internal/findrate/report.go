@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/internal/summary"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/messages"
@@ -40,7 +41,7 @@ func (r *Report) Summary() []string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if len(r.Steps) > 0 && r.Steps[0].Result.ServerVersion != "" {
-		add("server: %s", r.Steps[0].Result.ServerVersion)
+		add("server: %s", summary.Server(r.Steps[0].Result.ServerVersion, r.Steps[0].Result.Servers))
 	}
 	if slices.ContainsFunc(r.Steps, func(s Step) bool { return s.Result.Disturbed }) {
 		add("warning: other processes disturbed some steps; repeat the search on a quiet machine")
