@@ -17,9 +17,9 @@ func (t *Tree) alias(v *Tree) {
 // unalias replaces all memory that t shares with its views, and that a write may change, by a copy. Slots stay the same, so snapshots and
 // cursors are not affected.
 func (t *Tree) unalias() {
-	t.nodes.unalias()
-	t.dirs.unalias()
-	t.extras.unalias()
+	unaliasSlab(&t.nodes)
+	unaliasSlab(&t.dirs)
+	unaliasSlab(&t.extras)
 	t.arena.unalias()
 	for i := range t.index.segments {
 		t.index.segments[i].places = cloneWithRoom(t.index.segments[i].places)
@@ -42,7 +42,7 @@ func (t *Tree) unalias() {
 // copySize estimates the number of bytes that unalias copies.
 func (t *Tree) copySize() int64 { return t.MemorySize() - t.arena.own.memory }
 
-func (s *slab[T]) unalias() {
+func unaliasSlab[T any](s *slab[T]) {
 	s.items, s.meta, s.open = slices.Clone(s.items), slices.Clone(s.meta), slices.Clone(s.open)
 	for i, chunk := range s.items {
 		if chunk != nil {

@@ -14,7 +14,7 @@ func (t *Tree) dirFor(slot uint32) *dir {
 
 // addDir allocates a dir for a node without linking it.
 func (t *Tree) addDir(nd *node) {
-	i := t.dirs.alloc()
+	i := allocItem(&t.dirs)
 	d := t.dirs.at(i)
 	*d = newDir(nd.czxid)
 	d.meta = nd.meta
@@ -43,7 +43,7 @@ func (t *Tree) dropDir(i uint32) {
 	if d.next != none {
 		t.dirs.at(d.next).prev = d.prev
 	}
-	t.dirs.free(i)
+	freeItem(&t.dirs, i)
 }
 
 // Descendants returns the number of nodes below path, for getAllChildrenNumber. It visits only nodes that have had a child, not the

@@ -152,7 +152,7 @@ func (l *Loader) addNode(r *NodeRecord) error {
 
 // newSlot takes the slot of a node whose record is yet to come.
 func (t *Tree) newSlot() uint32 {
-	slot := t.nodes.alloc()
+	slot := allocItem(&t.nodes)
 	nd := t.nodes.at(slot)
 	nd.ref, nd.next, nd.prev = noRef, none, none
 	return slot

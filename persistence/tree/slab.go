@@ -12,8 +12,16 @@ const (
 
 // slab hands out items by a 32-bit index, which is half of a pointer and nothing for the garbage collector to
 // follow. Items live in chunks that never move; a chunk that has become empty is given back.
+//
+// Go compiles the methods of a generic type again in every package that can reach the type. The operations on a slab are therefore
+// functions, or methods of slabUsage.
 type slab[T any] struct {
 	items []*[chunkSize]T // nil where a chunk was given back
+	slabUsage
+}
+
+// slabUsage records which items of a slab are in use.
+type slabUsage struct {
 	meta  []chunkMeta
 	open  []uint32 // chunks with room, the last one is used first
 	live  int      // items in use
@@ -31,15 +39,15 @@ const maxSpareChunks = 2
 func (s *slab[T]) at(i uint32) *T { return &s.items[i>>chunkBits][i&chunkMask] }
 
 // size is an upper bound of the indexes in use.
-func (s *slab[T]) size() uint32 { return uint32(len(s.items)) << chunkBits }
+func (s *slabUsage) size() uint32 { return uint32(len(s.meta)) << chunkBits }
 
-func (s *slab[T]) inUse(i uint32) bool {
+func (s *slabUsage) inUse(i uint32) bool {
 	c := i >> chunkBits
 	return int(c) < len(s.meta) && s.meta[c].used[i&chunkMask>>6]&(1<<(i&63)) != 0
 }
 
-// alloc takes a free item. Its value is zero.
-func (s *slab[T]) alloc() uint32 {
+// allocItem takes a free item. Its value is zero.
+func allocItem[T any](s *slab[T]) uint32 {
 	if len(s.open) == 0 {
 		s.items = append(s.items, nil)
 		s.meta = append(s.meta, chunkMeta{})
@@ -67,8 +75,8 @@ func (s *slab[T]) alloc() uint32 {
 	return c<<chunkBits | uint32(w<<6|bit)
 }
 
-// free gives an item back and zeroes it.
-func (s *slab[T]) free(i uint32) {
+// freeItem gives an item back and zeroes it.
+func freeItem[T any](s *slab[T], i uint32) {
 	c := i >> chunkBits
 	m := &s.meta[c]
 	var zero T
@@ -89,7 +97,7 @@ func (s *slab[T]) free(i uint32) {
 }
 
 // next is the first index in use at or after i, or none.
-func (s *slab[T]) next(i uint32) uint32 {
+func (s *slabUsage) next(i uint32) uint32 {
 	for c := i >> chunkBits; int(c) < len(s.meta); c++ {
 		w := int(i & chunkMask >> 6)
 		word := s.meta[c].used[w] &^ (1<<(i&63) - 1)

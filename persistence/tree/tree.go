@@ -196,7 +196,7 @@ func (t *Tree) addNodeAt(v vacancy, parent uint32, name string, n newNode) uint3
 
 // makeNode makes a node that is neither in the index nor among its parent's children.
 func (t *Tree) makeNode(parent uint32, name string, n newNode) uint32 {
-	slot := t.nodes.alloc()
+	slot := allocItem(&t.nodes)
 	if t.snapshot != nil {
 		t.snapshot.beforeCreate(slot)
 	}
@@ -265,14 +265,14 @@ func (t *Tree) removeNode(slot uint32) {
 	t.acls.release(t.aclOf(nd))
 	if x := t.extraOf(nd); x != none {
 		t.disown(x)
-		t.extras.free(x)
+		freeItem(&t.extras, x)
 	}
 	if i := nd.dir(); i != none {
 		t.setCreates(slot, 0)
 		t.dropDir(i)
 	}
 	old := nd.ref
-	t.nodes.free(slot)
+	freeItem(&t.nodes, slot)
 	t.arena.drop(old)
 }
 
@@ -280,7 +280,7 @@ func (t *Tree) removeNode(slot uint32) {
 func (t *Tree) extraFor(slot uint32) *extra {
 	m := t.metaOf(t.nodes.at(slot))
 	if *m&hasExtra == 0 {
-		i := t.extras.alloc()
+		i := allocItem(&t.extras)
 		*t.extras.at(i) = extra{acl: uint32(*m), slot: slot, next: none, prev: none}
 		*m = hasExtra | meta(i)
 	}

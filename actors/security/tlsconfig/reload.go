@@ -72,6 +72,15 @@ func (f files) changed() bool {
 	return false
 }
 
+// reloading is implemented by watched. As the type of a field, it keeps Go from compiling those methods again in every package that can
+// reach a Source.
+type reloading[T any] interface {
+	get() T
+	current() *T
+	stale() (bool, error)
+	setAccept(accept func(current, next T) error)
+}
+
 // `watched` holds a value that is built from files and rebuilt when the files change.
 type watched[T any] struct {
 	make     func(files) (T, error)
@@ -100,6 +109,15 @@ func (w *watched[T]) get() T {
 		w.refresh()
 	}
 	return *w.now.Load()
+}
+
+// current returns the value in use without checking the files. Each reload changes the pointer.
+func (w *watched[T]) current() *T { return w.now.Load() }
+
+func (w *watched[T]) setAccept(accept func(current, next T) error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.accept = accept
 }
 
 // refresh loads changed files. It offers a refused value again on every call, because the decision may depend on other files and the time.

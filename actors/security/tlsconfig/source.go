@@ -19,11 +19,11 @@ import (
 // Source builds TLS configurations from files. It is safe for concurrent use.
 type Source struct {
 	o     Options
-	key   *watched[[]tls.Certificate]
-	trust *watched[authorities]
+	key   reloading[[]tls.Certificate]
+	trust reloading[authorities]
 	// `lists` holds the local CRLs. `revoked` checks certificates against the local CRLs and online, and is nil if revocation checking is
 	// disabled.
-	lists   *watched[[]*revocation.List]
+	lists   reloading[[]*revocation.List]
 	revoked *revocation.Checker
 	lookup  func(ctx context.Context, address string) ([]string, error)
 	reverse *dns.Cache                  // of lookup; nil unless the peers are members
@@ -126,7 +126,7 @@ func (s *Source) server(ownRulesOnly bool) *tls.Config {
 		c := base.Clone()
 		c.Certificates, c.ClientCAs, c.GetConfigForClient = s.keys(certpath.Server), s.trust.get().pool, nil
 		if !c.SessionTicketsDisabled && c.WrapSession == nil && c.UnwrapSession == nil {
-			keys := tickets.forStores(s.key.now.Load(), s.trust.now.Load())
+			keys := tickets.forStores(s.key.current(), s.trust.current())
 			c.WrapSession, c.UnwrapSession = keys.EncryptTicket, keys.DecryptTicket
 		}
 		ctx, remote, then, verify := hello.Context(), hello.Conn.RemoteAddr(), c.VerifyConnection, c.ClientAuth >= tls.VerifyClientCertIfGiven

@@ -44,14 +44,12 @@ func (u *Uses) Add(name string, source *Source) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.list = append(u.list, use{name, source})
-	source.key.mu.Lock()
-	defer source.key.mu.Unlock()
-	source.key.accept = func(current, next []tls.Certificate) error {
+	source.key.setAccept(func(current, next []tls.Certificate) error {
 		if m := u.member.Load(); m != nil && m.source.o.Key.Path == source.o.Key.Path {
 			return m.source.checkRenewal(current, next, m.hosts())
 		}
 		return nil
-	}
+	})
 }
 
 // AddMember is like Add, for the source of the connections between members. A reload then keeps the previous keys while other members

@@ -38,8 +38,13 @@ type slot[T any] struct {
 // fetchFunc fetches a result and returns its expiry time.
 type fetchFunc[T any] func(context.Context) (answer T, until time.Time, err error)
 
-func newCache[T any](capacity int, now func() time.Time) *cache[T] {
-	return &cache[T]{capacity: capacity, now: now, slots: map[string]*slot[T]{}}
+// cachedFetch returns the result for a key, and calls fetch if necessary. Unlike a field of the type cache, it does not make Go compile the
+// cache's methods again in every package that can reach a Checker.
+type cachedFetch[T any] func(ctx context.Context, key string, fetch fetchFunc[T]) (T, error)
+
+func newCache[T any](capacity int, now func() time.Time) cachedFetch[T] {
+	c := &cache[T]{capacity: capacity, now: now, slots: map[string]*slot[T]{}}
+	return c.get
 }
 
 func (c *cache[T]) get(ctx context.Context, key string, fetch fetchFunc[T]) (answer T, err error) {

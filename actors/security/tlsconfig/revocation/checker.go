@@ -23,7 +23,7 @@ type Options struct {
 // Checker checks whether certificates have been revoked. It is safe for concurrent use.
 type Checker struct {
 	o          Options
-	lists      *cache[[]*List]
+	lists      cachedFetch[[]*List]
 	responders *responders
 }
 
@@ -98,7 +98,7 @@ func (c *Checker) checkOne(ctx context.Context, cert, issuer *x509.Certificate, 
 func (c *Checker) checkLists(ctx context.Context, cert, issuer *x509.Certificate, before error) error {
 	why := errors.New("it has no CRL distribution point")
 	for _, at := range cert.CRLDistributionPoints {
-		lists, err := c.lists.get(ctx, at, func(ctx context.Context) ([]*List, time.Time, error) { return fetchLists(ctx, at, c.o.Now) })
+		lists, err := c.lists(ctx, at, func(ctx context.Context) ([]*List, time.Time, error) { return fetchLists(ctx, at, c.o.Now) })
 		revoked := false
 		if err == nil {
 			revoked, err = lookUp(lists, cert, issuer, c.o.Now())

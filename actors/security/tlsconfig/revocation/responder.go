@@ -21,7 +21,7 @@ const (
 // `responders` queries the OCSP responders that are listed in certificates (RFC 6960).
 type responders struct {
 	now     func() time.Time
-	answers *cache[bool]
+	answers cachedFetch[bool]
 }
 
 func newResponders(now func() time.Time) *responders {
@@ -31,7 +31,7 @@ func newResponders(now func() time.Time) *responders {
 // query reports whether a certificate has been revoked.
 func (r *responders) query(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, err error) {
 	key := sha256.Sum256(append(bytes.Clone(cert.Raw), issuer.Raw...))
-	return r.answers.get(ctx, string(key[:]), func(ctx context.Context) (bool, time.Time, error) { return r.fetch(ctx, cert, issuer) })
+	return r.answers(ctx, string(key[:]), func(ctx context.Context) (bool, time.Time, error) { return r.fetch(ctx, cert, issuer) })
 }
 
 func (r *responders) fetch(ctx context.Context, cert, issuer *x509.Certificate) (revoked bool, until time.Time, err error) {
