@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  build-tags: [browser, chart]
+  build-tags: [browser, chart, full]
 
 linters:
   default: none

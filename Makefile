@@ -20,10 +20,10 @@ build: ## build the static binary bin/troupe
 	CGO_ENABLED=0 go build -trimpath -o bin/troupe ./cmd/troupe
 
 test: ## run all tests that need only Go
-	go test ./...
+	go test -tags full ./...
 
 race: ## run the same tests with the race detector (needs a C compiler)
-	go test -race ./...
+	go test -tags full -race ./...
 
 tidy: ## check the style rules
 	@go run ./cmd/tidy
@@ -42,7 +42,7 @@ bench: build ## run the load generator with the arguments in BENCH="..."
 
 cover: ## measure test coverage and write bin/coverage.html
 	@mkdir -p bin
-	go test -coverpkg=./... -coverprofile=bin/coverage.out ./...
+	go test -tags full -coverpkg=./... -coverprofile=bin/coverage.out ./...
 	go tool cover -html=bin/coverage.out -o bin/coverage.html
 	@go tool cover -func=bin/coverage.out | tail -n 1
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -33,6 +34,7 @@ func seeOutput(f func(*messages.Output)) func(string, actor.Actor) actor.Actor {
 // For a client that requests a lot of data and reads nothing, only a few replies are prepared. The rest wait until it reads, and other
 // clients are not delayed.
 func TestAnswersWaitForTheirReader(t *testing.T) {
+	slowtest.Mark(t)
 	const asked = 60
 	for name, r := range map[string]struct {
 		op   messages.OpCode

@@ -10,6 +10,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -158,6 +159,7 @@ func TestOtherClientsAreServedDuringALargeWrite(t *testing.T) {
 }
 
 func TestReadsShowALargeWriteWholeOrNotAtAll(t *testing.T) {
+	slowtest.Mark(t)
 	var reads []recordOf
 	for _, path := range []string{"/", "/v", "/v/value", "/w", "/w/n0", "/w/n3", "/w/dir", "/w/dir/e0", "/w/dir/e5"} {
 		reads = append(reads, readsOf(path)...)
@@ -205,6 +207,7 @@ func TestWatchSetDuringALargeWriteMissesNoChange(t *testing.T) {
 
 // Snapshots, operators' commands and the next role use the tree without knowing of steps.
 func TestOtherUsersOfTheTreeSeeNoPartOfALargeWrite(t *testing.T) {
+	slowtest.Mark(t)
 	for name, digest := range map[string]func(*stepped, *tree.Shared) uint64{
 		"read": func(_ *stepped, shared *tree.Shared) (sum uint64) {
 			shared.Read(func(t *tree.Tree) { sum = t.Digest() })
@@ -314,6 +317,7 @@ func TestSystemNodesAreReadDuringALargeWrite(t *testing.T) {
 
 // Prep waits while the final stage applies a transaction. It stops first in a change of leader, and in any order otherwise.
 func TestPrepTakesNoStepOfTheFinalStage(t *testing.T) {
+	slowtest.Mark(t)
 	for lead := range 30 { // the steps by which the first write precedes the second
 		for n, more := 0, true; more; n += 5 {
 			s := newStepped(t)

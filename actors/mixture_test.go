@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -26,6 +27,7 @@ func allocatedBytes(o *messages.Output) int {
 // For any mix of valid requests, and whether or not clients read the replies, no actor panics, the server holds little memory for the
 // clients, another client is still served, and the state can be recovered from disk.
 func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
+	slowtest.Mark(t)
 	const (
 		clients  = 4
 		requests = 1500

@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -149,6 +150,7 @@ func eachPoisonableStage(t *testing.T, places []custom.Place, test func(t *testi
 }
 
 func TestARequestThatPanicsInAStageFailsAlone(t *testing.T) {
+	slowtest.Mark(t)
 	eachPoisonableStage(t, places, func(t *testing.T, s custom.Spec) {
 		for seed := range seeds(10) {
 			p := newPipeline(t, pipelineOptions{seed: seed + 1, set: running(t, s)})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -344,6 +345,7 @@ func (k *keeper) some() []custom.Item {
 
 // Everything that holds without custom stages also holds with stages at all places that keep items and fail at random.
 func TestRandomRunsWithStages(t *testing.T) {
+	slowtest.Mark(t)
 	for seed := uint64(1); seed <= 60 && !t.Failed(); seed++ {
 		var stages []custom.Spec
 		for _, place := range allPlaces {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -28,6 +29,7 @@ type sentRequest struct {
 var stepsParents = []string{"/a", "/b", "/c"}
 
 func TestLongReadsAndLargeWritesTogether(t *testing.T) {
+	slowtest.Mark(t)
 	for seed := range seeds(150) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := newStepsRun(t, seed+1)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -24,6 +25,7 @@ import (
 
 // A leader that has lost its followers provides a backup only with allow_incomplete, and marks it as incomplete.
 func TestBackupWithoutAQuorum(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys(superDigest)})
 	c := e.Connect()
@@ -57,6 +59,7 @@ func TestBackupWithoutAQuorum(t *testing.T) {
 // Two ensembles that share a backup directory keep separate schedules and retention, and a restore starts a new timeline with its own
 // backup.
 func TestSchedulesShareADirectory(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := t.TempDir()
 	start := func() (*servertest.Member, *backup.Schedule) {
@@ -121,6 +124,7 @@ func (c shortTimerClock) After(_ time.Duration, f func()) engine.Timer {
 
 // A backup that is requested while the leader is cut off comes from the next leader.
 func TestBackupDuringAFailover(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
 	env := e.Follower().Server().Env()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/server"
@@ -31,6 +32,7 @@ func post(m *servertest.Member, path, body string) servertest.Response {
 // TestAnyMemberGivesBackups requests a backup from each member, including an observer, after a write. The backup must contain the write
 // and end at its zxid.
 func TestAnyMemberGivesBackups(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys(superDigest, "admin.rateLimiterIntervalInMS=3600000")
 	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1, Keys: keys})
@@ -73,6 +75,7 @@ func TestAnyMemberGivesBackups(t *testing.T) {
 
 // TestMemberIsKilledWhileABackupStreams stops the leader while another member is relaying its backup.
 func TestMemberIsKilledWhileABackupStreams(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	c := e.Connect()

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 )
 
 var (
@@ -24,6 +25,7 @@ const budgetProcess = "BUDGET_TEST_PROCESS"
 
 // TestBudgets compares the cost of each hot path with its budget. The comment in budgetFile defines what is counted.
 func TestBudgets(t *testing.T) {
+	slowtest.Mark(t)
 	if actortest.RaceDetector {
 		t.Skip("the race detector changes the number of allocations")
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
@@ -17,6 +18,7 @@ import (
 
 // TestMembersCallEachOther calls all members of an ensemble over the channel that admin commands use.
 func TestMembersCallEachOther(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1})
 	for _, m := range e.Members {
@@ -36,6 +38,7 @@ func TestMembersCallEachOther(t *testing.T) {
 
 // TestOnlyMembersMayCall makes every registered call from servers that are not members.
 func TestOnlyMembersMayCall(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newFounders(t)
 	const private = "/private-name"

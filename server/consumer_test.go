@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -82,6 +83,7 @@ func (b *blockedConsumer) drain() (seen []string) {
 
 // A member is down while the leader takes many snapshots and purges. It then rejoins and takes over the consumer's backlog.
 func TestConsumerBacklogOutlivesPurging(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const writes = 300 // of 64 KiB, which is more log than a learner is otherwise sent
 	for _, retain := range []string{"4096", "0"} {
@@ -111,6 +113,7 @@ func TestConsumerBacklogOutlivesPurging(t *testing.T) {
 }
 
 func TestConsumerIsNotifiedOfARestore(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys(superDigest)
 	plain := servertest.Standalone(t, superDigest)
@@ -138,6 +141,7 @@ func TestConsumerIsNotifiedOfARestore(t *testing.T) {
 }
 
 func TestSnapshotRepairsTheGapOfARestore(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	seen := make(chan string, 100)
 	spec := custom.Consumer{ID: "sink", Path: "/app", Snapshot: true, Process: func(_ context.Context, commits []custom.Commit) error {

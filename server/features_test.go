@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/cluster/call"
 	"github.com/troupekeeper/troupe/cluster/link"
@@ -263,6 +264,7 @@ func (f *featureTrace) check(t *testing.T, markers int) {
 
 // TestOrderOfFeatures checks that a leader transfers leadership, then closes its admin port, and closes its client port last.
 func TestOrderOfFeatures(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	traces := map[int]*featureTrace{}
 	e := startWithFeatures(t, func(n int, list []server.Starter) []server.Starter {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
@@ -54,6 +55,7 @@ func (j *joiner) waitsFor(reason string, hosts ...string) {
 
 // An empty server never starts a second ensemble, whether all other members are down or one is up without a leader.
 func TestFounderLosesItsDisk(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newFounders(t)
 	first := list[0]
@@ -90,6 +92,7 @@ func TestFounderLosesItsDisk(t *testing.T) {
 }
 
 func TestStandaloneServerBecomesAnEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 3)
 	list[0].mustStart()
@@ -104,6 +107,7 @@ func TestStandaloneServerBecomesAnEnsemble(t *testing.T) {
 }
 
 func TestLeaveRemovesOnlyTheNamedMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newFounders(t)
 	calls, lost, live := list[0].env().Members, list[2], list[1].env().Members.Self()
@@ -120,6 +124,7 @@ func TestLeaveRemovesOnlyTheNamedMember(t *testing.T) {
 
 // Servers that ran standalone and only served reads bootstrap an ensemble and join it. A server that had a write keeps its data.
 func TestUnusedStandaloneServersJoin(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 4)
 	founders, late, used := list[:2], list[2], list[3]

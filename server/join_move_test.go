@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -71,6 +72,7 @@ func startMoved(t *testing.T, moved, members []*joiner) {
 }
 
 func TestAllMembersMoveAtOnce(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	old, moved := joinedWithSpares(t, 3)
 	for i, j := range old {
@@ -85,6 +87,7 @@ func TestAllMembersMoveAtOnce(t *testing.T) {
 
 // The second member stops twice after it has recorded its move, and before it takes part in an election. The members use TLS.
 func TestInterruptedMoveResumes(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	authority := certtest.New(t, "servers")
 	old, moved := joinedWithSpares(t, 2, "sslQuorum=true", "ssl.quorum.trustStore.location="+authority.Trust(),
@@ -153,6 +156,7 @@ func TestMoveWithAnObserver(t *testing.T) {
 
 // TestMembersMoveOneAtATime covers a move through a leader (three voters) and a move that needs the moved member's vote (two voters).
 func TestMembersMoveOneAtATime(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, n := range []int{2, 3} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -175,6 +179,7 @@ func TestMembersMoveOneAtATime(t *testing.T) {
 }
 
 func TestCopyOfARunningMemberDoesNotStart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	old, spare := joinedWithSpares(t, 3)
 	before := old[0].env().Board.Status().Members
@@ -203,6 +208,7 @@ func TestCopyOfARunningMemberDoesNotStart(t *testing.T) {
 }
 
 func TestJoinedMembersCloseTheirPlaintextPorts(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	store := certtest.New(t, "clients").Store(certtest.Named("server", "127.0.0.1"))
 	members, spare := joinedWithSpares(t, 2)

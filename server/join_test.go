@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/messages"
@@ -220,6 +221,7 @@ func (w *writer) stop(t *testing.T) {
 // TestEnsembleGrowsByJoining grows one server to five while a client writes, with two servers joining concurrently. Then it shrinks the
 // ensemble: a member that stays down is removed, and rejoins automatically when it returns.
 func TestEnsembleGrowsByJoining(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 5, "members.removeAfter=2")
 	first := list[0]
@@ -241,6 +243,7 @@ func TestEnsembleGrowsByJoining(t *testing.T) {
 // TestConfiguredMemberComesBack has the leader remove a member of a statically configured ensemble. The member must regain its vote, or
 // the ensemble would shrink with every long outage.
 func TestConfiguredMemberComesBack(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys("reconfigEnabled=true", "members.removeAfter=1")
 	list := joinersOf(t, servertest.Start(t, servertest.Options{Voters: 4, Keys: keys}))
@@ -253,6 +256,7 @@ func TestConfiguredMemberComesBack(t *testing.T) {
 // TestConfiguredMemberLeavesForAWhile stops one of four servers while another is down. It removes itself, and only itself, so that the
 // others keep a quorum. Its configuration tracks the membership, so it no longer lists the server when it starts again.
 func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys("reconfigEnabled=true", "members.leaveAtStop=true", "standaloneEnabled=false")
 	list := joinersOf(t, servertest.Start(t, servertest.Options{Voters: 4, Keys: keys}))
@@ -269,6 +273,7 @@ func TestConfiguredMemberLeavesForAWhile(t *testing.T) {
 
 // TestLostMemberIsReplaced replaces a lost member with an empty server, matched first by id and then by address.
 func TestLostMemberIsReplaced(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 4)
 	first, second, third, spare := list[0], list[1], list[2], list[3]
@@ -300,6 +305,7 @@ func TestLostMemberIsReplaced(t *testing.T) {
 
 // TestInterruptedJoinIsRepeated cuts the power at each disk write while a server joins. The server must keep its membership entry.
 func TestInterruptedJoinIsRepeated(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 2)
 	first, next := list[0], list[1]

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
@@ -19,6 +20,7 @@ import (
 const joinToken = "the-token-of-this-ensemble"
 
 func TestJoinToken(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list := newJoiners(t, 4)
 	founders, late := list[:3], list[3]
@@ -84,6 +86,7 @@ func TestUnusableJoinToken(t *testing.T) {
 }
 
 func TestLearnerNeedsTheJoinToken(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Spares: 1, Keys: servertest.Keys("join.token=" + joinToken)})
 	leader, other := e.Leader(), e.Members[2]
@@ -113,6 +116,7 @@ func TestLearnerNeedsTheJoinToken(t *testing.T) {
 
 // TestMemberWithAnotherJoinToken uses three voters, so that the leader stays established while the third one restarts.
 func TestMemberWithAnotherJoinToken(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dns := servertest.NewDNS(t)
 	e := servertest.Start(t, servertest.Options{Voters: 3, DNS: dns, Keys: servertest.Keys("join.token=" + joinToken)})

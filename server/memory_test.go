@@ -11,6 +11,7 @@ import (
 	"testing"
 	"weak"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -19,6 +20,7 @@ import (
 )
 
 func TestMemoryLimitReachesClientsOfEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys("maxTreeMemory=1MiB", "keeper.compatible=true")})
 	ctx, value := t.Context(), make([]byte, 100<<10)
@@ -108,6 +110,7 @@ func TestUndeleteWorksWhileNewSessionsAreRefused(t *testing.T) {
 }
 
 func TestRestoreReleasesThePreviousTree(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: servertest.Keys(superDigest)})
 	var trees []weak.Pointer[tree.Tree]

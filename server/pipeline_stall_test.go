@@ -6,10 +6,12 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 func TestStalledPipelineIsReported(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	m, blocked := servertest.Standalone(t), make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })

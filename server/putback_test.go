@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -163,6 +164,7 @@ func (w *world) grow() {
 }
 
 func TestSubtreeIsRestored(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	w := newWorld(t, 3)
 	w.grow()

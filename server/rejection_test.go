@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -48,6 +49,7 @@ func wantRejection(t *testing.T, err, cause error, want messages.Rejection) {
 
 // TestReasonsReachEveryMember covers each hook point on the leader, a follower and an observer.
 func TestReasonsReachEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1, Stages: []custom.Spec{
 		pathRule("request", custom.BeforeRequest), pathRule("prep", custom.BeforePrep), pathRule("proposal", custom.BeforeProposal),
@@ -130,6 +132,7 @@ func TestStageReceivesTheReasonOfAnother(t *testing.T) {
 }
 
 func TestRejectionsAreLoggedAtALimitedRate(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const requests = 200
 	e := servertest.Start(t, servertest.Options{Stages: []custom.Spec{pathRule("rule", custom.BeforeRequest)}})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
@@ -23,6 +24,7 @@ import (
 // TestRestoreOfARunningEnsemble follows an operator's steps: a backup, a mistake, a dry run, and a restore through any member. It also
 // sends the restore to every server, as scripts for ZooKeeper do.
 func TestRestoreOfARunningEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(superDigest)})
 	c := e.Connect()
@@ -97,6 +99,7 @@ func TestRestoreOfARunningEnsemble(t *testing.T) {
 // TestNewEnsembleBeginsWithABackup starts all members from the same backup. The ensemble must continue above all zxids in the backup,
 // and a server that has data must be left unchanged.
 func TestNewEnsembleBeginsWithABackup(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := t.TempDir()
 	old := tree.New()
@@ -131,6 +134,7 @@ func TestNewEnsembleBeginsWithABackup(t *testing.T) {
 
 // TestMemberAwayDuringARestore checks that a member that returns with the old data on its disk adopts the restored data.
 func TestMemberAwayDuringARestore(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	// The restore waits for as long as the limits let a member serve without the leader.
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(superDigest, "tickTime=300", "syncLimit=8", "initLimit=20")})
@@ -156,6 +160,7 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 }
 
 func TestRestoreChecksEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const queryTimeout = 3 * time.Second // the server's; a member that takes longer is not checked
 	servertest.RetrySlower(t, queryTimeout, func(time.Duration) error {
@@ -183,6 +188,7 @@ func TestRestoreChecksEveryMember(t *testing.T) {
 
 // TestRestoreEndsIfTheLeaderHangs checks that a restore reports its outcome while its leader is still blocked.
 func TestRestoreEndsIfTheLeaderHangs(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys(superDigest)})
 	leader, follower := e.Leader(), e.Follower()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
@@ -35,6 +36,7 @@ func newOnSmallDisk(t *testing.T, capacity int64) (*scheduled, *disk.MemFS) {
 
 // The log is several times as large as the disk. Writes must continue, the first backup must stay, and the archive must have no gap.
 func TestArchiveGivesWayToWrites(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s, memory := newOnSmallDisk(t, 32<<20)
 	s.Schedule = backups.NewSchedule(s.env, backupDir, config.Schedule{Interval: 24 * time.Hour}, config.Retention{Count: 3})
@@ -77,6 +79,7 @@ func TestArchiveGivesWayToWrites(t *testing.T) {
 
 // Another program takes the free space long before the next periodic check. The log must then get the archive's space itself.
 func TestArchiveGivesWayBetweenTwoChecks(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s, memory := newOnSmallDisk(t, 256<<20)
 	watched := &watchedDisk{FS: s.disk}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/zookeeper"
@@ -81,6 +82,7 @@ func TestLongSequenceNumbersAreCopiedAndRestored(t *testing.T) {
 }
 
 func TestRestoreOfLongSequenceNumbersNeedsUpgradedMembers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	w := newKeeperWorld(t)
 	w.create(client.Persistent, "/q")

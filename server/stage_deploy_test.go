@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -71,6 +72,7 @@ func TestAFailedStageLeavesMembersReadyForReads(t *testing.T) {
 }
 
 func TestAFailedStageMovesClientsOnlyToABetterVoter(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, place := range map[string]custom.Place{"all voters": custom.BeforeRequest, "the leader": custom.BeforePrep} {
 		t.Run(name, func(t *testing.T) {
@@ -101,6 +103,7 @@ func awaitPlanned(t *testing.T, m *servertest.Member, want func(probes.Planned) 
 }
 
 func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("leaderServes=no"), Stages: []custom.Spec{{
 		ID: "rule", Place: custom.BeforePrep, Policy: custom.PassOn,
@@ -135,6 +138,7 @@ func reversingCodec() custom.Spec {
 
 // Only a server that was already running leaves a retired codec unrecorded, because the operator is about to restart it without the codec.
 func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
 	ctx, first, second := t.Context(), e.Leader(), e.Follower()
@@ -166,6 +170,7 @@ func (r encodedRecord) Append(dst []byte) []byte { return append(dst, r...) }
 
 // A member whose codec has another path lacks the recorded one.
 func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{
 		Voters: 3, Stages: []custom.Spec{reversingCodec()}, Keys: servertest.Keys("keeper.compatible=true"),

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -24,6 +25,7 @@ func TestOwnSessionsDoNotCountTowardConnectionLimits(t *testing.T) {
 }
 
 func TestElectionAfterARestoreIsPlanned(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2})
 	m := e.Members[0]

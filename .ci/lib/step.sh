@@ -10,9 +10,9 @@ export INTEROP_TMP=$CI_TEMP
 . server/interop/lib.sh
 
 # Steps use the settings of the shipped binary, so each package is compiled once. With -trimpath, Go's build cache also serves other
-# clones and copies of the tree. The caller's GOFLAGS are replaced, because they could select fewer tests.
+# clones and copies of the tree. The caller's GOFLAGS are replaced, because they could select fewer tests. The tag adds the slow tests.
 caller_cgo=${CGO_ENABLED-} caller_goflags=${GOFLAGS-}
-export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false'
+export CGO_ENABLED=0 GOFLAGS='-trimpath -buildvcs=false -tags=full'
 
 # build_as_user restores the caller's settings, for a step that checks the build itself.
 build_as_user() { export CGO_ENABLED=$caller_cgo GOFLAGS=$caller_goflags; }

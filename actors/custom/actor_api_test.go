@@ -11,6 +11,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/asynkron/protoactor-go/router"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -69,6 +70,7 @@ func expectStage(t *testing.T, s *stagetest.Server, id, state, failure string) {
 }
 
 func TestAPoolThatFinishesOutOfOrderConformsAtEachHookPoint(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	type later struct{ item custom.Item }
 	places := []custom.Place{custom.BeforeRequest, custom.BeforePrep, custom.BeforeProposal, custom.AfterCommit, custom.BeforeReply}
@@ -185,6 +187,7 @@ type escalator struct {
 }
 
 func TestAMisbehavingActorFailsOnlyItsStage(t *testing.T) {
+	slowtest.Mark(t)
 	idle := actor.PropsFromFunc(func(actor.Context) {})
 	for name, c := range map[string]struct {
 		do      func(env *custom.Env, ctx actor.Context)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -243,6 +244,7 @@ func TestTheEndOfASessionDoesNotWaitForASlowStage(t *testing.T) {
 }
 
 func TestAStageHoldsALimitedNumberOfBytes(t *testing.T) {
+	slowtest.Mark(t)
 	const writes, size = 70, 1_000_000
 	for _, place := range []custom.Place{custom.BeforePrep, custom.AfterCommit} {
 		p := &slowPool{}
@@ -349,6 +351,7 @@ func TestABurstOfRepliesWaitsForASlowStage(t *testing.T) {
 }
 
 func TestAStageWithConcurrencyConformsAtEachHookPoint(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	places := []custom.Place{custom.BeforeRequest, custom.BeforePrep, custom.BeforeProposal, custom.AfterCommit, custom.BeforeReply}
 	for _, place := range places {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -56,6 +57,7 @@ func hideSubtrees(env *custom.Env, item *custom.Item) {
 }
 
 func TestReadRulesHaveNoHoles(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, check := range map[string]func(*custom.Env, *custom.Item){"Accesses": hideAccesses, "Subtrees": hideSubtrees, "Path": hidePath} {
 		for _, declared := range slices.Compact([]bool{false, name != "Path"}) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/actors/stagetest"
@@ -73,6 +74,7 @@ func TestStoppedInstanceLosesItsSession(t *testing.T) {
 
 // Each instance has writes in flight when the leader changes, and continues to write afterwards.
 func TestWritesOfLeadersDoNotInterleave(t *testing.T) {
+	slowtest.Mark(t)
 	for _, place := range []custom.Place{custom.Service, custom.BeforePrep, custom.AfterCommit} {
 		for seed := range uint64(5) {
 			t.Run(fmt.Sprintf("%v/%d", place, seed), func(t *testing.T) { changeLeadersOfWriter(t, place, seed) })

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -99,6 +100,7 @@ func expectAbandoned(t *testing.T, s *Server) {
 }
 
 func TestAnExpiryDoesNotWaitForTheSessionsWrites(t *testing.T) {
+	slowtest.Mark(t)
 	eachSlowServer(t, func(t *testing.T, _ custom.Place, from, to *Server) {
 		holdLock(from, 5)
 		to.Pass(35 * time.Second)
@@ -125,6 +127,7 @@ func TestACloseIsNotExecutedAfterAbandonedWrites(t *testing.T) {
 }
 
 func TestAReconnectDoesNotWaitForTheSessionsWrites(t *testing.T) {
+	slowtest.Mark(t)
 	eachSlowServer(t, func(t *testing.T, _ custom.Place, from, to *Server) {
 		holdLock(from, 1).Hangup()
 		from.Pass(time.Second)
@@ -148,6 +151,7 @@ func TestAReconnectDoesNotWaitForTheSessionsWrites(t *testing.T) {
 }
 
 func TestTheRequestsOfAClosedConnectionDoNotStay(t *testing.T) {
+	slowtest.Mark(t)
 	eachSlowServer(t, func(t *testing.T, place custom.Place, from, _ *Server) {
 		if place == custom.BeforePrep && strings.Contains(t.Name(), "follower") {
 			t.Skip("the leader learns only of the expiry or the reconnect")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -83,6 +84,7 @@ func forbidden(path string) bool {
 }
 
 func TestAnActorWithChildrenAndTimersPasses(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, place := range []custom.Place{custom.BeforePrep, custom.AfterCommit} {
 		t.Run(place.String(), func(t *testing.T) {
@@ -127,6 +129,7 @@ type faultRun struct {
 }
 
 func TestGuaranteesHoldUnderFaults(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for seed := uint64(1); seed <= *seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

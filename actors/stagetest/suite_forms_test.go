@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -24,6 +25,7 @@ func rejecting(place custom.Place, subtrees bool, rejects func(*custom.Item) boo
 
 // A form that has no effect even without a rule would test nothing.
 func TestEveryFormSucceedsWithoutARule(t *testing.T) {
+	slowtest.Mark(t)
 	r := rule{stage: rejecting(custom.BeforeRequest, true, func(*custom.Item) bool { return false }), path: "/app/node", fail: fatalf(t)}
 	forms := slices.Concat(readForms(r.path), indirectForms(r.path), writeForms(r.path, "1"))
 	escaped := r.escapes(forms)

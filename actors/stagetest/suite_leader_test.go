@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	pipeline "github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/actors/stagetest"
@@ -152,6 +153,7 @@ func writeOnce(*custom.Env) custom.Stage {
 }
 
 func TestARuleThatANewLeaderForgetsIsCaught(t *testing.T) {
+	slowtest.Mark(t)
 	for _, place := range []custom.Place{custom.BeforePrep, custom.BeforeProposal} {
 		failed := stagetest.Check(stagetest.Options{}, stage("once", place, writeOnce))
 		if err := failed["rule"]; len(failed) != 1 || err == nil || !strings.Contains(err.Error(), "setData /stagetest") {

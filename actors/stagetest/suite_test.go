@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -24,6 +25,7 @@ func function(f custom.StageFunc) func(*custom.Env) custom.Stage {
 }
 
 func TestAStageThatDoesNothingPassesEverywhere(t *testing.T) {
+	slowtest.Mark(t)
 	for _, place := range places {
 		t.Run(place.String(), func(t *testing.T) {
 			stagetest.Run(t, stagetest.Options{}, stage("pass", place, function(func(b []custom.Item) []custom.Item { return b })))
@@ -32,6 +34,7 @@ func TestAStageThatDoesNothingPassesEverywhere(t *testing.T) {
 }
 
 func TestAStageThatRefusesPasses(t *testing.T) {
+	slowtest.Mark(t)
 	rule := function(func(b []custom.Item) []custom.Item {
 		for i := range b {
 			if b[i].Op() == messages.OpDelete {
@@ -119,6 +122,7 @@ func (l *late) Handle(b []custom.Item) []custom.Item {
 }
 
 func TestWrongStagesAreCaught(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, w := range wrong {
 		t.Run(name, func(t *testing.T) {
@@ -134,6 +138,7 @@ func TestWrongStagesAreCaught(t *testing.T) {
 }
 
 func TestAStageThatKeepsThingsForAMomentPasses(t *testing.T) {
+	slowtest.Mark(t)
 	for _, place := range places {
 		t.Run(place.String(), func(t *testing.T) {
 			stagetest.Run(t, stagetest.Options{}, stage("late", place, func(env *custom.Env) custom.Stage { return &late{env: env} }))
@@ -142,6 +147,7 @@ func TestAStageThatKeepsThingsForAMomentPasses(t *testing.T) {
 }
 
 func TestAStageThatWorksOnItsOwnGoroutinesPasses(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, place := range []custom.Place{custom.BeforePrep, custom.AfterCommit} {
 		t.Run(place.String(), func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"path"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
@@ -35,6 +36,7 @@ func cutAndVote(s *server) {
 
 // A member that votes after it has forgotten transactions makes the ensemble lose them, in a run that passes with the real repair.
 func TestPlantedBugInRepair(t *testing.T) {
+	slowtest.Mark(t)
 	run := func(seed uint64, repair func(*server)) Result {
 		return Run(Options{Seed: seed, Moves: 150, tune: func(p *plan) {
 			p.drawDamage(rand.New(rand.NewPCG(seed, 60)))

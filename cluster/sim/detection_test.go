@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/cluster/internal/peer"
 	"github.com/troupekeeper/troupe/messages"
@@ -207,6 +208,7 @@ func TestGuardMemberWithoutDetectorLeavesItToSyncLimit(t *testing.T) {
 
 // The random runs of failover mode find each bug in the early replacement of a leader.
 func TestPlantedBugsInDetection(t *testing.T) {
+	slowtest.Mark(t)
 	for _, c := range []struct {
 		name      string
 		report    string

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -48,6 +49,7 @@ func (e *distantScene) load(d time.Duration) {
 // With fsyncs of about 250 ms the successor starts to serve less than a round trip before zab.TransferLimit. With fsyncs of about a second,
 // the commits that precede the announcement take longer than that limit.
 func TestTransfersInADistantEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	for _, fsync := range []time.Duration{340 * time.Millisecond, 1400 * time.Millisecond} {
 		t.Run(fmt.Sprint(fsync), func(t *testing.T) {
 			e := newDistantScene(t, fsync)

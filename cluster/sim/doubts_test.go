@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -39,6 +40,7 @@ func readAdvice(at *server) string {
 
 // Each check of doubt mode finds a bug, in a run that passes without the bug.
 func TestPlantedBugsInDoubts(t *testing.T) {
+	slowtest.Mark(t)
 	for _, bug := range []struct {
 		name, cause, property string
 		plant                 func(*commands, *joining)

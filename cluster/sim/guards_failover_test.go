@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster/zab"
@@ -70,6 +71,7 @@ func TestGuardWriteInFlightToTheSameLeader(t *testing.T) {
 // The leader changes again at every point of a member's failover. The member's client notices neither change, except that a role that
 // ends just before it serves counts as lagging.
 func TestGuardSecondChangeOfLeader(t *testing.T) {
+	slowtest.Mark(t)
 	for name, change := range map[string]func(e *scene, leader *server){
 		"a crash":    func(e *scene, leader *server) { e.kill(leader) },
 		"a transfer": func(e *scene, leader *server) { leader.transferLeadership(e.servers[2].id) },

@@ -11,6 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -103,6 +104,7 @@ func (r *panicRun) finish(t *testing.T) {
 
 // Each kind of actor panics in each role. All replies pass the usual checks, so no request is lost or executed twice.
 func TestPanicInEachActor(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	seeds := uint64(1)
 	if *longFlag {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -16,6 +17,7 @@ import (
 // Package guarantees finds each bug of a failover from what clients see, in a run that passes without the bug. Any change to the
 // protocol's messages changes which seeds show a bug.
 func TestPlantedBugsInFailover(t *testing.T) {
+	slowtest.Mark(t)
 	for _, c := range []struct {
 		name      string
 		report    string // a pattern for the guarantee and the reason

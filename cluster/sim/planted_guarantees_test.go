@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -32,6 +33,7 @@ var brokenGuarantees = []struct {
 // Each guarantee's checker finds a bug from what clients see, in a run that passes without the bug. Any change to the protocol's
 // messages changes which seeds show a bug.
 func TestPlantedBugsInGuarantees(t *testing.T) {
+	slowtest.Mark(t)
 	for _, c := range brokenGuarantees {
 		t.Run(c.guarantee+"/"+c.name, func(t *testing.T) {
 			for seed := c.firstSeed; seed < c.firstSeed+400; seed++ {

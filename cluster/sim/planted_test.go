@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -96,6 +97,7 @@ var plantedBugs = []plantedBug{
 // Each invariant's check finds a bug that violates it, in a run that passes without the bug. Some bugs show in only a few of a hundred
 // seeds, and any change to the protocol's messages changes which ones.
 func TestPlantedBugs(t *testing.T) {
+	slowtest.Mark(t)
 	for _, bug := range plantedBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 400; seed++ {

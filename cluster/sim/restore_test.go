@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 )
 
@@ -16,6 +17,7 @@ var restoreSeeds = flag.Uint64("restores", 6, "seeds of runs in which backups ar
 // Backups are restored repeatedly while servers are killed, lose power and are partitioned. All servers end with the same history: each
 // restore happens everywhere or nowhere.
 func TestRestoresAmidFaults(t *testing.T) {
+	slowtest.Mark(t)
 	stats := newStats()
 	for seed := range *restoreSeeds {
 		r := Run(Options{Seed: seed + 1, Moves: 300, tune: restoreProfile.tune})

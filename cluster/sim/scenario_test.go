@@ -4,10 +4,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 )
 
 // TestScenarios runs ensembles to which one kind of thing happens again and again.
 func TestScenarios(t *testing.T) {
+	slowtest.Mark(t)
 	runs := uint64(1)
 	if *longFlag {
 		runs = 6

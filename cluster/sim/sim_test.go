@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/sim"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -76,6 +77,7 @@ func TestEnsembles(t *testing.T) {
 //		GOMAXPROCS=1 ./sim.test -test.run '^TestOperator$' -test.v -seeds 2500 -from $from >sim.$from.out &
 //	done; wait
 func TestOperator(t *testing.T) {
+	slowtest.Mark(t)
 	runSeeds(t, 24, func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithOperator(o)) }, 1, 2, 3, 5, 8, 9, 13, 15, 19, 21,
 		47500697, 1798754365450)
 }
@@ -98,28 +100,42 @@ func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 
 
 // TestDamage runs seeds in which files are damaged, and takes the same flags. The statistics count each kind of damage.
 func TestDamage(t *testing.T) {
+	slowtest.Mark(t)
 	runSeeds(t, 20, sim.WithDamage,
 		1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802, 1798675166744)
 }
 
 // TestDoubts runs seeds in which several members doubt their files at once. It takes the same flags as TestLiveness.
 func TestDoubts(t *testing.T) {
+	slowtest.Mark(t)
 	runSeeds(t, 12, func(o sim.Options) sim.Options { return sim.WithDoubts(o, *faults) }, 1, 5, 12, 49, 126)
 }
 
 // TestGrowth runs seeds in which a standalone server grows to an ensemble, and takes the same flags. A third of the seeds of TestOperator
 // start in the same way.
-func TestGrowth(t *testing.T) { runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38, 1798761508114) }
+func TestGrowth(t *testing.T) {
+	slowtest.Mark(t)
+	runSeeds(t, 40, sim.WithGrowth, 3, 4, 5, 9, 12, 18, 38, 1798761508114)
+}
 
 // TestProcedures runs seeds in which the operator only works on data directories and server.N lines, and takes the same flags. TestOperator
 // mixes these procedures with the others.
-func TestProcedures(t *testing.T) { runSeeds(t, 40, sim.WithProcedures, 1, 2, 3, 4) }
+func TestProcedures(t *testing.T) {
+	slowtest.Mark(t)
+	runSeeds(t, 40, sim.WithProcedures, 1, 2, 3, 4)
+}
 
 // TestKeeperOperations runs seeds with the full API and Keeper's operations, and takes the same flags.
-func TestKeeperOperations(t *testing.T) { runSeeds(t, 4, sim.WithKeeper) }
+func TestKeeperOperations(t *testing.T) {
+	slowtest.Mark(t)
+	runSeeds(t, 4, sim.WithKeeper)
+}
 
 // TestDeadlines runs seeds in which requests often meet the expiry of a session or a node, and takes the same flags.
-func TestDeadlines(t *testing.T) { runSeeds(t, 8, sim.WithBusyClients) }
+func TestDeadlines(t *testing.T) {
+	slowtest.Mark(t)
+	runSeeds(t, 8, sim.WithBusyClients)
+}
 
 // The load reaches the model with every operation that succeeds, and with every error that depends on the tree.
 func TestModelSeesEveryOperation(t *testing.T) {
@@ -149,6 +165,7 @@ func TestModelSeesEveryOperation(t *testing.T) {
 
 // TestLargeWrites lets reads and faults arrive between the steps of a write. In the last two seeds, a learner starts to serve then.
 func TestLargeWrites(t *testing.T) {
+	slowtest.Mark(t)
 	runSeeds(t, 8, sim.WithLargeWrites, 1, 2, 9438946725502, 16116232328878)
 }
 

@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // Without dynamic reconfiguration, the membership changes through a rolling restart with new configuration files. At each step all
 // running servers serve, every write is kept, and no second leader appears.
 func TestConfiguredMembersChange(t *testing.T) {
+	slowtest.Mark(t)
 	steps := func(list []messages.ServerID, servers ...messages.ServerID) (all []staticStep) {
 		for _, id := range servers {
 			all = append(all, staticStep{start: id, list: list})

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 )
 
 // A dozen epochs run out of zxids in quick succession, while the members take turns stalling briefly, as on an overloaded machine. No
 // member stops leading or following, so no client loses its connection.
 func TestShortEpochsKeepEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runShortEpochs(t, seed) })
 	}

@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 )
 
 // TestTriggers: each moment occurs, each fault is injected, and all invariants hold.
 func TestTriggers(t *testing.T) {
+	slowtest.Mark(t)
 	everything := func(p *plan) {
 		p.reconfig, p.changeEvery, p.triggerEvery, p.stepCost = true, 10, 15, 0
 		p.triggerMoments = slices.Concat(moments, membersMoments)

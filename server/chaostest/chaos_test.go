@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/internal/modeltest"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -40,10 +41,16 @@ type chaos struct {
 
 // TestChaos lets many clients work while members are killed, stopped, paused, wiped, partitioned and lose power. The model checks every
 // reply.
-func TestChaos(t *testing.T) { runChaos(t, *serversFlag, *observersFlag) }
+func TestChaos(t *testing.T) {
+	slowtest.Mark(t)
+	runChaos(t, *serversFlag, *observersFlag)
+}
 
 // TestStandaloneChaos runs the clients of TestChaos against a standalone server that is killed, stopped and paused.
-func TestStandaloneChaos(t *testing.T) { runChaos(t, 1, 0) }
+func TestStandaloneChaos(t *testing.T) {
+	slowtest.Mark(t)
+	runChaos(t, 1, 0)
+}
 
 func runChaos(t *testing.T, voters, observers int) {
 	o := servertest.Options{Voters: voters, Observers: observers, Faults: true, PowerFailures: strict(), Profile: profileFlag}

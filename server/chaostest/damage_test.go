@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -65,6 +66,7 @@ func (r damageRow) String() string {
 // TestDamageHeals requires that an ensemble from troupe init returns to full health after each damage, without an operator and with every
 // acknowledged write (L6). The whole table needs -long.
 func TestDamageHeals(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	if sized(true, false) {
 		healDamage(t, []damageRow{{kind: "log/log.*", damage: fileDamages[0]}, {kind: "identity", damage: fileDamages[1], leader: true}})
@@ -180,6 +182,7 @@ func (e *ensemble) requireNodes(c *client.Client, where string, paths []string) 
 
 // A member runs without its log directory until the repair has created it.
 func TestMissingLogDirectoryHeals(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	remove := func(f *os.File, _ int64) error { return os.RemoveAll(filepath.Dir(f.Name())) }
 	healDamage(t, []damageRow{{kind: "log/log.*", damage: fileDamage{"directory missing", remove}}})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -155,6 +156,7 @@ func judge(report guarantees.Report) (summary string, err error) {
 
 // TestLossNoticed shows that a whole run can fail: the members acknowledge writes without an fsync, and then all lose power.
 func TestLossNoticed(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	if !strict() {
 		t.Skip("ZooKeeper may not start after a power failure")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -112,6 +113,7 @@ func (c *crowd) audit(ctx context.Context) (err error) {
 // TestSessionsOverLeaderChanges takes the leader away again and again, by kill -9 and by SIGTERM in turn, while many
 // idle sessions do no more than ping. None of them may expire.
 func TestSessionsOverLeaderChanges(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys("maxClientCnxns=0") // all sessions come from one address
 	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag, Keys: keys})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -115,6 +116,7 @@ func (ws *writers) goodWeather(ctx context.Context) (leader *servertest.Member) 
 // TestLeaderKilled measures how long nobody's write is acknowledged after kill -9 of the leader, and how long it takes
 // until the killed server is a full member again after its restart.
 func TestLeaderKilled(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Profile: profileFlag})
 	ctx := testContext(t, time.Duration(*killsFlag+2)*servertest.Timeout)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -19,6 +20,7 @@ import (
 
 // TestPowerAndDisk takes power and disks away. Members come back by themselves, or they say what to do.
 func TestPowerAndDisk(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	t.Run("first start", testFirstStart)
 	t.Run("garbled tail", testGarbledTail)

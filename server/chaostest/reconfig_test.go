@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -25,6 +26,7 @@ type changer struct {
 // TestReconfig lets an ensemble grow from three members to five and shrink to three again, and then replaces each
 // member by a new one in turn, all under load and without losing an acknowledged write.
 func TestReconfig(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys("reconfigEnabled=true", "standaloneEnabled=false", "skipACL=yes")
 	e := newEnsemble(t, servertest.Options{Voters: 3, Spares: 5, Keys: keys})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -25,6 +26,7 @@ func shippedEnsemble(t *testing.T, networkFaults bool) *ensemble {
 // A member that waits for the others must not retry an unanswered query in plaintext, because the other member would log that their TLS
 // settings differ.
 func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := shippedEnsemble(t, false)
 	other, err := net.Listen("tcp", e.Members[1].ElectionAddress())
@@ -54,6 +56,7 @@ func TestShippedBootstrapUsesOnlyTLS(t *testing.T) {
 // their connections and their ephemeral nodes, and the former leader must catch up. The first backup takes about ten seconds, so the
 // test waits for it, and for a silent leader, only at full size.
 func TestShippedFailover(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := shippedEnsemble(t, false)
 	e.StartAll()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -34,6 +35,7 @@ const silenceHeld = 20 * time.Second
 // TestSilentLeader measures how long it takes until writes are acknowledged again when the leader is still there but
 // isn't heard or hears nothing, and until it is a full member again when that is over.
 func TestSilentLeader(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newEnsemble(t, servertest.Options{Voters: *serversFlag, Faults: true, Profile: profileFlag})
 	ctx := testContext(t, time.Duration(*silencesFlag+1)*5*servertest.Timeout)

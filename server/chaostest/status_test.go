@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -71,6 +72,7 @@ const concurrentCases = 6
 // TestStatusIsTrue checks L4 with guarantees.CheckStatus: while a fault is held, the answers of every member must agree with probe writes,
 // and with the effect of a stop that they declare harmless. The flag -faults selects cases by name.
 func TestStatusIsTrue(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	if target(t); !strict() {
 		t.Skip("ZooKeeper has no health status")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -15,6 +16,7 @@ import (
 // A member has two addresses, and the first one is unreachable. It listens on both and is reached on the second. It is the leader, so
 // the other members must connect to both its quorum port and its election port.
 func TestMemberWithSeveralAddresses(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for check, keys := range map[string][]string{
 		"all at once": {"multiAddress.enabled=true", "multiAddress.reachabilityCheckTimeoutMs=300"},

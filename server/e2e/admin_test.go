@@ -12,6 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
@@ -154,6 +155,7 @@ func TestAdminPortInUse(t *testing.T) {
 
 // TestLastSnapshotSurvivesARestart: backup scripts look for the newest snapshot, whichever process wrote it.
 func TestLastSnapshotSurvivesARestart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := servertest.Standalone(t, "snapCount=20")
 	last := func() string { return s.HTTP("GET", "/commands/last_snapshot", "").Body }

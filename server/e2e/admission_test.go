@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/freeport"
@@ -34,6 +35,7 @@ func startWithAdmission(t *testing.T, url string, keys ...string) *servertest.Me
 // A burst neither fails nor evades the rule, and it delays no other session. The admission server holds the first requests until the test
 // has checked that.
 func TestAdmissionUnderABurst(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const writes, concurrency = 600, 16
 	var active, conns atomic.Int32

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -26,6 +27,7 @@ func ephemeralDeletions(m *servertest.Member) map[string]int {
 
 // In an ensemble each server, observers too, writes down once what goes with a session, wherever its client was and whoever led.
 func TestAuditOfSessionsInAnEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("audit.enable=true")})
 	ctx := servertest.Context(t)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
@@ -53,6 +54,7 @@ func awaitConsole[T any](t *testing.T, m *servertest.Member, path string, good f
 // TestEachMemberKnowsAllClients checks that every member reports the clients of other members, disconnected sessions and unreachable
 // members.
 func TestEachMemberKnowsAllClients(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	ctx := t.Context()
@@ -124,6 +126,7 @@ func TestEachMemberKnowsAllClients(t *testing.T) {
 
 // TestEndLetsTheNextOneIn has a follower end the session of a lock holder that is connected to another member.
 func TestEndLetsTheNextOneIn(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	ctx := t.Context()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -70,6 +71,7 @@ func openWithRoles(t *testing.T) (consolePage, *client.Client) {
 // TestACLsDecideOnEveryRoute checks that an operator sees no names below a closed node and no credentials, and that each response
 // reports what it omits.
 func TestACLsDecideOnEveryRoute(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	p, c := openWithRoles(t)
 	createWithACL(t, c, "/closed", "", creatorOnly)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
@@ -66,6 +67,7 @@ func (s *memberSite) await(want, user, request string, headers ...string) (got s
 
 // TestPrivateTextOfAnotherMember checks that roles and ACLs apply to the warnings and writes that one member serves about another.
 func TestPrivateTextOfAnotherMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := newMemberSite(t)
 	c := s.other.Connect(asAnn)
@@ -94,6 +96,7 @@ func TestPrivateTextOfAnotherMember(t *testing.T) {
 }
 
 func TestTransferAndBackupThroughAFollower(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := newMemberSite(t)
 	const writing = "X-Troupe-Write"

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/console"
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
@@ -15,6 +16,7 @@ import (
 
 // TestConsoleReportsShutdownsAndTheLostQuorum checks that a page names the missing quorum instead of waiting for its session.
 func TestConsoleReportsShutdownsAndTheLostQuorum(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	e.AwaitLinks()

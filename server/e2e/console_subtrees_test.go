@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/clients"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -49,6 +50,7 @@ func TestSubtreesStayWithinTheACLs(t *testing.T) {
 }
 
 func TestSubtreesAreSummedOverAllMembers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	ctx, stop := context.WithCancel(t.Context())

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -14,6 +15,7 @@ import (
 // TestDashboard10465Fills checks that each panel of ZooKeeper's Grafana dashboard has data on an ensemble under load, and that the
 // deliberately omitted metrics are absent.
 func TestDashboard10465Fills(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	list, err := os.ReadFile("testdata/dashboard-10465")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -16,6 +17,7 @@ import (
 // TestDiskHangs: while the disk hangs, pings and the reads of others are answered, sessions live, and the write and the
 // reads behind it wait. When it goes on, all of them are answered in order.
 func TestDiskHangs(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx := servertest.Context(t)
 	s := servertest.Start(t, servertest.Options{Faults: true}).Members[0]
@@ -97,6 +99,7 @@ func (f *smallFS) Free(string) (int64, error) { return f.free.Load(), nil }
 
 // TestDiskFull: writes are refused, reads and pings go on, sessions can be closed; and writes go on when there is room.
 func TestDiskFull(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx := servertest.Context(t)
 	fsys := &smallFS{FS: disk.NewMemFS()}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
 	"github.com/troupekeeper/troupe/messages"
@@ -36,6 +37,7 @@ func knowEachOther(e *servertest.Ensemble, peers map[int]*cluster.Options) bool 
 
 // Every member becomes leader once, so followers must reach members whose names they have never dialed.
 func TestLeaderChangesWithoutDNS(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, fault := range map[string]func(*servertest.DNS){
 		"server failure": func(d *servertest.DNS) { d.Fail(servertest.DNSServerFailure) },
@@ -72,6 +74,7 @@ func TestLeaderChangesWithoutDNS(t *testing.T) {
 }
 
 func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	servertest.NeedAddress(t, "127.0.0.3")
 	dns := servertest.NewDNS(t)
@@ -90,6 +93,7 @@ func TestLookupsSlowerThanTheDialTimeout(t *testing.T) {
 
 // A member's name disappears, and a server of another ensemble with the same id takes over its address.
 func TestLastKnownAddressBelongsToAnotherEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dns := servertest.NewDNS(t)
 	var boards [3]*cluster.StatusBoard

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -94,6 +95,7 @@ func (o *outage) endsWithItsDisk(m *servertest.Member) <-chan struct{} {
 // Wherever the power of a follower or of the leader goes while the members change, the change that a client was told of is
 // made, and the server comes back with it.
 func TestPowerCutsWhileMembersChange(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*servertest.Timeout) // some thirty servers are started anew
 	defer cancel()
@@ -124,6 +126,7 @@ func TestPowerCutsWhileMembersChange(t *testing.T) {
 // The configuration files follow the members, so that a server finds at its next start whom to talk to even if its data
 // folder is lost.
 func TestConfigurationFilesFollowTheMembers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 1, OnDisk: true, Keys: servertest.Keys(changeable...)})
 	c := e.Members[0].Connect()
@@ -154,6 +157,7 @@ func TestConfigurationFilesFollowTheMembers(t *testing.T) {
 // A person who has lost most members for good writes the rest into the configuration; that counts, though the data folder
 // knows others.
 func TestMembersWrittenByHandCount(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -55,6 +56,7 @@ func serverLines(members []*servertest.Member) string {
 
 // An ensemble of three takes in two more, and goes on with them when the first two are gone for good.
 func TestEnsembleGrowsAndShrinks(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 2, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)
@@ -100,6 +102,7 @@ func TestEnsembleGrowsAndShrinks(t *testing.T) {
 // All members are replaced at once, by servers that follow without a vote until then. The leader transfers its leadership, and who is no
 // member any more follows on.
 func TestEnsembleIsReplaced(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 3, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)
@@ -148,6 +151,7 @@ func TestEnsembleIsReplaced(t *testing.T) {
 
 // A voter becomes an observer and a voter again; the vote of each counts while it is one.
 func TestEnsembleMembersChangeTheirPart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)
@@ -180,6 +184,7 @@ func TestEnsembleMembersChangeTheirPart(t *testing.T) {
 
 // Weights decide as soon as they are in effect: two voters of one are no quorum against one of three.
 func TestEnsembleGetsWeights(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)
@@ -206,6 +211,7 @@ func TestEnsembleGetsWeights(t *testing.T) {
 // A server whose own line isn't in its configuration follows, and opens its ports when it is made a member: the others
 // can live without those that they began with.
 func TestServerWithoutALineOfItsOwn(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Spares: 1, Keys: servertest.Keys(changeable...)})
 	host, port, _ := net.SplitHostPort(e.Members[3].Address())
@@ -229,6 +235,7 @@ func TestServerWithoutALineOfItsOwn(t *testing.T) {
 
 // Members move to other addresses: first a follower, then the leader, which transfers its leadership first.
 func TestEnsembleMembersMove(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)
@@ -263,6 +270,7 @@ func TestEnsembleMembersMove(t *testing.T) {
 
 // The name of the file that a founder's members stand in ends with their version. Clients see it, and ask for changes of it.
 func TestMembersKeepTheVersionOfTheirFile(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const version = 0x2_0000_0000
 	e := servertest.Start(t, servertest.Options{
@@ -284,6 +292,7 @@ func TestMembersKeepTheVersionOfTheirFile(t *testing.T) {
 
 // A change gives a member another port for clients: it opens that one and closes the old one, and who is connected stays.
 func TestEnsembleMemberMovesItsClients(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(changeable...)})
 	ctx := servertest.Context(t)

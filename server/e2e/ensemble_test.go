@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
@@ -17,6 +18,7 @@ import (
 )
 
 func TestEnsembleServesOnEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1})
 	ctx := servertest.Context(t)
@@ -127,6 +129,7 @@ func TestNextEpochCostsNobodyAnything(t *testing.T) {
 
 // With leaderServes=no the leader tells operators how it is, and gives nobody a session.
 func TestLeaderThatServesNobody(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("leaderServes=no")})
 	ctx := servertest.Context(t)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -66,6 +67,7 @@ func (c *pipelinedClient) verify() {
 
 // The leader crashes with writes in flight. Clients of the followers and of the observer keep their connections and their watches.
 func TestFailoverKeepsPipelinedClients(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Faults: true, Keys: failoverKeys()})
 	ctx, leader := servertest.Context(t), e.Leader()
@@ -105,6 +107,7 @@ func failoverKeys() map[string]string {
 
 // A member is still joining one successor when the next transfer starts. Its clients stay connected, as do all others.
 func TestFailoverBackToBackTransfersWithASlowMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: failoverKeys()})
 	from, slow := e.Leader(), e.Follower()
@@ -130,6 +133,7 @@ func TestFailoverBackToBackTransfersWithASlowMember(t *testing.T) {
 // A member that is left without a quorum answers no ping and no read, and closes the connection by itself. The session continues on
 // another member when the quorum is back.
 func TestFailoverMinorityIsSilentAndDisconnects(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("failover.holdClients=1000")})
 	alone := e.Follower()

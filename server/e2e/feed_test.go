@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -99,6 +100,7 @@ func (c *consumer) run(ctx context.Context, servers []string, until func() bool)
 // A consumer that is killed and taken up again a hundred times, on an ensemble under load whose leaders are stopped, sees
 // every change once and in order.
 func TestFeedConsumerMissesNothing(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("stages=feed")})
 	ctx, cancel := context.WithTimeout(t.Context(), 3*servertest.Timeout)

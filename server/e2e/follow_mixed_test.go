@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zookeeper"
 	"github.com/troupekeeper/troupe/messages"
@@ -74,6 +75,7 @@ func (e *mixedEnsemble) awaitStopped() {
 // Two members without followZookeeper already have a leader and data when the third member starts. They stop serving, and stay stopped
 // after a restart during which the third is down. They serve their data again once the third is configured like them.
 func TestMembersWithoutFollowZookeeperStopServing(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e, ctx := newMixedEnsemble(t), servertest.Context(t)
 	e.replace(0, false)
@@ -128,6 +130,7 @@ func TestStoppedMembersFollowOnceConfigured(t *testing.T) {
 
 // A machine that is replaced after the takeover has no followZookeeper. A member that still has the key must not stop it.
 func TestLaterMemberInheritsTheTakeOver(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e, ctx := newMixedEnsemble(t), servertest.Context(t)
 	startFollowing(e.Members...)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/link"
@@ -261,6 +262,7 @@ func TestTakeOverCostsNobodyAnything(t *testing.T) {
 
 // A member that was down during the takeover starts in the following phase, and joins the others when it learns of the takeover.
 func TestTakeOverWhileAMemberIsAway(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	p := startPredecessor(t)
 	e := startFollowers(t, p, 3)
@@ -288,6 +290,7 @@ func TestTakeOverWhileAMemberIsAway(t *testing.T) {
 
 // All members restart after the predecessor has stopped, and then take over.
 func TestTakeOverAfterARestart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	p := startPredecessor(t)
 	e := startFollowers(t, p, 3)
@@ -338,6 +341,7 @@ func TestTakeOverAlone(t *testing.T) {
 // A follower whose tree differs from the predecessor's copies the tree again. If that keeps failing, it stops serving and reports the
 // reason, also after a restart.
 func TestFollowerWhoseTreeDiffers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	p := startPredecessor(t)
 	board := make(chan *cluster.StatusBoard, 2)

@@ -11,6 +11,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -324,6 +325,7 @@ func TestGozkLargeData(t *testing.T) {
 // TestGozkSessionSurvivesBrokenConnections breaks the connection many times under load: the session, its ephemeral and
 // its password stay, and no acknowledged write is lost.
 func TestGozkSessionSurvivesBrokenConnections(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	address := servertest.Standalone(t).Address()
 	p := servertest.NewProxy(t, address)

@@ -5,6 +5,7 @@ import (
 	"path"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
@@ -119,6 +120,7 @@ func eachEpoch(t *testing.T, keys []string, test func(e *growth)) {
 }
 
 func TestGrowthWithBootstrapExpectKeepsTheData(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	eachEpoch(t, []string{"bootstrapExpect=3"}, func(e *growth) {
 		e.Members[1].Start()
@@ -133,6 +135,7 @@ func TestGrowthWithBootstrapExpectKeepsTheData(t *testing.T) {
 }
 
 func TestGrowthWithoutBootstrapExpectKeepsTheData(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	eachEpoch(t, nil, func(e *growth) {
 		e.StartAll()
@@ -142,6 +145,7 @@ func TestGrowthWithoutBootstrapExpectKeepsTheData(t *testing.T) {
 
 // The empty servers have formed an ensemble and served writes. Neither side loses data, and the remedy that keeps the late data works.
 func TestLateStandaloneDataIsKept(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, keys := range map[string][]string{"log": nil, "snapshot": {"snapCount=4", "commitLogCount=1", "snapshotSizeFactor=-1"}} {
 		t.Run(name, func(t *testing.T) {
@@ -166,6 +170,7 @@ func TestLateStandaloneDataIsKept(t *testing.T) {
 }
 
 func TestTwoStandaloneServersKeepTheirData(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, writes := range map[string]int{"equal zxids": 5, "different zxids": 9} {
 		t.Run(name, func(t *testing.T) {
@@ -192,6 +197,7 @@ func (e *growth) leaveAndWrite(standalone, members int) {
 }
 
 func TestMemberThatRanStandaloneKeepsItsWrites(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		standalone, members int
@@ -219,6 +225,7 @@ func TestMemberThatRanStandaloneKeepsItsWrites(t *testing.T) {
 
 // An earlier release does not record that a member has run standalone, so the member saves its tree before the leader replaces it.
 func TestUnrecordedStandaloneWritesAreSavedAside(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newGrowth(t, "snapCount=4", "commitLogCount=1", "snapshotSizeFactor=-1")
 	e.leaveAndWrite(2, 30)

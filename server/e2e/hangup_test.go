@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -32,6 +33,7 @@ func hangUp(t *testing.T, address, text string) net.Conn {
 
 // Health probes half-close the connection after their request. Every port must still respond.
 func TestProbesThatHangUpAreAnswered(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := servertest.Standalone(t, "stages=feed", "4lw.commands.whitelist=ruok")
 	for range 100 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
 	"github.com/troupekeeper/troupe/server/client"
@@ -16,6 +17,7 @@ import (
 
 // TestUndeleteAtAFollower deletes a subtree and restores it through a follower, whose history must name the author of each change.
 func TestUndeleteAtAFollower(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx := servertest.Context(t)
 	e := servertest.Start(t, servertest.Options{
@@ -106,6 +108,7 @@ func TestUndeleteAtAFollower(t *testing.T) {
 
 // TestSubtreeIsRestoredOverHTTP restores one subtree from an uploaded backup, while a client keeps its session.
 func TestSubtreeIsRestoredOverHTTP(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx := servertest.Context(t)
 	s := servertest.Standalone(t)

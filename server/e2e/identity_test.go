@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -58,6 +59,7 @@ func (e *identified) mustHave(i int, path string) {
 }
 
 func TestReplacedDirectoryNeverVotesAgain(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newIdentified(t)
 	e.StartAll()
@@ -80,6 +82,7 @@ func TestReplacedDirectoryNeverVotesAgain(t *testing.T) {
 
 // The write is on servers 2 and 3 only. Server 1 and an emptied server 3 must not elect a leader without it.
 func TestEmptiedDirectoryVotesOnlyWhenAdmitted(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newIdentified(t)
 	e.StartAll()
@@ -100,6 +103,7 @@ func TestEmptiedDirectoryVotesOnlyWhenAdmitted(t *testing.T) {
 
 // Two emptied servers bootstrap while the third is down. Their ensemble is empty, so they abandon it when they discover the older one.
 func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newIdentified(t)
 	e.StartAll()
@@ -120,6 +124,7 @@ func TestEmptyEnsembleYieldsToTheOlderOne(t *testing.T) {
 
 // Each server starts from a restored tree at the same zxid, and one of them has other data. Server 3 wins the first election.
 func TestDifferingTreeIsExcluded(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, odd := range map[string]int{"a follower": 0, "the first leader": 2} {
 		t.Run(name, func(t *testing.T) {

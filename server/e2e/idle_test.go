@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -44,6 +45,7 @@ type idler struct {
 //
 //	go test ./server/e2e -run Idle -idle 10000 -hold 60s -idletimeout 10s -v
 func TestIdleSessions(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	tick := *idleTimeout / 10
 	o, pid := servertest.Options{Keys: servertest.Keys(fmt.Sprint("tickTime=", tick.Milliseconds()))}, os.Getpid()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -117,6 +118,7 @@ func TestSessionOutlivesZooKeeper(t *testing.T) {
 // Each member starts on the data directory of one ZooKeeper server. The second has the longest history, and the third is one epoch
 // behind. A member that starts after the others have formed a quorum adopts their history and discards transactions that only it had.
 func TestEnsembleOnZooKeepersData(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, late := range map[string]bool{"the longest history is in the first quorum": false, "the longest history comes late": true} {
 		t.Run(name, func(t *testing.T) {
@@ -153,6 +155,7 @@ func TestEnsembleOnZooKeepersData(t *testing.T) {
 // A server is added to a running ensemble with a directory that holds ZooKeeper data of a later epoch. That data must not replace the
 // ensemble's.
 func TestImportBesideAnEnsembleInUse(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := fixturetest.Folder(t, "ensemble-3.8.4")
 	e := servertest.New(t, servertest.Options{Voters: 3})
@@ -178,6 +181,7 @@ func TestImportBesideAnEnsembleInUse(t *testing.T) {
 // Two members lose Troupe's data while the third is down, and import ZooKeeper's old files again without any command. That is no
 // deliberate rebuild, so they stop serving when the third returns.
 func TestSecondImportStopsForTheOlderEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := filepath.Join(fixturetest.Folder(t, "ensemble-3.8.4"), "2", "data")
 	e := newIdentified(t)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -32,6 +33,7 @@ func firstAPIVersion(t *testing.T, m *servertest.Member) (version string) {
 }
 
 func TestKeeperFlagsNeedEveryMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const observer = 3
 	e := servertest.New(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("keeper.compatible=true")})
@@ -66,6 +68,7 @@ func TestKeeperFlagsNeedEveryMember(t *testing.T) {
 }
 
 func TestKeeperFlagsFollowTheMembership(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.New(t, servertest.Options{
 		Voters: 3, Keys: servertest.Keys(append([]string{"keeper.compatible=true"}, changeable...)...),
@@ -78,6 +81,7 @@ func TestKeeperFlagsFollowTheMembership(t *testing.T) {
 }
 
 func TestKeeperFlagsStayOnWhileMembersAreAdded(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{
 		Voters: 3, Spares: 2, Keys: servertest.Keys(append([]string{"keeper.compatible=true"}, changeable...)...),
@@ -106,6 +110,7 @@ func TestKeeperFlagsStayOnWhileMembersAreAdded(t *testing.T) {
 }
 
 func TestKeeperWordsMoveTheLeader(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("keeper.compatible=true")})
 	// A transfer is refused while the previous one is settling.
@@ -125,6 +130,7 @@ func TestKeeperWordsMoveTheLeader(t *testing.T) {
 }
 
 func TestKeeperWords(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const keeper = "keeper.compatible=true"
 	s := servertest.Standalone(t, keeper)

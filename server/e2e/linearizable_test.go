@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -104,6 +105,7 @@ func dataOf(ctx context.Context, t *testing.T, call *client.Call) string {
 
 // A follower that lags behind answers an ordinary read with what it has, and a linearizable one with what was acknowledged by then.
 func TestLinearizableReadsAtAFollowerThatLags(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, keys := range map[string][]string{"one client wishes it": nil, "all have it": {"reads.linearizable=true"}} {
 		t.Run(name, func(t *testing.T) {
@@ -146,6 +148,7 @@ func TestLinearizableReadsAtAFollowerThatLags(t *testing.T) {
 
 // Linearizable reads keep their place among the other requests of their session, at every server, and all reads are answered.
 func TestLinearizableReadsKeepTheirPlace(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("reads.linearizable=true")})
 	ctx := servertest.Context(t)

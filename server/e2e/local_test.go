@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -26,6 +27,7 @@ func take(t *testing.T, m *servertest.Member, c *client.Client) (*client.Client,
 
 // A local session does what any other does, but for ephemerals; its server alone knows it.
 func TestLocalSessions(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1, Keys: servertest.Keys("localSessionsEnabled=true")})
 	ctx := servertest.Context(t)
@@ -66,6 +68,7 @@ func TestLocalSessions(t *testing.T) {
 
 // A silent client's local session ends, and a client that only pings keeps its.
 func TestLocalSessionsExpireAtTheirServer(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("localSessionsEnabled=true")})
 	ctx := servertest.Context(t)
@@ -89,6 +92,7 @@ func TestLocalSessionsExpireAtTheirServer(t *testing.T) {
 
 // An election costs local sessions their connections, not their lives.
 func TestLocalSessionsOutliveAnElection(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("localSessionsEnabled=true")})
 	ctx := servertest.Context(t)
@@ -110,6 +114,7 @@ func TestLocalSessionsOutliveAnElection(t *testing.T) {
 
 // The first ephemeral makes a session everybody's.
 func TestLocalSessionsBecomeGlobal(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{
 		Voters: 3, Keys: servertest.Keys("localSessionsEnabled=true", "localSessionsUpgradingEnabled=true"),

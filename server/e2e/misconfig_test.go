@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -24,6 +25,7 @@ func withDuplicateID(t *testing.T) (e *servertest.Ensemble, second *servertest.M
 
 // Somebody starts a second server 2. It is told by all that its id is taken, the others log it, and nobody else notices.
 func TestTwoServersWithOneID(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e, second := withDuplicateID(t)
 	e.StartAll()
@@ -55,6 +57,7 @@ func TestTwoServersWithOneID(t *testing.T) {
 // Both servers 2 are there from the start. One of them takes part, or neither if each has got a link to one of the others; whoever
 // doesn't take part says why. There is one leader, and it stays.
 func TestTwoServersWithOneIDFromTheStart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e, second := withDuplicateID(t)
 	second.Start()
@@ -133,6 +136,7 @@ func occupyPort(t *testing.T, port int) (free func()) {
 // Hosts are known by names. One that can't be resolved yet ends nobody, not even the server itself whose it is: it is tried
 // again, and the log says so. A server that comes back elsewhere is found under its name.
 func TestHostNamesOfMembers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	servertest.NeedAddress(t, "127.0.0.2")
 	servertest.NeedAddress(t, "127.0.0.3")

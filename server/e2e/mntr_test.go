@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestMntrCountsWhatMembersDo checks that the work of the leader and the followers on each write appears in the mntr metrics.
 func TestMntrCountsWhatMembersDo(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	c := e.Connect()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -27,6 +28,7 @@ func durable(t *testing.T, m *servertest.Member) *tree.Tree {
 // An observer with syncEnabled=false writes down what a synchronisation brings, and nothing of what it hears later. It serves
 // like any other, also after a restart and under the next leader.
 func TestObserverWithoutALog(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, keeps := range []bool{true, false} {
 		t.Run(fmt.Sprintf("syncEnabled=%v", keeps), func(t *testing.T) {
@@ -112,6 +114,7 @@ func (f *watchedFeeder) Receive(ctx actor.Context) {
 
 // A leader that may feed one learner at a time brings several observers up to date all the same, one after the other.
 func TestLearnersTakeTurns(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	open := &turnstile{queued: make(chan struct{})}
 	open.once.Do(func() { close(open.queued) }) // nobody is held up at the start of the voters

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
 // TestProbes queries the liveness, readiness and safe-to-stop probes while members are stopped one by one.
 func TestProbes(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{
 		Voters: 3, Observers: 1, Keys: servertest.Keys("leaderServes=no", "readonlymode.enabled=true"),

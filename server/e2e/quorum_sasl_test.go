@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -23,6 +24,7 @@ QuorumLearner {
 
 // An ensemble that requires SASL rejects a server with the wrong secret, and admits it once the secret is corrected.
 func TestWrongSecretStaysOut(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := t.TempDir()
 	right, wrong := filepath.Join(dir, "right.conf"), filepath.Join(dir, "wrong.conf")
@@ -49,6 +51,7 @@ func TestWrongSecretStaysOut(t *testing.T) {
 // A running ensemble enables SASL with three rolling restarts and no outage: first all members accept authentication, then all
 // authenticate, and finally all require it.
 func TestEnsembleGoesOverToSASL(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.New(t, servertest.Options{Voters: 3})
 	e.StartAll()

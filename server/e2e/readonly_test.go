@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -14,6 +15,7 @@ func acceptReadOnly(o *client.Options) { o.ReadOnly = true }
 
 // A member that has lost the others serves reads to those who accept that, and goes back to its ensemble with all of them.
 func TestReadOnlyMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys("readonlymode.enabled=true")})
 	ctx := servertest.Context(t)
@@ -67,6 +69,7 @@ func TestReadOnlyMember(t *testing.T) {
 
 // A stage that fails costs the connections; reads are served again by and by, and the search goes on beside it.
 func TestReadOnlyMemberSurvivesAFailingStage(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	saboteur := &saboteur{}
 	e := servertest.New(t, servertest.Options{

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -75,6 +76,7 @@ func configuredVoters(t *testing.T, c *client.Client) (voters []messages.ServerI
 // TestMajorityLost loses three of five servers during writes. The survivors continue with the newest data among them and keep their
 // client sessions. The lost servers are rejected with their old data, and rejoin once it is removed.
 func TestMajorityLost(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 5, OnDisk: true})
 	c := e.Connect()
@@ -140,6 +142,7 @@ func TestMajorityLost(t *testing.T) {
 
 // A majority whose files may return must give up its votes before another member's data is recovered.
 func TestRecoveryFencesMembersInDoubt(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true})
 	survivor := e.Members[0]
@@ -173,6 +176,7 @@ func TestRecoveryFencesMembersInDoubt(t *testing.T) {
 
 // Survivors that have all lost the ensemble's id get a new one. The member that they have given up must not stop them when it returns.
 func TestRecoveryWithoutIdentities(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true})
 	first, lost := e.Members[0], e.Members[2]
@@ -197,6 +201,7 @@ func TestRecoveryWithoutIdentities(t *testing.T) {
 
 // TestStoppedSurvivor stores a recovery order in a stopped server's data directory and checks that the next start executes it.
 func TestStoppedSurvivor(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("reconfigEnabled=true")})
 	survivor := e.Members[0]
@@ -256,6 +261,7 @@ func storeOrder(t *testing.T, m *servertest.Member) *persistence.Stopped {
 
 // TestStoredOrder checks that an order can be withdrawn, and that it does not run while the other members have a leader.
 func TestStoredOrder(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("reconfigEnabled=true")})
 	survivor := e.Members[0]
@@ -286,6 +292,7 @@ func TestStoredOrder(t *testing.T) {
 // TestRecoveryBringsBackExcludedMembers starts one member with a copy of another member's data directory, and one with a directory that
 // has been replaced. Two more members are lost, so no election can succeed.
 func TestRecoveryBringsBackExcludedMembers(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 5, OnDisk: true})
 	data := func(i int) string { return filepath.Join(e.Members[i].DataDir(), "troupe") }

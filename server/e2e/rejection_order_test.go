@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -14,6 +15,7 @@ import (
 // One client sends syncs, each followed by a read and a create of the same node, while another client deletes the node. The read and the
 // create must agree, and the zxid of each reply must be on the side of the delete that its result shows.
 func TestRejectionAgreesWithTheReadBeforeIt(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const attempts, triples = 20, 4
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1})

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -13,6 +14,7 @@ import (
 
 // TestRevocationClosesOpenConnections revokes first a client and then a member, while both are connected.
 func TestRevocationClosesOpenConnections(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ca := certtest.New(t, "ours")
 	trust := ca.Trust()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -37,6 +38,7 @@ func blockingWorkers(limit time.Duration, blocked chan<- struct{}, unblock <-cha
 }
 
 func TestABlockedWorkerDelaysNeitherOtherSessionsNorShutdown(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	blocked, unblock, done := make(chan struct{}), make(chan struct{}), make(chan error)
 	defer close(unblock)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -115,6 +116,7 @@ func (v *valueRoutes) holds(path string) {
 
 // TestRoutesThatReturnValues checks which routes return replaced values; see custom.Item.ReplaceValue.
 func TestRoutesThatReturnValues(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx, commits := servertest.Context(t), make(chan string, 1)
 	v := startValueRoutes(t, custom.Spec{ID: "reader", Place: custom.AfterCommit, New: func(*custom.Env) (custom.Stage, error) {
@@ -185,6 +187,7 @@ func (v *valueRoutes) nextChange() string {
 }
 
 func TestCopiesAndRestoresEncodeOnce(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx, v := servertest.Context(t), startValueRoutes(t)
 	_, err := v.c.CreateWith(ctx, "/app/ttl", []byte(plainValue), client.CreateOptions{Mode: client.PersistentTTL, TTL: time.Hour})
@@ -224,6 +227,7 @@ func TestCopiesAndRestoresEncodeOnce(t *testing.T) {
 }
 
 func TestResubmittedWriteIsEncodedOnce(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var first atomic.Bool
 	held := make(chan string, 1)

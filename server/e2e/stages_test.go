@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -311,6 +312,7 @@ func TestStageThatCannotBeMade(t *testing.T) {
 
 // A stage that is for leaders alone works where the leader is, and lets everything pass elsewhere.
 func TestStageFollowsItsRole(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	st := stageOf("leaders", custom.BeforeRequest, custom.Refuse, 0, func(b []custom.Item) []custom.Item {
 		for i := range b {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -13,6 +14,7 @@ func startWithShortSyncLimit(t *testing.T, voters int) *servertest.Ensemble {
 }
 
 func TestLeaderWithAHungDiskIsReplacedAndReturns(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := startWithShortSyncLimit(t, 3)
 	hung := e.Leader()
@@ -44,6 +46,7 @@ func TestStandaloneServerReportsAHungDisk(t *testing.T) {
 
 // The link is never silent for syncLimit, but a round trip takes longer than that.
 func TestFollowerOnASlowLinkStopsServingAndResumes(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := startWithShortSyncLimit(t, 3)
 	leader, slow := e.Leader(), e.Follower()

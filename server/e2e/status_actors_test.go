@@ -11,6 +11,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
@@ -41,6 +42,7 @@ func actorNode(a *status.Actors, id string) status.ActorNode {
 
 // TestActorsOfAStuckStage blocks a stage on the leader before the first request, and asks a follower.
 func TestActorsOfAStuckStage(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var block atomic.Bool
 	entered := make(chan struct{}, 1)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
@@ -44,6 +45,7 @@ func awaitCharts(t *testing.T, m *servertest.Member, text string) {
 
 // TestChartsOutliveAMember stops and restarts a member, and checks that its history stays available.
 func TestChartsOutliveAMember(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3})
 	gone, left := e.Leader(), e.Follower()

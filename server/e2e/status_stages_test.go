@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
@@ -40,6 +41,7 @@ func callbackStage(id string, place custom.Place, handle func()) custom.Spec {
 }
 
 func TestLeaderLacksARule(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var fixed atomic.Bool
 	e := servertest.Start(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
@@ -67,6 +69,7 @@ func TestLeaderLacksARule(t *testing.T) {
 }
 
 func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Change: func(m *servertest.Member, o *server.Options) {
 		s := callbackStage("rule", custom.BeforePrep, func() {})
@@ -89,6 +92,7 @@ func TestSettingsAreComparedWithoutRevealingThem(t *testing.T) {
 
 // A stage that fails on every request is up between requests.
 func TestUnstableStageAndItsError(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var armed atomic.Bool
 	s := callbackStage("rule", custom.BeforePrep, func() {
@@ -144,6 +148,7 @@ func TestFailingConsumer(t *testing.T) {
 
 // Failed, stuck and differing stages must not block the operations that replace them.
 func TestBrokenStagesDoNotBlockMaintenance(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	release := make(chan struct{})
 	defer close(release)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -41,6 +42,7 @@ func awaitVerdict(t *testing.T, m *servertest.Member, verdict status.Severity, c
 
 // TestVerdictOfAnEnsemble stops the voters of a three-voter ensemble one after another.
 func TestVerdictOfAnEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Observers: 1})
 	for _, m := range e.Members {
@@ -67,6 +69,7 @@ func TestVerdictOfAnEnsemble(t *testing.T) {
 
 // TestFullDisk writes until the log's disk is full.
 func TestFullDisk(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Change: func(_ *servertest.Member, o *server.Options) {
 		o.FS.(*disk.MemFS).Capacity = 3 << 20

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 	"github.com/troupekeeper/troupe/server/status"
 )
@@ -19,6 +20,7 @@ func fourVoters(t *testing.T, removeAfter string) (leader, follower *servertest.
 }
 
 func TestAutomaticRemovalIsDegraded(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	leader, follower := fourVoters(t, "1")
 	follower.Stop()
@@ -30,6 +32,7 @@ func TestAutomaticRemovalIsDegraded(t *testing.T) {
 }
 
 func TestLeaveEndsInOK(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	leader, follower := fourVoters(t, "0")
 	follower.Stop()

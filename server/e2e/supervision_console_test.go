@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
@@ -157,6 +158,7 @@ func (s *supervised) textOf(m *servertest.Member, kind string) (text string) {
 // TestPanicsCostWhatTheConsoleShows makes each kind of running actor panic. The consequence must be the one in the console's supervision
 // tree, and the connections to the other members must stay open. Without -long, a sample of the kinds panics, each in one role.
 func TestPanicsCostWhatTheConsoleShows(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	keys := servertest.Keys("localSessionsEnabled=true", "failover.holdClients=60000")
 	s := newSupervised(t, servertest.Options{Voters: 3, Observers: sized(0, 1), Keys: keys})
@@ -183,6 +185,7 @@ func TestPanicsCostWhatTheConsoleShows(t *testing.T) {
 }
 
 func TestPanicsCostWhatTheConsoleShowsOnAStandaloneServer(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := newSupervised(t, servertest.Options{})
 	for _, kind := range s.injectors[1].Kinds() {
@@ -209,6 +212,7 @@ func triggeredStage(id string, place custom.Place, class custom.Class, once *ato
 }
 
 func TestPanicsOfStagesCostWhatTheConsoleShows(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var once atomic.Bool
 	s := newSupervised(t, servertest.Options{Stages: []custom.Spec{
@@ -243,6 +247,7 @@ func TestPanicsOfStagesCostWhatTheConsoleShows(t *testing.T) {
 
 // A client of a follower repeats writes that cause panics on the leader, more often than the limit of failures per minute.
 func TestPanicsOfARepeatedRequestDisconnectNoClient(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := newSupervised(t, servertest.Options{Voters: 3, Stages: []custom.Spec{
 		triggeredStage("early", custom.BeforePrep, custom.Ordered, nil), triggeredStage("late", custom.BeforeProposal, custom.Ordered, nil),

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -55,6 +56,7 @@ func observerComesNew(a *arena, _ int) {
 // failure costs what its class says and no more: counters tell who has left a role. Everything acknowledged is on every
 // member afterwards, and no session has ended.
 func TestPanicsInAnEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	report := &panicReport{}
 	var all sync.WaitGroup // most of the time is waiting, so the ensembles needn't wait for each other
@@ -230,6 +232,7 @@ func (a *arena) judge(c sabotage, what string, victim bool, d counters) {
 
 // TestThePeerPanics: nobody is above the peer, so the process ends. The others go on, and a new process comes back.
 func TestThePeerPanics(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := newArena(t, &panicReport{})
 	for _, on := range []string{"follower", "leader"} {
@@ -259,6 +262,7 @@ func TestThePeerPanics(t *testing.T) {
 
 // TestPeerListenerPanicsAtOnce: a server whose peer listeners fail when they are opened opens them again.
 func TestPeerListenerPanicsAtOnce(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := newArena(t, &panicReport{})
 	const victim = 0 // all others dial it
@@ -278,6 +282,7 @@ func TestPeerListenerPanicsAtOnce(t *testing.T) {
 // TestLeadershipTransferWithAHandlerThatFails makes a learner handler panic on the last message of the old leader. The old leader must
 // not wait for that handler: it must follow the successor without disconnecting its clients.
 func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := newArena(t, &panicReport{})
 	servertest.RetrySlower(t, zab.TransferLimit, func(time.Duration) error {
@@ -319,6 +324,7 @@ func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 
 // TestElectionPanicsForEver: a server that can't find the others any more must not stay as if it could.
 func TestElectionPanicsForEver(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := newArena(t, &panicReport{})
 	for _, door := range []string{"election", "peerlistener@electionlistener"} {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/connect"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -17,6 +18,7 @@ func findingsWith(r *status.Report, code string) []status.Finding {
 }
 
 func TestStatusNamesAConnectionLimit(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for key, code := range map[string]string{"maxClientCnxns": "address_connection_limit", "maxCnxns": "connection_limit"} {
 		m := servertest.Standalone(t, key+"=2")
@@ -57,6 +59,7 @@ func TestOperatorsAreAdmittedAtAConnectionLimit(t *testing.T) {
 }
 
 func TestStatusNamesRepeatedElections(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
 	// The leaders are isolated instead of killed, because restarts in quick succession can erase every member's record of an election.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server"
@@ -70,6 +71,7 @@ func (k commitSink) wantRewind(t *testing.T, m *servertest.Member, lost custom.C
 }
 
 func TestRecoveryIsAGap(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	k := make(commitSink, 100)
 	e := servertest.Start(t, k.options(3))
@@ -88,6 +90,7 @@ func TestRecoveryIsAGap(t *testing.T) {
 }
 
 func TestRestoresAreGaps(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	k := make(commitSink, 100)
 	original := servertest.Start(t, k.options(1)).Leader()
@@ -113,6 +116,7 @@ func TestRestoresAreGaps(t *testing.T) {
 }
 
 func TestFailingBatchIsSkippedThroughAFollower(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	k := make(commitSink, 100)
 	e := servertest.Start(t, k.options(2))

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -161,6 +162,7 @@ func TestEnsembleOverTLS(t *testing.T) {
 
 // A server without TLS and an ensemble with it don't find together, whoever begins, and all logs say what to do.
 func TestPlainServerAndTLS(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newTLSEnsemble(t, newIssuer(t, "ours"))
 	other := e.Members[1] // it knocks at one server and dials the other
@@ -178,6 +180,7 @@ func TestPlainServerAndTLS(t *testing.T) {
 // A running ensemble goes over to TLS, one server after the other: first all of them take both, then all of them speak TLS,
 // then none takes anything else. All serve after each step.
 func TestEnsembleGoesOverToTLS(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := newTLSEnsemble(t, newIssuer(t, "ours"))
 	step := func(speaks, takesBoth bool) {
@@ -227,6 +230,7 @@ func TestFilesOfTLSAreChecked(t *testing.T) {
 
 // TestWrongMemberCertificateIsRefused replaces the keystore of a running member, which its admin port uses too.
 func TestWrongMemberCertificateIsRefused(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ours, next := certtest.New(t, "ours"), certtest.New(t, "next")
 	install := func(path string, from ...string) {

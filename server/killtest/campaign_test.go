@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster/guarantees"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -248,6 +249,7 @@ func (c *campaign) summary() string {
 
 // TestLossNoticed shows that the model reports acknowledged writes that a power failure has destroyed.
 func TestLossNoticed(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, program := range map[string]*servertest.Program{"in memory": nil, "process": servertest.Troupe(t)} {
 		t.Run(name, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -13,6 +14,7 @@ import (
 // TestCrashDisk repeatedly cuts the power of a server's disk at a random change under load. Unsynced bytes and names are lost, and sectors
 // are torn.
 func TestCrashDisk(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	c := newCampaign(newServer(t, nil), 8)
 	c.start(drawMem(c.rng))
@@ -50,6 +52,7 @@ func (s *testServer) awaitFailure(idle <-chan struct{}) {
 
 // TestCrashFirstStart cuts the power at each change of a first start. Whatever the disk then holds, the next start serves an empty tree.
 func TestCrashFirstStart(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	seed := startSeed()
 	rng := rand.New(rand.NewPCG(seed, 0))

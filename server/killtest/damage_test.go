@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
@@ -20,6 +21,7 @@ const (
 // there, or it doesn't serve at all and says which file, which byte and what to do. (That recovery gives the same tree
 // for each byte of each file is a test of persistence.)
 func TestDamageAtRest(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ctx := servertest.Context(t)
 	fsys := disk.NewMemFS()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -88,6 +89,7 @@ func (w *writer) mustNotWrite(ctx context.Context, t *testing.T) {
 
 // TestFailingSnapshot makes snapshots fail: the server goes on, nothing is lost, and a later snapshot succeeds.
 func TestFailingSnapshot(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for _, op := range []disk.Op{disk.OpCreate, disk.OpWrite, disk.OpSync, disk.OpRename} {
 		t.Run(string(op), func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -64,6 +65,7 @@ func (w *writer) readsAll(t *testing.T, ctx context.Context) {
 // TestFullDisk takes the disk's space away: writes are refused, reads go on, nothing acknowledged is lost, and when
 // there is room again writes are accepted without anybody's help.
 func TestFullDisk(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	// The server keeps an eighth of so small a disk free, so all sizes scale together.
 	unit := int64(sized(64<<10, 1<<20))

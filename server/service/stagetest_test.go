@@ -1,3 +1,5 @@
+//go:build full
+
 package service_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build full
+
 // Package outsidetest acts as an external program: it runs a custom stage, an authentication scheme, an embedded server and the load
 // generator through the public API alone. Its tests must not use the repository's internal packages or its own test kit.
 package outsidetest

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -29,6 +30,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="a
 
 // TestSecureCLI checks that every way to configure TLS connects the shell to a real server, and that errors name a remedy.
 func TestSecureCLI(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	ca := certtest.New(t, "authority")
 	trust, key := ca.Trust(), ca.Store(certtest.Named("ann"))
@@ -78,6 +80,7 @@ func TestSecureCLI(t *testing.T) {
 
 // TestCompletionOfCLI checks the completion of flags, profiles and commands.
 func TestCompletionOfCLI(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "troupe"), 0o700); err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -16,6 +17,7 @@ import (
 
 // TestShellsCompletePaths types a partial path and Tab into each installed shell.
 func TestShellsCompletePaths(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	m := servertest.Standalone(t)
 	addr, c := m.Address(), m.Connect()

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 )
 
@@ -58,6 +59,7 @@ func TestCrashEndsWithASignalAndNoCoreDump(t *testing.T) {
 
 // TestOnlyAWrongConfigurationEndsTheRestarts uses /proc/self/mem, whose first page fails with an I/O error.
 func TestOnlyAWrongConfigurationEndsTheRestarts(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	const (
 		failing = "/proc/self/mem"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -17,6 +18,7 @@ var lastStop = regexp.MustCompile(`(?s).*received a signal; stopping"}\n(.*the s
 
 // TestShippedLayoutsLogNoWarnings starts, rolls and stops each layout. Only its security may cause a warning.
 func TestShippedLayoutsLogNoWarnings(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		voters    int

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/cmd/internal/limitcmd"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
@@ -45,6 +46,7 @@ func awaitDelay(t *testing.T, m *servertest.Member) {
 }
 
 func TestLimitsInAnEnsemble(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Observers: 1})
 	one, observer, ctx := e.Members[0], e.Members[2], servertest.Context(t)
@@ -111,6 +113,7 @@ func TestLimitsApplyToTheFirstRequestAfterAStart(t *testing.T) {
 }
 
 func TestLimitsCannotChangeOnAReadOnlyServer(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 2, Keys: map[string]string{"readonlymode.enabled": "true"}})
 	m := e.Members[0]

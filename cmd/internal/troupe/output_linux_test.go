@@ -11,6 +11,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -39,6 +40,7 @@ func checkEscaped(t *testing.T, args []string, out string) {
 }
 
 func TestHostileDataOnTerminal(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	m := servertest.Start(t, servertest.Options{OnDisk: true}).Members[0]
 	c := m.Connect()

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
@@ -33,6 +34,7 @@ var codecBuild = Program{Custom: true, Stages: []custom.Spec{custom.Codec{
 
 // TestRollKeepsACodec rolls an ensemble onto a build with a codec, and cannot roll it back until the codec is retired.
 func TestRollKeepsACodec(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), codecBuildName)
 	installProgram(t, program, servertest.Binary(t))

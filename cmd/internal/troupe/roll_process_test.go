@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -18,6 +19,7 @@ import (
 // TestRoll upgrades an ensemble to a new binary while a client writes. It then installs a binary that exits immediately, and checks
 // that the rolling restart stops after the first member fails to return.
 func TestRoll(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	program := filepath.Join(t.TempDir(), "troupe")
 	installProgram(t, program, servertest.Binary(t))

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/messages"
@@ -65,6 +66,7 @@ func (s *secrets) find(text, where string) {
 
 // TestNoSecretIsTold configures a password in every setting that accepts one, and checks that no output reveals any of them.
 func TestNoSecretIsTold(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	s := &secrets{t: t, given: map[string]string{}}
 	dir := t.TempDir()

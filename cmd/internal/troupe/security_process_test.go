@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 )
 
 // operation is one use of a command on the ensemble of the security page.
@@ -87,6 +89,7 @@ func TestEveryCommandIsClassified(t *testing.T) {
 // TestSecurityRecipe follows the security page, and then runs every operator command and the console as the page's users. The commands
 // get only one client address.
 func TestSecurityRecipe(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	r := followRecipe(t)
 	admin, amy := r.login(t, "admin"), r.login(t, "amy")

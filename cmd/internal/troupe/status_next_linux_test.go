@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
@@ -22,6 +23,7 @@ import (
 
 // TestSuggestionsParse checks every troupe command in the source of the findings against the commands, flags and help topics.
 func TestSuggestionsParse(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	var lines []string
 	literal := regexp.MustCompile(`(?:"|next: )troupe ([a-z][^"\n]*)`)
@@ -83,6 +85,7 @@ func (c skippingClock) MonoUs() int64 {
 // TestSuggestedCommandsResolve puts an ensemble into each state that it leaves only by a command. It runs the command that troupe status
 // prints, unchanged and in a shell, and expects the data to be served again. Server 1 always keeps its data.
 func TestSuggestedCommandsResolve(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		wiped    []int // restarted with an empty data directory; the other members besides server 1 stay down

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/config"
 )
@@ -80,6 +81,7 @@ func TestVersion(t *testing.T) {
 
 // TestFullOutput checks that commands fail when their output cannot be written, so that scripts notice a truncated file.
 func TestFullOutput(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {

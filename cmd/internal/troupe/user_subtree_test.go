@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
@@ -76,6 +77,7 @@ func digestLogins(credentials ...string) func(*client.Options) {
 }
 
 func TestSubtreesOfApplications(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := startApplications(t, 3)
 	for range 2 {
@@ -119,6 +121,7 @@ func TestSubtreesOfApplications(t *testing.T) {
 }
 
 func TestExistingSubtreeBecomesPrivate(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := startApplications(t, 1, "enforceQuota=false")
 	a.succeeds("user add ann --password-stdin --role admin", "added")
@@ -157,6 +160,7 @@ func TestExistingSubtreeBecomesPrivate(t *testing.T) {
 }
 
 func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := startApplications(t, 1)
 	export, backup := filepath.Join(t.TempDir(), "export"), filepath.Join(t.TempDir(), "backup")
@@ -181,6 +185,7 @@ func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
 }
 
 func TestRefusedDigestLogins(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	a := startApplications(t, 1)
 	a.succeeds("user add red --password-stdin --subtree /red", "added")

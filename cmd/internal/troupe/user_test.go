@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
@@ -249,6 +250,7 @@ func startWithAdmin(t *testing.T, onDisk bool) *servertest.Member {
 
 // TestOperatorConnectionLosesItsRights gives each name the admin role again, so that only the connection's own state can reject it.
 func TestOperatorConnectionLosesItsRights(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	m := startWithAdmin(t, false)
 	const request = "GET /users HTTP/1.1\r\nHost: localhost\r\n\r\n"

@@ -1,3 +1,5 @@
+//go:build full
+
 //nolint:errcheck // the listings defer Close, as programs do
 package recipetest_test
 

@@ -1,0 +1,5 @@
+//go:build !full
+
+package slowtest
+
+const full = false
