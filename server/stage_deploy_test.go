@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/codecs"
+	"github.com/troupekeeper/troupe/server/internal/systemnode"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -112,9 +113,56 @@ func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 	follower := e.Follower()
 	awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
 	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Stages == probes.StagesUntried })
-	follower.Set("stage.reverse.path=/") // as the leader, it would record this path
-	follower.Restart()
-	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Ready && p.Stages == "" })
+}
+
+// recordedRoots returns the record of the codec reverse.
+func recordedRoots(m *servertest.Member) (roots string) {
+	for _, c := range codecs.Recorded(m.Server().Env()) {
+		roots += c.Path + " "
+	}
+	return roots
+}
+
+func awaitRecord(t *testing.T, m *servertest.Member, roots string) {
+	t.Helper()
+	servertest.Eventually(t, "the codec is recorded", func() bool { return recordedRoots(m) == roots })
+}
+
+func awaitLacking(t *testing.T, m *servertest.Member) {
+	t.Helper()
+	board := custom.BoardOf(m.Server().Env().Runtime)
+	servertest.Eventually(t, "a voter is known to lack the codec", func() bool { return board.CodecRollout("reverse").Lacking != 0 })
+}
+
+func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
+	ctx, first := t.Context(), e.Follower()
+	awaitRecord(t, first, "/secret ")
+	widen := func(m *servertest.Member) {
+		m.Set("stage.reverse.path=/")
+		m.Restart()
+		e.AwaitServing()
+	}
+	widen(first)
+	if err := e.Leader().Server().MoveLeader(ctx, messages.ServerID(first.ID)); err != nil {
+		t.Fatal(err)
+	}
+	e.AwaitServing()
+	awaitLacking(t, first)
+	c := first.Connect()
+	if _, err := c.Create(ctx, "/new", []byte("abc"), client.Persistent); !strings.Contains(fmt.Sprint(err), "finished or undone") {
+		t.Errorf("a write in the new subtree returned %v", err)
+	}
+	if _, err := c.Create(ctx, "/secret", []byte("abc"), client.Persistent); err != nil || recordedRoots(first) != "/secret " {
+		t.Errorf("a write in the recorded subtree returned %v, and left the record %q", err, recordedRoots(first))
+	}
+	for _, m := range e.Members {
+		if m != first {
+			widen(m)
+		}
+	}
+	awaitRecord(t, first, "/secret / ")
 }
 
 func TestAServerWithoutATreeRequiresItsCodecs(t *testing.T) {
@@ -153,14 +201,16 @@ func TestAStartWithARetiredCodecRecordsItAgain(t *testing.T) {
 		}
 		return to.HTTP("POST", "/codecs/reverse/retire", "").Status
 	}
+	awaitRecord(t, first, "/secret ")
 	if recorded, retired := retire(first, second), retire(second, first); recorded != http.StatusOK || retired != http.StatusConflict {
 		t.Fatalf("retiring the codec twice returned %d and %d", recorded, retired)
 	}
 	second.Restart()
 	e.AwaitServing()
-	if status := retire(first, second); status != http.StatusOK {
-		t.Errorf("the restarted member has not recorded the codec: retiring it returned %d", status)
+	if err := first.Server().MoveLeader(ctx, messages.ServerID(second.ID)); err != nil {
+		t.Fatal(err)
 	}
+	awaitRecord(t, second, "/secret ")
 }
 
 // encodedRecord is the body of a request.
@@ -234,7 +284,12 @@ func TestAMemberWithoutTheCodecRefusesItsValues(t *testing.T) {
 		t.Fatal(r)
 	}
 	must(get())
-	must(with.Set(ctx, "/secret", []byte("def"), -1)) // records the codec again
+	awaitLacking(t, leader)
+	if _, err := with.Set(ctx, "/secret", nil, -1); !errors.Is(err, messages.ErrSystemError) {
+		t.Errorf("a write during the codec's removal returned %v", err)
+	}
+	table := systemnode.Table{Name: "codecs", Path: messages.CodecsPath + "/reverse"} // a leader of 0.3 does not wait for the voters
+	must(nil, table.Write(ctx, leader.Server().Env(), "127.0.0.1", func([]byte, bool) ([]byte, error) { return []byte("/secret\n"), nil }))
 	refused(get())
 	if r := lacking.HTTP("GET", "/readyz", ""); r.Status != http.StatusOK {
 		t.Errorf("a member that has yet to receive a new codec must stay ready: %v", r)

@@ -89,6 +89,7 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 		a.step(ctx)
 	case checkStage:
 		a.touchSession(ctx)
+		a.sendRecord(a.stage.unpromptedRecord(a.env))
 		a.check(ctx)
 		a.scheduleCheck(ctx)
 	case restartStage:
@@ -216,6 +217,10 @@ func (a *wrapperActor) nextBatch(now int64) []Item {
 
 // pass sends on what the wrapper has released.
 func (a *wrapperActor) pass(ctx actor.Context) {
+	for ; a.core.lostResults > 0; a.core.lostResults-- {
+		a.stats.counter(lostCounter).Inc()
+		a.customEnv(a.runner).ReportFailure(errLostResult)
+	}
 	out := a.core.flush()
 	if len(out) == 0 {
 		return

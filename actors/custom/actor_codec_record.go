@@ -2,7 +2,9 @@ package custom
 
 import (
 	"errors"
+	"fmt"
 	"math"
+	"slices"
 
 	"github.com/rs/zerolog"
 
@@ -40,9 +42,32 @@ func activeStages(env *stage.Env) (list []Active) {
 	return list
 }
 
-// recordCodec records a codec ahead of a write that it has encoded, if it was retired or a full disk has prevented its record.
-func (a *wrapperActor) recordCodec() {
-	if requests := a.stage.recordRequests(a.env, math.MaxInt64); len(requests) > 0 {
+// recordCodec records a codec ahead of a write that it has encoded, if necessary. While a voter lacks the codec, it instead rejects a write
+// that the existing record does not cover.
+func (a *wrapperActor) recordCodec(item *Item) {
+	own, ok := a.stage.Codec()
+	if !ok {
+		return
+	}
+	lacking := BoardOf(a.env.Runtime).CodecRollout(own.ID).Lacking
+	if lacking == 0 {
+		a.sendRecord(a.stage.recordRequests(a.env, math.MaxInt64))
+		return
+	}
+	var recorded []CodecRecord
+	a.env.Tree.ReadSystem(func(t *tree.Tree) { recorded = RecordedCodecs(t) })
+	for _, access := range item.Accesses() {
+		covers := func(c CodecRecord) bool { return c.ID == own.ID && access.Within(c.Path) }
+		if own.encodes(access) && !slices.ContainsFunc(recorded, covers) {
+			item.Reject(messages.ErrSystemError, fmt.Sprintf("server %d lacks this codec or runs it with another path, so the values in %s "+
+				"cannot be written until the rolling restart is finished or undone", lacking, own.Path))
+		}
+	}
+}
+
+// sendRecord passes the writes that record a codec directly to prep.
+func (a *wrapperActor) sendRecord(requests []messages.Request) {
+	if len(requests) > 0 {
 		a.env.System.Root.Send(a.env.Custom.BeforePrep[len(a.env.Custom.BeforePrep)-1], &messages.Requests{Items: requests})
 	}
 }

@@ -103,6 +103,9 @@ func (h *host) release(items []Item) {
 		if seq, ok := h.held[item.seq]; ok {
 			delete(h.held, item.seq)
 			item.seq = seq
+			if !item.lacksResult() {
+				item.calls = nil // a call after the release does not count
+			}
 			h.released = append(h.released, item)
 		}
 	}

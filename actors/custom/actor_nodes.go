@@ -65,7 +65,10 @@ func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.requ
 //
 // Call EndBatch for a write that changes how the stage treats later writes, such as a write to the stage's own configuration. The
 // stage may receive this write and the earlier ones again. EndBatch has no effect at the other hook points.
-func (i *Item) EndBatch() { i.endsBatch = true }
+func (i *Item) EndBatch() {
+	i.endsBatch = true
+	i.calls.note(calledEndBatch, true)
+}
 
 // Narrow restricts a stage at BeforeProposal to those writes in its Filter that affect the subtrees at the given paths. Other writes bypass
 // the stage, even after it has failed. Without paths, Narrow removes the restriction. It has no effect at the other hook points.

@@ -27,8 +27,12 @@ func (e *Env) Plain(path string, stored []byte) (data []byte, err error) {
 	if err := e.checkCodecs(path); err != nil {
 		return nil, err
 	}
+	return e.decode(e.decoders, path, stored)
+}
+
+func (e *Env) decode(decoders []*plainDecoder, path string, stored []byte) (data []byte, err error) {
 	data = stored
-	for _, d := range e.decoders {
+	for _, d := range decoders {
 		if !messages.HasPathPrefix(path, d.stage.Settings.Text(pathKey)) || messages.HasPathPrefix(path, messages.SystemPath) {
 			continue
 		}

@@ -27,7 +27,7 @@ func (a *wrapperActor) replace(e *entry) {
 	if e.item.reply != nil {
 		a.replaceInReply(&e.item, replaced)
 	} else if r := replaceInWrite(&e.item, replaced, a.env.Options); r != nil {
-		a.recordCodec()
+		a.recordCodec(&e.item)
 		e.from, e.index = &messages.Requests{Items: []messages.Request{*r}, Sent: e.from.Sent}, 0
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -34,9 +35,12 @@ type Codec struct {
 	Concurrency int
 	// Validate checks the settings when the server starts; see Spec. It may be nil.
 	Validate func(Settings) error
-	// New returns the two directions. It is called for each instance, which uses one of them, and again after a failure. Each stage that
+	// New returns the two directions. It is called for each instance, and again after a failure. Each stage that
 	// calls Env.Plain, such as schema, has a further instance, which stops and fails with that stage. Instances run concurrently, so state
 	// that they share needs a lock.
+	//
+	// An instance first decodes a few stored values. While that fails, it encodes nothing, and the server counts as lacking the codec. Let
+	// decode return an error for a value that was written with another key, as an authenticated cipher does.
 	New func(env *Env) (encode, decode Transform, err error)
 }
 
@@ -140,8 +144,11 @@ func (c *Codec) transforms(env *Env) (encode, decode Transform, err error) {
 }
 
 func (c *Codec) newEncoder(env *Env) (itemTransform, error) {
-	encode, _, err := c.transforms(env)
-	root := env.Settings.Text(pathKey)
+	encode, decode, err := c.transforms(env)
+	if err != nil {
+		return nil, err
+	}
+	root, check := env.Settings.Text(pathKey), startCodecCheck(env, env.ID, decode)
 	return func(item *Item) error {
 		if restoresStored(item.sent()) {
 			return nil
@@ -153,6 +160,9 @@ func (c *Codec) newEncoder(env *Env) (itemTransform, error) {
 			if !hasValue(&change) || !writesBelow(&change, root) || writesBelow(&change, messages.SystemPath) {
 				continue
 			}
+			if check.failing.Load() {
+				return fmt.Errorf("%w: %w", errUndecodable, messages.ErrSystemError)
+			}
 			data, err := encode.apply(change.Path, change.Data)
 			if err != nil {
 				return fmt.Errorf("%s: %w", change.Path, err)
@@ -160,7 +170,7 @@ func (c *Codec) newEncoder(env *Env) (itemTransform, error) {
 			item.ReplaceData(k, data)
 		}
 		return nil
-	}, err
+	}, nil
 }
 
 // mayBecome reports whether appending a sequence number to prefix can produce path.
@@ -171,14 +181,19 @@ func mayBecome(prefix, path string) bool {
 
 func (c *Codec) newDecoder(env *Env) (itemTransform, error) {
 	_, decode, err := c.transforms(env)
+	if err != nil {
+		return nil, err
+	}
+	check := startCodecCheck(env, strings.TrimSuffix(env.ID, decoderSuffix), decode)
 	return func(item *Item) error {
 		for k, v := range item.Values() {
 			data, err := decode.apply(v.Path, v.Data)
 			if err != nil {
+				check.suspect()
 				return fmt.Errorf("%s: %w", v.Path, err)
 			}
 			item.ReplaceValue(k, data)
 		}
 		return nil
-	}, err
+	}, nil
 }

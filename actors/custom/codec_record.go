@@ -102,6 +102,19 @@ func (s Active) recordRequests(env *stage.Env, usedMs int64) (list []messages.Re
 	return list
 }
 
+// unpromptedRecord returns the writes that record a codec before it has encoded a value. They wait until all voters have the codec,
+// because the record prevents the return to a build without it.
+func (s Active) unpromptedRecord(env *stage.Env) []messages.Request {
+	if s.codec == nil {
+		return nil
+	}
+	// At BeforeRequest, the leader would not notice that another member encodes a write.
+	if r := BoardOf(env.Runtime).CodecRollout(s.ID); r.Lacking != 0 || (r.Unconfirmed && s.Place == BeforePrep) {
+		return nil
+	}
+	return s.recordRequests(env, env.StartedMs)
+}
+
 // codecGuard finds the requests that read or write a value whose codec a server lacks.
 type codecGuard struct {
 	stages  []Active

@@ -141,5 +141,5 @@ func (s Active) FirstRequests(env *stage.Env) (requests []messages.Request) {
 			requests = setUpPosition(t, &s, positionText(firstPosition(t), s.consumer.Snapshot), env.Options.Prep.RootACL)
 		})
 	}
-	return append(requests, s.recordRequests(env, env.StartedMs)...)
+	return append(requests, s.unpromptedRecord(env)...)
 }

@@ -21,6 +21,7 @@ type Item struct {
 	keeper  *translation // set if request stands for one of Keeper's operations
 
 	replaced *replacement // see ReplaceData and ReplaceValue
+	calls    *calls       // shared by the copies that a stage makes; nil in the wrapper's original
 	deadline int64        // see Env.TimeLeft; monotonic microseconds, or 0 if the stage declares no Concurrency
 
 	pending *pendingWrites // set at BeforeProposal; see Env.TreeAfter

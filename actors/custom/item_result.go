@@ -11,11 +11,15 @@ func (i *Item) Refuse(code messages.ErrCode) { i.Reject(code, "") }
 //
 // The reason is one sentence. The shell, the console, the server's log and Troupe's Go client show it with the stage's id; other clients
 // receive only the code. The reason is truncated to messages.MaxReasonBytes. It must not reveal data that the client may not read.
+//
+// Release the item that was rejected: the variable in `for _, item := range batch` is a copy. If the stage releases another copy, the
+// server reports a failure and applies the FailurePolicy. The same holds for ReplaceData, ReplaceValue and EndBatch.
 func (i *Item) Reject(code messages.ErrCode, reason string) {
 	if code == messages.ErrOK {
 		reason = ""
 	}
 	i.verdict, i.reason = code, reason
+	i.calls.note(calledReject, code != messages.ErrOK)
 }
 
 // Reason returns the reason that was passed to Reject.
@@ -23,10 +27,3 @@ func (i *Item) Reason() string { return i.reason }
 
 // Refused returns the code that the item is rejected with, or ErrOK.
 func (i *Item) Refused() messages.ErrCode { return i.verdict }
-
-// adopt copies the stage's decisions from the copy that it has released.
-func (i *Item) adopt(released *Item) {
-	i.verdict, i.reason = released.verdict, released.reason
-	i.endsBatch = i.endsBatch || released.endsBatch
-	i.replaced = released.replaced.seal()
-}

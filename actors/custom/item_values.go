@@ -74,6 +74,7 @@ type replacement struct {
 
 func (i *Item) replace(index int, data []byte) {
 	i.replaced = &replacement{index: index, data: bytes.Clone(data), earlier: i.replaced.unsealed()}
+	i.calls.note(calledReplace, true)
 }
 
 // unsealed returns the replacements that the stage has made since it last received the item.

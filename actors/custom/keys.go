@@ -27,7 +27,7 @@ const (
 )
 
 // Key is one setting of a stage: the key stage.<id>.<name> of zoo.cfg. If the name contains "secret" or "password", the server
-// hides the value wherever it displays settings.
+// hides the value wherever it displays settings. Support bundles omit the value of every KeyText.
 type Key struct {
 	Name     string
 	Kind     KeyKind

@@ -15,6 +15,8 @@ import (
 type Board struct {
 	mu    sync.Mutex
 	order []*Stats
+
+	rollouts map[string]CodecRollout // by stage id
 }
 
 // Stats is what is known of one stage on one server, over all its instances.
@@ -30,6 +32,7 @@ type Stats struct {
 
 	mu       sync.Mutex
 	state    string
+	wasUp    bool
 	hangs    bool
 	held     int
 	oldest   int64
@@ -41,6 +44,8 @@ type Stats struct {
 
 	consumer   *ConsumerStatus // nil unless the stage is a Consumer
 	processing atomic.Bool     // a call of the Consumer is running, possibly from an earlier pipeline
+
+	undecodable atomic.Bool // see codecCheck
 
 	skip atomic.Pointer[func(to messages.Zxid, done func(error))] // see SkipBatch; nil until the Consumer has run
 }
@@ -58,6 +63,9 @@ type Status struct {
 	Counters          map[string]int64
 	Rejections        []Rejection     // the latest, the newest first
 	Consumer          *ConsumerStatus // nil unless the stage is a Consumer
+
+	NeverStarted bool // every attempt to start the stage in this process has failed, even if it is off now
+	Undecodable  bool // the stage is a half of a Codec that cannot decode the stored values
 }
 
 // Rejection is a request that a stage has rejected.
@@ -76,7 +84,9 @@ type Rejection struct {
 const refusalsKept = 5
 
 // BoardOf is low-level server plumbing. It returns the board of a server.
-func BoardOf(rt *engine.Runtime) *Board { return engine.Shared(rt, func() *Board { return &Board{} }) }
+func BoardOf(rt *engine.Runtime) *Board {
+	return engine.Shared(rt, func() *Board { return &Board{rollouts: map[string]CodecRollout{}} })
+}
 
 // of finds or makes the statistics of a stage.
 func (b *Board) of(s *Active) *Stats {
@@ -99,6 +109,27 @@ func (b *Board) All() []*Stats {
 	return append([]*Stats(nil), b.order...)
 }
 
+// CodecRollout is low-level server plumbing. It describes how far a codec that is not recorded has spread. The zero value means that all
+// voters have it.
+type CodecRollout struct {
+	Unconfirmed bool              // a voter has not confirmed that it has the codec, so only an encoded write records it
+	Lacking     messages.ServerID // a voter that runs without the codec, so no write is encoded; 0 if none is known
+}
+
+// SetCodecRollout is low-level server plumbing. It publishes the state of the codec with the given id.
+func (b *Board) SetCodecRollout(id string, r CodecRollout) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.rollouts[id] = r
+}
+
+// CodecRollout is low-level server plumbing. It returns the last published state of a codec.
+func (b *Board) CodecRollout(id string) CodecRollout {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.rollouts[id]
+}
+
 // Status returns the present state of the stage.
 func (s *Stats) Status() Status {
 	s.mu.Lock()
@@ -108,6 +139,8 @@ func (s *Stats) Status() Status {
 		LastFailure: s.failure, LastFailureMs: s.failed, Counters: map[string]int64{},
 	}
 	status.UnstableUntilMs = s.streak.untilMs
+	status.NeverStarted = !s.wasUp && s.failed != 0
+	status.Undecodable = s.undecodable.Load() && s.state != stateNames[stateOff]
 	for name, c := range s.counters {
 		status.Counters[name] = c.Load()
 	}
@@ -137,6 +170,7 @@ func (s *Stats) publish(state string, hangs bool, held int, oldest int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state, s.hangs, s.held, s.oldest = state, hangs, held, oldest
+	s.wasUp = s.wasUp || state == stateNames[stateUp]
 }
 
 func (s *Stats) fail(err error, wallMs int64) {

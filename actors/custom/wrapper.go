@@ -40,6 +40,9 @@ type wrapper struct {
 	size    int               // size of the last batch, used to size the next one
 	spare   []entry           // empty slice kept for reuse
 
+	unusedCalls []calls // allocated in bulk; see lend
+	lostResults int     // not reported yet; see adopt
+
 	turns turns
 	pace  pace
 	watch watch
@@ -162,7 +165,7 @@ func (w *wrapper) next(now int64) []Item {
 			if e.at = now; w.concurrency > 0 {
 				e.item.deadline = now + w.limit
 			}
-			batch = append(batch, e.item)
+			batch = append(batch, w.lend(e.item))
 		}
 	}
 	w.busy, w.since, w.pace.items = true, now, len(batch)
@@ -202,7 +205,7 @@ func (w *wrapper) releaseUnchanged(flight []entry, items []Item) bool {
 	n = 0
 	for i := range flight {
 		if flight[i].pending() {
-			flight[i].item.adopt(&items[n])
+			w.adopt(&flight[i], &items[n])
 			w.watch.released(&flight[i])
 			n++
 		}
@@ -265,7 +268,7 @@ func (w *wrapper) release(items []Item) error {
 		if line[0].n != seq {
 			return fmt.Errorf("the stage returned item %d before the earlier item %d: items were reordered or skipped", seq, line[0].n)
 		}
-		line[0].item.adopt(&items[i])
+		w.adopt(&line[0], &items[i])
 		w.watch.released(&line[0])
 		w.finish(&line[0])
 	}

@@ -30,7 +30,7 @@ func (w *wrapper) releaseAnyOrder(items []Item) {
 		if items[i].verdict == abandoned {
 			w.applyPolicy(e, abandonedReason)
 		} else {
-			e.item.adopt(&items[i])
+			w.adopt(e, &items[i])
 		}
 		w.watch.released(e)
 		w.finish(e)

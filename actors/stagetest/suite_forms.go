@@ -136,6 +136,11 @@ func send(s *Server, op messages.OpCode, body []byte) (*Client, *Reply) {
 	cl := s.Dial()
 	cl.Ask(op, body)
 	s.await(cl.idle)
+	for _, active := range s.stages { // the failure policy must not pass for the stage's rule
+		if status, _ := s.Status(active.ID); status.Counters["results_lost"] > 0 {
+			s.fail("stage %s failed: %s", active.ID, status.LastFailure)
+		}
+	}
 	if replies := cl.Take(); len(replies) > 0 {
 		return cl, &replies[0]
 	}

@@ -65,6 +65,12 @@ var wrong = map[string]struct {
 		}
 		return b
 	}), "order"},
+	"rejects-a-copy": {function(func(b []custom.Item) []custom.Item {
+		for _, item := range b {
+			item.Refuse(messages.ErrNoAuth)
+		}
+		return b
+	}), "forms"},
 	"duplicates": {function(func(b []custom.Item) []custom.Item { return append(b, b[len(b)-1]) }), "batching"},
 	"panics": {function(func(b []custom.Item) []custom.Item {
 		for i := range b {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
@@ -53,11 +54,9 @@ func (p *Prober) stageState() (state StageState, reason string) {
 	if v == nil {
 		return StagesStarting, "the server is not serving requests"
 	}
-	if err := missingCodec(codecs.Missing(p.env)); err != nil {
+	if err := p.missingCodec(codecs.Missing(p.env)); err != nil {
 		return StagesDown, err.Error()
 	}
-	// As the leader, this server would record a new codec, and the members that have not restarted yet would refuse its subtree.
-	mayLead := v.Role == custom.RoleFollower && len(codecs.Unrecorded(p.env)) == 0
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
 		_, codec := s.Codec() // its decoding half has called the same constructor
@@ -68,14 +67,18 @@ func (p *Prober) stageState() (state StageState, reason string) {
 			state, reason = found, text
 		case s.RunsOn(v.Role) && p.stageStatus(s.ID).UnstableUntilMs > p.env.Runtime.Clock.WallMs():
 			return StagesDown, "stage " + s.ID + " keeps failing; see `troupe status`"
-		case state == "" && mayLead && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
+		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
 			state = StagesUntried
 		}
 	}
 	return state, reason
 }
 
-func missingCodec(missing []custom.CodecRecord) error {
+// missingCodec returns an error if the list is not empty, or if a codec cannot decode the stored values.
+func (p *Prober) missingCodec(missing []custom.CodecRecord) error {
+	if ids := codecs.Undecodable(p.env); len(ids) > 0 {
+		return fmt.Errorf("the codec %s cannot decode the stored values; see `troupe status`", ids[0])
+	}
 	if len(missing) > 0 {
 		return fmt.Errorf("the recorded codec %s is missing or has another path; see `troupe help custom-builds`", missing[0].ID)
 	}
@@ -85,8 +88,9 @@ func missingCodec(missing []custom.CodecRecord) error {
 // refusal returns an error if a codec is missing, or a stage is down and therefore refuses its operations on all paths. `total` reports
 // whether that leaves no request that this server can serve. The leader's hook points do not count: they affect all members' clients alike.
 func (p *Prober) refusal() (total bool, err error) {
-	// A codec that was recorded after this server's start is being rolled out. Kubernetes may stop a rollout while old pods are not ready.
-	v, err := p.env.View(), missingCodec(codecs.MissingSinceStart(p.env))
+	// A codec that was recorded after this server's start is being rolled out: no leader waits for observers, and one of 0.3 does not wait
+	// for voters. Kubernetes may stop a rollout while old pods are not ready.
+	v, err := p.env.View(), p.missingCodec(codecs.MissingSinceStart(p.env))
 	for i := range p.env.Stages {
 		s := &p.env.Stages[i]
 		if v == nil || s.Policy != custom.Refuse || (s.Place != custom.BeforeRequest && s.Place != custom.BeforeReply) {
@@ -97,7 +101,8 @@ func (p *Prober) refusal() (total bool, err error) {
 			f = s.Filter(s.Settings)
 		}
 		state, text := p.stageProblem(s, v.Role)
-		if state == "" || (len(f.Paths) > 0 && !slices.Contains(f.Paths, messages.RootPath)) {
+		decoder := s.Values && strings.HasSuffix(s.ID, codecs.DecoderSuffix) // it checks the stored values while it starts
+		if state == "" || (!decoder && len(f.Paths) > 0 && !slices.Contains(f.Paths, messages.RootPath)) {
 			continue
 		}
 		err = errors.New(text)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -17,6 +18,9 @@ import (
 )
 
 const writeTimeout = 20 * time.Second
+
+// DecoderSuffix ends the id of the stage that decodes the replies for a codec.
+const DecoderSuffix = "-replies"
 
 // Recorded returns the records in this server's tree, or nil while it has none.
 func Recorded(env *command.Environment) (list []custom.CodecRecord) {
@@ -46,6 +50,16 @@ func MissingSinceStart(env *command.Environment) []custom.CodecRecord {
 	})
 }
 
+// Undecodable returns the ids of this server's codecs that cannot decode the stored values.
+func Undecodable(env *command.Environment) (ids []string) {
+	for _, stats := range custom.BoardOf(env.Runtime).All() {
+		if stats.Status().Undecodable {
+			ids = append(ids, strings.TrimSuffix(stats.ID, DecoderSuffix))
+		}
+	}
+	return ids
+}
+
 // Unrecorded returns this server's codecs that Recorded does not list.
 func Unrecorded(env *command.Environment) (list []custom.CodecRecord) {
 	recorded := Recorded(env)
@@ -71,6 +85,7 @@ type service struct{ env *command.Environment }
 func Start(env *command.Environment) (feature.Parts, error) {
 	s := service{env}
 	return feature.Parts{
+		Stop:     watchRollouts(env).Stop,
 		Routes:   []feature.Route{{Pattern: "POST /codecs/{id}/retire", Need: access.Admin, Handler: s.retire}},
 		Findings: s.findings,
 	}, nil
@@ -81,6 +96,12 @@ func (s service) findings() (list []feature.Finding) {
 		list = append(list, feature.Finding{
 			Code: "codec_missing", Degraded: true,
 			Text: "the codec " + c.ID + " is missing or has another path, so the values in its subtree are refused: use a build with the codec",
+		})
+	}
+	for _, id := range Undecodable(s.env) {
+		list = append(list, feature.Finding{
+			Code: "codec_missing", Degraded: true,
+			Text: "the codec " + id + " cannot decode the stored values: put its previous key and settings back, and restart the member",
 		})
 	}
 	return slices.Compact(list)
