@@ -34,6 +34,11 @@ func (a *assessment) stages() {
 
 // checkStage reports a stage that does not do its work. The text omits the stage's error, which may name nodes.
 func (a *assessment) checkStage(m *Member, s *Stage) {
+	const undo = "; if that is a new binary or configuration, put the previous one back and restart the member" // as troupe roll advises
+	if s.NeverStarted && s.State == stageOff {
+		a.find(StageFailed, Degraded, m.ID, "stage %s on %s could not start in an earlier role, which any election can bring back: "+
+			"restart the member after fixing the cause of the last error%s", s.ID, m.name(), undo)
+	}
 	if s.broken() {
 		what, remedy := "has failed", "fix the cause of its last error"
 		switch s.State {
@@ -42,7 +47,7 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 		case stageUnstable:
 			what = fmt.Sprintf("keeps failing (%d failures)", s.Failures)
 		}
-		a.find(StageFailed, Degraded, m.ID, "stage %s on %s %s%s: %s%s", s.ID, m.name(), what, s.consequence(), remedy, s.skipAdvice())
+		a.find(StageFailed, Degraded, m.ID, "stage %s on %s %s%s: %s%s%s", s.ID, m.name(), what, s.consequence(), remedy, undo, s.skipAdvice())
 	}
 	c := s.Consumer
 	if c == nil {

@@ -98,8 +98,16 @@ func (a *assessment) missingStage(s *Stage, having, lacking []*Member) {
 	case !s.runsAs(Follower) && !s.runsAs(Observer):
 		consequence = "it stops running if the leadership moves there"
 	}
-	a.find(code, Degraded, member, "stage %s is enabled on %s but not on %s, so %s: run the same build and stages on all members",
-		s.ID, servers(having), servers(lacking), consequence)
+	a.find(code, Degraded, member, "stage %s is enabled on %s but not on %s, so %s: %s",
+		s.ID, servers(having), servers(lacking), consequence, a.unlessStageFailed("run the same build and stages on all members"))
+}
+
+// unlessStageFailed returns the advice to make the members alike, unless that could spread a failure.
+func (a *assessment) unlessStageFailed(advice string) string {
+	if slices.ContainsFunc(a.Findings, func(f Finding) bool { return f.Code == StageFailed }) {
+		return "repair the failed stage before you restart other members"
+	}
+	return advice
 }
 
 // compareStage reports the properties in which a stage differs between members. It names the settings that differ, but not their values.
@@ -137,8 +145,8 @@ func (a *assessment) compareStage(id string, having []*Member) {
 		}
 	}
 	if len(differences) > 0 {
-		a.find(StagesDiffer, Degraded, 0, "stage %s differs between the members in %s: use the same build and settings on all "+
-			"members", id, strings.Join(differences, " and "))
+		a.find(StagesDiffer, Degraded, 0, "stage %s differs between the members in %s: %s",
+			id, strings.Join(differences, " and "), a.unlessStageFailed("use the same build and settings on all members"))
 	}
 }
 

@@ -128,10 +128,14 @@ func TestStageHealth(t *testing.T) {
 		}
 	}
 	checkStageCases(t, map[string]stageCase{
-		"starting":        {state("starting"), "", ""},
-		"failed":          {state(stageFailed), "degraded stage_failed 1", "stage rule on server 1 (zk1:2181) has failed, so the requests"},
-		"stuck":           {state(stageStuck), "degraded stage_failed 1", "is stuck"},
-		"unstable":        {state(stageUnstable), "degraded stage_failed 1", "keeps failing"},
+		"starting": {state("starting"), "", ""},
+		"failed":   {state(stageFailed), "degraded stage_failed 1", "stage rule on server 1 (zk1:2181) has failed, so the requests"},
+		"stuck":    {state(stageStuck), "degraded stage_failed 1", "is stuck"},
+		"unstable": {state(stageUnstable), "degraded stage_failed 1", "keeps failing"},
+		"failed as the leader": {func(w *world) {
+			w.enable(rule, 1, 2, 3)
+			w.facts(2).Stages[0].State, w.facts(2).Stages[0].NeverStarted = stageOff, true
+		}, "degraded stage_failed 2", "put the previous one back"},
 		"a little lag":    {progress(Consumer{Lag: 5000, LagSeconds: 5}), "", ""},
 		"far behind":      {progress(Consumer{Lag: 7, LagSeconds: 120}), "degraded consumer_behind 1", "2 min (7 commits)"},
 		"retrying":        {progress(Consumer{Failing: true, LagSeconds: 120}), "degraded consumer_failing 1", "stage hook"},

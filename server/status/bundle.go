@@ -14,6 +14,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -37,6 +38,7 @@ func (c *Collector) Bundle(ctx context.Context, to io.Writer, flush func()) erro
 	zip := gzip.NewWriter(to)
 	b := &bundle{tar: tar.NewWriter(zip), now: time.UnixMilli(c.env.Runtime.Clock.WallMs()).UTC()}
 	b.visible = visibility.New(c.env.View(), c.env.Auth, access.CallerOf(ctx))
+	b.secrets = stagesecrets.OfAll(c.env.Stages)
 	ctx, cancel := context.WithTimeout(ctx, bundleTimeout)
 	defer cancel()
 	fmt.Fprintf(&b.contents, "Created at %s by %s (%s).\n"+
@@ -100,6 +102,7 @@ type bundle struct {
 	tar      *tar.Writer
 	now      time.Time
 	visible  *visibility.Filter
+	secrets  stagesecrets.Filter
 	contents bytes.Buffer
 	err      error // errors so far
 }
@@ -109,7 +112,7 @@ func (b *bundle) add(name, about string, text []byte) {
 	if about != "" {
 		fmt.Fprintf(&b.contents, "%-28s %s\n", name, about)
 	}
-	b.err = errors.Join(b.err, writeFile(b.tar, bundleDir+name, "", b.now, text))
+	b.err = errors.Join(b.err, writeFile(b.tar, bundleDir+name, "", b.now, withoutStageSettings(b.secrets, name, text)))
 }
 
 func writeFile(t *tar.Writer, name, about string, at time.Time, text []byte) error {

@@ -2,9 +2,13 @@ package status
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
+	"path"
+	"regexp"
 	"strings"
 
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
@@ -35,3 +39,23 @@ func withoutHiddenNames(visible *visibility.Filter, name string, text []byte) (f
 	}
 	return out.Bytes(), note
 }
+
+// withoutStageSettings removes the text settings of custom stages from a file. Each member does this, because only it knows its values.
+// The server that assembles the bundle repeats it for members of earlier releases.
+func withoutStageSettings(f stagesecrets.Filter, name string, text []byte) []byte {
+	switch path.Base(name) {
+	case "zoo.cfg", "log.txt":
+		return []byte(f.HideValues(f.Hide(string(text))))
+	case "status.json":
+		return jsonString.ReplaceAllFunc(text, func(quoted []byte) []byte {
+			var s string
+			if json.Unmarshal(quoted, &s) != nil { // the name of a field, with its colon
+				return quoted
+			}
+			return bytes.TrimSpace(document(f.HideValues(f.Hide(s))))
+		})
+	}
+	return text
+}
+
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*":?`)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 )
 
 // profileTime is the duration of the CPU profile in a bundle.
@@ -25,7 +26,7 @@ func (c *Collector) writePart(ctx context.Context, to io.Writer) error {
 	var failed error
 	add := func(name, about string, text []byte) {
 		if failed == nil {
-			failed = writeFile(t, name, about, now, text)
+			failed = writeFile(t, name, about, now, withoutStageSettings(stagesecrets.OfAll(c.env.Stages), name, text))
 		}
 	}
 	facts := c.Facts(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 )
 
 // Stage is a pipeline stage that is enabled on a server. For a server of an earlier release, only ID and State are certain to be set.
@@ -26,6 +27,8 @@ type Stage struct {
 	// unstable (it is running, but has failed repeatedly).
 	State    string `json:"state"`
 	Failures int64  `json:"failures"` // since the server started
+	// NeverStarted means that every attempt to start the stage has failed, even if it is off in the server's current role.
+	NeverStarted bool `json:"never_started,omitempty"`
 	// LastError is the cause of the last failure, or a consumer's current error. It is set only in a Report. A caller that is not an
 	// admin gets a placeholder.
 	LastError string `json:"last_error,omitempty"`
@@ -92,11 +95,12 @@ func (c *Collector) stages() ([]Stage, map[string]stageDetails) {
 		if at := slices.IndexFunc(board, func(b *custom.Stats) bool { return b.ID == active.ID }); at >= 0 {
 			status := board[at].Status()
 			s.State, s.Failures = stageState(&status, now), board[at].Failures.Load()
+			s.NeverStarted = status.NeverStarted
 			cause := status.LastFailure
 			if s.Consumer = consumerOf(&status); s.Consumer != nil && s.Consumer.Failing && !s.broken() {
 				cause = status.Consumer.LastError
 			}
-			d.LastError = withoutSecretSettings(cause, active)
+			d.LastError = withoutSecretSettings(stagesecrets.OfCodecs(c.env.Stages).HideValues(cause), active)
 		}
 		list, details[s.ID] = append(list, s), d
 	}

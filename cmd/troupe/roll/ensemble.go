@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 // ensemble sends requests through any member that responds. That member is eventually restarted too, so consecutive requests may go to
@@ -83,4 +84,15 @@ func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool
 func (e *ensemble) moveLeader(ctx context.Context, to messages.ServerID) error {
 	query := url.Values{"to": {strconv.Itoa(int(to))}}
 	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", query, nil) })
+}
+
+func (e *ensemble) stages(ctx context.Context, id messages.ServerID) []status.Stage {
+	var report status.Report
+	_ = e.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/status", nil, &report) }) // a failure leaves the report empty
+	for _, m := range report.Members {
+		if m.ID == id && m.Facts != nil {
+			return m.Facts.Stages
+		}
+	}
+	return nil
 }

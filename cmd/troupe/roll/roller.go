@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 // pollInterval is the time between requests for the ensemble's state.
@@ -29,7 +30,8 @@ const reportInterval = 15 * time.Second
 type members interface {
 	plan(ctx context.Context) (*probes.Plan, error)
 	restart(ctx context.Context, id messages.ServerID, force bool) error
-	moveLeader(ctx context.Context, to messages.ServerID) error // 0 selects any other member
+	moveLeader(ctx context.Context, to messages.ServerID) error      // 0 selects any other member
+	stages(ctx context.Context, id messages.ServerID) []status.Stage // nil if they are unknown
 }
 
 // roller restarts the members of an ensemble one at a time.

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/status"
 )
 
 // fakeMembers is an ensemble whose members restart immediately. It records the operations performed on it.
@@ -67,6 +68,10 @@ func (f *fakeMembers) moveLeader(_ context.Context, to messages.ServerID) error 
 	f.did = append(f.did, "move")
 	f.now.Leader = cmp.Or(to, 2)
 	return nil
+}
+
+func (f *fakeMembers) stages(context.Context, messages.ServerID) []status.Stage {
+	return []status.Stage{{ID: "rule", LastError: "no such file"}}
 }
 
 func (f *fakeMembers) roll(ctx context.Context, change func(r *roller)) (string, error) {

@@ -1,6 +1,7 @@
 package roll
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,9 +10,19 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 )
 
-const stageAdvice = "Its log has the cause. If that is the new binary or configuration, put the previous one back and restart the " +
-	"member, because any election can make it the leader. A build that has recorded a new codec must be corrected instead; see " +
-	"`troupe help custom-builds`. If the cause is an outage of another service, --ignore-stages continues anyway"
+// stageAdvice agrees with the finding stage_failed of troupe status.
+const stageAdvice = "If the cause is a new binary or configuration, put the previous one back and restart the member, because any " +
+	"election can make it the leader. If the cause is an outage of another service, --ignore-stages continues anyway"
+
+// stageErrors quotes the last errors of a member's stages. They come from the status report, because the plan is not filtered by role.
+func (r *roller) stageErrors(ctx context.Context, id messages.ServerID) (text string) {
+	for _, s := range r.ensemble.stages(ctx, id) {
+		if s.LastError != "" {
+			text += messages.Printable("last error of stage "+s.ID+": "+s.LastError) + "\n"
+		}
+	}
+	return cmp.Or(text, "Its log has the cause. ")
+}
 
 // serves reports whether a member is ready, apart from its stages.
 func serves(m probes.Planned) bool { return m.Ready || m.Stages != "" }
@@ -67,7 +78,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 				failures++
 			}
 			if failures >= absenceChecks {
-				return final(fmt.Errorf("%w\n%s", err, stageAdvice))
+				return final(fmt.Errorf("%w\n%s%s", err, r.stageErrors(ctx, m.ID), stageAdvice))
 			}
 			return err
 		}

@@ -19,7 +19,7 @@ func TestStagesOfRestartedMembers(t *testing.T) {
 		"down":             {down, down, nil, true, "restart 3 false"},
 		"down on a leader": {untried, down, nil, true, "restart 3 false, move, move"},
 		"up on a leader":   {untried, up, nil, false, "restart 3 false, move, restart 2 false, move, restart 1 false, move"},
-		"with a new codec": {up, down, nil, true, "restart 3 false, restart 2 false, move, move"},
+		"never tried":      {up, down, nil, true, "restart 3 false, restart 2 false, move, move"},
 		"none":             {up, up, nil, false, usual},
 		"forced":           {down, down, func(r *roller) { r.force = true }, true, "restart 3 false"},
 		"ignored":          {down, down, func(r *roller) { r.ignoreStages = true }, false, usual},
@@ -40,6 +40,9 @@ func TestStagesOfRestartedMembers(t *testing.T) {
 				}
 			}
 			_, err := f.roll(t.Context(), c.change)
+			if err != nil && !strings.Contains(err.Error(), "stage rule: no such file") {
+				t.Errorf("the stage's error is missing: %v", err)
+			}
 			if got := strings.Join(f.did, ", "); got != c.want || (err != nil) != c.fails || (c.fails && f.now.Leader != 1) {
 				t.Errorf("did %q, want %q; server %d leads; error: %v", got, c.want, f.now.Leader, err)
 			}

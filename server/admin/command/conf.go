@@ -7,6 +7,7 @@ import (
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 )
 
 // confCommand shows the settings that matter for clients and for the disk.
@@ -111,7 +112,7 @@ func (icfgCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	if env.Config.File == "" {
 		return icfgResult{}, nil
 	}
-	return icfgResult{&env.Config.Text}, nil
+	return icfgResult{new(stagesecrets.OfCodecs(env.Stages).Hide(env.Config.Text))}, nil
 }
 
 // syspCommand shows every setting with the value in effect. In ZooKeeper these are Java's system properties, which is

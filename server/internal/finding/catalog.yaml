@@ -508,13 +508,13 @@
 - title: Stages
   rows:
     - meaning: A stage is [failed, stuck or unstable](monitoring.md#stages).
-      fix: Fix the error that `troupe status ID` shows. A stuck stage may need a restart of the member.
+      fix: Fix the error that `troupe status ID` shows, or undo the last change. A stage that is stuck or off needs a restart of the member.
       kinds:
         - code: stage_failed
           text: it has a failed stage
           next: troupe status ID
     - meaning: A rule is not enforced, or a consumer is paused.
-      fix: Finish the rolling restart, and check the nodes written meanwhile.
+      fix: Finish the rolling restart unless a stage has failed, and check the nodes written meanwhile.
       kinds:
         - code: leader_lacks_stage
           text: it is the leader and lacks a stage that other members have
@@ -525,8 +525,8 @@
         - code: stages_differ
           text: the members run different stages
           next: troupe help custom-builds
-    - meaning: A member lacks a codec, and refuses that subtree's values.
-      fix: Install or [retire](custom-builds.md#enable-or-remove-a-codec-in-an-ensemble) the codec.
+    - meaning: A member lacks a codec, or cannot decode the stored values with it.
+      fix: Restore the key, or install or [retire](custom-builds.md#enable-or-remove-a-codec-in-an-ensemble) the codec.
       kinds:
         - code: codec_missing
           text: it lacks a codec
