@@ -113,6 +113,13 @@ func TestThePlanShowsTheStagesThatALeaderWouldStart(t *testing.T) {
 	follower := e.Follower()
 	awaitPlanned(t, e.Leader(), func(p probes.Planned) bool { return p.Stages == probes.StagesDown })
 	awaitPlanned(t, follower, func(p probes.Planned) bool { return p.Stages == probes.StagesUntried })
+
+	if err := e.Leader().Server().MoveLeader(t.Context(), messages.ServerID(follower.ID)); err != nil {
+		t.Fatal(err)
+	}
+	servertest.Eventually(t, "the status reports the former leader's stage", func() bool {
+		return strings.Contains(follower.HTTP("GET", "/status", "").Body, "could not start in an earlier role")
+	})
 }
 
 // recordedRoots returns the record of the codec reverse.

@@ -244,5 +244,6 @@ func (a *assessment) releases() {
 	for _, version := range slices.Sorted(maps.Keys(by)) {
 		all = append(all, fmt.Sprintf("%s: %s", version, strings.Join(by[version], ", ")))
 	}
-	a.find(Releases, Note, 0, "the members run different releases (%s): finish the upgrade", strings.Join(all, "; "))
+	a.find(Releases, Note, 0, "the members run different releases (%s): %s", strings.Join(all, "; "),
+		a.unlessStageFailed("finish the upgrade"))
 }

@@ -104,7 +104,8 @@ func (a *assessment) missingStage(s *Stage, having, lacking []*Member) {
 
 // unlessStageFailed returns the advice to make the members alike, unless that could spread a failure.
 func (a *assessment) unlessStageFailed(advice string) string {
-	if slices.ContainsFunc(a.Findings, func(f Finding) bool { return f.Code == StageFailed }) {
+	failed := func(s Stage) bool { return s.broken() || s.NeverStarted }
+	if slices.ContainsFunc(a.Members, func(m Member) bool { return m.Facts != nil && slices.ContainsFunc(m.Facts.Stages, failed) }) {
 		return "repair the failed stage before you restart other members"
 	}
 	return advice

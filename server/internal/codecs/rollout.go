@@ -2,12 +2,14 @@ package codecs
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -34,7 +36,7 @@ func watchRollouts(env *command.Environment) *periodic.Task {
 	}
 	run := func(ctx context.Context) {
 		for _, c := range own {
-			board.SetCodecRollout(c.ID, rollout(ctx, env, c))
+			board.SetCodecRollout(c.ID, rollout(ctx, env, c, board.CodecRollout(c.ID).Lacking))
 		}
 	}
 	for _, c := range own {
@@ -43,8 +45,8 @@ func watchRollouts(env *command.Environment) *periodic.Task {
 	return periodic.Start(env.Runtime, periodic.Options{Name: "codec-rollout", Interval: rolloutInterval, Run: run})
 }
 
-// rollout queries the voters, unless the codec is recorded.
-func rollout(ctx context.Context, env *command.Environment, c custom.CodecRecord) (r custom.CodecRollout) {
+// rollout queries the voters, unless the codec is recorded. The voter that was lacking it still counts until it responds or has stopped.
+func rollout(ctx context.Context, env *command.Environment, c custom.CodecRecord, lacking messages.ServerID) (r custom.CodecRollout) {
 	if slices.Contains(Recorded(env), c) {
 		return custom.CodecRollout{Unconfirmed: true} // it may be retired at any time
 	}
@@ -54,11 +56,13 @@ func rollout(ctx context.Context, env *command.Environment, c custom.CodecRecord
 	for _, answer := range members.AskAll[stageDigests](ctx, env.Members, callStages, nil) {
 		if answer.Value != nil {
 			paths[answer.ID] = answer.Value[c.ID].Settings["path"]
+		} else if answer.ID == lacking && !errors.Is(answer.Err, errcode.PortClosed) {
+			paths[answer.ID] = ""
 		}
 	}
 	s, _ := env.Ensemble()
 	if paths[s.ID] == "" {
-		return custom.CodecRollout{Unconfirmed: true}
+		return custom.CodecRollout{Unconfirmed: true, Lacking: lacking}
 	}
 	for _, m := range s.Members.Members {
 		if path, responded := paths[m.ID]; m.Role == messages.Participant && path != paths[s.ID] {
