@@ -142,6 +142,7 @@ func awaitLacking(t *testing.T, m *servertest.Member) {
 }
 
 func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
+	slowtest.Mark(t)
 	t.Parallel()
 	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
 	ctx, first := t.Context(), e.Follower()
