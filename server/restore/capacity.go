@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -26,7 +27,12 @@ type capacity struct {
 	Memory int64  `json:"memory"`
 }
 
-func (s *Service) serveCapacity(_ context.Context, _ *members.Request, answer io.Writer) (err error) {
+// serveCapacity reports this member's capacity. The argument is the size of the tree, which earlier releases do not send.
+func (s *Service) serveCapacity(_ context.Context, r *members.Request, answer io.Writer) (err error) {
+	var need int64
+	if r.Read(&need) != nil || need == 0 || memoryForTree() < need {
+		runtime.GC()
+	}
 	c := capacity{Dir: s.o.Store.Dir().SnapshotDir, Memory: memoryForTree()}
 	if c.Disk, err = s.o.FS.Free(c.Dir); err != nil {
 		return err

@@ -175,7 +175,7 @@ func (s *Service) check(ctx context.Context, from *source) (warnings []string, e
 	if err := s.checkFreeSpace(bytes + s.presentBytes()); err != nil {
 		return nil, err
 	}
-	return checkMembers(askAll[capacity](ctx, s, callCapacity, nil), s.o.Members.Self(), bytes)
+	return checkMembers(askAll[capacity](ctx, s, callCapacity, bytes), s.o.Members.Self(), bytes)
 }
 
 // checkFreeSpace returns an error if the disk has too little free space for the restore.

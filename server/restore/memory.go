@@ -21,10 +21,21 @@ import (
 // LoadUpload builds the tree of an uploaded backup that is stored in a temporary file. A small compressed file can expand to any size,
 // so LoadUpload fails as soon as the contents exceed the available memory.
 func LoadUpload(fsys disk.FS, name string) (*tree.Tree, file.Info, error) {
-	return loadWithin(fsys, name, memoryForTree())
+	return loadCollecting(fsys, name, memoryForTree)
+}
+
+// loadCollecting collects garbage only if the tree does not fit otherwise, because a busy process can wait many seconds for a collection.
+func loadCollecting(fsys disk.FS, name string, available func() int64) (*tree.Tree, file.Info, error) {
+	t, info, err := loadWithin(fsys, name, available())
+	if err != nil && statusOf(err) == http.StatusInsufficientStorage {
+		runtime.GC()
+		return loadWithin(fsys, name, available())
+	}
+	return t, info, err
 }
 
 // memoryForTree returns the bytes that another tree may take in this process. A twentieth of the system's limit is left for the runtime.
+// Garbage, such as a replaced tree, counts as live until it is collected.
 func memoryForTree() int64 {
 	return availableMemory(os.DirFS("/"), memory.System()/20*19, readRuntimeMemory())
 }
@@ -50,9 +61,8 @@ func loadWithin(fsys disk.FS, name string, bytes int64) (*tree.Tree, file.Info, 
 type runtimeMemory struct{ live, reusable int64 }
 
 func readRuntimeMemory() runtimeMemory {
-	runtime.GC() // the last collection may have counted a tree that has been replaced since
 	samples := []metrics.Sample{
-		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}, {Name: "/memory/classes/heap/objects:bytes"},
 	}
 	metrics.Read(samples)
 	held, live := int64(samples[0].Value.Uint64()-samples[1].Value.Uint64()), int64(samples[2].Value.Uint64())

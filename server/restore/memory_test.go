@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -30,9 +31,25 @@ func TestUploadMustFitIntoMemoryAfterDecompression(t *testing.T) {
 	if info.FileBytes > 1<<20 || err == nil || statusOf(err) != http.StatusInsufficientStorage || strings.Contains(err.Error(), "/d/") {
 		t.Errorf("4 MiB of data in a file of %d bytes, with 2 MiB of memory: %v", info.FileBytes, err)
 	}
-	loaded, _, err := loadWithin(fsys, "/d/upload", 5<<20)
-	if err != nil || loaded.Digest() != large.Digest() {
-		t.Errorf("with enough memory: %v", err)
+	for want, free := range []int64{5 << 20, 2 << 20} {
+		before := forcedCollections()
+		loaded, _, err := loadCollecting(fsys, "/d/upload", func() int64 { return free + (forcedCollections()-before)*(3<<20) })
+		if got := forcedCollections() - before; err != nil || loaded.Digest() != large.Digest() || got != int64(want) {
+			t.Errorf("with %d free bytes and 3 MiB of garbage: %v after %d collections, want %d", free, err, got, want)
+		}
+	}
+}
+
+func forcedCollections() int64 {
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return int64(stats.NumForcedGC)
+}
+
+func TestMemoryIsMeasuredWithoutACollection(t *testing.T) {
+	before := forcedCollections()
+	if bytes := memoryForTree(); bytes <= 0 || forcedCollections() != before {
+		t.Errorf("%d bytes after %d collections", bytes, forcedCollections()-before)
 	}
 }
 
