@@ -71,6 +71,7 @@ func TestIgnoredServerVariableIsReported(t *testing.T) {
 		{"zk1", "true", "", "zk1:2181", false},
 		{"zk1", "", "-s zk2", "zk2:2181", false},
 		{"zk1", "", "-q --json -", "127.0.0.1:2181", false},
+		{"zk1", "", "--json -", "127.0.0.1:2181", false},
 		{"127.0.0.1:2181", "", "", "127.0.0.1:2181", false},
 	} {
 		t.Setenv("TROUPE_SERVER", c.variable)

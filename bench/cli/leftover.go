@@ -46,7 +46,7 @@ func leftoversOf(c *cobra.Command) *leftovers {
 // announce prints the cleanup command in advance, for the endings at which nothing can be printed, and names the servers.
 func (l *leftovers) announce(c *cobra.Command) {
 	f := l.flags.Load()
-	if f == nil || c.Name() == "clean" || f.quiet && screen.Width(c.ErrOrStderr()) == 0 || f.stdoutTaken() && outputsMerged(c) {
+	if f == nil || c.Name() == "clean" || (f.quiet && screen.Width(c.ErrOrStderr()) == 0) || f.oneDocument(c) {
 		return
 	}
 	_, _ = fmt.Fprintln(c.ErrOrStderr(), "if this run is killed, remove its znodes with:", f.cleanupCommand(c, f.cfg.Keys.Root))
@@ -56,7 +56,7 @@ func (l *leftovers) announce(c *cobra.Command) {
 // print prints a cleanup command for each root that remains.
 func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
 	f := l.flags.Load()
-	if f == nil || f.oneDocument(c) {
+	if f == nil || (f.quiet && f.oneDocument(c)) {
 		return nil
 	}
 	for _, root := range l.trail.Roots() {
@@ -67,9 +67,9 @@ func (l *leftovers) print(c *cobra.Command, prefix string) (err error) {
 	return err
 }
 
-// oneDocument reports whether a script parses standard output and standard error as one document.
+// oneDocument reports whether a script may parse standard output and standard error as one document.
 func (f *flags) oneDocument(c *cobra.Command) bool {
-	return f.quiet && f.stdoutTaken() && outputsMerged(c)
+	return f.stdoutTaken() && outputsMerged(c)
 }
 
 // outputsMerged reports whether standard output and standard error go to the same file or pipe.
