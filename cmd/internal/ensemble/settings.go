@@ -34,6 +34,9 @@ func parseSettings(pairs []string) (map[string]string, error) {
 
 // checkSettings returns an error for invalid settings. It prints the warnings about them, which the servers would only log.
 func (l ensembleLayout) checkSettings(out io.Writer) error {
+	if len(l.Settings) == 0 { // an error in a file is for its server to report
+		return nil
+	}
 	_, warnings, err := offline.LoadConfig(l.configFile(l.Servers[0].ID), nil, l.Settings)
 	for _, w := range warnings {
 		if _, set := l.Settings[w.Key]; set {
