@@ -13,5 +13,5 @@ func Announce(c net.Conn) net.Conn { return c }
 
 // LookupAnnounced always fails. Local users are still recognized on the admin port.
 func LookupAnnounced(_, _ netip.AddrPort) (int, error) {
-	return 0, errors.New("only Linux supports this on the client port")
+	return 0, errors.New("on this system, that requires the admin port: pass --admin HOST:PORT")
 }
