@@ -126,14 +126,20 @@ func (c shortTimerClock) After(_ time.Duration, f func()) engine.Timer {
 func TestBackupDuringAFailover(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
-	env := e.Follower().Server().Env()
-	e.Isolate(e.Leader())
-	stream, err := env.Backups.Take(servertest.Context(t))
-	disktest.Must(t, err)
-	defer stream.Close()
-	_, err = file.Save(disktest.New(t, "/saved"), "/saved/file", stream, nil)
-	disktest.Must(t, err)
+	servertest.RetrySlower(t, time.Second, func(time.Duration) error {
+		e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
+		defer e.StopAll()
+		env := e.Follower().Server().Env()
+		stalls := servertest.NewStallMeter(t, 200*time.Millisecond) // Take allows three seconds for all steps of the election
+		e.Isolate(e.Leader())
+		stream, err := env.Backups.Take(servertest.Context(t))
+		if err != nil {
+			return stalls.Excuse(err)
+		}
+		defer stream.Close()
+		_, err = file.Save(disktest.New(t, "/saved"), "/saved/file", stream, nil)
+		return err
+	})
 }
 
 func TestLostLeadershipIsNoBackupFailure(t *testing.T) {

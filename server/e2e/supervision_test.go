@@ -303,21 +303,22 @@ func TestLeadershipTransferWithAHandlerThatFails(t *testing.T) {
 			}
 			return nil
 		})
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case took >= zab.TransferLimit: // the transfer was canceled or became a failover, but did not wait for the handler
-			return fmt.Errorf("%w: the transfer took %v", servertest.ErrTooSlow, took)
-		case moveErr != nil:
-			return moveErr
-		case len(s.hit) == 0:
-			return errors.New("no handler has failed during the transfer")
 		}
 		a.progress("writes after the transfer", 5)
-		if slices.ContainsFunc(a.writers[from], func(w *writer) bool { return w.losses.Load() > 0 }) {
-			return errors.New("the old leader has disconnected a client")
+		switch {
+		case moveErr != nil:
+			err = moveErr
+		case len(s.hit) == 0:
+			err = errors.New("no handler has failed during the transfer")
+		case slices.ContainsFunc(a.writers[from], func(w *writer) bool { return w.losses.Load() > 0 }):
+			err = errors.New("the old leader has disconnected a client")
 		}
-		return nil
+		if err != nil && took >= zab.TransferLimit { // the transfer was canceled or became a failover, but did not wait for the handler
+			return fmt.Errorf("%w: the transfer took %v: %w", servertest.ErrTooSlow, took, err)
+		}
+		return err
 	})
 	a.verify()
 }

@@ -12,7 +12,10 @@ import (
 )
 
 // overloadWarning matches the warnings that are true on an overloaded machine.
-var overloadWarning = regexp.MustCompile(`silent|false alarm|fsync|slow|stall|timed out|timeout`)
+var overloadWarning = regexp.MustCompile(`silent|false alarm|fsync|slow|stall|timed out|timeout|no Hello received`)
+
+// abandonedProbe matches the line that a starting member logs if the test's own probe has timed out.
+var abandonedProbe = regexp.MustCompile(`.*the client closed the connection during the handshake.*\n`)
 
 var lastStop = regexp.MustCompile(`(?s).*received a signal; stopping"}\n(.*the server has stopped.*)`)
 
@@ -47,6 +50,7 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 				}
 			}
 			e.StartAll()
+			withoutProbes := probeRemover(e)
 			if c.voters == 1 {
 				e.Members[0].Restart()
 			} else if _, err := e.Run("roll", "--yes", "--server", e.ConnectString()); err != nil {
@@ -57,7 +61,7 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 				return err
 			})
 			for _, m := range e.Members {
-				checkHealthyLog(t, m, m.Log())
+				checkHealthyLog(t, m, withoutProbes.Replace(m.Log()))
 			}
 			e.StopAll()
 			for _, m := range e.Members {
@@ -70,6 +74,17 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 			}
 		})
 	}
+}
+
+// probeRemover removes the abandoned probes so far from a log. Later ones come from the commands under test.
+func probeRemover(e *servertest.Ensemble) *strings.Replacer {
+	var pairs []string
+	for _, m := range e.Members {
+		for _, line := range abandonedProbe.FindAllString(m.Log(), -1) {
+			pairs = append(pairs, line, "")
+		}
+	}
+	return strings.NewReplacer(pairs...)
 }
 
 // shippedKeys returns the settings in a file, except for addresses and paths.
@@ -101,10 +116,10 @@ func joinTheOthers(e *servertest.Ensemble, m *servertest.Member) {
 
 func checkHealthyLog(t *testing.T, m *servertest.Member, log string) {
 	for line := range strings.Lines(log) {
-		var entry struct{ Level, Component, Message string }
+		var entry struct{ Level, Component, Message, Error string }
 		if json.Unmarshal([]byte(line), &entry) != nil || entry.Level == "" {
 			t.Errorf("%v logged a line without a level: %s", m, line)
-		} else if entry.Level != "info" && entry.Component != "security" && !overloadWarning.MatchString(entry.Message) {
+		} else if entry.Level != "info" && entry.Component != "security" && !overloadWarning.MatchString(entry.Message+" "+entry.Error) {
 			t.Errorf("%v logged: %s", m, line)
 		}
 	}
