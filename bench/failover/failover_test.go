@@ -113,10 +113,10 @@ killed servers: 1 disconnect, 1 failed request
 wrong replies: 0
 
 3 clients performed 900 writes in 30.0 s; outages longer than 50 ms: 21
-outage 21 at 20.0 s, 1 of 3 clients: other clients could still write, all clients recovered after 80 ms
-outage 20 at 19.0 s, 1 of 3 clients: other clients could still write, all clients recovered after 79 ms
-outage 19 at 18.0 s, 1 of 3 clients: other clients could still write, all clients recovered after 78 ms
-outage 6 at 5.0 s, 1 of 3 clients: other clients could still write, all clients recovered after 65 ms; 1 disconnect
+outage 21 at 20.0 s, 1 of 3 clients: some client could always write, all clients recovered after 80 ms
+outage 20 at 19.0 s, 1 of 3 clients: some client could always write, all clients recovered after 79 ms
+outage 19 at 18.0 s, 1 of 3 clients: some client could always write, all clients recovered after 78 ms
+outage 6 at 5.0 s, 1 of 3 clients: some client could always write, all clients recovered after 65 ms; 1 disconnect
 17 shorter outages without a disconnect; --json and --html list all
 `
 	var text strings.Builder

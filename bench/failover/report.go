@@ -130,7 +130,7 @@ func (f *Report) WriteText(w io.Writer) error {
 	notable := f.Notable()
 	for _, i := range notable {
 		k := f.Breaks[i]
-		nobody := "other clients could still write"
+		nobody := "some client could always write"
 		if k.NobodyMS > 0 {
 			nobody = fmt.Sprintf("no client could write for %.0f ms", k.NobodyMS)
 		}
