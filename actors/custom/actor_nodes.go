@@ -67,7 +67,7 @@ func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.requ
 // stage may receive this write and the earlier ones again. EndBatch has no effect at the other hook points.
 func (i *Item) EndBatch() {
 	i.endsBatch = true
-	i.calls.note(calledEndBatch, true)
+	i.calls.note(calledEndBatch, i.pending != nil) // at the other hook points, there is no effect to lose
 }
 
 // Narrow restricts a stage at BeforeProposal to those writes in its Filter that affect the subtrees at the given paths. Other writes bypass

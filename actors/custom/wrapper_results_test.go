@@ -18,7 +18,7 @@ func TestAResultOnACopyIsAFailure(t *testing.T) {
 	}{
 		"reject":    {func(i custom.Item) { i.Refuse(messages.ErrNoAuth) }, messages.ErrSystemError},
 		"replace":   {func(i custom.Item) { i.ReplaceData(0, nil) }, messages.ErrSystemError},
-		"end batch": {func(i custom.Item) { i.EndBatch() }, messages.ErrSystemError},
+		"no effect": {func(i custom.Item) { i.EndBatch() }, messages.ErrOK},
 		"canceled":  {func(i custom.Item) { i.Refuse(messages.ErrNoAuth); i.Refuse(messages.ErrOK) }, messages.ErrOK},
 	} {
 		asActor := custom.Spec{ID: "rule", Place: custom.BeforePrep, Actor: func(env *custom.Env) (actor.Actor, error) {
@@ -36,5 +36,29 @@ func TestAResultOnACopyIsAFailure(t *testing.T) {
 				t.Errorf("%s: got the failure %q", name, status.LastFailure)
 			}
 		}
+	}
+}
+
+func TestEndBatchOnACopyIsAFailure(t *testing.T) {
+	s := stagetest.New(t, stagetest.Options{}, eachItem("rule", custom.BeforeProposal, func(i *custom.Item) { new(*i).EndBatch() }))
+	expectCode(t, "create", s.Connect().Create("/app", ""), messages.ErrSystemError)
+}
+
+func TestAResultOnAReleasedCopyCounts(t *testing.T) {
+	for _, want := range []messages.ErrCode{messages.ErrOK, messages.ErrNoAuth} {
+		copying := custom.StageFunc(func(batch []custom.Item) (copies []custom.Item) {
+			for _, item := range batch {
+				if item.Op().Base() == messages.OpCreate {
+					item.ReplaceData(0, []byte("new"))
+					item.Refuse(want)
+				}
+				copies = append(copies, item)
+			}
+			return copies
+		})
+		s := stagetest.New(t, stagetest.Options{}, custom.Spec{
+			ID: "rule", Place: custom.BeforePrep, Values: true, New: func(*custom.Env) (custom.Stage, error) { return copying, nil },
+		})
+		expectCode(t, "create", s.Connect().Create("/app", ""), want)
 	}
 }
