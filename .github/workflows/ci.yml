@@ -106,7 +106,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
-      - run: go test ./...
+      - run: go test -tags full -timeout 30m ./...
 
   # One result for rules that protect a branch.
   ci:
