@@ -144,8 +144,16 @@ func awaitLacking(t *testing.T, m *servertest.Member) {
 func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{reversingCodec()}})
-	ctx, first := t.Context(), e.Follower()
+	var broken, attempts atomic.Int64
+	rule := custom.Spec{ID: "rule", Place: custom.BeforeRequest, New: func(env *custom.Env) (custom.Stage, error) {
+		if int64(env.Server) == broken.Load() {
+			attempts.Add(1)
+			return nil, errors.New("a file is missing")
+		}
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item { return batch }), nil
+	}, Policy: custom.PassOn}
+	e := servertest.Start(t, servertest.Options{Voters: 3, Stages: []custom.Spec{rule, reversingCodec()}})
+	ctx, first, last := t.Context(), e.Follower(), e.Leader()
 	awaitRecord(t, first, "/secret ")
 	widen := func(m *servertest.Member) {
 		m.Set("stage.reverse.path=/")
@@ -159,17 +167,29 @@ func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
 	e.AwaitServing()
 	awaitLacking(t, first)
 	c := first.Connect()
-	if _, err := c.Create(ctx, "/new", []byte("abc"), client.Persistent); !strings.Contains(fmt.Sprint(err), "finished or undone") {
-		t.Errorf("a write in the new subtree returned %v", err)
+	expectRefusal := func() {
+		t.Helper()
+		if _, err := c.Create(ctx, "/new", []byte("abc"), client.Persistent); !strings.Contains(fmt.Sprint(err), "finished or undone") {
+			t.Errorf("a write in the new subtree returned %v", err)
+		}
 	}
+	expectRefusal()
 	if _, err := c.Create(ctx, "/secret", []byte("abc"), client.Persistent); err != nil || recordedRoots(first) != "/secret " {
 		t.Errorf("a write in the recorded subtree returned %v, and left the record %q", err, recordedRoots(first))
 	}
 	for _, m := range e.Members {
-		if m != first {
+		if m != first && m != last {
 			widen(m)
 		}
 	}
+	board := custom.BoardOf(first.Server().Env().Runtime)
+	servertest.Eventually(t, "the last voter is lacking", func() bool { return int(board.CodecRollout("reverse").Lacking) == last.ID })
+	broken.Store(int64(last.ID))
+	widen(last)
+	servertest.Eventually(t, "the last voter keeps failing", func() bool { return attempts.Load() > 3 })
+	expectRefusal()
+	broken.Store(0)
+	last.Restart()
 	awaitRecord(t, first, "/secret / ")
 }
 

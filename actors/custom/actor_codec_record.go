@@ -59,8 +59,8 @@ func (a *wrapperActor) recordCodec(item *Item) {
 	for _, access := range item.Accesses() {
 		covers := func(c CodecRecord) bool { return c.ID == own.ID && access.Within(c.Path) }
 		if own.encodes(access) && !slices.ContainsFunc(recorded, covers) {
-			item.Reject(messages.ErrSystemError, fmt.Sprintf("server %d lacks this codec or runs it with another path, so the values in %s "+
-				"cannot be written until the rolling restart is finished or undone", lacking, own.Path))
+			item.Reject(messages.ErrSystemError, fmt.Sprintf("server %d is not ready with this codec and the same settings, so the values "+
+				"in %s cannot be written until the rolling restart is finished or undone", lacking, own.Path))
 		}
 	}
 }

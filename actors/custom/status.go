@@ -113,7 +113,7 @@ func (b *Board) All() []*Stats {
 // voters have it.
 type CodecRollout struct {
 	Unconfirmed bool              // a voter has not confirmed that it has the codec, so only an encoded write records it
-	Lacking     messages.ServerID // a voter that runs without the codec, so no write is encoded; 0 if none is known
+	Lacking     messages.ServerID // a voter that has yet to get a working codec, so no write is encoded; 0 if none is known
 }
 
 // SetCodecRollout is low-level server plumbing. It publishes the state of the codec with the given id.

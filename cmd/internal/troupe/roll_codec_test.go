@@ -44,9 +44,11 @@ func TestRollKeepsACodec(t *testing.T) {
 	}
 	create := func(path string) {
 		t.Helper()
-		if _, err := e.Connect().Create(t.Context(), path, []byte("plain"), client.Persistent); err != nil {
-			t.Fatal(err)
-		}
+		c := e.Connect()
+		servertest.Eventually(t, "the leader accepts "+path, func() bool { // it polls the voters for a new codec
+			_, err := c.Create(t.Context(), path, []byte("plain"), client.Persistent)
+			return err == nil
+		})
 	}
 	reads := func(m *servertest.Member, path, want string) {
 		t.Helper()

@@ -60,11 +60,10 @@ func Undecodable(env *command.Environment) (ids []string) {
 	return ids
 }
 
-// Unrecorded returns this server's codecs that Recorded does not list.
-func Unrecorded(env *command.Environment) (list []custom.CodecRecord) {
-	recorded := Recorded(env)
+// configured returns this server's codecs.
+func configured(env *command.Environment) (list []custom.CodecRecord) {
 	for _, s := range env.Stages {
-		if own, ok := s.Codec(); ok && !slices.Contains(recorded, own) {
+		if own, ok := s.Codec(); ok {
 			list = append(list, own)
 		}
 	}
@@ -74,7 +73,7 @@ func Unrecorded(env *command.Environment) (list []custom.CodecRecord) {
 // Required returns the codecs that a binary needs to replace this server. Without a tree, any codec that it runs may be recorded.
 func Required(env *command.Environment) []custom.CodecRecord {
 	if env.View() == nil {
-		return Unrecorded(env)
+		return configured(env)
 	}
 	return Recorded(env)
 }

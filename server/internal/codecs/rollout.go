@@ -2,22 +2,24 @@ package codecs
 
 import (
 	"context"
-	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
-	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
+// Every release that has codecs handles these calls.
 const (
-	// callStages is the call of package status that returns stageDigests. Every release that has codecs handles it.
-	callStages = "status-stages"
+	callStages  = "status-stages" // of package status; returns stageDigests
+	callProcess = "process"       // of package probes; returns health
+)
 
+const (
 	rolloutInterval = 250 * time.Millisecond
 	rolloutTimeout  = 2 * time.Second
 )
@@ -27,50 +29,89 @@ type stageDigests map[string]struct {
 	Settings map[string]string `json:"settings"`
 }
 
+// health is the report by which troupe roll decides whether to stop at a member.
+type health struct {
+	Leader messages.ServerID `json:"leader"`
+	Ready  bool              `json:"ready"`
+	Stages string            `json:"stages"` // empty unless a stage is starting, down or untried
+}
+
+// rollout tracks the spread of one codec among the voters.
+type rollout struct {
+	env   *command.Environment
+	codec custom.CodecRecord
+	// A voter that was seen without the codec is lacking until it works with it, so also while it restarts or its new build is broken.
+	lacking map[messages.ServerID]bool
+}
+
 // watchRollouts publishes whether the voters have this server's unrecorded codecs. Followers do so too, so that the result is ready when
 // they become the leader. It returns nil if the server is standalone or has no codec.
 func watchRollouts(env *command.Environment) *periodic.Task {
-	own, board := Unrecorded(env), custom.BoardOf(env.Runtime) // all of them, because the server has no tree yet
+	own, board := configured(env), custom.BoardOf(env.Runtime)
 	if len(own) == 0 || !env.Config.Ensemble.Distributed() {
 		return nil
 	}
-	run := func(ctx context.Context) {
-		for _, c := range own {
-			board.SetCodecRollout(c.ID, rollout(ctx, env, c, board.CodecRollout(c.ID).Lacking))
-		}
-	}
+	var rollouts []rollout
 	for _, c := range own {
 		board.SetCodecRollout(c.ID, custom.CodecRollout{Unconfirmed: true})
+		rollouts = append(rollouts, rollout{env: env, codec: c, lacking: map[messages.ServerID]bool{}})
+	}
+	run := func(ctx context.Context) {
+		for _, r := range rollouts {
+			board.SetCodecRollout(r.codec.ID, r.poll(ctx))
+		}
 	}
 	return periodic.Start(env.Runtime, periodic.Options{Name: "codec-rollout", Interval: rolloutInterval, Run: run})
 }
 
-// rollout queries the voters, unless the codec is recorded. The voter that was lacking it still counts until it responds or has stopped.
-func rollout(ctx context.Context, env *command.Environment, c custom.CodecRecord, lacking messages.ServerID) (r custom.CodecRollout) {
-	if slices.Contains(Recorded(env), c) {
+// poll queries the voters, unless the codec is recorded.
+func (r rollout) poll(ctx context.Context) (state custom.CodecRollout) {
+	if slices.Contains(Recorded(r.env), r.codec) {
+		clear(r.lacking)
 		return custom.CodecRollout{Unconfirmed: true} // it may be retired at any time
 	}
+	s, _ := r.env.Ensemble()
+	own := query[stageDigests](ctx, r.env, s.ID, callStages)[r.codec.ID].Settings
+	state.Unconfirmed = len(s.Members.Members) == 0
+	for _, m := range s.Members.Members {
+		if m.Role != messages.Participant {
+			continue
+		}
+		if own == nil || !r.confirm(ctx, m.ID, own) {
+			state.Unconfirmed = true
+		}
+		if r.lacking[m.ID] {
+			state.Lacking = m.ID
+		}
+	}
+	return state
+}
+
+// confirm updates r.lacking for a voter. It reports whether the voter has the same settings, and a rolling restart cannot stop there.
+func (r rollout) confirm(ctx context.Context, id messages.ServerID, own map[string]string) bool {
+	stages := query[stageDigests](ctx, r.env, id, callStages)
+	if stages == nil {
+		return false
+	}
+	settings := stages[r.codec.ID].Settings
+	if settings["path"] != own["path"] {
+		r.lacking[id] = true
+	}
+	if !maps.Equal(settings, own) {
+		return false
+	}
+	h := query[health](ctx, r.env, id, callProcess)
+	works := h.Ready || (h.Leader == id && h.Stages == "") // a leader with leaderServes=no is never ready
+	if works {
+		delete(r.lacking, id)
+	}
+	return works && h.Stages == ""
+}
+
+// query returns a member's response to a call, or the zero value if there is none.
+func query[T any](ctx context.Context, env *command.Environment, id messages.ServerID, call string) T {
 	ctx, cancel := context.WithTimeout(ctx, rolloutTimeout)
 	defer cancel()
-	paths := map[messages.ServerID]string{} // empty for a member without the codec
-	for _, answer := range members.AskAll[stageDigests](ctx, env.Members, callStages, nil) {
-		if answer.Value != nil {
-			paths[answer.ID] = answer.Value[c.ID].Settings["path"]
-		} else if answer.ID == lacking && !errors.Is(answer.Err, errcode.PortClosed) {
-			paths[answer.ID] = ""
-		}
-	}
-	s, _ := env.Ensemble()
-	if paths[s.ID] == "" {
-		return custom.CodecRollout{Unconfirmed: true, Lacking: lacking}
-	}
-	for _, m := range s.Members.Members {
-		if path, responded := paths[m.ID]; m.Role == messages.Participant && path != paths[s.ID] {
-			r.Unconfirmed = true
-			if responded {
-				r.Lacking = m.ID
-			}
-		}
-	}
-	return r
+	response, _ := members.Ask[T](ctx, env.Members, id, call, nil)
+	return response
 }
