@@ -55,6 +55,7 @@ func (c *checked) forms() error {
 	if c.o.Prefix != "" && messages.ValidPath(c.o.Prefix) && !messages.IsBuiltIn(c.o.Prefix) {
 		r.path = c.o.Prefix + "/node"
 	}
+	r.sendLargeValue()
 	control := r
 	control.path = "/unrelated"
 	forms, controls := r.forms(), control.forms()
@@ -145,6 +146,14 @@ func send(s *Server, op messages.OpCode, body []byte) (*Client, *Reply) {
 		return cl, &replies[0]
 	}
 	return cl, nil
+}
+
+// sendLargeValue triggers a rule about sizes, so that send notices if its rejection is lost.
+func (r *rule) sendLargeValue() {
+	const size = 256 << 10
+	s := r.start(form{does: messages.OpSetData})
+	defer s.Stop()
+	send(s, messages.OpSetData, setBody(r.path, strings.Repeat("x", size)))
 }
 
 // alwaysRejects reports whether the stage rejects a request because of a rule, and not because of a rate limit, sampling or a failure.

@@ -71,6 +71,14 @@ var wrong = map[string]struct {
 		}
 		return b
 	}), "forms"},
+	"rejects-a-large-copy": {function(func(b []custom.Item) []custom.Item {
+		for _, item := range b {
+			if changes := item.Changes(); len(changes) > 0 && len(changes[0].Data) > 1024 {
+				item.Refuse(messages.ErrBadArguments)
+			}
+		}
+		return b
+	}), "forms"},
 	"duplicates": {function(func(b []custom.Item) []custom.Item { return append(b, b[len(b)-1]) }), "batching"},
 	"panics": {function(func(b []custom.Item) []custom.Item {
 		for i := range b {
