@@ -193,6 +193,25 @@ func TestACodecIsRecordedWhenAllVotersHaveIt(t *testing.T) {
 	awaitRecord(t, first, "/secret / ")
 }
 
+func TestANewCodecWithDifferentKeysEncodesNothing(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	codec := reversingCodec()
+	codec.Keys = append(codec.Keys, custom.Key{Name: "key"})
+	e := servertest.New(t, servertest.Options{Voters: 2, Stages: []custom.Spec{codec}})
+	for _, m := range e.Members {
+		m.Set(fmt.Sprint("stage.reverse.key=", m.ID))
+		if err := m.TryStart(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	e.AwaitServing()
+	awaitLacking(t, e.Leader())
+	if _, err := e.Connect().Create(t.Context(), "/secret", []byte("abc"), client.Persistent); !errors.Is(err, messages.ErrSystemError) {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
 func TestAServerWithoutATreeRequiresItsCodecs(t *testing.T) {
 	t.Parallel()
 	active, err := config.Default().ActiveStages([]custom.Spec{reversingCodec()})

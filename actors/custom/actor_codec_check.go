@@ -105,11 +105,12 @@ func contained(t Transform, path string, data []byte) (result []byte, err error)
 }
 
 // codecSamples returns values from the recorded subtrees of a codec that are newer and older than its record. It omits the older ones if
-// the codec was ever retired, because they may belong to a former key.
+// the codec was ever retired, because they may belong to a former key. A restore gives all nodes one mzxid; their values count as newer.
 func codecSamples(t *tree.Tree, id string) (newer, older []Value) {
 	roots := slices.DeleteFunc(RecordedCodecs(t), func(c CodecRecord) bool { return c.ID != id })
 	record, _ := t.LookupString(messages.CodecsPath + "/" + id)
 	system, _ := t.LookupString(messages.SystemPath)
+	var restored []Value
 	var visit func(tree.Node) bool
 	visit = func(n tree.Node) bool {
 		switch {
@@ -118,6 +119,8 @@ func codecSamples(t *tree.Tree, id string) (newer, older []Value) {
 		case n.DataLength() == 0:
 		case n.Mzxid() > record.Mzxid():
 			newer = append(newer, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
+		case n.Mzxid() == record.Mzxid() && len(restored) < maxCodecSamples:
+			restored = append(restored, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
 		case len(older) < maxCodecSamples && int(record.Version()) < len(roots): // each change of the record has added a root
 			older = append(older, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
 		}
@@ -131,5 +134,5 @@ func codecSamples(t *tree.Tree, id string) (newer, older []Value) {
 			visit(root)
 		}
 	}
-	return newer, older
+	return append(newer, restored...), older
 }

@@ -22,3 +22,21 @@ func TestTheCodecGuardDoesNotAllocateForAnotherPath(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+func TestRestoredValuesAreSamplesForTheCodec(t *testing.T) {
+	backup, live := tree.New(), tree.New()
+	acl := []messages.ACL{{Perms: messages.PermAll, ID: messages.UserStore()}}
+	for _, path := range []string{messages.CodecsPath, messages.CodecsPath + "/hex", "/secret"} {
+		header := messages.TxnHeader{Zxid: backup.LastZxid() + 1, Op: messages.OpCreate}
+		create := messages.CreateTxn{Path: path, Data: []byte("/secret\n"), ACL: acl, ParentCreates: 9}
+		if err := backup.Apply(&header, &create, &tree.Result{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := backup.Supersede(backup.LastZxid())
+	backup.Restore(100, live.ConfigNode())
+	s.Finish(live, 0)
+	if newer, _ := codecSamples(backup, "hex"); len(newer) != 1 {
+		t.Errorf("got the samples %v", newer)
+	}
+}

@@ -93,11 +93,8 @@ func (r rollout) confirm(ctx context.Context, id messages.ServerID, own map[stri
 	if stages == nil {
 		return false
 	}
-	settings := stages[r.codec.ID].Settings
-	if settings["path"] != own["path"] {
+	if !maps.Equal(stages[r.codec.ID].Settings, own) { // before the first value is stored, only this reveals a mistyped key
 		r.lacking[id] = true
-	}
-	if !maps.Equal(settings, own) {
 		return false
 	}
 	h := query[health](ctx, r.env, id, callProcess)
