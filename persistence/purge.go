@@ -133,7 +133,7 @@ func (p *Purger) carryOut(plan PurgePlan) error {
 		}
 	}
 	for _, s := range plan.Snapshots {
-		if err := p.FS.Remove(s.Path); err != nil {
+		if err := disk.RemoveIfExists(p.FS, s.Path); err != nil {
 			return fmt.Errorf("purge snapshot %s: %w", s.Path, err)
 		}
 		p.mu.Lock()

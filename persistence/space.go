@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/quarantine"
+	"github.com/troupekeeper/troupe/persistence/snapshot"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
@@ -145,6 +146,18 @@ func (d *diskSpace) needed(failed string) (forLog, forData *int64) {
 		*forData = max(*forData, dataFree, 1)
 	}
 	return forLog, forData
+}
+
+// HasRoomFor reports whether the snapshots' disk has that many bytes free, in addition to as many as snapshots and log already use.
+func (s *Store) HasRoomFor(bytes int64) bool {
+	snapshots, logs := s.Sizes()
+	free, err := s.o.FS.Free(s.dir.SnapshotDir)
+	return err == nil && !crowded(snapshots+logs+bytes, 0, free)
+}
+
+// RemoveSnapshot removes a snapshot that a newer one replaces, unless the files are held. It reports whether the file is gone.
+func (s *Store) RemoveSnapshot(name string) bool {
+	return !s.Held() && s.purger.carryOut(PurgePlan{Snapshots: []snapshot.File{{Path: name}}}) == nil
 }
 
 // crowdedAfter returns the result of Crowded if the last purge has kept the given number of bytes. With 0, only the free space counts.

@@ -67,7 +67,11 @@ func (a *snapshotterActor) purge(done string) {
 	if a.purging.missed = a.env.Store.Held(); a.purging.missed {
 		return
 	}
-	removed, err := a.env.Store.Purge(a.env.Options.SnapRetain, "")
+	retain := a.env.Options.SnapRetain
+	if n := len(a.interim.files); n > 0 && !a.env.Metrics.DiskFull.Load() && a.env.Store.HasRoomFor(0) {
+		retain += n
+	}
+	removed, err := a.env.Store.Purge(retain, "")
 	a.report(purgeJob, err)
 	if err != nil {
 		a.env.Log.Warn().Err(err).Msg("failed to purge old snapshots and logs; the purge will be retried")

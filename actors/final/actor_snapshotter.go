@@ -51,6 +51,7 @@ type snapshotterActor struct {
 	served  []TakeSnapshot // by the one that is being written
 	purging purging
 	retry   retry
+	interim interim
 }
 
 // copiedRecords are encoded records of an image, one behind the other.
@@ -111,6 +112,9 @@ func (a *snapshotterActor) Receive(ctx actor.Context) {
 		a.beginPurging(ctx)
 		a.measureLog()
 		a.scheduleRetry()
+		a.scheduleQuietCheck(ctx)
+	case checkQuiet:
+		a.checkQuiet(ctx)
 	case retryJobs:
 		a.retryJobs(ctx)
 	case purgeNow:
@@ -133,6 +137,7 @@ func (a *snapshotterActor) Receive(ctx actor.Context) {
 	case *actor.Stopping, *actor.Restarting:
 		a.purging.stop()
 		a.retry.stop()
+		a.interim.stop()
 		a.abort(ctx, nil)
 		a.reject(errStopped)
 	default:
@@ -154,6 +159,7 @@ func (a *snapshotterActor) measureLog() {
 
 func (a *snapshotterActor) add(m *messages.Applied) {
 	a.bytes += m.Bytes
+	a.interim.operations += m.Operations + m.Bytes/operationBytes
 	if a.env.Options.SnapByTreeSize {
 		a.count += m.Operations
 	} else {
@@ -170,7 +176,8 @@ func (a *snapshotterActor) due() bool {
 	o := a.env.Options
 	due := a.count >= a.limit
 	if due && o.SnapByTreeSize {
-		a.env.Tree.Peek(func(t *tree.Tree) { due = t.Turnover() >= baseTurnover+float64(a.limit)/float64(o.SnapCount) })
+		limit := baseTurnover + float64(a.limit)/float64(o.SnapCount)
+		a.env.Tree.Peek(func(t *tree.Tree) { due = a.interim.covered+t.Turnover() >= limit })
 	}
 	return due || a.bytes >= o.SnapSizeLimit
 }
@@ -181,11 +188,16 @@ func (a *snapshotterActor) consider(ctx actor.Context) {
 	}
 }
 
-// ask starts a snapshot by requesting an image from final.
+// ask starts a regular snapshot.
 func (a *snapshotterActor) ask(ctx actor.Context) {
-	a.asked = true
+	a.interim.covered = 0
 	a.served, a.wanted = a.wanted, nil
 	a.count, a.bytes, a.limit = 0, 0, a.draw()
+	a.requestImage(ctx)
+}
+
+func (a *snapshotterActor) requestImage(ctx actor.Context) {
+	a.asked = true
 	ctx.Send(a.env.Sync, stage.RollLog{})
 	ctx.Send(a.env.Final, beginSnapshot{by: a})
 }
@@ -218,6 +230,9 @@ func (a *snapshotterActor) portion(ctx actor.Context) {
 	switch {
 	case err != nil:
 		a.abort(ctx, err)
+	case !done && a.interim.writing > 0 && a.interimMustYield():
+		a.abort(ctx, nil)
+		a.consider(ctx)
 	case !done:
 		a.next(ctx)
 	default:
@@ -244,7 +259,7 @@ func (a *snapshotterActor) next(ctx actor.Context) {
 	self, root := ctx.Self(), a.env.System.Root
 	rest := a.pace.rest(workPeriod{
 		worked: a.worked, written: a.written, grown: a.bytes, maxLogBytes: a.env.Options.SnapSizeLimit,
-		awaited: len(a.served)+len(a.wanted) > 0, fsyncs: a.fsyncs(),
+		awaited: len(a.served)+len(a.wanted) > 0, quiet: a.quiet(), fsyncs: a.fsyncs(),
 	})
 	a.worked = 0
 	a.timer = a.env.Clock.After(rest, func() { root.Send(self, nextPortion{}) })
@@ -264,14 +279,16 @@ func (a *snapshotterActor) finish(ctx actor.Context) {
 		a.abort(ctx, err)
 		return
 	}
+	a.interim.written(info.Path)
 	a.release(ctx)
 	ms := (a.env.Clock.MonoUs() - a.started) / 1000
 	m := a.env.Metrics
 	m.Snapshots.Inc()
 	a.report(snapshotJob, nil)
 	m.SnapshotTime.Observe(ms, 1)
-	a.env.Log.Info().Stringer("zxid", about.Zxid).Int64("ms", ms).Msg("snapshot written")
+	a.env.Log.Info().Stringer("zxid", about.Zxid).Int64("ms", ms).Bool("interim", a.interim.newest != "").Msg("snapshot written")
 	a.deliver(info.Path, about)
+	a.removeReplaced()
 	a.purgeAfterSnapshot(info.Path)
 	a.consider(ctx)
 }
@@ -301,5 +318,5 @@ func (a *snapshotterActor) release(ctx actor.Context) {
 		ctx.Send(a.env.Final, endSnapshot{a.image})
 		a.image = nil
 	}
-	a.asked = false
+	a.asked, a.interim.writing = false, 0
 }

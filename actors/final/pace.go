@@ -6,8 +6,8 @@ import "time"
 // requests. On a machine with two CPUs, longer work periods noticeably increase write latency.
 const (
 	workTime = 500
-	// The length of a pause, as a multiple of the time worked. restUrgent applies when a caller is waiting for the snapshot or the log
-	// grows too fast, restSlowDisk applies while the disk is slow, and restNormal applies otherwise.
+	// The length of a pause, as a multiple of the time worked. restUrgent applies when a caller is waiting for the snapshot, the log
+	// grows too fast or the server is quiet, restSlowDisk applies while the disk is slow, and restNormal applies otherwise.
 	restUrgent, restNormal, restSlowDisk = 3, 12, 48
 	// maxRest is the maximum length of a pause, in microseconds. Without it, a disk stall during a work period would be followed by a
 	// pause many times as long. A snapshot of a million nodes pauses about 1,000 times.
@@ -61,6 +61,7 @@ type workPeriod struct {
 	grown       int64 // bytes of log since the snapshot began
 	maxLogBytes int64 // maximum bytes of log between two snapshots
 	awaited     bool  // a caller is waiting for this snapshot or the next one
+	quiet       bool  // the server has few requests
 	fsyncs      fsyncs
 }
 
@@ -69,7 +70,7 @@ func (p *pace) rest(s workPeriod) time.Duration {
 	p.assessDisk(s.fsyncs)
 	times := int64(restNormal)
 	switch {
-	case s.awaited, s.grown > min(s.written, s.maxLogBytes)/2:
+	case s.awaited, s.quiet && !p.slow, !s.quiet && s.grown > min(s.written, s.maxLogBytes)/2:
 		times = restUrgent
 	case p.slow:
 		times = restSlowDisk
