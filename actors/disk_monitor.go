@@ -23,7 +23,7 @@ type DiskMonitor struct {
 }
 
 // maxMonitorInterval is the longest time between two measurements.
-const maxMonitorInterval = 200 * time.Millisecond
+const maxMonitorInterval = engine.WakeInterval
 
 // Start spawns the monitor. It has no parent, because it must continue while the role's actor is blocked or is stopping.
 func (m DiskMonitor) Start(rt *engine.Runtime) (*actor.PID, error) {
@@ -53,7 +53,7 @@ func (a *diskMonitorActor) Receive(ctx actor.Context) {
 	case *actor.Started, measureDisk:
 		a.stopTimer()
 		self, root := ctx.Self(), a.rt.System.Root
-		a.timer = a.rt.Clock.After(a.interval, func() { root.Send(self, measureDisk{}) })
+		a.timer = a.rt.Clock.After(engine.Aligned(a.rt.Clock, a.interval), func() { root.Send(self, measureDisk{}) })
 		a.measure(ctx)
 	case *actor.Stopping, *actor.Restarting:
 		a.stopTimer()

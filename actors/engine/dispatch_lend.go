@@ -16,12 +16,8 @@ type loans struct {
 	clock    Clock         // the real clock, as only real servers have loops
 }
 
-const (
-	// loanLook is the time between two checks. The loop is taken from a call that two checks in a row have found.
-	loanLook = 5 * time.Millisecond
-	// loanLooks is the number of checks without a new loan after which the timer stops.
-	loanLooks = 20
-)
+// loanLook is the time between two checks. The loop is taken from a call that two checks in a row have found.
+const loanLook = 5 * time.Millisecond
 
 // Lend runs f on the loop's goroutine, as a turn of its own. f may be unknown code that takes long: after five to ten
 // milliseconds the loop continues on another goroutine, and the present one ends with f. So the loop waits for f for a
@@ -41,7 +37,7 @@ func (l *Loop) lend(f func()) {
 	loan := l.loans.count.Add(1)
 	l.loans.out.Store(loan)
 	if !l.loans.watching.Load() && l.loans.watching.CompareAndSwap(false, true) {
-		l.watch(loanWatch{})
+		l.watch(loanWatch{count: loan})
 	}
 	back := false
 	defer func() {
@@ -60,10 +56,9 @@ func (l *Loop) lend(f func()) {
 type loanWatch struct {
 	last  uint64 // the loan that hadn't returned
 	count uint64
-	idle  int // checks in a row without a new loan
 }
 
-// watch checks the loans until there have been none for a while.
+// watch checks the loans until a check finds no new one.
 func (l *Loop) watch(w loanWatch) {
 	l.loans.clock.After(loanLook, func() {
 		out := l.loans.out.Load()
@@ -72,10 +67,7 @@ func (l *Loop) watch(w loanWatch) {
 			out = 0
 		}
 		now := loanWatch{last: out, count: l.loans.count.Load()}
-		if now.count == w.count {
-			now.idle = w.idle + 1
-		}
-		if now.idle < loanLooks || !l.watched() {
+		if now.count != w.count || !l.watched() {
 			l.watch(now)
 		}
 	})

@@ -141,7 +141,7 @@ func (a *electionActor) wakeDetectorAt(ctx actor.Context, at int64) {
 	d.stopTimer()
 	self, root := ctx.Self(), a.rt.System.Root
 	d.wakeAt = at
-	d.timer = a.rt.Clock.After(time.Duration(max(at-a.now(), 0))*time.Millisecond, func() { root.Send(self, detectorWake{}) })
+	d.timer = a.rt.Clock.After(time.Duration(max(at*1000-a.rt.Clock.MonoUs(), 0))*time.Microsecond, func() { root.Send(self, detectorWake{}) })
 }
 
 func (d *detectorDriver) stopTimer() {

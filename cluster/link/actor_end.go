@@ -51,7 +51,7 @@ func (a *linkActor) startTicks(ctx actor.Context) {
 
 func (a *linkActor) nextTick(ctx actor.Context, every time.Duration) {
 	self, root := ctx.Self(), a.rt.System.Root
-	a.ticks = a.rt.Clock.After(every, func() { root.Send(self, linkTick{}) })
+	a.ticks = a.rt.Clock.After(engine.Aligned(a.rt.Clock, every), func() { root.Send(self, linkTick{}) })
 }
 
 func (a *linkActor) tick(ctx actor.Context) {

@@ -356,7 +356,8 @@ func (l *Stream) Tick(now int64) error {
 	if limit := l.opts.SilenceLimit; limit > 0 && now-l.heard > limit.Microseconds() {
 		return fmt.Errorf("server %d %w for %d ms (limit %d ms)", l.peer.From, errSilent, (now-l.heard)/1000, limit.Milliseconds())
 	}
-	if every := l.opts.KeepAliveEvery; every > 0 && l.Waiting() == 0 && now-l.said >= every.Microseconds() && l.phase == linkRuns {
+	due := l.opts.KeepAliveEvery - l.Interval()/8 // the last KeepAlive was sent slightly after its tick
+	if due > 0 && l.Waiting() == 0 && now-l.said >= due.Microseconds() && l.phase == linkRuns {
 		return l.Put(&messages.KeepAlive{})
 	}
 	return nil

@@ -56,6 +56,7 @@ type leaderActor struct {
 	spawned    int
 	waiting    []LeaderSend // until the pipeline is there
 	timer      engine.Timer
+	resting    bool // timer is set for longer than checkInterval
 	log        zerolog.Logger
 	transfer   TransferLeadership
 	draining   bool // this actor stops when its last handler is gone
@@ -95,6 +96,9 @@ func NewLeaderActor(env *Environment, peer *actor.PID, generation int, s LeaderS
 // Receive implements actor.Actor.
 func (a *leaderActor) Receive(ctx actor.Context) {
 	now := a.env.now()
+	if a.resting {
+		a.endRest(ctx, now)
+	}
 	switch m := ctx.Message().(type) {
 	case *messages.Proposals:
 		a.core.Propose(m.Items, now)
@@ -157,9 +161,10 @@ func (a *leaderActor) other(ctx actor.Context, now int64) {
 	case Drain:
 		a.drain(ctx)
 	case leaderLook:
-		a.look(ctx, now)
+		a.look(now)
+		a.arm(ctx, max(a.core.rest(now), checkInterval))
 	case *actor.Stopping, *actor.Restarting:
-		a.stopping = true
+		a.stopping, a.resting = true, false
 		if a.timer != nil { // else it has failed at its very start
 			a.timer.Stop()
 		}
@@ -179,10 +184,11 @@ func (a *leaderActor) begin(ctx actor.Context, now int64) {
 		a.core.startBehind(s.InPlace.LastZxid())
 	}
 	a.core.health.resignations = a.recentResignations(now).count
-	a.look(ctx, now)
+	a.look(now)
+	a.arm(ctx, checkInterval)
 }
 
-func (a *leaderActor) look(ctx actor.Context, now int64) {
+func (a *leaderActor) look(now int64) {
 	a.tick(now)
 	if a.core.Active() {
 		*a.env.pace() = a.core.pace
@@ -190,8 +196,16 @@ func (a *leaderActor) look(ctx actor.Context, now int64) {
 	a.core.digests.compare(now)
 	a.core.features.maintain()
 	a.publishStatus()
+}
+
+// arm replaces the timer of the next check.
+func (a *leaderActor) arm(ctx actor.Context, wait time.Duration) {
+	if a.timer != nil {
+		a.timer.Stop()
+	}
+	a.resting = wait > checkInterval
 	self, root := ctx.Self(), a.env.Runtime.System.Root
-	a.timer = a.env.Runtime.Clock.After(checkInterval, func() { root.Send(self, leaderLook{}) })
+	a.timer = a.env.Runtime.Clock.After(wait, func() { root.Send(self, leaderLook{}) })
 }
 
 // tellHandlers sends to all of them, always in the same order, so that a run can be played again.

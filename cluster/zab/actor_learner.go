@@ -231,7 +231,7 @@ func (a *learnerActor) begin(ctx actor.Context) {
 
 func (a *learnerActor) arm(ctx actor.Context) {
 	self, root := ctx.Self(), a.env.Runtime.System.Root
-	a.timer = a.env.Runtime.Clock.After(checkInterval, func() { root.Send(self, learnerLook{}) })
+	a.timer = a.env.Runtime.Clock.After(a.nextCheck(a.env.now()), func() { root.Send(self, learnerLook{}) })
 }
 
 func (a *learnerActor) dial(ctx actor.Context) {

@@ -70,5 +70,5 @@ func (e *Environment) dialTimeout() time.Duration {
 func (e *Environment) pace() *pace { return engine.Shared(e.Runtime, func() *pace { return &pace{} }) }
 
 // checkInterval is how often leaders and learners check their timeouts. It is short enough that a silent leader is replaced a fraction
-// of a second after syncLimit.
+// of a second after syncLimit. See actor_rest.go for the checks that are skipped.
 const checkInterval = 25 * time.Millisecond

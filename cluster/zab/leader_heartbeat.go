@@ -170,7 +170,7 @@ func (l *Leader) Tick(now int64) {
 	l.health.check(elapsed, now)
 	l.finishTransfer()
 	l.pings.update(l)
-	if now-l.pinged >= l.limits.pingInterval() && !l.ended {
+	if now >= l.nextPing() && !l.ended {
 		l.beat(now)
 	}
 }

@@ -16,6 +16,12 @@ type pingTimes struct {
 
 func (o *Limits) pingInterval() int64 { return min(o.Tick/2, cmp.Or(o.PingInterval, o.Tick)) }
 
+// nextPing returns when the next Ping is due. That is a multiple of the interval, so that it shares a wakeup with other timers.
+func (l *Leader) nextPing() int64 {
+	interval := max(l.limits.pingInterval(), 1)
+	return l.pinged - l.pinged%interval + interval
+}
+
 // confirmedBeat returns the Pong that a Ping confirms to a learner. That extends the leases of the learner's sessions, so a leader whose
 // quorum has missed two Pings confirms no more than that quorum has replied to.
 func (l *Leader) confirmedBeat(s *learnerState, now int64) uint64 {

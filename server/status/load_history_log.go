@@ -60,6 +60,19 @@ func (l *courseLog) positions() positions {
 	return known
 }
 
+// copyInterval returns the time between two copies, which is longer if no member has recently recorded an event or requests.
+func (l *courseLog) copyInterval(nowUs int64) time.Duration {
+	for _, r := range slices.Backward(l.records) {
+		if nowUs-r.Us > 2*loadInterval.Microseconds() {
+			break
+		}
+		if r.Event != nil || r.Sample.Values["reads_per_second"]+r.Sample.Values["writes_per_second"] > 0 {
+			return copyInterval
+		}
+	}
+	return idleCopyInterval
+}
+
 // after returns the records that another member lacks, with times relative to nowUs.
 func (l *courseLog) after(nowUs int64, known positions) (missing []record) {
 	for _, r := range l.records {

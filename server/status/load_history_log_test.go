@@ -171,3 +171,19 @@ func TestAnElectionIsListedOnce(t *testing.T) {
 		t.Errorf("events: %+v", c.Events)
 	}
 }
+
+func TestIdleRecordsAreCopiedLessOften(t *testing.T) {
+	for _, news := range []record{
+		{Event: &event{Kind: eventElection}},
+		{Sample: &loadSample{Values: map[string]float64{"reads_per_second": 0.1}}},
+		{Sample: &loadSample{Values: map[string]float64{"writes_per_second": 0.1}}},
+	} {
+		var l courseLog
+		step := loadInterval.Microseconds()
+		l.add(0, news)
+		l.add(step, record{Us: step, Sample: &loadSample{Values: map[string]float64{"connections": 5}}})
+		if soon, later := l.copyInterval(step), l.copyInterval(3*step); soon != copyInterval || later != idleCopyInterval {
+			t.Errorf("after %+v, the interval is %v and then %v", news, soon, later)
+		}
+	}
+}

@@ -21,6 +21,8 @@ const (
 	callRecords = "course-records"
 	// copyInterval is how often the leader copies the new records of all members, and each other member copies those of the leader.
 	copyInterval = 5 * time.Second
+	// idleCopyInterval applies while the records show nothing new, because each call costs a connection and its TLS handshake.
+	idleCopyInterval = time.Minute
 )
 
 // recorder fills a server's courseLog. The copies keep a member's records available while it is down, and after it has restarted.
@@ -146,7 +148,9 @@ func (c *Collector) copyRecords(ctx context.Context) {
 	s, _ := c.env.Ensemble()
 	ids := c.env.Members.IDs()
 	if !r.watched.Swap(false) {
-		due := r.copiedUs == 0 || now-r.copiedUs >= copyInterval.Microseconds()
+		var interval time.Duration
+		c.withLog(func(l *courseLog, nowUs int64) { interval = l.copyInterval(nowUs) })
+		due := r.copiedUs == 0 || now-r.copiedUs >= (interval-sampleInterval/2).Microseconds()
 		if !due || s.Phase != zab.PhaseBroadcast || s.Leader == 0 || s.FollowsZooKeeper() {
 			return
 		}

@@ -211,6 +211,11 @@ func (d *Detector) falseAlarm(waitedMs, silentMs, now int64) {
 
 func intervalMs(timeoutMs int64) int64 { return max(timeoutMs/beatsPerTimeout, 1) }
 
+// nextInterval returns the next multiple of the interval, at which the server's other timers fire too (engine.Aligned).
+func nextInterval(timeoutMs, now int64) int64 {
+	return now - now%intervalMs(timeoutMs) + intervalMs(timeoutMs)
+}
+
 func (d *Detector) wakeBy(at int64) {
 	if d.out.WakeAt == 0 || at < d.out.WakeAt {
 		d.out.WakeAt = at

@@ -42,6 +42,7 @@ type lease struct {
 	d        *Detector
 	term     uint64
 	promises map[messages.ServerID]promise // of the servers that have had a heartbeat
+	sentAt   int64                         // when the last heartbeat was sent
 	beatAt   int64                         // when the next heartbeat is due
 
 	contactAt int64 // when the newest message that a quorum has acknowledged was sent
@@ -100,7 +101,7 @@ func (l *lease) update(rules []quorum.Rule, now int64) Lease {
 
 // stalled reports whether this process has just missed its lease, by so little that an election gains less than the timeout.
 func (l *lease) stalled(now int64) bool {
-	silentMs := now - l.beatAt + intervalMs(l.d.timeout.ms)
+	silentMs := now - l.sentAt
 	return l.beatAt != 0 && silentMs >= l.usable(l.d.timeout.ms) && silentMs < 2*l.d.o.TimeoutMs
 }
 
@@ -153,5 +154,5 @@ func (l *lease) beat(now int64) {
 		m.LapsedMs = max(now-l.contactAt, 1)
 	}
 	d.broadcast(m)
-	l.beatAt = now + intervalMs(d.timeout.ms)
+	l.sentAt, l.beatAt = now, nextInterval(d.timeout.ms, now)
 }

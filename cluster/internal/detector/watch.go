@@ -91,7 +91,7 @@ func (w *watch) update(e Ensemble, now int64) Lease {
 	if w.heardAt-w.beatAt > w.waitMs() {
 		w.lapsedAt = 0 // only the election link is silent, so no heartbeat would ever report the renewal
 	}
-	d.wakeBy(now + intervalMs(w.waitMs()))
+	d.wakeBy(nextInterval(w.waitMs(), now))
 	w.checkIsolation(e, now)
 	switch deadline := max(w.promised, w.heardAt+w.waitMs()+w.pausedMs); {
 	case !w.leads:

@@ -17,7 +17,7 @@ const stopTimeout = 10 * time.Second
 type Options struct {
 	// Name is the actor's kind in logs, in metrics and for engine.World.Wrap.
 	Name string
-	// Interval is the time between the end of one run and the start of the next.
+	// Interval is the time between the end of one run and the start of the next. engine.Aligned may shorten it.
 	Interval time.Duration
 	// If Immediately is set, the first run starts without waiting for Interval.
 	Immediately bool
@@ -46,7 +46,7 @@ type tick struct{}
 func Start(rt *engine.Runtime, o Options) *Task {
 	t := &Task{o: o, rt: rt, running: make(chan struct{}, 1)}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
-	props := rt.PinnedProps(o.Name, func() actor.Actor { return worker{t} }).Configure(actor.WithGuardian(supervisor{t}))
+	props := rt.BackgroundProps(o.Name, func() actor.Actor { return worker{t} }).Configure(actor.WithGuardian(supervisor{t}))
 	t.pid = rt.System.Root.SpawnPrefix(props, o.Name)
 	if o.Immediately {
 		rt.System.Root.Send(t.pid, tick{})
@@ -82,7 +82,7 @@ func (t *Task) schedule(self *actor.PID) {
 		t.timer.Stop()
 	}
 	if t.ctx.Err() == nil {
-		t.timer = t.rt.Clock.After(t.o.Interval, func() { t.rt.System.Root.Send(self, tick{}) })
+		t.timer = t.rt.Clock.After(engine.Aligned(t.rt.Clock, t.o.Interval), func() { t.rt.System.Root.Send(self, tick{}) })
 	}
 }
 

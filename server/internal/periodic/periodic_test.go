@@ -56,3 +56,19 @@ func TestStopCancelsABlockedRunAndWaitsForIt(t *testing.T) {
 	}
 	task.Stop()
 }
+
+func TestTasksShareWakeups(t *testing.T) {
+	clock, steps := actortest.NewClock(), actortest.NewSeeded(1)
+	rt := engine.NewRuntime(engine.World{Clock: clock, Dispatchers: steps})
+	settle := func() { steps.Settle() }
+	runs := map[int64]int{}
+	for range 5 {
+		task := Start(rt, Options{Name: "task", Interval: time.Second, Run: func(context.Context) { runs[clock.MonoUs()]++ }})
+		t.Cleanup(task.Stop)
+		clock.Advance(7*time.Millisecond, settle)
+	}
+	clock.Advance(2*time.Second, settle)
+	if runs[1_000_000] != 5 || runs[2_000_000] != 5 {
+		t.Errorf("the runs by time are %v, want five at each second", runs)
+	}
+}
