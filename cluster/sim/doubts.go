@@ -62,6 +62,8 @@ func (in *incident) has(property func(*cause) bool) bool {
 	return slices.ContainsFunc(in.doubters, func(d *doubter) bool { return property(d.cause) })
 }
 
+func (in *incident) hurries() bool { return in.plan.hasty || in.rand.IntN(2) == 0 }
+
 func (o *operator) runIncident() {
 	if len(o.plan.causes) == 0 {
 		o.fail("harness", "no fault has the requested name")
@@ -73,7 +75,11 @@ func (o *operator) runIncident() {
 	o.mayRefuse(messages.ErrNotReadOnly)
 	in, order := &incident{operator: o}, o.shuffled()
 	in.choose(order)
-	in.writeWithout(order[len(order)-pick(o.rand, 0, 1, len(order)/2, len(order)/2):])
+	lagging := pick(o.rand, 0, 1, len(order)/2, len(order)/2)
+	if o.plan.hasty {
+		lagging = len(order) / 2
+	}
+	in.writeWithout(order[len(order)-lagging:])
 	in.begin()
 	if o.failed() {
 		return
@@ -81,11 +87,11 @@ func (o *operator) runIncident() {
 	o.startAll()
 	o.proceedFor(pick(o.rand, time.Second, 3*time.Second, reloadAge))
 	var apart time.Duration
-	if o.rand.IntN(2) == 0 && !in.has(func(c *cause) bool { return c.looksEmpty }) {
+	if in.hurries() && !in.has(func(c *cause) bool { return c.looksEmpty }) {
 		o.heal()
 		o.pass(time.Second)
 		in.followAdvice()
-		if in.ordered != nil && o.rand.IntN(2) == 0 { // the faults end before the others hear of the recovery
+		if in.ordered != nil && in.hurries() { // the faults end before the others hear of the recovery
 			apart = reloadAge
 			o.cutOff(2*apart, in.chosen(in.ordered))
 		}

@@ -47,13 +47,18 @@ func TestPlantedBugsInDoubts(t *testing.T) {
 	}{
 		{"a doubt is stored", "the log volume is mounted late", doubtEnds, beforeStart(storeDoubt)},
 		{"recover ignores members in doubt", "a small file is damaged", betterCopyKept, ignoreDoubters},
-		{"recover does not fence", "a small file is unreadable", "durability", omitFence},
+		{"recover does not fence", "a small file is unreadable", "total order", omitFence},
 		{"the end of the log is not recorded", "the last block is damaged", "monotony", beforeStart(forgetLogEnd)},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			for seed := uint64(1); seed <= 40; seed++ {
 				o := WithDoubts(Options{Seed: seed}, bug.cause)
 				bug.plant(o.commands, nil)
+				draw, hasty := o.tune, o.commands.unfenced
+				o.tune = func(p *plan) {
+					draw(p)
+					p.hasty = hasty
+				}
 				r := Run(o)
 				if r.Property != bug.property {
 					continue

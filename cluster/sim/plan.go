@@ -64,6 +64,7 @@ type plan struct {
 	separateLog       bool     // dataLogDir is a volume of its own
 	incidents         int      // see doubts.go
 	causes            []*cause // of those incidents
+	hasty             bool     // in each incident, members lag, the operator recovers early, and the chosen server is then cut off
 }
 
 func newPlan(r *rand.Rand) plan {
