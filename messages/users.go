@@ -36,8 +36,10 @@ func IsUserStore(ids []Identity) bool { return slices.Contains(ids, UserStore())
 
 // IsOpenACL reports whether acl is empty or is the default of client libraries: one entry that gives everyone all permissions.
 func IsOpenACL(acl []ACL) bool {
-	anyone := Identity{Scheme: SchemeWorld, ID: WorldAnyone}
-	return len(acl) == 0 || (len(acl) == 1 && acl[0].Perms&PermAll == PermAll && acl[0].ID == anyone)
+	if len(acl) != 1 {
+		return len(acl) == 0
+	}
+	return acl[0].Perms&PermAll == PermAll && acl[0].ID.Scheme == SchemeWorld && acl[0].ID.ID == WorldAnyone
 }
 
 // WithoutSecrets returns a node's data, or nil if the node holds the stored users. Code that shows data regardless of ACLs must use it.

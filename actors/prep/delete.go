@@ -33,7 +33,7 @@ func (p *Processor) delete(r *messages.Request, q *jute.PathVersion) (messages.T
 	if node.children > 0 {
 		return nil, messages.ErrNotEmpty
 	}
-	p.enterDelete(q.Path, &node)
+	p.enterDelete(q.Path, &node, parentPath, &parent)
 	return &messages.DeleteTxn{Path: q.Path}, messages.ErrOK
 }
 
@@ -59,7 +59,7 @@ func (p *Processor) deleteContainer(r *messages.Request, path string) (messages.
 	case node.owner.IsEphemeral(), fromServer(r) && !p.sweepable(&node):
 		return nil, messages.ErrBadVersion
 	}
-	p.enterDelete(path, &node)
+	p.enterDelete(path, &node, parentPath, &parent)
 	return &messages.DeleteTxn{Path: path}, messages.ErrOK
 }
 
@@ -73,9 +73,8 @@ func (p *Processor) sweepable(node *record) bool {
 	return ttl > 0 && age > ttl
 }
 
-func (p *Processor) enterDelete(path string, node *record) {
-	parentPath := messages.ParentPath(path)
-	up := p.pending.must(parentPath)
+func (p *Processor) enterDelete(path string, node *record, parentPath string, parent *record) {
+	up := *parent
 	up.children--
 	up.pzxid = p.zxid
 	p.pending.set(parentPath, up, p.zxid)

@@ -60,7 +60,9 @@ func (p *Processor) enterDeletes(paths []string) {
 			p.pending.pace.work()
 			p.pending.hint = hints[i]
 			node := p.pending.must(path)
-			p.enterDelete(path, &node)
+			parentPath := messages.ParentPath(path)
+			parent := p.pending.must(parentPath)
+			p.enterDelete(path, &node, parentPath, &parent)
 		}
 	}
 }

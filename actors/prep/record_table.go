@@ -59,7 +59,7 @@ func (t *recordTable) find(path string) *entry {
 	if t.count == 0 {
 		return nil
 	}
-	_, e := t.probe(path, uint32(maphash.String(pathSeed, path)))
+	_, e := t.probe(path, uint32(maphash.Comparable(pathSeed, path)))
 	return e
 }
 
@@ -68,7 +68,7 @@ func (t *recordTable) findOrAdd(path string) (e *entry, found bool) {
 	if !t.hasRoom(1) {
 		t.grow(1)
 	}
-	hash := uint32(maphash.String(pathSeed, path))
+	hash := uint32(maphash.Comparable(pathSeed, path))
 	i, e := t.probe(path, hash)
 	if e != nil {
 		return e, true

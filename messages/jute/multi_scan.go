@@ -59,6 +59,9 @@ func skipRecord(d *Decoder, op messages.OpCode) (flags int32) {
 }
 
 func skipACL(d *Decoder) {
+	if skipOpenACL(d) {
+		return
+	}
 	n, _ := d.Count(12)
 	for range n {
 		d.Int()

@@ -61,11 +61,19 @@ var encodedOpenACL = AppendACL(nil, messages.WorldACL(messages.PermAll))
 // openACL is shared by the results of borrowing decoders.
 var openACL = messages.WorldACL(messages.PermAll)
 
+// skipOpenACL consumes the open ACL if it comes next, and reports whether it did.
+func skipOpenACL(d *Decoder) bool {
+	open := d.err == nil && bytes.HasPrefix(d.Rest(), encodedOpenACL)
+	if open {
+		d.pos += len(encodedOpenACL)
+	}
+	return open
+}
+
 // DecodeACL reads a vector of entries; the null vector gives nil. A null scheme reads as "", which no provider
 // has; a null id is malformed where the scheme needs one and reads as "" elsewhere. The strings of a list share one allocation.
 func DecodeACL(d *Decoder) []messages.ACL {
-	if d.err == nil && bytes.HasPrefix(d.Rest(), encodedOpenACL) {
-		d.pos += len(encodedOpenACL)
+	if skipOpenACL(d) {
 		if d.borrows {
 			return openACL
 		}

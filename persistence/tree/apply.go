@@ -140,7 +140,8 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 		return fmt.Errorf("create %q: the node already exists", b.Path)
 	}
 	slot := t.addNodeAt(free, parent, name, newNode{data: b.Data, acl: b.ACL, owner: b.Owner, zxid: h.Zxid, time: h.Time})
-	t.digest += t.nodeDigest(hashPath(b.Path), slot)
+	hash := hashPath(b.Path)
+	t.digest += dataDigest(hash, b.Data) + t.statDigest(hash, t.nodes.at(slot))
 	t.size += int64(len(b.Path) + len(b.Data))
 	t.countPath(b.Owner, len(b.Path))
 	if b.Owner.TTL() > 0 {
@@ -148,7 +149,10 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 	}
 	t.touchParent(h.Zxid, parentPath, parent, b.ParentCreates64())
 	n := Node{t, slot}
-	op.Stat = n.Stat()
+	op.Stat = messages.Stat{
+		Czxid: h.Zxid, Mzxid: h.Zxid, Pzxid: h.Zxid, Ctime: h.Time, Mtime: h.Time,
+		EphemeralOwner: int64(b.Owner.Session()), DataLength: int32(len(b.Data)),
+	}
 	if t.quotas.matter(b.Path) {
 		t.quotaCreated(b.Path, parentPath, name, int64(len(b.Data)))
 	}
@@ -197,14 +201,14 @@ func (t *Tree) mayDelete(path string, slot uint32) error {
 func (t *Tree) deleteSlot(h *messages.TxnHeader, path string, slot uint32, out *Result) {
 	n := Node{t, slot}
 	parent := t.parent(slot)
-	parentPath, name := messages.ParentPath(path), messages.BaseName(path)
-	bytes := int64(n.DataLength())
+	parentPath, data := messages.ParentPath(path), n.Data()
+	bytes := int64(len(data))
 	out.Changes = append(out.Changes, Change{
 		Event: messages.EventNodeDeleted, Path: path, ACL: n.ACL(), ParentACL: Node{t, parent}.ACL(),
 	})
 	t.beforeChange(slot)
 	hash := hashPath(path)
-	t.digest -= t.nodeDigest(hash, slot)
+	t.digest -= dataDigest(hash, data) + t.statDigest(hash, n.node())
 	t.tombstones.add(hash, n.Counters())
 	t.size -= int64(len(path)) + bytes
 	owner := t.ownerOf(t.nodes.at(slot))
@@ -214,7 +218,7 @@ func (t *Tree) deleteSlot(h *messages.TxnHeader, path string, slot uint32, out *
 	t.touchParent(h.Zxid, parentPath, parent, math.MinInt32)
 	t.removeNode(slot)
 	if t.quotas.matter(path) {
-		t.quotaDeleted(path, parentPath, name, bytes)
+		t.quotaDeleted(path, parentPath, messages.BaseName(path), bytes)
 	}
 }
 

@@ -117,7 +117,7 @@ func (c *multiCheck) op(t *Tree, body messages.TxnBody) error {
 // find returns the position of a path's state.
 func (c *multiCheck) find(t *Tree, path string) int {
 	mask := uint64(len(c.index) - 1)
-	at := maphash.String(t.seed, path) & mask
+	at := maphash.Comparable(t.seed, path) & mask
 	for ; c.index[at] != 0; at = (at + 1) & mask {
 		if i := int(c.index[at] - 1); c.states[i].path == path {
 			return i
@@ -132,7 +132,7 @@ func (c *multiCheck) find(t *Tree, path string) int {
 	return len(c.states) - 1
 }
 
-// findParent returns the position of the state of a path's parent.
+// findParent returns the position of the state of a path's parent. It is cheapest after find, which makes the tree cache that parent.
 func (c *multiCheck) findParent(t *Tree, path string) int {
 	if parent := messages.ParentPath(path); c.parent >= len(c.states) || c.states[c.parent].path != parent {
 		c.parent = c.find(t, parent)
@@ -144,7 +144,7 @@ func (c *multiCheck) create(t *Tree, path string) error {
 	if !messages.ValidPath(path) || path == messages.RootPath {
 		return fmt.Errorf("create %q: invalid path", path)
 	}
-	parent, node := c.findParent(t, path), c.find(t, path)
+	node, parent := c.find(t, path), c.findParent(t, path)
 	if !c.states[parent].exists {
 		return fmt.Errorf("create %q: the parent does not exist", path)
 	}
@@ -157,7 +157,7 @@ func (c *multiCheck) create(t *Tree, path string) error {
 }
 
 func (c *multiCheck) delete(t *Tree, path string) error {
-	parent, node := c.findParent(t, path), c.find(t, path)
+	node, parent := c.find(t, path), c.findParent(t, path)
 	if !c.states[node].exists {
 		return fmt.Errorf("delete %q: the node does not exist", path)
 	}

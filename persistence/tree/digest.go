@@ -32,19 +32,27 @@ func dataDigest(path uint64, data []byte) uint64 {
 }
 
 func (t *Tree) statDigest(path uint64, nd *node) uint64 {
-	creates := t.createsOf(nd)
+	pzxid, creates, m := nd.czxid, int64(0), nd.meta
+	if m&hasDir != 0 {
+		d := t.dirs.at(nd.dir())
+		pzxid, creates, m = d.pzxid, t.createsOf(nd), d.meta
+	}
+	x := &extra{acl: uint32(m)}
+	if m&hasExtra != 0 {
+		x = t.extras.at(uint32(m &^ hasExtra))
+	}
 	h := mix(path^digestStat, uint64(nd.czxid))
 	h = mix(h, uint64(nd.mzxid))
-	h = mix(h, uint64(t.pzxidOf(nd)))
+	h = mix(h, uint64(pzxid))
 	h = mix(h, uint64(t.ctime(nd)))
 	h = mix(h, uint64(t.mtime(nd)))
 	h = mix(h, uint64(uint32(nd.version))<<32|uint64(uint32(creates)))
 	if creates > math.MaxInt32 { // the digest of other nodes must equal that of earlier releases
 		h = mix(h, uint64(creates))
 	}
-	h = mix(h, uint64(uint32(t.aversionOf(nd))))
-	h = mix(h, uint64(t.ownerOf(nd)))
-	return mix(h, t.acls.entries[t.aclOf(nd)].hash)
+	h = mix(h, uint64(uint32(x.aversion)))
+	h = mix(h, uint64(x.owner))
+	return mix(h, t.acls.entries[x.acl].hash)
 }
 
 func (t *Tree) nodeDigest(path uint64, slot uint32) uint64 {

@@ -362,6 +362,11 @@ func (w *world) checkResult(t *rapid.T, body messages.TxnBody, out *Result) {
 			!slices.Equal(out.Changes[0].ParentACL, w.m.nodes[messages.ParentPath(b.Path)].acl) {
 			t.Fatalf("create %s: %+v", b.Path, out)
 		}
+		want := w.m.stat(b.Path)
+		want.DataLength = int32(len(b.Data)) // The usage of a quota replaces the data only after the create.
+		if out.Stat != want {
+			t.Fatalf("create %s: stat %+v, want %+v", b.Path, out.Stat, want)
+		}
 	case *messages.SetDataTxn:
 		if out.Stat.Mzxid != w.m.zxid || len(out.Changes) != 1 || out.Changes[0].Event != messages.EventNodeDataChanged {
 			t.Fatalf("setData %s: %+v", b.Path, out)

@@ -109,10 +109,11 @@ func (t *Tree) ownerOf(nd *node) messages.Owner {
 }
 
 func (t *Tree) aclOf(nd *node) uint32 {
-	if x := t.extraOf(nd); x != none {
-		return t.extras.at(x).acl
+	m := *t.metaOf(nd)
+	if m&hasExtra == 0 {
+		return uint32(m)
 	}
-	return uint32(*t.metaOf(nd))
+	return t.extras.at(uint32(m &^ hasExtra)).acl
 }
 
 func (t *Tree) aversionOf(nd *node) int32 {

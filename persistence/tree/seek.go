@@ -1,10 +1,6 @@
 package tree
 
-import (
-	"strings"
-
-	"github.com/troupekeeper/troupe/messages"
-)
+import "strings"
 
 // position caches the parent of the node that the writer looked up last. The next transaction often affects a sibling, a child or the
 // parent of that node, and its path then need not be resolved from the root. Creating a chain of nested nodes thus takes time
@@ -25,14 +21,17 @@ func (t *Tree) seek(path string) uint32 {
 	if t.isAt(path, t.expected) {
 		return uint32(t.expected)
 	}
+	if path == text(t.last.path) {
+		return t.last.slot
+	}
 	parent := t.seekParent(path)
 	if parent == none {
 		return none
 	}
-	return t.findChild(parent, messages.BaseName(path))
+	return t.findChild(parent, path[len(t.last.path)+1:])
 }
 
-// seekParent returns the slot of a path's parent. The path must start with a slash.
+// seekParent returns the slot of a path's parent, which becomes the cached position if it exists. The path must start with a slash.
 func (t *Tree) seekParent(path string) uint32 {
 	p := &t.last
 	if isChild(path, text(p.path)) {

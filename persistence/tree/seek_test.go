@@ -14,8 +14,10 @@ func TestSeekFindsWhatFindDoes(t *testing.T) {
 	path := ""
 	for range 5000 {
 		next := path + names[rng.IntN(len(names))]
-		if got, want := d.seek(next), d.find(next); got != want {
-			t.Fatalf("seek finds %d, find finds %d: %s", got, want, next)
+		for _, p := range []string{next, path, next + "/", "/" + next}[:1+rng.IntN(4)] {
+			if got, want := d.seek(p), d.find(p); got != want {
+				t.Fatalf("seek finds %d, find finds %d: %s", got, want, p)
+			}
 		}
 		switch n, exists := d.LookupString(next); {
 		case !exists && rng.IntN(8) > 0:

@@ -162,7 +162,7 @@ func (t *Tree) findChild(parent uint32, name string) uint32 {
 }
 
 func (t *Tree) hash(parent uint32, name string) uint64 {
-	hi, lo := bits.Mul64(maphash.String(t.seed, name)^uint64(parent)*0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
+	hi, lo := bits.Mul64(maphash.Comparable(t.seed, name)^uint64(parent)*0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
 	return hi ^ lo
 }
 
