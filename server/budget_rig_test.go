@@ -34,6 +34,7 @@ type rig struct {
 	servers        []*server.Server // the leader is the last one
 	dials          int
 	discards       bool // the servers have started, so storedBytes applies
+	marked         bool // callgrind counts the servers' work, which reading the memory statistics would increase
 
 	used    costs
 	elapsed time.Duration // real time in the servers' code, for the benchmark
@@ -157,6 +158,12 @@ func (r *rig) newServer(id, members int) *server.Server {
 
 // run lets the servers handle everything that the clients have sent. The clients' allocations occur outside of it.
 func (r *rig) run() {
+	if r.marked {
+		beginCount()
+		r.settle()
+		endCount()
+		return
+	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	began := time.Now()
