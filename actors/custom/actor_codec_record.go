@@ -60,7 +60,7 @@ func (a *wrapperActor) recordCodec(item *Item) {
 		covers := func(c CodecRecord) bool { return c.ID == own.ID && access.Within(c.Path) }
 		if own.encodes(access) && !slices.ContainsFunc(recorded, covers) {
 			item.Reject(messages.ErrSystemError, fmt.Sprintf("server %d is not ready with this codec and the same settings, so the values "+
-				"in %s cannot be written until the rolling restart is finished or undone", lacking, own.Path))
+				"in %s cannot be written until the rolling restart is finished or undone, or that server is removed", lacking, own.Path))
 		}
 	}
 }
