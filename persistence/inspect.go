@@ -78,7 +78,7 @@ func (d *DataDir) inspect() *inspection {
 	in.identity, in.WasMember = id, id.Member
 	in.Admitted = d.owns(id) && id.AdmittedAs != 0
 	in.Renewed = d.owns(id) && id.Renewal != 0
-	in.end, err = logend.Read(d.small)
+	in.end, err = logend.Inspect(d.small)
 	note(&in.LogEnd, smallfile.LogEnd, err)
 	kind, _, err := d.readOrigin()
 	note(&in.Records, smallfile.Origin, err)
@@ -153,9 +153,9 @@ func (in *inspection) doubt() error {
 	}
 	doubt := &Doubt{
 		Err: in.cause(reason), Last: in.last, Mark: in.mark,
-		Usable:      reason == startup.EpochLost || reason == startup.RecordLost || reason == startup.LogShort,
+		Usable:      reason == startup.PromiseLost || reason == startup.RecordLost || reason == startup.LogShort,
 		Blocked:     verdict == startup.Abstain || reason == startup.LogElsewhere,
-		Replaceable: reason == startup.LogElsewhere, Renewable: reason == startup.EpochLost,
+		Replaceable: reason == startup.LogElsewhere, Renewable: reason == startup.PromiseLost,
 	}
 	doubt.Accepted, doubt.Current = in.epochs()
 	return doubt

@@ -25,7 +25,7 @@ type Doubt struct {
 
 	Usable    bool // the history loads up to Last, so Store.Salvage can keep it
 	Blocked   bool // permissions, an unmounted volume or a changed dataLogDir may hide a longer history
-	Renewable bool // only an epoch is lost, so Store.Salvage gives up nothing but the directory's id
+	Renewable bool // only an epoch or the record of the log's end is lost, so Store.Salvage gives up nothing but the directory's id
 	// Replaceable allows Store.Repair although the doubt is Blocked.
 	Replaceable bool
 }
@@ -77,7 +77,7 @@ func (s *Store) Repair(cause error, renewal uint64) error {
 func (s *Store) Salvage(doubt *Doubt, renewal uint64) error {
 	switch {
 	case doubt.Renewable:
-		return s.giveUp(lostEpochs, doubt, renewal)
+		return s.giveUp(lostPromises, doubt, renewal)
 	case doubt.Usable:
 		return s.giveUp(lostFiles, doubt, renewal)
 	}
@@ -88,7 +88,7 @@ func (s *Store) Salvage(doubt *Doubt, renewal uint64) error {
 type loss string
 
 const (
-	lostEpochs   loss = "gave the directory a new id, which the other members must admit, because this server may have forgotten a promise"
+	lostPromises loss = "gave the directory a new id, which the other members must admit, because this server may have forgotten a promise"
 	lostFiles    loss = "gave the directory a new id, to recover the ensemble from the history that it can read"
 	wholeHistory loss = "moved the history aside, to replace it with the leader's"
 )
@@ -98,7 +98,7 @@ func (s *Store) giveUp(what loss, cause error, renewal uint64) (err error) {
 	s.handover.finish()
 	s.logEnd.Forget()
 	d := s.dir
-	if what != lostEpochs {
+	if what != lostPromises {
 		err = d.WithdrawVote()
 	}
 	if err == nil && s.identityErr != nil {
@@ -110,14 +110,14 @@ func (s *Store) giveUp(what loss, cause error, renewal uint64) (err error) {
 		s.identityErr = nil
 		err = s.SetIdentity(id)
 	}
-	if err == nil && what != lostEpochs {
+	if err == nil && what != lostPromises {
 		err = d.createAndLock(true)
 	}
 	pattern := ""
 	if err == nil {
 		pattern, err = d.moveAside(what)
 	}
-	if err == nil && what != lostEpochs { // without a record, an old log in the default location would count as left behind
+	if err == nil && what != lostPromises { // without a record, an old log in the default location would count as left behind
 		err = s.logEnd.TrySet(txnlog.End{})
 	}
 	if err != nil && !errors.Is(err, txnlog.ErrEndNotRecorded) {
@@ -147,11 +147,12 @@ func (d *DataDir) moveAside(what loss) (pattern string, err error) {
 		files = append(files, d.small.Path(CurrentEpochFile), d.small.Path(smallfile.Origin), d.small.Path(RecoveryFile))
 	}
 	for _, p := range d.inspect().problems {
-		if p.name == AcceptedEpochFile || p.name == CurrentEpochFile || (what != lostEpochs && p.name != IdentityFile) {
+		promise := p.name == AcceptedEpochFile || p.name == CurrentEpochFile || p.name == smallfile.LogEnd
+		if promise || (what != lostPromises && p.name != IdentityFile) {
 			files = append(files, d.small.Path(p.name))
 		}
 	}
-	if what != lostEpochs {
+	if what != lostPromises {
 		files = append(files, d.small.Path(smallfile.LogEnd))
 	}
 	return d.quarantine.Move("", files...)

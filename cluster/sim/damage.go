@@ -211,7 +211,7 @@ func (s *server) anyFile() string {
 
 // damageFile damages a file, and reports whether it has. After a crash, nothing proves how long the log was. If the server has crashed or
 // may crash, damage to the log's end that looks like an unfinished write is therefore left out. So is the loss of both the
-// log's end and the record of it, which no check can reveal.
+// log's end and the file that records it, which no check can reveal.
 func (s *server) damageFile(file string, crashed bool) bool {
 	w := s.w
 	data, _ := disk.ReadSmallFile(s.disk, file, 1<<30)
@@ -223,7 +223,7 @@ func (s *server) damageFile(file string, crashed bool) bool {
 	data = d.apply(w.rand, data, used)
 	kind, _, _ := strings.Cut(path.Base(file), ".")
 	unrecorded := (crashed || s.emptied) && (kind == "log" || kind == "snapshot") // a damaged server has not recorded its log's end either
-	if unrecorded || kind == "endOfLog" {
+	if unrecorded || (kind == "endOfLog" && data == nil) {
 		damaged := s.disk.CrashClone(nil)
 		if overwrite(damaged, file, data) != nil || losesSilently(s.disk, damaged) {
 			w.stats.add("L6: damage that looks like an unfinished write was left out")

@@ -59,3 +59,28 @@ func TestPlantedBugInRepair(t *testing.T) {
 	}
 	t.Error("no seed shows the bug")
 }
+
+// A member must not vote with a shortened log if the record that would reveal that is damaged too.
+func TestDamagedRecordOfAShortenedLog(t *testing.T) {
+	injected := 0
+	hideLoss := func(s *server) {
+		logs := s.files("log")
+		if len(logs) > 0 {
+			s.w.must(overwrite(s.disk, logs[len(logs)-1], nil))
+			s.w.must(overwrite(s.disk, path.Join(troupeDir, "endOfLog"), []byte("damaged")))
+			injected++
+		}
+	}
+	for seed := uint64(1); seed <= 6; seed++ {
+		r := Run(Options{Seed: seed, Moves: 150, tune: func(p *plan) {
+			p.drawDamage(rand.New(rand.NewPCG(seed, 60)))
+			p.faults = []*fault{{"one of two copies is damaged", func(w *World) bool { return w.damageLastCopy(hideLoss) }}}
+		}})
+		if r.Property != "" {
+			t.Errorf("seed %d violates %s: %s", seed, r.Property, r.Reason)
+		}
+	}
+	if injected == 0 {
+		t.Error("no seed injected the damage")
+	}
+}

@@ -22,7 +22,7 @@ import (
 //     have forgotten promises and acknowledgments.
 //
 // If too few members are intact to elect a leader, the files stay as they are, and the member reports the history that it can read. It
-// keeps that history under a new id (persistence.Store.Salvage) if a recovery order chooses it, or if it has lost only an epoch. An error
+// keeps that history under a new id (persistence.Store.Salvage) if a recovery order chooses it, or if its doubt is Renewable. An error
 // of permissions or mounting is never repaired.
 type damaged struct {
 	*Machine
@@ -60,7 +60,7 @@ func (m *Machine) loadFailed(err error) {
 	})
 }
 
-// mayRenew reports whether a member that has lost only an epoch can use a new id without a leader: every voter is present for a roll call,
+// mayRenew reports whether a member with a Renewable doubt can use a new id without a leader: every voter is present for a roll call,
 // or the operator lets the directory vote without admission.
 func (s *damaged) mayRenew() bool {
 	roll, _ := s.attendance.roll()

@@ -30,8 +30,17 @@ func (e End) text() string {
 	return fmt.Sprintf("%016x %016x %s %s", e.First, e.Last, state, e.Dir)
 }
 
-// Read returns the record. A damaged file counts as missing, which skips the check of the log once.
-func Read(files smallfile.Dir) (end End, err error) {
+// Read returns the record. A damaged file counts as missing.
+func Read(files smallfile.Dir) (End, error) {
+	end, err := Inspect(files)
+	if errors.Is(err, disk.ErrDamaged) {
+		return End{}, nil
+	}
+	return end, err
+}
+
+// Inspect is like Read, but also returns an error for a damaged file.
+func Inspect(files smallfile.Dir) (end End, err error) {
 	_, err = files.Read(smallfile.LogEnd, func(text string) error {
 		fields := strings.SplitN(text, " ", 4)
 		if len(fields) < 4 {
@@ -41,10 +50,10 @@ func Read(files smallfile.Dir) (end End, err error) {
 		_, err := fmt.Sscanf(text, "%x %x", &end.First, &end.Last)
 		return err
 	})
-	if errors.Is(err, disk.ErrDamaged) {
-		return End{}, nil
+	if err != nil {
+		return End{}, err
 	}
-	return end, err
+	return end, nil
 }
 
 // Record writes the file of a running server. Any goroutine may call Refresh and Restore; the other methods are for the log's owner.

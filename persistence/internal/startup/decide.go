@@ -62,7 +62,7 @@ type Reason string
 const (
 	None           Reason = ""
 	Unsynced       Reason = "not synchronized yet"
-	EpochLost      Reason = "an epoch is lost" // a new id is all that the directory needs
+	PromiseLost    Reason = "a promise may be lost" // an epoch or the record of the log's end; a new id is all that is needed
 	RecordLost     Reason = "a small file is lost"
 	LogShort       Reason = "the log has lost its end"
 	LogElsewhere   Reason = "the log may be elsewhere"
@@ -84,13 +84,16 @@ func Decide(f Facts) (Verdict, Reason) {
 	if f.Epochs == Missing && (!f.Admitted || !f.Transactions) {
 		f.Epochs = Intact // they have not been written yet
 	}
+	if f.LogEnd == Damaged && (!f.Member || !f.hasRoster()) {
+		f.LogEnd = Intact // a new id would protect nothing
+	}
 	reason := f.doubt()
 	switch {
 	case reason == None && f.unsynced():
 		return Abstain, Unsynced
 	case reason == None:
 		return Start, None
-	case reason == EpochLost:
+	case reason == PromiseLost:
 		return Repair, reason
 	case f.givesUpLog() && !onlyCopy:
 		return Repair, LogElsewhere
@@ -108,6 +111,8 @@ func (f Facts) givesUpLog() bool {
 	elsewhere := f.OtherLog || (f.Unmounted && f.OnVolume)
 	return f.DistrustEmpty && f.LogShort && elsewhere && f.History == Intact && f.worst() < Denied
 }
+
+func (f Facts) hasRoster() bool { return f.Admitted || f.Renewed }
 
 func (f Facts) worst() Condition {
 	return max(f.Identity, f.Epochs, f.Membership, f.Records, f.LogEnd, f.History)
@@ -128,8 +133,8 @@ func (f Facts) doubt() Reason {
 		return None
 	}
 	// Without a roster, a new id would not keep the server from voting against a promise that it has forgotten.
-	if max(f.Identity, f.Membership, f.Records, f.LogEnd) == Intact && f.Epochs <= Damaged && (f.Admitted || f.Renewed) {
-		return EpochLost
+	if max(f.Identity, f.Membership, f.Records) == Intact && max(f.Epochs, f.LogEnd) <= Damaged && f.hasRoster() {
+		return PromiseLost
 	}
 	return RecordLost
 }
