@@ -23,6 +23,6 @@ func warnOfIgnoredServers(c *cobra.Command, servers, remedy string) {
 		}
 	}
 	if ignored != "" && !c.Flags().Changed("servers") && os.Getenv("TROUPE_SERVER") != servers {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "warning: troupe bench ignores %s and uses %s; %s\n", ignored, servers, remedy)
+		_, _ = fmt.Fprintf(c.ErrOrStderr(), "warning: this command ignores %s and uses %s; %s\n", ignored, servers, remedy)
 	}
 }
