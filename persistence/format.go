@@ -123,9 +123,13 @@ func (d *DataDir) readFormatFile() (databaseID uint64, state string, err error) 
 }
 
 func (d *DataDir) writeFormat(state string) error {
-	if err := d.small.Write(smallfile.Format, fmt.Sprintf(formatText, dataFormatVersion, d.DatabaseID, state)); err != nil {
+	if err := d.small.Write(smallfile.Format, d.formatLine(state)); err != nil {
 		return err
 	}
 	d.state = state
 	return nil
+}
+
+func (d *DataDir) formatLine(state string) string {
+	return fmt.Sprintf(formatText, dataFormatVersion, d.DatabaseID, state)
 }

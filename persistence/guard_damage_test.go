@@ -153,6 +153,18 @@ func TestRunningStoreRepairsEveryFile(t *testing.T) {
 	}
 }
 
+func TestFormatLostBetweenRolesIsRepaired(t *testing.T) {
+	s := newRunningStore(t)
+	disktest.Must(t, errors.Join(s.r.Log.Close(), s.mem.Remove(s.dir.format)))
+	r, err := s.Recover(noTime, nil)
+	disktest.Must(t, err)
+	s.r, s.guard = r, s.Guard(r.Log)
+	disktest.Must(t, s.maintain())
+	if id, err := ReadDatabaseID(s.mem, "data"); err != nil || id != s.dir.DatabaseID || s.guard.Lost() != "" {
+		t.Errorf("after the repair, %q is lost, and the format has the id %x: %v", s.guard.Lost(), id, err)
+	}
+}
+
 func TestRepairOfDamageSurvivesPowerFailures(t *testing.T) {
 	for _, name := range []string{oldSegment, finishedSegment, openSegment, newestSnapshot, acceptedEpoch, "only snapshot"} {
 		for cut := 0; ; cut++ {

@@ -132,6 +132,9 @@ func (t *trackedFS) track(dir *DataDir, dataDir string, base messages.Zxid) erro
 			t.small[name] = f
 		}
 	}
+	if t.small[dir.format] == nil { // it was lost since the directory was opened, and no repair could finish without a copy
+		t.small[dir.format] = &smallFile{contents: smallfile.Encode(dir.formatLine(dir.state))}
+	}
 	t.anchor()
 	return nil
 }
