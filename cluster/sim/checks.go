@@ -153,7 +153,7 @@ func (w *World) established(s *server, view *actors.View, epoch uint32, kept boo
 	// A learner may be ahead of all pipelines: what its leader has committed a moment ago nobody may have applied yet.
 	err := w.restoresFound(s, last)
 	if err == nil {
-		err = w.logOf(s, last, kept)
+		err = errors.Join(w.learnFromIntactLog(s, last), w.logOf(s, last, kept))
 	}
 	if err != nil {
 		w.fail("log", "%s starts at %v: %v", s.name, last, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
 // In damage mode, files are damaged while a quorum of intact voters remains (L6). The usual checks then apply unchanged: no acknowledged
@@ -267,4 +268,22 @@ func losesSilently(intact, damaged *disk.MemFS) bool {
 	had, earlier := last(intact)
 	has, err := last(damaged)
 	return err == nil && (has < had || earlier != nil) // the damage may remove the evidence of an earlier one
+}
+
+// learnFromIntactLog extends the history for a server whose log may have been damaged after it loaded transactions that no server had
+// applied. It reads them from another server whose log ends at the same zxid.
+func (w *World) learnFromIntactLog(s *server, last messages.Zxid) error {
+	if _, known := w.history.index[last]; known || s.unverified == 0 || last == 0 {
+		return nil
+	}
+	for _, other := range w.servers {
+		if !other.up() || other.unverified > 0 {
+			continue
+		}
+		dir := other.life.store.Dir()
+		if end, err := txnlog.LastZxid(other.disk, dir.LogDir, dir.DatabaseID); err == nil && end == uint64(last) {
+			return w.logOf(other, last, true)
+		}
+	}
+	return nil
 }

@@ -102,7 +102,8 @@ func TestFailover(t *testing.T) { runSeeds(t, 60, sim.WithFailover, 1, 2, 3, 4, 
 func TestDamage(t *testing.T) {
 	slowtest.Mark(t)
 	runSeeds(t, 20, sim.WithDamage,
-		1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802, 1798675166744)
+		1, 1798666715031, 1798666715742, 1798667663148, 1798673297683, 1798673298498, 1798674121802, 1798675166744,
+		1798773368089, 1798773368574, 1798773368688)
 }
 
 // TestDoubts runs seeds in which several members doubt their files at once. It takes the same flags as TestLiveness.
