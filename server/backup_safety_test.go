@@ -1,6 +1,8 @@
 package server_test
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -130,11 +132,14 @@ func TestBackupDuringAFailover(t *testing.T) {
 		e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true})
 		defer e.StopAll()
 		env := e.Follower().Server().Env()
-		stalls := servertest.NewStallMeter(t, 200*time.Millisecond) // Take allows three seconds for all steps of the election
 		e.Isolate(e.Leader())
+		start := time.Now()
 		stream, err := env.Backups.Take(servertest.Context(t))
+		if waited := time.Since(start); errors.Is(err, backup.ErrNoLeader) && waited >= 3*time.Second { // the limit of Take
+			return fmt.Errorf("%w: the election took more than %v: %w", servertest.ErrTooSlow, waited, err)
+		}
 		if err != nil {
-			return stalls.Excuse(err)
+			return err
 		}
 		defer stream.Close()
 		_, err = file.Save(disktest.New(t, "/saved"), "/saved/file", stream, nil)
