@@ -29,6 +29,7 @@ func Transient(err error) error { return transientError{err} }
 // The context of a successful attempt lasts as long as ctx, so that the result may be a stream. The caller must therefore end ctx.
 func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(context.Context, messages.ServerID) (T, error)) (T, error) {
 	deadline, extended := time.Now().Add(electionTimeout), false
+	first := leader()
 	for {
 		id := leader()
 		attempt, cancel := context.WithCancelCause(ctx)
@@ -41,7 +42,7 @@ func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(c
 		}
 		changed := leader() != id || errors.Is(context.Cause(attempt), errReplaced)
 		cancel(err)
-		if changed && !extended {
+		if (changed || id != first) && !extended {
 			deadline, extended = time.Now().Add(electionTimeout), true
 		}
 		if (!changed && !errors.As(err, &transientError{})) || time.Now().After(deadline) {

@@ -47,3 +47,25 @@ func TestDo(t *testing.T) {
 		})
 	}
 }
+
+// The leader changes between two attempts just before the timeout, and the new one needs another second.
+func TestChangeBetweenAttemptsRestartsTheTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		leader := func() messages.ServerID {
+			if time.Since(start) < electionTimeout-pollInterval {
+				return 1
+			}
+			return 2
+		}
+		got, err := Do(t.Context(), leader, func(_ context.Context, id messages.ServerID) (messages.ServerID, error) {
+			if time.Since(start) < electionTimeout+time.Second {
+				return 0, Transient(errors.New("not ready"))
+			}
+			return id, nil
+		})
+		if got != 2 || err != nil {
+			t.Errorf("got %d, %v", got, err)
+		}
+	})
+}
