@@ -213,7 +213,8 @@ func (d *DataDir) snapshotPath(zxid messages.Zxid) string {
 }
 
 // replaceDamaged moves a damaged snapshot aside just before a new one takes its name, which happens on an idle server.
-func (s *Store) replaceDamaged(name string) error {
+func (v *verifier) replaceDamaged(name string) error {
+	s := v.store
 	if !s.files.damage.has(name) || !exists(s.o.FS, name) {
 		return nil
 	}

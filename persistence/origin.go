@@ -68,7 +68,7 @@ func (s *Store) findRun(r *Recovered) (run *StandaloneRun, recorded bool, err er
 	if kind == standaloneOrigin && (current <= stored.Epoch || last.Epoch() != current) {
 		return &stored, true, nil
 	}
-	if kind != "" || !s.onlyRanStandalone() || hasInitialNodes(r.Tree) {
+	if kind != "" || !s.dir.onlyRanStandalone(s.Identity()) || hasInitialNodes(r.Tree) {
 		return nil, false, nil
 	}
 	if mark, marked, err := s.dir.readImportMark(); err != nil || marked && last == mark.begin {
@@ -79,12 +79,11 @@ func (s *Store) findRun(r *Recovered) (run *StandaloneRun, recorded bool, err er
 
 // onlyRanStandalone reports whether no leader can have written to this directory. A learner promises an epoch before it stores any data,
 // and only a standalone server creates an ensemble id without an epoch.
-func (s *Store) onlyRanStandalone() bool {
-	id := s.Identity()
+func (d *DataDir) onlyRanStandalone(id Identity) bool {
 	if id.Member {
 		return false
 	}
-	return (id.Roster.Ensemble != 0 && id.Roster.Epoch == 0) || (!s.dir.promised() && !s.dir.small.Has(FollowingFile))
+	return (id.Roster.Ensemble != 0 && id.Roster.Epoch == 0) || (!d.promised() && !d.small.Has(FollowingFile))
 }
 
 func (d *DataDir) promised() bool { return d.small.Has(AcceptedEpochFile) }

@@ -153,7 +153,7 @@ func (s *Store) CreateSnapshot(zxid messages.Zxid) (*snapshot.Writer, error) {
 	s.TrimKept(false)
 	return snapshot.Create(snapshot.Options{
 		FS: s.o.FS, Dir: s.dir.SnapshotDir, DatabaseID: s.dir.DatabaseID, Zxid: uint64(zxid), Compress: s.o.Compress,
-		Check: func(string) error { return s.replaceDamaged(s.dir.snapshotPath(zxid)) },
+		Check: func(string) error { return s.verifier.replaceDamaged(s.dir.snapshotPath(zxid)) },
 	})
 }
 
