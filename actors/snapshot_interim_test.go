@@ -146,7 +146,7 @@ func TestInterimSnapshotYieldsToRequests(t *testing.T) {
 		})
 	}})
 	s.write(100)
-	for _, loadAt = range []string{"final.checkQuiet", "final.nextPortion"} {
+	for _, loadAt = range []string{"final.checkQuiet", "final.nextPortion", "final.nextPortion", "final.nextPortion"} {
 		s.expect(s.regular)
 	}
 	loadAt = ""

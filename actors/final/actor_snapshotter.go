@@ -231,6 +231,7 @@ func (a *snapshotterActor) portion(ctx actor.Context) {
 	case err != nil:
 		a.abort(ctx, err)
 	case !done && a.interim.writing > 0 && a.interimMustYield():
+		a.interim.abandoned(a.written)
 		a.abort(ctx, nil)
 		a.consider(ctx)
 	case !done:

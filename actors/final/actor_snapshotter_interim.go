@@ -24,7 +24,7 @@ const (
 	minInterimTurnover = 1.0 / 16
 	// operationBytes is the amount of data that costs about as much as one more operation.
 	operationBytes = 1024
-	// These limit the bytes written: after interimBurst attempts in a row, there is one per interimPeriod.
+	// These limit the bytes written: after interimBurst snapshots in a row, there is one per interimPeriod.
 	interimBurst, interimPeriod = 3, time.Hour
 )
 
@@ -36,7 +36,8 @@ type interim struct {
 	operations  int64         // applied since the last check
 	packets     int64         // Metrics.PacketsReceived at the last check
 	quietChecks int64         // in a row
-	debt        time.Duration // each attempt adds interimPeriod, and time pays it off
+	debt        time.Duration // each snapshot adds interimPeriod, and time pays it off
+	treeBytes   int64         // size of the tree when the last one began
 	writing     float64       // the turnover that the snapshot in progress covers; 0 unless that is an interim one
 	covered     float64       // the turnover that interim snapshots have covered since the last regular one
 	newest      string        // path of the newest snapshot if it is an interim one
@@ -57,6 +58,12 @@ func (i *interim) written(path string) {
 		i.covered += i.writing
 		i.newest, i.files = path, append(i.files, path)
 	}
+}
+
+// abandoned cancels the debt for the part of a snapshot that was not written, so that pauses in a load do not use up the allowance.
+func (i *interim) abandoned(writtenBytes int64) {
+	unwritten := max(1-float64(writtenBytes)/float64(i.treeBytes), 0)
+	i.debt -= time.Duration(unwritten * float64(interimPeriod))
 }
 
 func (a *snapshotterActor) scheduleQuietCheck(ctx actor.Context) {
@@ -97,7 +104,7 @@ func (a *snapshotterActor) considerInterim(ctx actor.Context) {
 	if turnover < minInterimTurnover || operations < a.env.Options.SnapCount || a.interimMustYield() || !a.env.Store.HasRoomFor(2*bytes) {
 		return
 	}
-	a.interim.writing = turnover
+	a.interim.writing, a.interim.treeBytes = turnover, bytes
 	a.interim.debt += interimPeriod
 	a.requestImage(ctx)
 }
