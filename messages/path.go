@@ -28,23 +28,26 @@ func ValidPath(path string) bool {
 	if path == "" || path[0] != '/' || path[len(path)-1] == '/' {
 		return false
 	}
-	start, ascii := 1, true
 	for i := 1; i < len(path); i++ {
-		switch c := path[i]; {
-		case c > '/' && c < 0x7f:
-		case c == '/':
-			if !validComponent(path[start:i]) {
-				return false
-			}
-			start = i + 1
-		case c < 0x20 || c >= 0x7f:
-			ascii = false
+		c := path[i]
+		if c > '/' && c < 0x7f {
+			continue
+		}
+		if c < 0x20 || c >= 0x7f || (path[i-1] == '/' && (c == '/' || c == '.')) {
+			return validComponents(path) && validCharacters(path)
 		}
 	}
-	return validComponent(path[start:]) && (ascii || validCharacters(path))
+	return true
 }
 
-func validComponent(name string) bool { return name != "" && name != "." && name != ".." }
+func validComponents(path string) bool {
+	for name := range strings.SplitSeq(path[1:], "/") {
+		if name == "" || name == "." || name == ".." {
+			return false
+		}
+	}
+	return true
+}
 
 // validCharacters checks rune by rune only where a byte is outside the printable ASCII range, which is rare.
 func validCharacters(path string) bool {
@@ -103,7 +106,8 @@ func HasPathPrefix(path, prefix string) bool {
 	if prefix == RootPath {
 		return true
 	}
-	return strings.HasPrefix(path, prefix) && (len(path) == len(prefix) || path[len(prefix)] == '/')
+	n := len(prefix)
+	return (len(path) == n || (len(path) > n && path[n] == '/')) && path[:n] == prefix
 }
 
 // IsBuiltIn tells whether path is one of the nodes that can't be deleted.

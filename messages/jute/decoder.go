@@ -55,18 +55,27 @@ func (d *Decoder) fail(format string, args ...any) {
 	}
 }
 
-// take gives the next n bytes, or nil after an error.
+// truncatedError reports that a record ends within a field. It is formatted only on demand, so that the compiler can inline take.
+type truncatedError struct{ need, have, at int }
+
+func (e truncatedError) Error() string {
+	return fmt.Sprintf("%v: need %d bytes, but only %d remain at byte %d", ErrMalformed, e.need, e.have, e.at)
+}
+
+func (truncatedError) Unwrap() error { return ErrMalformed }
+
+// take returns the next n bytes, or nil after an error.
 func (d *Decoder) take(n int) []byte {
 	if d.err != nil {
 		return nil
 	}
-	if n > len(d.buf)-d.pos {
-		d.fail("need %d bytes, but only %d remain", n, len(d.buf)-d.pos)
+	rest := d.buf[d.pos:]
+	if n > len(rest) {
+		d.err = truncatedError{n, len(rest), d.pos}
 		return nil
 	}
-	b := d.buf[d.pos : d.pos+n : d.pos+n]
 	d.pos += n
-	return b
+	return rest[:n:n]
 }
 
 // Int reads a 32-bit integer.

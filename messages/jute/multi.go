@@ -1,6 +1,10 @@
 package jute
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"encoding/binary"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // MultiHeader leads each operation of a multi and, with Done, ends it.
 type MultiHeader struct {
@@ -21,7 +25,12 @@ func AppendMultiEnd(dst []byte) []byte {
 
 // DecodeMultiHeader reads the header.
 func DecodeMultiHeader(d *Decoder) MultiHeader {
-	return MultiHeader{Op: messages.OpCode(d.Int()), Done: d.Bool(), Err: messages.ErrCode(d.Int())}
+	b := d.take(4 + 1 + 4)
+	if b == nil {
+		return MultiHeader{}
+	}
+	op, code := binary.BigEndian.Uint32(b), binary.BigEndian.Uint32(b[5:])
+	return MultiHeader{Op: messages.OpCode(op), Done: b[4] != 0, Err: messages.ErrCode(code)}
 }
 
 // MultiOp is one operation of a multi or multiRead request. Record is a CreateRequest, PathVersion,
