@@ -130,7 +130,7 @@ func (t *Tree) create(h *messages.TxnHeader, b *messages.CreateTxn, out *Result,
 	if !strings.HasPrefix(b.Path, messages.RootPath) || !validName(name) {
 		return fmt.Errorf("create %q: invalid path", b.Path)
 	}
-	parentPath := messages.ParentPath(b.Path)
+	parentPath := b.Path[:max(len(b.Path)-len(name)-1, 1)]
 	parent := t.seekParent(b.Path)
 	if parent == none { // so it is if the parent's path is malformed
 		return fmt.Errorf("create %q: the parent does not exist", b.Path)
@@ -170,7 +170,7 @@ func (t *Tree) touchParent(zxid messages.Zxid, path string, parent uint32, creat
 	d := t.dirs.at(nd.dir())
 	t.digest -= t.statDigest(hash, nd)
 	d.pzxid = zxid
-	if creates > t.createsOf(nd) {
+	if creates > t.createsOf(nd, d) {
 		t.setCreates(parent, creates)
 	}
 	t.digest += t.statDigest(hash, nd)

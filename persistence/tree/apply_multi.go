@@ -34,14 +34,13 @@ func (t *Tree) applyOps(h *messages.TxnHeader, m *messages.MultiTxn, from, to in
 		}
 		t.expected = hints[(i-from)%PrefetchGroup]
 		item := &m.Ops[i]
-		op := OpResult{Op: item.Op}
+		out.Ops = append(out.Ops, OpResult{Op: item.Op})
 		if item.Body != nil {
-			if err := t.applyOne(h, item.Body, out, &op); err != nil {
+			if err := t.applyOne(h, item.Body, out, &out.Ops[len(out.Ops)-1]); err != nil {
 				// Unless a Replayer skipped the check, this is a bug here; the caller ends the process.
 				return fmt.Errorf("operation %d of %d: %w", i, len(m.Ops), err)
 			}
 		}
-		out.Ops = append(out.Ops, op)
 	}
 	return nil
 }

@@ -221,7 +221,7 @@ func (a *arena) data(r ref) []byte {
 	return buf[at+nameLen : end : end]
 }
 
-func (a *arena) get(r ref) entry {
+func (a *arena) get(r ref) (e entry) {
 	buf := a.bytes(r)
 	at := entryHead
 	nameLen, n := uint64(buf[at]), 1
@@ -235,9 +235,9 @@ func (a *arena) get(r ref) entry {
 	}
 	at += n
 	end := at + int(nameLen)
-	e := entry{
-		parent: binary.LittleEndian.Uint32(buf), name: buf[at:end:end], codeLen: n, nameAt: at, dataAt: end, size: wholeUnits(end),
-	}
+	e.parent, e.name = binary.LittleEndian.Uint32(buf), buf[at:end:end]
+	e.codeLen, e.nameAt, e.dataAt = n, at, end
+	e.size = wholeUnits(end)
 	if code > 0 {
 		last := end + int(code-1)
 		e.data, e.size = buf[end:last:last], wholeUnits(last)

@@ -35,7 +35,7 @@ func (t *Tree) statDigest(path uint64, nd *node) uint64 {
 	pzxid, creates, m := nd.czxid, int64(0), nd.meta
 	if m&hasDir != 0 {
 		d := t.dirs.at(nd.dir())
-		pzxid, creates, m = d.pzxid, t.createsOf(nd), d.meta
+		pzxid, creates, m = d.pzxid, t.createsOf(nd, d), d.meta
 	}
 	x := &extra{acl: uint32(m)}
 	if m&hasExtra != 0 {

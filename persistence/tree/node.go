@@ -132,15 +132,14 @@ func (t *Tree) pzxidOf(nd *node) messages.Zxid {
 
 // Stat is what a client sees of the node: cversion counts creates and deletes of children, ephemeralOwner is set for
 // real ephemerals alone.
-func (n Node) Stat() messages.Stat {
+func (n Node) Stat() (st messages.Stat) {
 	nd := n.node()
-	st := messages.Stat{
-		Czxid: nd.czxid, Mzxid: nd.mzxid, Ctime: n.t.ctime(nd), Mtime: n.t.mtime(nd), Version: nd.version,
-		DataLength: int32(len(n.t.arena.data(nd.ref))), Pzxid: nd.czxid,
-	}
+	st.Czxid, st.Mzxid, st.Pzxid = nd.czxid, nd.mzxid, nd.czxid
+	st.Ctime, st.Mtime = n.t.ctime(nd), n.t.mtime(nd)
+	st.Version, st.DataLength = nd.version, int32(len(n.t.arena.data(nd.ref)))
 	if i := nd.dir(); i != none {
 		d := n.t.dirs.at(i)
-		st.Pzxid, st.NumChildren, st.Cversion = d.pzxid, d.count, 2*int32(n.t.createsOf(nd))-d.count
+		st.Pzxid, st.NumChildren, st.Cversion = d.pzxid, d.count, 2*int32(n.t.createsOf(nd, d))-d.count
 	}
 	if i := n.t.extraOf(nd); i != none {
 		x := n.t.extras.at(i)
@@ -167,7 +166,10 @@ func (n Node) Owner() messages.Owner { return n.t.ownerOf(n.node()) }
 func (n Node) Creates() int32 { return n.dir().creates }
 
 // Creates64 returns the complete count of creates, which can exceed 2³¹-1 with keeper.compatible.
-func (n Node) Creates64() int64 { return n.t.createsOf(n.node()) }
+func (n Node) Creates64() int64 {
+	nd := n.node()
+	return n.t.createsOf(nd, n.t.dirOf(nd))
+}
 
 // NumChildren is how many children the node has now.
 func (n Node) NumChildren() int { return int(n.dir().count) }

@@ -71,11 +71,10 @@ func (o *outliers) trackList(slot uint32, d *dir, bytes int) {
 // isHigh reports whether a count of creates has an entry among the outliers. That includes a count that ZooKeeper 3.4 let wrap.
 func isHigh(creates int32) bool { return uint32(creates) >= HighCreates }
 
-// createsOf returns a node's complete count of creates.
-func (t *Tree) createsOf(nd *node) int64 {
-	creates := t.dirOf(nd).creates
-	if creates < math.MaxInt32 {
-		return int64(creates)
+// createsOf returns the complete count of creates of a node whose dir is d.
+func (t *Tree) createsOf(nd *node, d *dir) int64 {
+	if d.creates < math.MaxInt32 {
+		return int64(d.creates)
 	}
 	return math.MaxInt32 + t.outliers.counts[nd.dir()].excess
 }

@@ -1,6 +1,10 @@
 package tree
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // position caches the parent of the node that the writer looked up last. The next transaction often affects a sibling, a child or the
 // parent of that node, and its path then need not be resolved from the root. Creating a chain of nested nodes thus takes time
@@ -47,6 +51,9 @@ func (t *Tree) seekParent(path string) uint32 {
 
 // findNear resolves a path from a position or from the root, whichever takes fewer steps.
 func (t *Tree) findNear(p *position, path string) uint32 {
+	if ancestor, rest, ok := t.closeAncestor(text(p.path), p.slot, path); ok {
+		return t.findBelow(ancestor, rest)
+	}
 	common := commonPath(path, text(p.path))
 	up := strings.Count(text(p.path[common:]), "/")
 	if up > strings.Count(path[:common], "/") {
@@ -57,6 +64,18 @@ func (t *Tree) findNear(p *position, path string) uint32 {
 		slot = t.parent(slot)
 	}
 	return t.findBelow(slot, path[common:])
+}
+
+// closeAncestor looks for an ancestor of path, or path itself, among the node at known and slot, its parent and its grandparent. It returns
+// that node and the rest of path. If it fails, it returns the root and all of path. The root's path is empty.
+func (t *Tree) closeAncestor(known string, slot uint32, path string) (ancestor uint32, rest string, ok bool) {
+	for range 3 {
+		if messages.HasPathPrefix(path, known) {
+			return slot, path[len(known):], true
+		}
+		known, slot = known[:strings.LastIndexByte(known, '/')], t.parent(slot)
+	}
+	return rootSlot, path, false
 }
 
 // commonPath returns the length of the path of the deepest common ancestor of a and b, which may be a or b itself. The root's path is
@@ -98,10 +117,12 @@ func (f *Finder) Lookup(t *Tree, path string, h Hint) (Node, bool) {
 	slash := len(f.parent)
 	if !isChild(path, f.parent) {
 		slash = strings.LastIndexByte(path, '/')
-		f.parent, f.slot = path[:slash], t.findBelow(rootSlot, path[:slash])
-	}
-	if f.slot == none {
-		return Node{}, false
+		ancestor, rest, _ := t.closeAncestor(f.parent, f.slot, path[:slash])
+		parent := t.findBelow(ancestor, rest)
+		if parent == none {
+			return Node{}, false
+		}
+		f.parent, f.slot = path[:slash], parent
 	}
 	slot := t.findChild(f.slot, path[slash+1:])
 	if slot == none {
