@@ -151,7 +151,9 @@ func (c *Processor) Committed(items []messages.Proposal) {
 		if c.pass(p) {
 			local++
 		}
-		c.releaseEarly()
+		if len(c.early) > 0 {
+			c.releaseEarly()
+		}
 	}
 	c.tally.applies(len(items), local)
 }

@@ -256,14 +256,13 @@ func (a *connActor) write(ctx actor.Context) {
 	}
 }
 
-func (a *connActor) takeOutput() Unwritten {
+func (a *connActor) takeOutput(out *Unwritten) {
 	if a.core.out.size() == 0 {
-		return Unwritten{}
+		return
 	}
-	out := a.core.TakeOutput()
+	*out = a.core.TakeOutput()
 	a.rt.Metrics.BytesSent.Add(int64(out.Bytes))
 	a.stats.BytesOut.Add(int64(out.Bytes))
-	return out
 }
 
 // release frees the timers, the memory and the shares of the server's limits that a client's connection holds.

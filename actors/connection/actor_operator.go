@@ -94,7 +94,7 @@ func (a *operatorActor) Receive(ctx actor.Context) {
 }
 
 func (a *operatorActor) drained(ctx actor.Context) {
-	flushed, err := a.socket.write(a.out.take)
+	flushed, err := a.socket.write(func(u *Unwritten) { *u = a.out.take() })
 	if flushed && a.relayed {
 		a.relayed = false
 		a.relay.Flushed()

@@ -29,9 +29,9 @@ type writing struct {
 
 func (s *socket) stuck() bool { return s.out.state == writeStuck }
 
-// write writes as much as the socket accepts without blocking and hands the rest to the transport. next returns further output, or the zero
-// value if there is none. The result reports whether everything is written.
-func (s *socket) write(next func() Unwritten) (flushed bool, err error) {
+// write writes as much as the socket accepts without blocking and hands the rest to the transport. next stores further output in its
+// argument, if there is any. The result reports whether everything is written.
+func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 	w := &s.out
 	if w.state != writeIdle {
 		return false, nil
@@ -67,14 +67,15 @@ func (s *socket) restWritten() {
 }
 
 // refill fetches the next output if necessary and reports whether there was any.
-func (w *writing) refill(next func() Unwritten) bool {
+func (w *writing) refill(next func(*Unwritten)) bool {
 	if w.inHand.Bytes > 0 {
 		return true
 	}
 	if w.inHand.frames != nil {
 		engine.GiveBuffer(w.inHand.frames)
 	}
-	w.inHand = next()
+	w.inHand = Unwritten{}
+	next(&w.inHand)
 	return w.inHand.Bytes > 0 || w.inHand.frames != nil // a stream may translate a part of a frame into no bytes
 }
 

@@ -114,7 +114,7 @@ func (r *directReader) answer(t *tree.Tree) {
 	var hints tree.Hints
 	for ; r.n < len(r.items) && r.n < flushAbove && r.state.flow.cost < window; r.n++ {
 		q := &r.items[r.n]
-		if !direct(q) || r.codecs(t, q) != nil {
+		if (r.n > 0 && !direct(q)) || r.codecs(t, q) != nil { // Answer has checked the first request
 			return
 		}
 		if next := r.items[r.n:]; r.n%tree.PrefetchGroup == 0 {

@@ -68,11 +68,11 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code
 	}
-	created := record{exists: true, acl: acl, owner: txn.Owner, data: len(q.Data)}
+	created := newRecord(txn, p.zxid, p.time)
 	if code := p.chargeMemory(r, path, &record{}, &created); code != messages.ErrOK {
 		return nil, code
 	}
-	p.enterCreate(txn, parentPath, &parent)
+	p.enterCreate(txn, &created, parentPath, &parent)
 	return txn, messages.ErrOK
 }
 
@@ -149,13 +149,13 @@ func ownerFor(r *messages.Request, op messages.OpCode, q *jute.CreateRequest) me
 	return 0
 }
 
-func (p *Processor) enterCreate(t *messages.CreateTxn, parentPath string, parent *record) {
-	up := *parent
-	up.creates = t.ParentCreates64()
-	up.children++
-	up.pzxid = p.zxid
-	p.pending.set(parentPath, up, p.zxid)
-	p.pending.set(t.Path, newRecord(t, p.zxid, p.time), p.zxid)
+// enterCreate adds a node to the overlay, and updates the record of its parent.
+func (p *Processor) enterCreate(t *messages.CreateTxn, created *record, parentPath string, parent *record) {
+	parent.creates = t.ParentCreates64()
+	parent.children++
+	parent.pzxid = p.zxid
+	p.pending.set(parentPath, parent, p.zxid)
+	p.pending.set(t.Path, created, p.zxid)
 	p.pending.countEphemeral(t.Owner, t.Path, 1)
 	p.chargeQuota(t.Path, 1, int64(len(t.Data)))
 }

@@ -73,14 +73,14 @@ func (p *Processor) sweepable(node *record) bool {
 	return ttl > 0 && age > ttl
 }
 
+// enterDelete marks a node as deleted in the overlay, and updates the record of its parent.
 func (p *Processor) enterDelete(path string, node *record, parentPath string, parent *record) {
-	up := *parent
-	up.children--
-	up.pzxid = p.zxid
-	p.pending.set(parentPath, up, p.zxid)
+	parent.children--
+	parent.pzxid = p.zxid
+	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.bury(path, node)
 	p.creditMemory(path, node)
-	p.pending.set(path, record{}, p.zxid)
+	p.pending.set(path, &record{}, p.zxid)
 	p.pending.countEphemeral(node.owner, path, -1)
 	p.chargeQuota(path, -1, -int64(node.data))
 }

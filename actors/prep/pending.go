@@ -85,6 +85,7 @@ type pendingChange struct {
 	session messages.SessionID // … a session, or …
 	quota   string             // … the usage of a quota
 	usage   usage              // of the quota; of an ephemeral node, which is that of the session as well
+	entry   uint32             // a hint for the node's entry
 }
 
 type undoStep struct {
@@ -113,10 +114,14 @@ func (p *pending) get(path string) (r record, ok bool) {
 		return record{}, false
 	}
 	s := n.Stat()
-	return record{
-		exists: true, czxid: s.Czxid, mzxid: s.Mzxid, pzxid: s.Pzxid, ctime: s.Ctime, mtime: s.Mtime, acl: n.ACL(), owner: n.Owner(),
-		version: s.Version, aversion: s.Aversion, creates: n.Creates64(), children: int(s.NumChildren), data: int(s.DataLength),
-	}, true
+	r.exists = true
+	r.czxid, r.mzxid, r.pzxid = s.Czxid, s.Mzxid, s.Pzxid
+	r.ctime, r.mtime = s.Ctime, s.Mtime
+	r.acl, r.owner = n.ACL(), n.Owner()
+	r.version, r.aversion = s.Version, s.Aversion
+	r.creates, r.children = n.Creates64(), int(s.NumChildren)
+	r.data = int(s.DataLength)
+	return r, true
 }
 
 // maxFinderPath is the length up to which paths use the finder. The tree has a longer-lived cache for the parents of deep nodes.
@@ -154,7 +159,7 @@ func (p *pending) must(path string) record {
 
 // set enters the state of a node after a proposal. A multi may change one node, such as a parent, for each of its operations. Only the
 // first of these changes needs to be undone and forgotten.
-func (p *pending) set(path string, r record, zxid messages.Zxid) {
+func (p *pending) set(path string, r *record, zxid messages.Zxid) {
 	e, had := p.nodes.findOrAdd(path)
 	first := !had || e.zxid != zxid
 	if first && p.speculation != nil {
@@ -164,10 +169,10 @@ func (p *pending) set(path string, r record, zxid messages.Zxid) {
 		p.undo = append(p.undo, undoStep{path, e.record, had})
 	}
 	if first || r.owner.IsEphemeral() || e.owner.IsEphemeral() { // countEphemeral needs an entry of its own
-		p.queue.Add(pendingChange{zxid: zxid, path: path})
+		p.queue.Add(pendingChange{zxid: zxid, path: path, entry: e.number})
 	}
-	r.zxid = zxid
-	p.put(e, &r)
+	p.put(e, r)
+	e.zxid = zxid
 }
 
 // The overlay of nodes changes only in disown, put and remove: disown takes an old record before it is replaced or removed,
@@ -325,7 +330,7 @@ func (p *pending) trim(applied messages.Zxid) int {
 				delete(p.sessions, c.session)
 			}
 		default:
-			if e := p.nodes.find(c.path); e != nil && e.zxid <= applied {
+			if e := p.nodes.findHinted(c.path, c.entry); e != nil && e.zxid <= applied {
 				p.remove(e)
 			}
 		}

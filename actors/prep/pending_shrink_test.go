@@ -42,7 +42,7 @@ func TestShrinkingKeepsLaterProposals(t *testing.T) {
 	d.apply()
 	p := d.prep.pending
 	for i := range maxKept + 1 {
-		p.set(fmt.Sprint("/gone", i), record{}, d.tree.LastZxid())
+		p.set(fmt.Sprint("/gone", i), &record{}, d.tree.LastZxid())
 	}
 	d.mustCreate("/a/x", "/a/y", "/a/y/z")
 	if d.prep.Applied(d.tree.LastZxid()); p.nodes.used != 4 {

@@ -143,8 +143,8 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	if code := p.chargeMemory(r, q.Path, old, &node); code != messages.ErrOK {
 		return nil, code
 	}
-	p.pending.set(parentPath, parent, p.zxid)
-	p.pending.set(q.Path, node, p.zxid)
+	p.pending.set(parentPath, &parent, p.zxid)
+	p.pending.set(q.Path, &node, p.zxid)
 	p.chargeQuota(q.Path, growth.count, growth.bytes)
 	p.time = q.Ctime
 	mtime := p.putTime(q.Owner, q.Mtime)
@@ -154,7 +154,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	p.propose(&messages.Request{Session: r.Session, Op: r.Op}, first) // this transaction answers no request
 	p.zxid, p.time = p.next(), mtime
 	node.mzxid, node.mtime = p.zxid, p.time
-	p.pending.set(q.Path, node, p.zxid)
+	p.pending.set(q.Path, &node, p.zxid)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: q.Version}, messages.ErrOK
 }
 
@@ -167,7 +167,7 @@ func (p *Processor) putCreates(q *jute.PutRequest, node *record, buried tree.Cou
 	q.ACL = node.acl
 	body := putBody(p.appendCreates(nil, q, node.creates))
 	node.creates, node.pzxid = q.Creates64(), p.zxid
-	p.pending.set(q.Path, *node, p.zxid)
+	p.pending.set(q.Path, node, p.zxid)
 	return body, messages.ErrOK
 }
 
@@ -198,7 +198,7 @@ func (p *Processor) putChange(
 	if q.Creates64() > node.creates {
 		node.creates, node.pzxid = q.Creates64(), p.zxid
 	}
-	p.pending.set(q.Path, *node, p.zxid)
+	p.pending.set(q.Path, node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
 	return body, messages.ErrOK
 }

@@ -11,6 +11,9 @@ import (
 // belongs to prep and to no stage before or behind it: only prep knows what is in flight and the size that a set replaces,
 // and ZooKeeper's clients rely on the order of this check among the others.
 func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode {
+	if count <= 0 && bytes <= 0 {
+		return messages.ErrOK
+	}
 	q, ok := p.pending.tree.Quota(path)
 	if !ok || messages.HasPathPrefix(path, messages.SystemPath) { // any client can set a quota, which must not block the state of stages
 		return messages.ErrOK
@@ -46,7 +49,7 @@ func (p *Processor) warnQuota(root, what string, used, limit int64) {
 // once, because every later proposal happens only if this one does, and because a follower may have told a client of a
 // delete that this server's own tree doesn't have yet. Within a multi it makes no room, as in ZooKeeper.
 func (p *Processor) chargeQuota(path string, count, bytes int64) {
-	if p.opts.EnforceQuota {
+	if p.opts.EnforceQuota && strings.HasPrefix(path, messages.QuotaPath) {
 		p.noteQuotaChange(path)
 	}
 	if count == 0 && bytes == 0 {

@@ -93,7 +93,7 @@ func (p *Processor) enterMembers(m messages.Membership) messages.TxnBody {
 	txn := messages.ReconfigTxn(m)
 	node := p.pending.must(messages.ConfigPath)
 	node.version, node.data, node.mzxid, node.mtime = txn.Version, len(txn.Data), p.zxid, p.time
-	p.pending.set(messages.ConfigPath, node, p.zxid)
+	p.pending.set(messages.ConfigPath, &node, p.zxid)
 	p.ensemble.Members, p.ensemble.changing = m, p.zxid
 	return txn
 }

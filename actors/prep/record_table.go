@@ -30,7 +30,7 @@ type entry struct {
 	record
 	path       string
 	hash       uint32
-	nextFree   uint32
+	number     uint32 // of this entry or, if it is unused, of the next unused one
 	prev, next *entry // siblings; see newChildren
 }
 
@@ -63,6 +63,16 @@ func (t *recordTable) find(path string) *entry {
 	return e
 }
 
+// findHinted is like find, but needs no search if hint is still the number of the path's entry.
+func (t *recordTable) findHinted(path string, hint uint32) *entry {
+	if hint != 0 && hint <= t.used {
+		if e := t.at(hint); e.path == path && path != "" {
+			return e
+		}
+	}
+	return t.find(path)
+}
+
 // findOrAdd returns the entry of a path. A new entry has a zero record.
 func (t *recordTable) findOrAdd(path string) (e *entry, found bool) {
 	if !t.hasRoom(1) {
@@ -82,7 +92,9 @@ func (t *recordTable) findOrAdd(path string) (e *entry, found bool) {
 		n = t.used
 	}
 	e = t.at(n)
-	e.path, e.hash, t.free, t.buckets[i] = path, hash, e.nextFree, bucket{hash, n}
+	t.free = e.number
+	e.path, e.hash, e.number = path, hash, n
+	t.buckets[i] = bucket{hash, n}
 	t.count++
 	return e, false
 }
@@ -109,11 +121,14 @@ func (t *recordTable) grow(entries int) {
 
 // remove deletes an entry. Later buckets move into the gap if their search passes it, so that no search ends too early.
 func (t *recordTable) remove(e *entry) {
-	gap, _ := t.probe(e.path, e.hash)
-	*e = entry{nextFree: t.free}
+	mask := t.mask()
+	gap := e.hash & mask
+	for t.buckets[gap].entry != e.number {
+		gap = (gap + 1) & mask
+	}
+	*e = entry{number: t.free}
 	t.free = t.buckets[gap].entry
 	t.count--
-	mask := t.mask()
 	for i := (gap + 1) & mask; t.buckets[i].entry != 0; i = (i + 1) & mask {
 		if b := t.buckets[i]; (i-b.hash)&mask >= (i-gap)&mask {
 			t.buckets[gap], gap = b, i

@@ -33,7 +33,7 @@ func (p *Processor) restrictRoot(t *tree.Tree, acl []messages.ACL, nowMs int64) 
 		if node, ok := p.pending.get(path); ok && node.aversion == 0 {
 			p.zxid, p.time = p.next(), nowMs
 			node.aversion, node.acl = 1, acl
-			p.pending.set(path, node, p.zxid)
+			p.pending.set(path, &node, p.zxid)
 			p.propose(&messages.Request{Op: messages.OpSetACL}, &messages.SetACLTxn{Path: path, ACL: acl, Version: node.aversion})
 		}
 	}

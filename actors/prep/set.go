@@ -21,12 +21,15 @@ func (p *Processor) setData(r *messages.Request, q *jute.SetDataRequest) (messag
 	if code != messages.ErrOK {
 		return nil, code
 	}
-	old := node
-	node.version, node.data, node.mzxid, node.mtime = version, len(q.Data), p.zxid, p.time
-	if code := p.chargeMemory(r, q.Path, &old, &node); code != messages.ErrOK {
-		return nil, code
+	if growth != 0 {
+		old := node
+		node.data = len(q.Data)
+		if code := p.chargeMemory(r, q.Path, &old, &node); code != messages.ErrOK {
+			return nil, code
+		}
 	}
-	p.pending.set(q.Path, node, p.zxid)
+	node.version, node.mzxid, node.mtime = version, p.zxid, p.time
+	p.pending.set(q.Path, &node, p.zxid)
 	p.chargeQuota(q.Path, 0, growth)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: version}, messages.ErrOK
 }
@@ -59,7 +62,7 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 	if code := p.chargeMemory(r, q.Path, &old, &node); code != messages.ErrOK {
 		return nil, code
 	}
-	p.pending.set(q.Path, node, p.zxid)
+	p.pending.set(q.Path, &node, p.zxid)
 	return txn, messages.ErrOK
 }
 
