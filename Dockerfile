@@ -11,7 +11,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -ldflags="-s -w" -o /out/usr/local/bin/troupe ./cmd/troupe
+RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -pgo=cmd/troupe/release.pgo \
+    -ldflags="-s -w" -o /out/usr/local/bin/troupe ./cmd/troupe
 RUN go run ./cmd/internal/cabundle /out/etc/ssl/certs
 RUN install -D -m 644 -t /out/usr/share/licenses/troupe LICENSE cmd/internal/troupe/THIRD-PARTY-NOTICES
 # A new volume inherits the owner and permissions of the directory that it is mounted on. The directories are writable by all users, so

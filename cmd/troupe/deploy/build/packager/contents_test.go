@@ -4,6 +4,7 @@ package main
 
 import (
 	"crypto/x509"
+	"debug/buildinfo"
 	"encoding/pem"
 	"os"
 	"os/exec"
@@ -71,6 +72,17 @@ func TestBinaryPrintsTheNotices(t *testing.T) {
 		if !strings.Contains(string(output), want) {
 			t.Errorf("the notices lack %q", want)
 		}
+	}
+}
+
+func TestBuildsAreProfileGuided(t *testing.T) {
+	info, err := buildinfo.ReadFile(artifact(t, "troupe-*-linux-*"))
+	if err != nil || !strings.Contains(info.String(), "-pgo="+filepath.Base(profileFile)) {
+		t.Errorf("the binary was built without the profile: %v, %v", info, err)
+	}
+	dockerfile, err := os.ReadFile(filepath.Join(repositoryRoot, "Dockerfile"))
+	if err != nil || !strings.Contains(string(dockerfile), "-pgo="+profileFile) {
+		t.Errorf("the Dockerfile builds without the profile: %v", err)
 	}
 }
 

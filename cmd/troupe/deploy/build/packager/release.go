@@ -26,6 +26,7 @@ const (
 	checksumFile = "SHA256SUMS"
 	noticesName  = "THIRD-PARTY-NOTICES"
 	noticesFile  = "cmd/internal/troupe/" + noticesName
+	profileFile  = "cmd/troupe/release.pgo"
 )
 
 // release is the set of artifacts being built.
@@ -74,7 +75,7 @@ func (r *release) binary(ctx context.Context, p platform) (string, error) {
 		return path, nil
 	}
 	fmt.Fprintln(os.Stderr, "compiling for", p)
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, "./cmd/troupe")
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-pgo="+profileFile, "-ldflags=-s -w", "-o", path, "./cmd/troupe")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.os, "GOARCH="+p.arch)
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Run(); err != nil {
