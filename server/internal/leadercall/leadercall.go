@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// electionTimeout is how long new attempts start, counted from the first attempt and again from the first change of leader.
+	// electionTimeout is how long new attempts start. It restarts when the first leader is lost, and when its successor is known.
 	electionTimeout = 3 * time.Second
 	pollInterval    = 50 * time.Millisecond
 )
@@ -28,8 +28,8 @@ func Transient(err error) error { return transientError{err} }
 //
 // The context of a successful attempt lasts as long as ctx, so that the result may be a stream. The caller must therefore end ctx.
 func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(context.Context, messages.ServerID) (T, error)) (T, error) {
-	deadline, extended := time.Now().Add(electionTimeout), false
-	first := leader()
+	deadline := time.Now().Add(electionTimeout)
+	known, replaced := leader(), false
 	for {
 		id := leader()
 		attempt, cancel := context.WithCancelCause(ctx)
@@ -42,8 +42,9 @@ func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(c
 		}
 		changed := leader() != id || errors.Is(context.Cause(attempt), errReplaced)
 		cancel(err)
-		if (changed || id != first) && !extended {
-			deadline, extended = time.Now().Add(electionTimeout), true
+		if now := leader(); now != known && !replaced {
+			deadline = time.Now().Add(electionTimeout)
+			known, replaced = now, now != 0
 		}
 		if (!changed && !errors.As(err, &transientError{})) || time.Now().After(deadline) {
 			return result, err

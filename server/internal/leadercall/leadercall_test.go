@@ -48,13 +48,16 @@ func TestDo(t *testing.T) {
 	}
 }
 
-// The leader changes between two attempts just before the timeout, and the new one needs another second.
+// The leader is lost between two attempts. Its successor appears just before the timeout, and needs another second.
 func TestChangeBetweenAttemptsRestartsTheTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		leader := func() messages.ServerID {
-			if time.Since(start) < electionTimeout-pollInterval {
+			switch elapsed := time.Since(start); {
+			case elapsed < pollInterval:
 				return 1
+			case elapsed < electionTimeout-pollInterval:
+				return 0
 			}
 			return 2
 		}
