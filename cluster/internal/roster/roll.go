@@ -21,6 +21,7 @@ import (
 //     majority therefore waits for "troupe recover", which announces the loss: the survivor may be behind, and the volumes may only be
 //     unmounted. A voter that never had a directory has lost nothing. Nothing is lost either if a present server was part of every quorum
 //     when it last served, as after shrinking to one or two servers. A copy is taken as the operator's choice of data, as in ZooKeeper.
+//     A voter whose record of the log's end was damaged counts as complete, because full disks can damage that record on all of them.
 //   - The former directories elect no second leader. A minority of them needs a present server, and every present server stores the new
 //     entries before any is admitted. A majority of them no longer runs if its addresses have new occupants, and a disputed id counts as
 //     absent. If that majority's addresses have changed while another voter has stayed, the ensemble waits for "troupe recover". If all
