@@ -27,6 +27,9 @@ const (
 	longestMood = 150
 )
 
+// longQueue is the length above which moving the remaining steps up costs more than giving up the queue's capacity.
+const longQueue = 256
+
 // NewSteps makes a dispatcher that runs steps in the order in which they came.
 func NewSteps() *Steps { return &Steps{} }
 
@@ -62,7 +65,11 @@ func (s *Steps) Step() bool {
 	}
 	i := s.choose(n)
 	fn := s.queue[i]
-	s.queue = append(s.queue[:i], s.queue[i+1:]...)
+	if i == 0 && n > longQueue {
+		s.queue = s.queue[1:]
+	} else {
+		s.queue = append(s.queue[:i], s.queue[i+1:]...)
+	}
 	s.mu.Unlock()
 	fn()
 	return true

@@ -128,7 +128,7 @@ func (s *Server) assemble() error {
 		return err
 	}
 	s.store, err = persistence.OpenStore(persistence.StoreOptions{
-		FS: s.disk, DataDir: "data", LogDir: "data", NewDatabaseID: uint64(s.id) + 1, SegmentBytes: 1 << 20,
+		FS: s.disk, DataDir: "data", LogDir: "data", NewDatabaseID: uint64(s.id) + 1, SegmentBytes: 1 << 20, GrowBytes: 16 << 10,
 	})
 	if err != nil {
 		return err

@@ -108,7 +108,8 @@ func (m *Member) HTTP(method, path, body string, headers ...string) Response {
 func (m *Member) Metrics() map[string]int64 {
 	m.e.t.Helper()
 	metrics := map[string]int64{}
-	for line := range strings.Lines(m.HTTP(http.MethodGet, "/metrics", "").Body) {
+	page := m.HTTP(http.MethodGet, "/metrics", "", "Accept-Encoding", "identity") // compression is slow under the race detector
+	for line := range strings.Lines(page.Body) {
 		name, value, _ := strings.Cut(strings.TrimSpace(strings.TrimPrefix(line, "troupe_")), " ")
 		if n, err := strconv.ParseInt(value, 10, 64); err == nil {
 			metrics[name] = n
