@@ -36,6 +36,9 @@ export GO_TEST_TIMEOUT=$((CI_STEP_TIMEOUT * 9 / 10))s
 # This directory is kept between runs.
 export CI_CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/troupe-ci
 
+# With this flag, go test reuses the test binaries whose code has not changed since an earlier step or run. The tests still run.
+export REUSE_BINARIES="-toolexec='$PWD/.ci/lib/linked.sh'"
+
 # full_form reports whether the step runs in its full form. It runs in its short form only as part of the gate.
 full_form() { [ "$CI_FORM" = full ]; }
 

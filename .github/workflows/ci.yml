@@ -40,6 +40,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     env:
+      CI_TEST_BINARIES: 0 # they would exceed the size limit of the caches
       # These steps compile or download much that no other step needs. The others use the cache of the step test.
       CACHE: >-
         ${{ contains(fromJSON('["bucket", "build", "chart", "interop", "lint", "packages", "race", "readme", "released"]'), matrix.step)
