@@ -101,6 +101,18 @@ func TestInterimSnapshotsReplaceEachOtherAndAreLimited(t *testing.T) {
 	s.expect(s.regular[:2], s.last())
 }
 
+func TestLargeValuesDoNotRaiseTheMinimumForAnInterimSnapshot(t *testing.T) {
+	s := quietServer{pipeline: newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.SnapCount, o.SnapByTreeSize = 100, true }})}
+	for i, size := range []int{0, 200_000} {
+		create := jute.CreateRequest{Path: fmt.Sprint("/n", i), Data: make([]byte, size), ACL: messages.WorldACL(messages.PermAll)}
+		s.multi([]jute.MultiOp{{Op: messages.OpCreate, Record: create}})
+	}
+	s.takeSnapshot()
+	regular := s.snapshots()
+	s.write(100)
+	s.expect(regular, s.last())
+}
+
 func TestInterimSnapshotsDoNotPostponeRegularOnes(t *testing.T) {
 	s := newQuietServer(t, pipelineOptions{})
 	s.write(1000)

@@ -22,8 +22,8 @@ const (
 	maxQuietChecks = 10
 	// Replaying this tree.Tree.Turnover takes about a sixth as long as loading the snapshot.
 	minInterimTurnover = 1.0 / 16
-	// operationBytes is the amount of data that costs about as much as one more operation.
-	operationBytes = 1024
+	// operationBytes is the amount of data that Turnover counts like one node or operation.
+	operationBytes = 256
 	// These limit the bytes written: after interimBurst snapshots in a row, there is one per interimPeriod.
 	interimBurst, interimPeriod = 3, time.Hour
 )
