@@ -100,6 +100,7 @@ func (a *learnerHandlerActor) Receive(ctx actor.Context) {
 	case link.Up, link.Down, *actor.Terminated:
 		a.linkEvent(ctx, m)
 	case *actor.Stopping, *actor.Restarting:
+		a.sender = nil // it stops with its parent, which is no failure
 		ctx.Send(a.link, link.Close{Reason: "the leader has dropped the learner"})
 	default:
 		a.env.Runtime.Unexpected(ctx, &a.log)

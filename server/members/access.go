@@ -145,6 +145,10 @@ func (c *Calls) verify(ctx context.Context, caller messages.Hello, allowed audie
 	return err
 }
 
+// hangUpGrace is how long a failed dial-back waits for the end of the call. A caller that is stopping closes its port and its call in
+// either order, and a call that has ended is not reported as refused.
+const hangUpGrace = 250 * time.Millisecond
+
 // dialBack asks the member at its listed address whether it is making the call.
 func (c *Calls) dialBack(ctx context.Context, address string, caller messages.Hello, m *messages.Call) error {
 	arguments, err := json.Marshal(claimOf(caller.Incarnation, caller.To, m))
@@ -164,6 +168,10 @@ func (c *Calls) dialBack(ctx context.Context, address string, caller messages.He
 	}
 	switch {
 	case err != nil:
+		select {
+		case <-ctx.Done():
+		case <-time.After(hangUpGrace):
+		}
 		return fmt.Errorf("server %d cannot reach server %d at %s to confirm the call (%s): check that address and the firewall",
 			c.o.Self, caller.From, address, Problem(err, confirmTimeout))
 	case !confirmed:
