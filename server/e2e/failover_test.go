@@ -135,7 +135,7 @@ func TestFailoverBackToBackTransfersWithASlowMember(t *testing.T) {
 func TestFailoverMinorityIsSilentAndDisconnects(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
-	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("failover.holdClients=1000")})
+	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys("failover.holdClients=1000", "syncLimit=600")})
 	alone := e.Follower()
 	w := dialWire(t, alone.Address())
 	session, err := w.handshake(servertest.Timeout, 0, make([]byte, messages.PasswordLength))

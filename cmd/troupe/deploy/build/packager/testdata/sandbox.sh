@@ -10,6 +10,7 @@ mkdir "$work/upper" "$work/work" "$root"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$work/upper,workdir=$work/work" "$root" || exit 77
 mount -t proc proc "$root/proc" || exit 77
 for dir in dev run tmp; do mount -t tmpfs tmpfs "$root/$dir"; done
+chmod 755 "$root/dev" # in a sticky directory, even root cannot redirect to a device that another user owns
 for device in null zero urandom; do
 	touch "$root/dev/$device"
 	mount --bind "/dev/$device" "$root/dev/$device"
