@@ -42,7 +42,7 @@ func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(c
 		}
 		changed := leader() != id || errors.Is(context.Cause(attempt), errReplaced)
 		cancel(err)
-		if now := leader(); now != known && !replaced {
+		if now := leader(); (changed || now != known) && !replaced {
 			deadline = time.Now().Add(electionTimeout)
 			known, replaced = now, now != 0
 		}
