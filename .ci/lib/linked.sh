@@ -20,7 +20,9 @@ if cp "$kept" "$output" 2>/dev/null; then exec touch -c "$kept"; fi
 "$@"
 mkdir -p "$dir"
 free_kib=$(df -Pk "$dir" | awk 'NR == 2 { print $4 }')
-[ "$free_kib" -ge $((20 << 20)) ] || exit 0 # the build cache and the tests need the space more
+if [ "$free_kib" -lt $((20 << 20)) ]; then # the build cache and the tests need the space more
+	exec find "$dir" -ignore_readdir_race -type f -mmin +60 -exec rm -f {} +
+fi
 cp "$output" "$kept.$$"
 mv "$kept.$$" "$kept"
 find "$dir" -ignore_readdir_race -type f -printf '%T@ %p\n' | sort -nr | tail -n +$((CI_TEST_BINARIES + 1)) | cut -d' ' -f2- |

@@ -38,7 +38,7 @@ jobs:
       matrix:
         step: ${{ fromJSON(needs.list.outputs.steps) }}
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 100
     env:
       CI_TEST_BINARIES: 0 # they would exceed the size limit of the caches
       # These steps compile or download much that no other step needs. The others use the cache of the step test.
