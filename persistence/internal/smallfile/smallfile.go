@@ -48,7 +48,7 @@ var table = map[string]struct{ subject, remedy string }{
 	Membership: {"the membership of the ensemble",
 		"restore the file from a copy, or list the current members in this server's configuration and remove the file"},
 	Origin:     {"the record of whether this data was written standalone", "remove the file"},
-	LogEnd:     {"the endOfLog file", "leave the file in place, because the server repairs it; a member needs the others for that"},
+	LogEnd:     {"the endOfLog file", "leave the file in place: the server repairs it, in an ensemble once the other members are running"},
 	Order:      {"the pending recovery order", "remove the file and run troupe recover again"},
 	ImportMark: {"the import mark", ""},
 	Following: {"the record of whether this server has taken over from ZooKeeper",
