@@ -9,9 +9,11 @@ import (
 )
 
 const (
-	// electionTimeout is how long new attempts start. It restarts when the first leader is lost, and when its successor is known.
+	// electionTimeout is how long new attempts start. It restarts when the leader changes.
 	electionTimeout = 3 * time.Second
-	pollInterval    = 50 * time.Millisecond
+	// maxRestarts covers one election: the loss of the leader, and the arrival of its successor.
+	maxRestarts  = 2
+	pollInterval = 50 * time.Millisecond
 )
 
 var errReplaced = errors.New("the leader has changed; try again")
@@ -29,7 +31,7 @@ func Transient(err error) error { return transientError{err} }
 // The context of a successful attempt lasts as long as ctx, so that the result may be a stream. The caller must therefore end ctx.
 func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(context.Context, messages.ServerID) (T, error)) (T, error) {
 	deadline := time.Now().Add(electionTimeout)
-	known, replaced := leader(), false
+	known, restarts := leader(), 0
 	for {
 		id := leader()
 		attempt, cancel := context.WithCancelCause(ctx)
@@ -42,9 +44,10 @@ func Do[T any](ctx context.Context, leader func() messages.ServerID, call func(c
 		}
 		changed := leader() != id || errors.Is(context.Cause(attempt), errReplaced)
 		cancel(err)
-		if now := leader(); (changed || now != known) && !replaced {
+		if now := leader(); (changed || now != known) && restarts < maxRestarts {
 			deadline = time.Now().Add(electionTimeout)
-			known, replaced = now, now != 0
+			known = now
+			restarts++
 		}
 		if (!changed && !errors.As(err, &transientError{})) || time.Now().After(deadline) {
 			return result, err

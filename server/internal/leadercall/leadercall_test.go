@@ -3,6 +3,7 @@ package leadercall
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -69,6 +70,29 @@ func TestChangeBetweenAttemptsRestartsTheTimeout(t *testing.T) {
 		})
 		if got != 2 || err != nil {
 			t.Errorf("got %d, %v", got, err)
+		}
+	})
+}
+
+// Each attempt loses its leader, and the next one appears only between attempts.
+func TestRepeatedElectionsDoNotExtendTheCallForever(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var lostAt atomic.Int64
+		leader := func() messages.ServerID {
+			if time.Now().UnixNano() == lostAt.Load() {
+				return 0
+			}
+			return 1
+		}
+		errLost := errors.New("connection lost")
+		_, err := Do(ctx, leader, func(context.Context, messages.ServerID) (struct{}, error) {
+			lostAt.Store(time.Now().UnixNano())
+			return struct{}{}, errLost
+		})
+		if !errors.Is(err, errLost) || ctx.Err() != nil {
+			t.Errorf("got %v; the caller's context: %v", err, ctx.Err())
 		}
 	})
 }
