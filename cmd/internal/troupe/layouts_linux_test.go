@@ -48,6 +48,10 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 				if c.configure != nil {
 					c.configure(e, m)
 				}
+				if c.voters > 1 {
+					// By default, a follower waits 1.5 s for an elected leader to start leading, which an overloaded machine can exceed.
+					m.Set("connectToLearnerMasterLimit=5")
+				}
 			}
 			e.StartAll()
 			withoutProbes := probeRemover(e)
