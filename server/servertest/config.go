@@ -19,6 +19,10 @@ var defaultKeys = map[string]string{
 // faultSyncLimit replaces the default syncLimit if members must notice a silent peer.
 const faultSyncLimit = "30"
 
+// relaxedLeaderTimeout is for members that share the test's process with all parallel tests, where heartbeats can be seconds late. It is
+// shorter than the default syncLimit, so the detector still runs.
+const relaxedLeaderTimeout = "30000"
+
 // ConfigFile returns the path of the member's zoo.cfg.
 func (m *Member) ConfigFile() string { return filepath.Join(m.Dir(), "zoo.cfg") }
 
@@ -49,6 +53,8 @@ func (m *Member) Configure(members ...*Member) {
 	keys["dataDir"], keys["admin.serverAddress"], keys["admin.serverPort"] = m.DataDir(), ip, strconv.Itoa(m.ports.admin)
 	if m.e.options.Faults {
 		keys["syncLimit"] = faultSyncLimit
+	} else if m.Program == nil && len(members) > 1 {
+		keys["failover.leaderTimeout"] = relaxedLeaderTimeout
 	}
 	if m.Program != nil {
 		maps.Copy(keys, m.Program.keys)

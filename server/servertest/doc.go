@@ -32,7 +32,7 @@
 //
 // With the plain profile, no default timeout can expire on a loaded machine: members tolerate a minute of silence, sessions last a minute,
 // and waits fail after [Timeout]. A test that is about a timeout sets that timeout itself. [Options.Faults] shortens syncLimit, because
-// members must then notice a silent peer.
+// members must then notice a silent peer. Those members, and members in their own processes, also keep the shipped failover.leaderTimeout.
 //
 // Members in the test's process count a stall of that process as at most a quarter of a second, so one stall expires none of their longer
 // timeouts. Clients and contexts use real time.
