@@ -137,7 +137,8 @@ func TestMemberAwayDuringARestore(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()
 	// The restore waits for as long as the limits let a member serve without the leader.
-	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: servertest.Keys(superDigest, "tickTime=300", "syncLimit=8", "initLimit=20")})
+	keys := servertest.Keys(superDigest, "tickTime=300", "syncLimit=8", "failover.leaderTimeout=1000", "initLimit=20")
+	e := servertest.Start(t, servertest.Options{Voters: 3, Keys: keys})
 	backup := get(e.Members[0], "/backup").Body
 	c := e.Connect()
 	if _, err := c.Create(t.Context(), "/old", nil, client.Persistent); err != nil {

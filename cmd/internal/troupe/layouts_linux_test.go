@@ -45,12 +45,12 @@ func TestShippedLayoutsLogNoWarnings(t *testing.T) {
 				Voters: c.voters, Profile: c.profile, Program: servertest.Troupe(t), Keys: shippedKeys(t, c.file),
 			})
 			for _, m := range e.Members {
-				if c.configure != nil {
-					c.configure(e, m)
-				}
 				if c.voters > 1 {
 					// By default, a follower waits 1.5 s for an elected leader to start leading, which an overloaded machine can exceed.
 					m.Set("connectToLearnerMasterLimit=5")
+				}
+				if c.configure != nil {
+					c.configure(e, m)
 				}
 			}
 			e.StartAll()
@@ -114,6 +114,7 @@ func joinTheOthers(e *servertest.Ensemble, m *servertest.Member) {
 		hosts = append(hosts, other.ElectionAddress())
 	}
 	m.Configure()
+	m.Set("connectToLearnerMasterLimit=100") // 10 s as in the other layouts, whose ticks are longer
 	m.Set("join.address=" + regexp.MustCompile(`=(.*):participant`).FindStringSubmatch(m.ServerLine())[1])
 	m.Flags = []string{"--join", strings.Join(hosts, ","), "--bootstrap-expect", "3"}
 }
