@@ -86,6 +86,11 @@ func (r *panicRun) panicIn(victim *server, kind string) {
 	r.pass(500 * time.Millisecond)
 	victim.off = false
 	victim.start()
+	r.checkBystanders(victim, kind)
+}
+
+// checkBystanders waits for the recovery from a panic, and fails the run if a client of another member has lost its connection.
+func (r *panicRun) checkBystanders(victim *server, kind string) {
 	for _, v := range r.settle() {
 		if v.s != victim {
 			r.fail("F3", "%s lost its connection to %s after a panic in %s on %s", v.c.name, v.s.name, kind, victim.name)
@@ -131,6 +136,34 @@ func TestPanicInEachActor(t *testing.T) {
 				r.finish(t)
 			})
 		}
+	}
+}
+
+// The old leader reloads its data and promises the new epoch, while the other follower is still writing its promise to disk.
+func TestPanicOfTheLeaderWithASlowFollower(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(8) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			r := newPanicRun(seed)
+			leader, follower := r.member(stage.RoleLeader), r.member(stage.RoleFollower)
+			r.load()
+			r.log.Reset()
+			leader.setDiskFault(diskFault{hung: true}) // so that it misses the election
+			r.load()
+			leader.armPanic("leader", 1, 2*time.Millisecond)
+			for steps := 0; !strings.Contains(r.log.String(), `"elected"`); steps++ {
+				if steps == 10_000 {
+					t.Fatal("no leader was elected")
+				}
+				r.pass(200 * time.Microsecond) // await takes longer steps, which would miss the promise
+			}
+			leader.setDiskFault(diskFault{})
+			follower.setDiskFault(diskFault{hung: true})
+			r.pass(700 * time.Millisecond)
+			follower.setDiskFault(diskFault{})
+			r.checkBystanders(leader, "leader")
+			r.finish(t)
+		})
 	}
 }
 

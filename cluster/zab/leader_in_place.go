@@ -6,7 +6,7 @@ import "github.com/troupekeeper/troupe/messages"
 // and a learner that has restarted its pipeline waits for that digest before it acknowledges. If the quorum needs such a learner, the
 // leader gives up its clients, and the next term starts from disk. Scenario: leader/in_place.
 
-// inPlaceWaitMs is the minimum time that a leader waits for learners that have kept their pipelines. A leader whose stage has panicked
+// inPlaceWaitMs is the minimum time that a leader waits for further learners to connect. A leader whose stage has panicked
 // recovers quickly, and may promise before them.
 const inPlaceWaitMs = 200
 
@@ -32,8 +32,12 @@ func (e *establishment) endIfDigestNeeded(now int64) {
 	if !l.quorum(anyLearner) {
 		return // without any quorum, a restart would not help
 	}
-	needsNoDigest := func(s *learnerState) bool { return s.credentials == nil || (s.moves != nil && s.moves.InPlace) }
-	if !l.quorum(needsNoDigest) {
+	mayJoin := func(s *learnerState) bool {
+		// A learner reports whether it has kept its pipeline only with its promise, which takes an fsync.
+		awaited := s.phase < learnerPromised && now-l.began < l.limits.EpochWait
+		return awaited || s.credentials == nil || (s.moves != nil && s.moves.InPlace)
+	}
+	if !l.quorum(mayJoin) {
 		const reason = "a server that is needed for a quorum has reloaded its data or runs release 0.1, so clients must reconnect"
 		l.endTerm(reason, &RoleEnded{Reason: reason, Resumable: false})
 	}

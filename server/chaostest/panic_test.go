@@ -157,6 +157,10 @@ func (c *chaos) panicInEachActor(ctx context.Context) {
 		what := fmt.Sprintf("panic in %s on %v (%s)", kind, victim, victim.Mode())
 		c.kinds["panic in "+kind]++
 		c.faults = append(c.faults, fmt.Sprintf("  %9.4f %s", c.recorder.Now().Seconds(), what))
+		logged := map[*servertest.Member]int{}
+		for _, m := range c.Members {
+			logged[m] = len(m.Log())
+		}
 		var fate servertest.Fate
 		exits := kind == "peer" || kind == "peerdisk"
 		if err := callFaultSocket(ctx, victim, faultRequest{Panic: kind}, &fate); !exits {
@@ -182,7 +186,7 @@ func (c *chaos) panicInEachActor(ctx context.Context) {
 		bystanders[victim] = c.newBystander(ctx, victim, keptTimeout)
 		for m, b := range bystanders {
 			if _, err := b.Exists(ctx, "/"); err != nil || b.losses.Swap(0) > 0 {
-				c.t.Errorf("F3: a client of %v lost its connection after a %s (%v)", m, what, err)
+				c.t.Errorf("F3: a client of %v lost its connection after a %s (%v); its log:\n%s", m, what, err, m.Log()[logged[m]:])
 			}
 		}
 	}
