@@ -145,7 +145,11 @@ run_steps() { # steps serial
 		run_lanes "$1" '.*'
 	else
 		run_lanes "$1" first
-		run_lanes "$1" cpu load wait
+		if [ "$CI_FORM" = full ]; then
+			run_lanes "$1" cpu 'wait|load'
+		else
+			run_lanes "$1" cpu load wait
+		fi
 		run_lanes "$1" last
 	fi
 	summarize "$1" || status=1
