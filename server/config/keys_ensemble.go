@@ -111,8 +111,8 @@ var ensembleTimingGroup = &keyGroup{
 				"from observer.reconnectDelayMs.").below(0, "0"),
 		keyMeasure("leader.maxTimeToWaitForEpoch", "-1", unitMillis, -1,
 			func(c *Config) any { return &c.Ensemble.EpochWaitMax },
-			"Maximum time in milliseconds that a new leader waits for its followers to report their epochs. -1 means initLimit "+
-				"ticks.").also("leader.maxTimeToWaitForEpochMs").means("initLimit ticks").below(0, "-1"),
+			"Maximum time in milliseconds that a new leader waits for its followers to report their epochs. -1 means 2000, or initLimit "+
+				"ticks if that is shorter.").also("leader.maxTimeToWaitForEpochMs").means("at most 2000").below(0, "-1"),
 		keyBool("multiAddress.enabled", "false", func(c *Config) any { return &c.Ensemble.MultiAddress },
 			"Allows multiple addresses per server in the server.N lines. Each server listens on all of its addresses."),
 		keyBool("multiAddress.reachabilityCheckEnabled", "true",
