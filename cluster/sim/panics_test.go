@@ -153,7 +153,7 @@ func TestPanicOfTheLeaderWithASlowFollower(t *testing.T) {
 			leader.armPanic("leader", 1, 2*time.Millisecond)
 			for steps := 0; !strings.Contains(r.log.String(), `"elected"`); steps++ {
 				if steps == 10_000 {
-					t.Fatal("no leader was elected")
+					t.Fatalf("no leader was elected:\n%s", lastLines(r.log.String(), 300))
 				}
 				r.pass(200 * time.Microsecond) // await takes longer steps, which would miss the promise
 			}

@@ -10,6 +10,9 @@ import "github.com/troupekeeper/troupe/messages"
 // recovers quickly, and may promise before them.
 const inPlaceWaitMs = 200
 
+// promiseWaitMs limits the wait for a learner that has connected. If that learner's disk hangs, no write commits for this long.
+const promiseWaitMs = 2000
+
 // keptPipeline is the state of a leader that is not established yet, and whose clients have stayed connected since the last role.
 type keptPipeline struct {
 	treeBehind bool  // the tree lacks the end of the log
@@ -34,7 +37,7 @@ func (e *establishment) endIfDigestNeeded(now int64) {
 	}
 	mayJoin := func(s *learnerState) bool {
 		// A learner reports whether it has kept its pipeline only with its promise, which takes an fsync.
-		awaited := s.phase < learnerPromised && now-l.began < l.limits.EpochWait
+		awaited := s.phase < learnerPromised && now-l.began < min(l.limits.EpochWait, promiseWaitMs)
 		return awaited || s.credentials == nil || (s.moves != nil && s.moves.InPlace)
 	}
 	if !l.quorum(mayJoin) {
