@@ -146,7 +146,7 @@ run_steps() { # steps serial
 	else
 		run_lanes "$1" first
 		if [ "$CI_FORM" = full ]; then
-			run_lanes "$1" cpu 'wait|load'
+			run_lanes "$1" cpu 'wait|load' # in the order of the table
 		else
 			run_lanes "$1" cpu load wait
 		fi
