@@ -139,7 +139,10 @@ func TestGuardLapseOutlastsARestartOfTheElection(t *testing.T) {
 	e.silence(s[2])
 	e.awaitAnyLeader(s[:2]...)
 	read := c.get("/")
+	peer := e.slowDown(s[2]) // so that the restarted actor waits for the membership
 	e.panics, s[2].life.armed = true, &armedPanic{kind: "election"}
+	e.pass(sceneLeaderTimeout)
+	peer.finish()
 	if read.wait().answered || s[2].life.armed != nil {
 		t.Errorf("the replaced leader has answered: %v; its election actor has failed: %v", read.answered, s[2].life.armed == nil)
 	}
