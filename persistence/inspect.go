@@ -97,7 +97,8 @@ func (d *DataDir) inspect() *inspection {
 	in.Snapshots, in.Segments = len(snapshots) > 0, len(segments) > 0
 	in.Transactions = in.Segments || (in.Snapshots && snapshots[0].Zxid != 0)
 	in.Unmounted, in.logErr = d.checkLogDir()
-	in.LogShort = in.logErr != nil
+	in.NoLogDir = in.logErr != nil
+	in.LogShort = in.NoLogDir
 	in.OnVolume = in.Unmounted && slices.ContainsFunc(ownParents(d.o.LogDir, d.o.DataDir), d.mountPoint)
 	in.Unsynced = d.small.Has(unsyncedName)
 	in.Member, in.TrustEmpty, in.DistrustEmpty = d.o.repairable, d.o.TrustEmpty, d.o.DistrustEmpty
@@ -151,14 +152,9 @@ func (in *inspection) doubt() error {
 	if verdict == startup.Refuse {
 		return in.cause(reason)
 	}
-	doubt := &Doubt{
-		Err: in.cause(reason), Last: in.last, Mark: in.mark,
-		Usable:      reason == startup.PromiseLost || reason == startup.RecordLost || reason == startup.LogShort,
-		Blocked:     verdict == startup.Abstain || reason == startup.LogElsewhere,
-		Replaceable: reason == startup.LogElsewhere, Renewable: reason == startup.PromiseLost,
-	}
+	doubt := Doubt{Err: in.cause(reason), Last: in.last, Recorded: messages.Zxid(in.end.Last), Mark: in.mark}
 	doubt.Accepted, doubt.Current = in.epochs()
-	return doubt
+	return doubt.WithReason(DoubtReason(reason))
 }
 
 // copyRemedy is the remedy for a member that has lost data. Only a leader proves that the member's remaining data is not the best copy.
@@ -177,7 +173,7 @@ func (in *inspection) cause(reason startup.Reason) error {
 		return fmt.Errorf("%s: %w, and so is the transaction log, but this directory has been used before; restore the files. If they are "+
 			"permanently lost: in an ensemble, %s; on a standalone server, remove %s to start with an empty tree",
 			d.SnapshotDir, ErrSnapshotMissing, copyRemedy, d.format)
-	case reason == startup.LogShort, reason == startup.LogElsewhere, in.Unmounted:
+	case reason == startup.LogShort, reason == startup.LogMissing, reason == startup.LogElsewhere, in.Unmounted:
 		return in.logErr
 	}
 	gravest := in.historyErr

@@ -5,39 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
-
-// ErrRepairable marks an error of a member's store that Store.Repair resolves. See StoreOptions.Repairable.
-var ErrRepairable = errors.New("the data can be copied from another member")
-
-// Doubt is the error of a member whose files do not pass their checks. It matches ErrRepairable, and describes the history that the member
-// can read. It is never stored, so it ends with its cause.
-type Doubt struct {
-	Err               error         // the cause and its remedy
-	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
-	Last              messages.Zxid // the end of the history that can be read
-	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
-	Mark *messages.RecoveryMark
-
-	Usable    bool // the history loads up to Last, so Store.Salvage can keep it
-	Blocked   bool // permissions, an unmounted volume or a changed dataLogDir may hide a longer history
-	Renewable bool // only an epoch or the record of the log's end is lost, so Store.Salvage gives up nothing but the directory's id
-	// Replaceable allows Store.Repair although the doubt is Blocked.
-	Replaceable bool
-}
-
-// NeedsOperator reports whether the server must leave its files unchanged even if there is a leader.
-func (d *Doubt) NeedsOperator() bool { return d.Blocked && !d.Replaceable }
-
-// Error returns the text of the cause.
-func (d *Doubt) Error() string { return d.Err.Error() }
-
-// Unwrap returns the cause and ErrRepairable.
-func (d *Doubt) Unwrap() []error { return []error{d.Err, ErrRepairable} }
 
 // Reopen repeats the checks of OpenStore if they have left a doubt. Its error is never ErrRepairable; the next Recover reports the doubt
 // that remains.
@@ -72,13 +43,13 @@ func (s *Store) Repair(cause error, renewal uint64) error {
 	return s.giveUp(wholeHistory, cause, renewal)
 }
 
-// Salvage is like Repair for a Doubt that is Usable, but keeps the history. Unless the doubt is Renewable, the directory votes only after
-// it has synchronized or executed a recovery order. Reopen must follow.
+// Salvage is like Repair for a Doubt whose history loads, but keeps the history. Unless the reason is DoubtPromiseLost, the directory votes
+// only after it has synchronized or executed a recovery order. Reopen must follow.
 func (s *Store) Salvage(doubt *Doubt, renewal uint64) error {
-	switch {
-	case doubt.Renewable:
+	switch reason := doubt.Reason(); {
+	case reason == DoubtPromiseLost:
 		return s.giveUp(lostPromises, doubt, renewal)
-	case doubt.Usable:
+	case reason.HistoryLoads():
 		return s.giveUp(lostFiles, doubt, renewal)
 	}
 	return doubt

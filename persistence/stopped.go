@@ -27,7 +27,7 @@ type Stopped struct {
 	Mark     *messages.RecoveryMark // mark of the last recovery from quorum loss; nil if there was none
 	// Standalone is nil unless the history ends with transactions that the server committed standalone.
 	Standalone *StandaloneRun
-	// Doubt is nil unless Inspect has found that the member would not vote with these files. It is always Usable.
+	// Doubt is nil unless Inspect has found that the member would not vote with these files. Its history always loads.
 	Doubt *Doubt
 
 	store *Store
@@ -42,7 +42,7 @@ func Inspect(fsys disk.FS, dataDir, logDir string, notice func(string)) (*Stoppe
 		return nil, err
 	}
 	t, in, err := s.read(func(Progress) {})
-	if doubt, ok := errors.AsType[*Doubt](err); ok && doubt.Usable {
+	if doubt, ok := errors.AsType[*Doubt](err); ok && doubt.Reason().HistoryLoads() {
 		s.Doubt, err = doubt, nil
 	}
 	if err == nil {

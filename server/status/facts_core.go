@@ -28,7 +28,7 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.ExpectedVoters, f.ReconfigDisabled = env.Config.Join.BootstrapExpect, !env.Config.Ensemble.ReconfigEnabled
 	f.AwaitsBootstrap = f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s)
 	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
-	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Usable)
+	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason().HistoryLoads())
 	f.LeaseLapsed = s.LeaseLapsed
 	if s.FalseAlarms > 0 {
 		f.FalseAlarms = &FalseAlarms{

@@ -22,8 +22,8 @@ import (
 //     have forgotten promises and acknowledgments.
 //
 // If too few members are intact to elect a leader, the files stay as they are, and the member reports the history that it can read. It
-// keeps that history under a new id (persistence.Store.Salvage) if a recovery order chooses it, or if its doubt is Renewable. An error
-// of permissions or mounting is never repaired.
+// keeps that history under a new id (persistence.Store.Salvage) if a recovery order chooses it, or if it has only lost a promise. An
+// error of permissions or mounting is never repaired.
 type damaged struct {
 	*Machine
 	leaderFound bool // the files are being tried for the last time
@@ -38,7 +38,7 @@ const reloadInterval = 10 * time.Second
 // loadFailed waits for a repair, or halts if no other server could provide the data. It may wait.
 func (m *Machine) loadFailed(err error) {
 	doubt, ok := errors.AsType[*persistence.Doubt](err)
-	if !ok || m.following.active() || (!doubt.Renewable && !m.mayHaveOtherVoters()) {
+	if !ok || m.following.active() || (!lostOnlyPromise(doubt) && !m.mayHaveOtherVoters()) {
 		m.halt(err)
 		return
 	}
@@ -50,7 +50,7 @@ func (m *Machine) loadFailed(err error) {
 	m.dropData()
 	m.then(func() {
 		switch {
-		case s.mayRenew(), leaderFound && doubt.Renewable:
+		case s.mayRenew(), leaderFound && lostOnlyPromise(doubt):
 			s.repair(Salvage{Doubt: doubt, Renewal: m.config.Random()})
 		case leaderFound && !doubt.NeedsOperator():
 			s.repair(Repair{Cause: doubt, Renewal: m.config.Random()})
@@ -60,16 +60,18 @@ func (m *Machine) loadFailed(err error) {
 	})
 }
 
-// mayRenew reports whether a member with a Renewable doubt can use a new id without a leader: every voter is present for a roll call,
-// or the operator lets the directory vote without admission.
+func lostOnlyPromise(d *persistence.Doubt) bool { return d.Reason() == persistence.DoubtPromiseLost }
+
+// mayRenew reports whether a member that has only lost a promise can use a new id without a leader: every voter is present for a roll
+// call, or the operator lets the directory vote without admission.
 func (s *damaged) mayRenew() bool {
 	roll, _ := s.attendance.roll()
-	return s.identity.damage.Renewable && !s.identity.barred() && (len(roll.Absent()) == 0 || s.identity.Trusted)
+	return lostOnlyPromise(s.identity.damage) && !s.identity.barred() && (len(roll.Absent()) == 0 || s.identity.Trusted)
 }
 
 // salvageFor executes a recovery order after the files have been tried again. It may wait.
 func (m *Machine) salvageFor(e Recover) {
-	if s, ok := m.state.(*damaged); ok && m.identity.damage.Usable {
+	if s, ok := m.state.(*damaged); ok && m.identity.damage.Reason().HistoryLoads() {
 		doubt := m.identity.damage
 		if err := checkOrder(&e.Order.Mark, doubt.Last, Epochs{Accepted: doubt.Accepted, Current: doubt.Current}); err != nil {
 			m.answer(e.Answer, err)
@@ -94,7 +96,7 @@ func (s *damaged) fence(e Fence) {
 		s.reload()
 	}
 	s.then(func() {
-		if now := s.identity.damage; now == nil || now.Last != compared.Last || now.Blocked {
+		if now := s.identity.damage; now == nil || now.Last != compared.Last || now.Reason().HidesFiles() {
 			s.outdated(e)
 			return
 		}
@@ -104,12 +106,12 @@ func (s *damaged) fence(e Fence) {
 
 // doubt describes a member whose history has just been loaded, but whose membership is lost.
 func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
-	last, denied := ms.m.data.Tree.LastZxid(), disk.Denied(ms.damage)
-	mark, _ := persistence.RecoveryMarkOf(ms.m.data.Tree)
-	return &persistence.Doubt{
-		Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: last, Mark: mark,
-		Usable: !denied, Blocked: denied,
+	doubt := persistence.Doubt{Err: ms.damage, Accepted: epochs.Accepted, Current: epochs.Current, Last: ms.m.data.Tree.LastZxid()}
+	doubt.Mark, _ = persistence.RecoveryMarkOf(ms.m.data.Tree)
+	if disk.Denied(ms.damage) {
+		return doubt.WithReason(persistence.DoubtInaccessible)
 	}
+	return doubt.WithReason(persistence.DoubtRecordLost)
 }
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
@@ -172,7 +174,7 @@ func (s *damaged) repair(task Task) {
 			s.log(Error, "failed to repair the damaged files; free some disk space", "error", outcome.Err)
 		case outcome.Err != nil:
 			s.halt(outcome.Err)
-		case s.identity.damage.Renewable:
+		case lostOnlyPromise(s.identity.damage):
 			s.reload()
 		default:
 			s.members.damage = nil
@@ -185,10 +187,9 @@ func (s *damaged) repair(task Task) {
 func (s *damaged) reload() {
 	s.onDisk(ReadFiles{}, func(outcome Done) {
 		if disk.Denied(outcome.Err) {
-			doubt := *s.identity.damage
-			doubt.Err, doubt.Blocked = outcome.Err, true
-			doubt.Usable, doubt.Renewable, doubt.Replaceable = false, false, false
-			outcome.Err = &doubt
+			doubt := s.identity.damage.WithReason(persistence.DoubtInaccessible)
+			doubt.Err = outcome.Err
+			outcome.Err = doubt
 		}
 		if outcome.Err != nil {
 			s.loadFailed(outcome.Err)

@@ -100,7 +100,7 @@ func (a *attendance) mayLead() bool {
 // A damaged server counts as absent, because it would give up its files for the winner, who has no quorum that could vouch for its history.
 func (a *attendance) answer(start *election.Start) {
 	damage := a.m.identity.damage
-	start.Absent = damage != nil && !damage.Renewable
+	start.Absent = damage != nil && !lostOnlyPromise(damage)
 	start.RollCall = a.callsRoll()
 	a.answering = start.Abstain && start.RollCall
 	if !a.answering {

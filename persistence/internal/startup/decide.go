@@ -39,6 +39,7 @@ type Facts struct {
 	History    Condition // the snapshots and the log
 
 	LogShort  bool // the log's directory is missing, or the history ends before the recorded end
+	NoLogDir  bool // the log's directory is missing
 	LiveCopy  bool // a short log may have been copied from a running server before the record of its end
 	Unmounted bool // the log's volume appears not to be mounted
 	OnVolume  bool // a parent of dataLogDir is a mounted volume of its own, so Unmounted may be wrong
@@ -59,17 +60,18 @@ const (
 // Reason explains every verdict but Start.
 type Reason string
 
-// The reasons. With the first two, the server loads its data and follows a leader.
+// The reasons. With the first two, the server loads its data and follows a leader. persistence.DoubtReason describes the others.
 const (
 	None           Reason = ""
-	Unsynced       Reason = "not synchronized yet"
-	PromiseLost    Reason = "a promise may be lost" // an epoch or the record of the log's end; a new id is all that is needed
-	RecordLost     Reason = "a small file is lost"
-	LogShort       Reason = "the log has lost its end"
-	LogElsewhere   Reason = "the log may be elsewhere"
-	SnapshotsLost  Reason = "the snapshots are lost"
-	HistoryDamaged Reason = "the history does not load"
-	Inaccessible   Reason = "the files are inaccessible"
+	Unsynced       Reason = "unsynced"
+	PromiseLost    Reason = "promise_lost"
+	RecordLost     Reason = "record_lost"
+	LogShort       Reason = "log_short"
+	LogMissing     Reason = "log_missing"
+	LogElsewhere   Reason = "log_elsewhere"
+	SnapshotsLost  Reason = "snapshots_lost"
+	HistoryDamaged Reason = "history_damaged"
+	Inaccessible   Reason = "inaccessible"
 )
 
 // Decide returns the verdict on a directory.
@@ -131,6 +133,8 @@ func (f Facts) doubt() Reason {
 		return SnapshotsLost
 	case f.History != Intact:
 		return HistoryDamaged
+	case f.NoLogDir:
+		return LogMissing
 	case f.LogShort:
 		return LogShort
 	case f.worst() == Intact:
