@@ -57,21 +57,21 @@ const (
 	Refuse  Verdict = "refuse"  // exit
 )
 
-// Reason explains every verdict but Start.
+// Reason explains every verdict but Start. Members exchange these values, so they must not change.
 type Reason string
 
 // The reasons. With the first two, the server loads its data and follows a leader. persistence.DoubtReason describes the others.
 const (
 	None           Reason = ""
-	Unsynced       Reason = "unsynced"
-	PromiseLost    Reason = "promise_lost"
-	RecordLost     Reason = "record_lost"
-	LogShort       Reason = "log_short"
-	LogMissing     Reason = "log_missing"
-	LogElsewhere   Reason = "log_elsewhere"
-	SnapshotsLost  Reason = "snapshots_lost"
-	HistoryDamaged Reason = "history_damaged"
-	Inaccessible   Reason = "inaccessible"
+	Unsynced       Reason = "not synchronized yet"
+	PromiseLost    Reason = "a promise may be lost"
+	RecordLost     Reason = "a small file is lost"
+	LogShort       Reason = "the log has lost its end"
+	LogMissing     Reason = "the log is missing"
+	LogElsewhere   Reason = "the log may be elsewhere"
+	SnapshotsLost  Reason = "the snapshots are lost"
+	HistoryDamaged Reason = "the history does not load"
+	Inaccessible   Reason = "the files are inaccessible"
 )
 
 // Decide returns the verdict on a directory.
