@@ -47,6 +47,10 @@ type server struct {
 	standalone bool          // it starts as a standalone server
 	mounted    *disk.MemFS   // the disk with its log, until it serves without, or refuses to; nil: it has its log
 
+	writableConfig  bool                  // it rewrites its configuration after a reconfiguration
+	withoutReconfig bool                  // its configuration lacks reconfigEnabled, regardless of the plan
+	formerConfigs   []messages.Membership // the lists that it has overwritten, starting with the original
+
 	// myid is the id that a server with --join asks for until it has joined; 0: any.
 	myid messages.ServerID
 
@@ -236,6 +240,12 @@ func (s *server) startPeer(l *life, reg *auth.Registry, nonce uint64) error {
 		ReadOnlyMode: p.readOnly, LeaderRefuses: p.leaderRefuses, LastCounter: p.lastCounter,
 		Actors: &l.options, Auth: reg, Store: l.store, Listeners: []*actor.PID{l.listener, s.admission(l)}, Board: l.board,
 		Failed: func(err error) { s.mustEnd(l, err) }, Lagging: func(view *actors.View) { s.w.lagging(s, view) },
+	}
+	if s.writableConfig && !p.joins {
+		o.Files = configFiles{s}
+	}
+	if s.withoutReconfig {
+		o.Reconfig, l.options.Prep.ReconfigEnabled = false, false
 	}
 	if op := s.w.operator; op != nil {
 		if o.SeekVote = p.joins; !p.joins { // with --join a server has waited for the others before it became a member
