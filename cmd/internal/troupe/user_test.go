@@ -78,7 +78,7 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	if err = errors.Join(err, os.WriteFile(file, text, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, Keys: servertest.Keys(
+	e := servertest.Start(t, servertest.Options{Voters: 3, Faults: true, OnDisk: true, Keys: servertest.Keys(
 		"users.initialFile="+file, "sessionRequireClientSASLAuth=true", "admin.auth=true", "superUser=admin")})
 	one, two := e.Members[0], e.Members[1]
 	changeUser(t, one, "admin:first", "second\n", "passwd admin --password-stdin")
@@ -143,9 +143,18 @@ func TestStoredUsersInAnEnsemble(t *testing.T) {
 	wantLogin(t, one, "admin:first", http.StatusUnauthorized)
 
 	disk := one.Disk()
-	one.Stop() // a member without a copy cannot know that the initial password has been replaced
+	one.Stop() // a member without a copy reads the users from its data
 	if err := disk.Remove(filepath.Join(one.DataDir(), "users.json")); err != nil {
 		t.Fatal(err)
+	}
+	one.Start()
+	wantLogin(t, one, "admin:first", http.StatusUnauthorized)
+
+	one.Stop() // an empty member cannot know that the initial password has been replaced
+	for _, name := range []string{"troupe", "hasUsers"} {
+		if err := disk.Rename(filepath.Join(one.DataDir(), name), filepath.Join(one.HostDir(), name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	one.Start()
 	wantLogin(t, one, "admin:first", http.StatusOK)

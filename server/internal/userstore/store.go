@@ -3,10 +3,7 @@ package userstore
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -16,7 +13,6 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/limited"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -28,7 +24,6 @@ import (
 )
 
 const (
-	copyName      = "users.json" // in the data directory
 	maxTableBytes = 512 << 10
 	pollInterval  = time.Second // bounds how late a member closes a removed user's connections if it has missed the call
 )
@@ -46,8 +41,7 @@ type store struct {
 	text    []byte
 	invalid error // text cannot be parsed
 
-	saving sync.Mutex
-	saved  []byte // the contents of the copy in the data directory
+	saving sync.Mutex // guards the copy in the data directory
 }
 
 // readInitial returns the users in users.initialFile, or nil if the key is not set.
@@ -91,33 +85,6 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 		{Pattern: "POST /users/subtrees", Need: access.Admin, Always: true, Data: true, Parameters: []string{"dry_run"},
 			Handler: s.subtreesRoute},
 	}}, nil
-}
-
-func (s *store) copyPath() string { return filepath.Join(s.env.Config.Data.Dir, copyName) }
-
-// setBeforeServing sets the users that are in effect until the server has a tree. Without a copy, the server cannot know whether the
-// initial passwords have been replaced, so the initial users are at most viewers, and never superusers.
-func (s *store) setBeforeServing() {
-	var t *users.Table
-	text, err := disk.ReadSmallFile(s.env.FS, s.copyPath(), 2*maxTableBytes)
-	if err == nil {
-		if t, err = users.Parse(text); err == nil {
-			s.saved, s.seed = text, t
-			s.directory.Set(t)
-			return
-		}
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		s.log.Warn().Err(err).Str("file", s.copyPath()).Msg("failed to read the copy of the stored users; they can log in once the server serves")
-		return
-	}
-	for _, u := range s.seed.All() {
-		if u.Role != users.None {
-			u.Role = users.Viewer
-		}
-		t = t.With(u)
-	}
-	s.directory.SetUnverified(t)
 }
 
 // update makes the users in the tree effective. It costs one lookup if they have not changed.
@@ -191,35 +158,6 @@ func (s *store) poll(ctx context.Context) {
 func (s *store) decides() bool {
 	status, member := s.env.Ensemble()
 	return !member || status.Leader == s.env.Members.Self()
-}
-
-// saveCopy writes the users to the data directory if they have changed.
-func (s *store) saveCopy() {
-	s.saving.Lock()
-	defer s.saving.Unlock()
-	s.mu.Lock()
-	text := s.text
-	s.mu.Unlock()
-	if text == nil || bytes.Equal(text, s.saved) {
-		return
-	}
-	if err := disk.WriteFileAtomic(privateFS{s.env.FS}, s.copyPath(), text); err != nil {
-		engine.Limited(s.env.Runtime).On(&s.log, zerolog.WarnLevel, "copy users").Err(err).Msg("failed to save the copy of the stored users")
-		return
-	}
-	s.saved = text
-}
-
-// privateFS creates files that only their owner can read, if the file system has modes.
-type privateFS struct{ disk.FS }
-
-// Create implements disk.FS.
-func (p privateFS) Create(name string) (disk.File, error) {
-	f, err := p.FS.Create(name)
-	if file, ok := f.(interface{ Chmod(fs.FileMode) error }); ok && err == nil {
-		_ = file.Chmod(0o600) // some mounts reject this, and the file then has the mode of the transaction log, which has the same hashes
-	}
-	return f, err
 }
 
 func (s *store) findings() []feature.Finding {
