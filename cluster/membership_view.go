@@ -14,7 +14,7 @@ type MembershipView struct{ membershipView }
 type membershipView = peer.MembershipView
 
 // NewMembershipView creates the view of a server that starts. The stored membership, if it was found, counts as long as the configured one
-// is unchanged. Otherwise an operator has edited the configuration, which then counts, and edited is true.
+// is unchanged or outdated. Otherwise an operator has edited the configuration, which then counts, and edited is true.
 func NewMembershipView(self messages.ServerID, configured messages.Membership, stored persistence.Memberships, found bool,
 ) (v MembershipView, edited bool) {
 	v.membershipView, edited = peer.NewMembershipView(self, configured, stored, found)

@@ -44,6 +44,8 @@ type PeerStatus struct {
 
 	KeeperBlockers []KeeperBlocker         // members that are not known to have keeper.compatible=true
 	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
+	// OutdatedList is true if the server ignores its configured members, because a reconfiguration has replaced their quorum.
+	OutdatedList bool
 }
 
 // Candidacy is what a server brings that looks for a leader.

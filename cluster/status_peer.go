@@ -30,7 +30,7 @@ func peerStatus(id messages.ServerID, alone bool, s peer.Status) PeerStatus {
 		ID: id, Alone: alone, State: s.State, Leader: s.Leader, Epoch: s.Epoch, Members: s.Members, Moved: s.Moved, Round: s.Round,
 		Elections: s.Elections, Looking: s.Looking, Transfers: s.Transfers, SinceUs: s.SinceUs, ReadOnly: s.ReadOnly, Lagging: s.Lagging,
 		Candidacy: (*Candidacy)(s.Candidacy), LastEnd: (*RoleEnd)(s.LastEnd), UnsteadyUntilUs: s.UnsteadyUntilUs,
-		Recovery: s.Recovery, Ensemble: s.Ensemble, Directory: s.Directory, Features: s.Features,
+		Recovery: s.Recovery, Ensemble: s.Ensemble, Directory: s.Directory, Features: s.Features, OutdatedList: s.OutdatedList,
 	}
 	if e := s.Excluded; e != nil {
 		public.Excluded = &Exclusion{Kind: ExclusionKind(e.Kind), Reason: e.Reason, Command: e.Command}

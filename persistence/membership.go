@@ -25,6 +25,8 @@ type Memberships struct {
 	// Former are places at which members were before, as the addresses of one line each: who was away while it was moved is
 	// still there. Without Members there are none.
 	Former messages.Membership
+	// Listed describes the quorums that the configuration has listed, so that an old file is not mistaken for an edit.
+	Listed []string
 }
 
 const (
@@ -32,6 +34,7 @@ const (
 	membershipCurrent    = "[current]"
 	membershipProposed   = "[proposed]"
 	membershipFormer     = "[former]"
+	membershipListed     = "# listed: " // earlier releases skip comments
 )
 
 // Membership reads what SetMembership has written; ok is false if it never has. A damaged file is a *disk.DamageError: a server
@@ -73,10 +76,18 @@ func formatMemberships(m Memberships) string {
 	if len(m.Former.Members) > 0 {
 		section(membershipFormer, m.Former)
 	}
+	for _, quorum := range m.Listed {
+		b.WriteString(membershipListed + quorum + "\n")
+	}
 	return b.String()
 }
 
 func parseMemberships(text string) (m Memberships, err error) {
+	for line := range strings.SplitSeq(text, "\n") {
+		if quorum, ok := strings.CutPrefix(line, membershipListed); ok {
+			m.Listed = append(m.Listed, quorum)
+		}
+	}
 	body, former, hasFormer := strings.Cut(text, membershipFormer+"\n")
 	body, proposed, hasProposed := strings.Cut(body, membershipProposed+"\n")
 	configured, current, ok := strings.Cut(body, membershipCurrent+"\n")

@@ -94,7 +94,8 @@ func (s *Store) FinishRecovery(r *Recovered, configured messages.Membership) (*R
 		}
 	}
 	if err == nil {
-		err = s.SetMembership(Memberships{Configured: configured, Current: o.Members})
+		kept, _, _ := s.dir.readMembership() // a damaged file is replaced
+		err = s.SetMembership(Memberships{Configured: configured, Current: o.Members, Listed: kept.Listed})
 	}
 	if err == nil {
 		err = s.Synced() // this history is now the ensemble's, whatever it lacks

@@ -41,6 +41,7 @@ func (s *Server) features() []starter {
 		repairs.Start,
 		jobs.Start,
 		certwatch.Start,
+		s.reportOutdatedList,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

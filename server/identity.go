@@ -14,6 +14,9 @@ import (
 // identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
 // the server can still become a member of any ensemble. If the server becomes that ensemble's first leader, the ensemble adopts the id.
 func (s *Server) identifyStandalone() error {
+	if err := s.checkStandalone(); err != nil {
+		return err
+	}
 	identity := s.store.Identity()
 	if s.asMember() || identity.Roster.Ensemble != 0 {
 		return nil

@@ -223,7 +223,7 @@ func (m *mover) record(move *join.Move, committed messages.Membership) error {
 		}
 		kept.Configured, kept.Current = joined, m.members
 	} else {
-		kept = persistence.Memberships{Configured: m.members, Current: committed, Former: kept.Former}
+		kept = persistence.Memberships{Configured: m.members, Current: committed, Former: kept.Former, Listed: kept.Listed}
 	}
 	if !move.Empty {
 		// Without a leader, no directory can be admitted. The quorum that has responded would know if this directory had been replaced.

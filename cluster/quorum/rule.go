@@ -1,6 +1,11 @@
 package quorum
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"strconv"
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // Rule says which sets of servers may decide. Any two quorums of a rule have a server in common. Rules are frozen.
 type Rule interface {
@@ -28,4 +33,18 @@ func RuleOf(m messages.Membership) (Rule, error) {
 		weights[id] = m.Weight(id)
 	}
 	return NewHierarchical(groups, weights)
+}
+
+// Unknown takes the place of a result of Describe for memberships of which there is no record.
+const Unknown = "unknown"
+
+// Describe returns one line that is equal for memberships with the same voters, groups and weights. Data directories store it, so its
+// format must not change.
+func Describe(m messages.Membership) string {
+	var words []string
+	for _, id := range m.Voters() {
+		words = append(words, strconv.Itoa(int(id)))
+	}
+	m.Members = nil
+	return strings.Join(append(words, strings.Fields(m.Lines())...), " ")
 }

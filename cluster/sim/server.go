@@ -49,6 +49,7 @@ type server struct {
 
 	writableConfig  bool                  // it rewrites its configuration after a reconfiguration
 	withoutReconfig bool                  // its configuration lacks reconfigEnabled, regardless of the plan
+	edited          bool                  // a test has edited its list
 	formerConfigs   []messages.Membership // the lists that it has overwritten, starting with the original
 
 	// myid is the id that a server with --join asks for until it has joined; 0: any.

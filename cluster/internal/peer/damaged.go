@@ -3,7 +3,6 @@ package peer
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"time"
 
@@ -120,22 +119,6 @@ func (m *Machine) mayHaveOtherVoters() bool {
 		return true
 	}
 	return slices.ContainsFunc(m.members.Current().Voters(), func(id messages.ServerID) bool { return id != m.config.Self })
-}
-
-// checkMissing returns an error if a server has lost the only record of its current membership. It would otherwise count votes by the
-// members that it started with. A membership is stored before its transaction is logged, so a newer one in the history proves that.
-func (ms *membership) checkMissing() error {
-	m, current, missing := ms.m, ms.Current(), ms.missing
-	ms.missing = false
-	onlyRecord := m.config.Joined || (m.config.Reconfig && !m.config.HasFiles)
-	if !missing || !onlyRecord || m.identity.AdmittedAs == 0 || len(m.identity.Roster.Entries) < 2 {
-		return ms.damage
-	}
-	newest, err := messages.ParseMembership(ms.inHistory())
-	if err == nil && newest.Version > current.Version && !slices.Equal(newest.Voters(), current.Voters()) {
-		ms.damage = fmt.Errorf("%s is missing: %w", path.Join(m.config.DataDir, persistence.MembershipFile), persistence.ErrRepairable)
-	}
-	return ms.damage
 }
 
 // seekLeader may wait.

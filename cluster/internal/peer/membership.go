@@ -1,7 +1,6 @@
 package peer
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -11,7 +10,6 @@ import (
 	"github.com/troupekeeper/troupe/cluster/quorum"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
 )
 
 // membership keeps this server's view of the members on disk, and makes the election, the ports and the files follow it.
@@ -21,48 +19,23 @@ type membership struct {
 
 	damage      error // why the stored membership cannot be read, or nil; the file is not overwritten until it is repaired
 	missing     bool  // no membership was stored at the start, and the history has not been compared with that yet
+	recorded    bool  // the directory has had a dynamic membership, so the file is kept up to date even without reconfiguration
+	unsaved     bool  // a static list has replaced the stored membership, but not yet on disk
+	outdated    bool  // the configuration was outdated at the start, and has not been rewritten since
 	unannounced bool  // the view has changed, and the election has not been notified yet
 	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
 	unlistedLeader messages.Member
 }
 
-// load chooses between the configured and the stored membership. It uses the configured one if the file is damaged.
-func (ms *membership) load(files Files) {
-	m, config, stored := ms.m, &ms.m.config, files.Members
-	if !ms.isDurable(stored.Current) && !errors.Is(files.MembersErr, persistence.ErrRepairable) { // it may have been a recovered one
-		files = Files{}
-	}
-	ms.damage, ms.missing = files.MembersErr, !files.MembersFound
-	var edited bool
-	ms.MembershipView, edited = NewMembershipView(config.Self, config.Membership, files.Members, files.MembersFound)
-	if config.SeekVote && ms.isDurable(stored.Current) {
-		ms.SeekVote()
-	}
-	if edited && !config.Reconfig {
-		ms.kept.Current.Version = stored.Current.Version // an older version would yield to that of the other members
-	}
-	switch current := ms.Current(); {
-	case edited:
-		m.log(Warn, "the membership in the configuration file was edited manually; using it instead of the stored membership",
-			"configured", config.Membership.String(), "kept", stored.Current.String())
-	case !current.Equal(config.Membership):
-		m.log(Info, "the membership has changed since this server was configured", "members", current.String())
-	}
-	ms.moves.skipFormer = config.Joined
-	for _, line := range config.Moved {
-		ms.moves.enter(line, ms.Current())
-	}
-}
-
-// isDurable reports whether a membership survives a restart. If reconfiguration is disabled, the configuration file defines the
+// isDynamic reports whether the servers maintain a membership. If reconfiguration is disabled, the configuration file defines the
 // membership. A recovered ensemble is the exception, because its configuration still lists the lost members.
-func (ms *membership) isDurable(members messages.Membership) bool {
+func (ms *membership) isDynamic(members messages.Membership) bool {
 	return ms.m.config.Reconfig || members.Version.Epoch() >= messages.RecoveryGap
 }
 
 // store makes the view durable, and then calls done. It may wait.
 func (ms *membership) store(done func(error)) {
-	if !ms.isDurable(ms.Current()) || ms.damage != nil {
+	if (!ms.recorded && !ms.isDynamic(ms.Current())) || ms.damage != nil {
 		done(nil)
 		return
 	}
@@ -120,7 +93,8 @@ func (ms *membership) compareWithLog() {
 		ms.updateFiles(WithdrawFromFiles{}, func() {})
 	}
 	ms.m.then(func() {
-		if ms.countHeard() {
+		if ms.countHeard() || ms.unsaved {
+			ms.unsaved = false
 			ms.unannounced = true
 			ms.tryStore()
 		}
@@ -231,6 +205,10 @@ func (ms *membership) activate() {
 	}
 	ms.updateFiles(ActivateInFiles{current}, func() {
 		ms.Configured(current)
+		if ms.outdated {
+			ms.outdated = false
+			ms.m.status.show()
+		}
 		ms.tryStore()
 	})
 }

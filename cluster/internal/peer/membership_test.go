@@ -63,3 +63,29 @@ func TestIsQuorum(t *testing.T) {
 		}
 	}
 }
+
+// An empty record is that of an earlier release.
+func TestOutdatedOrEdited(t *testing.T) {
+	for _, c := range []struct {
+		configured, stored, proposed string
+		record                       []string
+		edited                       bool
+	}{
+		{configured: "1,2,3", stored: "1,2,3,4@1.5"},
+		{configured: "1,2,3@1.1", stored: "1,2,3,4@1.5"},
+		{configured: "1,2,3", stored: "1,2,3@1.1", proposed: "1,2,3,4@1.5"},
+		{configured: "1,2,3/b", stored: "1,2,3,4@1.5", record: []string{"1 2 3"}},
+		{configured: "1,2", stored: "1,2,3,4@1.5", record: []string{"1 2 3"}, edited: true},
+		{configured: "1,2,3@1.5", stored: "1,2,3,4@1.5", edited: true},
+		{configured: "1,2,3,4/b", stored: "1,2,3,4@1.5", edited: true},
+		{configured: "1", stored: "1,2,3@1.1", edited: true},
+	} {
+		stored := persistence.Memberships{Configured: membershipOf(c.stored), Current: membershipOf(c.stored), Listed: c.record}
+		if c.proposed != "" {
+			stored.Proposed = membershipOf(c.proposed)
+		}
+		if _, edited := NewMembershipView(1, membershipOf(c.configured), stored, true); edited != c.edited {
+			t.Errorf("%+v: edited is %v", c, edited)
+		}
+	}
+}

@@ -21,8 +21,7 @@ import (
 //     superuser.
 //   - A server that is not a member follows without a vote. New members can therefore catch up before they count toward quorums, and all
 //     members can be replaced in one step. A removed member keeps serving its clients in the same way, as with ZooKeeper.
-//   - A manually edited configuration overrides the stored membership. This lets an operator restore service when most members are
-//     permanently lost.
+//   - An edited configuration overrides the stored membership, but an outdated one does not (membership_start.go).
 
 // MembershipView is one server's knowledge of its ensemble's members: the membership in effect, and a proposed one that may already be in
 // effect elsewhere.
@@ -32,22 +31,8 @@ type MembershipView struct {
 	heard     messages.Membership // a proposed membership that other servers have acknowledged, while this server looks for a leader
 	logged    string              // the membership with which this server's history ends
 	seeksVote bool                // this server is an observer that is about to become a voter
+	displaced string              // the quorum that an edit has removed from kept.Listed
 	moves     moves
-}
-
-// NewMembershipView creates the view of a server that starts. The stored membership, if it was found, counts as long as the configured one
-// is unchanged. Otherwise an operator has edited the configuration, which then counts, and edited is true.
-func NewMembershipView(self messages.ServerID, configured messages.Membership, stored persistence.Memberships, found bool,
-) (v MembershipView, edited bool) {
-	v = MembershipView{self: self, kept: persistence.Memberships{Configured: configured, Current: configured}}
-	if !found {
-		return v, false
-	}
-	if !configured.Equal(stored.Configured) && !configured.Equal(stored.Current) {
-		return v, true
-	}
-	v.kept.Current, v.kept.Proposed, v.kept.Former = stored.Current, stored.Proposed, stored.Former
-	return v, false
 }
 
 // Current returns the newest membership that is known to be committed.
@@ -102,6 +87,9 @@ func (v *MembershipView) Commit(m messages.Membership) (news bool) {
 		v.kept.Former = formerAddresses(v.kept.Former, v.kept.Current, m)
 		v.moves.settle(v.self, v.kept.Current, m)
 		v.kept.Current = m
+		if quorum.Describe(m) == v.displaced { // the other members have overruled the edit
+			v.recordListed(v.displaced)
+		}
 	}
 	if v.kept.Proposed.Version <= v.kept.Current.Version {
 		v.kept.Proposed = messages.Membership{}
@@ -123,7 +111,7 @@ func (v *MembershipView) SeekVote() { v.seeksVote = true }
 
 // Replace makes a membership the current one regardless of its version, because an operator has given up the missing members.
 func (v *MembershipView) Replace(m messages.Membership) {
-	v.kept = persistence.Memberships{Configured: v.kept.Configured, Current: m}
+	v.kept = persistence.Memberships{Configured: v.kept.Configured, Current: m, Listed: v.kept.Listed}
 	v.heard = messages.Membership{}
 }
 

@@ -22,6 +22,7 @@ type Status struct {
 	Lagging   bool
 	Candidacy *Candidacy
 
+	OutdatedList    bool
 	LastEnd         *RoleEnd
 	UnsteadyUntilUs int64
 
@@ -90,6 +91,7 @@ func (s *status) show() {
 		s.Epoch = 0
 	}
 	s.CommonFeatures, s.KeeperBlockers = m.identity.commonFeatures()
+	s.OutdatedList = m.members.outdated && supersedes(s.Members, m.config.Membership)
 	s.Features = m.identity.Features
 	s.shown = s.Status
 	s.publish()

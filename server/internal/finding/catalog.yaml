@@ -52,6 +52,12 @@
         - code: few_voters
           text: the ensemble has fewer voters than expected
           next: troupe help membership
+    - meaning: "*Note.* A member ignores its outdated `server.N` lines."
+      fix: Update them, and restart it.
+      kinds:
+        - code: outdated_member_list
+          text: it ignores the outdated member list in its configuration
+          next: troupe help membership
     - meaning: The leader has lost contact with the queried server, or with a quorum.
       fix: Check the network.
       kinds:

@@ -1,0 +1,91 @@
+package e2e_test
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+func TestOriginalConfigurationAfterReconfiguration(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("reconfigEnabled=true", "skipACL=yes")})
+	m := e.Members[0]
+	members, _ := reconfigure(t, m.Connect(), client.Reconfig{Leaving: "3"})
+	awaitMembers(t, m, members)
+	e.Members[2].Stop()
+	restore := func(without string) {
+		original, err := os.ReadFile(m.ConfigFile() + ".bak")
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.EditConfig(func(string) string { return regexp.MustCompile(without).ReplaceAllString(string(original), "") })
+	}
+	m.Restart() // the files are complete once it serves again
+	m.AwaitServing()
+	m.Stop()
+	for _, without := range []string{"", `server\.3=.*`} {
+		restore(without)
+		m.Start()
+		m.AwaitServing()
+		if body := m.HTTP(http.MethodGet, "/status", "").Body; strings.Contains(body, "outdated_member_list") != (without == "") {
+			t.Errorf("the status without the lines %q: %s", without, body)
+		}
+		m.Stop()
+	}
+	for _, without := range []string{`server\.\d=.*`, `server\.[23]=.*`} {
+		restore(without)
+		m.Set("clientPort=" + m.Address()[strings.LastIndex(m.Address(), ":")+1:])
+		if err := m.TryStart(); err == nil || !strings.Contains(err.Error(), "belongs to an ensemble") {
+			t.Fatalf("the start without the lines %q: %v", without, err)
+		}
+	}
+	if err := os.Remove(filepath.Join(m.DataDir(), "myid")); err != nil {
+		t.Fatal(err)
+	}
+	m.Start()
+	m.AwaitMode("standalone")
+}
+
+// The survivor of a recovery keeps its quorum despite its original zoo.cfg. If it also loses its membership file, it can recover again.
+func TestOriginalConfigurationAfterRecovery(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	for _, reconfig := range []string{"reconfigEnabled=true", "reconfigEnabled=false"} {
+		e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys(changeable...)})
+		m := e.Members[0]
+		createRetrying(t, m.Connect(), "/kept")
+		e.StopAll()
+		if err := storeOrder(t, m).Close(); err != nil {
+			t.Fatal(err)
+		}
+		m.Start()
+		m.AwaitMode("leader")
+		m.Stop()
+		if err := os.Rename(m.ConfigFile()+".bak", m.ConfigFile()); err != nil {
+			t.Fatal(err)
+		}
+		m.Set(reconfig)
+		m.Start()
+		m.AwaitMode("leader")
+		m.Stop()
+		if err := errors.Join(os.Remove(filepath.Join(m.DataDir(), "troupe", persistence.MembershipFile)), m.TryStart()); err != nil {
+			t.Fatal(err)
+		}
+		m.AwaitLog("membership is missing")
+		recoverThrough(t, m)
+		m.AwaitMode("leader")
+		if _, _, err := m.Connect().Get(t.Context(), "/kept"); err != nil {
+			t.Error(err)
+		}
+	}
+}
