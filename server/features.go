@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/limits"
+	"github.com/troupekeeper/troupe/server/internal/memberlist"
 	"github.com/troupekeeper/troupe/server/internal/quotas"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/repairs"
@@ -41,7 +42,7 @@ func (s *Server) features() []starter {
 		repairs.Start,
 		jobs.Start,
 		certwatch.Start,
-		s.reportOutdatedList,
+		memberlist.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

@@ -9,16 +9,20 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/server/internal/memberlist"
 )
 
 // identifyStandalone gives a standalone server an ensemble id, which is recorded in its backups. The id is stored as unconfirmed, so
 // the server can still become a member of any ensemble. If the server becomes that ensemble's first leader, the ensemble adopts the id.
 func (s *Server) identifyStandalone() error {
-	if err := s.checkStandalone(); err != nil {
+	if s.asMember() {
+		return nil
+	}
+	if err := memberlist.CheckStandalone(s.store, s.o.FS, s.config.Data.Dir); err != nil {
 		return err
 	}
 	identity := s.store.Identity()
-	if s.asMember() || identity.Roster.Ensemble != 0 {
+	if identity.Roster.Ensemble != 0 {
 		return nil
 	}
 	var b [8]byte

@@ -1,4 +1,4 @@
-package server
+package memberlist
 
 import (
 	"fmt"
@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
-// This file handles a configuration that is older than a reconfiguration.
-
-// reportOutdatedList is the feature that reports a list which the member ignores.
-func (s *Server) reportOutdatedList(*command.Environment) (feature.Parts, error) {
+// Start starts the feature that reports a list which the member ignores.
+func Start(env *command.Environment) (feature.Parts, error) {
 	return feature.Parts{Findings: func() []feature.Finding {
-		now := s.board.Status()
+		now, _ := env.Ensemble()
 		if !now.OutdatedList {
 			return nil
 		}
@@ -25,19 +25,16 @@ func (s *Server) reportOutdatedList(*command.Environment) (feature.Parts, error)
 	}}, nil
 }
 
-// checkStandalone returns an error if a member of a reconfigured ensemble would start standalone, and so accept writes next to its leader.
+// CheckStandalone returns an error if a member of a reconfigured ensemble would start standalone, and so accept writes next to its leader.
 // A directory without myid is a copy, or has been detached on purpose.
-func (s *Server) checkStandalone() error {
-	if s.asMember() {
-		return nil
-	}
-	kept, _, _ := s.store.Membership() // a damaged file proves no reconfiguration
+func CheckStandalone(store *persistence.Store, fsys disk.FS, dataDir string) error {
+	kept, _, _ := store.Membership() // a damaged file proves no reconfiguration
 	voters := quorum.Describe(kept.Current)
 	reconfigured := slices.ContainsFunc(kept.Listed, func(listed string) bool { return listed != voters && listed != quorum.Unknown })
-	myid := filepath.Join(s.config.Data.Dir, "myid")
-	if _, err := s.o.FS.Stat(myid); err == nil && reconfigured && len(kept.Current.Voters()) > 1 {
+	myid := filepath.Join(dataDir, "myid")
+	if _, err := fsys.Stat(myid); err == nil && reconfigured && len(kept.Current.Voters()) > 1 {
 		return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with the voters %s: restore the "+
-			"member's configuration. To run standalone, stop all other members permanently, and remove %s", s.config.Data.Dir, voters, myid)
+			"member's configuration. To run standalone, stop all other members permanently, and remove %s", dataDir, voters, myid)
 	}
 	return nil
 }
