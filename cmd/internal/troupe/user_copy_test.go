@@ -25,7 +25,9 @@ func TestLostCopyOfTheUsers(t *testing.T) {
 	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys(
 		"users.initialFile="+file, "superUser=admin", "admin.auth=true", "sessionRequireClientSASLAuth=true")})
 	changeUser(t, e.Members[0], "admin:first", "second\n", "passwd admin --password-stdin")
-	e.Members[1].EditConfig(func(text string) string { return strings.ReplaceAll(text, "users.initialFile="+file, "users.stored=true") })
+	e.Members[1].EditConfig(func(text string) string {
+		return strings.ReplaceAll(text, "users.initialFile="+file, "users.stored=true")
+	})
 	copyOf := func(m *servertest.Member) string { return filepath.Join(m.DataDir(), "users.json") }
 	checkLogins := func(m *servertest.Member) {
 		mustRunUser(t, m, "admin:second", "", "list")
