@@ -23,6 +23,8 @@ type RecoveryOrder struct {
 	Members messages.Membership // the new membership; its Version is the zxid (Mark.Epoch, 1)
 	// Clients lists the client addresses (host:port) that the operator specified. They are checked again before a stored order runs.
 	Clients []string `json:",omitempty"`
+	// AcceptedLoss is the value of troupe recover --accept-loss. The order does not run if more is known to be missing.
+	AcceptedLoss string `json:",omitempty"`
 }
 
 // recoveryText is the JSON form of a RecoveryOrder on disk.
@@ -30,6 +32,7 @@ type recoveryText struct {
 	Mark    messages.RecoveryMark `json:"mark"`
 	Members string                `json:"members"`
 	Clients []string              `json:"clients,omitempty"`
+	Loss    string                `json:"accepted_loss,omitempty"`
 }
 
 // OrderRecovery durably stores the order for FinishRecovery to execute. If it returns an error, nothing has changed.
@@ -38,7 +41,7 @@ func (s *Store) OrderRecovery(o *RecoveryOrder) error {
 		return errors.Join(err, fmt.Errorf("cannot recover the ensemble in epoch %d: "+
 			"this server has already accepted epoch %d", o.Mark.Epoch, accepted))
 	}
-	text, err := json.Marshal(recoveryText{o.Mark, o.Members.String(), o.Clients})
+	text, err := json.Marshal(recoveryText{o.Mark, o.Members.String(), o.Clients, o.AcceptedLoss})
 	if err != nil {
 		return err
 	}
@@ -64,7 +67,7 @@ func (d *DataDir) readOrder() (*RecoveryOrder, error) {
 	if !found {
 		return nil, err
 	}
-	return &RecoveryOrder{Mark: text.Mark, Members: members, Clients: text.Clients}, nil
+	return &RecoveryOrder{Mark: text.Mark, Members: members, Clients: text.Clients, AcceptedLoss: text.Loss}, nil
 }
 
 // FinishRecovery applies the pending `troupe recover` order, if any, to the state loaded from disk. It can resume after a crash at any

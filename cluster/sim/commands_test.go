@@ -55,7 +55,11 @@ func compareSurvivors(at *server, reachable []*server) (recovery.Report, *persis
 		}
 		states = append(states, a)
 	}
-	return recovery.Decide(states, at.life.process.WallMs())
+	report, order := recovery.Decide(states, at.life.process.WallMs())
+	if at.w.operator.commands.acceptsLoss {
+		return recovery.DecideAccepting(states, at.life.process.WallMs(), report.Loss)
+	}
+	return report, order
 }
 
 // takeBackup confirms leadership with a quorum, waits until the tree has applied all committed transactions, and takes a snapshot.

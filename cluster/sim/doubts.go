@@ -46,6 +46,7 @@ type doubter struct {
 	*server
 	cause *cause
 	end   func() // nil if the fault is permanent
+	ended bool
 }
 
 // incident is a set of faults that begin together.
@@ -60,6 +61,11 @@ type incident struct {
 
 func (in *incident) has(property func(*cause) bool) bool {
 	return slices.ContainsFunc(in.doubters, func(d *doubter) bool { return property(d.cause) })
+}
+
+// awaitsFiles reports whether a fault is still to end. The operator then accepts no loss.
+func (in *incident) awaitsFiles() bool {
+	return slices.ContainsFunc(in.doubters, func(d *doubter) bool { return d.end != nil && !d.ended })
 }
 
 func (in *incident) hurries() bool { return in.plan.hasty || in.rand.IntN(2) == 0 }
@@ -194,6 +200,7 @@ func (in *incident) endCauses() (permanent int) {
 		}
 		in.trace.say(d.name, "end of the fault: %s", d.cause.name)
 		d.end()
+		d.ended = true
 		d.start()
 		in.proceedFor(pick(in.rand, 0, 0, 2*time.Second))
 	}
@@ -230,6 +237,7 @@ func (in *incident) followAdvice() string {
 	if !strings.Contains(advice, "troupe recover") || len(in.reachable()) < len(in.servers) {
 		return advice
 	}
+	in.commands.acceptsLoss = !in.awaitsFiles()
 	order, mayLose := in.commands.recover(at, in.servers)
 	if order == nil {
 		in.did(at, "suggested recovery refused")

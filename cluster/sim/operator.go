@@ -24,6 +24,8 @@ type commands struct {
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
 	// unfenced is a planted bug: members that doubt their files keep their votes during a recovery.
 	unfenced bool
+	// acceptsLoss makes recover give up missing logs.
+	acceptsLoss bool
 	// obstacle returns the reason that recover gives for a refusal.
 	obstacle func(at *server, reachable []*server) string
 	// advise returns the findings and suggestions of a server's status, or "" unless the ensemble is down. It lets time pass.

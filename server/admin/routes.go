@@ -26,7 +26,7 @@ func (a *Server) routes() []feature.Route {
 		{Pattern: "GET /restore", Need: access.Viewer, Handler: a.restoredRoute},
 		{Pattern: "GET /recovery", Need: access.Viewer, Handler: a.env.Recovery.Look(a.writeJSON)},
 		{Pattern: "POST /recovery", Need: access.Admin, SameOrigin: true, Handler: a.env.Recovery.Act(a.writeJSON, a.auditAs("recover")),
-			Parameters: []string{"agreed"}},
+			Parameters: []string{"agreed", "accept_loss"}},
 		{Pattern: "/", Need: access.Viewer, Handler: http.NotFound},
 	}, a.dataRoutes(), a.commandRoutes(), a.optionalRoutes(), a.probeRoutes(), a.clientRoutes(), feature.RoutesOf(&a.env.Features))
 }

@@ -46,7 +46,7 @@ func (d *decision) row(id messages.ServerID) Server {
 		if s.Mark != nil {
 			r.Recovery = s.Mark.Epoch
 		}
-		if d.foreign(s) && s.Leader == 0 {
+		if s.class == classForeign && s.Leader == 0 {
 			r.State = Foreign
 		}
 	}

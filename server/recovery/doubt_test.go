@@ -79,8 +79,12 @@ func TestOutdatedHistoryDoesNotHideAPartialOne(t *testing.T) {
 	states[0].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 6, Last: messages.MakeZxid(3, 12), Abstains: true, Doubt: doubt}, true)
 	states[1].Current, states[1].Last = 4, messages.MakeZxid(4, 1)
 	states[2].Last = messages.MakeZxid(3, 10)
-	if r, _ := Decide(states, 5); r.DataOf != 1 {
-		t.Errorf("decided %+v", r)
+	r, order := Decide(states, 5)
+	if r.DataOf != 1 {
+		t.Fatalf("decided %+v", r)
+	}
+	if obstacle, _ := Recheck(order, states); obstacle != "" {
+		t.Errorf("the order meets %q", obstacle)
 	}
 	states[1].SetCandidacy(&cluster.Candidacy{Accepted: 6, Current: 4, Last: states[1].Last, Abstains: true, Doubt: doubt}, true)
 	if r, _ := Decide(states, 5); r.DataOf != 1 {

@@ -24,7 +24,7 @@ func (s *Service) fenceOthers(ctx context.Context, chosen messages.ServerID, sta
 	}
 	for i := range d.states {
 		other := &d.states[i]
-		if other.Doubt == nil || other.Doubt.Cause == "" || other.ID == chosen || !d.isMember(other) || d.otherEnsemble(other) {
+		if other.Doubt == nil || other.Doubt.Reason == "" || other.ID == chosen || !d.isMember(other) || d.otherEnsemble(other) {
 			continue
 		}
 		if other.ID == s.o.Members.Self() {

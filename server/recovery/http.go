@@ -10,6 +10,9 @@ import (
 // orderTimeout is how long the server with the newest data may take to execute the order.
 const orderTimeout = 30 * time.Second
 
+// lossParameter is the query parameter with which both handlers accept a Report.Loss.
+const lossParameter = "accept_loss"
+
 const standaloneText = "this server is standalone: there is no majority to lose"
 
 // Look returns the handler that reports what remains of the ensemble. The handler sends its JSON response with the write function. A
@@ -20,7 +23,7 @@ func (s *Service) Look(write func(w http.ResponseWriter, status int, answer any)
 			http.Error(w, standaloneText, http.StatusConflict)
 			return
 		}
-		write(w, http.StatusOK, s.Report(r.Context()))
+		write(w, http.StatusOK, s.report(r.Context(), r.URL.Query().Get(lossParameter)))
 	}
 }
 
@@ -36,7 +39,7 @@ func (s *Service) Act(
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), orderTimeout)
 		defer cancel()
-		report, err := s.Recover(ctx, r.URL.Query().Get("agreed"))
+		report, err := s.recoverAccepting(ctx, r.URL.Query().Get("agreed"), r.URL.Query().Get(lossParameter))
 		done(r, err != nil)
 		switch {
 		case errors.Is(err, ErrChanged), errors.Is(err, ErrImpossible):

@@ -48,7 +48,7 @@ func (d *decision) order(nowMs int64) (o *persistence.RecoveryOrder, obstacle st
 		return nil, fmt.Sprintf("Server %d has the newest data, but is no longer a member and its address is unknown: stop it, add its "+
 			"server.%[1]d line to its zoo.cfg, and run troupe recover with that file", d.best.ID)
 	}
-	o = &persistence.RecoveryOrder{Mark: messages.RecoveryMark{
+	o = &persistence.RecoveryOrder{AcceptedLoss: d.acceptedLoss, Mark: messages.RecoveryMark{
 		Epoch: epoch, TimeMs: nowMs, Server: int(d.best.ID), LastEpoch: d.best.Current, LastZxid: d.best.Last, Lost: []string{},
 		Earlier: d.best.Mark.Forks(),
 	}}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
@@ -81,6 +82,7 @@ func outcomeOf(t *testing.T, states []State) string {
 
 // TestOutcomes pins the decisions for every combination of three kinds of members.
 func TestOutcomes(t *testing.T) {
+	slowtest.Mark(t)
 	var got strings.Builder
 	got.WriteString(outcomesLegend)
 	for _, size := range []int{3, 5} {

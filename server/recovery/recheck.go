@@ -18,29 +18,24 @@ func Recheck(order *persistence.RecoveryOrder, states []State) (obstacle string,
 	if err != nil {
 		return err.Error(), false
 	}
-	if obstacle := d.leaderObstacle(); obstacle != "" {
-		return obstacle, false
-	}
-	if obstacle := cmp.Or(d.unsettled(), d.doubtObstacle()); obstacle != "" {
-		return obstacle, true
-	}
-	// A server has no credentials with which to identify the others, so the survivors themselves may be among the unidentified servers.
-	return cmp.Or(d.majorityObstacle(), d.unreachableObstacle(), d.unidentifiedObstacle(d.reporting()), d.superseded(order)), false
+	d.rechecked, d.acceptedLoss = order, order.AcceptedLoss
+	return d.firstObstacle(rechecking)
 }
 
 // superseded describes a server whose data should be used instead of this server's, or returns "" if there is none. If two servers have
 // equal data and each holds a recovery order, the order with the higher epoch wins.
-func (d *decision) superseded(order *persistence.RecoveryOrder) string {
+func (d *decision) superseded() string {
+	order := d.rechecked
 	ordered := &State{Current: order.Mark.LastEpoch, Last: order.Mark.LastZxid}
 	if own := d.state(messages.ServerID(order.Mark.Server)); own != nil && own.Last == ordered.Last {
 		ordered.Standalone, ordered.Abstains = own.Standalone, own.incomplete()
 	}
 	for i := range d.states {
 		s := &d.states[i]
-		if !d.survives(s) || !intact(s) || int(s.ID) == order.Mark.Server {
+		if !survives(s) || !intact(s) || int(s.ID) == order.Mark.Server {
 			continue
 		}
-		switch newer := compareHistories(s, ordered); {
+		switch newer := d.rank(s, ordered); {
 		case newer > 0:
 			return fmt.Sprintf("Server %d has newer data (%v of epoch %d): run troupe recover again", s.ID, s.Last, s.Current)
 		case newer == 0 && s.Ordered > order.Mark.Epoch:
@@ -78,20 +73,15 @@ func (r *Report) Confirm(seen []State) {
 		}
 	}
 	d, err := compare(states)
-	switch {
-	case err != nil:
-		r.Obstacle = err.Error()
-	case d.report.Leader != 0 || d.leaderObstacle() != "":
-		r.Obstacle, r.Leader = cmp.Or(d.leaderObstacle(), d.unsettled()), d.report.Leader
-	case cutOff != nil && d.quorum(d.mayVote):
-		r.Obstacle = majorityPresent + unreachableRemedy(cutOff)
-	case cutOff != nil:
-		r.Obstacle = notLost + unreachableRemedy(cutOff)
-	case d.unidentifiedObstacle(0) != "":
-		r.Obstacle = d.unidentifiedObstacle(0)
-	default:
+	if err != nil {
+		r.Possible, r.Obstacle = false, err.Error()
 		return
 	}
+	d.cutOff = cutOff
+	if r.Obstacle, _ = d.firstObstacle(confirming); r.Obstacle == "" {
+		return
+	}
+	r.Leader = d.report.Leader
 	r.Possible, r.DataOf, r.Epoch, r.Missing = false, 0, 0, ""
 	for i := range r.Servers {
 		row := &r.Servers[i]

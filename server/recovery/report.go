@@ -23,6 +23,9 @@ type Report struct {
 	Members       string              `json:"members,omitempty"`        // the newest membership that any server knows
 	Addresses     []Address           `json:"addresses,omitempty"`      // the addresses that were queried
 	SecondLeaders []SecondLeader      `json:"second_leaders,omitempty"` // set only after a recovery
+	// Loss is the range of the transactions that only missing logs contain, and that may have been acknowledged; "" if none is known. Its
+	// form is KEPT..LAST with two zxids, or KEPT..end if the last one is unknown. A recovery requires that the operator accepts it.
+	Loss string `json:"loss,omitempty"`
 }
 
 // The states of a server without a leader. A server with a leader has the state "leader", "follower" or "observer".
@@ -59,6 +62,8 @@ type Server struct {
 	Recovery uint32                `json:"recovery,omitempty"` // the epoch of the last recovery in its history
 	// Rejoins means that it cannot vote yet, but would copy the recovered data and then be added back automatically.
 	Rejoins bool `json:"rejoins,omitempty"`
+	// MissingLog is the range that it can no longer read, if that contributes to Report.Loss.
+	MissingLog string `json:"missing_log,omitempty"`
 }
 
 // State is a server's report about itself, which members exchange.
@@ -94,6 +99,7 @@ type State struct {
 	cause    string  // why its election port did not respond, if partial is set
 	earlier  bool    // it cannot report its state because it runs an earlier release
 	unseen   bool    // the operator vouches for its data
+	class    class   // set by decision.classify
 }
 
 // StateOf returns the state recorded in a stopped server's data directory.

@@ -32,6 +32,17 @@ func (d *decision) unreachableObstacle() string {
 	return ""
 }
 
+// cutOffObstacle describes a member that responds to the command but not to the survivor, or returns "" if there is none.
+func (d *decision) cutOffObstacle() string {
+	switch {
+	case d.cutOff == nil:
+		return ""
+	case d.quorum(mayVote):
+		return majorityPresent + unreachableRemedy(d.cutOff)
+	}
+	return notLost + unreachableRemedy(d.cutOff)
+}
+
 const notLost = "A recovery would give up a member that is still running. "
 
 // unreachableRemedy returns the advice for a running member that the survivors cannot reach.
@@ -44,9 +55,13 @@ func unreachableRemedy(s *State) string {
 		"lost its data, stop it", s.ID, s.answeredAt(), cause)
 }
 
-// unidentifiedObstacle describes a server that responds at an address from the operator but does not reveal its id. It returns "" unless
-// there are more such servers than tolerated.
-func (d *decision) unidentifiedObstacle(tolerated int) string {
+// unidentifiedObstacle describes a server that responds at an address from the operator but does not reveal its id. It returns "" if
+// there is none.
+func (d *decision) unidentifiedObstacle() string {
+	tolerated := 0
+	if d.rechecked != nil { // a server has no credentials with which to identify the others, so they may be the survivors themselves
+		tolerated = d.reporting()
+	}
 	for i := range d.states {
 		if s := &d.states[i]; s.partial && s.ID == 0 {
 			if tolerated--; tolerated < 0 {
@@ -71,13 +86,13 @@ func (d *decision) reporting() (n int) {
 
 // stays reports whether a server can vote in the first election after the recovery. The argument may be nil.
 func (d *decision) stays(s *State) bool {
-	return s == d.best || (d.survives(s) && votes(s) && !d.keepsStandalone(s))
+	return s == d.best || (s != nil && s.class == classVoter && !d.keepsStandalone(s))
 }
 
 // rejoins reports whether a member that cannot vote now can adopt the recovered history without an operator.
 func (d *decision) rejoins(id messages.ServerID) bool {
 	s := d.state(id)
-	if s == nil || !d.isMember(s) || !s.reportsData() || s.Members == "" || s.at.Former || d.foreign(s) || d.keepsStandalone(s) {
+	if s == nil || !d.isMember(s) || !s.reportsData() || s.Members == "" || s.at.Former || s.class == classForeign || d.keepsStandalone(s) {
 		return false
 	}
 	return slices.Contains(temporaryExclusions, s.Excluded)

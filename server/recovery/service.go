@@ -196,10 +196,12 @@ func (s *Service) survey(ctx context.Context, addresses []Address) []State {
 }
 
 // Report queries all current and former members and compares their states.
-func (s *Service) Report(ctx context.Context) Report {
+func (s *Service) Report(ctx context.Context) Report { return s.report(ctx, "") }
+
+func (s *Service) report(ctx context.Context, loss string) Report {
 	addresses := s.addresses(nil)
 	states := s.survey(ctx, addresses)
-	r, _ := Decide(states, s.o.Now())
+	r, _ := DecideAccepting(states, s.o.Now(), loss)
 	r.Addresses, r.SecondLeaders = addresses, secondLeaders(s.o.Board.Status(), states[1:], s.o.Now())
 	return r
 }
@@ -213,8 +215,12 @@ var ErrImpossible = errors.New("nothing was changed")
 // Recover performs the recovery, so that the ensemble continues with the survivors. The agreed argument is the fingerprint of the
 // report that the operator confirmed.
 func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
+	return s.recoverAccepting(ctx, agreed, "")
+}
+
+func (s *Service) recoverAccepting(ctx context.Context, agreed, loss string) (Report, error) {
 	states := s.survey(ctx, s.addresses(nil))
-	r, order := Decide(states, s.o.Now())
+	r, order := DecideAccepting(states, s.o.Now(), loss)
 	switch {
 	case order == nil:
 		return r, fmt.Errorf("%w: %s", ErrImpossible, r.Obstacle)

@@ -21,9 +21,6 @@ func (s *State) replicated() election.History {
 	}
 }
 
-// compareHistories compares how much of the ensemble's history two servers have.
-func compareHistories(a, b *State) int { return a.replicated().Compare(b.replicated()) }
-
 // compareStandalone compares two servers that have the same part of the ensemble's history. A server without standalone transactions is
 // better, unless it has no data at all.
 func compareStandalone(a, b *State) int {
@@ -32,7 +29,7 @@ func compareStandalone(a, b *State) int {
 
 // leftBehind reports whether the ensemble has continued since a server left it to run standalone. No election can reconcile the two.
 func (d *decision) leftBehind(s *State) bool {
-	return s.Standalone != nil && d.best != nil && compareHistories(d.best, s) > 0
+	return s.Standalone != nil && d.rank(d.best, s) > 0
 }
 
 // keepsStandalone reports whether a server would refuse the recovered history, because that lacks its standalone transactions.

@@ -108,7 +108,8 @@ func (a *assessment) noQuorum() {
 		return
 	}
 	if len(silent) == 0 {
-		a.advise(NoQuorum, Down, 0, a.remedy(), "all voters respond, but too few can vote: %s", hindered)
+		next, warning := a.protectLogs(a.remedy())
+		a.advise(NoQuorum, Down, 0, next, "all voters respond, but too few can vote: %s%s", hindered, aside(warning))
 		return
 	}
 	state := fmt.Sprintf("%d of %d voters do not respond (%s)", len(silent), a.Voters, idList(silent))
@@ -128,6 +129,10 @@ func (a *assessment) noQuorum() {
 		advice = "restore DNS, and start them if they are not running"
 	case slices.ContainsFunc(silent, a.unseen):
 		advice = "start them, or check the network between the members"
+	}
+	next, warning := a.protectLogs(next)
+	if warning != "" {
+		advice = "start them; " + warning
 	}
 	text := fmt.Sprintf("%s: writes are unavailable until enough of them return; %s", state, advice)
 	if a.Uncertain {

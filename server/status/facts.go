@@ -105,13 +105,15 @@ type Facts struct {
 	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
 
 	findings    []feature.Finding // of the server's features
+	history     *recovery.State   // nil unless it is looking for a leader, and runs a release after 0.4
 	clockOffset *time.Duration    // how far its clock is ahead of the queried server's; nil if it runs an earlier release
 }
 
-// factsResponse is the response to callFacts. Earlier releases ignore the findings and the time.
+// factsResponse is the response to callFacts. Earlier releases ignore the additional fields.
 type factsResponse struct {
 	*Facts
 	Findings []feature.Finding `json:"feature_findings,omitempty"`
+	History  *recovery.State   `json:"history,omitempty"`
 	ClockMs  int64             `json:"clock_ms,omitempty"` // when the response was sent, in Unix milliseconds
 }
 

@@ -29,6 +29,10 @@ func CoreFacts(env *command.Environment) *Facts {
 	f.AwaitsBootstrap = f.ExpectedVoters > 0 && s.Ensemble == 0 && awaitsFirstLeader(s)
 	f.Abstains, f.Lagging = s.Candidacy != nil && s.Candidacy.Abstains, s.Lagging
 	f.Recoverable = f.Abstains && s.Candidacy.Last != 0 && (s.Candidacy.Doubt == nil || s.Candidacy.Doubt.Reason().HistoryLoads())
+	if s.Candidacy != nil {
+		f.history = &recovery.State{ID: s.ID, State: recovery.Looking, Members: f.Membership, Ensemble: s.Ensemble, Mark: s.Recovery}
+		f.history.SetCandidacy(s.Candidacy, !f.Abstains || (env.Store != nil && env.Store.MayVote()))
+	}
 	f.LeaseLapsed = s.LeaseLapsed
 	if s.FalseAlarms > 0 {
 		f.FalseAlarms = &FalseAlarms{

@@ -46,6 +46,7 @@ func (c *Collector) serveFacts(ctx context.Context, r *members.Request, answer i
 			f.Findings[i] = withoutDetails(f.Findings[i])
 		}
 	}
+	f.History = f.history
 	f.ClockMs = c.env.Runtime.Clock.WallMs()
 	return json.NewEncoder(answer).Encode(f)
 }
@@ -126,6 +127,7 @@ func (c *Collector) query(ctx context.Context, id messages.ServerID, inspect boo
 		return Answer{ID: id}
 	}
 	f.findings = r.Findings
+	f.history = r.History
 	if r.ClockMs != 0 {
 		f.clockOffset = new(time.UnixMilli(r.ClockMs).Sub(time.UnixMilli(c.env.Runtime.Clock.WallMs())))
 	}

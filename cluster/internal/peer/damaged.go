@@ -205,7 +205,12 @@ func (id *identity) damageReason() string {
 		return fmt.Sprintf("server %d cannot load its files, and changes nothing until they are accessible: mount their volume, or correct "+
 			"their owner and permissions. The error is: %v", id.m.config.Self, id.damage)
 	}
-	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader. If the files are "+
-		"only unreadable or not mounted, correct that. If too few members are intact, run troupe recover; if none is, see "+
-		"\"No intact copy\" in troupe help disaster-recovery. The error is: %v", id.m.config.Self, id.damage)
+	missing := ""
+	if d := id.damage; d.Recorded > d.Last {
+		missing = fmt.Sprintf(" Its log had reached %v, but it can read only up to %v.", d.Recorded, d.Last)
+	}
+	return fmt.Sprintf("server %d cannot load its files, and repairs them as soon as the other members have a leader.%s First mount or "+
+		"restore the files. If they are permanently lost and too few members are intact, troupe recover --dry-run shows what a recovery "+
+		"would discard; if none is, see \"No intact copy\" in troupe help disaster-recovery. The error is: %v",
+		id.m.config.Self, missing, id.damage)
 }

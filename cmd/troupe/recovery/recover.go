@@ -30,6 +30,9 @@ The lost servers cannot rejoin with their old data. A server that returns with a
 Before you recover, make sure that the lost servers are off. If a majority of the old ensemble is still running and is only cut off from the
 survivors, it continues as a separate ensemble.
 
+If a missing log may hold acknowledged writes that no survivor has, mount or restore it first. The command gives up those writes only with
+--accept-loss; --yes is not sufficient.
+
 Specify running servers with --server. For stopped servers, specify the data directory or zoo.cfg of each. If the directories are on
 several machines, run the command on each machine. Then run it again on the machine with the newest data, and list the other survivors in
 --with. This stores a recovery order in the data directory. At its next start, the server checks the order again and executes it.
@@ -42,6 +45,7 @@ type command struct {
 	cmd      *cobra.Command
 	dryRun   bool
 	withdraw bool
+	loss     string
 	dirs     []string
 	with     []uint
 }
@@ -64,6 +68,7 @@ func New() *cobra.Command {
 	c.cmd.Flags().StringArrayVar(&c.dirs, "data-dir", nil, "the `dataDir` of a stopped server; can be repeated")
 	c.cmd.Flags().UintSliceVar(&c.with, "with", nil, "`ids` of stopped servers on other machines that still have their data")
 	c.cmd.Flags().BoolVar(&c.withdraw, "withdraw", false, "remove the recovery order stored in the data directory of a stopped server")
+	c.cmd.Flags().StringVar(&c.loss, "accept-loss", "", "give up the transactions in this `range` of a missing log, as --dry-run prints it")
 	return c.cmd
 }
 
@@ -72,7 +77,7 @@ func (c *command) run(args []string) error {
 	defer cancel()
 	stopped := len(args)+len(c.dirs) > 0
 	switch {
-	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun):
+	case c.withdraw && (!stopped || len(c.with) > 0 || c.dryRun || c.loss != ""):
 		return operate.UsageError{Err: errors.New("recover: --withdraw takes only the data directory or zoo.cfg of a stopped server")}
 	case stopped:
 		return c.stopped(ctx, args)
@@ -92,8 +97,12 @@ func (c *command) running(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("recover: %w; if all servers are stopped, specify their data directories: troupe recover --data-dir DIR", err)
 	}
+	query := url.Values{}
+	if c.loss != "" { // earlier releases reject the parameter
+		query.Set("accept_loss", c.loss)
+	}
 	var r recovery.Report
-	if err := port.Get(ctx, "/recovery", nil, &r); err != nil {
+	if err := port.Get(ctx, "/recovery", query, &r); err != nil {
 		return err
 	}
 	var book recovery.AddressBook
@@ -111,8 +120,9 @@ func (c *command) running(ctx context.Context) error {
 	if err != nil || !agreed {
 		return err
 	}
+	query.Set("agreed", r.Fingerprint())
 	var announced recovery.Report
-	if err := port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &announced); err != nil {
+	if err := port.Post(ctx, "/recovery", query, &announced); err != nil {
 		return err
 	}
 	return c.await(ctx, port, &announced)

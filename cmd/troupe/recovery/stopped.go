@@ -76,7 +76,7 @@ func (c *command) storeOrder(ctx context.Context, dirs []*dataDir) error {
 	var best *dataDir
 	decide := func() error {
 		states, err := c.states(ctx, dirs, access)
-		r, order = recovery.Decide(states, time.Now().UnixMilli())
+		r, order = recovery.DecideAccepting(states, time.Now().UnixMilli(), c.loss)
 		if i := slices.IndexFunc(dirs, func(f *dataDir) bool { return f.id == r.DataOf }); i >= 0 {
 			best = dirs[i]
 		} else if r.Possible {

@@ -58,6 +58,9 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		missing = r.Missing
 	}
 	fmt.Fprintf(w, "\nPossibly lost: %s.\n", messages.Printable(missing))
+	if r.Loss != "" {
+		fmt.Fprintf(w, "Given up with --accept-loss: the transactions %s.\n", messages.Printable(r.Loss))
+	}
 	fmt.Fprintf(w, "After the recovery, %s will form the ensemble, with the data of server %d.", servers(stay), r.DataOf)
 	if slices.ContainsFunc(r.Servers, func(s recovery.Server) bool { return s.ID == r.DataOf && s.Role == messages.Observer.String() }) {
 		_, _ = fmt.Fprintf(w, " Server %d is an observer and will become a voter.", r.DataOf)

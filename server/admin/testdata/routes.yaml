@@ -69,10 +69,12 @@
     POST /leave:
       help: Removes a [member](membership.md). A request without parameters and body removes the server that receives it.
       parameters: {member: its id or host name}
-    GET /recovery: {help: "What remains of the ensemble, for a [recovery](disaster-recovery.md). 409 on a standalone server."}
+    GET /recovery:
+      help: What remains of the ensemble, for a [recovery](disaster-recovery.md). 409 on a standalone server.
+      parameters: {accept_loss: as for `POST`}
     POST /recovery:
       help: Recovers an ensemble that has lost its majority, as `troupe recover` does.
-      parameters: {agreed: the fingerprint in the report of `GET /recovery` (required)}
+      parameters: {agreed: the fingerprint in the report of `GET /recovery` (required), accept_loss: its `loss`}
     GET /takeover: {help: "The progress of the members that [follow ZooKeeper](migration.md). 409 on a standalone server."}
     POST /takeover:
       help: Performs one step of `troupe takeover`. Use that command, which also ensures that ZooKeeper has stopped.

@@ -1,0 +1,124 @@
+package recovery
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence"
+)
+
+// A recovery warns of writes that may exist only on lost servers. If a responding server shows that a longer log has existed, a disk may
+// still hold it, so the operator must accept that loss by naming its range.
+
+// unknownEnd is the end of a missing log whose record is lost too.
+const unknownEnd = messages.Zxid(math.MaxInt64)
+
+// mayHaveForgotten reports whether a member may have acknowledged writes that it cannot contribute.
+func (d *decision) mayHaveForgotten(id messages.ServerID) bool {
+	s := d.state(id)
+	return !survives(s) || s.incomplete()
+}
+
+// mayLackWrites reports whether a quorum may have acknowledged a write that no complete history contains.
+func (d *decision) mayLackWrites() bool {
+	return slices.ContainsFunc(d.rules, func(rule quorum.Rule) bool { return rule.Quorum(d.mayHaveForgotten) })
+}
+
+// missing describes the writes that may exist only on the lost servers, or returns "" if no such writes are possible.
+func (d *decision) missing() string {
+	if !d.mayLackWrites() {
+		return ""
+	}
+	var gone []string
+	for _, m := range d.members.Members {
+		if d.mayHaveForgotten(m.ID) && m.Role == messages.Participant {
+			gone = append(gone, strconv.Itoa(int(m.ID)))
+		}
+	}
+	after := d.best.Last.String()
+	if t := timeOf(d.best.LastMs); t != nil {
+		after += " at " + t.Format(time.RFC3339)
+	}
+	return fmt.Sprintf("writes after %s, if servers %s acknowledged any that reached none of the survivors", after, strings.Join(gone, ", "))
+}
+
+// discardedEnd returns the end of a server's log if acknowledged writes may lie between the chosen history and that end, and otherwise 0.
+func (d *decision) discardedEnd(s *State) messages.Zxid {
+	switch {
+	case d.best == nil || s.Doubt == nil || s.class == classForeign || !d.mayLackWrites():
+		return 0
+	case s.Doubt.Reason == persistence.DoubtLogMissing && s.Doubt.Recorded == 0:
+		return unknownEnd
+	case s.Doubt.loads() && s.Doubt.Recorded <= s.Last:
+		return 0
+	}
+	recorded := &State{Current: max(s.Current, s.Doubt.Recorded.Epoch()), Last: s.Doubt.Recorded, Abstains: true}
+	if d.rank(recorded, d.best) <= 0 {
+		return 0
+	}
+	return recorded.Last
+}
+
+// describeLoss fills in Report.Loss and Server.MissingLog.
+func (d *decision) describeLoss() {
+	var highest messages.Zxid
+	for i := range d.report.Servers {
+		row := &d.report.Servers[i]
+		s := d.state(row.ID)
+		if s == nil {
+			continue
+		}
+		if end := d.discardedEnd(s); end != 0 {
+			highest = max(highest, end)
+			row.MissingLog = formatRange(s.Last, end)
+			d.report.Loss = formatRange(d.best.replicated().Last, highest)
+		}
+	}
+}
+
+// lossObstacle describes the missing logs, or returns "" if there are none or the operator has accepted their loss.
+func (d *decision) lossObstacle() string {
+	if d.report.Loss == "" || covers(d.acceptedLoss, d.report.Loss) {
+		return ""
+	}
+	var logs strings.Builder
+	for _, row := range d.report.Servers {
+		if row.MissingLog != "" {
+			fmt.Fprintf(&logs, "Server %d lacks %s: %s.\n", row.ID, row.MissingLog, messages.Printable(d.state(row.ID).Doubt.Cause))
+		}
+	}
+	return fmt.Sprintf("A recovery would discard the transactions %s, which may have been acknowledged: first mount or restore a "+
+		"missing log.\n%sOnly if these logs are permanently lost, run troupe recover with --accept-loss %[1]s", d.report.Loss, &logs)
+}
+
+// formatRange names the transactions after one zxid, up to and including another.
+func formatRange(after, end messages.Zxid) string {
+	if end == unknownEnd {
+		return after.String() + "..end"
+	}
+	return after.String() + ".." + end.String()
+}
+
+// parseRange is the inverse of formatRange.
+func parseRange(text string) (after, end uint64, ok bool) {
+	first, second, _ := strings.Cut(text, "..")
+	if second == "end" {
+		second = unknownEnd.String()
+	}
+	after, firstErr := strconv.ParseUint(first, 0, 64)
+	end, secondErr := strconv.ParseUint(second, 0, 64)
+	return after, end, firstErr == nil && secondErr == nil
+}
+
+// covers reports whether accepted is a valid range that includes all of loss.
+func covers(accepted, loss string) bool {
+	acceptedAfter, acceptedEnd, ok := parseRange(accepted)
+	after, end, _ := parseRange(loss)
+	return ok && acceptedAfter <= after && end <= acceptedEnd
+}
