@@ -23,7 +23,7 @@ type droppedRevocations struct {
 	entries map[revocationID]revocationEntry
 
 	// Only RememberRevocations uses these fields.
-	loaded bool
+	loaded bool // the stored file has been read or does not exist, so it may be replaced
 	saved  *authorities
 }
 
@@ -85,10 +85,9 @@ func (u *Uses) RememberRevocations(read func(use string) ([]byte, error), write 
 		one.source.trust.get() // reloads a changed file
 		d, trust := &one.source.dropped, one.source.trust.current()
 		if !d.loaded {
-			d.loaded = true
 			err = errors.Join(err, d.load(read, one.name, *trust))
 		}
-		if d.saved != trust { // a file that an operator has removed must not return before the restart
+		if d.loaded && d.saved != trust { // a file that an operator has removed must not return before the restart
 			err = errors.Join(err, d.save(write, one.name, trust))
 		}
 	}
@@ -113,6 +112,7 @@ func (d *droppedRevocations) save(write func(string, []byte) error, use string, 
 func (d *droppedRevocations) load(read func(string) ([]byte, error), use string, trust authorities) error {
 	var stored []revocationEntry
 	text, err := read(use)
+	d.loaded = err == nil || errors.Is(err, fs.ErrNotExist)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

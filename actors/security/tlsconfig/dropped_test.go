@@ -34,6 +34,7 @@ func TestDroppedRevocationIsReported(t *testing.T) {
 		"1", crl(ca, time.Hour, 1), "2", crl(ca, time.Hour, 2), "3", crl(ca, time.Hour, 3), "both", crl(ca, time.Hour, 1, 2),
 		"later", crl(ca, 0, 2), "foreign", crl(other, 0, 1), "damaged", certtest.PEM("X509 CRL", []byte("damaged")))
 	var uses *tlsconfig.Uses
+	unreadable := false
 	install := func(version, dataDir string, restart bool) (got string, err error) {
 		path := ca.Write("trust", blocks.Replace(version))
 		if restart {
@@ -42,7 +43,13 @@ func TestDroppedRevocationIsReported(t *testing.T) {
 			uses.Add("clients", newSource(t, o))
 			uses.AddHTTP("metrics", newSource(t, o))
 		}
-		err = uses.RememberRevocations(func(use string) ([]byte, error) { return os.ReadFile(filepath.Join(dataDir, use)) },
+		read := func(use string) ([]byte, error) {
+			if unreadable {
+				return nil, os.ErrPermission
+			}
+			return os.ReadFile(filepath.Join(dataDir, use))
+		}
+		err = uses.RememberRevocations(read,
 			func(use string, text []byte) error { return os.WriteFile(filepath.Join(dataDir, use), text, 0o600) })
 		for _, p := range uses.Check() {
 			if p.Code == "revocation_dropped" {
@@ -89,6 +96,7 @@ func TestDroppedRevocationIsReported(t *testing.T) {
 		change         func(file string) error
 		version, want  string
 		restart, fails bool
+		unreadable     bool
 	}{
 		{version: "ca", restart: true}, // nothing is written without a revocation
 		{version: "ca 1", fails: true},
@@ -99,7 +107,12 @@ func TestDroppedRevocationIsReported(t *testing.T) {
 		{version: "ca", restart: true},
 		{change: damage, version: "ca 1", restart: true, fails: true},
 		{version: "ca", restart: true, want: "serious"},
+		{unreadable: true, version: "ca 2", restart: true, fails: true},
+		{unreadable: true, version: "ca 2", fails: true},
+		{version: "ca 2", want: "serious"},                // the file still has 1
+		{version: "ca 1", restart: true, want: "serious"}, // and now also 2
 	} {
+		unreadable = step.unreadable
 		for _, use := range []string{"clients", "metrics"} {
 			if step.change != nil && step.change(filepath.Join(dataDir, use)) != nil {
 				t.Fatalf("step %d: cannot change the file for %s", i, use)
