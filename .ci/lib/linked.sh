@@ -2,6 +2,7 @@
 # Runs a tool for go test -toolexec, and keeps the linker's output. Go's build cache omits test binaries, and each one that contains the
 # server takes seconds to link. The key is the build ID, which Go derives from all inputs and flags of the link.
 set -eu
+export GOGC=400 GOMEMLIMIT=2GiB # by default, the compiler spends much of its time on garbage collection
 : "${CI_TEST_BINARIES:=320}"
 [[ ${1##*/} = link && $CI_TEST_BINARIES != 0 ]] || exec "$@"
 

@@ -29,12 +29,18 @@ cmd/internal/troupe TestSecurityRecipe TestStoredUsersInAnEnsemble TestStoredUse
 # The longest tests run only without the race detector.
 slow='TestPanicsInAnEnsemble|TestPowerCutsWhileMembersChange|TestThePeerPanics|TestRebuildablePanics|TestMajorityLost|TestGrow'
 slow+='|TestCompareAnEnsemble|TestChartsOutliveAMember'
+# In these long tests of actors/custom and server/stages, one goroutine runs all actors and stages, so they cannot race.
+slow+='|TestAPoolThatFinishesOutOfOrderConformsAtEachHookPoint|TestAStageWithConcurrencyConformsAtEachHookPoint|TestReadRulesHaveNoHoles'
+slow+='|TestAStageHoldsALimitedNumberOfBytes|TestWritesOfLeadersDoNotInterleave|TestAStageMayWaitForItsOwnWrites|TestAFaultCostsOnlyItsItem'
+slow+='|TestAMisbehavingActorFailsOnlyItsStage|TestOneSessionGetsOnlyAShareOfTheStage|TestRepliesForClosedConnectionsAreLimited'
+slow+='|TestConsumerSurvivesALongOutage|TestConsumerKeepsItsBacklogAcrossLeaderChanges|Test(SnapshotConsumer|Consumer|Schema)Conformance'
+slow+='|TestOursPassTheSuite|TestEveryOperationIsExecuted|TestSchemaBudget(StopsExpensiveValidations|AllowsLargeOrdinaryValues)'
 
 # in_part reports whether the tests of a package belong to this step.
 in_part() { # directory
 	case $1 in
 	cmd/internal/troupe) [ "${part:?}" = server ] ;; # its sample runs the server's stored users and certificates
-	bench | bench/* | cmd | cmd/*) [ "$part" = tools ] ;;
+	bench | bench/* | cluster/sim | cmd | cmd/*) [ "$part" = tools ] ;;
 	*) [ "$part" = server ] ;;
 	esac
 }
@@ -77,10 +83,13 @@ mapfile -t packages < <(printf './%s\n' "${!selected[@]}" | sort)
 export GORACE="log_path=$CI_TEMP/$CI_STEP.report atexit_sleep_ms=0"
 # By default, the detector unmaps the shadow memory of each large allocation, and the page faults that follow cost more than clearing it.
 GORACE+=" clear_shadow_mmap_threshold=$((64 << 20))"
+# No other step shares these compiled packages, and the detector's reports do not need debug information.
+flags=(-race -gcflags=all=-dwarf=false)
+# These packages of the standard library only compute, and instrumentation makes them several times slower.
+for package in regexp crypto/internal/fips140/{edwards25519,mlkem}; do flags+=("-gcflags=$package/...=-dwarf=false -race=false"); done
 race_tests() {
 	local status=0
-	# No other step shares these compiled packages, and the detector's reports do not need debug information.
-	go_test -tags full -race -gcflags=all=-dwarf=false -short -vet=off -timeout "$GO_TEST_TIMEOUT" -skip "^($slow)$" "${packages[@]}" || status=1
+	go_test -tags full "${flags[@]}" -short -vet=off -timeout "$GO_TEST_TIMEOUT" -skip "^($slow)$" "${packages[@]}" || status=1
 	! find "$CI_TEMP" -maxdepth 1 -name "$CI_STEP.report.*" -exec cat {} + | grep '' || status=1
 	return "$status"
 }
