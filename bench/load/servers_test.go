@@ -84,7 +84,7 @@ func runAndKill(t *testing.T, scenario load.Scenario, duration time.Duration) (*
 	}
 	r := benchtest.Run(t, cfg, scenario)
 	kill() // makes inTime visible to this goroutine
-	if !inTime && r.Wrong == 0 {
+	if !inTime && r.Lost == 0 && r.Wrong == 0 {
 		return nil, fmt.Errorf("%w: the server was killed too late", servertest.ErrTooSlow)
 	}
 	return r, nil
