@@ -50,7 +50,7 @@ func (c *Conn) endOf(host string) *end {
 	return nil
 }
 
-// Cut breaks the connection: what is under way is lost, and both sides hear of it, even across a partition.
+// Cut breaks the connection: data in flight is lost, and both sides are notified, even across a partition.
 func (c *Conn) Cut() {
 	c.Reset()
 	c.ends[0].noticeReset()

@@ -254,8 +254,8 @@ func (n *Network) later(d time.Duration, f func()) {
 	n.clock.After(d, func() { n.steps.Schedule(f) })
 }
 
-// Crash ends the process on the host: nobody listens, and its connections break on the other sides that it can reach. What runs on the
-// host hears of nothing any more. A new process may Listen at once.
+// Crash ends the process on the host: its listeners close, and its connections break at the peers that it can reach. The process
+// receives no further events. A new process may Listen immediately.
 func (h *Host) Crash() {
 	for _, c := range h.die() {
 		if n := h.net; n.rand == nil || n.rand.IntN(2) == 0 {

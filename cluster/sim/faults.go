@@ -97,7 +97,7 @@ func (w *World) cutAmidSync() bool {
 	}
 	for _, c := range w.net.Conns() {
 		if c.From == s.name && c.Address[len(c.To)+1:] == fmt.Sprint(quorumPort) {
-			c.Reset() // it has to begin anew at once
+			c.Reset() // it has to start again immediately
 		}
 	}
 	return true
