@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig/certtest"
 	"github.com/troupekeeper/troupe/cmd/internal/cmdtest"
 	"github.com/troupekeeper/troupe/server/freeport"
@@ -24,8 +25,17 @@ import (
 type recipe struct {
 	dir     string
 	ports   map[string]string // from the page's port to the one in use
-	program string
-	uid     uint32 // the user that runs the commands; 0 means the current user
+	program string            // runs the commands, but not the servers
+	uid     uint32            // the user that runs the commands; 0 means the current user
+}
+
+// commandProgram limits the race detector to the servers, because an instrumented command is slow to start.
+func commandProgram(t *testing.T) string {
+	t.Helper()
+	if actortest.RaceDetector {
+		return servertest.Binary(t)
+	}
+	return cmdtest.Executable(t)
 }
 
 // recipePorts matches the ports of the page's ensemble.
@@ -37,7 +47,7 @@ func followRecipe(t *testing.T) *recipe {
 	page, _ := testManual.findPage("security")
 	_, section, _ := strings.Cut(page.text, "\n## Set up a secure ensemble\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	r, free := &recipe{dir: t.TempDir(), program: cmdtest.Executable(t), ports: map[string]string{}}, freeport.ForTest(t, 12)
+	r, free := &recipe{dir: t.TempDir(), program: commandProgram(t), ports: map[string]string{}}, freeport.ForTest(t, 12)
 	section = recipePorts.ReplaceAllStringFunc(section, func(port string) string {
 		if r.ports[port] == "" {
 			r.ports[port] = strconv.Itoa(free[len(r.ports)])
@@ -54,7 +64,7 @@ func followRecipe(t *testing.T) *recipe {
 		switch {
 		case !isCommand, strings.HasPrefix(command, "openssl "), strings.HasPrefix(command, "cat "):
 		case strings.HasPrefix(command, "troupe serve "):
-			r.command(t, r.program, strings.Fields(strings.TrimSuffix(command, "&"))[1:]...).Start()
+			r.command(t, cmdtest.Executable(t), strings.Fields(strings.TrimSuffix(command, "&"))[1:]...).Start()
 			servers++
 		default:
 			if strings.Contains(command, "troupe ") {
