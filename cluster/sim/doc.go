@@ -121,8 +121,8 @@
 //     announces any loss.
 //
 // The simulation tracks disks itself, so these checks do not rely on the ids that servers record. TestPlantedBugs shows that each
-// invariant's check can fail. The peer, the reconciler and the decisions in server/join and server/recovery are the production code. The
-// blocking services around those decisions, and their calls, are modeled in commands*_test.go.
+// invariant's check can fail. The peer, the reconciler, the decisions in server/join and the state machine of a recovery are the
+// production code. The blocking services around those decisions, and their calls, are modeled in commands*_test.go.
 //
 // The simulated operator meets two preconditions that no server can verify. Members that "recover" cannot reach are switched off, and a
 // member is rolled back to a copy of its own directory only while the others have everything that it acknowledged. Each clock drifts by at

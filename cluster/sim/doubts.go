@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -237,40 +238,21 @@ func (in *incident) followAdvice() string {
 	if !strings.Contains(advice, "troupe recover") || len(in.reachable()) < len(in.servers) {
 		return advice
 	}
-	in.commands.acceptsLoss = !in.awaitsFiles()
-	order, mayLose := in.commands.recover(at, in.servers)
-	if order == nil {
-		in.did(at, "suggested recovery refused")
-		return in.commands.obstacle(at, in.servers)
-	}
-	in.advised = true
-	if in.commands.unfenced || in.fence(order) {
+	return cmp.Or(in.recoverAt(at), advice)
+}
+
+// recoverAt runs troupe recover, and returns the reason for a refusal.
+func (in *incident) recoverAt(at *server) (obstacle string) {
+	obstacle = in.runRecover(at, !in.awaitsFiles(), func(order *persistence.RecoveryOrder) {
 		in.did(at, "suggested recovery ordered")
 		in.checkOrder(order)
 		in.ordered = &order.Mark
-		in.sendOrder(order, mayLose, false)
+	})
+	if obstacle != "" {
+		in.did(at, "suggested recovery refused")
 	}
-	return advice
-}
-
-// fence has the other members that doubt their files give up their votes, as the recovery service does. It reports whether all have.
-func (in *incident) fence(order *persistence.RecoveryOrder) bool {
-	asked, fenced := 0, 0
-	for _, s := range in.servers {
-		if c := s.life.board.Status().Candidacy; c == nil || c.Doubt == nil || int(s.id) == order.Mark.Server {
-			continue
-		}
-		asked++
-		s.life.rt.System.Root.Send(s.life.peer, cluster.Fence{Answer: func(err error) {
-			in.trace.say(s.name, "result of the fence: %v", err)
-			if err == nil {
-				fenced++
-			}
-		}})
-	}
-	end := in.clock.us + reloadAge.Microseconds()
-	in.waitFor("the members are fenced or the command fails", func() bool { return fenced == asked || in.clock.us > end })
-	return fenced == asked && len(in.reachable()) == len(in.servers)
+	in.advised = in.advised || obstacle == ""
+	return obstacle
 }
 
 // chosen returns the server whose data a recovery keeps.

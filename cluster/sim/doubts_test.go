@@ -3,14 +3,12 @@ package sim
 import (
 	"math/rand/v2"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/cluster"
-	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/status"
 )
@@ -81,11 +79,7 @@ func storeDoubt(s *server, o *cluster.Options) {
 }
 
 func ignoreDoubters(c *commands, _ *joining) {
-	c.recover = func(at *server, reachable []*server) (*persistence.RecoveryOrder, bool) {
-		return decideRecovery(at, slices.DeleteFunc(slices.Clone(reachable), func(s *server) bool {
-			return s.excludedAs(cluster.ExcludedDamaged)
-		}))
-	}
+	c.ignores = func(s *server) bool { return s.excludedAs(cluster.ExcludedDamaged) }
 }
 
 func forgetLogEnd(s *server, _ *cluster.Options) { s.takeAway(path.Join(troupeDir, "endOfLog")) }

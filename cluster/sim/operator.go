@@ -24,10 +24,13 @@ type commands struct {
 	recover func(at *server, reachable []*server) (order *persistence.RecoveryOrder, mayLose bool)
 	// unfenced is a planted bug: members that doubt their files keep their votes during a recovery.
 	unfenced bool
-	// acceptsLoss makes recover give up missing logs.
-	acceptsLoss bool
-	// obstacle returns the reason that recover gives for a refusal.
-	obstacle func(at *server, reachable []*server) string
+	// ignores is a planted bug, or nil: a recovery does not query these servers.
+	ignores func(*server) bool
+	// startRecovery previews a recovery at a server, and returns the obstacle or confirms it. The server's life is recovering until the
+	// command has its result. It calls sending just before the chosen server's peer first receives the order.
+	startRecovery func(at *server, acceptLoss bool, sending func(order *persistence.RecoveryOrder, mayLose bool)) (obstacle string)
+	// beforeRecoveryStep, if set, is called before each step of a recovery on any server, and returns how long that step is delayed.
+	beforeRecoveryStep func(at *server) time.Duration
 	// advise returns the findings and suggestions of a server's status, or "" unless the ensemble is down. It lets time pass.
 	advise func(at *server) string
 	// backup requests a backup from a server that considers itself the leader, and reports the last zxid in the backup.

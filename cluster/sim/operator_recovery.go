@@ -1,12 +1,10 @@
 package sim
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
 
-	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -113,20 +111,38 @@ func (o *operator) orderRecovery(first bool) {
 			voters := leader.life.board.Status().Members.Voters()
 			return 2*len(o.names(func(s *server) bool { return s.serving() && slices.Contains(voters, s.id) })) > len(voters)
 		}
-		order, mayLose := o.commands.recover(pick(o.rand, reachable...), reachable)
-		if order != nil {
-			o.sendOrder(order, mayLose, first && o.rand.IntN(4) == 0)
-		}
-		return order != nil && first
+		sent := false
+		o.runRecover(pick(o.rand, reachable...), true, func(order *persistence.RecoveryOrder) {
+			sent = true
+			if first && o.rand.IntN(4) == 0 {
+				o.chosen(&order.Mark).cutWithin(o.rand.IntN(30))
+			}
+		})
+		return sent && first
 	})
 }
 
-func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower bool) {
-	s := o.chosen(&order.Mark)
-	l := s.life
-	if l.recovering { // the command waits for the result
-		return
+// runRecover runs troupe recover, and returns the reason for a refusal. It lets time pass until the command has failed, or has called
+// sending to announce that the chosen server's peer receives the order.
+func (o *operator) runRecover(at *server, acceptLoss bool, sending func(*persistence.RecoveryOrder)) (obstacle string) {
+	waiting := func(s *server) bool { return s.up() && s.life.recovering }
+	if slices.ContainsFunc(o.servers, waiting) {
+		return "the previous command is waiting for its result"
 	}
+	sent := false
+	obstacle = o.commands.startRecovery(at, acceptLoss, func(order *persistence.RecoveryOrder, mayLose bool) {
+		sent = true
+		sending(order)
+		o.noteOrder(order, mayLose)
+	})
+	for end := o.clock.us + time.Minute.Microseconds(); !sent && waiting(at) && o.step(end); {
+	}
+	return obstacle
+}
+
+// noteOrder checks an order against the survivors' disks, and records it for startTimeline.
+func (o *operator) noteOrder(order *persistence.RecoveryOrder, mayLose bool) {
+	s := o.chosen(&order.Mark)
 	fork, err := o.lastShared(s)
 	if err != nil {
 		o.fail("harness", "read the log of %s: %v", s.name, err)
@@ -134,7 +150,7 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	}
 	for _, other := range o.servers {
 		_, stays := order.Members.Member(other.id)
-		if has, err := o.lastShared(other); err == nil && has > fork && stays {
+		if has, err := o.lastSharedOn(other.disk, o.plan.layout()); err == nil && has > fork && stays {
 			o.fail("durability", "the recovery keeps %v, but the survivor %s has logged the committed %v", fork, other.name, has)
 		}
 	}
@@ -144,24 +160,6 @@ func (o *operator) sendOrder(order *persistence.RecoveryOrder, mayLose, cutPower
 	}
 	o.recoveries[order.Mark.Epoch] = recoveryOrder{fork: fork, mayLose: mayLose, stays: stays}
 	o.trace.say("operator", "orders %s to recover in epoch %d; its history is shared up to %v", s.name, order.Mark.Epoch, fork)
-	if cutPower {
-		s.cutWithin(o.rand.IntN(30))
-	}
-	s.deliverOrder(order, 4)
-}
-
-// deliverOrder retries as the recovery service does, because a server in read-only mode rejects the first attempt.
-func (s *server) deliverOrder(order *persistence.RecoveryOrder, retries int) {
-	l := s.life
-	l.recovering = true
-	l.rt.System.Root.Send(l.peer, cluster.Recover{Order: order, Answer: func(err error) {
-		if errors.Is(err, cluster.ErrNotLooking) && retries > 0 {
-			l.process.After(50*time.Millisecond, func() { s.deliverOrder(order, retries-1) })
-			return
-		}
-		l.recovering = false
-		s.w.trace.say(s.name, "result of the recovery: %v", err)
-	}})
 }
 
 // startTimeline is called when a server starts to serve at a zxid. If this is the first server to serve after a recovery, startTimeline

@@ -43,6 +43,7 @@ func DecideAccepting(states []State, nowMs int64, loss string) (Report, *persist
 		s := &d.report.Servers[i]
 		_, s.Stays = o.Members.Member(s.ID)
 		s.Rejoins = !s.Stays && d.rejoins(s.ID)
+		s.Fenced = s.State != Stopped && d.needsFence(d.state(s.ID), d.best.ID)
 	}
 	return d.report, o
 }

@@ -3,17 +3,19 @@
 // Each running survivor reports its state through a call between members. Decide compares the states and determines which server's data
 // to use and which writes may be missing, or why there is nothing to recover. To perform the recovery, a recovery order
 // (persistence.RecoveryOrder) is sent to the server with the newest data. That server installs a membership with a version newer than
-// any other, and the other survivors adopt the membership as they would after any reconfiguration.
+// any other, and the other survivors adopt the membership as they would after any reconfiguration. Package recoverystep has
+// the sequence of these steps, and obstacles.go lists the reasons for a refusal.
 //
 // The server writes the order to disk as a reconfiguration that needs no quorum (cluster/internal/peer/recovery.go), in an epoch that is at
 // least 65536 higher than any that a survivor knows (order.go). It leaves a recovery mark in the node /zookeeper/config/recovery.
 //
 //   - Three parties check that the lost members are really gone, each by querying all known addresses: the command, the survivor that it
 //     contacts, and the server that receives the order. An order that was stored on a stopped server runs only after two such checks have
-//     passed since startup, and is withdrawn if one fails (watch.go).
+//     passed since startup, and is withdrawn if one fails.
 //   - A member that responds is not given up (responding.go). If the roster keeps it from voting, the mark lists it both as a survivor and
 //     as lost, so it may follow and is then added back. Standalone transactions do not count when histories are compared (standalone.go).
-//   - The history of a member that abstains counts too (doubt.go). Unless it is chosen, that member gives up its vote first (fence.go).
+//   - The history of a member that abstains counts too (doubt.go). Unless it is chosen, that member gives up its vote first.
+//   - A log that is known to be missing is given up only if the operator accepts that loss (loss.go).
 //   - The mark lists all earlier recoveries. A leader rejects a learner whose history continues beyond the fork point of any recovery,
 //     which is the last transaction that the recovery kept. A learner that has served since a recovery refuses a snapshot that does not
 //     include that recovery.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"github.com/troupekeeper/troupe/server/internal/recoverystep"
 )
 
 // orderTimeout is how long the server with the newest data may take to execute the order.
@@ -39,7 +41,7 @@ func (s *Service) Act(
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), orderTimeout)
 		defer cancel()
-		report, err := s.recoverAccepting(ctx, r.URL.Query().Get("agreed"), r.URL.Query().Get(lossParameter))
+		report, err := s.run(ctx, recoverystep.Request{Agreed: r.URL.Query().Get("agreed"), AcceptedLoss: r.URL.Query().Get(lossParameter)})
 		done(r, err != nil)
 		switch {
 		case errors.Is(err, ErrChanged), errors.Is(err, ErrImpossible):

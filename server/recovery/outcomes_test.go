@@ -44,7 +44,7 @@ var memberKinds = []struct {
 	{"blocked", released(3, Doubt{Cause: "x", Blocked: true})},
 }
 
-const outcomesLegend = `# A row has the number of members and the kinds of servers 1 and 2. The columns are the kinds of server 3, in the same order.
+const outcomesLegend = `# A row has the number of members and the kinds of servers 1 and 2. The columns are the kinds of server 3.
 # A cell has the results of Decide, and of Recheck and Confirm for a decision that saw only an intact server 1.
 # Digit: whose data is kept. Dot: no obstacle. Letter: see obstacleLetter; lower case if it is temporary.
 `

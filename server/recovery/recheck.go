@@ -88,7 +88,7 @@ func (r *Report) Confirm(seen []State) {
 		if s := d.state(row.ID); s != nil && s.hasLeader() {
 			row.State = s.State
 		}
-		row.Stays, row.Rejoins = false, false
+		row.Stays, row.Rejoins, row.Fenced = false, false, false
 	}
 }
 

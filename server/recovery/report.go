@@ -62,6 +62,8 @@ type Server struct {
 	Recovery uint32                `json:"recovery,omitempty"` // the epoch of the last recovery in its history
 	// Rejoins means that it cannot vote yet, but would copy the recovered data and then be added back automatically.
 	Rejoins bool `json:"rejoins,omitempty"`
+	// Fenced means that it cannot load its files, and would give up its vote before the recovery.
+	Fenced bool `json:"fenced,omitempty"`
 	// MissingLog is the range that it can no longer read, if that contributes to Report.Loss.
 	MissingLog string `json:"missing_log,omitempty"`
 }

@@ -4,11 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -16,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/internal/recoverystep"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -62,12 +61,7 @@ func New(o Options) *Service {
 		if err := r.Read(&order); err != nil {
 			return err
 		}
-		// This server may be able to reach members that the caller cannot.
-		states := s.survey(ctx, s.addresses(&order))
-		if obstacle, _ := Recheck(&order, states); obstacle != "" {
-			return fmt.Errorf("%w: %s", ErrImpossible, obstacle)
-		}
-		if err := s.execute(ctx, &order, states); err != nil {
+		if _, err := s.run(ctx, recoverystep.Request{Order: &order}); err != nil {
 			return err
 		}
 		return json.NewEncoder(answer).Encode(true)
@@ -76,41 +70,6 @@ func New(o Options) *Service {
 		o.Members.Handle(fenceCall, s.fenceSelf)
 	}
 	return s
-}
-
-// orderRetryInterval is the time between attempts to deliver an order to a server that is between two elections.
-const orderRetryInterval = 50 * time.Millisecond
-
-// awaitPeer sends a request to the quorum peer and returns its answer.
-func awaitPeer(ctx context.Context, send func(answer func(error))) error {
-	result := make(chan error, 1)
-	send(func(err error) { result <- err })
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// execute makes the ensemble continue with this server's data. The states are those against which the order has been checked.
-func (s *Service) execute(ctx context.Context, order *persistence.RecoveryOrder, states []State) error {
-	if err := s.fenceOthers(ctx, s.o.Members.Self(), states); err != nil {
-		return err
-	}
-	retry := time.NewTicker(orderRetryInterval)
-	defer retry.Stop()
-	for {
-		err := awaitPeer(ctx, func(answer func(error)) { s.o.Peer(cluster.Recover{Order: order, Answer: answer}) })
-		if !errors.Is(err, cluster.ErrNotLooking) {
-			return err
-		}
-		select {
-		case <-retry.C:
-		case <-ctx.Done():
-			return err
-		}
-	}
 }
 
 // stateName returns the name of a server state as used in reports.
@@ -128,14 +87,21 @@ func stateName(s messages.ServerState) string {
 
 // state returns this server's own state.
 func (s *Service) state() State {
-	now := s.o.Board.Status()
+	own := StateOfRunning(s.o.Members.Self(), &s.o)
+	own.Ordered = s.ordered.Load()
+	return own
+}
+
+// StateOfRunning returns the state of a running server. Of the options, it requires only Board and TxnTime.
+func StateOfRunning(id messages.ServerID, o *Options) State {
+	now := o.Board.Status()
 	a := State{
-		ID: s.o.Members.Self(), State: stateName(now.State), Leader: now.Leader, Members: now.Members.String(),
-		Contacts: map[messages.ServerID]Contact{}, Mark: now.Recovery, Ordered: s.ordered.Load(),
+		ID: id, State: stateName(now.State), Leader: now.Leader, Members: now.Members.String(),
+		Contacts: map[messages.ServerID]Contact{}, Mark: now.Recovery,
 		Syncing: now.State != messages.Looking && now.Phase != zab.PhaseBroadcast,
 	}
-	kept, identity := s.kept()
-	a.Ensemble, a.Line = identity.Roster.Ensemble, ownLine(a.ID, now.Members, s.o.Configured, kept.Configured, latest(kept.Former))
+	kept, identity := o.kept()
+	a.Ensemble, a.Line = identity.Roster.Ensemble, ownLine(a.ID, now.Members, o.Configured, kept.Configured, latest(kept.Former))
 	if now.Excluded != nil {
 		a.Excluded = now.Excluded.Kind
 	}
@@ -144,11 +110,11 @@ func (s *Service) state() State {
 	case c == nil:
 		a.State = Leaving
 	default:
-		a.SetCandidacy(c, !c.Abstains || (s.o.Store != nil && s.o.Store.MayVote()))
-		a.LastMs = s.o.TxnTime(c.Last)
+		a.SetCandidacy(c, !c.Abstains || (o.Store != nil && o.Store.MayVote()))
+		a.LastMs = o.TxnTime(c.Last)
 	}
 	for _, m := range now.Members.Members {
-		if c, ok := s.o.Board.Contact(m.ID); ok {
+		if c, ok := o.Board.Contact(m.ID); ok {
 			a.Contacts[m.ID] = Contact{Up: c.Up, AtMs: c.AtMs}
 		}
 	}
@@ -157,10 +123,10 @@ func (s *Service) state() State {
 
 // kept returns the memberships and identity recorded in the data directory. It ignores an unreadable file, which the quorum peer
 // reports.
-func (s *Service) kept() (m persistence.Memberships, id persistence.Identity) {
-	if s.o.Store != nil {
-		m, _, _ = s.o.Store.Membership()
-		id = s.o.Store.Identity()
+func (o *Options) kept() (m persistence.Memberships, id persistence.Identity) {
+	if o.Store != nil {
+		m, _, _ = o.Store.Membership()
+		id = o.Store.Identity()
 	}
 	return m, id
 }
@@ -168,7 +134,7 @@ func (s *Service) kept() (m persistence.Memberships, id persistence.Identity) {
 // addresses returns every member address known to this server or listed in order, which may be nil.
 func (s *Service) addresses(order *persistence.RecoveryOrder) []Address {
 	now := s.o.Board.Status()
-	kept, identity := s.kept()
+	kept, identity := s.o.kept()
 	b := AddressBook{ClientPort: s.o.ClientPort}
 	b.addMembers(now.Members, false)
 	if now.Candidacy != nil {
@@ -215,37 +181,5 @@ var ErrImpossible = errors.New("nothing was changed")
 // Recover performs the recovery, so that the ensemble continues with the survivors. The agreed argument is the fingerprint of the
 // report that the operator confirmed.
 func (s *Service) Recover(ctx context.Context, agreed string) (Report, error) {
-	return s.recoverAccepting(ctx, agreed, "")
-}
-
-func (s *Service) recoverAccepting(ctx context.Context, agreed, loss string) (Report, error) {
-	states := s.survey(ctx, s.addresses(nil))
-	r, order := DecideAccepting(states, s.o.Now(), loss)
-	switch {
-	case order == nil:
-		return r, fmt.Errorf("%w: %s", ErrImpossible, r.Obstacle)
-	case r.Fingerprint() != agreed:
-		return r, ErrChanged
-	}
-	best := slices.IndexFunc(states, func(x State) bool { return x.ID == r.DataOf && x.reportsData() && x.Last == order.Mark.LastZxid })
-	if best == 0 {
-		return r, s.execute(ctx, order, states)
-	}
-	// The chosen server may not reach all members that this one has announced, or may run release 0.3, which fences none.
-	if err := s.fenceOthers(ctx, r.DataOf, states); err != nil {
-		return r, err
-	}
-	_, err := members.AskAt[bool](ctx, s.o.Members, states[best].at.Election, orderCall, order)
-	return r, err
-}
-
-// Fingerprint identifies what the operator confirms: whose data is used, which servers stay, and their last zxids.
-func (r *Report) Fingerprint() string {
-	text := fmt.Sprintf("%d", r.DataOf)
-	for _, s := range r.Servers {
-		if s.Stays {
-			text += fmt.Sprintf("-%d:%s", s.ID, s.LastZxid)
-		}
-	}
-	return text
+	return s.run(ctx, recoverystep.Request{Agreed: agreed})
 }

@@ -3,25 +3,19 @@ package recovery
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/internal/recoverystep"
 )
 
 // WatchInterval is the time between calls to Watch.
 const WatchInterval = time.Second
 
 const (
-	// orderChecks is the number of consecutive checks that a stored order must pass. Members that start together need a moment to open
-	// their ports.
-	orderChecks = 2
-	// startupChecks is the number of checks of a stored order during which a member may have opened only some of its ports.
-	startupChecks = 5
 	// probeRounds is the number of calls to Watch between probes of the abandoned addresses.
 	probeRounds = 3
 	// alarmRepeatMs is the time between log messages about the same second leader.
@@ -30,10 +24,9 @@ const (
 
 // watch holds the state that only Watch uses.
 type watch struct {
-	orderDone bool   // there is no stored order, or it has been run or withdrawn
-	checks    int    // of the stored order
-	passed    int    // consecutive checks that the stored order has passed
-	delayed   string // the last logged reason for delaying the order
+	orderDone bool                 // there is no stored order, or it has been run or withdrawn
+	machine   recoverystep.Machine // of the stored order
+	delayed   string               // the last logged reason for delaying the order
 	rounds    int
 	alarmedMs int64
 }
@@ -62,49 +55,27 @@ func (s *Service) checkStoredOrder(ctx context.Context) (done bool) {
 		return false
 	}
 	s.ordered.Store(order.Mark.Epoch)
-	states := s.survey(ctx, s.addresses(order))
-	obstacle, temporary := Recheck(order, states)
-	s.watch.checks++
-	if obstacle != "" && s.watch.checks <= startupChecks && slices.ContainsFunc(states, func(x State) bool { return x.State == Running }) {
-		temporary = true
-	}
-	switch {
-	case ctx.Err() != nil: // the survey was interrupted
-		return false
-	case temporary:
-		if s.watch.passed = 0; obstacle != s.watch.delayed {
-			s.watch.delayed = obstacle
-			s.o.Log.Warn().Str("reason", obstacle).Msg("delaying the recovery order stored by troupe recover")
+	m := &s.watch.machine
+	m.Request = recoverystep.Request{Order: order, Stored: true}
+	s.check(ctx, m)
+	limited, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	s.perform(limited, m)
+	switch m.Step {
+	case recoverystep.Delayed:
+		if m.Err != nil && ctx.Err() == nil && m.Err.Error() != s.watch.delayed {
+			s.watch.delayed = m.Err.Error()
+			s.o.Log.Warn().AnErr("reason", m.Err).Msg("delaying the recovery order stored by troupe recover")
 		}
 		return false
-	case obstacle == "":
-		if s.watch.passed++; s.watch.passed < orderChecks {
-			return false
+	case recoverystep.Failed:
+		s.o.Log.Error().AnErr("reason", m.Err).Msg("withdrawing the recovery order stored by troupe recover; this server's data is unchanged")
+		if err := s.o.Store.WithdrawRecovery(order); err != nil {
+			s.o.Log.Error().Err(err).Msg("failed to remove the recovery order: stop this server and run troupe recover --withdraw")
 		}
-		if obstacle = s.runStoredOrder(ctx, order, states); obstacle == "" {
-			return false // the next round retries if the order is still stored
-		}
-	}
-	s.o.Log.Error().Str("reason", obstacle).Msg("withdrawing the recovery order stored by troupe recover; this server's data is unchanged")
-	if err := s.o.Store.WithdrawRecovery(order); err != nil {
-		s.o.Log.Error().Err(err).Msg("failed to remove the recovery order: stop this server and run troupe recover --withdraw")
 	}
 	s.ordered.Store(0)
 	return true
-}
-
-// runStoredOrder passes the order to the quorum peer. It returns a reason if the order has not started and never will.
-func (s *Service) runStoredOrder(ctx context.Context, order *persistence.RecoveryOrder, states []State) (obstacle string) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
-	err := s.execute(ctx, order, states)
-	if s.watch.passed = 0; errors.Is(err, cluster.ErrOrderOutdated) {
-		return err.Error()
-	}
-	if err != nil {
-		s.o.Log.Warn().Err(err).Msg("the recovery order stored by troupe recover has not completed; checking it again")
-	}
-	return ""
 }
 
 // probeGivenUp queries the addresses that a recovery abandoned, and raises an alarm if one of them is serving under another leader.
