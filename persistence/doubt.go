@@ -15,7 +15,7 @@ type DoubtReason string
 
 // The reasons for a Doubt.
 const (
-	DoubtPromiseLost    = DoubtReason(startup.PromiseLost)    // only an epoch or the record of the log's end is lost
+	DoubtPromiseLost    = DoubtReason(startup.PromiseLost)    // an epoch or the record of the log's end is lost, or the identity is missing
 	DoubtRecordLost     = DoubtReason(startup.RecordLost)     // another small file is lost
 	DoubtLogShort       = DoubtReason(startup.LogShort)       // the history ends before its recorded end
 	DoubtLogMissing     = DoubtReason(startup.LogMissing)     // the log's volume is empty: it is new, or an unmounted disk has the log
@@ -37,9 +37,11 @@ func (r DoubtReason) HidesFiles() bool { return r == DoubtInaccessible || r == D
 // can read. It is never stored, so it ends with its cause.
 type Doubt struct {
 	Err               error         // the cause and its remedy
+	Why               DoubtReason   // set it with WithReason, and read it with Reason
 	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
 	Last              messages.Zxid // the end of the history that can be read
-	Recorded          messages.Zxid // the log is known to have reached at least this zxid; 0 if the record is lost
+	Recorded          messages.Zxid // the log is known to have reached at least this zxid
+	Unrecorded        bool          // that record is lost, so the log may have been longer than Last
 	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
 	Mark *messages.RecoveryMark
 
@@ -48,14 +50,12 @@ type Doubt struct {
 	Blocked     bool // see DoubtReason.HidesFiles
 	Renewable   bool // DoubtPromiseLost
 	Replaceable bool // DoubtLogElsewhere
-
-	reason DoubtReason
 }
 
 // WithReason returns a copy of the doubt with the given reason.
 func (d *Doubt) WithReason(r DoubtReason) *Doubt {
 	c := *d
-	c.reason = r
+	c.Why = r
 	c.Usable, c.Blocked = r.HistoryLoads(), r.HidesFiles()
 	c.Renewable, c.Replaceable = r == DoubtPromiseLost, r == DoubtLogElsewhere
 	return &c
@@ -64,8 +64,8 @@ func (d *Doubt) WithReason(r DoubtReason) *Doubt {
 // Reason returns why the member doubts its files. If only the summary is set, it returns the closest reason.
 func (d *Doubt) Reason() DoubtReason {
 	switch {
-	case d.reason != "":
-		return d.reason
+	case d.Why != "":
+		return d.Why
 	case d.Blocked && d.Replaceable:
 		return DoubtLogElsewhere
 	case d.Blocked:

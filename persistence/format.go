@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/internal/startup"
 	"github.com/troupekeeper/troupe/persistence/snapshot"
@@ -26,6 +27,9 @@ const (
 // damaged.
 func (d *DataDir) readFormat(newID uint64) error {
 	id, state, err := d.readFormatFile()
+	if err == nil && state == stateNew && d.logHasReturned(id) {
+		err = fs.ErrNotExist
+	}
 	if err == nil {
 		d.DatabaseID, d.state = id, state
 		return nil
@@ -55,6 +59,18 @@ func (d *DataDir) readFormat(newID uint64) error {
 	d.notice("%s is missing or damaged; rebuilding it from the snapshots (%d) and log segments (%d)", d.format,
 		len(snapshots), len(segments))
 	return d.writeFormat(stateReady)
+}
+
+// logHasReturned reports whether a directory got a new database id only because its log was not mounted: it has no snapshot of that
+// database, and its recorded log has another id.
+func (d *DataDir) logHasReturned(id uint64) bool {
+	snapshots, segments, _ := d.list()
+	end, _ := logend.Read(d.small)
+	if len(snapshots) > 0 || len(segments) == 0 || end.Last == 0 || end.Dir != d.LogDir {
+		return false
+	}
+	other, err := d.findDatabase(nil, segments)
+	return err == nil && other != id
 }
 
 // findDatabase reads the database id from the snapshots and log segments. All files with an intact header must have the same id.

@@ -7,6 +7,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
+	"github.com/troupekeeper/troupe/persistence/internal/startup"
 )
 
 // IdentityFile is the name of the file that records which ensemble a data directory belongs to.
@@ -75,10 +76,15 @@ func (s *Store) loadIdentity() error {
 	if err != nil && s.dir.doubted == nil { // it has become unreadable since the inspection
 		return err
 	}
+	lost := !found && err == nil && s.dir.doubted != nil && s.dir.doubted.Relevant().Identity == startup.Missing
+	if lost { // a new file would hide that from the next start
+		err = s.dir.orMissing(IdentityFile, false, nil)
+	}
 	s.identityErr = err
 	if err != nil { // until its repair, the member presents a directory that no roster has
 		id = id.renewed(s.o.NewDatabaseID >> 1)
 		id.Directory, id.Member = messages.DirectoryID(s.dir.DatabaseID^id.Renewal), true
+		id.Trusted = lost && s.dir.permitted
 		s.identity.Store(&id)
 		return nil //nolint:nilerr // Recover reports it
 	}

@@ -65,24 +65,22 @@ func (d *DataDir) inspect() *inspection {
 	}
 	epoch := func(name string) uint32 {
 		epoch, found, err := ReadEpoch(d.fs, d.EpochDir, name)
-		if found || err != nil {
-			in.WasMember = true
-		} else {
-			err = fmt.Errorf("%s: %w", d.small.Path(name), fs.ErrNotExist)
-		}
-		note(&in.Epochs, name, err)
+		in.WasMember = in.WasMember || found || err != nil
+		note(&in.Epochs, name, d.orMissing(name, found, err))
 		return epoch
 	}
-	id, _, err := d.readIdentity()
-	note(&in.Identity, IdentityFile, err)
-	in.identity, in.WasMember = id, id.Member
+	id, found, err := d.readIdentity()
+	note(&in.Identity, IdentityFile, d.orMissing(IdentityFile, found, err))
+	in.identity = id
 	in.Admitted = d.owns(id) && id.AdmittedAs != 0
 	in.Renewed = d.owns(id) && id.Renewal != 0
 	in.end, err = logend.Inspect(d.small)
-	note(&in.LogEnd, smallfile.LogEnd, err)
+	note(&in.LogEnd, smallfile.LogEnd, d.orMissing(smallfile.LogEnd, in.end.Dir != "", err))
 	kind, _, err := d.readOrigin()
 	note(&in.Records, smallfile.Origin, err)
 	in.Standalone = kind == standaloneOrigin || (err != nil && id.Indispensable)
+	in.Replicated = kind == ensembleOrigin || err != nil
+	in.WasMember = id.Member || kind == ensembleOrigin
 	_, err = d.readOrder()
 	note(&in.Records, RecoveryFile, err)
 	_, _, err = d.readMembership()
@@ -103,6 +101,14 @@ func (d *DataDir) inspect() *inspection {
 	in.Unsynced = d.small.Has(unsyncedName)
 	in.Member, in.TrustEmpty, in.DistrustEmpty = d.o.repairable, d.o.TrustEmpty, d.o.DistrustEmpty
 	return in
+}
+
+// orMissing adds an error to the result of reading a small file that does not exist. startup.Decide judges whether it should exist.
+func (d *DataDir) orMissing(name string, found bool, err error) error {
+	if found || err != nil {
+		return err
+	}
+	return fmt.Errorf("%s: %w", d.small.Path(name), fs.ErrNotExist)
 }
 
 func (in *inspection) noteHistory(err error) {
@@ -153,6 +159,7 @@ func (in *inspection) doubt() error {
 		return in.cause(reason)
 	}
 	doubt := Doubt{Err: in.cause(reason), Last: in.last, Recorded: messages.Zxid(in.end.Last), Mark: in.mark}
+	doubt.Unrecorded = in.Relevant().LogEnd != startup.Intact
 	doubt.Accepted, doubt.Current = in.epochs()
 	return doubt.WithReason(DoubtReason(reason))
 }

@@ -93,8 +93,13 @@ func (s *Store) inspect() *inspection {
 	// The server has these in memory since it opened the directory.
 	in.Identity, in.Membership = startup.Intact, startup.Intact
 	// Once it keeps copies of its files, a lost epoch is restored, so a missing one has not been written yet.
-	if _, tracking := s.files.baseZxid(); tracking && in.Epochs == startup.Missing {
+	_, tracking := s.files.baseZxid()
+	if tracking && in.Epochs == startup.Missing {
 		in.Epochs = startup.Intact
+	}
+	// The server removes a record that it cannot update, and a permit ends the marker that explains a missing one.
+	if (tracking || s.dir.permitted) && in.LogEnd == startup.Missing {
+		in.LogEnd = startup.Intact
 	}
 	return in
 }

@@ -30,11 +30,20 @@ func (r *leaderRoster) neverMember() bool {
 	return r.LeaderIdentity != nil && !r.Credentials.Member && !r.current.Confirmed
 }
 
-// awaitsBootstrap reports whether this would be the first term of a new ensemble, and too few of the expected servers have reached a
+// lacksRoster reports whether a former member without an ensemble id needs new directories for its quorum. Those may have replaced disks
+// with acknowledged writes, and only a roster would keep them from voting.
+func (r *leaderRoster) lacksRoster(phase learnerPhase) bool {
+	if r.LeaderIdentity == nil || !r.Credentials.Member || r.current.Ensemble != 0 {
+		return false
+	}
+	return !r.leader.quorum(func(s *learnerState) bool { return s.phase >= phase && (s.credentials == nil || s.credentials.Member) })
+}
+
+// awaitsBootstrap reports whether this term creates an ensemble or lacks its roster, and too few of the expected servers have reached a
 // phase. Observers and servers outside the membership do not stand in for voters.
 func (e *establishment) awaitsBootstrap(phase learnerPhase) bool {
 	l := e.leader
-	if !l.roster.bootstraps() {
+	if !l.roster.bootstraps() && !l.roster.lacksRoster(phase) {
 		return false
 	}
 	all := l.rules[0].Voters()
@@ -59,7 +68,7 @@ func (e *establishment) awaitsBootstrap(phase learnerPhase) bool {
 func (e *establishment) awaitsBootstrapPromises() bool {
 	l := e.leader
 	if !l.roster.neverMember() {
-		return false
+		return e.awaitsBootstrap(learnerPromised)
 	}
 	for _, s := range l.learners { // iteration order does not matter
 		if s.phase < learnerPromised && s.credentials != nil && !s.credentials.Empty {

@@ -18,8 +18,9 @@ type Doubt struct {
 	Cause  string                  `json:"cause,omitempty"`
 	Reason persistence.DoubtReason `json:"reason,omitempty"` // "" if its files pass their checks
 	// Recorded is a zxid that its log is known to have reached, or 0. State.Last is the end of the history that it can read.
-	Recorded messages.Zxid `json:"recorded_zxid,omitempty"`
-	Unsynced bool          `json:"unsynced,omitempty"` // it has given up its vote until it has synchronized with a leader
+	Recorded   messages.Zxid `json:"recorded_zxid,omitempty"`
+	Unrecorded bool          `json:"unrecorded,omitempty"` // that record is lost
+	Unsynced   bool          `json:"unsynced,omitempty"`   // it has given up its vote until it has synchronized with a leader
 
 	// Release 0.4 sends and reads only this summary.
 	Usable  bool `json:"usable,omitempty"`  // the member can execute a recovery order
@@ -41,7 +42,9 @@ func (d *Doubt) withFacts() *Doubt {
 
 func (d *Doubt) loads() bool { return d.Reason == "" || d.Reason.HistoryLoads() }
 
-func (d *Doubt) complete() bool { return d.Reason == persistence.DoubtPromiseLost && !d.Unsynced }
+func (d *Doubt) complete() bool {
+	return d.Reason == persistence.DoubtPromiseLost && !d.Unrecorded && !d.Unsynced
+}
 
 // SetCandidacy copies the history of a server that has no leader. mayVote is the result of its persistence.Store.MayVote.
 func (s *State) SetCandidacy(c *cluster.Candidacy, mayVote bool) {
@@ -52,7 +55,7 @@ func (s *State) SetCandidacy(c *cluster.Candidacy, mayVote bool) {
 	switch d := c.Doubt; {
 	case d != nil:
 		s.Abstains, s.Excluded = true, cmp.Or(s.Excluded, cluster.ExcludedDamaged)
-		s.Doubt = &Doubt{Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Unsynced: !mayVote}
+		s.Doubt = &Doubt{Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Unrecorded: d.Unrecorded, Unsynced: !mayVote}
 		s.Doubt.Usable, s.Doubt.Blocked, s.Doubt.Whole = s.Doubt.loads(), d.Reason().HidesFiles(), s.Doubt.complete()
 	case !mayVote:
 		s.Abstains, s.Doubt = true, &Doubt{Unsynced: true, Usable: true}

@@ -62,10 +62,18 @@ func (m *Machine) loadFailed(err error) {
 func lostOnlyPromise(d *persistence.Doubt) bool { return d.Reason() == persistence.DoubtPromiseLost }
 
 // mayRenew reports whether a member that has only lost a promise can use a new id without a leader: every voter is present for a roll
-// call, or the operator lets the directory vote without admission.
+// call, or the operator lets the directory vote without admission. The new id hides the doubt from the roll call, so this server checks
+// now that no acknowledged write can be missing.
 func (s *damaged) mayRenew() bool {
+	doubt := s.identity.damage
+	if !lostOnlyPromise(doubt) || s.identity.barred() {
+		return false
+	}
 	roll, _ := s.attendance.roll()
-	return lostOnlyPromise(s.identity.damage) && !s.identity.barred() && (len(roll.Absent()) == 0 || s.identity.Trusted)
+	if doubt.Unrecorded && s.mayHaveOtherVoters() {
+		roll.Incomplete = []messages.ServerID{s.config.Self}
+	}
+	return s.identity.Trusted || (len(roll.Absent()) == 0 && roll.LostQuorum() == nil)
 }
 
 // salvageFor executes a recovery order after the files have been tried again. It may wait.
@@ -115,7 +123,8 @@ func (ms *membership) doubt(epochs Epochs) *persistence.Doubt {
 
 // mayHaveOtherVoters uses the roster if the membership is lost, because the configuration of a founder may list only itself.
 func (m *Machine) mayHaveOtherVoters() bool {
-	if m.members.damage != nil && len(m.identity.Roster.Entries) > 1 {
+	lost := m.members.damage != nil || (m.members.missing && m.config.Reconfig)
+	if lost && m.identity.mayHaveHadPeers() {
 		return true
 	}
 	return slices.ContainsFunc(m.members.Current().Voters(), func(id messages.ServerID) bool { return id != m.config.Self })

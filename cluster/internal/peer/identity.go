@@ -259,6 +259,9 @@ func (id *identity) beforeElection(last messages.Zxid) {
 }
 
 func (id *identity) bootstrapExpect() int {
+	if id.Renewal != 0 && id.Member { // it has had a roster
+		return len(id.m.members.Current().Voters())
+	}
 	return min(id.m.config.BootstrapExpect, len(id.m.members.Current().Members))
 }
 

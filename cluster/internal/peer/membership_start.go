@@ -117,16 +117,25 @@ func (ms *membership) load(files Files) {
 	}
 }
 
+// mayHaveHadPeers reports whether the directory has been a member's, unless its roster shows that it was the only one.
+func (id *identity) mayHaveHadPeers() bool { return id.Member && len(id.Roster.Entries) != 1 }
+
 // checkMissing returns an error if a server has lost the only record of its current membership. It would otherwise count votes by the
 // members that it started with. A membership is stored before its transaction is logged, so a newer one in the history proves that.
 func (ms *membership) checkMissing() error {
 	m, missing := ms.m, ms.missing
 	ms.missing = false
-	if !missing || m.following.active() || m.identity.AdmittedAs == 0 || len(m.identity.Roster.Entries) < 2 {
+	if !missing || m.following.active() || !m.identity.mayHaveHadPeers() {
 		return ms.damage
 	}
 	newest, err := messages.ParseMembership(ms.inHistory())
-	if err != nil || !supersedes(newest, ms.Current()) {
+	if err != nil {
+		return ms.damage
+	}
+	if !supersedes(newest, ms.Current()) {
+		if m.config.Joined && ms.Commit(newest) { // a leader would otherwise commit the addresses and observers of its first day again
+			ms.unsaved = true
+		}
 		return ms.damage
 	}
 	n, _ := m.data.Tree.LookupString(messages.ConfigPath)

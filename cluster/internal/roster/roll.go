@@ -21,7 +21,8 @@ import (
 //     majority therefore waits for "troupe recover", which announces the loss: the survivor may be behind, and the volumes may only be
 //     unmounted. A voter that never had a directory has lost nothing. Nothing is lost either if a present server was part of every quorum
 //     when it last served, as after shrinking to one or two servers. A copy is taken as the operator's choice of data, as in ZooKeeper.
-//     A voter whose record of the log's end was damaged counts as complete, because full disks can damage that record on all of them.
+//     A voter whose record of the log's end is lost counts as complete for the others, because full disks can damage that record on all of
+//     them. It takes part only if it is no quorum together with the voters that have lost their data.
 //   - The former directories elect no second leader. A minority of them needs a present server, and every present server stores the new
 //     entries before any is admitted. A majority of them no longer runs if its addresses have new occupants, and a disputed id counts as
 //     absent. If that majority's addresses have changed while another voter has stayed, the ensemble waits for "troupe recover". If all
@@ -73,7 +74,7 @@ func (r *Roll) votes(id messages.ServerID) bool {
 
 // Obstacle returns why a roll call must not admit the directories although every voter is present, or "" if it may.
 func (r *Roll) Obstacle() string {
-	if lost := r.quorumOf(r.lost); lost != nil && !r.complete() {
+	if lost := r.LostQuorum(); lost != nil {
 		return fmt.Sprintf("the data that %s had is missing, and that is a majority, so the remaining data may lack acknowledged writes",
 			Servers(lost))
 	}
@@ -87,6 +88,15 @@ func (r *Roll) Obstacle() string {
 	return ""
 }
 
+// LostQuorum returns the voters that have lost data if they may have had the only copies of an acknowledged write, and otherwise nil.
+// Every voter must be present.
+func (r *Roll) LostQuorum() []messages.ServerID {
+	if r.complete() {
+		return nil
+	}
+	return r.quorumOf(r.lost)
+}
+
 // quorumOf returns the voters that have a property if they are a quorum by any rule, and otherwise nil.
 func (r *Roll) quorumOf(has func(messages.ServerID) bool) []messages.ServerID {
 	if !slices.ContainsFunc(r.Rules, func(rule quorum.Rule) bool { return rule.Quorum(has) }) {
@@ -97,6 +107,9 @@ func (r *Roll) quorumOf(has func(messages.ServerID) bool) []messages.ServerID {
 
 // lost reports whether a voter may have acknowledged transactions and now has none of the ensemble's data in their place.
 func (r *Roll) lost(id messages.ServerID) bool {
+	if c := r.Present[id]; c != nil && !r.Roster.Confirmed { // every copy of the roster is lost
+		return slices.Contains(r.Incomplete, id) || !c.Member
+	}
 	if e, _ := Entry(r.Roster, id); e.Directory == 0 {
 		return false
 	}

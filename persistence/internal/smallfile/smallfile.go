@@ -34,17 +34,16 @@ const MaxBytes = 4 << 20
 // damage. Package logend does the same for its file.
 var Mirrored = []string{Format, AcceptedEpoch, CurrentEpoch, Identity, Membership, Origin, ImportMark, Following}
 
-const epochRemedy = "restore the file from a copy, or remove it while the other members have a leader; " +
-	"the server then derives the epoch from its own history"
+// repairRemedy is for the files that a member repairs. Removing one would erase the evidence that something is lost.
+const repairRemedy = "an ensemble with other voters repairs the file, so leave it in place; on a single server, remove it"
 
 // table has the subject of each file, and the remedy for its damage. The readers of a file without a remedy ignore damage.
 var table = map[string]struct{ subject, remedy string }{
 	Format: {"the format file",
 		"restore the file from a copy, or remove it so that the next start rebuilds it from the snapshots and the log"},
-	AcceptedEpoch: {"the accepted epoch", epochRemedy},
-	CurrentEpoch:  {"the current epoch", epochRemedy},
-	Identity: {"the identity of the data directory",
-		"make sure that this is the right data directory, then remove the file; a member gets the id from its leader"},
+	AcceptedEpoch: {"the accepted epoch", repairRemedy},
+	CurrentEpoch:  {"the current epoch", repairRemedy},
+	Identity:      {"the identity of the data directory", repairRemedy},
 	Membership: {"the membership of the ensemble",
 		"restore the file from a copy, or list the current members in this server's configuration and remove the file"},
 	Origin:     {"the record of whether this data was written standalone", "remove the file"},

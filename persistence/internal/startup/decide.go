@@ -26,9 +26,10 @@ type Facts struct {
 	Transactions bool // it has a segment, or a snapshot after zxid 0
 	Imports      bool // ZooKeeper's data is about to be imported
 	Unsynced     bool // the marker exists that withholds the vote until the next synchronization
-	WasMember    bool // the identity or an epoch file shows that a member has used the directory
+	WasMember    bool // the identity, the origin or an epoch file shows that a member has used the directory
 	Admitted     bool // an ensemble has admitted its id
 	Renewed      bool // it has replaced its first id
+	Replicated   bool // the origin is an ensemble, or cannot be read
 	Standalone   bool // the history may end with transactions that were committed standalone
 
 	Identity   Condition
@@ -74,11 +75,11 @@ const (
 	Inaccessible   Reason = "the files are inaccessible"
 )
 
-// Decide returns the verdict on a directory.
-func Decide(f Facts) (Verdict, Reason) {
-	onlyCopy := !f.Member || f.Standalone || (f.Transactions && !f.WasMember && !f.Unsynced)
-	irreplaceable := onlyCopy || f.OtherLog
-	if irreplaceable {
+// Relevant returns the facts without the problems that do not matter to this server. A missing file matters if other files prove that it
+// has existed: every release that writes an origin has written an identity before, and every release that admits a directory records its
+// epochs and the end of its log.
+func (f Facts) Relevant() Facts {
+	if f.irreplaceable() {
 		f.Membership = Intact // the peer refuses to start if it needs the file
 	}
 	if !f.Member {
@@ -87,12 +88,31 @@ func Decide(f Facts) (Verdict, Reason) {
 	if !f.Member && f.LiveCopy {
 		f.LogShort = false // without a vote, the shorter history cannot displace a longer one
 	}
-	if f.Epochs == Missing && (!f.Admitted || !f.Transactions) {
-		f.Epochs = Intact // they have not been written yet
+	if f.Identity == Missing && (!f.Member || !f.Replicated) {
+		f.Identity = Intact
+	}
+	hasVoted := f.Member && f.Transactions && (f.Admitted || f.Identity != Intact)
+	if f.Epochs == Missing && !hasVoted {
+		f.Epochs = Intact
+	}
+	if f.LogEnd == Missing && (!hasVoted || f.Unsynced) { // the vote is withdrawn before the record is given up
+		f.LogEnd = Intact
 	}
 	if f.LogEnd == Damaged && (!f.Member || !f.hasRoster()) {
 		f.LogEnd = Intact // a new id would protect nothing
 	}
+	return f
+}
+
+func (f Facts) onlyCopy() bool {
+	return !f.Member || f.Standalone || (f.Transactions && !f.WasMember && !f.Unsynced)
+}
+
+func (f Facts) irreplaceable() bool { return f.onlyCopy() || f.OtherLog }
+
+// Decide returns the verdict on a directory.
+func Decide(f Facts) (Verdict, Reason) {
+	f = f.Relevant()
 	reason := f.doubt()
 	switch {
 	case reason == None && f.unsynced():
@@ -101,9 +121,9 @@ func Decide(f Facts) (Verdict, Reason) {
 		return Start, None
 	case reason == PromiseLost:
 		return Repair, reason
-	case f.givesUpLog() && !onlyCopy:
+	case f.givesUpLog() && !f.onlyCopy():
 		return Repair, LogElsewhere
-	case irreplaceable, f.worst() == Exhausted:
+	case f.irreplaceable(), f.worst() == Exhausted:
 		return Refuse, reason
 	case reason == Inaccessible:
 		return Abstain, reason
@@ -118,7 +138,7 @@ func (f Facts) givesUpLog() bool {
 	return f.DistrustEmpty && f.LogShort && elsewhere && f.History == Intact && f.worst() < Denied
 }
 
-func (f Facts) hasRoster() bool { return f.Admitted || f.Renewed }
+func (f Facts) hasRoster() bool { return f.Admitted || f.Renewed || f.Identity != Intact }
 
 func (f Facts) worst() Condition {
 	return max(f.Identity, f.Epochs, f.Membership, f.Records, f.LogEnd, f.History)
@@ -141,7 +161,7 @@ func (f Facts) doubt() Reason {
 		return None
 	}
 	// Without a roster, a new id would not keep the server from voting against a promise that it has forgotten.
-	if max(f.Identity, f.Membership, f.Records) == Intact && max(f.Epochs, f.LogEnd) <= Damaged && f.hasRoster() {
+	if f.Identity <= Missing && max(f.Membership, f.Records) == Intact && max(f.Epochs, f.LogEnd) <= Damaged && f.hasRoster() {
 		return PromiseLost
 	}
 	return RecordLost
