@@ -202,7 +202,7 @@ func (h *Host) enter(ctx context.Context, r Request) (id messages.ServerID, m me
 	defer release()
 	s := h.Status()
 	c, id, err := Plan(r, Situation{
-		Members: s.Members, Former: h.Former(), Taken: h.taken(ctx, r, s), AutoRemoved: h.lost[r.ID],
+		Members: s.Members, Former: h.Former(), Taken: h.taken(ctx, r, s), AutoRemoved: h.lost[r.ID], Recovery: s.Recovery,
 		InStep: func(id messages.ServerID) bool { return acknowledges(s, id) },
 	})
 	if err != nil || c == nil {

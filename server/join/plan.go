@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ type Situation struct {
 	// AutoRemoved is set if this leader removed the requesting server for being unreachable. It is the membership version that the removal
 	// produced, or 0 if there was no such removal.
 	AutoRemoved messages.Zxid
+	// Recovery is the mark of the last recovery from quorum loss, or nil.
+	Recovery *messages.RecoveryMark
 }
 
 // problem is the reason why a request is rejected. If it is final, retrying will not help.
@@ -80,7 +83,7 @@ func Plan(r Request, s Situation) (c *messages.MembershipChange, id messages.Ser
 	case own.ID == 0 && replaced.ID != 0:
 		own.ID = replaced.ID
 	case own.ID == 0:
-		if own.ID = freeID(s); own.ID == 0 {
+		if own.ID = cmp.Or(idBeforeRecovery(own, s), freeID(s)); own.ID == 0 {
 			return nil, 0, finalf("all ids from 1 to %d are taken", maxID)
 		}
 	case replaced.ID != 0 && replaced.ID != own.ID:
@@ -136,9 +139,22 @@ func replacedMember(r Request, own messages.Member, s Situation) (none messages.
 		"or remove the member that it should not replace with troupe leave", list[0].ID, list[1].ID)
 }
 
-// freeID returns the lowest unused id. It prefers ids that were never used, because a removed member may return.
+// idBeforeRecovery returns the id of the member at a server's address that the last recovery has removed, or 0 if that id is not free.
+func idBeforeRecovery(own messages.Member, s Situation) messages.ServerID {
+	for _, m := range removedBy(s.Recovery).Members {
+		if _, taken := s.Members.Member(m.ID); !taken && sameAddress(own, m) {
+			return m.ID
+		}
+	}
+	return 0
+}
+
+// freeID returns the lowest unused id. It prefers ids that were never used, because a removed member may return. After a recovery, a
+// survivor with damaged files does so as soon as it has repaired them.
 func freeID(s Situation) messages.ServerID {
-	for _, lists := range [][]messages.Membership{{s.Members, s.Former}, {s.Members}} {
+	returning := removedBy(s.Recovery)
+	returning.Members = slices.DeleteFunc(returning.Members, func(m messages.Member) bool { return !s.Recovery.Survived(m.ID) })
+	for _, lists := range [][]messages.Membership{{s.Members, s.Former, returning}, {s.Members}} {
 		for id := messages.ServerID(1); id <= maxID; id++ {
 			has := func(m messages.Membership) bool { _, found := m.Member(id); return found }
 			if !slices.ContainsFunc(lists, has) {
@@ -147,6 +163,14 @@ func freeID(s Situation) messages.ServerID {
 		}
 	}
 	return 0
+}
+
+// removedBy returns the members that a recovery has removed. The mark may be nil.
+func removedBy(mark *messages.RecoveryMark) (m messages.Membership) {
+	if mark != nil {
+		m, _ = messages.ParseMembership(strings.Join(mark.Lost, "\n")) // they were lines of one valid membership
+	}
+	return m
 }
 
 // Lost returns a member to remove because it has been unreachable for too long, or 0 if there is none. The away map holds how long each
