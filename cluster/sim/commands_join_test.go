@@ -196,6 +196,7 @@ func (j *joining) enter(s *server, r join.Request, reply func(join.Answer)) {
 		kept, _, _ := l.store.Membership()
 		situation := join.Situation{
 			Members: status.Members, Former: kept.Former, Taken: map[messages.ServerID]bool{}, AutoRemoved: j.members[l].autoRemoved[r.ID],
+			Recovery: status.Recovery,
 			InStep: func(id messages.ServerID) bool {
 				return slices.ContainsFunc(status.Learners, func(l zab.LearnerStatus) bool { return l.ID == id && l.Synced && !l.Observer })
 			},

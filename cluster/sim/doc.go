@@ -62,6 +62,9 @@
 // afterwards, all members must serve without a command. Otherwise the operator does what the status and "recover" suggest, and no
 // recovery may discard a committed transaction that some disk can read. TestPlantedBugsInDoubts shows that the checks can fail.
 //
+// TestFileFaults uses no random faults. It tries every set of one, two or three file faults on stopped servers (enumerate_test.go), and
+// follows the messages until all servers serve.
+//
 // # Failover
 //
 // TestFailover checks that clients do not notice a change of leader (failover.go). Each of its rounds leaves requests at every point of

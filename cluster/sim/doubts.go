@@ -230,15 +230,20 @@ func (in *incident) awaitAll(advised bool) {
 
 // followAdvice runs troupe recover if the status suggests that. It returns the last text that the operator has read.
 func (in *incident) followAdvice() string {
-	if len(in.reachable()) < len(in.servers) { // the operator knows that no machine is lost
+	if !in.allRunning() { // the operator knows that no machine is lost
 		return ""
 	}
-	at := in.anyServer()
+	at := pick(in.rand, in.reachable()...)
 	advice := in.commands.advise(at)
-	if !strings.Contains(advice, "troupe recover") || len(in.reachable()) < len(in.servers) {
+	if !strings.Contains(advice, "troupe recover") || !in.allRunning() {
 		return advice
 	}
 	return cmp.Or(in.recoverAt(at), advice)
+}
+
+// allRunning reports whether a member responds, and every other server does too or waits to join.
+func (in *incident) allRunning() bool {
+	return len(in.reachable()) > 0 && !slices.ContainsFunc(in.servers, func(s *server) bool { return !s.responds() && s.waiting == nil })
 }
 
 // recoverAt runs troupe recover, and returns the reason for a refusal.

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"maps"
 	"slices"
 
@@ -13,9 +14,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
-// lastShared returns the newest transaction of the history that a running server has in its log or in a snapshot.
+// lastShared returns the newest transaction of the history that a server has in its log or in a snapshot.
 func (w *World) lastShared(s *server) (messages.Zxid, error) {
-	return w.lastSharedOn(s.disk, s.life.store.Dir())
+	return w.lastSharedOn(s.disk, s.w.plan.layout())
 }
 
 // lastSharedOn is like lastShared for any disk with the given layout. If the log is damaged, last covers the part before the damage.
@@ -33,6 +34,9 @@ func (w *World) lastSharedOn(d *disk.MemFS, dir *persistence.DataDir) (last mess
 		note(f.Zxid)
 	}
 	r, err := txnlog.OpenReader(txnlog.ReaderOptions{FS: d, Dir: dir.LogDir, AnyStart: true})
+	if errors.Is(err, fs.ErrNotExist) {
+		return last, nil
+	}
 	if err != nil {
 		return last, err
 	}

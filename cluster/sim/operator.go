@@ -194,7 +194,7 @@ func (o *operator) proceedFor(d time.Duration) {
 func (o *operator) waitFor(what string, done func() bool) {
 	o.chaos = false
 	o.await(what, 2*o.plan.waitTimeout(), func() bool {
-		if o.rand.IntN(4) == 0 {
+		if o.rand.IntN(4) == 0 && len(o.clients) > 0 {
 			o.act()
 		}
 		return done()

@@ -65,6 +65,9 @@ type server struct {
 	unverified int  // passes of the verification until its last damage is known to be repaired
 	vanished   bool // its machine was switched off without closing its connections
 	applied    messages.Zxid
+
+	trustEmpty bool  // snapshot.trust.empty
+	exitErr    error // with which its last process has exited or refused to start, if it may exit
 }
 
 // life is one run of its process.
@@ -135,6 +138,7 @@ func (s *server) start() {
 		return
 	}
 	s.lives++
+	s.exitErr = nil
 	if s.vanished {
 		s.vanished = false
 		s.host.Boot()
@@ -159,6 +163,7 @@ func (s *server) start() {
 		s.kill("cannot start, its disk is full")
 		s.startIn(time.Second)
 	} else if err != nil && s.mayExit {
+		s.exitErr = err
 		s.kill("cannot start: " + err.Error())
 		s.w.later(time.Second, s.start)
 	} else if err != nil {
@@ -195,7 +200,7 @@ func (s *server) assemble(l *life) (err error) {
 	l.store, err = persistence.OpenStore(persistence.StoreOptions{
 		FS: watchedFS{deviceFS{accessFS{l.fs, &s.access}, &l.device}, s}, DataDir: dataDir, LogDir: p.logDir(),
 		NewDatabaseID: random.Uint64() | 1, SegmentBytes: p.segmentBytes, Compress: p.compress,
-		DistrustEmpty: p.distrustEmpty, Repairable: !s.standalone,
+		TrustEmpty: s.trustEmpty, DistrustEmpty: p.distrustEmpty, Repairable: !s.standalone,
 		Notice: func(text string) { s.w.trace.say(s.name, "notice: %s", text) },
 	})
 	if err != nil {

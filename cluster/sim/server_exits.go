@@ -27,6 +27,7 @@ func (w *World) reap() {
 			continue
 		}
 		if s.mayExit {
+			s.exitErr = l.fatal
 			s.kill("its process has exited")
 			w.later(time.Second, s.start)
 			continue

@@ -207,6 +207,9 @@ func (q *asking) report(s *server, done func(*status.Report)) {
 				stopped := o == refused && !contact.Up && !contact.TimedOut && !q.excuseFirewall(s, q.machine(s, id))
 				answers[i] = status.Answer{ID: id, Problem: "no response", Stopped: stopped, RecentContact: recent}
 			}
+			if to := q.machine(s, id); o == refused && to.waiting != nil {
+				answers[i] = status.Answer{ID: id, Unjoined: true}
+			}
 			gathered()
 		})
 	}
