@@ -29,12 +29,6 @@ cmd/internal/troupe TestSecurityRecipe TestStoredUsersInAnEnsemble TestStoredUse
 # The longest tests run only without the race detector.
 slow='TestPanicsInAnEnsemble|TestPowerCutsWhileMembersChange|TestThePeerPanics|TestRebuildablePanics|TestMajorityLost|TestGrow'
 slow+='|TestCompareAnEnsemble|TestChartsOutliveAMember'
-# In these long tests of actors/custom and server/stages, one goroutine runs all actors and stages, so they cannot race.
-slow+='|TestAPoolThatFinishesOutOfOrderConformsAtEachHookPoint|TestAStageWithConcurrencyConformsAtEachHookPoint|TestReadRulesHaveNoHoles'
-slow+='|TestAStageHoldsALimitedNumberOfBytes|TestWritesOfLeadersDoNotInterleave|TestAStageMayWaitForItsOwnWrites|TestAFaultCostsOnlyItsItem'
-slow+='|TestAMisbehavingActorFailsOnlyItsStage|TestOneSessionGetsOnlyAShareOfTheStage|TestRepliesForClosedConnectionsAreLimited'
-slow+='|TestConsumerSurvivesALongOutage|TestConsumerKeepsItsBacklogAcrossLeaderChanges|Test(SnapshotConsumer|Consumer|Schema)Conformance'
-slow+='|TestOursPassTheSuite|TestEveryOperationIsExecuted|TestSchemaBudget(StopsExpensiveValidations|AllowsLargeOrdinaryValues)'
 
 # in_part reports whether the tests of a package belong to this step.
 in_part() { # directory
