@@ -23,6 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/memberlist"
 )
 
 // quorumPorts are this member's ports for the other servers.
@@ -173,6 +174,7 @@ func (s *Server) startPeer() (err error) {
 		return fmt.Errorf("generate an incarnation number: %w", err)
 	}
 	c, e := s.config, &s.config.Ensemble
+	memberlist.CompleteRecord(s.store, s.o.FS, c)
 	keeps, votes := c.KeepsPlace()
 	o := cluster.Options{
 		Self: link.Identity{

@@ -42,12 +42,42 @@ func TestOriginalConfigurationAfterReconfiguration(t *testing.T) {
 		}
 		m.Stop()
 	}
-	for _, without := range []string{`server\.\d=.*`, `server\.[23]=.*`} {
-		restore(without)
-		m.Set("clientPort=" + m.Address()[strings.LastIndex(m.Address(), ":")+1:])
-		if err := m.TryStart(); err == nil || !strings.Contains(err.Error(), "belongs to an ensemble") {
-			t.Fatalf("the start without the lines %q: %v", without, err)
+	restore(`server\.\d=.*`) // this directory has never had a standalone configuration
+	m.Set("clientPort=" + m.Address()[strings.LastIndex(m.Address(), ":")+1:])
+	m.Start()
+	m.AwaitMode("standalone")
+}
+
+func TestStandaloneConfigurationAfterGrowth(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3, OnDisk: true, Keys: servertest.Keys("reconfigEnabled=true", "skipACL=yes")})
+	e.StopAll()
+	for _, m := range e.Members {
+		if err := os.RemoveAll(filepath.Join(m.DataDir(), "troupe")); err != nil {
+			t.Fatal(err)
 		}
+		m.Configure(e.Members...)
+	}
+	m := e.Members[0]
+	m.Configure(m)
+	m.Start()
+	createRetrying(t, m.Connect(), "/standalone")
+	m.Stop()
+	m.Configure(e.Members...)
+	for _, m := range e.Members {
+		m.Set("bootstrapExpect=3")
+	}
+	e.StartAll().AwaitServing()
+	members, _ := reconfigure(t, m.Connect(), client.Reconfig{Leaving: "3"})
+	awaitMembers(t, m, members)
+	m.Restart() // the files are complete once it serves again
+	m.AwaitServing()
+	e.StopAll()
+	m.Configure(m)
+	m.Set("bootstrapExpect=1")
+	if err := m.TryStart(); err == nil || !strings.Contains(err.Error(), "belongs to an ensemble") {
+		t.Fatalf("the standalone start: %v", err)
 	}
 	if err := os.Remove(filepath.Join(m.DataDir(), "myid")); err != nil {
 		t.Fatal(err)

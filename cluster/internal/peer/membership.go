@@ -205,6 +205,7 @@ func (ms *membership) activate() {
 	}
 	ms.updateFiles(ActivateInFiles{current}, func() {
 		ms.Configured(current)
+		ms.recordListed(quorum.Describe(current)) // an operator may copy these lines to a static file
 		if ms.outdated {
 			ms.outdated = false
 			ms.m.status.show()

@@ -14,7 +14,7 @@ import (
 // This file chooses between the configured and the stored membership. An edited list overrides the stored one, so that an operator can
 // move the members, or continue with the survivors of a lost majority. An old file that has been put back must not, because its quorum
 // could elect a second leader. An old dynamic file has a lower version. A static file has no version, so the data directory records the
-// quorums that static files have listed.
+// quorums that its configuration has listed.
 
 // listed returns the recorded quorums. A new directory, or one of an earlier release, starts the record with its configuration. If that
 // is a later dynamic file, any static list may be an old one.
@@ -89,6 +89,9 @@ func (ms *membership) load(files Files) {
 	if !ms.recorded && !ms.isDynamic(stored.Current) { // an earlier release stops updating the file when reconfiguration is disabled
 		files = Files{}
 	}
+	if !config.Reconfig && ms.isDynamic(stored.Current) && stored.Configured.Version == 0 && !config.Membership.Equal(stored.Configured) {
+		files.Members.Listed = []string{quorum.Describe(stored.Current)} // after a recovery, an edit may give the lost ids new addresses
+	}
 	ms.damage = files.MembersErr
 	ms.outdated = !config.Joined && isOutdated(config.Membership, files.Members)
 	ms.unsaved = files.MembersFound && !ms.outdated && !ms.isDynamic(stored.Current)
@@ -108,6 +111,9 @@ func (ms *membership) load(files Files) {
 	case edited:
 		m.log(Warn, "the membership in the configuration file was edited manually; using it instead of the stored membership",
 			"configured", config.Membership.String(), "kept", stored.Current.String())
+	case ms.outdated:
+		m.log(Warn, "ignoring the outdated member list in the configuration; to force it after the permanent loss of all other members, "+
+			"move it to a dynamicConfigFile with this name", "name", fmt.Sprintf("zoo.cfg.dynamic.%x", uint64(current.Version)))
 	case !current.Equal(config.Membership):
 		m.log(Info, "the membership has changed since this server was configured", "members", current.String())
 	}

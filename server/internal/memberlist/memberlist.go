@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -20,21 +21,36 @@ func Start(env *command.Environment) (feature.Parts, error) {
 			return nil
 		}
 		text := fmt.Sprintf("its configuration has an outdated member list, so it uses the stored voters (%s): copy the members from "+
-			"`troupe cli config` into its configuration, and restart it", quorum.Describe(now.Members))
+			"`troupe cli config` into its configuration, and restart it. To force the list after the permanent loss of all other members, "+
+			"move it to a dynamicConfigFile named zoo.cfg.dynamic.%x", quorum.Describe(now.Members), uint64(now.Members.Version))
 		return []feature.Finding{{Code: "outdated_member_list", Text: text}}
 	}}, nil
 }
 
-// CheckStandalone returns an error if a member of a reconfigured ensemble would start standalone, and so accept writes next to its leader.
-// A directory without myid is a copy, or has been detached on purpose.
+// CheckStandalone returns an error if the configuration may date from before a standalone server grew to an ensemble. The server would
+// accept writes next to that ensemble's leader. A directory without myid is a copy, or has been detached on purpose.
 func CheckStandalone(store *persistence.Store, fsys disk.FS, dataDir string) error {
 	kept, _, _ := store.Membership() // a damaged file proves no reconfiguration
-	voters := quorum.Describe(kept.Current)
-	reconfigured := slices.ContainsFunc(kept.Listed, func(listed string) bool { return listed != voters && listed != quorum.Unknown })
+	grown := kept.Current.Version > messages.MakeZxid(1, 1) && len(kept.Current.Voters()) > 1
+	self := store.Identity().AdmittedAs
+	joinedLater := !slices.Contains(kept.Configured.Voters(), self) && slices.Contains(kept.Current.Voters(), self)
 	myid := filepath.Join(dataDir, "myid")
-	if _, err := fsys.Stat(myid); err == nil && reconfigured && len(kept.Current.Voters()) > 1 {
+	if _, err := fsys.Stat(myid); err == nil && grown && !joinedLater && startedStandalone(store) {
 		return fmt.Errorf("the configuration is that of a standalone server, but %s belongs to an ensemble with the voters %s: restore the "+
-			"member's configuration. To run standalone, stop all other members permanently, and remove %s", dataDir, voters, myid)
+			"member's configuration. To run standalone, stop all other members permanently, and remove %s",
+			dataDir, quorum.Describe(kept.Current), myid)
 	}
 	return nil
+}
+
+// startedStandalone reports whether the data has a node from epoch 0, which no leader uses.
+func startedStandalone(store *persistence.Store) bool {
+	if nodes, err := store.ReadTree(); err == nil { // the role reports data that does not load
+		for _, n := range nodes.Walk {
+			if n.Czxid() != 0 && n.Czxid().Epoch() == 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
