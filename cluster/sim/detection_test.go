@@ -218,8 +218,8 @@ func TestPlantedBugsInDetection(t *testing.T) {
 		firstSeed uint64 // a seed that has shown the bug
 		bug       interceptor
 	}{
-		{"one member's suspicion suffices", `^F4: `, 6, echoSuspicions},
-		{"a replaced leader keeps answering", `^F2: .* answered`, 7, withoutLease},
+		{"one member's suspicion suffices", `^F4: `, 32, echoSuspicions},
+		{"a replaced leader keeps answering", `^F2: .* answered`, 72, withoutLease},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			report := regexp.MustCompile(c.report)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 )
 
@@ -70,8 +71,11 @@ func (s *server) hideVolume(dir string) func() {
 }
 
 // mountEmptyLog leaves dataLogDir as a container sees it if the host has not mounted the disk. The simulated disk has no mount points, but
-// the store draws the same conclusion from its own directory on the volume.
+// the store draws the same conclusion from its own directory on the volume. The server has crashed before it recorded the last writes.
 func (s *server) mountEmptyLog() func() {
+	if recorded, _ := persistence.ReadLogEnd(s.disk, dataDir); recorded != 0 {
+		s.w.must(overwrite(s.disk, path.Join(troupeDir, "endOfLog"), s.contents(earlierRecord)))
+	}
 	end := s.hideVolume(logVolume)
 	s.w.must(disk.MkdirDurable(s.disk, path.Join(logVolume, "troupe")))
 	return end

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"path"
 	"slices"
 	"time"
 
@@ -46,6 +47,9 @@ func (u setup) newWorld(seed uint64, log io.Writer) *World {
 	return w
 }
 
+// earlierRecord is a copy of endOfLog from before the last writes.
+const earlierRecord = "copies/endOfLog"
+
 // prepare returns stopped servers that have a snapshot and later writes. The server with the index behind lacks the last writes.
 func (u setup) prepare(behind int) *World {
 	w := u.newWorld(1, nil)
@@ -70,6 +74,9 @@ func (u setup) prepare(behind int) *World {
 	w.pass(time.Second)
 	w.createNodes(8)
 	w.pass(recordAge)
+	for _, s := range w.servers {
+		s.putBack(map[string][]byte{earlierRecord: s.contents(path.Join(troupeDir, "endOfLog"))})
+	}
 	if u != standaloneSetup {
 		w.servers[behind].kill("is killed, and falls behind")
 		w.pass(time.Second)

@@ -135,10 +135,13 @@ func TestGuardOutagesKeepLiveSessionsAndEndDeadOnes(t *testing.T) {
 func TestOutageSweep(t *testing.T) {
 	slowtest.Mark(t)
 	const ms = time.Millisecond
-	for _, links := range []string{"follower", "upstream", "downstream", "all"} {
+	for l, links := range []string{"follower", "upstream", "downstream", "all"} {
 		for i, length := range []time.Duration{1200 * ms, 1900 * ms, 2900 * ms, 4200 * ms, 4900 * ms} {
 			for j, period := range []time.Duration{2*length + 1130*ms, 12_070 * ms} {
 				for k, backoff := range []time.Duration{0, time.Second, time.Minute} { // none, Linux 6.15, and older kernels
+					if !*longFlag && (i+j+k+l)%3 != 0 {
+						continue
+					}
 					o := outages{links, 3 + (i+j+k)%2*2, length, period, backoff}
 					t.Run(fmt.Sprintf("%s/%v/every=%v/backoff=%v", links, length, period, backoff), o.play)
 				}

@@ -25,7 +25,7 @@ var brokenGuarantees = []struct {
 	{"a rejection does not wait for a quorum", "G1", "was rejected in a state", 2, withLinklessLeaders, rejectImmediately},
 	{"a reconnect does not wait for earlier requests", "G2", "took effect after", 1, withFaults(), reattachImmediately},
 	{"a follower answers a sync by itself", "G3", "lacks the state of", 1, withFaults("a server is isolated"), syncLocally},
-	{"exists sets no watch", "G4", "had not fired", 1, withFaults(), forgetWatches},
+	{"exists sets no watch", "G4", "had not fired", 47, withFaults(), forgetWatches},
 	{"the leader ignores the activity on followers", "G5", "has a timeout of", 1, withFaults(), dropTouches},
 	{"only clients that can prove their activity stay alive", "G5", "has a timeout of", 1, withFullAPI, dropForeignTouches},
 }

@@ -16,7 +16,7 @@ import (
 // A recovery warns of writes that may exist only on lost servers. If a responding server shows that a longer log has existed, a disk may
 // still hold it, so the operator must accept that loss by naming its range.
 
-// unknownEnd is the end of a missing log whose record is lost too.
+// unknownEnd is the end of a missing log that may be longer than its record, which lags by seconds and may be lost too.
 const unknownEnd = messages.Zxid(math.MaxInt64)
 
 // mayHaveForgotten reports whether a member may have acknowledged writes that it cannot contribute.
@@ -50,19 +50,17 @@ func (d *decision) missing() string {
 
 // discardedEnd returns the end of a server's log if acknowledged writes may lie between the chosen history and that end, and otherwise 0.
 func (d *decision) discardedEnd(s *State) messages.Zxid {
-	switch {
-	case d.best == nil || s.Doubt == nil || s.class == classForeign || !d.mayLackWrites():
-		return 0
-	case s.Doubt.Reason == persistence.DoubtLogMissing && s.Doubt.Recorded == 0:
-		return unknownEnd
-	case s.Doubt.loads() && s.Doubt.Recorded <= s.Last:
+	if d.best == nil || s.Doubt == nil || s.class == classForeign || !d.mayLackWrites() {
 		return 0
 	}
 	recorded := &State{Current: max(s.Current, s.Doubt.Recorded.Epoch()), Last: s.Doubt.Recorded, Abstains: true}
-	if d.rank(recorded, d.best) <= 0 {
-		return 0
+	switch reason := s.Doubt.Reason; {
+	case recorded.Last != 0 && (recorded.Last > s.Last || !s.Doubt.loads()) && d.rank(recorded, d.best) > 0:
+		return recorded.Last
+	case reason == persistence.DoubtLogMissing, reason == persistence.DoubtSnapshotsLost && s.Last == 0:
+		return unknownEnd
 	}
-	return recorded.Last
+	return 0
 }
 
 // describeLoss fills in Report.Loss and Server.MissingLog.

@@ -31,6 +31,7 @@ func TestKnownLossMustBeAccepted(t *testing.T) {
 		"a damaged log":             {doubting(of(3, 3, 7), persistence.DoubtHistoryDamaged, 9), "0x500000007..0x500000009"},
 		"the chosen server's log":   {doubting(of(3, 3), persistence.DoubtLogMissing, 9), "0x500000003..0x500000009"},
 		"an unknown end":            {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 0), "0x500000007..end"},
+		"an outdated record":        {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 6), "0x500000007..end"},
 		"only the record is lost":   {doubting(of(3, 3, 7), persistence.DoubtRecordLost, 0), ""},
 		"another server has it all": {doubting(of(3, 3, 9), persistence.DoubtLogShort, 9), ""},
 		"no quorum can have had it": {doubting(of(4, 3, 7, 7), persistence.DoubtLogMissing, 0), ""},
