@@ -75,7 +75,7 @@ func (d *DataDir) inspect() *inspection {
 	in.Admitted = d.owns(id) && id.AdmittedAs != 0
 	in.Renewed = d.owns(id) && id.Renewal != 0
 	in.end, err = logend.Inspect(d.small)
-	note(&in.LogEnd, smallfile.LogEnd, d.orMissing(smallfile.LogEnd, in.end.Dir != "", err))
+	note(&in.LogEnd, smallfile.LogEnd, d.orMissing(smallfile.LogEnd, in.end.Dir != "" || d.small.Has(logend.Withdrawn), err))
 	kind, _, err := d.readOrigin()
 	note(&in.Records, smallfile.Origin, err)
 	in.Standalone = kind == standaloneOrigin || (err != nil && id.Indispensable)

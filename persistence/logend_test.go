@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/internal/logend"
 	"github.com/troupekeeper/troupe/persistence/internal/smallfile"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -362,5 +363,24 @@ func TestReopenLeavesLockedLogAlone(t *testing.T) {
 	disktest.Must(t, err)
 	if err := s.Reopen(); !errors.Is(err, disk.ErrLocked) || !exists(m, reserved) {
 		t.Errorf("got %v; the other server's file exists: %v", err, exists(m, reserved))
+	}
+}
+
+// A member that has had to withdraw its record keeps its id, but only until it has written a new one.
+func TestWithdrawnRecordIsNotLost(t *testing.T) {
+	l := killedMember(t, "")
+	m := l.o.FS.(*disk.MemFS)
+	faulty := disk.NewFaultFS(m)
+	faulty.Inject(disk.Fault{Op: disk.OpWrite, Pattern: smallfile.LogEnd + "*", Err: disk.ErrFull})
+	d := dirAt(faulty, l.o.DataDir, l.o.LogDir)
+	record := logend.Record{Files: d.small, LogDir: d.LogDir, Waiting: func() func() { return func() {} }}
+	if err := record.TrySet(txnlog.End{}); !errors.Is(err, txnlog.ErrEndNotRecorded) {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"starts", "offers"} {
+		if got := outcome(l.o); !strings.HasPrefix(got, want) {
+			t.Errorf("the member %s, want: %s", got, want)
+		}
+		disktest.Must(t, d.small.Remove(smallfile.LogEnd))
 	}
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
 
+// Withdrawn is the name of a record that the server could not correct. It shows the next start that the file has not been lost.
+const Withdrawn = smallfile.LogEnd + ".withdrawn"
+
 // End is the content of the file. It is the zero value if there is no record.
 type End struct {
 	txnlog.End
@@ -150,6 +153,7 @@ func (r *Record) TrySet(end txnlog.End) error {
 	r.stored = was
 	if !valid || unsynced {
 		r.stored = End{}
+		_ = r.Files.FS.Rename(r.Files.Path(smallfile.LogEnd), r.Files.Path(Withdrawn)) // if this fails, a restart costs the directory's id
 		if err := r.Files.Remove(smallfile.LogEnd); err != nil {
 			return fmt.Errorf("remove the outdated endOfLog file: %w", err)
 		}
@@ -163,10 +167,14 @@ func (r *Record) write(end End) error {
 	if errors.Is(err, disk.ErrFull) && r.overwrite(smallfile.Encode(end.text())) == nil {
 		err = nil
 	}
-	if err == nil {
-		r.stored = end
+	if err != nil {
+		return err
 	}
-	return err
+	if r.stored.Dir == "" && r.Files.Has(Withdrawn) {
+		_ = r.Files.Remove(Withdrawn) // it matters only if the record is lost
+	}
+	r.stored = end
+	return nil
 }
 
 // overwrite reuses the file's block, which needs no free space. It is only the fallback, because a power failure can tear the write.
