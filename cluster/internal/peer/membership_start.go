@@ -38,10 +38,25 @@ func isOutdated(configured messages.Membership, stored persistence.Memberships) 
 	if !supersedes(stored.Current, configured) && !supersedes(stored.Proposed, configured) {
 		return false
 	}
-	if configured.Version != 0 {
+	if configured.Version != 0 && stored.Configured.Version != 0 {
 		return configured.Version < stored.Configured.Version || configured.Equal(stored.Configured)
 	}
-	return slices.Contains(listed(stored), quorum.Describe(configured)) || slices.Contains(listed(stored), quorum.Unknown)
+	if configured.Version != 0 && configured.Version >= stored.Current.Version {
+		return false
+	}
+	known := slices.Contains(listed(stored), quorum.Describe(configured)) || slices.Contains(listed(stored), quorum.Unknown)
+	return known && !allMoved(configured, stored)
+}
+
+// allMoved reports whether a list of several servers has no address that a member has had, as after a move or in a copy of the ensemble.
+func allMoved(configured messages.Membership, stored persistence.Memberships) bool {
+	for _, m := range slices.Concat(stored.Current.Members, stored.Former.Members, stored.Configured.Members) {
+		now, _ := configured.Member(m.ID)
+		if slices.ContainsFunc(now.Addresses, func(a messages.MemberAddress) bool { return slices.Contains(m.Addresses, a) }) {
+			return false
+		}
+	}
+	return len(configured.Members) > 1 // a server's own line may have a wildcard
 }
 
 // NewMembershipView creates the view of a server that starts. The stored membership, if it was found, counts as long as the configured one
@@ -87,7 +102,7 @@ func (ms *membership) load(files Files) {
 	ms.missing = !files.MembersFound && files.MembersErr == nil
 	ms.recorded = len(stored.Listed) > 0 || errors.Is(files.MembersErr, persistence.ErrRepairable)
 	if !ms.recorded && !ms.isDynamic(stored.Current) { // an earlier release stops updating the file when reconfiguration is disabled
-		files = Files{}
+		files, ms.missing = Files{}, true
 	}
 	if !config.Reconfig && ms.isDynamic(stored.Current) && stored.Configured.Version == 0 && !config.Membership.Equal(stored.Configured) {
 		files.Members.Listed = []string{quorum.Describe(stored.Current)} // after a recovery, an edit may give the lost ids new addresses
