@@ -5,13 +5,14 @@ import "slices"
 // unavoidable returns the rule by which no design could have prevented the failure of a trial, or "". The manual
 // states these limits.
 func (s faultScenario) unavoidable(t *faultTrial) string {
+	allEmpty := s.faults.count("disks") == len(t.servers) || s.faults.on(0).count("disks", "zoo.cfg") == 2 // server 1 listed only itself
 	switch {
 	// Nothing on the servers shows that there has been an ensemble.
-	case s.faults.count("disks") == len(t.servers), s.faults.on(0).count("disks", "zoo.cfg") == 2:
+	case allEmpty && (t.property == bootstrapOnce || s.setup == standaloneSetup):
 		return "if all servers in a configuration are empty, they start a new ensemble"
 
 	// The recovery has warned of the loss, which the simulation checks, but no file could show it that the disk still exists.
-	case t.property == betterCopyKept && t.ordered != nil && t.keeps(t.visible):
+	case t.property == heldWriteKept && t.ordered != nil && t.keeps(t.visible):
 		return "a disk behind an empty mount point counts as lost if it has all of a member's files"
 
 	// The files are the same as after a crash, or after the operator has given up the log. No other server can reveal the difference.

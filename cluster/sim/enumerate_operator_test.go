@@ -17,6 +17,7 @@ import (
 
 const (
 	hasNextStep    = "L4: the operator has a next step"
+	heldWriteKept  = "L7: a write that a disk holds is kept"
 	lossIsReported = "G6: no loss is silent"
 )
 
@@ -86,7 +87,7 @@ func (t *faultTrial) run(late int) {
 		t.agree()
 	}
 	if !t.keeps(t.held) {
-		t.fail(betterCopyKept, "the acknowledged write %v is lost, although a disk had it", t.held)
+		t.fail(heldWriteKept, "the acknowledged write %v is lost, although a disk had it", t.held)
 	}
 }
 

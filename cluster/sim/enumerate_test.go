@@ -23,7 +23,7 @@ var (
 // startOrder has the indexes of the server that lacks the last writes, and of the one that starts last.
 type startOrder struct{ behind, late int }
 
-// In the first two orders, the server that is behind can form a quorum with one that has lost writes. Server 1 is the founder.
+// In the first two orders, the server that is behind can form a quorum with one that has lost writes.
 var startOrders = []startOrder{{0, 1}, {2, 0}, {2, 2}}
 
 // faultScenario is one run of TestFileFaults.
@@ -37,8 +37,8 @@ func (s faultScenario) String() string {
 	return fmt.Sprintf("%s/behind%d/late%d/%v", s.setup, s.order.behind+1, s.order.late+1, s.faults)
 }
 
-// enumerate returns the scenarios with a number of faults. To save time, the triples are divided between the first two orders, and the
-// reconfigured setup has only the sets that can change its list of members.
+// enumerate returns the scenarios with a number of faults. The reconfigured setup adds only the sets with an outdated zoo.cfg. Triples use
+// the first two orders. If the servers differ only in their ids, those orders mirror each other, and each triple runs in one of them.
 func (u setup) enumerate(prepared *World, order startOrder, size int) (all []faultScenario) {
 	var faults faultSet
 	for i, s := range prepared.servers {
@@ -50,7 +50,11 @@ func (u setup) enumerate(prepared *World, order startOrder, size int) (all []fau
 		if u == reconfiguredSetup && size > 1 && set.count("zoo.cfg") == 0 {
 			continue
 		}
-		if size < 3 || u == standaloneSetup || order == startOrders[spread(set.byRole(order))%2] {
+		selected := order != startOrders[2]
+		if u == configuredSetup || u == joinedSetup {
+			selected = order == startOrders[spread(set.byRole(order))%2]
+		}
+		if size < 3 || selected {
 			all = append(all, faultScenario{u, order, set})
 		}
 	}

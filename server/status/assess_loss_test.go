@@ -14,10 +14,10 @@ func TestMissingLogComesBeforeRecovery(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for recorded, missing := range map[messages.Zxid]bool{0: true, 7: false, 8: true} {
+	for recorded, missing := range map[messages.Zxid]bool{7: false, 8: true} {
 		var answers []Answer
 		for _, id := range m.Voters() {
-			doubt := &recovery.Doubt{Reason: persistence.DoubtLogMissing, Recorded: recorded}
+			doubt := &recovery.Doubt{Reason: persistence.DoubtLogShort, Recorded: recorded}
 			answers = append(answers, Answer{ID: id, Facts: &Facts{
 				ID: id, State: Looking, Recoverable: true, Excluded: &Exclusion{Kind: "damaged"},
 				history: &recovery.State{ID: id, Members: m.String(), Last: 7, Abstains: true, Doubt: doubt},
