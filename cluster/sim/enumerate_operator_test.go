@@ -157,11 +157,11 @@ func (t *faultTrial) nextStep() bool {
 			t.advice += "\n" + s.name + ": " + s.complaint()
 		}
 	}()
-	if t.leader() != nil {
-		return slices.ContainsFunc(t.servers, t.reset)
-	}
 	if slices.ContainsFunc(t.servers, t.followExitError) {
 		return true
+	}
+	if t.leader() != nil {
+		return slices.ContainsFunc(t.servers, t.reset)
 	}
 	ordered := t.ordered
 	if !t.servers[0].standalone {
@@ -197,6 +197,10 @@ var givesUpFile = regexp.MustCompile(`on a standalone server, (?:re)?move (\S+) 
 func (t *faultTrial) followExitError(s *server) bool {
 	if s.up() {
 		return false
+	}
+	if strings.Contains(s.complaint(), "move other servers' log files away") && len(s.files("log")) > 0 {
+		t.restart(s, "log moved away", func() { s.empty(t.plan.layout().LogDir) })
+		return true
 	}
 	file := ""
 	if damage, ok := errors.AsType[*disk.DamageError](s.exitErr); ok && strings.Contains(damage.Remedy, "remove") {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"path"
 	"regexp"
 	"testing"
 
@@ -139,4 +140,14 @@ func (s faultScenario) check(t *testing.T, prepared *World) string {
 		return "restored by the operator"
 	}
 	return "healed"
+}
+
+// A failed recovery has fenced two members, so every roll call fails. Those attempts must end, or they would keep recover waiting.
+func TestRecoverAfterFutileRollCalls(t *testing.T) {
+	fence := fileFault{"unsynced", "created", func(s *server) func() {
+		s.putBack(map[string][]byte{path.Join(troupeDir, "unsynced"): nil})
+		s.takeAway(path.Join(troupeDir, "acceptedEpoch"))
+		return nil
+	}}
+	faultScenario{configuredSetup, startOrders[0], faultSet{{0, fence}, {1, fence}}}.check(t, configuredSetup.prepare(0))
 }

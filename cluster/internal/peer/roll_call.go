@@ -18,6 +18,22 @@ type attendance struct {
 	credentials map[messages.ServerID]*messages.Credentials // from the last handshake that succeeded
 	members     map[messages.ServerID]string                // the membership that each present server knows
 	answering   bool                                        // the current search was started for a roll call
+	failed      int                                         // consecutive roll calls that have left this server with a partial history
+}
+
+// maxFailedRollCalls ends a server's attempts. Only the leader learns that several histories are partial, and then ends its term.
+const maxFailedRollCalls = 5
+
+func (a *attendance) hasPartialHistory() bool {
+	return !a.m.in.MayVote && roster.HasHistory(a.m.identity.credentials(), a.m.identity.known)
+}
+
+func (a *attendance) roleEnded() {
+	if a.answering && a.hasPartialHistory() {
+		a.failed++
+	} else {
+		a.failed = 0
+	}
 }
 
 func newAttendance(m *Machine) attendance {
@@ -100,17 +116,18 @@ func (a *attendance) mayLead() bool {
 // A damaged server counts as absent, because it would give up its files for the winner, who has no quorum that could vouch for its history.
 func (a *attendance) answer(start *election.Start) {
 	damage := a.m.identity.damage
-	start.Absent = damage != nil && !lostOnlyPromise(damage)
+	start.Absent = (damage != nil && !lostOnlyPromise(damage)) || (a.failed >= maxFailedRollCalls && a.hasPartialHistory())
 	start.RollCall = a.callsRoll()
 	a.answering = start.Abstain && start.RollCall
 	if !a.answering {
 		return
 	}
-	if !a.m.in.MayVote && roster.HasHistory(a.m.identity.credentials(), a.m.identity.known) {
+	if a.hasPartialHistory() {
 		start.Readable = election.History{Epoch: start.Vote.Epoch, Last: start.Vote.Zxid, Partial: true}
 		roll, _ := a.roll()
 		roll.Incomplete = []messages.ServerID{a.m.config.Self}
-		if roll.Obstacle() != "" { // the others do not know of this loss, and their futile terms would keep troupe recover waiting
+		// The others do not know of this loss, and their futile terms would keep troupe recover waiting.
+		if start.Absent || roll.Obstacle() != "" {
 			start.Absent = true
 			return
 		}

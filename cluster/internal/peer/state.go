@@ -58,6 +58,7 @@ type abortable interface {
 
 // leave ends the role or the change of leader. It does nothing in other states.
 func (m *Machine) leave(why ending) {
+	m.attendance.roleEnded()
 	if s, ok := m.state.(abortable); ok {
 		s.abort(why)
 	}
