@@ -21,6 +21,7 @@ func checkDataVolume(o Options) error {
 	if segments, _ := txnlog.ListSegments(o.FS, log); len(segments) == 0 { // the store reports an unreadable directory
 		return nil
 	}
-	return fmt.Errorf("%s: %w, but there is a transaction log in %s; mount the disk of dataDir. If that disk is permanently lost, move "+
-		"the log away", own, persistence.ErrSnapshotMissing, log)
+	return fmt.Errorf("%s: %w, but there is a transaction log in %s; mount the disk of dataDir. If that disk is permanently lost, wait "+
+		"until the other members have a leader, and then move the log away. If no member has the data, set snapshot.trust.empty=true to "+
+		"start from the log alone", own, persistence.ErrSnapshotMissing, log)
 }

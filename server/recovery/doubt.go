@@ -35,6 +35,8 @@ func (d *Doubt) withFacts() *Doubt {
 		return d
 	case *d == Doubt{Usable: true}:
 		return &Doubt{Unsynced: true}
+	case d.Usable && strings.HasPrefix(d.Cause, persistence.ErrLogMissing.Error()): // release 0.4 reports that only as text
+		return &Doubt{Cause: d.Cause, Reason: persistence.DoubtLogMissing}
 	}
 	summary := persistence.Doubt{Usable: d.Usable, Blocked: d.Blocked, Renewable: d.Whole}
 	return &Doubt{Cause: d.Cause, Reason: summary.Reason()}

@@ -26,13 +26,13 @@ func (d *decision) mayHaveForgotten(id messages.ServerID) bool {
 }
 
 // mayLackWrites reports whether a quorum may have acknowledged a write that no complete history contains.
-func (d *decision) mayLackWrites() bool {
-	return slices.ContainsFunc(d.rules, func(rule quorum.Rule) bool { return rule.Quorum(d.mayHaveForgotten) })
+func (d *decision) mayLackWrites(forgotten func(messages.ServerID) bool) bool {
+	return slices.ContainsFunc(d.rules, func(rule quorum.Rule) bool { return rule.Quorum(forgotten) })
 }
 
 // missing describes the writes that may exist only on the lost servers, or returns "" if no such writes are possible.
 func (d *decision) missing() string {
-	if !d.mayLackWrites() {
+	if !d.mayLackWrites(d.mayHaveForgotten) {
 		return ""
 	}
 	var gone []string
@@ -50,7 +50,9 @@ func (d *decision) missing() string {
 
 // discardedEnd returns the end of a server's log if acknowledged writes may lie between the chosen history and that end, and otherwise 0.
 func (d *decision) discardedEnd(s *State) messages.Zxid {
-	if d.best == nil || s.Doubt == nil || s.class == classForeign || !d.mayLackWrites() {
+	// A fenced member counts as incomplete, and the check after the fence must not find a loss that the operator has not seen.
+	afterFence := func(id messages.ServerID) bool { return d.mayHaveForgotten(id) || d.needsFence(d.state(id), d.best.ID) }
+	if d.best == nil || s.Doubt == nil || s.class == classForeign || !d.mayLackWrites(afterFence) {
 		return 0
 	}
 	recorded := &State{Current: max(s.Current, s.Doubt.Recorded.Epoch()), Last: s.Doubt.Recorded, Abstains: true}
@@ -86,13 +88,17 @@ func (d *decision) lossObstacle() string {
 		return ""
 	}
 	var logs strings.Builder
+	if d.acceptedLoss != "" {
+		fmt.Fprintf(&logs, "The accepted range %q is invalid or does not cover them.\n", d.acceptedLoss)
+	}
 	for _, row := range d.report.Servers {
 		if row.MissingLog != "" {
 			fmt.Fprintf(&logs, "Server %d lacks %s: %s.\n", row.ID, row.MissingLog, messages.Printable(d.state(row.ID).Doubt.Cause))
 		}
 	}
-	return fmt.Sprintf("A recovery would discard the transactions %s, which may have been acknowledged: first mount or restore a "+
-		"missing log.\n%sOnly if these logs are permanently lost, run troupe recover with --accept-loss %[1]s", d.report.Loss, &logs)
+	return fmt.Sprintf("A recovery would discard the transactions %s (excluding the first), which may have been acknowledged: first "+
+		"mount or restore a missing log.\n%sOnly if these logs are permanently lost, run troupe recover with --accept-loss %[1]s",
+		d.report.Loss, &logs)
 }
 
 // formatRange names the transactions after one zxid, up to and including another.

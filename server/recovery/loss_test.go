@@ -23,6 +23,10 @@ func doubting(states []State, reason persistence.DoubtReason, recorded uint32) [
 func TestKnownLossMustBeAccepted(t *testing.T) {
 	laterEpoch := of(3, 3, 7)
 	laterEpoch[1].Current = 6
+	fenced := doubting(of(3, 3, 7, 7), persistence.DoubtLogMissing, 6)
+	doubting(fenced[1:], persistence.DoubtPromiseLost, 7)
+	released := doubting(of(3, 3, 7), persistence.DoubtLogShort, 0)
+	released[0].Doubt = &Doubt{Usable: true, Cause: persistence.ErrLogMissing.Error() + ": /logs"}
 	for name, c := range map[string]struct {
 		states []State
 		loss   string
@@ -32,6 +36,8 @@ func TestKnownLossMustBeAccepted(t *testing.T) {
 		"the chosen server's log":   {doubting(of(3, 3), persistence.DoubtLogMissing, 9), "0x500000003..0x500000009"},
 		"an unknown end":            {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 0), "0x500000007..end"},
 		"an outdated record":        {doubting(of(3, 3, 7), persistence.DoubtLogMissing, 6), "0x500000007..end"},
+		"a member that is fenced":   {fenced, "0x500000007..end"},
+		"a member of 0.4":           {released, "0x500000007..end"},
 		"only the record is lost":   {doubting(of(3, 3, 7), persistence.DoubtRecordLost, 0), ""},
 		"another server has it all": {doubting(of(3, 3, 9), persistence.DoubtLogShort, 9), ""},
 		"no quorum can have had it": {doubting(of(4, 3, 7, 7), persistence.DoubtLogMissing, 0), ""},

@@ -26,6 +26,8 @@ type Report struct {
 	// Loss is the range of the transactions that only missing logs contain, and that may have been acknowledged; "" if none is known. Its
 	// form is KEPT..LAST with two zxids, or KEPT..end if the last one is unknown. A recovery requires that the operator accepts it.
 	Loss string `json:"loss,omitempty"`
+	// Agreed is the result of Fingerprint, in the report of a running server that can recover.
+	Agreed string `json:"fingerprint,omitempty"`
 }
 
 // The states of a server without a leader. A server with a leader has the state "leader", "follower" or "observer".

@@ -169,6 +169,9 @@ func (s *Service) report(ctx context.Context, loss string) Report {
 	states := s.survey(ctx, addresses)
 	r, _ := DecideAccepting(states, s.o.Now(), loss)
 	r.Addresses, r.SecondLeaders = addresses, secondLeaders(s.o.Board.Status(), states[1:], s.o.Now())
+	if r.Possible {
+		r.Agreed = r.Fingerprint()
+	}
 	return r
 }
 

@@ -103,6 +103,9 @@ func (c *command) running(ctx context.Context) error {
 	}
 	var r recovery.Report
 	if err := port.Get(ctx, "/recovery", query, &r); err != nil {
+		if c.loss != "" {
+			return fmt.Errorf("%w; --accept-loss needs a member that is newer than 0.4", err)
+		}
 		return err
 	}
 	var book recovery.AddressBook

@@ -67,7 +67,8 @@ func notRestored(env *command.Environment, listed []file.Info) []feature.Finding
 	}
 	own := describe(env, view.Tree, now)
 	candidates := predecessors(listed, own, now)
-	if own.restored || len(candidates) == 0 || now.Sub(own.since) > recentLoss {
+	startedWithData := own.since.Before(time.UnixMilli(env.Store.Identity().Roster.CreatedMs)) && !own.empty
+	if own.restored || startedWithData || len(candidates) == 0 || now.Sub(own.since) > recentLoss {
 		return nil
 	}
 	dir := env.Config.Backup.Dir
