@@ -76,8 +76,8 @@ func (t *faultTrial) run(late int) {
 			t.mountAgain(d.server, end)
 		}
 	}
-	for _, patience := range []time.Duration{time.Second, reloadAge, 2 * reloadAge} {
-		t.takeSteps(patience)
+	for _, timeout := range []time.Duration{time.Second, reloadAge, 2 * reloadAge} {
+		t.takeSteps(timeout)
 	}
 	if !t.allServing() {
 		t.fail(hasNextStep, "only %v serve; the last advice is %q", t.names((*server).serving), t.advice)
@@ -123,9 +123,9 @@ func (t *faultTrial) settleWithin(d time.Duration) bool {
 }
 
 // takeSteps follows the advice until all servers serve, or there is none.
-func (t *faultTrial) takeSteps(patience time.Duration) {
+func (t *faultTrial) takeSteps(timeout time.Duration) {
 	const limit = 12 // more steps mean that the advice leads in a circle
-	for t.steps < limit && !t.settleWithin(patience) && !t.failed() && t.nextStep() {
+	for t.steps < limit && !t.settleWithin(timeout) && !t.failed() && t.nextStep() {
 		t.steps++
 	}
 }
