@@ -46,6 +46,9 @@ func (a *attendance) forgetPresent() { clear(a.members) }
 
 // present records whether another server takes part in elections. It may wait.
 func (a *attendance) present(e ServerPresent) {
+	if e.Members != "" && a.members[e.ID] == "" { // a server that returns may let the next roll call succeed
+		a.failed = 0
+	}
 	if e.Members == "" {
 		delete(a.members, e.ID)
 	} else {

@@ -103,7 +103,7 @@ func (c *command) running(ctx context.Context) error {
 	}
 	var r recovery.Report
 	if err := port.Get(ctx, "/recovery", query, &r); err != nil {
-		if c.loss != "" {
+		if strings.Contains(err.Error(), `parameter "accept_loss"`) { // release 0.4 names it only in the text
 			return fmt.Errorf("%w; --accept-loss needs a member that is newer than 0.4", err)
 		}
 		return err
