@@ -19,6 +19,8 @@ const (
 	FeatureSubtrees
 	// FeatureTLSPort means that the member has a TLS client port; see ChangeRules.TLSPort.
 	FeatureTLSPort
+	// FeatureSubtreeAccess means that the member enforces and preserves the seals and shares of subtrees.
+	FeatureSubtreeAccess
 )
 
 // FeatureEntry holds the last known features of a server.

@@ -1,7 +1,6 @@
 package final
 
 import (
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
@@ -19,7 +18,7 @@ const (
 // budget is the work that one request may still do. The caller checks it between nodes, so it can be exceeded by the work for one node.
 type budget struct {
 	work int
-	auth *auth.Registry
+	env  *environment
 	ids  []messages.Identity
 
 	acl     uint32 // ACL id of the previous node
@@ -28,17 +27,22 @@ type budget struct {
 }
 
 func (env *environment) newBudget(r *messages.Request, work int) budget {
-	return budget{work: work, auth: env.auth, ids: r.Identities}
+	return budget{work: work, env: env, ids: r.Identities}
 }
 
 // mayRead reports whether the client may read n. It reuses the result for consecutive nodes with the same ACL.
 func (b *budget) mayRead(n tree.Node) bool {
 	if id := n.ACLID(); !b.known || id != b.acl {
 		b.acl, b.known = id, true
-		b.allowed = b.auth.Allowed(n.ACL(), messages.PermRead, b.ids)
+		b.allowed = b.env.auth.Allowed(n.ACL(), messages.PermRead, b.ids)
 		b.chargeACL(n.ACL())
 	}
-	return b.allowed
+	if b.allowed || len(b.env.owners.Subtrees(b.env.tree)) == 0 {
+		return b.allowed
+	}
+	path := n.Path()
+	b.work -= len(path) + len(n.ACL())*aclEntryWork
+	return b.env.allowedAsOwner(path, n.ACL(), messages.PermRead, b.ids)
 }
 
 // maySee is like mayRead for a node that may be virtual.

@@ -6,6 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/ownership"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -34,19 +35,25 @@ type Processor struct {
 	conns     *connTable
 }
 
-// environment has the dependencies and settings that all parts of a Processor share. The parts do not change it.
+// environment has the dependencies and settings that all parts of a Processor share. The parts change only its cache.
 type environment struct {
 	tree    *tree.Tree
 	auth    *auth.Registry
 	metrics *engine.Metrics
 	options *stage.Options // nil if the processor serves neither Keeper's extensions nor a memory limit
 	keeper  *stage.Keeper  // the same value as options.Keeper
+	owners  ownership.Cache
 
 	readOnly bool // writes are rejected because there is no leader, not because a disk is full
 	stepSize int  // operations in one step of a large transaction; 0 means that no read is long
 
 	panicked  func(r *messages.Request, reason any) // called for a contained panic (contain.go); if nil, no panic is recovered
 	overLimit func(r *messages.Request, err error)  // called for a request that is rejected because it exceeds a limit
+}
+
+// allowedAsOwner reports whether a client that acl does not admit has a permission because it acts as the owner of the subtree at path.
+func (env *environment) allowedAsOwner(path string, acl []messages.ACL, perm messages.Perm, ids []messages.Identity) bool {
+	return ownership.Allowed(env.auth, env.owners.Subtrees(env.tree).At(path), acl, perm, ids)
 }
 
 // New returns a processor for a tree. alive reports whether a connection still exists.

@@ -101,7 +101,7 @@ func (rd *reader) readable(ids []messages.Identity, path []byte) (tree.Node, mes
 	if !ok {
 		return n, messages.ErrNoNode
 	}
-	if !rd.auth.Allowed(n.ACL(), messages.PermRead, ids) {
+	if !rd.auth.Allowed(n.ACL(), messages.PermRead, ids) && !rd.allowedAsOwner(string(path), n.ACL(), messages.PermRead, ids) {
 		return n, messages.ErrNoAuth
 	}
 	return n, messages.ErrOK
@@ -149,6 +149,9 @@ func (rd *reader) exists(c *connState, r *messages.Request, d *jute.Decoder) {
 		return
 	}
 	n, code := rd.readable(r.Identities, q.Path)
+	if code == messages.ErrNoAuth && string(q.Path) == messages.RootPath && len(rd.owners.Subtrees(rd.tree)) > 0 {
+		code = messages.ErrOK // applications in subtrees use it as a health check
+	}
 	if q.Watch && code != messages.ErrNoAuth {
 		if !rd.watches.mayWatch(c, r, oneWatch(len(q.Path))) {
 			return
@@ -196,19 +199,20 @@ func (rd *reader) getACL(c *connState, r *messages.Request, d *jute.Decoder) {
 		return
 	}
 	acl := n.ACL()
-	if !rd.auth.Allowed(acl, messages.PermRead|messages.PermAdmin, r.Identities) {
+	const perms = messages.PermRead | messages.PermAdmin
+	if !rd.auth.Allowed(acl, perms, r.Identities) && !rd.allowedAsOwner(string(path), acl, perms, r.Identities) {
 		rd.replies.fail(c, r, messages.ErrNoAuth)
 		return
 	}
 	start := rd.replies.ok(c, r)
 	stat := rd.replies.shownStat(c, path, n)
-	c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, rd.shownACL(r, acl)), &stat)
+	c.pending.Frames = jute.AppendStat(jute.AppendACL(c.pending.Frames, rd.shownACL(r, path, acl)), &stat)
 	rd.replies.end(c, r, start)
 }
 
 // shownACL is what a client sees of a list.
-func (rd *reader) shownACL(r *messages.Request, acl []messages.ACL) []messages.ACL {
-	if rd.auth.Allowed(acl, messages.PermAdmin, r.Identities) {
+func (rd *reader) shownACL(r *messages.Request, path []byte, acl []messages.ACL) []messages.ACL {
+	if rd.auth.Allowed(acl, messages.PermAdmin, r.Identities) || rd.allowedAsOwner(string(path), acl, messages.PermAdmin, r.Identities) {
 		return acl
 	}
 	return maskACL(acl)
@@ -316,7 +320,7 @@ func (rd *reader) readPart(c *connState, r *messages.Request, op messages.OpCode
 	code := messages.ErrOK
 	if !found {
 		code = messages.ErrNoNode
-	} else if !e.public() && !rd.auth.Allowed(e.ACL(), messages.PermRead, r.Identities) {
+	} else if b := rd.newBudget(r, 0); !b.maySee(e) {
 		code = messages.ErrNoAuth
 	}
 	if code != messages.ErrOK {

@@ -262,7 +262,7 @@ func (s *walkStep) appendNode(path []byte, n tree.Node, stat *messages.Stat, dat
 	dst = jute.AppendWalkCreates(jute.AppendLong(jute.AppendStat(dst, stat), int64(n.Owner())), &s.q, n.Creates64())
 	var acl []messages.ACL
 	if s.q.ACL {
-		acl = s.reader.shownACL(s.r, n.ACL())
+		acl = s.reader.shownACL(s.r, path, n.ACL())
 		s.chargeACL(acl)
 	}
 	s.c.pending.Frames = jute.AppendACL(dst, acl)

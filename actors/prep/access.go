@@ -2,6 +2,7 @@ package prep
 
 import (
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/internal/ownership"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -15,7 +16,7 @@ func (p *Processor) allowed(r *messages.Request, path string, acl []messages.ACL
 	if messages.HasPathPrefix(path, messages.QuotaPath) && perm != messages.PermRead && messages.IsOpenACL(acl) && !p.isAdmin(r) {
 		acl = p.quotaACL()
 	}
-	return p.auth.Allowed(acl, perm, r.Identities)
+	return p.auth.Allowed(acl, perm, r.Identities) || ownership.Allowed(p.auth, p.subtrees().At(path), acl, perm, r.Identities)
 }
 
 // allowedChild reports whether a request may create or delete the node at path. The parent's ACL decides, except that the root of a

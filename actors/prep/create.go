@@ -1,6 +1,7 @@
 package prep
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
@@ -52,7 +53,7 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkQuota(path, 1, int64(len(q.Data))); code != messages.ErrOK {
 		return nil, code
 	}
-	if inherited, ok := p.inheritedACL(path, acl, parent.acl); ok {
+	if inherited := p.createdACL(r, q, path, acl, parent.acl); !slices.Equal(inherited, acl) {
 		acl = inherited
 		if code := p.chargeACL(r, acl); code != messages.ErrOK {
 			return nil, code

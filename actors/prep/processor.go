@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
+	"github.com/troupekeeper/troupe/actors/internal/ownership"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -55,7 +56,7 @@ type Processor struct {
 	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
 	quotaChanges   quotaChanges
-	subtreeCache   subtreeCache
+	subtreeCache   ownership.Cache
 	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
 	memory         memoryLedger
@@ -212,6 +213,9 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 	p.memory.request = growth{}
 	if results != nil && p.limited {
 		rejection.Rejection = &clientcode.AtLimit
+	}
+	if code == messages.ErrInvalidACL && r.Op == messages.OpSetACL {
+		rejection.Rejection = p.ownerRejection(r)
 	}
 	if code == messages.ErrOutOfMemory && r.Op != messages.OpRejected {
 		p.rejectForMemory(r, &rejection)

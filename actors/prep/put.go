@@ -3,6 +3,7 @@ package prep
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -37,11 +38,9 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 	case exists && q.Mode == jute.PutReplace && node.children > 0:
 		return nil, messages.ErrNotEmpty
 	}
-	if !exists || !messages.IsOpenACL(node.acl) { // a backup or an export may predate the subtree, and must not open its nodes
+	if !exists || !slices.Equal(node.acl, q.ACL) { // a backup or an export may predate the subtree, and must not open its nodes
 		parent, _ := p.pending.get(messages.ParentPath(q.Path))
-		if inherited, ok := p.inheritedACL(q.Path, q.ACL, parent.acl); ok {
-			q.ACL = inherited
-		}
+		q.ACL = p.subtrees().NodeACL(q.Path, q.ACL, parent.acl)
 	}
 	seen := p.pending.buried(q.Path)
 	switch q.Mode {

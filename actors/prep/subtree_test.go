@@ -111,6 +111,17 @@ func TestOwnerSharesNodes(t *testing.T) {
 	d.wantACL(actortest.OpenACL(), "/red/all/a")
 }
 
+func TestCreatorACLAdmitsOnlyUsersOfTheWholeSubtree(t *testing.T) {
+	d := newSubtreeKit(t, stage.PrepOptions{})
+	both := slices.Concat(privateACL("red"), privateACL("blue"))
+	readers := append(messages.WorldACL(messages.PermRead), messages.ACL{Perms: messages.PermRead, ID: identityOf("green")})
+	creator := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}
+	d.wantAll(messages.ErrOK, d.createWith("/red/both", "", both), d.createWith("/red/both/secret", "", creator),
+		d.replaceACL("/red", slices.Concat(both, readers)), d.createWith("/red/a", "", creator))
+	d.wantACL(privateACL("red"), "/red/both/secret")
+	d.wantACL(both, "/red/a")
+}
+
 func TestRootOfASubtreeBelongsToItsOwner(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
 	d.wantAll(messages.ErrNodeExists, d.create("/red", 0), d.create("/open", 0))

@@ -276,7 +276,7 @@ func (r *restorer) restore(path string) error {
 		r.counter.add(path, kept, 0)
 		return nil
 	}
-	if root, _ := r.owned.Find(path); root != "" && now.exists && messages.IsOpenACL(then.ACL) {
+	if root, _ := r.owned.Find(path); root != "" && now.exists && r.owned[root].Opens(then.ACL) {
 		then.ACL = now.ACL // a restore opens no node in the subtree of a user
 	}
 	if mode, differs := modeFor(&now, &then); differs {

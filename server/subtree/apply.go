@@ -84,6 +84,9 @@ func (p *Plan) Apply(ctx context.Context, o ApplyOptions) (Applied, error) {
 }
 
 func (a *applier) node(ctx context.Context, n *Node) error {
+	if err := a.reassign(ctx, n); err != nil {
+		return err
+	}
 	now, path := a.now[n.Path], a.to.at(n.Path)
 	if a.o.Move && !n.Owner.IsEphemeral() {
 		a.copied[n.Path] = guardOf(n)

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -30,10 +32,12 @@ type Plan struct {
 	// Examples lists the first few paths that exist and differ.
 	Examples []string `json:"-"`
 
-	source Source
-	to     Place
-	now    map[string]*existing
-	copied map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
+	source      Source
+	to          Place
+	now         map[string]*existing
+	copied      map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
+	owner       string                // of the destination; see reassign
+	sourceOwner messages.Identity
 }
 
 // existing is the state of a node at the destination.
@@ -88,7 +92,7 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 		return nil, err
 	}
 	err := source.Nodes(ctx, func(n *Node) error {
-		if err := p.notePrivate(ctx, n); err != nil {
+		if err := errors.Join(p.reassign(ctx, n), p.notePrivate(ctx, n)); err != nil {
 			return err
 		}
 		return p.compare(n, each)
@@ -142,6 +146,23 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	})
 }
 
+// reassign gives a node to the owner of the destination, if there is one. An export does not record the source's owner, so that is taken to
+// be the first user in the source's ACLs.
+func (p *Plan) reassign(ctx context.Context, n *Node) (err error) {
+	n.ACL = slices.Clone(n.ACL)
+	for i, entry := range n.ACL {
+		if p.sourceOwner.ID == "" && entry.ID.Scheme == auth.SchemeSASL && !n.keepACL {
+			p.sourceOwner = entry.ID
+			_, p.owner, err = staysPrivate(ctx, p.to.Client, p.to.Path)
+		}
+		entry.ID.ID = p.owner
+		if p.owner != "" && n.ACL[i].ID == p.sourceOwner && !slices.Contains(n.ACL, entry) {
+			n.ACL[i] = entry
+		}
+	}
+	return err
+}
+
 // notePrivate determines whether the destination keeps its ACL although the source's node is open. Parents precede their children.
 func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	now := p.now[n.Path]
@@ -149,8 +170,8 @@ func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	case now == nil:
 	case n.Path != "" && p.now[parentOf(n.Path)] != nil && p.now[parentOf(n.Path)].private:
 		now.private = true
-	case !n.keepACL && messages.IsOpenACL(n.ACL) && !now.hasACL(n.ACL):
-		now.private, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path))
+	case !n.keepACL && (users.Subtree{}).Opens(n.ACL) && !now.hasACL(n.ACL):
+		now.private, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path))
 	}
 	return err
 }
@@ -194,7 +215,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 
 // hasACL compares the parts of the ACL that the user is allowed to see.
 func (e *existing) hasACL(acl []messages.ACL) bool {
-	if e.private && messages.IsOpenACL(acl) {
+	if e.private && (users.Subtree{}).Opens(acl) {
 		return true
 	}
 	if e.masked {

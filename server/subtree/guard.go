@@ -35,13 +35,18 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 }
 
 // staysPrivate reports whether a node is in the subtree of a user, where the server replaces the open ACL. It refuses a guarded request to
-// open such a node. Elsewhere the request fails too, because no node matches its guard.
-func staysPrivate(ctx context.Context, c *client.Client, path string) (bool, error) {
+// open such a node. Elsewhere the request fails too, because no node matches its guard. The owner is empty if the leader withholds it.
+func staysPrivate(ctx context.Context, c *client.Client, path string) (private bool, owner string, err error) {
 	open := &jute.SetACLRequest{Path: c.ServerPath(path), ACL: messages.WorldACL(messages.PermAll), Version: jute.GuardedVersion}
-	err := repeat(ctx, c, func() error {
-		return c.Send(messages.OpSetACL, &guarded{open, jute.Guard{Czxid: math.MaxInt64}}).Wait(ctx)
+	err = repeat(ctx, c, func() error {
+		call := c.Send(messages.OpSetACL, &guarded{open, jute.Guard{Czxid: math.MaxInt64}})
+		err := call.Wait(ctx)
+		if errors.Is(err, messages.ErrInvalidACL) && call.Rejection != nil && call.Rejection.Stage == messages.SubtreesPath {
+			owner = call.Rejection.Reason
+		}
+		return err
 	})
-	return errors.Is(err, messages.ErrInvalidACL), ignoreCode(err)
+	return errors.Is(err, messages.ErrInvalidACL), owner, ignoreCode(err)
 }
 
 // deleteSame deletes a node only if it matches a guard; otherwise the done callback receives ErrBadVersion. The argument guards is the

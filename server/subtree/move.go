@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/server/client"
@@ -87,7 +88,7 @@ func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Dele
 func (p *Plan) DeleteMoved(
 	ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion),
 ) (Deletion, error) {
-	r := remover{from: from, copied: p.copied, progress: progress, changed: changed}
+	r := remover{from: from, copied: p.copied, owned: p.owner != "", progress: progress, changed: changed}
 	return r.run(ctx, p.to)
 }
 
@@ -95,6 +96,7 @@ func (p *Plan) DeleteMoved(
 type remover struct {
 	from     Place
 	copied   map[string]jute.Guard // if nil, only data and ACLs are compared
+	owned    bool                  // the copy has been given to the owner of its destination
 	progress func(Deletion)
 	changed  func(path string, err error)
 	result   Deletion
@@ -176,7 +178,7 @@ func (r *remover) verify(ctx context.Context, to Source) ([]original, error) {
 		}
 		delete(unseen, n.Path)
 		c, ok := copies[n.Path]
-		inherited := r.copied != nil && messages.IsOpenACL(n.ACL) // the copy may be in the subtree of a user
+		inherited := r.copied != nil && (r.owned || users.Subtree{Sealed: true}.Opens(n.ACL)) // the copy may be in the subtree of a user
 		switch {
 		case !ok, c.acl != aclDigest(n.ACL) && !inherited, r.copied != nil && r.copied[n.Path] != guardOf(n):
 			r.report(from.at(n.Path), ErrSinceChanged)

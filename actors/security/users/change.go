@@ -25,8 +25,10 @@ func (c *Change) Apply(t *Table) (next *Table, err error) {
 	}
 	u, exists := t.Find(c.Name)
 	switch {
+	case c.Action == "add" && exists && slices.Equal(c.Password, u.Password) && (c.Role == "" || c.Role == u.Role):
+		return t.With(u), nil
 	case c.Action == "add" && exists:
-		return nil, fmt.Errorf("the user %s already exists: change it with `troupe user passwd`", c.Name)
+		return nil, fmt.Errorf("the user %s already exists with another password or role: change it with `troupe user passwd`", c.Name)
 	case c.Action == "add":
 		next, err = c.update(t, User{Name: c.Name, ID: rand.Text(), Role: None})
 	case c.Action != "passwd" && c.Action != "remove":

@@ -3,6 +3,7 @@ package users
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -17,6 +18,22 @@ type Subtree struct {
 	Quota      bool   `json:"quota,omitempty"`      // a quota was set together with the record, and is removed with it
 	Unfinished bool   `json:"unfinished,omitempty"` // nodes that predate the record may still be open
 	Previous   string `json:"previous,omitempty"`   // while Unfinished, the last owner, or the user who alone had access to the root
+
+	Sealed       bool `json:"sealed,omitempty"`       // only an admin can give other users access
+	Certificates bool `json:"certificates,omitempty"` // the identity x509:CN=NAME stands for the stored user NAME
+	// Shares has the permissions for which other users act as the owner. It may be nil, and is a pointer so that Subtree is comparable.
+	Shares *map[string]messages.Perm `json:"shares,omitempty"`
+}
+
+// Perms returns the permissions for which a user acts as the owner.
+func (s Subtree) Perms(user string) messages.Perm {
+	switch {
+	case user == s.User && user != "":
+		return messages.PermAll
+	case s.Shares == nil:
+		return 0
+	}
+	return (*s.Shares)[user]
 }
 
 // ParseSubtrees decodes the stored subtrees. An empty text has none.
@@ -50,25 +67,78 @@ func (s Subtrees) Find(path string) (root, user string) {
 	return "", ""
 }
 
+// At returns the subtree that contains path, or the zero value.
+func (s Subtrees) At(path string) Subtree {
+	root, _ := s.Find(path)
+	return s[root]
+}
+
+// isDefault reports whether an entry is the default of a client library, and not a decision to share.
+func (s Subtree) isDefault(entry messages.ACL) bool {
+	return entry.ID.Scheme == messages.SchemeWorld && (s.Sealed || entry.Perms&^messages.PermRead != 0)
+}
+
+// Opens reports whether acl lets every client change a node or, if the subtree is sealed, read it.
+func (s Subtree) Opens(acl []messages.ACL) bool {
+	return len(acl) == 0 || slices.ContainsFunc(acl, s.isDefault)
+}
+
+// NodeACL returns the ACL of a new node at path. In a subtree, the permissions that requested opens to every client go to the owner, and to
+// the identities that have them in the parent's ACL. A node thus inherits its parent's sharing, but not its restrictions.
+func (s Subtrees) NodeACL(path string, requested, parent []messages.ACL) []messages.ACL {
+	root, owner := s.Find(path)
+	switch {
+	case root == "" || !s[root].Opens(requested):
+		return requested
+	case root == path:
+		parent = nil
+	case messages.IsOpenACL(parent):
+		return requested
+	}
+	if len(requested) == 0 {
+		requested = messages.WorldACL(messages.PermAll)
+	}
+	acl, seen := []messages.ACL{{ID: messages.Identity{Scheme: "sasl", ID: owner}}}, map[messages.ACL]bool{}
+	for _, entry := range requested {
+		if s[root].isDefault(entry) {
+			acl[0].Perms |= entry.Perms
+		} else {
+			acl = append(acl, entry)
+			seen[entry] = true
+		}
+	}
+	for _, entry := range parent {
+		entry.Perms &= acl[0].Perms
+		if entry.ID != acl[0].ID && entry.Perms != 0 && !seen[entry] {
+			acl = append(acl, entry)
+		}
+	}
+	return slices.Compact(acl)
+}
+
 // SubtreeChange is a request to give subtrees to a user, who is added if necessary, or to release them.
 type SubtreeChange struct {
-	Change            // its action is add or remove
-	Paths    []string `json:"paths"`
-	MaxNodes int64    `json:"max_nodes,omitempty"` // the hard quota of each subtree; 0 leaves it unchanged
-	MaxBytes int64    `json:"max_bytes,omitempty"` // like MaxNodes
-	Adopt    bool     `json:"adopt,omitempty"`     // the paths may exist already
+	Change             // its action is add or remove
+	Paths     []string `json:"paths"`
+	MaxNodes  int64    `json:"max_nodes,omitempty"`  // the hard quota of each subtree; 0 leaves it unchanged
+	MaxBytes  int64    `json:"max_bytes,omitempty"`  // like MaxNodes
+	Adopt     bool     `json:"adopt,omitempty"`      // the paths may exist already
+	Sealed    *bool    `json:"sealed,omitempty"`     // nil leaves it unchanged
+	Share     []string `json:"share,omitempty"`      // subtrees of other users that the user may read and change
+	ShareRead []string `json:"share_read,omitempty"` // like Share, but only for reading
 }
 
 // Check returns an error if the request is invalid regardless of the ensemble's state.
 func (c *SubtreeChange) Check() error {
-	for i, path := range c.Paths {
+	paths := slices.Concat(c.Paths, c.Share, c.ShareRead)
+	for i, path := range paths {
 		switch {
 		case !messages.ValidPath(path) || len(path) > maxSubtreePath:
 			return fmt.Errorf("invalid subtree %q: use an absolute path of at most %d bytes, such as /app", path, maxSubtreePath)
 		case path == messages.RootPath, messages.HasPathPrefix(path, messages.SystemPath), messages.HasPathPrefix(path, messages.KeeperPath):
 			return fmt.Errorf("a user cannot own %s, because the server needs it: use a path such as /app", path)
 		}
-		for _, other := range c.Paths[:i] {
+		for _, other := range paths[:i] {
 			if messages.HasPathPrefix(path, other) || messages.HasPathPrefix(other, path) {
 				return fmt.Errorf("the subtrees %s and %s overlap: name only one of them", other, path)
 			}

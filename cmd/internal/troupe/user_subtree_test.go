@@ -184,6 +184,44 @@ func TestCopiesIntoASubtreeStayPrivate(t *testing.T) {
 	}
 }
 
+func TestTeamsShareSealAndCopy(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 3)
+	for range 2 {
+		a.succeeds("user add blue --password-stdin", "added")
+	}
+	a.fails("user add blue --password-stdin --role viewer", "another password or role")
+	a.succeeds("user add red --password-stdin --subtree /red", "added")
+	a.fails("user add blue --share /red/a", "not the root")
+	a.fails("user add blue --sealed", "require --subtree")
+	a.succeeds("user add blue --subtree /blue --share /red", "/red is shared with blue")
+	blue := a.Follower().Connect(saslLogin("blue", "secret"))
+	a.wantCreate(blue, "/red/a", nil)
+	a.succeeds("cli setAcl /red/a sasl:red:cdrwa,world:anyone:cr", "")
+	a.awaitStatus("every client can change a subtree of red")
+	a.succeeds("user add red --subtree /red --sealed --yes", "now private: 1")
+	a.succeeds("user add red --subtree /red", "belongs to red")
+	a.succeeds("user list", "/red (sealed)")
+	a.succeeds("user list", "/blue, /red (shared: cdrw)")
+	a.succeeds("user remove blue --share /red", "released")
+	a.wantCreate(blue, "/red/a/b", messages.ErrNoAuth)
+	a.succeeds("user add blue --share-read /red", "shared")
+	a.wantCreate(blue, "/red/a/b", messages.ErrNoAuth)
+
+	export := filepath.Join(t.TempDir(), "export")
+	a.succeeds("cli export /red "+export, "")
+	a.succeeds("cli delete /blue", "")
+	for _, command := range []string{"copy /red /blue", "import -f -overwrite " + export + " /blue", "move -f /red/a /blue/moved"} {
+		a.succeeds("cli "+command, "")
+	}
+	red := a.Connect(saslLogin("red", "secret"))
+	for _, path := range []string{"/blue/new", "/blue/a/new", "/blue/moved/new"} {
+		a.wantCreate(red, path, messages.ErrNoAuth)
+		a.wantCreate(blue, path, nil)
+	}
+}
+
 func TestRefusedDigestLogins(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()

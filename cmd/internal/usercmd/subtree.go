@@ -23,7 +23,7 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-// subtreeCommand is `troupe user add` or `troupe user remove` with --subtree.
+// subtreeCommand is `troupe user add` or `troupe user remove` with --subtree or --share.
 type subtreeCommand struct {
 	cmd      *cobra.Command
 	flags    *operate.Flags
@@ -37,13 +37,17 @@ func addSubtreeFlags(cmd *cobra.Command, f *operate.Flags, action string) *subtr
 	switch action {
 	case "add":
 		cmd.Long = "Adds a user. With --subtree, it also creates that node for the user, and prints what an application needs to connect.\n" +
-			"A node that is created there with the open ACL gets its parent's ACL instead. The user and the subtree may exist already, and\n" +
+			"Nodes that are created there with an open ACL become private. The user and the subtree may exist already, and\n" +
 			"the command can be repeated, for example to change the quota. See `troupe help applications`."
 		cmd.Example += "\n  troupe user add kafka --subtree /kafka --max-nodes 100000 --password-stdin <kafka.password"
 		set.StringArrayVar(&s.change.Paths, "subtree", nil, "give the user the private subtree at `PATH`; repeatable")
 		set.Int64Var(&s.change.MaxNodes, "max-nodes", 0, "limit each subtree to this `number` of nodes, including its root")
 		set.StringVar(&s.maxBytes, "max-bytes", "", "limit the values in each subtree to this total `size`, such as 100MiB")
+		s.change.Sealed = set.Bool("sealed", false, "let only admins open nodes in each subtree")
+		set.StringArrayVar(&s.change.Share, "share", nil, "let the user read and change the subtree at `PATH`; repeatable")
+		set.StringArrayVar(&s.change.ShareRead, "share-read", nil, "let the user read the subtree at `PATH`; repeatable")
 	case "remove":
+		set.StringArrayVar(&s.change.Share, "share", nil, "only undo --share or --share-read for `PATH`; repeatable")
 		set.StringArrayVar(&s.change.Paths, "subtree", nil, "only release the subtree at `PATH` and remove its quota; the user, the nodes and "+
 			"their ACLs remain; repeatable")
 	}
@@ -53,10 +57,13 @@ func addSubtreeFlags(cmd *cobra.Command, f *operate.Flags, action string) *subtr
 // parse validates the flags, whether or not they name a subtree.
 func (s *subtreeCommand) parse(change users.Change) error {
 	s.change.Change = change
+	if !s.cmd.Flags().Changed("sealed") {
+		s.change.Sealed = nil
+	}
 	hasNodes, hasBytes := s.cmd.Flags().Changed("max-nodes"), s.cmd.Flags().Changed("max-bytes")
 	switch {
-	case (hasNodes || hasBytes) && len(s.change.Paths) == 0:
-		return errors.New("--max-nodes and --max-bytes require --subtree")
+	case (hasNodes || hasBytes || s.change.Sealed != nil) && len(s.change.Paths) == 0:
+		return errors.New("--sealed, --max-nodes and --max-bytes require --subtree")
 	case hasNodes && s.change.MaxNodes <= 0:
 		return errors.New("--max-nodes must be greater than zero; `troupe cli delquota` removes a limit")
 	case hasBytes:
@@ -69,6 +76,10 @@ func (s *subtreeCommand) parse(change users.Change) error {
 	return s.change.Check()
 }
 
+func (s *subtreeCommand) paths() []string {
+	return slices.Concat(s.change.Paths, s.change.Share, s.change.ShareRead)
+}
+
 func (s *subtreeCommand) run(stdin bool) error {
 	if s.change.Action == "remove" {
 		result, err := s.send(false)
@@ -76,7 +87,7 @@ func (s *subtreeCommand) run(stdin bool) error {
 			return err
 		}
 		return printReport(s.cmd, s.flags, result.Report, func(w io.Writer) {
-			fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.change.Paths, ", "))
+			fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.paths(), ", "))
 		})
 	}
 	plan, err := s.send(true)
@@ -157,6 +168,9 @@ func (s *subtreeCommand) describe(w io.Writer, result *users.SubtreeProgress) {
 	for _, path := range c.Paths {
 		fmt.Fprintf(w, "%s belongs to %s%s\n", path, c.Name, limits)
 	}
+	for _, path := range slices.Concat(c.Share, c.ShareRead) {
+		fmt.Fprintln(w, path, "is shared with", c.Name)
+	}
 	if result.Closed > 0 {
 		fmt.Fprintln(w, "existing nodes that are now private:", result.Closed)
 	}
@@ -181,11 +195,16 @@ func (s *subtreeCommand) trustedCA() string {
 	return "the CA that this command has used"
 }
 
-// subtreesOf returns the roots of a user's subtrees in ascending order.
-func subtreesOf(report *users.Report, name string) (paths []string) {
+// describeSubtrees lists the subtrees that a user owns or shares, in ascending order.
+func describeSubtrees(report *users.Report, name string) (paths []string) {
 	for path, subtree := range report.Subtrees {
-		if subtree.User == name {
+		switch perms := subtree.Perms(name); {
+		case subtree.User == name && subtree.Sealed:
+			paths = append(paths, path+" (sealed)")
+		case subtree.User == name:
 			paths = append(paths, path)
+		case perms != 0:
+			paths = append(paths, fmt.Sprintf("%s (shared: %v)", path, perms))
 		}
 	}
 	slices.Sort(paths)

@@ -57,7 +57,7 @@ func newList() *cobra.Command {
 		for _, u := range report.Users {
 			fmt.Fprintf(w, "\n%s\t%s\t%d", u.Name, u.Role, u.Passwords)
 			if len(report.Subtrees) > 0 {
-				fmt.Fprint(w, "\t", cmp.Or(strings.Join(subtreesOf(&report, u.Name), ", "), "-"))
+				fmt.Fprint(w, "\t", cmp.Or(strings.Join(describeSubtrees(&report, u.Name), ", "), "-"))
 			}
 		}
 		return errors.Join(w.Flush(), printReport(cmd, f, &report, func(w io.Writer) { fmt.Fprintln(w, table.String()) }))
@@ -86,7 +86,7 @@ func newChange(action, short, done string) *cobra.Command {
 		if err := cmp.Or(check(cmd, &change), subtrees.parse(change)); err != nil {
 			return usage(err)
 		}
-		if len(subtrees.change.Paths) > 0 {
+		if len(subtrees.paths()) > 0 {
 			return subtrees.run(stdin)
 		}
 		if err := addPassword(cmd, &change, stdin); err != nil {

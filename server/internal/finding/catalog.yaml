@@ -450,8 +450,8 @@
         - code: subtrees_not_enforced
           text: it has a note about the subtrees of users
           next: troupe user list
-    - meaning: "*Note.* The root of a user's subtree has the open ACL, which new nodes inherit."
-      fix: Repeat its `troupe user add --subtree`, and check the [application's settings](applications.md).
+    - meaning: "*Note.* Every client can change a node near the root of a user's subtree."
+      fix: Repeat its `troupe user add --subtree` with `--sealed`, or check the [application's settings](applications.md).
       kinds:
         - code: subtree_open
           text: it has a note about the subtrees of users

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -75,7 +76,7 @@ func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
 		return err
 	}
 	if c.Action == "remove" {
-		return j.checkOwner(j.planned)
+		return cmp.Or(j.checkOwner(j.planned), j.share(j.planned))
 	}
 	u, exists := stored.Find(c.Name)
 	j.progress.NewUser = !exists
@@ -92,7 +93,7 @@ func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
 			return err
 		}
 	}
-	return cmp.Or(j.store.requireSubtrees(), j.enter(j.planned))
+	return cmp.Or(j.store.requireSubtrees((c.Sealed != nil && *c.Sealed) || len(c.Share)+len(c.ShareRead) > 0), j.enter(j.planned))
 }
 
 func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
@@ -102,7 +103,8 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 			return fmt.Errorf("%s is an ephemeral node, which cannot have children: choose another path", above)
 		}
 	}
-	if n, exists := t.LookupString(path); exists && (j.planned[path].User != c.Name || messages.IsOpenACL(n.ACL())) {
+	seals := c.Sealed != nil && *c.Sealed && !j.planned[path].Sealed
+	if n, exists := t.LookupString(path); exists && (j.planned[path].User != c.Name || j.planned[path].Opens(n.ACL()) || seals) {
 		j.progress.Existing = append(j.progress.Existing, path)
 		if owner := j.planned[path].User; owner != "" {
 			j.previous[path] = owner
@@ -126,15 +128,38 @@ func (j *subtreeJob) enter(all users.Subtrees) error {
 			_, hasOwner := j.store.directory.Table().Find(other.User)
 			available := root == path && (other.User == j.change.Name || !hasOwner)
 			if !available && (messages.HasPathPrefix(root, path) || messages.HasPathPrefix(path, root)) {
-				return fmt.Errorf("cannot give %s to %s, because %s belongs to %s and subtrees cannot overlap: choose another path, or share "+
-					"nodes with `troupe cli setAcl`", path, j.change.Name, root, other.User)
+				return fmt.Errorf("cannot give %s to %s, because %s belongs to %s and subtrees cannot overlap: choose another path, or pass "+
+					"--share %[3]s", path, j.change.Name, root, other.User)
 			}
 		}
 		old := all[path]
 		all[path] = users.Subtree{
 			User: j.change.Name, Quota: old.Quota || len(j.quotas) > 0, Previous: cmp.Or(j.previous[path], old.Previous),
 			Unfinished: old.Unfinished || old.User != j.change.Name || slices.Contains(j.progress.Existing, path),
+			Sealed:     *cmp.Or(j.change.Sealed, &old.Sealed), Shares: old.Shares,
+			Certificates: slices.Contains(j.store.env.Config.Access.RequiredSchemes(), auth.SchemeX509),
 		}
+	}
+	return j.share(all)
+}
+
+// share adds the shares of the change to all, or removes them. A share lacks the admin permission, with which it could be made permanent.
+func (j *subtreeJob) share(all users.Subtrees) error {
+	c := &j.change
+	for _, path := range slices.Concat(c.Share, c.ShareRead) {
+		s := all[path]
+		s.Shares = cmp.Or(s.Shares, &map[string]messages.Perm{})
+		switch {
+		case s.User == "" || s.User == c.Name:
+			return fmt.Errorf("%s is not the root of another user's subtree: see `troupe user list`", path)
+		case c.Action == "remove":
+			delete(*s.Shares, c.Name)
+		case slices.Contains(c.ShareRead, path):
+			(*s.Shares)[c.Name] = messages.PermRead
+		default:
+			(*s.Shares)[c.Name] = messages.PermAll &^ messages.PermAdmin
+		}
+		all[path] = s
 	}
 	return nil
 }
@@ -148,7 +173,7 @@ func (j *subtreeJob) checkOwner(all users.Subtrees) error {
 	return nil
 }
 
-// record stores the user and the records. From then on, new nodes get the ACLs of their parents.
+// record stores the user and the records. From then on, new nodes are private.
 func (j *subtreeJob) record(ctx context.Context) (err error) {
 	if j.progress.NewUser {
 		if j.warnings, err = j.store.change(ctx, j.caller.Address, &j.change.Change); err != nil {
@@ -178,7 +203,9 @@ func (j *subtreeJob) finish(ctx context.Context) error {
 	defer cancel()
 	return j.store.editSubtrees(ctx, j.caller.Address, func(all users.Subtrees) error {
 		for _, path := range j.change.Paths {
-			all[path] = users.Subtree{User: all[path].User, Quota: all[path].Quota}
+			s := all[path]
+			s.Unfinished, s.Previous = false, ""
+			all[path] = s
 		}
 		return j.checkOwner(all)
 	})
@@ -206,7 +233,7 @@ func (j *subtreeJob) release(ctx context.Context) error {
 		}
 	}
 	return j.store.editSubtrees(ctx, j.caller.Address, func(all users.Subtrees) error {
-		err := j.checkOwner(all)
+		err := cmp.Or(j.checkOwner(all), j.share(all))
 		for _, path := range j.change.Paths {
 			delete(all, path)
 		}

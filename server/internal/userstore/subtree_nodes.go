@@ -33,7 +33,7 @@ func (j *subtreeJob) setUp(ctx context.Context, root string) error {
 	}
 	record, reported := j.planned[root], time.Now()
 	shared, example := 0, ""
-	for queue := []*visit{{path: root, isRoot: true, acl: private}}; len(queue) > 0; {
+	for queue := []*visit{{path: root, root: root, acl: private}}; len(queue) > 0; {
 		group := queue[:min(len(queue), concurrentVisits)]
 		queue = queue[len(group):]
 		var wg sync.WaitGroup
@@ -52,12 +52,12 @@ func (j *subtreeJob) setUp(ctx context.Context, root string) error {
 			if v.closed {
 				j.progress.Closed++
 			}
-			if !slices.Equal(v.acl, private) {
+			if slices.ContainsFunc(v.acl, func(entry messages.ACL) bool { return entry.ID != private[0].ID }) {
 				shared++
 				example = cmp.Or(example, v.path)
 			}
 			for _, name := range v.children {
-				queue = append(queue, &visit{path: messages.JoinPath(v.path, name), acl: v.acl})
+				queue = append(queue, &visit{path: messages.JoinPath(v.path, name), root: root, acl: v.acl})
 			}
 		}
 		if time.Since(reported) >= progressInterval {
@@ -98,9 +98,9 @@ func createWithParents(ctx context.Context, c *client.Client, path string, acl [
 
 // visit is the work on one node.
 type visit struct {
-	path   string
-	isRoot bool
-	acl    []messages.ACL // the parent's or, for the root, the owner's; after run, the node's own
+	path string
+	root string         // of the subtree
+	acl  []messages.ACL // the parent's or, for the root, the owner's; after run, the node's own
 
 	closed   bool
 	children []string
@@ -123,16 +123,19 @@ func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subt
 	if err != nil {
 		return err
 	}
-	wanted := current
+	wanted := slices.Clone(current)
+	for i := range wanted {
+		if record.Previous != "" && wanted[i].ID == privateACL(record.Previous)[0].ID {
+			wanted[i].ID.ID = record.User
+		}
+	}
 	switch {
-	case record.Previous != "" && slices.Equal(current, privateACL(record.Previous)):
-		wanted = privateACL(record.User)
-	case v.isRoot && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
+	case v.path == v.root && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
 		wanted = slices.Concat(v.acl, slices.DeleteFunc(slices.Clone(current), func(entry messages.ACL) bool {
 			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID || entry.ID == privateACL(record.Previous)[0].ID
 		}))
-	case messages.IsOpenACL(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
-		wanted = v.acl
+	case record.Opens(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
+		wanted = users.Subtrees{v.root: record}.NodeACL(v.path, wanted, v.acl)
 	}
 	v.closed = !slices.Equal(wanted, current)
 	if v.closed {

@@ -24,6 +24,7 @@ import (
 const (
 	maxSubtreeRequest = 64 << 10    // bytes
 	lineTimeout       = time.Minute // for sending one line of a response
+	maxCheckedNodes   = 10_000      // by one status, in all subtrees together
 )
 
 var subtreeTable = systemnode.Table{Name: "users", Path: messages.SubtreesPath}
@@ -52,7 +53,12 @@ func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	err = j.run(r.Context(), dryRun)
 	if !dryRun {
-		action := fmt.Sprintf("user %s %s --subtree %s", j.change.Action, j.change.Name, strings.Join(j.change.Paths, " --subtree "))
+		action := strings.Join(append([]string{"user " + j.change.Action + " " + j.change.Name}, j.change.Paths...), " --subtree ")
+		action = strings.Join(append([]string{action}, j.change.Share...), " --share ")
+		action = strings.Join(append([]string{action}, j.change.ShareRead...), " --share-read ")
+		if j.change.Sealed != nil {
+			action += fmt.Sprint(" --sealed=", *j.change.Sealed)
+		}
 		s.env.Audit.Operator(j.caller.IDs, j.caller.Address, action, err != nil)
 	}
 	switch {
@@ -103,8 +109,8 @@ func (s *store) editSubtrees(ctx context.Context, address string, edit func(user
 }
 
 // requireSubtrees returns an error if a server that may execute writes would create open nodes in a subtree. It relies on the last known
-// features, so that it also covers a member that is down.
-func (s *store) requireSubtrees() error {
+// features, so that it also covers a member that is down. needsAccess also requires support for seals and shares.
+func (s *store) requireSubtrees(needsAccess bool) error {
 	status, _ := s.env.Ensemble()
 	if status.FollowsZooKeeper() {
 		return errors.New("this ensemble follows ZooKeeper, which does not keep subtrees private: finish the migration with troupe takeover")
@@ -114,6 +120,9 @@ func (s *store) requireSubtrees() error {
 		if member && e.Features != 0 && e.Features&messages.FeatureSubtrees == 0 {
 			return fmt.Errorf("server %d last ran release 0.3 or earlier, which does not keep subtrees private while it leads: upgrade it", e.Server)
 		}
+		if member && e.Features != 0 && e.Features&messages.FeatureSubtreeAccess == 0 && needsAccess {
+			return fmt.Errorf("server %d last ran release 0.4, which ignores --sealed and --share: upgrade it", e.Server)
+		}
 	}
 	return nil
 }
@@ -122,7 +131,7 @@ func (s *store) requireSubtrees() error {
 func (s *store) subtreeFindings() []feature.Finding {
 	all, err := s.subtrees()
 	if err == nil && len(all) > 0 {
-		err = s.requireSubtrees()
+		err = s.requireSubtrees(slices.ContainsFunc(slices.Collect(maps.Values(all)), func(t users.Subtree) bool { return t.Sealed }))
 	}
 	if err != nil {
 		text := fmt.Sprintf("new nodes in the subtrees of users may be open: %v, then repeat each troupe user add --subtree", err)
@@ -131,19 +140,19 @@ func (s *store) subtreeFindings() []feature.Finding {
 	if owners := s.ownersOfOpen(all); len(owners) > 0 && s.decides() {
 		return []feature.Finding{{
 			Code: "subtree_open",
-			Text: "every client can change a subtree of " + strings.Join(owners, ", ") + ", because its root has the open ACL: unless that " +
-				"is intended, repeat its troupe user add --subtree, and check that the application does not set that ACL",
+			Text: "every client can change a subtree of " + strings.Join(owners, ", ") + ", because an ACL in it is open: unless that " +
+				"is intended, repeat its troupe user add --subtree with --sealed",
 		}}
 	}
 	return nil
 }
 
-// ownersOfOpen returns the users that have a subtree with an open root. Hadoop, for example, sets that ACL by default.
+// ownersOfOpen returns the users that have a subtree with an open node. Hadoop and YARN, for example, set such ACLs by default.
 func (s *store) ownersOfOpen(all users.Subtrees) (owners []string) {
 	if view := s.env.View(); view != nil && len(all) > 0 {
 		view.Tree.Read(func(t *tree.Tree) {
 			for path, subtree := range all {
-				if n, ok := t.LookupString(path); ok && messages.IsOpenACL(n.ACL()) {
+				if n, ok := t.LookupString(path); ok && hasOpenNode(n, maxCheckedNodes/len(all)) {
 					owners = append(owners, subtree.User)
 				}
 			}
@@ -151,6 +160,18 @@ func (s *store) ownersOfOpen(all users.Subtrees) (owners []string) {
 	}
 	slices.Sort(owners)
 	return slices.Compact(owners)
+}
+
+// hasOpenNode reports whether every client can change root, or one of the descendants that are closest to it.
+func hasOpenNode(root tree.Node, maxNodes int) bool {
+	nodes := []tree.Node{root}
+	for i := 0; i < len(nodes) && len(nodes) < maxNodes; i++ {
+		nodes[i].Children(func(child tree.Node) bool {
+			nodes = append(nodes, child)
+			return len(nodes) < maxNodes
+		})
+	}
+	return slices.ContainsFunc(nodes, func(n tree.Node) bool { return users.Subtree{}.Opens(n.ACL()) })
 }
 
 // report lists the users and their subtrees.
