@@ -462,6 +462,12 @@
         - code: root_open
           secret: true
           next: troupe help security
+    - meaning: "*Note.* Users can interfere with each other's sessions or quotas."
+      fix: Set `session.passwords=random`, or close `/zookeeper/quota`.
+      kinds:
+        - code: protection_off
+          secret: true
+          next: troupe help security
     - meaning: "*Note.* Security settings differ. It is degraded for required logins and `skipACL`."
       fix: Use the same settings everywhere.
       kinds:
