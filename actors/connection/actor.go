@@ -279,6 +279,9 @@ func (a *connActor) release() {
 	if a.leaseTimer != nil {
 		a.leaseTimer.Stop()
 	}
+	for _, stop := range a.core.logins.untrack {
+		stop()
+	}
 	a.core.wait.end()
 	a.endStep()
 	a.stranger.leave()
@@ -302,21 +305,21 @@ func (a *connActor) finish(ctx actor.Context) {
 	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
 	a.tell(ctx, a.links.Entry(), closed)
 	a.tell(ctx, a.links.Final, closed)
-	if a.core.authFailed || (a.core.logins.wrongPassword && !a.core.allowed()) {
-		a.rt.Metrics.AuthFailed.Inc()
-	}
+	ctx.Stop(ctx.Self())
 	reason, quiet, _ := a.core.Closing()
-	line := a.rt.Log.Debug().Str("component", "connection")
 	if !quiet {
 		a.rt.Metrics.BadFrames.Inc()
 	}
-	if !quiet || a.core.authFailed {
+	if a.reportRefusal(reason) {
+		return
+	}
+	line := a.rt.Log.Debug().Str("component", "connection")
+	if !quiet {
 		log := a.rt.Log.With().Str("component", "connection").Logger()
 		line = engine.Limited(a.rt).On(&log, zerolog.InfoLevel, reason)
 	}
 	line.Stringer("conn", a.id).Str("client", a.stats.Remote).
 		Stringer("session", a.core.session).Msg("connection closed: " + reason)
-	ctx.Stop(ctx.Self())
 }
 
 // tell sends to a stage, if there is one: a server without a pipeline still answers four-letter words.

@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
@@ -114,8 +115,8 @@ func lastMissingLoginOf(rt *engine.Runtime) *lastMissingLogin {
 	return engine.Shared(rt, func() *lastMissingLogin { return &lastMissingLogin{} })
 }
 
-// MissingLoginSince returns the address of the last client that was refused for having no login. It returns "" if there has been none
-// since a monotonic time in microseconds.
+// MissingLoginSince returns the address of the last client that was refused for a wrong or missing login. It returns "" if there has been
+// none since a monotonic time in microseconds.
 func MissingLoginSince(rt *engine.Runtime, us int64) string {
 	if last, ok := lastMissingLoginOf(rt).Load().(rejection); ok && last.us >= us {
 		return last.host
@@ -123,10 +124,25 @@ func MissingLoginSince(rt *engine.Runtime, us int64) string {
 	return ""
 }
 
-func (a *connActor) reportMissingLogin(log *zerolog.Logger, e missingLogin) {
-	a.rt.Metrics.LoginMissing.Inc()
-	a.rt.Metrics.BadFrames.Inc()
-	lastMissingLoginOf(a.rt).Store(rejection{host: a.core.identities[0].ID, us: a.rt.Clock.MonoUs()})
-	engine.Limited(a.rt).On(log, zerolog.InfoLevel, e.advice).Stringer("session", a.core.session).Strs("identities", a.identityNames()).
-		Bool("tls", a.core.logins.encrypted).Msg("connection closed: " + a.core.cause.reason + "; " + e.advice)
+// reportRefusal counts and logs the end of a connection whose login was wrong or missing. It reports whether that is the case.
+func (a *connActor) reportRefusal(reason string) bool {
+	c := a.core
+	if c.authFailed || (c.logins.wrongPassword && !c.allowed()) {
+		a.rt.Metrics.AuthFailed.Inc()
+	} else if !c.logins.missing {
+		return false
+	}
+	if !c.operator { // an operator's command prints the error itself
+		a.rt.Metrics.LoginMissing.Inc()
+		lastMissingLoginOf(a.rt).Store(rejection{host: auth.PeerIdentity(c.peer).ID, us: a.rt.Clock.MonoUs()})
+	}
+	cause := reason
+	if !c.authFailed {
+		cause = c.loginAdvice()
+		reason += "; " + cause
+	}
+	log := a.rt.Log.With().Str("component", "connection").Stringer("conn", a.id).Str("client", a.stats.Remote).Logger()
+	engine.Limited(a.rt).On(&log, zerolog.InfoLevel, cause).Stringer("session", c.session).Strs("identities", a.identityNames()).
+		Bool("tls", c.logins.encrypted).Msg("connection closed: " + reason)
+	return true
 }

@@ -52,8 +52,9 @@ func (a *connActor) notice(event any) {
 	case extendedHandshake:
 		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "extended handshake").Int32("version", e.version).
 			Msg("a client requested ClickHouse Keeper's compression, 64-bit xids or tracing, which require keeper.compatible=true")
-	case missingLogin:
-		a.reportMissingLogin(&log, e)
+	case ignoredPassword:
+		engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "ignored password of "+e.user).Str("user", e.user).
+			Msg("a password (addauth digest) without TLS is not a login, and counts only for digest ACLs: see troupe help applications")
 	case *oversized:
 		a.rt.Metrics.Oversized.Inc()
 		a.logOversized(engine.Limited(a.rt).On(&log, zerolog.WarnLevel, "oversized request"), e)

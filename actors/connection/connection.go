@@ -183,7 +183,8 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 		return c.credentials(h, &d)
 	}
 	if !c.allowed() {
-		return c.refuseWithoutLogin(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()})
+		c.refuseWithoutLogin(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()})
+		return nil
 	}
 	known := c.opts.Keeper.Knows(h.Op)
 	if !known && h.Op < 0 {
@@ -259,8 +260,12 @@ func (c *Conn) fail(r *messages.Request, code messages.ErrCode) {
 // hears of a busy session once a tick, not once a request. With PromptTouches it reports more often.
 //
 // A learner passes touches on with its reply to the next heartbeat, within a tick. If the session could expire before that, the connection
-// has the touch passed on immediately.
+// has the touch passed on immediately. It also does so after a required login, which the leader awaits (actors/session/reconnect.go).
 func (c *Conn) touch(nowUs int64) messages.Outbox {
+	needsLogin := c.touched == 0 && len(c.opts.RequireScheme) > 0
+	if needsLogin && !c.allowed() {
+		return nil
+	}
 	now := nowUs / 1000
 	stale := c.opts.PromptTouches && now-c.touched >= max(int64(c.timeout)/jute.TouchesPerTimeout, 1)
 	deadline := (now + int64(c.timeout)) / c.opts.TickMs
@@ -268,7 +273,7 @@ func (c *Conn) touch(nowUs int64) messages.Outbox {
 		return nil
 	}
 	out := messages.Outbox{}.To(messages.SlotSessions, &messages.Touch{Session: c.session, Now: now})
-	if c.opts.PromptTouches && c.touched != 0 && now+c.opts.TickMs > c.touched+int64(c.timeout) {
+	if c.opts.PromptTouches && (needsLogin || (c.touched != 0 && now+c.opts.TickMs > c.touched+int64(c.timeout))) {
 		out = out.To(messages.SlotSessions, session.TakeTouches{})
 	}
 	c.deadline, c.touched = deadline, now

@@ -89,5 +89,5 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	}
 	c.identities = ids
 	c.replyToAuth(xid, messages.ErrOK)
-	return messages.Outbox{}.To(messages.SlotNext, &messages.ConnIdentities{Conn: c.id, Identities: ids})
+	return c.noticeIgnoredPassword(&p).To(messages.SlotNext, &messages.ConnIdentities{Conn: c.id, Identities: ids})
 }

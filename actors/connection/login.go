@@ -7,19 +7,23 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // logins is the state of a connection's logins as stored users.
 type logins struct {
 	encrypted     bool // the connection uses TLS
 	wrongPassword bool // an auth packet has named a stored user with another password
+	missing       bool // a request was refused for lack of a login
 	// unwatched has a function for each login whose user the actor does not watch yet; see removable.
 	unwatched []func(onRemoval func()) (stop func() bool)
+	untrack   []func() // the results of users.Directory.TrackLogin
 }
 
-// missingLogin is the event that a client was refused because it has not logged in.
-type missingLogin struct{ advice string }
+// ignoredPassword is the event that a client has sent a stored user's name and a password without TLS.
+type ignoredPassword struct{ user string }
 
 // logInByDigest adds the identities of a stored user to ids if digest credentials have that user's password. It requires TLS, because
 // these credentials are cleartext.
@@ -41,15 +45,27 @@ func (c *Conn) logInByDigest(ids []messages.Identity, credentials string) ([]mes
 	withUser, err := c.auth.Proved(c.peer, ids, name)
 	if len(withUser) > len(ids) {
 		c.logins.unwatched = append(c.logins.unwatched, func(f func()) func() bool { return context.AfterFunc(lifetime, f) })
+		c.logins.untrack = append(c.logins.untrack, directory.TrackLogin(name, digestmd5.Clients.Secrets(name, password)[0], c.peer.Remote))
 	}
 	return withUser, err
 }
 
+// noticeIgnoredPassword returns an event if an auth packet would have been a login with TLS, and no refusal will report that.
+func (c *Conn) noticeIgnoredPassword(p *jute.AuthPacket) messages.Outbox {
+	name, _, _ := strings.Cut(string(p.Auth), ":")
+	_, stored := c.auth.StoredUsers().Table().Find(name)
+	loggedIn := slices.Contains(c.identities, messages.Identity{Scheme: auth.SchemeSASL, ID: name})
+	if p.Scheme != messages.SchemeDigest || !stored || loggedIn || c.logins.encrypted || !c.allowed() {
+		return nil
+	}
+	return messages.Outbox{}.To(slotNotice, ignoredPassword{name})
+}
+
 // refuseWithoutLogin fails a request of a client that lacks the required login, and closes the connection.
-func (c *Conn) refuseWithoutLogin(r *messages.Request) messages.Outbox {
+func (c *Conn) refuseWithoutLogin(r *messages.Request) {
 	c.fail(r, c.needsAuthCode(r.Op, r.Body))
-	c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), true)
-	return messages.Outbox{}.To(slotNotice, missingLogin{c.loginAdvice()})
+	c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
+	c.logins.missing = true
 }
 
 // loginAdvice describes what a refused client has presented, and the remedy.

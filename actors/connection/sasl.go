@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
+	"github.com/troupekeeper/troupe/actors/security/sasl/digestmd5"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -26,6 +27,7 @@ const slotSASL messages.Slot = 101
 // removable is an exchange that may have authenticated a stored user.
 type removable interface {
 	OnRemoval(f func()) (stop func() bool)
+	Secret() digestmd5.Secret
 }
 
 // saslStep holds the input and the result of processing one token of a SASL exchange.
@@ -109,6 +111,7 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	}
 	if user, ok := s.exchange.(removable); ok {
 		c.logins.unwatched = append(c.logins.unwatched, user.OnRemoval)
+		c.logins.untrack = append(c.logins.untrack, c.auth.StoredUsers().TrackLogin(s.user, user.Secret(), c.peer.Remote))
 	}
 	if c.identities = ids; c.operator {
 		return nil

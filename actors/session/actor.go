@@ -163,7 +163,7 @@ func (a *trackerActor) arm(ctx actor.Context) {
 func (a *trackerActor) tick(ctx actor.Context) {
 	now := a.now()
 	a.noticeOutage(now)
-	if now < a.postponeUntil || a.env.OverloadedWithin(overloadLinger) {
+	if a.postponed(now) {
 		a.placed(ctx)(a.wheel.postpone(now))
 	}
 	a.wheel.Tick(now)
@@ -172,6 +172,10 @@ func (a *trackerActor) tick(ctx actor.Context) {
 		delete(a.buckets, bucket)
 	}
 	a.arm(ctx)
+}
+
+func (a *trackerActor) postponed(now int64) bool {
+	return now < a.postponeUntil || a.env.OverloadedWithin(overloadLinger)
 }
 
 // noticeOutage postpones expiry while this leader has no contact with a quorum. That continues for as long as the outage has lasted,
@@ -229,6 +233,9 @@ func (a *trackerActor) revalidate(ctx actor.Context, m *messages.Revalidate) {
 			valid = valid && known && bytes.Equal(stored.Password, m.Password)
 		}
 	})
+	if now := a.now(); valid && len(a.env.Options.Conn.RequireScheme) > 0 {
+		valid = a.wheel.mayReconnect(m.Session, now, a.postponed(now))
+	}
 	if answer.Valid = valid; valid {
 		a.placed(ctx)(a.wheel.Open(m.Session, answer.Timeout, a.now()))
 	}

@@ -199,3 +199,30 @@ func TestUnansweredRenewalsAreLimited(t *testing.T) {
 	r.clock.Advance(time.Second, r.settle)
 	expect(4096)
 }
+
+func TestReconnectsWithoutARequiredLoginDoNotKeepASession(t *testing.T) {
+	for _, required := range [][]string{nil, {"sasl"}} {
+		r := newReporting(t, stage.RoleFollower, false, time.Hour)
+		rt, options := r.runtimes[stage.RoleLeader], stage.DefaultOptions()
+		options.Conn.TickMs, options.Conn.RequireScheme = tick.Milliseconds(), required
+		var accepted, expired time.Duration
+		next := actortest.Hearer(func(msg any) {
+			if answer, ok := msg.(*messages.Revalidated); !ok {
+				expired = r.now()
+			} else if answer.Valid {
+				accepted = r.now()
+			}
+		}).At(rt.System, "next")
+		links := stage.Links{Writes: next, Request: next}
+		env := &stage.Env{Runtime: rt, Links: links, Options: &options, Role: stage.RoleStandalone, Tree: tree.NewShared(tree.New())}
+		r.lead = r.root.Spawn(rt.SharedProps("sessions", func() actor.Actor { return session.NewTracker(env) }))
+		r.open(1)
+		for range 2*timeout/tick + 2 {
+			r.root.Send(r.lead, &messages.Revalidate{Session: 1, Timeout: int32(timeout.Milliseconds())})
+			r.clock.Advance(tick, r.settle)
+		}
+		if (expired != 0) != (required != nil) || (expired != 0 && expired < accepted+timeout) {
+			t.Errorf("required %v: the last reconnect is accepted at %v, and the session expires at %v", required, accepted, expired)
+		}
+	}
+}

@@ -26,6 +26,7 @@ type wheelSession struct {
 	timeout     int32
 	bucket      int64
 	postponedMs int64 // how much of the deadline is due to postpone
+	loginDue    int64 // see mayReconnect; 0 if a touch has followed the last reconnect
 }
 
 // NewWheel makes an empty wheel that begins at now.
@@ -58,6 +59,7 @@ func (w *Wheel) Touch(id messages.SessionID, now int64) (bucket int64, first boo
 	if s == nil || w.expired(s) {
 		return 0, false
 	}
+	s.loginDue = 0
 	if to := w.bucketFor(now, s.timeout); to > s.bucket {
 		return w.place(id, s, to)
 	}

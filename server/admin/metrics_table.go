@@ -121,7 +121,7 @@ var actorMetrics = []metricRow{
 		func(m *engine.Metrics) *engine.Counter { return &m.StaleSessionsExpired }),
 	counter("auth_failed_total", "Failed authentications.",
 		func(m *engine.Metrics) *engine.Counter { return &m.AuthFailed }),
-	counter("auth_missing_total", "Connections closed because the client sent a request without the required login.",
+	counter("auth_missing_total", "Client connections closed for a wrong or missing login.",
 		func(m *engine.Metrics) *engine.Counter { return &m.LoginMissing }),
 	counter("connections_broken_total", "Connections closed because the client sent invalid frames, stopped reading or lacked permission.",
 		func(m *engine.Metrics) *engine.Counter { return &m.BadFrames }),

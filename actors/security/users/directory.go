@@ -23,6 +23,7 @@ type Directory struct {
 
 	table      atomic.Pointer[Table]
 	unverified atomic.Pointer[Table] // the argument of SetUnverified
+	logins     sync.Map              // the keys are the *login of open connections
 
 	mu    sync.Mutex
 	lives map[string]lifetime // by user name

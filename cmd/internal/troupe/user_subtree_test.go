@@ -29,9 +29,11 @@ func startApplications(t *testing.T, voters int, keys ...string) applications {
 	}), t}
 }
 
-func (a applications) run(args string) (string, error) {
+func (a applications) run(args string) (string, error) { return a.runWithInput(args, "secret") }
+
+func (a applications) runWithInput(args, input string) (string, error) {
 	cmd := exec.CommandContext(servertest.Context(a.t), servertest.Binary(a.t), strings.Fields(args)...)
-	cmd.Env, cmd.Stdin = a.Env(), strings.NewReader("secret")
+	cmd.Env, cmd.Stdin = a.Env(), strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }

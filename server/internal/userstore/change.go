@@ -84,6 +84,9 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 			warnings = append(warnings, fmt.Sprintf("server %d has not confirmed the change, and applies it when it is in sync: %v", a.ID, a.Err))
 		}
 	}
+	if change.Action == "passwd" && (change.DropOld || len(change.Password) > 0) {
+		warnings = append(warnings, s.rotationWarnings(ctx, change.Name)...)
+	}
 	if file, ok := s.env.Auth.SASL().Mechanism.(sasl.PasswordChecker); ok {
 		if known, _ := file.CheckPassword(change.Name, ""); known {
 			warnings = append(warnings, "the JAAS file or sasl.users also defines "+change.Name+", and that password remains valid")

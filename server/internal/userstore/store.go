@@ -73,6 +73,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	s.setBeforeServing()
 	s.directory.Update = s.update
 	env.Members.Handle(applyCall, s.apply)
+	env.Members.Handle(oldLoginsCall, s.serveOldLogins)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "users", Interval: pollInterval, Run: s.poll})
 	stop := func() {
 		task.Stop()

@@ -137,6 +137,7 @@ func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subt
 	case record.Opens(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
 		wanted = users.Subtrees{v.root: record}.NodeACL(v.path, wanted, v.acl)
 	}
+	wanted = withLogin(wanted, record.User)
 	v.closed = !slices.Equal(wanted, current)
 	if v.closed {
 		if stat, err = c.SetACL(ctx, v.path, wanted, stat.Aversion); err != nil {

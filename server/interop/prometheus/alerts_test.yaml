@@ -340,6 +340,20 @@ tests:
           - {value: 1, labels: '{alertname="TroupeConsumerFailing"}'}
           - {value: 1, labels: '{alertname="TroupeConsumerGap"}'}
 
+  - name: a client gives up after one refused login
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="a"}', values: '1x30'}
+      - {series: 'troupe_auth_missing_total{job="troupe",instance="a"}', values: '0x4 1x25'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {value: 1, labels: '{alertname="TroupeLoginsRefused"}'}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+
   - name: nodes approach the limits of clients
     interval: 1m
     input_series:

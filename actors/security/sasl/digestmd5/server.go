@@ -77,7 +77,11 @@ type serverExchange struct {
 	nonce  string // empty until the challenge has been sent
 	ended  bool
 	user   string
+	secret Secret
 }
+
+// Secret returns the secret that the client has proved.
+func (e *serverExchange) Secret() Secret { return e.secret }
 
 // User returns the authenticated user name.
 func (e *serverExchange) User() string { return e.user }
@@ -118,6 +122,7 @@ func (e *serverExchange) check(token []byte) ([]byte, error) {
 		p.secret = &secrets[i]
 		if subtle.ConstantTimeCompare([]byte(p.response()), []byte(d["response"])) == 1 {
 			reply = "rspauth=" + p.rspauth()
+			e.secret = secrets[i]
 		}
 	}
 	if !known || reply == "" {

@@ -277,6 +277,13 @@ groups:
           summary: "The consumer {{ $labels.stage }} has missed commits that were not in the log of {{ $labels.instance }}."
           action: "Resynchronize the receiver from the current tree. See troupe help consumers"
 
+      - alert: TroupeLoginsRefused
+        expr: sum by (namespace, job) (increase(troupe_auth_missing_total{job="troupe"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients were refused for a wrong or missing login."
+          action: "Run troupe status to see the address, and read the server's log for the cause. See troupe help applications"
+
       - alert: TroupeLargeValue
         expr: max by (namespace, job) (troupe_large_value_max_bytes{job="troupe"}) > 0
         for: 15m
