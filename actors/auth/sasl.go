@@ -29,6 +29,8 @@ type SASL struct {
 	KeepFailed bool
 	// Users holds the ensemble's stored users, who can authenticate in addition to those of Mechanism. It may be nil.
 	Users *users.Directory
+	// CertLogins means that the identity x509:CN=NAME stands for the stored user NAME in subtrees.
+	CertLogins bool
 	// OnlyForUsers means that the configuration does not enable the scheme, so it is unavailable until there are stored users.
 	OnlyForUsers bool
 }

@@ -50,7 +50,8 @@ func (nt *notifier) notify(conn messages.ConnID, e messages.EventType, path stri
 	if e == messages.EventNodeChildrenChanged {
 		acl, count = nt.change.ParentACL, &nt.childEvents
 	}
-	if !nt.auth.Allowed(acl, messages.PermRead, c.identities) && !nt.allowedAsOwner(path, acl, messages.PermRead, c.identities) {
+	public := e == messages.EventNodeDataChanged && nt.hasPublicStat(path)
+	if !public && !nt.auth.Allowed(acl, messages.PermRead, c.identities) && !nt.allowedAsOwner(path, acl, messages.PermRead, c.identities) {
 		return
 	}
 	c.lastEvent = nt.tree.LastZxid()

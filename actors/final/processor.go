@@ -56,6 +56,11 @@ func (env *environment) allowedAsOwner(path string, acl []messages.ACL, perm mes
 	return ownership.Allowed(env.auth, env.owners.Subtrees(env.tree).At(path), acl, perm, ids)
 }
 
+// hasPublicStat reports whether every client may call exists on path. Applications in subtrees use the root for health checks.
+func (env *environment) hasPublicStat(path string) bool {
+	return path == messages.RootPath && len(env.owners.Subtrees(env.tree)) > 0
+}
+
 // New returns a processor for a tree. alive reports whether a connection still exists.
 func New(t *tree.Tree, reg *auth.Registry, m *engine.Metrics, alive func(messages.ConnID) bool) *Processor {
 	env := &environment{tree: t, auth: reg, metrics: m}

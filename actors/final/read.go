@@ -149,8 +149,8 @@ func (rd *reader) exists(c *connState, r *messages.Request, d *jute.Decoder) {
 		return
 	}
 	n, code := rd.readable(r.Identities, q.Path)
-	if code == messages.ErrNoAuth && string(q.Path) == messages.RootPath && len(rd.owners.Subtrees(rd.tree)) > 0 {
-		code = messages.ErrOK // applications in subtrees use it as a health check
+	if code == messages.ErrNoAuth && rd.hasPublicStat(string(q.Path)) {
+		code = messages.ErrOK
 	}
 	if q.Watch && code != messages.ErrNoAuth {
 		if !rd.watches.mayWatch(c, r, oneWatch(len(q.Path))) {

@@ -23,7 +23,7 @@ func (p *Processor) allowed(r *messages.Request, path string, acl []messages.ACL
 // subtree belongs to its owner: applications delete and recreate their root, and an open parent must not let others replace it.
 func (p *Processor) allowedChild(r *messages.Request, path, parentPath string, acl []messages.ACL, perm messages.Perm) bool {
 	if subtree, isRoot := p.subtrees()[path]; isRoot {
-		return p.isAdmin(r) || p.allowed(r, path, privateACL(subtree.User), perm)
+		return p.isAdmin(r) || p.allowed(r, path, privateACL(subtree.User), messages.PermAdmin) // no share has this permission
 	}
 	return p.allowed(r, parentPath, acl, perm)
 }

@@ -26,7 +26,7 @@ func privateACL(user string) []messages.ACL {
 // createdACL returns the ACL of the node that q creates at path. acl is the result of fixACL.
 func (p *Processor) createdACL(r *messages.Request, q *jute.CreateRequest, path string, acl, parent []messages.ACL) []messages.ACL {
 	if !messages.IsOpenACL(acl) { // the open ACL inherits what an admin has shared
-		acl = p.sealedACL(r, path, acl)
+		acl = p.sealedACL(r, path, p.guestACL(r, path, acl, parent))
 	}
 	root, _ := p.subtrees().Find(path)
 	if root != "" && len(q.ACL) == 1 && q.ACL[0].ID.Scheme == messages.SchemeAuth && q.ACL[0].Perms == messages.PermAll {
@@ -38,6 +38,24 @@ func (p *Processor) createdACL(r *messages.Request, q *jute.CreateRequest, path 
 		}
 	}
 	return p.subtrees().NodeACL(path, acl, parent)
+}
+
+// guestACL gives the entries of guests to the owner if only a share permits a create, so that their access ends with their shares.
+func (p *Processor) guestACL(r *messages.Request, path string, acl, parent []messages.ACL) []messages.ACL {
+	s := p.subtrees().At(path)
+	isGuest := func(ids ...messages.Identity) bool {
+		return ownership.Perms(p.auth, s, ids) == messages.PermAll&^messages.PermAdmin
+	}
+	if !isGuest(r.Identities...) || p.auth.Allowed(parent, messages.PermCreate, r.Identities) {
+		return acl
+	}
+	acl = slices.Clone(acl)
+	for i, entry := range acl {
+		if isGuest(entry.ID) || (entry.ID.Scheme == messages.SchemeDigest && isGuest(identityOf(auth.UserName(entry.ID)))) {
+			acl[i].ID = identityOf(s.User)
+		}
+	}
+	return slices.Compact(acl)
 }
 
 // sealedACL replaces the entries that would open a sealed subtree. The owner gets their permissions if they match the client. Digests

@@ -59,9 +59,10 @@ func (c *Config) SASLScheme(changed func(error)) (*auth.SASL, error) {
 
 // StoredUsersScheme creates the sasl scheme for a server on which only stored users can log in, because SASLScheme returns nil.
 func (c *Config) StoredUsersScheme() *auth.SASL {
-	s := &c.SASL
+	s, logins := &c.SASL, c.Access.RequiredSchemes()
 	return &auth.SASL{
 		Supers: slices.Concat([]string{s.SuperUser}, s.SuperUsers), AnyUser: s.AnyUser, KeepFailed: s.KeepFailed,
+		CertLogins: slices.Contains(logins, auth.SchemeSASL) && slices.Contains(logins, auth.SchemeX509),
 	}
 }
 

@@ -37,7 +37,8 @@ type Plan struct {
 	now         map[string]*existing
 	copied      map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
 	owner       string                // of the destination; see reassign
-	sourceOwner messages.Identity
+	sourceOwner string
+	askedOwners bool
 }
 
 // existing is the state of a node at the destination.
@@ -50,6 +51,7 @@ type existing struct {
 	ephemeral         bool
 	masked            bool // the ACL was returned without password hashes
 	private           bool // see staysPrivate; determined only if the source's node is open
+	sealed            bool // like private, for the read permission
 	stays             bool // the node is in the source, or is an ancestor of an ephemeral node
 	whole             bool // the node was created as a copy of the source node, including the count of created children
 }
@@ -146,20 +148,30 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	})
 }
 
-// reassign gives a node to the owner of the destination, if there is one. An export does not record the source's owner, so that is taken to
-// be the first user in the source's ACLs.
+// reassign gives a node to the owner of the destination, if there is one. If the source names no owner, as with an export, that is taken to
+// be the first user with the admin permission in its ACLs.
 func (p *Plan) reassign(ctx context.Context, n *Node) (err error) {
-	n.ACL = slices.Clone(n.ACL)
-	for i, entry := range n.ACL {
-		if p.sourceOwner.ID == "" && entry.ID.Scheme == auth.SchemeSASL && !n.keepACL {
-			p.sourceOwner = entry.ID
-			_, p.owner, err = staysPrivate(ctx, p.to.Client, p.to.Path)
-		}
-		entry.ID.ID = p.owner
-		if p.owner != "" && n.ACL[i].ID == p.sourceOwner && !slices.Contains(n.ACL, entry) {
-			n.ACL[i] = entry
+	isUser := func(entry messages.ACL) bool { return entry.ID.Scheme == auth.SchemeSASL }
+	if !p.askedOwners && !n.keepACL && slices.ContainsFunc(n.ACL, isUser) {
+		p.askedOwners = true
+		_, p.owner, err = staysPrivate(ctx, p.to.Client, p.to.Path, messages.PermAll)
+		if from, live := p.source.(Place); live && p.owner != "" {
+			_, p.sourceOwner, err = staysPrivate(ctx, from.Client, from.Path, messages.PermAll)
 		}
 	}
+	var acl []messages.ACL
+	for _, entry := range n.ACL {
+		if p.sourceOwner == "" && isUser(entry) && entry.Perms&messages.PermAdmin != 0 {
+			p.sourceOwner = entry.ID.ID
+		}
+		if p.owner != "" && isUser(entry) && entry.ID.ID == p.sourceOwner {
+			entry.ID.ID = p.owner
+		}
+		if entry.ID.ID != p.owner || !slices.Contains(acl, entry) {
+			acl = append(acl, entry)
+		}
+	}
+	n.ACL = acl
 	return err
 }
 
@@ -169,9 +181,12 @@ func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	switch {
 	case now == nil:
 	case n.Path != "" && p.now[parentOf(n.Path)] != nil && p.now[parentOf(n.Path)].private:
-		now.private = true
-	case !n.keepACL && (users.Subtree{}).Opens(n.ACL) && !now.hasACL(n.ACL):
-		now.private, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path))
+		now.private, now.sealed = true, p.now[parentOf(n.Path)].sealed
+	case !n.keepACL && (users.Subtree{Sealed: true}).Opens(n.ACL) && !now.hasACL(n.ACL):
+		now.private, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path), messages.PermAll)
+		if now.private {
+			now.sealed, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path), messages.PermRead)
+		}
 	}
 	return err
 }
@@ -215,7 +230,7 @@ func (p *Plan) compare(n *Node, each func(Change) error) error {
 
 // hasACL compares the parts of the ACL that the user is allowed to see.
 func (e *existing) hasACL(acl []messages.ACL) bool {
-	if e.private && (users.Subtree{}).Opens(acl) {
+	if e.private && (users.Subtree{Sealed: e.sealed}).Opens(acl) {
 		return true
 	}
 	if e.masked {

@@ -34,10 +34,10 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	return false, awaitServer(ctx, c)
 }
 
-// staysPrivate reports whether a node is in the subtree of a user, where the server replaces the open ACL. It refuses a guarded request to
-// open such a node. Elsewhere the request fails too, because no node matches its guard. The owner is empty if the leader withholds it.
-func staysPrivate(ctx context.Context, c *client.Client, path string) (private bool, owner string, err error) {
-	open := &jute.SetACLRequest{Path: c.ServerPath(path), ACL: messages.WorldACL(messages.PermAll), Version: jute.GuardedVersion}
+// staysPrivate reports whether a node is in a user's subtree, where the server gives perms to no outsider. It refuses a guarded request
+// to open such a node. Elsewhere the request fails too, because no node matches its guard. The owner is empty if the leader withholds it.
+func staysPrivate(ctx context.Context, c *client.Client, path string, perms messages.Perm) (private bool, owner string, err error) {
+	open := &jute.SetACLRequest{Path: c.ServerPath(path), ACL: messages.WorldACL(perms), Version: jute.GuardedVersion}
 	err = repeat(ctx, c, func() error {
 		call := c.Send(messages.OpSetACL, &guarded{open, jute.Guard{Czxid: math.MaxInt64}})
 		err := call.Wait(ctx)

@@ -38,7 +38,7 @@ func Perms(reg *auth.Registry, s users.Subtree, ids []messages.Identity) (perms 
 	for _, id := range ids {
 		if id.Scheme == auth.SchemeSASL {
 			perms |= s.Perms(id.ID)
-		} else if name, ok := strings.CutPrefix(id.ID, "CN="); ok && id.Scheme == auth.SchemeX509 && s.Certificates {
+		} else if name, ok := strings.CutPrefix(id.ID, "CN="); ok && id.Scheme == auth.SchemeX509 && reg.SASL() != nil && reg.SASL().CertLogins {
 			if _, exists := reg.StoredUsers().Table().Find(name); exists { // a certificate outlives its user
 				perms |= s.Perms(name)
 			}

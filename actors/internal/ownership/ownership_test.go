@@ -161,10 +161,46 @@ func TestCertificateNeedsTheSettingAndItsUser(t *testing.T) {
 	for _, stored := range []string{"red", "blue"} {
 		directory.Set(new(users.Table).With(users.User{Name: stored}))
 		for _, enabled := range []bool{false, true} {
-			got := ownership.Perms(reg, users.Subtree{User: "red", Certificates: enabled}, []messages.Identity{id("x509", "CN=red")})
+			reg.SASL().CertLogins = enabled
+			got := ownership.Perms(reg, users.Subtree{User: "red"}, []messages.Identity{id("x509", "CN=red")})
 			if (got != 0) != (enabled && stored == "red") {
 				t.Errorf("stored user %s, certificates %v: permissions %q", stored, enabled, got)
 			}
 		}
+	}
+}
+
+func TestGuestKeepsNothingAfterItsShare(t *testing.T) {
+	password := id("digest", "blue:hash")
+	for _, sealed := range []bool{false, true} {
+		for _, entry := range []messages.Identity{blue, password, world, id("auth", "")} {
+			s := start(t, fmt.Sprintf(`{"/red":{"user":"red","sealed":%v,"shares":{"blue":15}}}`, sealed))
+			guest, read := s.ConnectAs(blue, password), request{op: messages.OpGetData, path: "/red/a"}
+			request{messages.OpCreate, "/red/a", full(entry), ""}.want(t, guest, messages.ErrOK)
+			read.want(t, guest, messages.ErrOK)
+			read.want(t, s.ConnectAs(red), messages.ErrOK)
+			s.ConnectAs(messages.UserStore()).Set(messages.SubtreesPath, `{"/red":{"user":"red"}}`)
+			read.want(t, guest, messages.ErrNoAuth)
+		}
+	}
+}
+
+func TestGuestCannotReplaceTheRoot(t *testing.T) {
+	s := start(t, `{"/red":{"user":"red","shares":{"blue":15}}}`)
+	guest, create := s.ConnectAs(blue), request{messages.OpCreate, "/red", full(world), ""}
+	create.want(t, guest, messages.ErrNodeExists)
+	for _, q := range []request{{op: messages.OpDelete, path: "/red"}, create} {
+		q.want(t, guest, messages.ErrNoAuth)
+		q.want(t, s.ConnectAs(red), messages.ErrOK)
+	}
+}
+
+func TestWatchOnTheRootFires(t *testing.T) {
+	s := start(t, `{"/red":{"user":"red"}}`)
+	c := s.ConnectAs(red)
+	request{op: messages.OpExists, path: "/"}.want(t, c, messages.ErrOK)
+	request{op: messages.OpSetData, path: "/"}.want(t, s.ConnectAs(id("sasl", "admin")), messages.ErrOK)
+	if events := c.Events(); len(events) != 1 {
+		t.Errorf("events: %v, want one", events)
 	}
 }

@@ -19,8 +19,7 @@ type Subtree struct {
 	Unfinished bool   `json:"unfinished,omitempty"` // nodes that predate the record may still be open
 	Previous   string `json:"previous,omitempty"`   // while Unfinished, the last owner, or the user who alone had access to the root
 
-	Sealed       bool `json:"sealed,omitempty"`       // only an admin can give other users access
-	Certificates bool `json:"certificates,omitempty"` // the identity x509:CN=NAME stands for the stored user NAME
+	Sealed bool `json:"sealed,omitempty"` // only an admin can give other users access
 	// Shares has the permissions for which other users act as the owner. It may be nil, and is a pointer so that Subtree is comparable.
 	Shares *map[string]messages.Perm `json:"shares,omitempty"`
 }
@@ -122,7 +121,7 @@ type SubtreeChange struct {
 	Paths     []string `json:"paths"`
 	MaxNodes  int64    `json:"max_nodes,omitempty"`  // the hard quota of each subtree; 0 leaves it unchanged
 	MaxBytes  int64    `json:"max_bytes,omitempty"`  // like MaxNodes
-	Adopt     bool     `json:"adopt,omitempty"`      // the paths may exist already
+	Adopt     bool     `json:"adopt,omitempty"`      // the paths may exist already, and the user gets the rights of its digests
 	Sealed    *bool    `json:"sealed,omitempty"`     // nil leaves it unchanged
 	Share     []string `json:"share,omitempty"`      // subtrees of other users that the user may read and change
 	ShareRead []string `json:"share_read,omitempty"` // like Share, but only for reading

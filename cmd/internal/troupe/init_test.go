@@ -101,7 +101,7 @@ func TestInitConfiguration(t *testing.T) {
 			}
 			for flag, relaxed := range map[string]bool{
 				"--plaintext-clients": c.ClientListen() != "", "--anonymous-clients": c.Access.RequiredSchemes() == nil,
-				"--cert-logins": slices.Contains(c.Access.RequiredSchemes(), "x509"), "--open-root": c.SASL.RootACL() == nil,
+				"--cert-logins": c.StoredUsersScheme().CertLogins, "--open-root": c.SASL.RootACL() == nil,
 				"--no-backups": c.Backup.Dir == "",
 			} {
 				if relaxed != (flag == flags) {

@@ -224,6 +224,57 @@ func TestTeamsShareSealAndCopy(t *testing.T) {
 	}
 }
 
+func (a applications) wantACL(path, want string) {
+	a.t.Helper()
+	out, err := a.run("cli getAcl " + path)
+	if got := strings.NewReplacer("'sasl,'", "", "\n: ", ":", "\n", ",").Replace(strings.TrimSpace(out)); err != nil || got != want {
+		a.t.Errorf("the ACL of %s: %s (%v), want %s", path, got, err, want)
+	}
+}
+
+func TestCopiesReplaceOnlyTheOwner(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 1)
+	shared, public := filepath.Join(t.TempDir(), "shared"), filepath.Join(t.TempDir(), "public")
+	for _, command := range []string{
+		"user add red --password-stdin --subtree /red", "user add blue --password-stdin --subtree /blue --sealed",
+		"cli create /red/a v sasl:bob:cdrwa,sasl:red:cdrwa", "cli copy /red/a /blue/a", "cli move -f /red/a /red/moved",
+		"cli create /red/b v sasl:bob:r,sasl:red:cdrwa,sasl:blue:cdrwa", "cli export /red/b " + shared, "cli import " + shared + " /blue/b",
+		"cli create /red/c v sasl:red:cdrwa,world:anyone:r", "cli create /red/c/d v sasl:red:cdrwa,world:anyone:r", "cli export /red/c " + public,
+	} {
+		a.succeeds(command, "")
+	}
+	a.wantACL("/blue/a", "bob:cdrwa,blue:cdrwa")
+	a.wantACL("/red/moved", "bob:cdrwa,red:cdrwa")
+	a.wantACL("/blue/b", "bob:r,blue:cdrwa")
+	for _, flags := range []string{"", "", "-f -overwrite "} {
+		a.succeeds("cli import "+flags+public+" /blue/c", "")
+	}
+	a.wantACL("/blue/c/d", "blue:r,blue:cdrwa")
+}
+
+func TestRepeatedSetupOfASubtree(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a := startApplications(t, 1)
+	const add = "user add red --password-stdin --subtree /red --sealed"
+	for _, command := range []string{
+		add, "cli create /red/fenced v digest:red:hash:cdrwa", "cli create /red/open", "cli setAcl /red/open world:anyone:cdrwa", add,
+	} {
+		a.succeeds(command, "")
+	}
+	a.wantACL("/red/open", "red:cdrwa")
+	a.wantACL("/red/fenced", "'digest,'red:hash:cdrwa")
+	a.succeeds(add+" --yes", "")
+	a.wantACL("/red/fenced", "'digest,'red:hash:cdrwa,red:cdrwa")
+
+	a.succeeds("user add blue --password-stdin --share /red", "shared")
+	a.succeeds("user remove red", "removed")
+	a.succeeds("user add green --password-stdin --subtree /red --yes", "belongs to green")
+	a.wantCreate(a.Connect(saslLogin("blue", "secret")), "/red/a", messages.ErrNoAuth)
+}
+
 func TestRefusedDigestLogins(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()

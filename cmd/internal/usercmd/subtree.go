@@ -90,6 +90,7 @@ func (s *subtreeCommand) run(stdin bool) error {
 			fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.paths(), ", "))
 		})
 	}
+	s.change.Adopt = s.flags.Yes
 	plan, err := s.send(true)
 	if err == nil && len(plan.Existing) > 0 {
 		s.change.Adopt = true

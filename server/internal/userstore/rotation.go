@@ -41,7 +41,7 @@ func (s *store) rotationWarnings(ctx context.Context, user string) (warnings []s
 			for _, acl := range t.ACLs {
 				if len(withLogin(acl, user)) > len(acl) {
 					warnings = append(warnings, fmt.Sprintf("some nodes admit %s only by the digest of one password: to admit every login of "+
-						"this user, run troupe user add %[1]s --subtree PATH", user))
+						"this user, run troupe user add %[1]s --subtree PATH --yes", user))
 					return
 				}
 			}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -121,7 +120,7 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 	return err
 }
 
-// enter adds the records of the change to all. A subtree whose user has been removed may pass to another one.
+// enter adds the records of the change to all. A subtree whose user has been removed may pass to another one, without its shares.
 func (j *subtreeJob) enter(all users.Subtrees) error {
 	for _, path := range j.change.Paths {
 		for root, other := range all {
@@ -133,11 +132,13 @@ func (j *subtreeJob) enter(all users.Subtrees) error {
 			}
 		}
 		old := all[path]
+		if old.User != j.change.Name {
+			old.Shares = nil
+		}
 		all[path] = users.Subtree{
 			User: j.change.Name, Quota: old.Quota || len(j.quotas) > 0, Previous: cmp.Or(j.previous[path], old.Previous),
 			Unfinished: old.Unfinished || old.User != j.change.Name || slices.Contains(j.progress.Existing, path),
 			Sealed:     *cmp.Or(j.change.Sealed, &old.Sealed), Shares: old.Shares,
-			Certificates: slices.Contains(j.store.env.Config.Access.RequiredSchemes(), auth.SchemeX509),
 		}
 	}
 	return j.share(all)

@@ -38,7 +38,7 @@ func (j *subtreeJob) setUp(ctx context.Context, root string) error {
 		queue = queue[len(group):]
 		var wg sync.WaitGroup
 		for _, v := range group {
-			wg.Go(func() { v.run(ctx, j.client, record) })
+			wg.Go(func() { v.run(ctx, j.client, record, &j.change) })
 		}
 		wg.Wait()
 		for _, v := range group {
@@ -107,18 +107,18 @@ type visit struct {
 	err      error
 }
 
-func (v *visit) run(ctx context.Context, c *client.Client, record users.Subtree) {
+func (v *visit) run(ctx context.Context, c *client.Client, record users.Subtree, change *users.SubtreeChange) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
-		v.err = v.attempt(ctx, c, record)
+		v.err = v.attempt(ctx, c, record, change)
 		if !errors.Is(v.err, messages.ErrBadVersion) {
 			return
 		}
 	}
 }
 
-func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subtree) error {
+func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subtree, change *users.SubtreeChange) error {
 	current, stat, err := c.ACL(ctx, v.path)
 	if err != nil {
 		return err
@@ -129,15 +129,18 @@ func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subt
 			wanted[i].ID.ID = record.User
 		}
 	}
+	seals := change.Sealed != nil && *change.Sealed
 	switch {
 	case v.path == v.root && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
 		wanted = slices.Concat(v.acl, slices.DeleteFunc(slices.Clone(current), func(entry messages.ACL) bool {
 			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID || entry.ID == privateACL(record.Previous)[0].ID
 		}))
-	case record.Opens(current) && (record.Unfinished || stat.Aversion == 0): // otherwise the owner has shared it with setACL
+	case record.Opens(current) && (record.Unfinished || seals || stat.Aversion == 0): // otherwise the owner has shared it with setACL
 		wanted = users.Subtrees{v.root: record}.NodeACL(v.path, wanted, v.acl)
 	}
-	wanted = withLogin(wanted, record.User)
+	if record.Unfinished || change.Adopt { // this needs confirmation, because the digest may be a fence
+		wanted = withLogin(wanted, record.User)
+	}
 	v.closed = !slices.Equal(wanted, current)
 	if v.closed {
 		if stat, err = c.SetACL(ctx, v.path, wanted, stat.Aversion); err != nil {
