@@ -42,6 +42,8 @@ def check(admin, owner, sessions):
         for user, zk in others.items():
             calls = {
                 "get": zk.get_async(path),
+                "list": zk.get_children_async(path),
+                "getAcl": zk.get_acls_async(path),
                 "set": zk.set_async(path, b"", WRONG_VERSION),
                 "setAcl": zk.set_acls_async(path, OPEN_ACL_UNSAFE, WRONG_VERSION),
                 "delete": zk.delete_async(path, WRONG_VERSION),
