@@ -62,6 +62,7 @@ func hotPaths() []hotPath {
 		},
 		{name: "set-long-acl", shapes: both, operations: hotWrites, round: repeated(hotLongACL())},
 		{name: "create", shapes: all, operations: hotWrites, round: createRound},
+		{name: "create-quota", shapes: both, operations: hotWrites, prepare: setHotQuota, round: createRound},
 		{name: "delete", shapes: both, operations: hotWrites, round: deleteRound},
 		{name: "multi-10", shapes: both, operations: 5 * hotWrites, perRequest: 10, round: multiRound(10)},
 		{name: "multi-5000", shapes: []loadShape{lone}, operations: 4 * largeMulti, perRequest: largeMulti, round: multiRound(largeMulti)},
@@ -90,6 +91,14 @@ func (p hotPath) start(r *rig, shape loadShape) *hotLoad {
 		}
 	})
 	return l
+}
+
+func setHotQuota(l *hotLoad) {
+	const quota = messages.QuotaPath + "/hot"
+	for _, path := range []string{quota, quota + "/" + messages.QuotaLimitNode, quota + "/" + messages.QuotaStatNode} {
+		l.call(hotSingle(hotCreate(path)))
+	}
+	l.call(hotSingle(hotSet(quota+"/"+messages.QuotaLimitNode, []byte("count=-1,bytes=-1=;byteHardLimit=1000000000;countHardLimit=1000000"))))
 }
 
 func repeated(r hotRequest) func(*hotLoad) {

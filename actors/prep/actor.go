@@ -122,6 +122,7 @@ func (a *prepActor) flush(ctx actor.Context) {
 	a.env.Metrics.Proposals.Add(int64(len(a.core.proposals)))
 	for _, path := range a.core.beyondQuota {
 		a.env.Metrics.QuotaRejected.Inc(messages.Namespace(path))
+		a.env.Metrics.QuotaExceeded.Inc()
 	}
 	a.core.beyondQuota = a.core.beyondQuota[:0]
 	a.accepted.add(a.core.proposals)

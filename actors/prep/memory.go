@@ -16,11 +16,16 @@ import (
 // containers, which recipes create as parents, and the write that crosses the limit may use the first half.
 //
 // A session gets more of the reserve only while its ephemeral nodes take at most half as much as remains free. One that leaks nodes
-// therefore leaves about two thirds to the others, and gets none if it has filled the tree.
+// therefore leaves about two thirds to the others, and gets none if it has filled the tree. Likewise, it gets more only while the
+// other sessions of its user hold at most as much as remains free.
+//
+// A quota on bytes counts only values, as in ZooKeeper. A subtree whose names and nodes take more than both that quota and a tenth of the
+// limit may not create nodes in the last tenth, which remains for its neighbors.
 
 const (
-	reserveShare = 20      // the reserve is the limit divided by this number
-	maxSmallNode = 4 << 10 // bytes; larger nodes may not use the reserve
+	reserveShare  = 20      // the reserve is the limit divided by this number
+	neighborShare = 10      // likewise, the part that remains for the neighbors of a subtree
+	maxSmallNode  = 4 << 10 // bytes; larger nodes may not use the reserve
 )
 
 // growth is a change of the tree's size in bytes, by the kind of node that causes it.
@@ -38,11 +43,15 @@ type memoryLedger struct {
 	holder    holder // of that request
 	unapplied int64  // sum of proposals
 	proposals engine.FIFO[proposedGrowth]
+	borrowers borrowers
 }
 
 // holder describes the session for which a request adds or enlarges ephemeral nodes. The tree does not count memory by session, so its
 // other nodes are assumed to be as large as those of the request.
-type holder struct{ otherNodes, nodeBytes int64 }
+type holder struct {
+	otherNodes, nodeBytes int64
+	overhead              int64 // the same estimate for a subtree without its values, in bytes; 0 unless it exceeds the subtree's quota
+}
 
 type proposedGrowth struct {
 	zxid  messages.Zxid
@@ -137,22 +146,32 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	t, limit := p.pending.tree, p.opts.MemoryLimit()
 	p.memory.applied(t.LastZxid()) // the tree can be ahead of the last call of Applied
 	used, reserve := t.MemorySize()+p.memory.unapplied, limit/reserveShare
+	h := &p.memory.holder
+	if h.overhead > limit/neighborShare {
+		limit -= limit / neighborShare
+	}
 	excess := used + g.total() - limit
-	h := p.memory.holder
-	withinShare := excess <= 0 || 2*h.otherNodes*h.nodeBytes <= reserve-excess
+	if limit == 0 || excess <= 0 {
+		return messages.ErrOK
+	}
+	var user string
+	if g.ephemeral > 0 {
+		user = loginOf(r)
+	}
+	held := p.memory.borrowers.others(user, r.Session, p.pending)
+	withinShare := max(2*h.otherNodes*h.nodeBytes, held.bytes) <= reserve-excess
 	var allowed bool
 	switch {
-	case limit == 0:
-		allowed = true
 	case g.ordinary > 0:
 		allowed = used < limit && excess <= reserve/2
 	case g.ordinary+g.container > 0:
 		allowed = excess <= reserve/2 && withinShare
 	default: // the second condition keeps some locks available in a tree that is far above a newly set limit
-		claimed := (int64(t.EphemeralCount()) + 2*h.otherNodes) * maxSmallNode
+		claimed := (int64(t.EphemeralCount()) + 2*h.otherNodes + held.count) * maxSmallNode
 		allowed = withinShare || claimed+max(p.memory.unapplied, 0)+g.total() <= reserve
 	}
 	if allowed {
+		p.memory.borrowers.add(user, r.Session, h.nodeBytes)
 		return messages.ErrOK
 	}
 	return messages.ErrOutOfMemory

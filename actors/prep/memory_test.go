@@ -169,3 +169,48 @@ func TestWithdrawnProposalsTakeNoMemory(t *testing.T) {
 		t.Errorf("%d nodes fit after %d were withdrawn", second, first)
 	}
 }
+
+func TestSessionsOfOneUserShareTheReserve(t *testing.T) {
+	d, _ := newMemoryKit(t)
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	session := messages.SessionID(kitSession)
+	leak := func(user string) (made int) {
+		session++
+		d.as(identityOf(user)).openSession(session)
+		for ; ; made++ {
+			body := actortest.CreateRequest(fmt.Sprintf("/%d-%d", session, made), actortest.OpenACL(), stage.FlagEphemeral)
+			if _, rejection := d.validate(messages.Request{Conn: 1, Session: session, Op: messages.OpCreate, Body: body}); rejection != nil {
+				return made
+			}
+		}
+	}
+	if leak("red") == 0 || leak("red") == 0 {
+		t.Error("one session has taken the share of its user")
+	}
+	for range 8 {
+		leak("red")
+	}
+	if red, blue := leak("red"), leak("blue"); red != 0 || blue < 3 {
+		t.Errorf("%d more locks for the user that leaks, and %d for another", red, blue)
+	}
+	d.validate(messages.Request{Conn: 1, Session: kitSession + 1, Op: messages.OpCloseSession})
+	d.apply()
+	if leak("red") == 0 {
+		t.Error("a closed session still counts")
+	}
+}
+
+func TestNamesWithinAQuotaLeaveMemoryForNeighbors(t *testing.T) {
+	for _, flags := range []int32{0, stage.FlagEphemeral} {
+		for _, length := range []int{1, 700, 5000} {
+			d := quotaKit(t, -1, 1000)
+			d.prep.opts.MemoryLimit = func() int64 { return testMemoryLimit }
+			for i := 0; d.createSized(messages.OpCreate, fmt.Sprintf("/a/%0*d", length, i), 0, flags) == messages.ErrOK; i++ {
+				d.apply()
+			}
+			if n := d.fillMemory(messages.OpCreate, "/n", 0); n < 10 || n > 25 {
+				t.Errorf("flags %d, names of %d bytes: %d nodes of a neighbor fit", flags, length, n)
+			}
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // checkQuota checks whether the subtree of the deepest quota above path may grow by count nodes and bytes of data. It
@@ -26,6 +27,9 @@ func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode
 			return messages.ErrQuotaExceeded
 		}
 		p.warnQuota(q.Root, "count", usedCount, q.Count)
+		if overhead := usedCount * tree.NodeMemory(len(messages.BaseName(path)), 0, 0); p.opts.EnforceQuota && over(overhead, q.BytesHard) {
+			p.memory.holder.overhead = max(p.memory.holder.overhead, overhead)
+		}
 	}
 	if bytes > 0 { // unlike in ZooKeeper, a value may shrink in a subtree that is above its limit
 		if p.opts.EnforceQuota && over(usedBytes, q.BytesHard) {

@@ -33,6 +33,9 @@ func (t *Tree) unalias() {
 		t.ephemerals[id] = new(*list)
 	}
 	t.quotas.roots = maps.Clone(t.quotas.roots)
+	for root, q := range t.quotas.roots { // each entry is independent, so map order does not matter
+		t.quotas.roots[root] = new(*q)
+	}
 	t.far.all, t.far.places = slices.Clone(t.far.all), maps.Clone(t.far.places)
 	o := &t.outliers
 	o.values, o.lists, o.counts = maps.Clone(o.values), maps.Clone(o.lists), maps.Clone(o.counts)

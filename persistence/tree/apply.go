@@ -218,7 +218,7 @@ func (t *Tree) deleteSlot(h *messages.TxnHeader, path string, slot uint32, out *
 	t.touchParent(h.Zxid, parentPath, parent, math.MinInt32)
 	t.removeNode(slot)
 	if t.quotas.matter(path) {
-		t.quotaDeleted(path, parentPath, messages.BaseName(path), bytes)
+		t.quotaAdjust(path, -bytes, -1)
 	}
 }
 

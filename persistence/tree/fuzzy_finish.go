@@ -27,8 +27,8 @@ func (l *FuzzyLoader) Finish(zxid messages.Zxid) (*Tree, error) {
 	l.AddBuiltIn()
 	l.settleConfig()
 	t.zxid, t.tombstones.since = zxid, zxid
-	t.reloadQuotas()
 	l.countQuotas()
+	t.reloadQuotas()
 	t.sumUp()
 	for i := range t.sessions.records {
 		if r := &t.sessions.records[i]; r.id != 0 {
@@ -114,6 +114,6 @@ func (l *FuzzyLoader) countQuotas() {
 		path := t.path(s)
 		root := strings.TrimPrefix(messages.ParentPath(path), messages.QuotaPath)
 		count, sum := t.subtree(root)
-		t.setEntry(s, quotaFields{{quotaCount, count}, {quotaBytes, sum}}.encode())
+		t.setEntry(s, appendUsage(nil, count, sum))
 	}
 }

@@ -1,7 +1,6 @@
 package tree
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -24,8 +23,16 @@ type Quota struct {
 
 // quotaTable holds the paths that have a limits node.
 type quotaTable struct {
-	roots   map[string]struct{}
+	roots   map[string]*quotaState
 	longest int // no root is longer
+}
+
+// quotaState is the decoded content of a quota's two nodes, so that a write neither looks them up nor parses them.
+type quotaState struct {
+	Quota
+	stats  uint32 // slot of the statistics node, or none
+	hash   uint64 // of that node's path
+	suffix []byte // the encoded fields that a client has stored there besides count and bytes
 }
 
 // matter tells cheaply whether a write to path can concern quotas.
@@ -34,44 +41,29 @@ func (q *quotaTable) matter(path string) bool {
 }
 
 // deepest finds the longest registered path that is path or an ancestor of it. A limit on the root is never found:
-// ZooKeeper keeps no quota for the whole tree.
-func (q *quotaTable) deepest(path string) (string, bool) {
+// ZooKeeper keeps no quota for the whole tree. The result is nil if there is no such path.
+func (q *quotaTable) deepest(path string) *quotaState {
 	if len(q.roots) == 0 {
-		return "", false
+		return nil
 	}
 	if most := q.longest + 1; len(path) > most { // a path of thousands of components isn't looked up for each of them
 		path = messages.ParentPath(path[:most])
 	}
 	for ; len(path) > 1; path = messages.ParentPath(path) {
-		if _, ok := q.roots[path]; ok {
-			return path, true
+		if state := q.roots[path]; state != nil {
+			return state
 		}
 	}
-	return "", false
+	return nil
 }
 
 // Quota finds the limits that hold for path: those of the deepest ancestor, or of path itself, that has some. There are
 // none either if the limits node has no statistics node beside it to compare with.
 func (t *Tree) Quota(path string) (Quota, bool) {
-	root, ok := t.quotas.deepest(path)
-	if !ok {
-		return Quota{}, false
+	if q := t.quotas.deepest(path); q != nil && q.stats != none {
+		return q.Quota, true
 	}
-	limits, ok := t.LookupString(messages.QuotaPath + root + "/" + messages.QuotaLimitNode)
-	if !ok {
-		return Quota{}, false
-	}
-	stats, ok := t.LookupString(messages.QuotaPath + root + "/" + messages.QuotaStatNode)
-	if !ok {
-		return Quota{}, false
-	}
-	limit, used := parseQuota(limits.Data()), parseQuota(stats.Data())
-	return Quota{
-		Root:  strings.Clone(root),
-		Count: limit.get(quotaCount), Bytes: limit.get(quotaBytes),
-		CountHard: limit.get(quotaCountHard), BytesHard: limit.get(quotaBytesHard),
-		UsedCount: used.get(quotaCount), UsedBytes: used.get(quotaBytes),
-	}, true
+	return Quota{}, false
 }
 
 // Quotas returns all quotas, sorted by their paths.
@@ -85,31 +77,40 @@ func (t *Tree) Quotas() (all []Quota) {
 }
 
 func (t *Tree) quotaCreated(path, parentPath, name string, bytes int64) {
-	if messages.HasPathPrefix(parentPath, messages.QuotaPath) {
-		switch root := parentPath[len(messages.QuotaPath):]; name {
-		case messages.QuotaLimitNode:
-			t.quotaRegister(root)
-		case messages.QuotaStatNode:
-			count, sum := t.subtree(root)
-			t.setQuietly(path, quotaFields{{quotaCount, count}, {quotaBytes, sum}}.encode())
-		}
+	if name == messages.QuotaStatNode && messages.HasPathPrefix(parentPath, messages.QuotaPath) {
+		count, sum := t.subtree(parentPath[len(messages.QuotaPath):])
+		t.setQuietly(path, appendUsage(nil, count, sum))
 	}
 	t.quotaAdjust(path, bytes, 1)
 }
 
-func (t *Tree) quotaRegister(root string) {
+// loadQuota updates the table from the nodes of a quota, if path names one of them. The path must be at or below /zookeeper/quota.
+func (t *Tree) loadQuota(path string) {
+	if name := messages.BaseName(path); name != messages.QuotaLimitNode && name != messages.QuotaStatNode {
+		return
+	}
+	parent := messages.ParentPath(path)
+	root, statPath := strings.Clone(parent[len(messages.QuotaPath):]), parent+"/"+messages.QuotaStatNode
+	limits, ok := t.LookupString(parent + "/" + messages.QuotaLimitNode)
+	if !ok {
+		delete(t.quotas.roots, root)
+		return
+	}
+	q := &quotaState{stats: t.find(statPath), hash: hashPath(statPath)}
+	if q.stats != none {
+		limit, used := parseQuota(limits.Data()), parseQuota(Node{t, q.stats}.Data())
+		q.suffix = used.appendOthers(nil)
+		q.Quota = Quota{
+			Root: root, Count: limit.get(quotaCount), Bytes: limit.get(quotaBytes),
+			CountHard: limit.get(quotaCountHard), BytesHard: limit.get(quotaBytesHard),
+			UsedCount: used.get(quotaCount), UsedBytes: used.get(quotaBytes),
+		}
+	}
 	if t.quotas.roots == nil {
-		t.quotas.roots = map[string]struct{}{}
+		t.quotas.roots = map[string]*quotaState{}
 	}
-	t.quotas.roots[strings.Clone(root)] = struct{}{}
+	t.quotas.roots[root] = q
 	t.quotas.longest = max(t.quotas.longest, len(root))
-}
-
-func (t *Tree) quotaDeleted(path, parentPath, name string, bytes int64) {
-	if name == messages.QuotaLimitNode && messages.HasPathPrefix(parentPath, messages.QuotaPath) {
-		delete(t.quotas.roots, parentPath[len(messages.QuotaPath):])
-	}
-	t.quotaAdjust(path, -bytes, -1)
 }
 
 // subtree counts the nodes and their bytes at and below path; a missing path has none of both.
@@ -125,29 +126,30 @@ func (t *Tree) subtree(path string) (count, bytes int64) {
 	return count, bytes
 }
 
-// quotaAdjust adds to the statistics of the deepest quota that path is under.
+// quotaAdjust follows each create, delete and set. It adds to the statistics of the deepest quota that path is under.
 func (t *Tree) quotaAdjust(path string, bytes, count int64) {
-	root, ok := t.quotas.deepest(path)
-	if !ok || bytes == 0 && count == 0 {
+	if strings.HasPrefix(path, messages.QuotaPath+"/") {
+		t.loadQuota(path)
+	}
+	if bytes == 0 && count == 0 {
 		return
 	}
-	statPath := messages.QuotaPath + root + "/" + messages.QuotaStatNode
-	n, ok := t.LookupString(statPath)
-	if !ok {
-		return
+	if q := t.quotas.deepest(path); q != nil && q.stats != none {
+		q.UsedCount += count
+		q.UsedBytes += bytes
+		data := appendUsage(make([]byte, 0, 64), q.UsedCount, q.UsedBytes)
+		t.setSlotQuietly(q.stats, q.hash, append(data, q.suffix...))
 	}
-	f := parseQuota(n.Data())
-	f.set(quotaCount, f.get(quotaCount)+count)
-	f.set(quotaBytes, f.get(quotaBytes)+bytes)
-	t.setQuietly(statPath, f.encode())
 }
 
 // setQuietly replaces a node's data and nothing else: no zxid, time, version or watch tells of it.
 func (t *Tree) setQuietly(path string, data []byte) {
-	slot := t.find(path)
+	t.setSlotQuietly(t.find(path), hashPath(path), data)
+}
+
+func (t *Tree) setSlotQuietly(slot uint32, hash uint64, data []byte) {
 	t.beforeChange(slot)
-	hash := hashPath(path)
-	old := t.arena.get(t.nodes.at(slot).ref).data
+	old := t.arena.data(t.nodes.at(slot).ref)
 	t.digest += dataDigest(hash, data) - dataDigest(hash, old)
 	t.size += int64(len(data) - len(old))
 	t.setEntry(slot, data)
@@ -161,7 +163,7 @@ func (t *Tree) reloadQuotas() {
 	}
 	t.walk(top, func(s uint32) {
 		if s != top && string(t.arena.name(t.nodes.at(s).ref)) == messages.QuotaLimitNode {
-			t.quotaRegister(strings.TrimPrefix(messages.ParentPath(t.path(s)), messages.QuotaPath))
+			t.loadQuota(t.path(s))
 		}
 	})
 }
@@ -174,37 +176,20 @@ const (
 	quotaBytesHard = "byteHardLimit"
 )
 
-type quotaField struct {
-	key   string
-	value int64
-}
-
 // quotaFields is the decoded data of a limits or statistics node.
-type quotaFields []quotaField
+type quotaFields map[string]int64
 
 func (f quotaFields) get(key string) int64 {
-	for i := range f {
-		if f[i].key == key {
-			return f[i].value
-		}
+	if value, ok := f[key]; ok {
+		return value
 	}
 	return -1
-}
-
-func (f *quotaFields) set(key string, value int64) {
-	for i := range *f {
-		if (*f)[i].key == key {
-			(*f)[i].value = value
-			return
-		}
-	}
-	*f = append(*f, quotaField{key, value})
 }
 
 // parseQuota reads key=value pairs that commas or semicolons separate. A value that is missing or no number is -1; what
 // is no pair is passed over.
 func parseQuota(data []byte) quotaFields {
-	var f quotaFields
+	f := quotaFields{}
 	for pair := range strings.FieldsFuncSeq(string(data), func(r rune) bool { return r == ',' || r == ';' }) {
 		key, rest, ok := strings.Cut(pair, "=")
 		value, _, _ := strings.Cut(rest, "=") // the hard limits are set apart by "=;"
@@ -213,31 +198,27 @@ func parseQuota(data []byte) quotaFields {
 			v = -1
 		}
 		if ok && key != "" {
-			f.set(key, v)
+			f[key] = v
 		}
 	}
 	return f
 }
 
-// encode writes count and bytes first, then the other keys in their order, in the form that ZooKeeper's tools read.
-func (f quotaFields) encode() []byte {
-	b := append([]byte(nil), quotaCount...)
-	b = strconv.AppendInt(append(b, '='), f.get(quotaCount), 10)
-	b = append(append(b, ','), quotaBytes...)
-	b = strconv.AppendInt(append(b, '='), f.get(quotaBytes), 10)
-	var others quotaFields
-	for _, x := range f {
-		if x.key != quotaCount && x.key != quotaBytes {
-			others = append(others, x)
-		}
-	}
-	slices.SortFunc(others, func(a, b quotaField) int { return cmp.Compare(a.key, b.key) })
-	for i, x := range others {
+// appendUsage appends the statistics in the form that ZooKeeper's tools read.
+func appendUsage(b []byte, count, bytes int64) []byte {
+	b = strconv.AppendInt(append(b, quotaCount+"="...), count, 10)
+	return strconv.AppendInt(append(b, ","+quotaBytes+"="...), bytes, 10)
+}
+
+// appendOthers appends the fields that follow count and bytes, sorted by key.
+func (f quotaFields) appendOthers(b []byte) []byte {
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(key string) bool { return key == quotaCount || key == quotaBytes })
+	for i, key := range others {
 		if i == 0 {
 			b = append(b, '=')
 		}
-		b = append(append(b, ';'), x.key...)
-		b = strconv.AppendInt(append(b, '='), x.value, 10)
+		b = append(append(b, ';'), key...)
+		b = strconv.AppendInt(append(b, '='), f[key], 10)
 	}
 	return b
 }

@@ -95,8 +95,33 @@ func TestQuotaFormat(t *testing.T) {
 		"count=1,bytes=2=;b=3;a=4": "count=1,bytes=2=;a=4;b=3",
 		"count=-1,bytes=-1=;byteHardLimit=10;countHardLimit=-1": "count=-1,bytes=-1=;byteHardLimit=10;countHardLimit=-1",
 	} {
-		if got := string(parseQuota([]byte(in)).encode()); got != want {
+		f := parseQuota([]byte(in))
+		if got := string(f.appendOthers(appendUsage(nil, f.get(quotaCount), f.get(quotaBytes)))); got != want {
 			t.Errorf("%q: %q, want %q", in, got, want)
 		}
 	}
+}
+
+func TestDecodedQuotaFollowsItsNodes(t *testing.T) {
+	const limits, stats = "/zookeeper/quota/q/zookeeper_limits", "/zookeeper/quota/q/zookeeper_stats"
+	d := newTestTree(t)
+	d.create("/zookeeper/quota/q", "")
+	d.create(stats, "")
+	d.create(limits, "count=1")
+	d.set(limits, "count=2")
+	d.set(stats, "z=1,count=7;a=x")
+	var view Tree
+	d.alias(&view)
+	d.unalias()
+	d.create("/q", "123")
+	d.data(stats, "count=8,bytes=2=;a=-1;z=1")
+	if q, _ := view.Quota("/q"); q.Count != 2 || q.UsedCount != 7 {
+		t.Errorf("the earlier view has %+v", q)
+	}
+	d.remove(stats)
+	d.create("/q/a", "reuses the slot")
+	d.data("/q/a", "reuses the slot")
+	d.create(stats, "")
+	d.remove("/q/a")
+	d.data(stats, "count=1,bytes=3")
 }

@@ -31,6 +31,8 @@ type Difference struct {
 	Subtrees []Difference `json:"subtrees,omitempty"`
 	// Details is set only by Compare, and only for the whole subtree.
 	Details *preview.Details `json:"details,omitempty"`
+	// ExceededQuotas lists the paths whose hard quota is too small for the restored nodes. It is set like Details.
+	ExceededQuotas []string `json:"exceeded_quotas,omitempty"`
 }
 
 // MostSubtrees is the maximum length of Difference.Subtrees.
@@ -76,11 +78,11 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 
 // Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
-	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path)}
+	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), growth: map[string]growth{}}
 	err := r.run(path)
 	d := r.counter.result()
 	d.Details = &r.details
-	return d, err
+	return d, cmp.Or(err, t.Read(func(t *tree.Tree) { d.ExceededQuotas = r.exceededQuotas(t) }))
 }
 
 // kind is the action taken on a node.
@@ -143,8 +145,9 @@ type restorer struct {
 	ctx     context.Context //nolint:containedctx // it is the life of one restore
 	backup  *tree.Tree
 	counter *counter
-	w       *writer         // nil if the differences are only counted
-	details preview.Details // recorded only if w is nil
+	w       *writer           // nil if the differences are only counted
+	details preview.Details   // recorded only if w is nil
+	growth  map[string]growth // by the root of a quota; recorded like details
 	doing   map[string]kind
 	guards  bool // the leader prevents counters from decreasing
 }
@@ -244,6 +247,7 @@ func (r *restorer) remove(path string) (stays bool, err error) {
 			return true, err
 		}
 		r.details.Delete(path, now.Data)
+		r.grow(path, -1, -len(now.Data))
 	}
 	return false, r.do(path, deleted, 0, func() error { return r.w.delete(path) })
 }
@@ -309,8 +313,10 @@ func (r *restorer) put(now *live, then *history.Node, mode jute.PutMode) error {
 	}
 	if r.w == nil && now.exists {
 		r.details.Change(then.Path, contentOf(&now.Node), contentOf(then))
+		r.grow(then.Path, 0, len(then.Data)-len(now.Data))
 	} else if r.w == nil {
 		r.details.Add(then.Path, then.Data)
+		r.grow(then.Path, 1, len(then.Data))
 	}
 	return r.do(then.Path, k, len(then.Data), func() error { return r.w.put(request(then, now, then.Path, mode, reserve)) })
 }

@@ -45,6 +45,8 @@ type Changes struct {
 	DroppedUsers []string `json:"dropped_users,omitempty"`
 	// OpensRoot means that the backup's ACL of / lets every client change it, and the current one does not.
 	OpensRoot bool `json:"opens_root,omitempty"`
+	// ChangedQuotas lists the first 20 paths whose hard quota the restore adds, changes or removes.
+	ChangedQuotas []string `json:"changed_quotas,omitempty"`
 	// Details is nil if the leader, or the member that forwards its report, runs an earlier release.
 	Details *preview.Details `json:"details,omitempty"`
 }
@@ -73,10 +75,23 @@ func compare(live *tree.Shared, backup *tree.Tree, kept ...string) Changes {
 		out.UsersDiffer, out.DroppedUsers = !bytes.Equal(now, then), droppedUsers(now, then)
 	}
 	live.Read(func(t *tree.Tree) { out.OpensRoot = protection.OpenRoot(backup) && !protection.OpenRoot(t) })
+	live.Read(func(t *tree.Tree) { out.ChangedQuotas = changedQuotas(t, backup) })
 	for _, s := range out.Subtrees {
 		out.add(s.Counts)
 	}
 	return out
+}
+
+func changedQuotas(live, backup *tree.Tree) (paths []string) {
+	for _, q := range append(live.Quotas(), backup.Quotas()...) {
+		now, _ := live.Quota(q.Root)
+		then, _ := backup.Quota(q.Root)
+		differs := now.Root != then.Root || now.CountHard != then.CountHard || now.BytesHard != then.BytesHard
+		if differs && max(q.CountHard, q.BytesHard) >= 0 && len(paths) < maxSubtrees && !slices.Contains(paths, q.Root) {
+			paths = append(paths, q.Root)
+		}
+	}
+	return paths
 }
 
 // droppedUsers returns the names that only the first of two encoded tables has. An invalid table has no users.

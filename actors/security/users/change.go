@@ -75,6 +75,15 @@ type Report struct {
 	Users    []Summary `json:"users"`
 	Subtrees Subtrees  `json:"subtrees,omitempty"`
 	Warnings []string  `json:"warnings,omitempty"`
+	Quotas   []Quota   `json:"quotas,omitempty"` // of the subtrees, the fullest first
+}
+
+// Quota is the state of one hard limit.
+type Quota struct {
+	Path  string `json:"path"`
+	Unit  string `json:"unit"` // nodes or bytes
+	Used  int64  `json:"used"`
+	Limit int64  `json:"limit"`
 }
 
 // Summary describes one user.

@@ -103,6 +103,8 @@ func TestSubtreesOfApplications(t *testing.T) {
 	a.wantCreate(red, "/red/a/b", nil)
 	a.wantCreate(red, "/red/c", messages.ErrQuotaExceeded)
 	a.awaitStatus("the subtree of /red has 3 nodes")
+	a.awaitStatus("a subtree has reached its quota")
+	a.succeeds("user list", "3/3 nodes in /red, 1/3 nodes in /apps/red")
 	servertest.Await(t, "the metric names the owner", func() error {
 		if body := a.Leader().HTTP(http.MethodGet, "/metrics", "").Body; !strings.Contains(body, `{path="",unit="nodes",user="red"} 1`) {
 			return errors.New("it is missing")
@@ -120,6 +122,31 @@ func TestSubtreesOfApplications(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestRestoreReportsQuotas(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a, file := startApplications(t, 1), t.TempDir()+"/backup"
+	a.succeeds("user add red --password-stdin --subtree /red --max-nodes 2", "")
+	a.succeeds("cli create /red/a", "")
+	a.succeeds("backup save "+file, "")
+	a.succeeds("cli delete /red/a", "")
+	a.succeeds("cli create /red/b", "")
+	for _, flags := range []string{"", " --path /red"} {
+		if out, err := a.run("backup restore --dry-run " + file + flags); err != nil || strings.Contains(out, "the quota of") {
+			t.Errorf("a restore%s within the same quota: %v\n%s", flags, err, out)
+		}
+	}
+	a.succeeds("cli delete /red/b", "")
+	a.succeeds("user add red --subtree /red --max-nodes 1", "")
+	a.fails("status", "reached its quota")
+	a.fails("cli create /red/b", "")
+	if !strings.Contains(a.Leader().HTTP(http.MethodGet, "/metrics", "").Body, "troupe_quota_exceeded_total 1") {
+		t.Error("the rejection is not counted")
+	}
+	a.succeeds("backup restore --dry-run "+file, "changes or removes the quota of /red;")
+	a.succeeds("backup restore --dry-run --path /red "+file, "exceeds the quota of /red;")
 }
 
 func TestExistingSubtreeBecomesPrivate(t *testing.T) {

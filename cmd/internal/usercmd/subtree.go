@@ -196,6 +196,16 @@ func (s *subtreeCommand) trustedCA() string {
 	return "the CA that this command has used"
 }
 
+// quotasOf describes the hard limits of a user's subtrees.
+func quotasOf(report *users.Report, name string) (texts []string) {
+	for _, q := range report.Quotas {
+		if report.Subtrees[q.Path].User == name {
+			texts = append(texts, fmt.Sprintf("%d/%d %s in %s", q.Used, q.Limit, q.Unit, q.Path))
+		}
+	}
+	return texts
+}
+
 // describeSubtrees lists the subtrees that a user owns or shares, in ascending order.
 func describeSubtrees(report *users.Report, name string) (paths []string) {
 	for path, subtree := range report.Subtrees {

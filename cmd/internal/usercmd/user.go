@@ -54,10 +54,16 @@ func newList() *cobra.Command {
 		if len(report.Subtrees) > 0 {
 			fmt.Fprint(w, "\tSUBTREES")
 		}
+		if len(report.Quotas) > 0 {
+			fmt.Fprint(w, "\tQUOTAS")
+		}
 		for _, u := range report.Users {
 			fmt.Fprintf(w, "\n%s\t%s\t%d", u.Name, u.Role, u.Passwords)
 			if len(report.Subtrees) > 0 {
 				fmt.Fprint(w, "\t", cmp.Or(strings.Join(describeSubtrees(&report, u.Name), ", "), "-"))
+			}
+			if len(report.Quotas) > 0 {
+				fmt.Fprint(w, "\t", cmp.Or(strings.Join(quotasOf(&report, u.Name), ", "), "-"))
 			}
 		}
 		return errors.Join(w.Flush(), printReport(cmd, f, &report, func(w io.Writer) { fmt.Fprintln(w, table.String()) }))

@@ -170,7 +170,7 @@ func (r *restoreRun) run(ctx context.Context) (err error) {
 		if r.flags.Yes {
 			writePlan(w, result)
 		} else {
-			warnOfOpenRoot(w, result.Changes)
+			warnOfProtections(w, result.Changes)
 		}
 		undoFlags := operate.Target(r.cmd)
 		if r.flags.keepUsers {

@@ -39,7 +39,7 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	if len(c.DroppedUsers) > 0 {
 		fmt.Fprintln(w, "warning: the restore removes the users that the backup lacks:", messages.Printable(strings.Join(c.DroppedUsers, ", ")))
 	}
-	warnOfOpenRoot(w, c)
+	warnOfProtections(w, c)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "  added\tchanged\tdeleted\t")
 	for _, s := range c.Subtrees {
@@ -48,8 +48,12 @@ func writePlan(w io.Writer, plan *restore.Report) {
 	_ = t.Flush()
 }
 
-// warnOfOpenRoot prints a warning if a restore opens /. The argument c may be nil.
-func warnOfOpenRoot(w io.Writer, c *restore.Changes) {
+// warnOfProtections prints a warning if a restore opens / or changes quotas. The argument c may be nil.
+func warnOfProtections(w io.Writer, c *restore.Changes) {
+	if c != nil && len(c.ChangedQuotas) > 0 {
+		fmt.Fprintf(w, "warning: the restore changes or removes the quota of %s; check it afterward with `troupe cli listquota`\n",
+			messages.Printable(strings.Join(c.ChangedQuotas, ", ")))
+	}
 	if c != nil && c.OpensRoot {
 		fmt.Fprintln(w, "warning: the backup's ACL of / lets every client change /, unlike the ACL that it replaces.\n"+
 			"After the restore, close /, /zookeeper and /zookeeper/quota with `troupe cli setAcl`")

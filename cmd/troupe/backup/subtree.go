@@ -80,6 +80,9 @@ func writeSubtree(w io.Writer, s *admin.SubtreeRestore) {
 	fmt.Fprintf(w, "Under %s, %s %s, %d changed and %d deleted.\n",
 		messages.Printable(s.Path), operate.Count(s.Added, "node"), verb, s.Changed, s.Deleted)
 	writeMetadataOnly(w, s.Changed, s.Details)
+	for _, path := range s.ExceededQuotas {
+		fmt.Fprintf(w, "warning: the backup exceeds the quota of %s; raise it first, or the restore can stop midway\n", messages.Printable(path))
+	}
 	if s.Kept > 0 {
 		fmt.Fprintf(w, "Ephemeral nodes and their ancestors are kept although they are not in the backup: %d.\n", s.Kept)
 	}

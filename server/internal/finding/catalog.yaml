@@ -351,11 +351,14 @@
         - code: memory_full
           text: the tree has reached its memory limit
           next: troupe help limits
-    - meaning: "*Note.* A subtree uses 80% of its quota."
+    - meaning: A subtree uses 80% (a note) or all of its quota.
       fix: Delete nodes, or [raise the quota](security.md#subtrees).
       kinds:
         - code: quota_near_limit
           text: a subtree is near its quota
+          next: troupe help limits
+        - code: quota_full
+          text: a subtree has reached its quota
           next: troupe help limits
     - meaning: "*Note.* A member ignores hard quotas."
       fix: Set `enforceQuota=true` everywhere.

@@ -1,6 +1,8 @@
 package quotas
 
 import (
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
@@ -20,7 +22,7 @@ var usedRatio = prometheus.NewDesc(feature.Namespace+"_quota_used_ratio", "Used 
 
 type reporter struct{ env *command.Environment }
 
-// Start starts the feature, which exports the usage of hard quotas and reports if the server does not enforce them.
+// Start starts the feature, which exports the usage of hard quotas and reports if they are full or not enforced.
 func Start(env *command.Environment) (feature.Parts, error) {
 	r := reporter{env}
 	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: r.findings}, nil
@@ -36,17 +38,33 @@ func (r reporter) read() (limits []Usage, owners users.Subtrees) {
 	return limits, owners
 }
 
+// OfSubtrees returns the hard limits on the roots of the users' subtrees, the fullest first.
+func OfSubtrees(env *command.Environment) (owned []users.Quota) {
+	limits, owners := reporter{env}.read()
+	for _, u := range limits {
+		if _, ok := owners[u.Path]; ok {
+			owned = append(owned, users.Quota(u))
+		}
+	}
+	return owned
+}
+
 func (r reporter) findings() []feature.Finding {
-	if r.env.Config.Nodes.EnforceQuota {
-		return nil
+	status, member := r.env.Ensemble()
+	leads := !member || status.Leader == r.env.Members.Self()
+	switch limits, _ := r.read(); {
+	case len(limits) > 0 && !r.env.Config.Nodes.EnforceQuota:
+		return []feature.Finding{{
+			Code: "quota_not_enforced",
+			Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
+		}}
+	case leads && slices.ContainsFunc(limits, Usage.full): // the note quota_near_limit names the path to the callers that may see it
+		return []feature.Finding{{
+			Code: "quota_full", Degraded: true,
+			Text: "a subtree has reached its quota, so its writes and locks can fail: delete data, or raise the quota",
+		}}
 	}
-	if limits, _ := r.read(); len(limits) == 0 {
-		return nil
-	}
-	return []feature.Finding{{
-		Code: "quota_not_enforced",
-		Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
-	}}
+	return nil
 }
 
 // Describe implements prometheus.Collector.

@@ -213,11 +213,7 @@ func (j *subtreeJob) finish(ctx context.Context) error {
 }
 
 func (j *subtreeJob) warnIfFull() {
-	var limits []quotas.Usage
-	if view := j.store.env.View(); view != nil {
-		view.Tree.Read(func(t *tree.Tree) { limits = quotas.Fullest(t) })
-	}
-	for _, u := range limits {
+	for _, u := range quotas.OfSubtrees(j.store.env) {
 		if u.Used >= u.Limit && slices.Contains(j.change.Paths, u.Path) {
 			j.warnings = append(j.warnings, fmt.Sprintf("%s already has %d %s, and its quota is %d", u.Path, u.Used, u.Unit, u.Limit))
 		}

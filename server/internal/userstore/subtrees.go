@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/protection"
+	"github.com/troupekeeper/troupe/server/internal/quotas"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 )
 
@@ -188,6 +189,7 @@ func (s *store) report(warnings []string) users.Report {
 			warnings = append(warnings, fmt.Sprintf("the setup of %s is unfinished, so its nodes may be open: repeat its troupe user add", path))
 		}
 	}
+	report.Quotas = quotas.OfSubtrees(s.env)
 	report.Warnings = warnings
 	return report
 }
