@@ -23,7 +23,7 @@ func BenchmarkInstructions(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	for _, members := range []int{1, 3} {
 		for _, p := range hotPaths() {
-			if !slices.Contains([]string{"get", "set", "create", "multi-10"}, p.name) {
+			if !slices.Contains([]string{"get", "set", "create", "create-quota", "multi-10"}, p.name) {
 				continue
 			}
 			for _, shape := range p.shapes {

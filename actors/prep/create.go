@@ -50,7 +50,8 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 	if code := p.checkPlace(path, parent.owner); code != messages.ErrOK {
 		return nil, code
 	}
-	if code := p.checkQuota(path, 1, int64(len(q.Data))); code != messages.ErrOK {
+	quota, code := p.checkQuota(path, 1, int64(len(q.Data)))
+	if code != messages.ErrOK {
 		return nil, code
 	}
 	if inherited := p.createdACL(r, q, path, acl, parent.acl); !slices.Equal(inherited, acl) {
@@ -74,6 +75,7 @@ func (p *Processor) create(r *messages.Request, op messages.OpCode, q *jute.Crea
 		return nil, code
 	}
 	p.enterCreate(txn, &created, parentPath, &parent)
+	p.chargeQuota(quota, path, 1, int64(len(q.Data)))
 	return txn, messages.ErrOK
 }
 
@@ -158,5 +160,4 @@ func (p *Processor) enterCreate(t *messages.CreateTxn, created *record, parentPa
 	p.pending.set(parentPath, parent, p.zxid)
 	p.pending.set(t.Path, created, p.zxid)
 	p.pending.countEphemeral(t.Owner, t.Path, 1)
-	p.chargeQuota(t.Path, 1, int64(len(t.Data)))
 }

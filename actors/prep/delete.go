@@ -82,5 +82,6 @@ func (p *Processor) enterDelete(path string, node *record, parentPath string, pa
 	p.creditMemory(path, node)
 	p.pending.set(path, &record{}, p.zxid)
 	p.pending.countEphemeral(node.owner, path, -1)
-	p.chargeQuota(path, -1, -int64(node.data))
+	quota, _ := p.checkQuota(path, -1, -int64(node.data)) // a delete always passes
+	p.chargeQuota(quota, path, -1, -int64(node.data))
 }

@@ -20,11 +20,12 @@ import (
 // other sessions of its user hold at most as much as remains free.
 //
 // A quota on bytes counts only values, as in ZooKeeper. A subtree whose names and nodes take more than both that quota and a tenth of the
-// limit may not create nodes in the last tenth, which remains for its neighbors.
+// limit may not create ordinary nodes or unusually long names in the last tenth, which remains for its neighbors.
 
 const (
 	reserveShare  = 20      // the reserve is the limit divided by this number
 	neighborShare = 10      // likewise, the part that remains for the neighbors of a subtree
+	maxUsualName  = 255     // bytes; the names of locks are shorter
 	maxSmallNode  = 4 << 10 // bytes; larger nodes may not use the reserve
 )
 
@@ -50,7 +51,8 @@ type memoryLedger struct {
 // other nodes are assumed to be as large as those of the request.
 type holder struct {
 	otherNodes, nodeBytes int64
-	overhead              int64 // the same estimate for a subtree without its values, in bytes; 0 unless it exceeds the subtree's quota
+	overhead              int64 // the memory of a subtree without its values, in bytes; 0 unless it exceeds the subtree's quota
+	longName, lowered     bool  // the request adds a long name to such a subtree; it may not use the last tenth
 }
 
 type proposedGrowth struct {
@@ -147,17 +149,18 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 	p.memory.applied(t.LastZxid()) // the tree can be ahead of the last call of Applied
 	used, reserve := t.MemorySize()+p.memory.unapplied, limit/reserveShare
 	h := &p.memory.holder
-	if h.overhead > limit/neighborShare {
+	if p.memory.borrowers.loans != nil && used < limit-2*limit/neighborShare {
+		p.memory.borrowers = borrowers{}
+	}
+	h.lowered = h.overhead > limit/neighborShare && (g.ordinary > 0 || h.longName)
+	if h.lowered {
 		limit -= limit / neighborShare
 	}
 	excess := used + g.total() - limit
 	if limit == 0 || excess <= 0 {
 		return messages.ErrOK
 	}
-	var user string
-	if g.ephemeral > 0 {
-		user = loginOf(r)
-	}
+	user := loginOf(r, g)
 	held := p.memory.borrowers.others(user, r.Session, p.pending)
 	withinShare := max(2*h.otherNodes*h.nodeBytes, held.bytes) <= reserve-excess
 	var allowed bool
@@ -171,7 +174,7 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 		allowed = withinShare || claimed+max(p.memory.unapplied, 0)+g.total() <= reserve
 	}
 	if allowed {
-		p.memory.borrowers.add(user, r.Session, h.nodeBytes)
+		p.memory.borrowers.add(user, r.Session, g.ephemeral, h)
 		return messages.ErrOK
 	}
 	return messages.ErrOutOfMemory
@@ -180,8 +183,11 @@ func (p *Processor) checkMemory(r *messages.Request) messages.ErrCode {
 // rejectForMemory gives a rejection by the memory limit the form in which it travels to the client's server, and reports it.
 func (p *Processor) rejectForMemory(r *messages.Request, c *messages.Completion) {
 	stage.RejectForMemory(c)
-	if p.overLimit != nil {
-		p.overLimit(r, fmt.Errorf("%w: the limit is %s", stage.ErrMemoryLimit, messages.FormatSize(p.opts.MemoryLimit())))
+	if limit := p.opts.MemoryLimit(); p.overLimit != nil && p.memory.holder.lowered {
+		p.overLimit(r, fmt.Errorf("a subtree whose nodes and names exceed its byte quota may not use the last 10%% of the memory limit of %s",
+			messages.FormatSize(limit)))
+	} else if p.overLimit != nil {
+		p.overLimit(r, fmt.Errorf("%w: the limit is %s", stage.ErrMemoryLimit, messages.FormatSize(limit)))
 	}
 }
 

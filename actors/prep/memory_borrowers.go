@@ -5,39 +5,62 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// borrowers lists for each user the sessions that have used the reserve, with the bytes of their largest node in it. The tree does not
-// record the user of a session, so a new leader starts with an empty list.
-type borrowers map[string]map[messages.SessionID]int64
+const loansPerCheck = 8 // bounds the work for one request
 
-// loginOf returns the name of the client's stored or SASL user, which is empty if there is none.
-func loginOf(r *messages.Request) string {
+// borrowers holds each stored or SASL user's part of the reserve. The tree does not record users, so a new leader starts with none.
+type borrowers struct {
+	loans  map[messages.SessionID]loan
+	totals map[string]usage     // by user
+	queue  []messages.SessionID // the keys of loans, in the order of their next check
+}
+
+type loan struct {
+	user                      string
+	count, bytes, largestNode int64
+}
+
+// loginOf returns the user for which a request adds to ephemeral nodes, which is empty if there is none.
+func loginOf(r *messages.Request, g growth) string {
 	for _, id := range r.Identities {
-		if id.Scheme == auth.SchemeSASL {
+		if id.Scheme == auth.SchemeSASL && g.ephemeral > 0 {
 			return id.ID
 		}
 	}
 	return ""
 }
 
-func (b borrowers) add(user string, session messages.SessionID, nodeBytes int64) {
+func (b *borrowers) add(user string, id messages.SessionID, bytes int64, h *holder) {
 	if user == "" {
 		return
 	}
-	if b[user] == nil {
-		b[user] = map[messages.SessionID]int64{}
+	if b.loans == nil {
+		b.loans, b.totals = map[messages.SessionID]loan{}, map[string]usage{}
 	}
-	b[user][session] = max(b[user][session], nodeBytes)
+	l, listed := b.loans[id]
+	if !listed {
+		l.user, b.queue = user, append(b.queue, id)
+	}
+	b.set(id, loan{l.user, l.count + max(bytes/h.nodeBytes, 1), l.bytes + bytes, max(l.largestNode, h.nodeBytes)}, h.otherNodes+1)
 }
 
-// others estimates the ephemeral nodes of a user's listed sessions except one. It removes the sessions that have none left.
-func (b borrowers) others(user string, except messages.SessionID, p *pending) (held usage) {
-	for session, nodeBytes := range b[user] { // the order does not affect a sum
-		if count, _ := p.ephemeralUse(session); count == 0 {
-			delete(b[user], session)
-		} else if session != except {
-			held.count += count
-			held.bytes += count * nodeBytes
+// set replaces a loan, and caps it by the number of the session's ephemeral nodes.
+func (b *borrowers) set(id messages.SessionID, l loan, nodes int64) {
+	l.count, l.bytes = min(l.count, nodes), min(l.bytes, nodes*l.largestNode)
+	addUsage(b.totals, l.user, usage{count: l.count - b.loans[id].count, bytes: l.bytes - b.loans[id].bytes})
+	b.loans[id] = l
+}
+
+// others checks the next few loans, and returns the sum for the other sessions of a user.
+func (b *borrowers) others(user string, id messages.SessionID, p *pending) usage {
+	for _, next := range b.queue[:min(len(b.queue), loansPerCheck)] {
+		b.queue = b.queue[1:]
+		nodes, _ := p.ephemeralUse(next)
+		b.set(next, b.loans[next], nodes)
+		if nodes == 0 {
+			delete(b.loans, next)
+		} else {
+			b.queue = append(b.queue, next)
 		}
 	}
-	return held
+	return usage{count: b.totals[user].count - b.loans[id].count, bytes: b.totals[user].bytes - b.loans[id].bytes}
 }

@@ -203,6 +203,9 @@ func TestSessionsOfOneUserShareTheReserve(t *testing.T) {
 func TestNamesWithinAQuotaLeaveMemoryForNeighbors(t *testing.T) {
 	for _, flags := range []int32{0, stage.FlagEphemeral} {
 		for _, length := range []int{1, 700, 5000} {
+			if flags != 0 && length <= maxUsualName {
+				continue // these may be locks
+			}
 			d := quotaKit(t, -1, 1000)
 			d.prep.opts.MemoryLimit = func() int64 { return testMemoryLimit }
 			for i := 0; d.createSized(messages.OpCreate, fmt.Sprintf("/a/%0*d", length, i), 0, flags) == messages.ErrOK; i++ {
@@ -211,6 +214,65 @@ func TestNamesWithinAQuotaLeaveMemoryForNeighbors(t *testing.T) {
 			if n := d.fillMemory(messages.OpCreate, "/n", 0); n < 10 || n > 25 {
 				t.Errorf("flags %d, names of %d bytes: %d nodes of a neighbor fit", flags, length, n)
 			}
+		}
+	}
+}
+
+func TestShortNamesAfterLongOnes(t *testing.T) {
+	d := quotaKit(t, -1, 1000)
+	d.prep.opts.MemoryLimit = func() int64 { return testMemoryLimit }
+	var logged error
+	d.prep.overLimit = func(_ *messages.Request, err error) { logged = err }
+	for i := range 100 {
+		_ = d.createSized(messages.OpCreate, fmt.Sprintf("/a/%03000d", i), 0, 0)
+	}
+	for _, state := range []string{"proposed", "applied"} {
+		if d.createSized(messages.OpCreate, "/a/"+state, 0, 0) == messages.ErrOK || !strings.Contains(fmt.Sprint(logged), "byte quota") {
+			t.Errorf("the long names are %s: accepted, or logged as %v", state, logged)
+		}
+		d.apply()
+	}
+}
+
+func TestSubtreeOfEmptyNodesKeepsItsLocks(t *testing.T) {
+	d := quotaKit(t, -1, 1000)
+	d.prep.opts.MemoryLimit = func() int64 { return testMemoryLimit }
+	for i := range 400 {
+		_ = d.createSized(messages.OpCreate, fmt.Sprintf("/a/%d", i), 0, 0)
+	}
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	d.wantAll(messages.ErrOK, d.createSized(messages.OpCreateContainer, "/a/locks", 0, stage.FlagContainer),
+		d.createSized(messages.OpCreate, "/a/locks/1", 0, stage.FlagEphemeral))
+}
+
+func TestLoansCountOnlyWhatWasBorrowed(t *testing.T) {
+	d, limit := newMemoryKit(t)
+	d.as(identityOf("red"))
+	for i := range 20 {
+		_ = d.create(fmt.Sprintf("/e%d", i), stage.FlagEphemeral)
+	}
+	d.fillMemory(messages.OpCreate, "/n", 0)
+	d.wantAll(messages.ErrOK, d.create("/lock", stage.FlagEphemeral))
+	if held := d.prep.memory.borrowers.totals["red"]; held.count != 1 || held.bytes > 200 {
+		t.Errorf("one lock counts as %+v", held)
+	}
+	*limit *= 2
+	d.mustCreate("/later")
+	if len(d.prep.memory.borrowers.loans) != 0 {
+		t.Error("the loans outlive the shortage")
+	}
+}
+
+func TestFewLoansAreCheckedAtOnce(t *testing.T) {
+	d, _ := newMemoryKit(t)
+	d.prep.pending.tree = d.tree
+	b := &borrowers{}
+	for closed := range messages.SessionID(2 * loansPerCheck) {
+		b.add("red", closed+1, 100, &holder{nodeBytes: 100})
+	}
+	for _, left := range []int64{loansPerCheck, 0} {
+		if held := b.others("red", 0, d.prep.pending); held != (usage{left, 100 * left, 0}) || len(b.loans) != int(left) {
+			t.Errorf("%+v in %d loans, want %d", held, len(b.loans), left)
 		}
 	}
 }

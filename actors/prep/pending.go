@@ -53,7 +53,9 @@ type sessionState struct {
 }
 
 // usage is what proposals in flight add to a quota's usage. It is negative if they take away more than they add.
-type usage struct{ count, bytes int64 }
+type usage struct{ count, bytes, names int64 }
+
+func (u *usage) add(o usage) { *u = usage{u.count + o.count, u.bytes + o.bytes, u.names + o.names} }
 
 // pending is prep's private overlay over the tree. An entry stays until the last proposal that changed it has been applied;
 // from then on the tree says the same.
@@ -67,7 +69,7 @@ type pending struct {
 	owned       map[messages.Owner]int   // how many of nodes are ephemerals of that owner
 	newChildren newChildren
 	sessions    map[messages.SessionID]sessionState
-	quotas      map[string]usage
+	quotas      map[string]*usage            // entries outlive their proposals, so that the next write does not allocate
 	owning      map[messages.SessionID]usage // what proposals in flight add to a session's ephemerals and the bytes of their paths
 	queue       engine.FIFO[pendingChange]
 	undo        []undoStep // the records of earlier proposals that the multi has replaced
@@ -83,7 +85,7 @@ type pendingChange struct {
 	zxid    messages.Zxid
 	path    string             // a node, or …
 	session messages.SessionID // … a session, or …
-	quota   string             // … the usage of a quota
+	quota   *usage             // … the usage of a quota
 	usage   usage              // of the quota; of an ephemeral node, which is that of the session as well
 	entry   uint32             // a hint for the node's entry
 }
@@ -99,7 +101,7 @@ func newPending() *pending {
 		deleted:  map[string]tree.Counters{},
 		owned:    map[messages.Owner]int{},
 		sessions: map[messages.SessionID]sessionState{},
-		quotas:   map[string]usage{},
+		quotas:   map[string]*usage{},
 		owning:   map[messages.SessionID]usage{},
 	}
 }
@@ -224,7 +226,7 @@ func (p *pending) end(mark int, keep bool) {
 	p.inMulti = false
 	if keep {
 		for _, c := range p.released {
-			p.account(c.quota, c.usage, c.zxid)
+			p.account(&c)
 		}
 	} else {
 		p.rollBack(mark)
@@ -264,22 +266,18 @@ func (p *pending) setSession(id messages.SessionID, s sessionState) {
 }
 
 // account adds to a quota's usage until the transaction has been applied.
-func (p *pending) account(root string, u usage, zxid messages.Zxid) {
-	c := pendingChange{zxid: zxid, quota: root, usage: u}
-	if p.inMulti && (u.count < 0 || u.bytes < 0) {
-		p.released = append(p.released, c)
+func (p *pending) account(c *pendingChange) {
+	if p.inMulti && (c.usage.count < 0 || c.usage.bytes < 0) {
+		p.released = append(p.released, *c)
 		return
 	}
-	p.charge(root, u)
-	p.queue.Add(c)
+	c.quota.add(c.usage)
+	p.queue.Add(*c)
 }
-
-func (p *pending) charge(root string, u usage) { addUsage(p.quotas, root, u) }
 
 func addUsage[K comparable](sums map[K]usage, key K, u usage) {
 	sum := sums[key]
-	sum.count += u.count
-	sum.bytes += u.bytes
+	sum.add(u)
 	if sum == (usage{}) {
 		delete(sums, key)
 		return
@@ -289,10 +287,10 @@ func addUsage[K comparable](sums map[K]usage, key K, u usage) {
 
 // discharge takes back what a change has added to sums.
 func (p *pending) discharge(c *pendingChange) {
-	switch back := (usage{-c.usage.count, -c.usage.bytes}); {
+	switch back := (usage{-c.usage.count, -c.usage.bytes, -c.usage.names}); {
 	case c.usage == usage{}:
-	case c.quota != "":
-		p.charge(c.quota, back)
+	case c.quota != nil:
+		c.quota.add(back)
 	default:
 		addUsage(p.owning, c.session, back)
 	}
@@ -324,7 +322,7 @@ func (p *pending) trim(applied messages.Zxid) int {
 		c := &changes[n]
 		p.discharge(c)
 		switch {
-		case c.quota != "":
+		case c.quota != nil:
 		case c.path == "":
 			if s, ok := p.sessions[c.session]; ok && s.zxid <= applied {
 				delete(p.sessions, c.session)

@@ -69,7 +69,6 @@ type Processor struct {
 // when a soft quota is exceeded.
 func New(o stage.PrepOptions, reg *auth.Registry, last messages.Zxid, overQuota func(root, what string, used, limit int64)) *Processor {
 	p := &Processor{opts: o, auth: reg, pending: newPending(), last: last, applied: last, epoch: last.Epoch(), overQuota: overQuota}
-	p.memory.borrowers = borrowers{}
 	if o.Keeper.Enabled() {
 		p.pending.newChildren = newChildren{}
 	}

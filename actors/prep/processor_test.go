@@ -209,7 +209,7 @@ func TestPrepLagProperty(t *testing.T) {
 			rt.Fatal("the trees differ in the end")
 		}
 		left := lagging.prep.pending
-		if len(left.owned)+left.nodes.count+len(left.sessions)+len(left.quotas) != 0 {
+		if len(left.owned)+left.nodes.count+len(left.sessions)+len(snapshotOf(&Processor{pending: left}).Quotas) != 0 {
 			rt.Fatal("the overlay is not empty although everything is applied")
 		}
 	})

@@ -115,7 +115,8 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 		ops = append(ops, &messages.DeleteTxn{Path: q.Path})
 		parent.children--
 	}
-	if code := p.checkQuota(q.Path, growth.count, growth.bytes); code != messages.ErrOK {
+	quota, code := p.checkQuota(q.Path, growth.count, growth.bytes)
+	if code != messages.ErrOK {
 		return nil, code
 	}
 	parent.children++
@@ -144,7 +145,7 @@ func (p *Processor) putNew(r *messages.Request, q *jute.PutRequest, old *record,
 	}
 	p.pending.set(parentPath, &parent, p.zxid)
 	p.pending.set(q.Path, &node, p.zxid)
-	p.chargeQuota(q.Path, growth.count, growth.bytes)
+	p.chargeQuota(quota, q.Path, growth.count, growth.bytes)
 	p.time = q.Ctime
 	mtime := p.putTime(q.Owner, q.Mtime)
 	if mtime == q.Ctime {
@@ -178,7 +179,8 @@ func (p *Processor) putChange(
 	floor.Aversion = cmp.Or(floor.Aversion, 1) // the put always sets the ACL
 	raise(q, floor)
 	growth := int64(len(q.Data) - node.data)
-	if code := p.checkQuota(q.Path, 0, growth); code != messages.ErrOK {
+	quota, code := p.checkQuota(q.Path, 0, growth)
+	if code != messages.ErrOK {
 		return nil, code
 	}
 	body := putBody(append(p.appendCreates(nil, q, node.creates),
@@ -198,7 +200,7 @@ func (p *Processor) putChange(
 		node.creates, node.pzxid = q.Creates64(), p.zxid
 	}
 	p.pending.set(q.Path, node, p.zxid)
-	p.chargeQuota(q.Path, 0, growth)
+	p.chargeQuota(quota, q.Path, 0, growth)
 	return body, messages.ErrOK
 }
 

@@ -10,35 +10,44 @@ import (
 
 // checkQuota checks whether the subtree of the deepest quota above path may grow by count nodes and bytes of data. It
 // belongs to prep and to no stage before or behind it: only prep knows what is in flight and the size that a set replaces,
-// and ZooKeeper's clients rely on the order of this check among the others.
-func (p *Processor) checkQuota(path string, count, bytes int64) messages.ErrCode {
-	if count <= 0 && bytes <= 0 {
-		return messages.ErrOK
+// and ZooKeeper's clients rely on the order of this check among the others. The first result is for chargeQuota, and may be nil.
+func (p *Processor) checkQuota(path string, count, bytes int64) (*usage, messages.ErrCode) {
+	if count == 0 && bytes == 0 {
+		return nil, messages.ErrOK
 	}
 	q, ok := p.pending.tree.Quota(path)
 	if !ok || messages.HasPathPrefix(path, messages.SystemPath) { // any client can set a quota, which must not block the state of stages
-		return messages.ErrOK
+		return nil, messages.ErrOK
 	}
 	inFlight := p.pending.quotas[q.Root]
+	if inFlight == nil {
+		if len(p.pending.quotas) > maxKept && p.pending.queue.Len() == 0 { // no change points to an entry
+			clear(p.pending.quotas)
+		}
+		inFlight = &usage{}
+		p.pending.quotas[q.Root] = inFlight
+	}
 	usedCount, usedBytes := q.UsedCount+inFlight.count+count, q.UsedBytes+inFlight.bytes+bytes
 	if count > 0 {
 		if p.opts.EnforceQuota && over(usedCount, q.CountHard) {
 			p.beyondQuota = append(p.beyondQuota, path)
-			return messages.ErrQuotaExceeded
+			return nil, messages.ErrQuotaExceeded
 		}
 		p.warnQuota(q.Root, "count", usedCount, q.Count)
-		if overhead := usedCount * tree.NodeMemory(len(messages.BaseName(path)), 0, 0); p.opts.EnforceQuota && over(overhead, q.BytesHard) {
-			p.memory.holder.overhead = max(p.memory.holder.overhead, overhead)
+		name := int64(len(messages.BaseName(path)))
+		overhead := usedCount*tree.NodeMemory(0, 0, 0) + q.NameBytes + inFlight.names + name
+		if h := &p.memory.holder; p.opts.EnforceQuota && over(overhead, q.BytesHard) {
+			h.overhead, h.longName = max(h.overhead, overhead), h.longName || name > maxUsualName
 		}
 	}
 	if bytes > 0 { // unlike in ZooKeeper, a value may shrink in a subtree that is above its limit
 		if p.opts.EnforceQuota && over(usedBytes, q.BytesHard) {
 			p.beyondQuota = append(p.beyondQuota, path)
-			return messages.ErrQuotaExceeded
+			return nil, messages.ErrQuotaExceeded
 		}
 		p.warnQuota(q.Root, "bytes", usedBytes, q.Bytes)
 	}
-	return messages.ErrOK
+	return inFlight, messages.ErrOK
 }
 
 func over(used, limit int64) bool { return limit >= 0 && used > limit }
@@ -52,15 +61,12 @@ func (p *Processor) warnQuota(root, what string, used, limit int64) {
 // chargeQuota notes what the proposal adds or takes away, until the tree has counted it. What it takes away makes room at
 // once, because every later proposal happens only if this one does, and because a follower may have told a client of a
 // delete that this server's own tree doesn't have yet. Within a multi it makes no room, as in ZooKeeper.
-func (p *Processor) chargeQuota(path string, count, bytes int64) {
+func (p *Processor) chargeQuota(q *usage, path string, count, bytes int64) {
 	if p.opts.EnforceQuota && strings.HasPrefix(path, messages.QuotaPath) {
 		p.noteQuotaChange(path)
 	}
-	if count == 0 && bytes == 0 {
-		return
-	}
-	if q, ok := p.pending.tree.Quota(path); ok {
-		p.pending.account(q.Root, usage{count: count, bytes: bytes}, p.zxid)
+	if q != nil {
+		p.pending.account(&pendingChange{zxid: p.zxid, quota: q, usage: usage{count, bytes, count * int64(len(messages.BaseName(path)))}})
 	}
 }
 

@@ -172,8 +172,8 @@ func TestPrepQuotaLagProperty(t *testing.T) {
 		if prompt.tree.Digest() != lagging.tree.Digest() {
 			rt.Fatal("the trees differ in the end")
 		}
-		if left := lagging.prep.pending; len(left.quotas) != 0 {
-			rt.Fatalf("the accounts are not even although everything is applied: %v", left.quotas)
+		if left := snapshotOf(lagging.prep).Quotas; len(left) != 0 {
+			rt.Fatalf("the accounts are not even although everything is applied: %v", left)
 		}
 	})
 }

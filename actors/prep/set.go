@@ -14,7 +14,8 @@ func (p *Processor) setData(r *messages.Request, q *jute.SetDataRequest) (messag
 		return nil, messages.ErrBadArguments
 	}
 	growth := int64(len(q.Data) - node.data)
-	if code := p.checkQuota(q.Path, 0, growth); code != messages.ErrOK {
+	quota, code := p.checkQuota(q.Path, 0, growth)
+	if code != messages.ErrOK {
 		return nil, code
 	}
 	version, code := nextVersion(node.version, q.Version)
@@ -30,7 +31,7 @@ func (p *Processor) setData(r *messages.Request, q *jute.SetDataRequest) (messag
 	}
 	node.version, node.mzxid, node.mtime = version, p.zxid, p.time
 	p.pending.set(q.Path, &node, p.zxid)
-	p.chargeQuota(q.Path, 0, growth)
+	p.chargeQuota(quota, q.Path, 0, growth)
 	return &messages.SetDataTxn{Path: q.Path, Data: q.Data, Version: version}, messages.ErrOK
 }
 

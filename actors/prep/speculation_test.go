@@ -82,7 +82,9 @@ func snapshotOf(p *Processor) processorState {
 		s.Sessions[k] = v
 	}
 	for k, v := range p.pending.quotas {
-		s.Quotas[k] = v
+		if *v != (usage{}) {
+			s.Quotas[k] = *v
+		}
 	}
 	return s
 }

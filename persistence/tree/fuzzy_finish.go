@@ -113,7 +113,7 @@ func (l *FuzzyLoader) countQuotas() {
 	for _, s := range stats {
 		path := t.path(s)
 		root := strings.TrimPrefix(messages.ParentPath(path), messages.QuotaPath)
-		count, sum := t.subtree(root)
+		count, sum, _ := t.subtree(root)
 		t.setEntry(s, appendUsage(nil, count, sum))
 	}
 }

@@ -19,6 +19,7 @@ type Quota struct {
 	Count, Bytes         int64
 	CountHard, BytesHard int64
 	UsedCount, UsedBytes int64
+	NameBytes            int64 // of the whole subtree; neither stored nor part of the digest
 }
 
 // quotaTable holds the paths that have a limits node.
@@ -78,7 +79,7 @@ func (t *Tree) Quotas() (all []Quota) {
 
 func (t *Tree) quotaCreated(path, parentPath, name string, bytes int64) {
 	if name == messages.QuotaStatNode && messages.HasPathPrefix(parentPath, messages.QuotaPath) {
-		count, sum := t.subtree(parentPath[len(messages.QuotaPath):])
+		count, sum, _ := t.subtree(parentPath[len(messages.QuotaPath):])
 		t.setQuietly(path, appendUsage(nil, count, sum))
 	}
 	t.quotaAdjust(path, bytes, 1)
@@ -96,15 +97,18 @@ func (t *Tree) loadQuota(path string) {
 		delete(t.quotas.roots, root)
 		return
 	}
-	q := &quotaState{stats: t.find(statPath), hash: hashPath(statPath)}
+	q := &quotaState{Quota: Quota{Root: root}, stats: t.find(statPath), hash: hashPath(statPath)}
 	if q.stats != none {
 		limit, used := parseQuota(limits.Data()), parseQuota(Node{t, q.stats}.Data())
 		q.suffix = used.appendOthers(nil)
-		q.Quota = Quota{
-			Root: root, Count: limit.get(quotaCount), Bytes: limit.get(quotaBytes),
-			CountHard: limit.get(quotaCountHard), BytesHard: limit.get(quotaBytesHard),
-			UsedCount: used.get(quotaCount), UsedBytes: used.get(quotaBytes),
-		}
+		q.Count, q.Bytes = limit.get(quotaCount), limit.get(quotaBytes)
+		q.CountHard, q.BytesHard = limit.get(quotaCountHard), limit.get(quotaBytesHard)
+		q.UsedCount, q.UsedBytes = used.get(quotaCount), used.get(quotaBytes)
+	}
+	if old := t.quotas.roots[root]; old != nil {
+		q.NameBytes = old.NameBytes
+	} else {
+		_, _, q.NameBytes = t.subtree(root)
 	}
 	if t.quotas.roots == nil {
 		t.quotas.roots = map[string]*quotaState{}
@@ -113,17 +117,16 @@ func (t *Tree) loadQuota(path string) {
 	t.quotas.longest = max(t.quotas.longest, len(root))
 }
 
-// subtree counts the nodes and their bytes at and below path; a missing path has none of both.
-func (t *Tree) subtree(path string) (count, bytes int64) {
-	slot := t.find(path)
-	if slot == none {
-		return 0, 0
+// subtree counts the nodes at and below path, and the bytes of their values and names. A missing path has none.
+func (t *Tree) subtree(path string) (count, bytes, names int64) {
+	if slot := t.find(path); slot != none {
+		t.walk(slot, func(s uint32) {
+			count++
+			bytes += int64(Node{t, s}.DataLength())
+			names += int64(Node{t, s}.NameLength())
+		})
 	}
-	t.walk(slot, func(s uint32) {
-		count++
-		bytes += int64(Node{t, s}.DataLength())
-	})
-	return count, bytes
+	return count, bytes, names
 }
 
 // quotaAdjust follows each create, delete and set. It adds to the statistics of the deepest quota that path is under.
@@ -134,7 +137,11 @@ func (t *Tree) quotaAdjust(path string, bytes, count int64) {
 	if bytes == 0 && count == 0 {
 		return
 	}
-	if q := t.quotas.deepest(path); q != nil && q.stats != none {
+	q := t.quotas.deepest(path)
+	for outer := q; outer != nil && count != 0; outer = t.quotas.deepest(messages.ParentPath(outer.Root)) {
+		outer.NameBytes += count * int64(len(messages.BaseName(path)))
+	}
+	if q != nil && q.stats != none {
 		q.UsedCount += count
 		q.UsedBytes += bytes
 		data := appendUsage(make([]byte, 0, 64), q.UsedCount, q.UsedBytes)

@@ -66,10 +66,10 @@ func TestQuotaLookup(t *testing.T) {
 	d.create("/zookeeper/quota/gone/zookeeper_stats", "")
 	d.data("/zookeeper/quota/gone/zookeeper_stats", "count=0,bytes=0")
 	for path, want := range map[string]Quota{
-		"/a":       {Root: "/a", Count: -1, Bytes: 7, CountHard: 3, BytesHard: 10, UsedCount: 3},
-		"/a/x/y":   {Root: "/a", Count: -1, Bytes: 7, CountHard: 3, BytesHard: 10, UsedCount: 3},
-		"/a/b":     {Root: "/a/b", Count: 2, Bytes: -1, CountHard: -1, BytesHard: -1, UsedCount: 2},
-		"/a/b/c/d": {Root: "/a/b", Count: 2, Bytes: -1, CountHard: -1, BytesHard: -1, UsedCount: 2},
+		"/a":       {Root: "/a", Count: -1, Bytes: 7, CountHard: 3, BytesHard: 10, UsedCount: 3, NameBytes: 3},
+		"/a/x/y":   {Root: "/a", Count: -1, Bytes: 7, CountHard: 3, BytesHard: 10, UsedCount: 3, NameBytes: 3},
+		"/a/b":     {Root: "/a/b", Count: 2, Bytes: -1, CountHard: -1, BytesHard: -1, UsedCount: 2, NameBytes: 2},
+		"/a/b/c/d": {Root: "/a/b", Count: 2, Bytes: -1, CountHard: -1, BytesHard: -1, UsedCount: 2, NameBytes: 2},
 	} {
 		if q, ok := d.Quota(path); !ok || q != want {
 			t.Errorf("%s: %+v %v, want %+v", path, q, ok, want)
@@ -124,4 +124,30 @@ func TestDecodedQuotaFollowsItsNodes(t *testing.T) {
 	d.create(stats, "")
 	d.remove("/q/a")
 	d.data(stats, "count=1,bytes=3")
+}
+
+func TestQuotaCountsNames(t *testing.T) {
+	const outer, inner = "/zookeeper/quota/q", "/zookeeper/quota/q/in"
+	d := newTestTree(t)
+	want := func(path string, names int64) {
+		t.Helper()
+		running, _ := d.Quota(path)
+		d.quotas = quotaTable{}
+		d.reloadQuotas()
+		if loaded, _ := d.Quota(path); running.NameBytes != names || loaded.NameBytes != names {
+			t.Errorf("%s: %d bytes, and %d after a load, want %d", path, running.NameBytes, loaded.NameBytes, names)
+		}
+	}
+	for _, path := range []string{
+		"/q", "/q/in", outer, inner, inner + "/zookeeper_limits", "/q/in/four", inner + "/zookeeper_stats",
+		outer + "/zookeeper_limits", outer + "/zookeeper_stats", "/q/abc",
+	} {
+		d.create(path, "")
+	}
+	d.set(outer+"/zookeeper_limits", "count=9")
+	want("/q", 10)
+	want("/q/in", 6)
+	d.remove(inner + "/zookeeper_limits")
+	d.remove("/q/abc")
+	want("/q", 7)
 }

@@ -78,11 +78,12 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 
 // Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
-	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), growth: map[string]growth{}}
+	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), growth: map[string]growth{}, exceeded: map[string]bool{}}
 	err := r.run(path)
 	d := r.counter.result()
 	d.Details = &r.details
-	return d, cmp.Or(err, t.Read(func(t *tree.Tree) { d.ExceededQuotas = r.exceededQuotas(t) }))
+	d.ExceededQuotas = slices.Sorted(maps.Keys(r.exceeded))
+	return d, err
 }
 
 // kind is the action taken on a node.
@@ -141,15 +142,16 @@ func (c *counter) result() Difference {
 // restorer makes one pass over a subtree.
 type restorer struct {
 	Target
-	owned   users.Subtrees
-	ctx     context.Context //nolint:containedctx // it is the life of one restore
-	backup  *tree.Tree
-	counter *counter
-	w       *writer           // nil if the differences are only counted
-	details preview.Details   // recorded only if w is nil
-	growth  map[string]growth // by the root of a quota; recorded like details
-	doing   map[string]kind
-	guards  bool // the leader prevents counters from decreasing
+	owned    users.Subtrees
+	ctx      context.Context //nolint:containedctx // it is the life of one restore
+	backup   *tree.Tree
+	counter  *counter
+	w        *writer           // nil if the differences are only counted
+	details  preview.Details   // recorded only if w is nil
+	growth   map[string]growth // by the root of a quota; recorded like details
+	exceeded map[string]bool   // likewise
+	doing    map[string]kind
+	guards   bool // the leader prevents counters from decreasing
 }
 
 func (r *restorer) run(path string) error {

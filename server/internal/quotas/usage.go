@@ -18,7 +18,7 @@ type Usage struct {
 func (u Usage) Ratio() float64 { return float64(u.Used) / float64(max(u.Limit, 1)) }
 
 // full reports whether the limit is reached. Values rarely add up to it exactly, so 99% of the bytes suffice.
-func (u Usage) full() bool { return u.Used >= u.Limit || (u.Unit == "bytes" && u.Ratio() >= 0.99) }
+func (u Usage) full() bool { return u.Ratio() >= 1 || (u.Unit == "bytes" && u.Ratio() >= 0.99) }
 
 // Fullest returns the hard limits of a tree, the fullest first.
 func Fullest(t *tree.Tree) (all []Usage) {
