@@ -147,7 +147,6 @@ func TestRestoreReportsQuotas(t *testing.T) {
 	}
 	a.succeeds("backup restore --dry-run "+file, "changes or removes the quota of /red;")
 	a.succeeds("backup restore --dry-run --path /red "+file, "exceeds the quota of /red;")
-	a.fails("backup restore --yes --path /red "+file, "exceeds the quota of /red;")
 }
 
 func TestExistingSubtreeBecomesPrivate(t *testing.T) {

@@ -24,13 +24,14 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 	if err := r.connect(ctx); err != nil {
 		return err
 	}
-	plan, err := r.requestSubtree(ctx, path, true)
-	switch {
-	case err != nil:
-		return err
-	case r.flags.dryRun:
-		return r.printDryRun(plan, plan.Details, plan.Added+plan.Changed+plan.Deleted, func(w io.Writer) { writeSubtree(w, plan) })
-	case !r.flags.Yes || len(plan.ExceededQuotas) > 0:
+	if r.flags.dryRun || !r.flags.Yes {
+		plan, err := r.requestSubtree(ctx, path, true)
+		if err != nil {
+			return err
+		}
+		if r.flags.dryRun {
+			return r.printDryRun(plan, plan.Details, plan.Added+plan.Changed+plan.Deleted, func(w io.Writer) { writeSubtree(w, plan) })
+		}
 		writeSubtree(r.cmd.ErrOrStderr(), plan)
 		if err := r.flags.Confirm(r.cmd, "Restore "+messages.Printable(path)+" while clients are active?"); err != nil {
 			return err
