@@ -26,7 +26,7 @@ func privateACL(user string) []messages.ACL {
 // createdACL returns the ACL of the node that q creates at path. acl is the result of fixACL.
 func (p *Processor) createdACL(r *messages.Request, q *jute.CreateRequest, path string, acl, parent []messages.ACL) []messages.ACL {
 	if !messages.IsOpenACL(acl) { // the open ACL inherits what an admin has shared
-		acl = p.sealedACL(r, path, p.guestACL(r, path, acl, parent))
+		acl = p.sealedACL(r, path, p.guestACL(r, path, loginACL(p.subtrees().At(path), r.Identities, acl), parent))
 	}
 	root, _ := p.subtrees().Find(path)
 	if root != "" && len(q.ACL) == 1 && q.ACL[0].ID.Scheme == messages.SchemeAuth && q.ACL[0].Perms == messages.PermAll {
@@ -38,6 +38,23 @@ func (p *Processor) createdACL(r *messages.Request, q *jute.CreateRequest, path 
 		}
 	}
 	return p.subtrees().NodeACL(path, acl, parent)
+}
+
+// loginACL admits the owner where it has named itself only by the digest of its password, which a rotation would lock out. Unless the
+// subtree is sealed, the digest stays for clients without TLS.
+func loginACL(s users.Subtree, ids []messages.Identity, acl []messages.ACL) []messages.ACL {
+	owner := identityOf(s.User)
+	i := slices.IndexFunc(acl, func(entry messages.ACL) bool {
+		return entry.ID.Scheme == messages.SchemeDigest && auth.UserName(entry.ID) == s.User && slices.Contains(ids, entry.ID)
+	})
+	if i < 0 || !slices.Contains(ids, owner) || slices.ContainsFunc(acl, func(entry messages.ACL) bool { return entry.ID == owner }) {
+		return acl
+	}
+	acl = append(slices.Clone(acl), messages.ACL{Perms: acl[i].Perms, ID: owner})
+	if s.Sealed {
+		return slices.Delete(acl, i, i+1)
+	}
+	return acl
 }
 
 // guestACL gives the entries of guests to the owner if only a share permits a create, so that their access ends with their shares.

@@ -87,6 +87,9 @@ func (s *store) change(ctx context.Context, address string, change *users.Change
 	if change.Action == "passwd" && (change.DropOld || len(change.Password) > 0) {
 		warnings = append(warnings, s.rotationWarnings(ctx, change.Name)...)
 	}
+	if change.Action == "remove" && s.env.Auth.SASL().CertLogins {
+		warnings = append(warnings, "a client with a certificate of "+change.Name+" keeps its session and locks: see troupe cert revoke")
+	}
 	if file, ok := s.env.Auth.SASL().Mechanism.(sasl.PasswordChecker); ok {
 		if known, _ := file.CheckPassword(change.Name, ""); known {
 			warnings = append(warnings, "the JAAS file or sasl.users also defines "+change.Name+", and that password remains valid")

@@ -153,6 +153,8 @@ func (j *subtreeJob) share(all users.Subtrees) error {
 		switch {
 		case s.User == "" || s.User == c.Name:
 			return fmt.Errorf("%s is not the root of another user's subtree: see `troupe user list`", path)
+		case c.Action == "remove" && s.Perms(c.Name) == 0:
+			return fmt.Errorf("%s is not shared with %s: see `troupe user list`", path, c.Name)
 		case c.Action == "remove":
 			delete(*s.Shares, c.Name)
 		case slices.Contains(c.ShareRead, path):
