@@ -174,6 +174,7 @@ func (e *Election) Settled(state messages.ServerState, leader messages.ServerID,
 		epoch = max(epoch, e.outbox.notification.Vote.Epoch)
 	}
 	e.search = nil
+	e.outbox.absent = false // a damaged server may see a winner, but stays absent unless it takes its role
 	e.outbox.announceRole(state, round, messages.Vote{Leader: leader, Epoch: epoch, Zxid: zxid})
 	return e.flush()
 }

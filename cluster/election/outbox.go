@@ -58,7 +58,7 @@ func (b *outbox) set(state messages.ServerState, round uint64, vote messages.Vot
 		From: b.o.Self, State: state, Round: round, Vote: vote,
 		Config: b.servers.version, Members: b.servers.text, Proposed: b.servers.proposed.Acknowledged,
 	}
-	if b.absent && state == messages.Looking {
+	if b.absent {
 		b.notification.Members = "" // every release takes this for a server that has not loaded its data
 	}
 }

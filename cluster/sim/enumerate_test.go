@@ -151,3 +151,15 @@ func TestRecoverAfterFutileRollCalls(t *testing.T) {
 	}}
 	faultScenario{configuredSetup, startOrders[0], faultSet{{0, fence}, {1, fence}}}.check(t, configuredSetup.prepare(0))
 }
+
+// Without any roster, two empty servers elect each other. The member that has the data must not take that for a leader.
+func TestLastRosterIsLost(t *testing.T) {
+	for _, order := range startOrders[:2] {
+		prepared := configuredSetup.prepare(order.behind)
+		for _, s := range configuredSetup.enumerate(prepared, order, 3) {
+			if s.faults.count("identity") == 1 && s.faults.count("disks") == 2 {
+				s.check(t, prepared)
+			}
+		}
+	}
+}

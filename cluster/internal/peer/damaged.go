@@ -149,13 +149,20 @@ func (s *damaged) handle(event Event) {
 	case Fence:
 		s.fence(e)
 	case *messages.Elected:
-		if !s.identity.barred() && !s.identity.damage.NeedsOperator() && e.Leader != s.config.Self {
+		if !s.identity.barred() && !s.identity.damage.NeedsOperator() && e.Leader != s.config.Self && s.mayHaveHistory(e.Leader) {
 			s.leaderFound = true
 			s.reload()
 		}
 	default:
 		s.outdated(event)
 	}
+}
+
+// mayHaveHistory reports whether an election shows that the winner has the ensemble's data. Once every roster is lost, nothing keeps empty
+// servers from electing each other.
+func (s *damaged) mayHaveHistory(leader messages.ServerID) bool {
+	c := s.attendance.credentials[leader]
+	return c == nil || c.Member || s.identity.known.Confirmed || !s.identity.Member
 }
 
 // repair runs a Repair or a Salvage. It may wait.
