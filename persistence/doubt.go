@@ -41,6 +41,7 @@ type Doubt struct {
 	Accepted, Current uint32        // the epochs; for a lost one, the lower bound that the history gives
 	Last              messages.Zxid // the end of the history that can be read
 	Recorded          messages.Zxid // the log is known to have reached at least this zxid
+	Closed            bool          // the log was closed at Recorded, so no transaction follows
 	Unrecorded        bool          // that record is lost, so the log may have been longer than Last
 	// Mark is that of the last recovery from quorum loss in the readable history, or nil.
 	Mark *messages.RecoveryMark

@@ -158,7 +158,7 @@ func (in *inspection) doubt() error {
 	if verdict == startup.Refuse {
 		return in.cause(reason)
 	}
-	doubt := Doubt{Err: in.cause(reason), Last: in.last, Recorded: messages.Zxid(in.end.Last), Mark: in.mark}
+	doubt := Doubt{Err: in.cause(reason), Last: in.last, Recorded: messages.Zxid(in.end.Last), Closed: in.end.Closed, Mark: in.mark}
 	doubt.Unrecorded = in.Relevant().LogEnd != startup.Intact
 	doubt.Accepted, doubt.Current = in.epochs()
 	return doubt.WithReason(DoubtReason(reason))

@@ -19,6 +19,7 @@ type Doubt struct {
 	Reason persistence.DoubtReason `json:"reason,omitempty"` // "" if its files pass their checks
 	// Recorded is a zxid that its log is known to have reached, or 0. State.Last is the end of the history that it can read.
 	Recorded   messages.Zxid `json:"recorded_zxid,omitempty"`
+	Closed     bool          `json:"closed,omitempty"`     // no transaction follows Recorded
 	Unrecorded bool          `json:"unrecorded,omitempty"` // that record is lost
 	Unsynced   bool          `json:"unsynced,omitempty"`   // it has given up its vote until it has synchronized with a leader
 
@@ -57,7 +58,9 @@ func (s *State) SetCandidacy(c *cluster.Candidacy, mayVote bool) {
 	switch d := c.Doubt; {
 	case d != nil:
 		s.Abstains, s.Excluded = true, cmp.Or(s.Excluded, cluster.ExcludedDamaged)
-		s.Doubt = &Doubt{Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Unrecorded: d.Unrecorded, Unsynced: !mayVote}
+		s.Doubt = &Doubt{
+			Cause: d.Error(), Reason: d.Reason(), Recorded: d.Recorded, Closed: d.Closed, Unrecorded: d.Unrecorded, Unsynced: !mayVote,
+		}
 		s.Doubt.Usable, s.Doubt.Blocked, s.Doubt.Whole = s.Doubt.loads(), d.Reason().HidesFiles(), s.Doubt.complete()
 	case !mayVote:
 		s.Abstains, s.Doubt = true, &Doubt{Unsynced: true, Usable: true}

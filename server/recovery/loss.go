@@ -59,6 +59,8 @@ func (d *decision) discardedEnd(s *State) messages.Zxid {
 	switch reason := s.Doubt.Reason; {
 	case recorded.Last != 0 && (recorded.Last > s.Last || !s.Doubt.loads()) && d.rank(recorded, d.best) > 0:
 		return recorded.Last
+	case s.Doubt.Closed:
+		return 0
 	case reason == persistence.DoubtLogMissing, reason == persistence.DoubtSnapshotsLost && s.Last == 0:
 		return unknownEnd
 	}
