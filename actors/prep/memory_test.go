@@ -173,7 +173,7 @@ func TestWithdrawnProposalsTakeNoMemory(t *testing.T) {
 func TestSessionsOfOneUserShareTheReserve(t *testing.T) {
 	d, _ := newMemoryKit(t)
 	d.fillMemory(messages.OpCreate, "/n", 0)
-	session := messages.SessionID(kitSession)
+	session := kitSession
 	leak := func(user string) (made int) {
 		session++
 		d.as(identityOf(user)).openSession(session)
@@ -184,7 +184,8 @@ func TestSessionsOfOneUserShareTheReserve(t *testing.T) {
 			}
 		}
 	}
-	if leak("red") == 0 || leak("red") == 0 {
+	first := leak("red")
+	if first == 0 || leak("red") == 0 {
 		t.Error("one session has taken the share of its user")
 	}
 	for range 8 {
