@@ -33,7 +33,7 @@ func recoverThrough(t *testing.T, m *servertest.Member) recovery.Report {
 	return r
 }
 
-// attemptRecovery waits until the preview allows a recovery, and then confirms it.
+// attemptRecovery waits until the preview allows a recovery, and then confirms it and any loss.
 func attemptRecovery(t *testing.T, m *servertest.Member) (r recovery.Report, err error) {
 	t.Helper()
 	ctx := servertest.Context(t)
@@ -42,12 +42,12 @@ func attemptRecovery(t *testing.T, m *servertest.Member) (r recovery.Report, err
 		t.Fatal(err)
 	}
 	servertest.Eventually(t, "a recovery is possible", func() bool {
-		if err := port.Get(ctx, "/recovery", nil, &r); err != nil {
+		if err := port.Get(ctx, "/recovery", url.Values{"accept_loss": {r.Loss}}, &r); err != nil {
 			t.Fatal(err)
 		}
 		return r.Possible
 	})
-	err = port.Post(ctx, "/recovery", url.Values{"agreed": {r.Fingerprint()}}, &r)
+	err = port.Post(ctx, "/recovery", url.Values{"agreed": {r.Agreed}, "accept_loss": {r.Loss}}, &r)
 	return r, err
 }
 

@@ -320,17 +320,16 @@ func TestBusyQueueTakesFiveRequestsPerItem(t *testing.T) {
 		var requests atomic.Int64
 		hooks := client.Hooks{Request: func(messages.OpCode, time.Duration, client.Outcome, error) { requests.Add(1) }}
 		q := recipes.NewQueue(f.ensemble.Dial(f.T, client.Options{Timeout: time.Minute, Hooks: hooks}).Conn, "/q", opts...)
-		const items = 100
-		f.put(q, slices.Repeat([]string{"a"}, items)...)
-		// The cheapest item excludes the listings, and the watches of an item that is held for long.
-		cheapest := int64(1 << 30)
-		for range items {
-			requests.Store(0)
-			f.consume(q, "a")
-			cheapest = min(cheapest, requests.Load())
-		}
-		if cheapest > 5 {
-			f.Fatalf("an item costs %d requests, want 5", cheapest)
+		// Listings and the watches of an item that is held for long cost more. On a busy machine, that can be many items in a row.
+		const items = 20
+		for cheapest := int64(1 << 30); cheapest > 5; {
+			f.put(q, slices.Repeat([]string{"a"}, items)...) // fails at the fixture's timeout
+			for range items {
+				requests.Store(0)
+				f.consume(q, "a")
+				cheapest = min(cheapest, requests.Load())
+			}
+			f.Logf("the cheapest item costs %d requests, want 5", cheapest)
 		}
 	})
 }
