@@ -39,7 +39,7 @@ in_part() { # directory
 	esac
 }
 
-declare -A tested_by selected
+declare -A tested_by=() selected=()
 while read -r tester others; do
 	linked=$(go list -race -deps -test "./$tester")
 	for package in $others; do
@@ -52,6 +52,7 @@ go list -race -f '{{.ImportPath}}|{{join .Imports " "}}|{{join .GoFiles " "}}|{{
 	>"$CI_TEMP/$CI_STEP.list"
 concurrent=0
 while IFS='|' read -r package imports names tests; do
+	[ "$package" != "$module" ] || continue # the root has only documentation
 	package=${package#"$module"/}
 	in_part "${tested_by[$package]-$package}" || continue
 	read -ra files <<<"$names"
