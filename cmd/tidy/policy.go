@@ -85,7 +85,7 @@ func DefaultPolicy() *Policy {
 	return &Policy{
 		TopFolders: []string{".ci", ".github", "actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 		TopFiles: []string{".dockerignore", ".gitattributes", ".gitignore", ".golangci.yml", "CHANGELOG.md", "CONTRIBUTING.md",
-			"Dockerfile", "LICENSE", "Makefile", "README.md", "SECURITY.md", "UPGRADING.md", "go.mod", "go.sum"},
+			"Dockerfile", "LICENSE", "Makefile", "README.md", "SECURITY.md", "UPGRADING.md", "doc.go", "go.mod", "go.sum"},
 		Designed: []string{"actors", "bench", "cluster", "cmd", "messages", "persistence", "server"},
 
 		MayImport: map[string][]string{
