@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"maps"
 	"math/rand/v2"
 	"path"
 	"slices"
@@ -23,21 +24,19 @@ func (m *MemFS) CrashClone(rng *rand.Rand) *MemFS {
 	defer m.mu.Unlock()
 	c := &MemFS{mu: new(sync.Mutex), dirs: map[string]*memDir{}, locks: map[string]bool{}, Capacity: m.Capacity, Now: m.Now}
 	nodes := map[*memNode]*memNode{} // a file may keep two names until its folder is synced
-	for _, dir := range sortedKeys(m.dirs) {
+	for _, dir := range slices.Sorted(maps.Keys(m.dirs)) {
 		d := m.dirs[dir]
 		keep := 0
 		if rng != nil {
 			keep = rng.IntN(len(d.pending) + 1)
 		}
 		names := map[string]*memNode{}
-		for name, node := range d.synced {
-			names[name] = node
-		}
+		maps.Copy(names, d.synced)
 		for _, change := range d.pending[:keep] {
 			change.applyTo(names)
 		}
 		clone := newMemDir()
-		for _, name := range sortedKeys(names) {
+		for _, name := range slices.Sorted(maps.Keys(names)) {
 			node := names[name]
 			if node != nil {
 				if nodes[node] == nil {
@@ -56,7 +55,7 @@ func (m *MemFS) CrashClone(rng *rand.Rand) *MemFS {
 // dropLostFolders removes the contents of folders whose own name did not survive,
 // and gives those that did a place.
 func (m *MemFS) dropLostFolders() {
-	for _, dir := range sortedKeys(m.dirs) { // parents sort before their children
+	for _, dir := range slices.Sorted(maps.Keys(m.dirs)) { // parents sort before their children
 		if dir == "/" || dir == "." {
 			continue
 		}
@@ -67,7 +66,7 @@ func (m *MemFS) dropLostFolders() {
 			delete(m.dirs, dir)
 		}
 	}
-	for _, dir := range sortedKeys(m.dirs) {
+	for _, dir := range slices.Sorted(maps.Keys(m.dirs)) {
 		for name, node := range m.dirs[dir].names {
 			if sub := path.Join(dir, name); node == nil && m.dirs[sub] == nil {
 				m.dirs[sub] = newMemDir()
@@ -84,10 +83,10 @@ func (n *memNode) crash(rng *rand.Rand) *memNode {
 	}
 	c := newMemNode(n.modified)
 	c.data, c.size = slices.Clone(n.data), n.size
-	for _, s := range sortedKeys(n.lost) {
+	for _, s := range slices.Sorted(maps.Keys(n.lost)) {
 		c.restore(s, n.lost[s], 0)
 	}
-	sectors := sortedKeys(n.dirty)
+	sectors := slices.Sorted(maps.Keys(n.dirty))
 	survives := survivors(rng, len(sectors))
 	for i, s := range sectors {
 		keep := survives(i)
@@ -141,13 +140,4 @@ func survivors(rng *rand.Rand, n int) func(i int) int {
 	default:
 		return func(int) int { return whole(rng.IntN(2) == 0) }
 	}
-}
-
-func sortedKeys[K string | int64, V any](m map[K]V) []K {
-	keys := make([]K, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

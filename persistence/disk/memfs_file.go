@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"time"
 )
 
@@ -29,9 +30,7 @@ func newMemNode(now time.Time) *memNode {
 // lose is a Sync that fails as Linux lets it: what wasn't written counts as clean from then on. Reads show it, no later Sync
 // writes it, and a power cut doesn't leave it, unless somebody writes it again.
 func (n *memNode) lose() {
-	for s, old := range n.dirty {
-		n.lost[s] = old
-	}
+	maps.Copy(n.lost, n.dirty)
 	clear(n.dirty)
 }
 
