@@ -73,7 +73,8 @@ func (c *Client) ChildrenPage(ctx context.Context, path string, o PageOptions) (
 		case o.Now || r.Matching >= 0:
 			return newPage(&r), nil
 		}
-		if err := sleep(ctx, sortPollInterval); err != nil {
+		pause(ctx, sortPollInterval)
+		if err := ctx.Err(); err != nil {
 			return nil, &Error{Op: messages.OpChildrenPage, Path: path, Err: err}
 		}
 	}
@@ -90,15 +91,6 @@ func newPage(r *jute.ChildrenPageReply) *Page {
 		p.More = len(p.Children) < int(r.Parent.NumChildren)
 	}
 	return p
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // plainPage implements ChildrenPage with standard ZooKeeper requests.

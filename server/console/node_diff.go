@@ -83,11 +83,7 @@ func difference(before, after string) []Line {
 
 // splitLines splits text after each newline. The newlines are kept, so that a missing final newline counts as a difference.
 func splitLines(text string) []string {
-	lines := strings.SplitAfter(text, "\n")
-	if lines[len(lines)-1] == "" {
-		lines = lines[:len(lines)-1]
-	}
-	return lines
+	return slices.Collect(strings.Lines(text))
 }
 
 func whole(kind, line string) Line {

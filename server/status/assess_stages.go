@@ -3,7 +3,6 @@ package status
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/custom"
@@ -100,12 +99,9 @@ func (s *Stage) consequence() string {
 
 // servers formats a list of members as "server 1" or "servers 1, 2".
 func servers(list []*Member) string {
-	ids := make([]string, len(list))
+	ids := make([]messages.ServerID, len(list))
 	for i, m := range list {
-		ids[i] = fmt.Sprint(m.ID)
+		ids[i] = m.ID
 	}
-	if len(ids) == 1 {
-		return "server " + ids[0]
-	}
-	return "servers " + strings.Join(ids, ", ")
+	return serverList(ids)
 }

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"maps"
 	"sync"
 	"time"
 )
@@ -36,11 +37,7 @@ func (a *attempts) failed(user string) {
 	defer a.mu.Unlock()
 	now := a.now()
 	if len(a.expiry) >= maxTrackedUsers {
-		for u, t := range a.expiry {
-			if t <= now {
-				delete(a.expiry, u)
-			}
-		}
+		maps.DeleteFunc(a.expiry, func(_ string, expiry int64) bool { return expiry <= now })
 		if len(a.expiry) >= maxTrackedUsers {
 			clear(a.expiry)
 		}

@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -109,12 +110,7 @@ func (i Info) Status(c *config.Config) int {
 
 // Words lists the words of all commands, sorted. Which of them are answered is a matter of the white list.
 func Words() []string {
-	words := make([]string, 0, len(byWord))
-	for w := range byWord {
-		words = append(words, w)
-	}
-	slices.Sort(words)
-	return words
+	return slices.Sorted(maps.Keys(byWord))
 }
 
 // runCommand is the way of both front ends to a command: while nothing is served, most have nothing to tell. idle says that

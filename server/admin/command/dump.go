@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 	"time"
@@ -146,7 +147,7 @@ func (r dumpResult) text(w *bytes.Buffer) {
 		dumpSets(w, r.zone, title, r.global, id)
 	}
 	fmt.Fprintf(w, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(r.Ephemerals))
-	for _, id := range sortedKeys(r.Ephemerals) {
+	for _, id := range slices.Sorted(maps.Keys(r.Ephemerals)) {
 		fmt.Fprintf(w, "%v:\n", id)
 		for _, path := range r.Ephemerals[id] {
 			fmt.Fprintf(w, "\t%s\n", messages.Printable(path))
@@ -165,19 +166,10 @@ func dumpSets[T any](w *bytes.Buffer, zone *time.Location, title string, sets ma
 		total += len(members)
 	}
 	fmt.Fprintf(w, "%s Sets (%d)/(%d):\n", title, len(sets), total)
-	for _, at := range sortedKeys(sets) {
+	for _, at := range slices.Sorted(maps.Keys(sets)) {
 		fmt.Fprintf(w, "%d expire at %s:\n", len(sets[at]), javaDate(time.UnixMilli(at).In(zone)))
 		for _, m := range sets[at] {
 			fmt.Fprintf(w, "\t%s\n", show(m))
 		}
 	}
-}
-
-func sortedKeys[K int64 | messages.SessionID, V any](m map[K]V) []K {
-	keys := make([]K, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
 }

@@ -32,12 +32,7 @@ func quotaNumbers(t *tree.Tree) (f []namespaceNumber) {
 		}
 		sums[name].add(q)
 	}
-	names := make([]string, 0, len(sums))
-	for n := range sums {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(sums)) {
 		s := sums[n]
 		f = append(f,
 			namespaceNumber{namespace: n, name: "quota_count_limit_per_namespace", value: s.count.limit()},

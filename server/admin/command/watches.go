@@ -66,7 +66,7 @@ func (wchcCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 }
 
 func (r wchcResult) text(w *bytes.Buffer) {
-	for _, id := range sortedKeys(r.Paths) {
+	for _, id := range slices.Sorted(maps.Keys(r.Paths)) {
 		fmt.Fprintf(w, "%v\n", id)
 		for _, path := range r.Paths[id] {
 			fmt.Fprintf(w, "\t%s\n", messages.Printable(path))
