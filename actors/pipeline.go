@@ -98,7 +98,6 @@ func hasLocalSessions(env *stage.Env) bool { return env.Options.LocalSessions }
 type Pipeline struct {
 	Generation int
 	Links      stage.Links
-	role       stage.Role
 	reads      *final.DirectReads
 	classes    map[string]engine.FailureClass // by name of the child
 	permanent  map[string]*actor.PID          // stages that outlive a change of roles, by ID
@@ -126,7 +125,7 @@ func Spawn(ctx actor.Context, base stage.Env, generation int) (*Pipeline, error)
 // spawn starts the stages of base.Role that don't run yet.
 func (p *Pipeline) spawn(ctx actor.Context, base stage.Env) error {
 	p.link(ctx, &base)
-	p.role, p.Links = base.Role, base.Links
+	p.Links = base.Links
 	spawned := map[string]*actor.PID{}
 	for _, stage := range withCustom(stagesOf[base.Role], &base) {
 		if p.permanent[stage.ID] != nil || !stage.On(&base) {
