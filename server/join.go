@@ -79,7 +79,7 @@ func newCandidate(o Options) (*Server, *join.Candidate, error) {
 // startCalls starts the parts of a server that make calls, and returns the function that stops them.
 func (s *Server) startCalls() (stop func()) {
 	s.startRuntime()
-	s.members = newCalls(0)
+	s.members = newCalls()
 	return func() {
 		s.closeCalls()
 		s.stopActor(s.listener)

@@ -75,7 +75,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 	s := metricSources{env: c.env, metrics: c.env.Runtime.Metrics}
 	send := func(rows []metricRow) {
 		for _, r := range rows {
-			ch <- series(r.desc, r.kind, r.value(&s), r.labels...)
+			ch <- series(r.desc, r.kind, r.value(&s))
 		}
 	}
 	send(serverMetrics)
@@ -142,10 +142,9 @@ type metricSources struct {
 
 // metricRow is one number of Collect.
 type metricRow struct {
-	desc   *prometheus.Desc
-	kind   prometheus.ValueType
-	labels []string
-	value  func(*metricSources) float64
+	desc  *prometheus.Desc
+	kind  prometheus.ValueType
+	value func(*metricSources) float64
 }
 
 func gauge(name, help string, value func(*metricSources) float64) metricRow {

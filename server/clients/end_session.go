@@ -70,7 +70,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 		}
 		seen[at] = true
 		if line, err := s.lineOf(at, access.CallerOf(ctx)); err == nil && holds(line.Places, ID(session)) {
-			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session), 0)...)})
+			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session))...)})
 		}
 	}
 	var places []*Place

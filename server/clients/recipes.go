@@ -149,7 +149,7 @@ func recipeOf(found map[string]bool, owned bool) string {
 }
 
 // successors returns the entries that become holders when a session ends.
-func successors(places []Place, session, acquiring ID) (list []Place) {
+func successors(places []Place, session ID) (list []Place) {
 	held := map[string]bool{}
 	left := []Place{}
 	for _, p := range places {
@@ -158,7 +158,7 @@ func successors(places []Place, session, acquiring ID) (list []Place) {
 			left = append(left, p)
 		}
 	}
-	if line(left, acquiring) == RecipeQueue {
+	if line(left, 0) == RecipeQueue {
 		return nil
 	}
 	for _, p := range left {

@@ -78,7 +78,7 @@ func TestSuccessors(t *testing.T) {
 		places := parse(test.places)
 		line(places, 0)
 		var names []string
-		for _, p := range successors(places, 1, 0) {
+		for _, p := range successors(places, 1) {
 			names = append(names, p.Name)
 		}
 		if !slices.Equal(names, strings.Fields(test.successors)) {

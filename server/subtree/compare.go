@@ -139,7 +139,7 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return p.to.walk(ctx, true, func(w *client.Walked) error {
+	return p.to.walk(ctx, func(w *client.Walked) error {
 		p.now[relative(path, w.Path)] = &existing{
 			data: dataDigest(w.Data), acl: aclDigest(w.ACL), version: w.Stat.Version, aversion: w.Stat.Aversion, creates: walkedCreates(w),
 			ctime: w.Stat.Ctime, czxid: w.Stat.Czxid, ephemeral: w.Stat.EphemeralOwner != 0, masked: isMasked(w.ACL),

@@ -68,7 +68,7 @@ type Place struct {
 // Nodes implements Source. It skips /zookeeper unless the Place is inside it, because each ensemble maintains its own.
 func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 	sorted := sorter{next: f}
-	err := p.walk(ctx, true, func(w *client.Walked) error {
+	err := p.walk(ctx, func(w *client.Walked) error {
 		n := Node{
 			Path: relative(p.Path, w.Path), Data: w.Data, ACL: w.ACL, Owner: w.Owner,
 			Version: w.Stat.Version, Aversion: w.Stat.Aversion, Ctime: w.Stat.Ctime, Mtime: w.Stat.Mtime, Czxid: w.Stat.Czxid,
@@ -86,8 +86,8 @@ func (p Place) Nodes(ctx context.Context, f func(*Node) error) error {
 }
 
 // walk visits the nodes that belong to the Place.
-func (p Place) walk(ctx context.Context, whole bool, f func(*client.Walked) error) error {
-	o := client.WalkOptions{Data: whole, ACL: whole, Progress: p.Progress, Denied: func(path string) {
+func (p Place) walk(ctx context.Context, f func(*client.Walked) error) error {
+	o := client.WalkOptions{Data: true, ACL: true, Progress: p.Progress, Denied: func(path string) {
 		if p.Denied != nil && !p.isSystem(path) {
 			p.Denied(path)
 		}
