@@ -12,6 +12,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/stages"
 )
 
@@ -157,10 +158,7 @@ func (s *feedStream) write(event *stages.Event) error {
 	}
 	if !s.begun {
 		s.begun = true
-		h := s.w.Header()
-		h.Set("Content-Type", "text/event-stream")
-		h.Set("Cache-Control", "no-store")
-		h.Set("X-Content-Type-Options", "nosniff")
+		feature.SetContentType(s.w, "text/event-stream")
 		s.w.WriteHeader(http.StatusOK)
 	}
 	if event == nil {

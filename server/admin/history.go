@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/errcode"
 	"github.com/troupekeeper/troupe/server/history"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/members"
 	"github.com/troupekeeper/troupe/server/stages"
 )
@@ -142,10 +143,7 @@ func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		a.fail(w, http.StatusInternalServerError, err)
 	default:
-		h := w.Header()
-		h.Set("Content-Type", "application/octet-stream")
-		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Cache-Control", "no-store")
+		feature.SetContentType(w, "application/octet-stream")
 		_, _ = w.Write(data)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // httpCommands is the front end of the commands over HTTP.
@@ -81,9 +82,7 @@ func (h *httpCommands) write(w http.ResponseWriter, name string, body []byte, er
 		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
+	feature.SetContentType(w, "application/json")
 	status()
 	_, _ = w.Write(body)
 }

@@ -44,9 +44,7 @@ func (a *Server) probeHandler(name string, find func() []probes.Check) http.Hand
 }
 
 func writeProbe(w http.ResponseWriter, status int, text string) {
-	w.Header().Set("Cache-Control", "no-store")
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
+	feature.SetContentType(w, "text/plain; charset=utf-8")
 	w.WriteHeader(status)
 	_, _ = w.Write([]byte(text))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/history"
 	"github.com/troupekeeper/troupe/server/internal/codecs"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
@@ -72,10 +73,7 @@ func (s *Service) changes(w http.ResponseWriter, r *http.Request) {
 			_ = c.Close() // on failure, the session expires after its timeout
 		}
 	}()
-	h := w.Header()
-	h.Set("Content-Type", "application/x-ndjson")
-	h.Set("X-Content-Type-Options", "nosniff")
-	h.Set("Cache-Control", "no-store")
+	feature.SetContentType(w, "application/x-ndjson")
 	s.streamChanges(ctx, w, path, seen, c)
 }
 

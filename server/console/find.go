@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/query"
 )
 
@@ -169,10 +170,7 @@ func (f *search) send(now bool) error {
 	}
 	if !f.started {
 		f.started = true
-		h := f.w.Header()
-		h.Set("Content-Type", "application/x-ndjson")
-		h.Set("X-Content-Type-Options", "nosniff")
-		h.Set("Cache-Control", "no-store")
+		feature.SetContentType(f.w, "application/x-ndjson")
 	}
 	if err := json.NewEncoder(&f.lines).Encode(f.state); err != nil {
 		return err

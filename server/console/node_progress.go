@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 const (
@@ -31,10 +32,7 @@ func (s *Service) work(f func(r *Request, progress func(seen int)) (any, error))
 		send := func(line Work) {
 			if !started {
 				started = true
-				h := w.Header()
-				h.Set("Content-Type", "application/x-ndjson")
-				h.Set("X-Content-Type-Options", "nosniff")
-				h.Set("Cache-Control", "no-store")
+				feature.SetContentType(w, "application/x-ndjson")
 			}
 			_ = control.SetWriteDeadline(time.Now().Add(workWriteTimeout))
 			_ = json.NewEncoder(w).Encode(line) // if the page has disconnected, the canceled context stops f

@@ -12,6 +12,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/clients"
+	"github.com/troupekeeper/troupe/server/internal/feature"
 )
 
 // Request is an API request from a console page.
@@ -156,9 +157,7 @@ func statusOf(err error) int {
 }
 
 func writeJSON(w http.ResponseWriter, status int, document any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
+	feature.SetContentType(w, "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(document) // an error means that the client has disconnected
 }

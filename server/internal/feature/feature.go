@@ -157,6 +157,13 @@ func findingsOrPanic(find func() []Finding) (findings []Finding) {
 	return find()
 }
 
+// SetContentType sets the type of a response, and forbids clients to guess another type or to cache the response.
+func SetContentType(w http.ResponseWriter, contentType string) {
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+}
+
 // WriteJSON sends a route's JSON response. It logs a failure to encode the response.
 func WriteJSON(log *zerolog.Logger, w http.ResponseWriter, status int, response any) {
 	body, err := json.Marshal(response)
@@ -165,9 +172,7 @@ func WriteJSON(log *zerolog.Logger, w http.ResponseWriter, status int, response 
 		http.Error(w, "failed to encode the response; see the server log", http.StatusInternalServerError)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set("X-Content-Type-Options", "nosniff")
-	w.Header().Set("Cache-Control", "no-store")
+	SetContentType(w, "application/json")
 	w.WriteHeader(status)
 	_, _ = w.Write(append(body, '\n'))
 }
