@@ -2,9 +2,7 @@ package clients
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -15,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -57,33 +56,18 @@ type Service struct {
 // Start creates a Service and registers its handlers for calls from other members.
 func Start(o Options) *Service {
 	s := &Service{o: o, meter: meter{rt: o.Runtime}}
-	handle(o.Members, callList, s.ownList)
-	handle(o.Members, callLeft, s.ownLeft)
-	handle(o.Members, callWatched, s.ownWatched)
-	handle(o.Members, callWatchers, s.ownWatchers)
-	handle(o.Members, callBelow, s.ownBelow)
-	handle(o.Members, callSubtrees, s.ownSubtrees)
+	jsoncall.Handle(o.Members, callList, s.ownList)
+	jsoncall.Handle(o.Members, callLeft, s.ownLeft)
+	jsoncall.Handle(o.Members, callWatched, s.ownWatched)
+	jsoncall.Handle(o.Members, callWatchers, s.ownWatchers)
+	jsoncall.Handle(o.Members, callBelow, s.ownBelow)
+	jsoncall.Handle(o.Members, callSubtrees, s.ownSubtrees)
 	return s
 }
 
 // visibleTo returns the filter for the caller of a request.
 func (s *Service) visibleTo(ctx context.Context) *visibility.Filter {
 	return visibility.New(s.o.View(), s.o.Auth, access.CallerOf(ctx))
-}
-
-// handle registers f for the named call, with JSON arguments and results.
-func handle[Q, A any](calls *members.Calls, name string, f func(context.Context, Q) (A, error)) {
-	calls.Handle(name, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-		var q Q
-		if err := r.Read(&q); err != nil {
-			return err
-		}
-		a, err := f(ctx, q)
-		if err != nil {
-			return err
-		}
-		return json.NewEncoder(answer).Encode(a)
-	})
 }
 
 // askAll calls all members. It returns their responses and the members that did not respond.

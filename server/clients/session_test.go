@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -18,12 +19,12 @@ func TestSessionReportsMissingWatches(t *testing.T) {
 	const session = 7
 	calls := members.New(members.Options{})
 	defer calls.Close()
-	handle(calls, callList, func(context.Context, *Query) (*memberList, error) {
+	jsoncall.Handle(calls, callList, func(context.Context, *Query) (*memberList, error) {
 		return &memberList{
 			Clients: []Client{{Session: session, State: Connected}}, Sessions: binary.BigEndian.AppendUint64(nil, session),
 		}, nil
 	})
-	handle(calls, callWatched, func(context.Context, watchedRequest) ([]WatchedPath, error) { return nil, errors.New("overloaded") })
+	jsoncall.Handle(calls, callWatched, func(context.Context, watchedRequest) ([]WatchedPath, error) { return nil, errors.New("overloaded") })
 	s := &Service{o: Options{
 		Members: calls, View: func() *actors.View { return nil }, Status: func() (cluster.Status, bool) { return cluster.Status{}, false },
 	}}

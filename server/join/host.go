@@ -17,6 +17,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -69,12 +70,8 @@ func (h *Host) Listen() {
 		return PresenceOf(h.Process, h.Status(), h.Open)
 	})
 	h.Calls.Handle(callEnter, h.serveEnter)
-	h.Calls.Handle(callLeave, func(ctx context.Context, r *members.Request, w io.Writer) error {
-		var d Departure
-		if err := r.Read(&d); err != nil {
-			return err
-		}
-		return json.NewEncoder(w).Encode(AnswerOf(h.leave(ctx, d)))
+	jsoncall.Handle(h.Calls, callLeave, func(ctx context.Context, d Departure) (Answer, error) {
+		return AnswerOf(h.leave(ctx, d)), nil
 	})
 }
 

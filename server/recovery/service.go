@@ -14,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/recoverystep"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -56,15 +57,9 @@ func New(o Options) *Service {
 	o.Members.Handle(stateCall, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		return json.NewEncoder(answer).Encode(s.state())
 	})
-	o.Members.Handle(orderCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-		var order persistence.RecoveryOrder
-		if err := r.Read(&order); err != nil {
-			return err
-		}
-		if _, err := s.run(ctx, recoverystep.Request{Order: &order}); err != nil {
-			return err
-		}
-		return json.NewEncoder(answer).Encode(true)
+	jsoncall.Handle(o.Members, orderCall, func(ctx context.Context, order persistence.RecoveryOrder) (bool, error) {
+		_, err := s.run(ctx, recoverystep.Request{Order: &order})
+		return true, err
 	})
 	if o.Fence != nil {
 		o.Members.Handle(fenceCall, s.fenceSelf)

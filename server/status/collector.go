@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
@@ -88,7 +89,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		})
 		env.Members.Handle(callStages, c.serveStages)
 		env.Members.Handle(callSecurity, c.serveSecurity)
-		env.Members.Handle(callRecords, c.serveRecords)
+		jsoncall.Handle(env.Members, callRecords, c.serveRecords)
 		env.Members.Handle(callStopping, c.serveStopping)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)

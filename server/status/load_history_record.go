@@ -2,8 +2,6 @@ package status
 
 import (
 	"context"
-	"encoding/json"
-	"io"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -131,14 +129,10 @@ func (l *load) measure(us int64, values map[string]float64) {
 	}
 }
 
-func (c *Collector) serveRecords(_ context.Context, r *members.Request, answer io.Writer) error {
-	var known positions
-	if err := r.Read(&known); err != nil {
-		return err
-	}
+func (c *Collector) serveRecords(_ context.Context, known positions) ([]record, error) {
 	var records []record
 	c.withLog(func(l *courseLog, nowUs int64) { records = l.after(nowUs, known) })
-	return json.NewEncoder(answer).Encode(records)
+	return records, nil
 }
 
 // copyRecords copies the new records of other members if a copy is due. While a page shows the charts, it queries all members directly,

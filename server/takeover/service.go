@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -116,25 +117,11 @@ func Start(o Options) *Service {
 	o.Members.Handle(callState, func(_ context.Context, _ *members.Request, answer io.Writer) error {
 		return json.NewEncoder(answer).Encode(s.state())
 	})
-	o.Members.Handle(callEnded, func(_ context.Context, r *members.Request, answer io.Writer) error {
-		var at Zxid
-		if err := r.Read(&at); err != nil {
-			return err
-		}
-		if err := s.noteEnd(messages.Zxid(at)); err != nil {
-			return err
-		}
-		return json.NewEncoder(answer).Encode(true)
+	jsoncall.Handle(o.Members, callEnded, func(_ context.Context, at Zxid) (bool, error) {
+		return true, s.noteEnd(messages.Zxid(at))
 	})
-	o.Members.Handle(callOrder, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-		var order order
-		if err := r.Read(&order); err != nil {
-			return err
-		}
-		if err := s.execute(ctx, order); err != nil {
-			return err
-		}
-		return json.NewEncoder(answer).Encode(true)
+	jsoncall.Handle(o.Members, callOrder, func(ctx context.Context, order order) (bool, error) {
+		return true, s.execute(ctx, order)
 	})
 	watch := s.joinOthers
 	if o.TakeOver == nil {

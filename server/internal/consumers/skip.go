@@ -2,10 +2,8 @@ package consumers
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -16,6 +14,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -49,7 +48,7 @@ type service struct{ env *command.Environment }
 // Start starts the feature.
 func Start(env *command.Environment) (feature.Parts, error) {
 	s := service{env}
-	env.Members.Handle(skipCall, s.serveCall)
+	jsoncall.Handle(env.Members, skipCall, s.serveCall)
 	return feature.Parts{Routes: []feature.Route{
 		{Pattern: "POST /consumers/{id}/skip", Need: access.Admin, Parameters: []string{"to", "dry_run"}, Handler: s.route},
 	}}, nil
@@ -112,18 +111,10 @@ func (s service) forward(ctx context.Context, q request) (result, error) {
 	return answer, err
 }
 
-func (s service) serveCall(ctx context.Context, r *members.Request, w io.Writer) error {
-	var q request
-	if err := r.Read(&q); err != nil {
-		return err
-	}
+func (s service) serveCall(ctx context.Context, q request) (result, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	answer, err := s.skip(ctx, q)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(w).Encode(answer)
+	return s.skip(ctx, q)
 }
 
 // skip returns an error only if the outcome is unknown.

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -163,14 +162,10 @@ func (s *store) report(ctx context.Context, zxid messages.Zxid) report {
 }
 
 // apply handles applyCall. It responds when the limits as of a zxid are in effect on this server.
-func (s *store) apply(ctx context.Context, r *members.Request, answer io.Writer) error {
-	var zxid uint64
-	if err := r.Read(&zxid); err != nil {
-		return err
-	}
+func (s *store) apply(ctx context.Context, zxid uint64) (map[string]usage, error) {
 	if err := systemnode.Await(ctx, s.env, messages.Zxid(zxid)); err != nil {
-		return err
+		return nil, err
 	}
 	s.update()
-	return json.NewEncoder(answer).Encode(s.limiter.usage())
+	return s.limiter.usage(), nil
 }

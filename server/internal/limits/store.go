@@ -20,6 +20,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 )
@@ -51,7 +52,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 	}
 	s.limiter.clock, s.limiter.exempt = env.Runtime.Clock, s.isAdmin
 	connection.SetLimiter(env.Runtime, s.loadAndAdmit)
-	env.Members.Handle(applyCall, s.apply)
+	jsoncall.Handle(env.Members, applyCall, s.apply)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "limits", Interval: pollInterval, Run: func(context.Context) { s.update() }})
 	return feature.Parts{Stop: task.Stop, Findings: s.findings, Metrics: s.metrics(), Routes: []feature.Route{
 		{Pattern: "GET /limits", Need: access.Viewer, Handler: s.listRoute},

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"time"
@@ -115,17 +114,13 @@ func (s *store) applyAll(ctx context.Context, zxid messages.Zxid) []members.Answ
 }
 
 // apply handles applyCall. It responds when the users as of a zxid are in effect on this server.
-func (s *store) apply(ctx context.Context, r *members.Request, answer io.Writer) error {
-	var zxid uint64
-	if err := r.Read(&zxid); err != nil {
-		return err
-	}
+func (s *store) apply(ctx context.Context, zxid uint64) (bool, error) {
 	if err := systemnode.Await(ctx, s.env, messages.Zxid(zxid)); err != nil {
-		return err
+		return false, err
 	}
 	s.update()
 	s.saveCopy()
-	return json.NewEncoder(answer).Encode(true)
+	return true, nil
 }
 
 // write replaces the users by the result of edit, which it calls again after a concurrent change.

@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/periodic"
 	"github.com/troupekeeper/troupe/server/internal/systemnode"
 )
@@ -72,7 +73,7 @@ func Start(env *command.Environment) (p feature.Parts, err error) {
 	}
 	s.setBeforeServing()
 	s.directory.Update = s.update
-	env.Members.Handle(applyCall, s.apply)
+	jsoncall.Handle(env.Members, applyCall, s.apply)
 	env.Members.Handle(oldLoginsCall, s.serveOldLogins)
 	task := periodic.Start(env.Runtime, periodic.Options{Name: "users", Interval: pollInterval, Run: s.poll})
 	stop := func() {

@@ -1,0 +1,24 @@
+package jsoncall
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+
+	"github.com/troupekeeper/troupe/server/members"
+)
+
+// Handle registers f for the named call. A call with missing or invalid arguments fails without reaching f.
+func Handle[Q, A any](calls *members.Calls, name string, f func(context.Context, Q) (A, error)) {
+	calls.Handle(name, func(ctx context.Context, r *members.Request, response io.Writer) error {
+		var arguments Q
+		if err := r.Read(&arguments); err != nil {
+			return err
+		}
+		result, err := f(ctx, arguments)
+		if err != nil {
+			return err
+		}
+		return json.NewEncoder(response).Encode(result)
+	})
+}
