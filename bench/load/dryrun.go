@@ -4,6 +4,7 @@ package load
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -72,11 +73,7 @@ func (d *DryRun) Tick(now time.Duration) {
 
 // Wrong returns the number of replies that the load reported as wrong, and the sorted error messages.
 func (d *DryRun) Wrong() (count int64, why []string) {
-	for message := range d.loop.rec.messages {
-		why = append(why, message)
-	}
-	slices.Sort(why)
-	return d.loop.rec.wrong, why
+	return d.loop.rec.wrong, slices.Sorted(maps.Keys(d.loop.rec.messages))
 }
 
 // Lost returns the number of sessions that the load has abandoned.

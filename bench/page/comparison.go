@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/compare"
+	"github.com/troupekeeper/troupe/bench/internal/saved"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -160,7 +161,7 @@ func runsOf(c *compare.Comparison) []chart.Drawing {
 				continue
 			}
 			course := chart.Series{Name: subject, Ink: subjectInk(i)}
-			for _, step := range wholeSteps(r.Series) {
+			for _, step := range saved.FullIntervals(r) {
 				course.X, course.Y = append(course.X, step.AtSeconds), append(course.Y, float64(step.Answers)/step.Seconds)
 			}
 			line := chart.Series{Name: subject, Ink: subjectInk(i)}

@@ -164,15 +164,6 @@ func tableOf(results []*load.Result) Table {
 	return t
 }
 
-// wholeSteps leaves out a last interval that is only the rest of one, in which
-// a rate would mean little.
-func wholeSteps(all []load.Interval) []load.Interval {
-	if n := len(all); n > 1 && all[n-1].Seconds < all[0].Seconds/2 {
-		return all[:n-1]
-	}
-	return all
-}
-
 // kind is one request type of one result.
 type kind struct {
 	figure.Latency

@@ -24,7 +24,7 @@ func timelineOf(results []*load.Result) []chart.Drawing {
 	add := func(s *chart.Series, at, y float64) { s.X, s.Y = append(s.X, start+at), append(s.Y, y) }
 	rateNote := "verified replies on all connections"
 	for _, r := range results {
-		for _, step := range wholeSteps(r.Series) {
+		for _, step := range saved.FullIntervals(r) {
 			add(&rate, step.AtSeconds, float64(step.Answers)/step.Seconds)
 		}
 		length := r.Seconds

@@ -152,21 +152,13 @@ func ratesOf(r *load.Result) []metric {
 	return all
 }
 
-// fullIntervals returns the time series without a short last interval, whose values are not representative.
-func fullIntervals(r *load.Result) []load.Interval {
-	if n := len(r.Series); n > 1 && r.Series[n-1].Seconds < r.Series[0].Seconds/2 {
-		return r.Series[:n-1]
-	}
-	return r.Series
-}
-
 // rateIntervals returns the rate in each interval. The series counts replies, so it is scaled for an overall rate of other operations.
 func rateIntervals(r *load.Result, overall float64) []float64 {
 	if r.PerSecond <= 0 {
 		return nil
 	}
 	var rates []float64
-	for _, step := range fullIntervals(r) {
+	for _, step := range saved.FullIntervals(r) {
 		if step.Seconds > 0 {
 			rates = append(rates, float64(step.Answers)/step.Seconds*(overall/r.PerSecond))
 		}
@@ -204,7 +196,7 @@ func (p percentile) intervals(r *load.Result, overall float64) []float64 {
 		return nil
 	}
 	var values []float64
-	for _, step := range fullIntervals(r) {
+	for _, step := range saved.FullIntervals(r) {
 		if v := p.ofInterval(step); v > 0 {
 			values = append(values, v)
 		}

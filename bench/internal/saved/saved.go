@@ -24,3 +24,11 @@ func HasDefinition(r *load.Result) bool {
 
 // ThresholdsUnknown reports whether r may have missed a threshold without recording it.
 func ThresholdsUnknown(r *load.Result) bool { return Workload(r) != "" && r.Verdict == "" }
+
+// FullIntervals returns the time series without a short last interval, whose values are not representative.
+func FullIntervals(r *load.Result) []load.Interval {
+	if n := len(r.Series); n > 1 && r.Series[n-1].Seconds < r.Series[0].Seconds/2 {
+		return r.Series[:n-1]
+	}
+	return r.Series
+}
