@@ -85,7 +85,7 @@ func (p Program) newRoot() *cobra.Command {
 	}
 	group("Start", p.newServeCommand(), ensemble.New(), newCLICommand(), contexts.New())
 	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), usercmd.New(), status.New(), roll.New(), leave.New(), limitcmd.New(),
-		newBenchCommand())
+		cli.New())
 	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),
 		newSnapshotCommand())
 	group("Operate (migration)", moving.NewImport(), moving.NewExport(), moving.NewCompare(), takeover.New())

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -128,12 +129,7 @@ func (s *scan) open() (*txnlog.Reader, error) {
 }
 
 func indexOf(segments []txnlog.Segment, file string) int {
-	for i, seg := range segments {
-		if seg.Path == file {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(segments, func(s txnlog.Segment) bool { return s.Path == file })
 }
 
 // purged decides about files that are gone: a running server may have removed the oldest ones since they were listed.

@@ -9,6 +9,8 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/troupekeeper/troupe/cluster"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/recovery"
@@ -29,10 +31,7 @@ func show(w io.Writer, r *recovery.Report, next bool) {
 		}
 	}
 	if r.Possible {
-		are := "are"
-		if len(stay) == 1 {
-			are = "is"
-		}
+		are := english.PluralWord(len(stay), "is", "are")
 		fmt.Fprintf(w, "The majority is lost: %d of %d servers %s left. Server %d has the newest "+
 			"data.\n", len(stay), len(r.Servers), are, r.DataOf)
 	} else {

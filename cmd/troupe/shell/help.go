@@ -2,6 +2,7 @@ package shell
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/commands"
@@ -110,10 +111,5 @@ func (s *Shell) find(name string) *commands.Command {
 
 // names lists the verbs in zkCli's order: capital letters count like small ones.
 func (s *Shell) names() []string {
-	names := make([]string, 0, len(s.commands))
-	for name := range s.commands {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
+	return slices.Sorted(maps.Keys(s.commands))
 }

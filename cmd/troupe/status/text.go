@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -108,12 +109,7 @@ func behind(r *status.Report, m status.Member) string {
 	return fmt.Sprintf("%s, %s", status.Span(time.Duration(*m.LagSeconds)*time.Second), messages.Plural(*m.LagZxids, "write"))
 }
 
-func orDash(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
-}
+func orDash(text string) string { return cmp.Or(text, "-") }
 
 // metricLines returns the ensemble-wide metrics, omitting any that are unknown.
 func metricLines(r *status.Report) []string {

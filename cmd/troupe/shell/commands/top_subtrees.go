@@ -81,11 +81,9 @@ func (env *Env) showSubtrees(l subtreesJSON) error {
 	}
 	env.warnHidden("subtrees (counted in their ancestors)", l.Hidden)
 	return env.Show(l, func() {
-		total, watches := rowOfSubtree(l.Total), "watches"
-		if total.Watches == 1 {
-			watches = "watch"
-		}
-		env.printf("%s: %s requests/s, %s/s in, %s/s out, %d %s\n", total.Path, total.Requests, total.In, total.Out, total.Watches, watches)
+		total := rowOfSubtree(l.Total)
+		watches := messages.Plural(total.Watches, "watch")
+		env.printf("%s: %s requests/s, %s/s in, %s/s out, %s\n", total.Path, total.Requests, total.In, total.Out, watches)
 		_ = env.printTable(l)
 		if shown := len(l.Subtrees.Subtrees); l.Matching > shown {
 			env.printf("showing the first %d of %d\n", shown, l.Matching)

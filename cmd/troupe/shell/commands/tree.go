@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
+
+	"github.com/dustin/go-humanize"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -129,7 +129,8 @@ func (d *drawing) sum() string {
 	if d.hidden == 0 {
 		return messages.Plural(d.nodes, "node")
 	}
-	return messages.Plural(d.nodes, "node") + "; " + grouped(d.hidden) + " more and their descendants are hidden (raise -n to show them)"
+	return messages.Plural(d.nodes, "node") + "; " + humanize.Comma(int64(d.hidden)) +
+		" more and their descendants are hidden (raise -n to show them)"
 }
 
 func (d *drawing) draw(root string) error {
@@ -223,7 +224,7 @@ func (d *drawing) visit(n *branch, level int, first, rest string) error {
 		if n.page.More {
 			d.hidden += left
 		}
-		return d.rest(rest+"└── ", "… "+grouped(left)+why)
+		return d.rest(rest+"└── ", "… "+humanize.Comma(int64(left))+why)
 	}
 	return nil
 }
@@ -237,17 +238,4 @@ func (d *drawing) describe(n *branch) string {
 		line = fmt.Sprintf("[%8s]  %s", messages.FormatSize(int64(n.stat.DataLength)), line)
 	}
 	return line
-}
-
-// grouped formats a number with thousands separators.
-func grouped(n int) string {
-	digits := strconv.Itoa(n)
-	var b strings.Builder
-	for i, c := range digits {
-		if i > 0 && (len(digits)-i)%3 == 0 {
-			b.WriteByte(',')
-		}
-		b.WriteRune(c)
-	}
-	return b.String()
 }
