@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dustin/go-humanize"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // minMemoryLimit is the lowest limit in bytes. A lower number is most likely a percentage or a size whose unit is missing.
@@ -33,9 +33,8 @@ func parseMemoryLimit(text string, available int64) (int64, error) {
 		if percent, err := strconv.ParseFloat(strings.TrimSpace(number), 64); err == nil && percent > 0 && percent <= 100 {
 			return int64(float64(available) * percent / 100), nil
 		}
-	} else if bytes, err := humanize.ParseBytes(text); err == nil && bytes >= minMemoryLimit && bytes <= math.MaxInt64 &&
-		!strings.Contains(text, ",") { // the library would read 1,5GiB as 15GiB
-		return int64(bytes), nil
+	} else if bytes, err := messages.ParseSize(text, math.Floor); err == nil && bytes >= minMemoryLimit {
+		return bytes, nil
 	}
 	return 0, errors.New("invalid limit; allowed: a size of at least 1MiB such as 8GiB, a percentage up to 100% such as 40%, or off")
 }

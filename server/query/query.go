@@ -77,18 +77,10 @@ func Session(text string) (messages.SessionID, error) {
 
 const maxSize = 2e9 // larger than any value can be
 
-var sizeUnits = map[string]float64{"": 1, "k": 1e3, "m": 1e6, "g": 1e9, "ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30}
-
 // Size parses a number of bytes, such as 200, 200k, 1.5 MB or 977 KiB.
 func Size(text string) (int, error) {
-	number := strings.TrimRight(text, "bBkKmMgGiI ")
-	letters := strings.TrimSuffix(strings.ToLower(strings.TrimSpace(text[len(number):])), "b")
-	unit, known := sizeUnits[letters]
-	n, err := strconv.ParseFloat(number, 64)
-	if n *= unit; n > 0 && strings.HasSuffix(letters, "i") {
-		n = math.Round(n) // a printed size such as 9.8 KiB is not a whole number of bytes
-	}
-	if err != nil || !known || n < 0 || n > maxSize || n != math.Trunc(n) {
+	n, err := messages.ParseSize(text, math.Round) // a printed size such as 9.8 KiB is not a whole number of bytes
+	if err != nil || n > maxSize {
 		return 0, fmt.Errorf("invalid size %q: use 0 to 2G, in bytes or with the suffix k, M or G (powers of 1000) or KiB, MiB or GiB "+
 			"(powers of 1024)", text)
 	}

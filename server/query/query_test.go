@@ -15,7 +15,7 @@ func TestSize(t *testing.T) {
 			t.Errorf("Size(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"KiB", "1 iB", "-0.0001 KiB", "2 GiB", "NaN KiB"} {
+	for _, text := range []string{"KiB", "1 iB", "-0.0001 KiB", "2 GiB", "NaN KiB", "100.000"} {
 		if got, err := Size(text); err == nil {
 			t.Errorf("Size(%q) = %d, want an error", text, got)
 		}

@@ -4,8 +4,10 @@ package workload
 
 import (
 	"go.yaml.in/yaml/v3"
+	"math"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // sizes is a distribution of value sizes: a weighted choice among uniform ranges.
@@ -78,10 +80,10 @@ func (d *decoder) sizeRange(n *yaml.Node) sizeRange {
 }
 
 func (d *decoder) bytes(n *yaml.Node, key string) int {
-	v, err := ParseBytes(n.Value)
+	v, err := messages.ParseSize(n.Value, math.Floor)
 	if err != nil || v > keyspace.ValueBytesMax {
 		d.invalid(n, key, "a number of bytes from 0 to 16MiB, such as 100, 200kB or 1MiB")
 		return 0
 	}
-	return v
+	return int(v)
 }

@@ -5,28 +5,12 @@ package workload
 import (
 	"errors"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/dustin/go-humanize"
 )
 
 // Workload files and flags share these parsers. The callers check the range and name the value in errors.
-
-// sizePattern excludes commas, which separate thousands in some countries and decimals in others, and fractions of a byte.
-var sizePattern = regexp.MustCompile(`^(\d+ ?[Bb]?|\d+(\.\d+)? ?[kKmMgG]i?[Bb]?)$`)
-
-// ParseBytes parses a size such as 100, 200kB or 1.5 MiB.
-func ParseBytes(text string) (int, error) {
-	text = strings.ReplaceAll(text, "_", "")
-	v, err := humanize.ParseBytes(text)
-	if err != nil || v > math.MaxInt || !sizePattern.MatchString(text) {
-		return 0, errors.New("must be a number of bytes, such as 100, 200kB or 1MiB")
-	}
-	return int(v), nil
-}
 
 // ParseDuration parses a duration such as 250ms or 1m 30s.
 func ParseDuration(text string) (time.Duration, error) {

@@ -15,11 +15,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -67,11 +67,11 @@ func (s *subtreeCommand) parse(change users.Change) error {
 	case hasNodes && s.change.MaxNodes <= 0:
 		return errors.New("--max-nodes must be greater than zero; `troupe cli delquota` removes a limit")
 	case hasBytes:
-		size, err := humanize.ParseBytes(s.maxBytes)
-		if err != nil || size == 0 || size > math.MaxInt64 {
-			return fmt.Errorf("invalid --max-bytes %q: use a size greater than zero, such as 100MiB", s.maxBytes)
+		size, err := messages.ParseSize(s.maxBytes, math.Floor)
+		if size == 0 {
+			return fmt.Errorf("invalid --max-bytes %q: %w", s.maxBytes, cmp.Or(err, errors.New("use a size greater than zero, such as 100MiB")))
 		}
-		s.change.MaxBytes = int64(size)
+		s.change.MaxBytes = size
 	}
 	return s.change.Check()
 }
