@@ -3,9 +3,9 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -215,6 +215,7 @@ func load(in sources) (*Config, []Warning, error) {
 		return c, append(warnings, Warning{Source: p.Source, Key: p.Key, Text: "ignored, as in ZooKeeper's image: " + p.Text}), err
 	}
 	if len(l.problems) > 0 {
+		l.explainLeftovers()
 		return nil, l.warnings, &Error{Problems: l.problems, cause: l.transient}
 	}
 	return l.cfg, l.warnings, nil
@@ -293,6 +294,9 @@ func (l *loader) apply() {
 				l.warn(entry.origin, entry.key, text)
 			}
 		}
+		if char := invisible.FindString(decoded(entry.value)); char != "" && l.isPath(name) {
+			l.warn(entry.origin, entry.key, fmt.Sprintf("the invisible character %+q is a part of the path; remove it", char)+moveFirst)
+		}
 		if key.family {
 			continue // Lines such as server.N are read as a whole afterwards.
 		}
@@ -311,21 +315,10 @@ func (l *loader) apply() {
 
 // sortedNames orders entries by source and line, as a reader of the file expects the messages.
 func (l *loader) sortedNames() []string {
-	names := make([]string, 0, len(l.entries))
-	for name := range l.entries {
-		names = append(names, name)
-	}
-	sort.Slice(names, func(i, j int) bool {
-		a, b := l.entries[names[i]].origin, l.entries[names[j]].origin
-		if a.kind != b.kind {
-			return a.kind < b.kind
-		}
-		if a.line != b.line {
-			return a.line < b.line
-		}
-		return names[i] < names[j]
+	return slices.SortedFunc(maps.Keys(l.entries), func(x, y string) int {
+		a, b := l.entries[x].origin, l.entries[y].origin
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.line, b.line), cmp.Compare(x, y))
 	})
-	return names
 }
 
 // warningsMax bounds the warnings: a file that is no configuration at all would make one for each line.

@@ -41,15 +41,15 @@ func parseDynamic(path string, text []byte) (messages.Membership, []Warning, []P
 	report := func(e sourceEntry, text string) {
 		problems = append(problems, Problem{Source: e.origin.String(), Key: e.key, Value: shownValue(e.key, e.value), Text: text})
 	}
-	last := map[string]membershipLine{} // A later line of the same key wins.
+	last := map[string]sourceEntry{} // A later line of the same key wins.
 	version, hasVersion := DynamicVersion(path)
 	for _, e := range entries {
-		if family, ok := isMembershipKey(e.key); ok {
+		if isMembershipKey(e.key) {
 			if _, twice := last[e.key]; twice {
 				warnings = append(warnings, Warning{Source: e.origin.String(), Key: e.key,
 					Text: "duplicate key; this line overrides the earlier one"})
 			}
-			last[e.key] = membershipLine{family, e}
+			last[e.key] = e
 			continue
 		}
 		if e.key != "version" {
@@ -67,24 +67,13 @@ func parseDynamic(path string, text []byte) (messages.Membership, []Warning, []P
 			version, hasVersion = written, true
 		}
 	}
-	m := buildMembership(orderedLines(last), report)
+	lines := slices.SortedFunc(maps.Values(last), func(a, b sourceEntry) int { return a.origin.line - b.origin.line })
+	m := buildMembership(lines, report)
 	m.Version = version
 	if len(problems) == 0 && len(m.Members) == 0 {
 		problems = append(problems, Problem{Source: path, Text: "the file contains no server.N line"})
 	}
 	return m, warnings, problems
-}
-
-func orderedLines(byKey map[string]membershipLine) []membershipLine {
-	order := make(map[string]string, len(byKey))
-	for key, line := range byKey {
-		order[fmt.Sprintf("%09d %s", line.entry.origin.line, key)] = key
-	}
-	var lines []membershipLine
-	for _, o := range slices.Sorted(maps.Keys(order)) {
-		lines = append(lines, byKey[order[o]])
-	}
-	return lines
 }
 
 // DynamicName is the path of the dynamic file for a version of the membership, beside the main configuration file.
@@ -103,29 +92,19 @@ func DynamicVersion(path string) (messages.Zxid, bool) {
 	return version, err == nil
 }
 
-// membershipLine is an entry of the families server., group. and weight.
-type membershipLine struct {
-	family string // "server", "group" or "weight"
-	entry  sourceEntry
-}
-
 // isMembershipKey tells whether a canonical name is one of a membership line.
-func isMembershipKey(name string) (family string, ok bool) {
+func isMembershipKey(name string) bool {
 	family, _, found := strings.Cut(name, ".")
-	if found && (family == "server" || family == "group" || family == "weight") {
-		return family, true
-	}
-	return "", false
+	return found && (family == "server" || family == "group" || family == "weight")
 }
 
 // buildMembership reads all membership lines. Every problem is reported through report; the membership is whole only if
 // there was none.
-func buildMembership(lines []membershipLine, report func(sourceEntry, string)) messages.Membership {
+func buildMembership(lines []sourceEntry, report func(sourceEntry, string)) messages.Membership {
 	var b messages.MembershipBuilder
 	for _, line := range lines {
-		_, number, _ := strings.Cut(strings.TrimPrefix(line.entry.key, zookeeperPrefix), ".")
-		if err := b.Add(line.family+"."+number, line.entry.value); err != nil {
-			report(line.entry, err.Error())
+		if err := b.Add(strings.TrimPrefix(line.key, zookeeperPrefix), line.value); err != nil {
+			report(line, err.Error())
 		}
 	}
 	return b.Membership()

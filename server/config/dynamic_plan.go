@@ -68,10 +68,9 @@ func (s staticSide) turnTo(dynamic string, m messages.Membership) (string, error
 	place, ported := -1, false
 	for _, e := range entries {
 		_, name := lookupKey(e.key)
-		_, member := isMembershipKey(name)
 		client := name == "clientPort" || name == "clientPortAddress"
 		ported = ported || name == "clientPort"
-		if !member && name != "dynamicConfigFile" && name != "peerType" && !(client && self.ClientPort != 0) {
+		if !isMembershipKey(name) && name != "dynamicConfigFile" && name != "peerType" && !(client && self.ClientPort != 0) {
 			continue
 		}
 		for i := e.origin.line - 1; i < e.endLine; i++ {
@@ -119,7 +118,7 @@ func checkTurned(path, text, dynamic string) error {
 	found := 0
 	for _, e := range entries {
 		_, name := lookupKey(e.key)
-		if _, member := isMembershipKey(name); member {
+		if isMembershipKey(name) {
 			return fmt.Errorf("%s:%d: %s would remain in the file, but is not allowed together with dynamicConfigFile", path, e.origin.line, e.key)
 		}
 		if name == "dynamicConfigFile" && e.value == dynamic {

@@ -35,8 +35,7 @@ func NewMembershipFiles(c *Config, fsys disk.FS) (*MembershipFiles, error) {
 		return nil, ErrNoMembershipFile
 	}
 	for name, origin := range c.origins {
-		_, member := isMembershipKey(name)
-		if (member || name == "dynamicConfigFile") && origin.kind != originFile {
+		if (isMembershipKey(name) || name == "dynamicConfigFile") && origin.kind != originFile {
 			return nil, fmt.Errorf("%w: %s is set by %s", ErrNoMembershipFile, name, origin)
 		}
 	}

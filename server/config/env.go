@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -85,9 +86,7 @@ func (l *loader) envEntries(prefix string) []sourceEntry {
 func (l *loader) variableEntries(rest, value string, origin sourcePlace) []sourceEntry {
 	key := variableKey(rest)
 	if origin.kind == originZoo {
-		if key == "" {
-			key = bitnamiKey(rest)
-		}
+		key = cmp.Or(key, bitnamiKey(rest))
 		if base, isFile := strings.CutSuffix(rest, "_FILE"); isFile && key == "" && isImageName(base) && !isImageName(rest) {
 			text, ok := l.fromFile("ZOO_"+base, value, origin)
 			if !ok || text == "" {

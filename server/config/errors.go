@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Problem is one thing in the configuration that keeps the server from starting.
@@ -87,12 +89,7 @@ func (c *Config) Unusable(key string, cause error) error {
 }
 
 func joinRemark(source, key, text string) string {
-	parts := make([]string, 0, 3)
-	for _, part := range []string{source, key, text} {
-		if part != "" {
-			parts = append(parts, part)
-		}
-	}
+	parts := slices.DeleteFunc([]string{source, key, text}, func(part string) bool { return part == "" })
 	return strings.Join(parts, ": ")
 }
 
@@ -161,7 +158,7 @@ func fileError(path, what string, err error) error {
 
 // unknownKeyText is the warning for a key that no table row knows, with the nearest known key if one is near.
 func unknownKeyText(key string) string {
-	if near := nearestKey(key); near != "" {
+	if near := nearestKey(appearance(key)); near != "" {
 		return fmt.Sprintf("unknown key, ignored; did you mean %s?", near)
 	}
 	return "unknown key, ignored"
@@ -187,34 +184,13 @@ func nearestKey(key string) string {
 			if max(len(short)-len(name), len(name)-len(short)) > bestDistance {
 				continue // At least so many letters must be added or removed.
 			}
-			d := editDistance(strings.ToLower(short), strings.ToLower(name))
+			d := messages.EditDistance([]rune(strings.ToLower(short)), []rune(strings.ToLower(name)))
 			if d <= bestDistance && (best == "" || d < bestDistance) {
 				best, bestDistance = name, d
 			}
 		}
 	}
 	return best
-}
-
-// editDistance counts the insertions, deletions and replacements that turn a into b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		diagonal := row[0]
-		row[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := diagonal
-			if a[i-1] != b[j-1] {
-				cost++
-			}
-			diagonal = row[j]
-			row[j] = min(cost, row[j]+1, row[j-1]+1)
-		}
-	}
-	return row[len(b)]
 }
 
 // portInUse is syscall.EADDRINUSE in plain words.

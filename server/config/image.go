@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -52,10 +53,7 @@ func (in *sources) findFile() error {
 
 // fileName returns the name of the configuration file: $ZOOCFG as in ZooKeeper's scripts, or zoo.cfg.
 func fileName(env map[string]string) string {
-	if name := env["ZOOCFG"]; name != "" {
-		return name
-	}
-	return "zoo.cfg"
+	return cmp.Or(env["ZOOCFG"], "zoo.cfg")
 }
 
 // isImageFile reports whether the given configuration file is the one that the image's environment variables point to.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -72,12 +73,9 @@ func (l *loader) addConfluent() {
 	if len(evidence) == 0 {
 		return
 	}
-	if other := l.in.path; other != "" || l.env["ZOO_SERVERS"] != "" {
-		if other == "" {
-			other = "ZOO_SERVERS"
-		}
+	if l.in.path != "" || l.env["ZOO_SERVERS"] != "" {
 		l.warnings = append(l.warnings, Warning{Source: placesOf(evidence),
-			Text: "ignored, because " + other + " configures the server; use TROUPE_* variables to override it"})
+			Text: "ignored, because " + cmp.Or(l.in.path, "ZOO_SERVERS") + " configures the server; use TROUPE_* variables to override it"})
 		return
 	}
 	l.confluent = true
@@ -113,10 +111,7 @@ func (l *loader) confluentEntries(rest, value string, origin sourcePlace) (entri
 		l.idle = append(l.idle, idleSetting{origin: origin, why: why})
 		return nil
 	}
-	key := confluentKeys[rest]
-	if key == "" {
-		key = variableKey(rest)
-	}
+	key := cmp.Or(confluentKeys[rest], variableKey(rest))
 	switch row, _ := lookupKey(key); {
 	case row == nil || !isConfluentVariable(rest) && (row.own || row.name == "dataDir" || row.name == "dataLogDir"):
 		l.warn(origin, "", "ignored: the variable matches no ZooKeeper configuration key")

@@ -38,3 +38,18 @@ func (l *loader) imageIgnores(variable string) bool {
 	bitnami := (listed && variable != "ZOO_PORT") || bitnamiVariables[variable] || variable == "ZOO_MAX_SESSION_TIMEOUT"
 	return !bitnami || l.bitnamiVariable() == ""
 }
+
+// explainLeftovers adds a remedy to each problem that a variable of another image may have caused. Only the user knows which image ran.
+func (l *loader) explainLeftovers() {
+	for i, p := range l.problems {
+		variable, named := strings.CutPrefix(p.Source, "environment ")
+		if !named && l.confluent && l.env["ZOO_MY_ID"] != "" && l.transient == nil {
+			variable = confluentPrefix + "*"
+		}
+		official := officialDefaults[variable] != "" || slices.Contains([]string{"ZOO_MY_ID", "ZOO_SERVERS", "ZOO_CFG_EXTRA"}, variable)
+		if l.imageDataDir != "" && strings.HasPrefix(variable, "ZOO") && (!official || l.confluent) {
+			l.problems[i].Text += "; Troupe applies the variables of the official, Bitnami and Confluent images alike: if your previous " +
+				"image ignored " + variable + ", remove it"
+		}
+	}
+}

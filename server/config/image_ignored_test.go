@@ -38,3 +38,15 @@ func TestTypoNeverDropsAnEssentialSetting(t *testing.T) {
 		}
 	}
 }
+
+func TestLeftoverVariablesHaveARemedy(t *testing.T) {
+	for variable, want := range map[string]bool{
+		"ZOOKEEPER_SERVERS=server.1=zk:2888:3888": true, "ZOOKEEPER_TICK_TIME=soon": true, "ZOOKEEPER_SSL_CLIENT_AUTH=maybe": true,
+		"ZOO_TICK_TIME=soon": false, "ZOO_SERVERS=server.1=typo": false, "TROUPE_TICK_TIME=soon": false,
+	} {
+		_, _, err := load(sources{env: []string{"ZOO_MY_ID=1", "TROUPE_DEFAULTS=dataDir=/data", variable}, readFile: memoryFiles{}.read})
+		if err == nil || strings.Contains(err.Error(), "previous image ignored") != want {
+			t.Errorf("%s: got %v", variable, err)
+		}
+	}
+}

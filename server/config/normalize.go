@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -79,12 +80,8 @@ func (k *keyRow) normalize(written string, from originKind, withFile bool) (valu
 		return written, ""
 	}
 	value = k.defaultText(withFile)
-	shown := value
-	if shown == "" {
-		shown = "none"
-	}
 	return value, fmt.Sprintf("ignoring invalid value %.40q and using the default (%s), as ZooKeeper does; allowed: %s",
-		written, shown, k.rangeText())
+		written, cmp.Or(value, "none"), k.rangeText())
 }
 
 // switchWord returns the word that this boolean key is compared with. If its text is empty, the key accepts only true and false.

@@ -37,9 +37,8 @@ func (l *loader) resolvePaths() {
 	}
 	inService := sameDirectory(dir, serviceConfigDir)
 	for _, name := range l.sortedNames() {
-		entry, key := l.entries[name], l.keys[name]
-		isPath := key.path || key == stageFamily && (strings.HasSuffix(name, ".file") || strings.HasSuffix(name, "File"))
-		if !isPath || entry.origin.kind != originFile || entry.value == "" || filepath.IsAbs(entry.value) ||
+		entry := l.entries[name]
+		if !l.isPath(name) || entry.origin.kind != originFile || entry.value == "" || filepath.IsAbs(entry.value) ||
 			expandsProperties(name, entry.value) || strings.HasPrefix(entry.value, "file:") || strings.Contains(entry.value, "://") {
 			continue
 		}
@@ -57,6 +56,10 @@ func (l *loader) resolvePaths() {
 		entry.value, entry.resolved = full, true
 		l.entries[name] = entry
 	}
+}
+
+func (l *loader) isPath(name string) bool {
+	return l.keys[name].path || (l.keys[name] == stageFamily && (strings.HasSuffix(name, ".file") || strings.HasSuffix(name, "File")))
 }
 
 // expandsProperties reports whether a path contains Java properties that are expanded when the file is opened.

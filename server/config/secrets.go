@@ -10,14 +10,11 @@ import (
 // hidden replaces a secret in output.
 const hidden = "***"
 
-// isSecret reports whether the key's value must be redacted.
-func (k *keyRow) isSecret(written string) bool { return k.secret || secretName.MatchString(written) }
-
 // hides reports whether the value of a key must be redacted. The argument is the key as the user spelled it. Unknown keys are matched
 // against more patterns than known keys.
 func hides(written string) bool {
 	if key, _ := lookupKey(written); key != nil && !key.family {
-		return key.isSecret(written)
+		return key.secret || secretName.MatchString(written)
 	}
 	return secretName.MatchString(written) || secretEnd.MatchString(written)
 }

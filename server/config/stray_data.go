@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -9,6 +10,9 @@ import (
 	"strings"
 	"time"
 	"unicode/utf16"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 )
 
 // This file finds data that the user probably expects the server to serve, but that is outside its data directories. A server without
@@ -16,6 +20,8 @@ import (
 
 var (
 	nonASCII = regexp.MustCompile(`[^\x00-\x7f]`)
+	// invisible matches control and format characters, fillers, variation selectors, and all spaces but the plain one.
+	invisible = regexp.MustCompile(`[^ \PZ]|[\p{Cc}\p{Cf}\x{34f}\x{115f}\x{1160}\x{2800}\x{3164}\x{fe00}-\x{fe0f}\x{ffa0}\x{fffd}]`)
 	// systemMount matches the mount points that are not volumes.
 	systemMount = regexp.MustCompile(`^/($|(proc|sys|dev)(/|$))`)
 )
@@ -29,12 +35,12 @@ func (l *loader) checkOtherReadings() {
 		}
 		readings := l.otherReadings(entry.value)
 		for _, dir := range slices.Sorted(maps.Keys(readings)) {
-			if !l.contents(dir).found() || sameDirectory(dir, entry.value) {
+			if path.Clean(dir) == path.Clean(entry.value) || !l.contents(dir).found() || sameDirectory(dir, entry.value) {
 				continue
 			}
 			text := fmt.Sprintf("the directory %q holds data that the server does not serve; %s. To serve that data instead, write "+
 				"%s=%s in zoo.cfg; otherwise move it away", dir, readings[dir], key, asciiProperty(dir+"/")) // the slash protects trailing spaces
-			if own := l.contents(entry.value); own.found() || own.ownLogDir {
+			if own := l.contents(entry.value); own.found() || own.ownLogDir || l.hasData(entry.value) {
 				l.warn(entry.origin, entry.key, text)
 			} else {
 				l.problem(entry, text)
@@ -47,14 +53,10 @@ func (l *loader) checkOtherReadings() {
 func (l *loader) otherReadings(dir string) map[string]string {
 	const (
 		encoding = "ZooKeeper uses that name, because it reads zoo.cfg as ISO 8859-1"
-		literal  = "ZooKeeper and Troupe take quotes, ~, variables and comments as a part of a path"
+		literal  = "quotes, ~, variables, comments and invisible characters such as a no-break space can be a part of a path"
 	)
-	var latin1 strings.Builder
-	for _, b := range []byte(dir) {
-		latin1.WriteRune(rune(b))
-	}
-	readings := map[string]string{latin1.String(): encoding, `"` + dir + `"`: literal, "'" + dir + "'": literal}
-	for _, name := range []string{dir, latin1.String()} {
+	readings := map[string]string{latin1(dir): encoding, `"` + dir + `"`: literal, "'" + dir + "'": literal}
+	for _, name := range []string{dir, latin1(dir)} {
 		readings[nonASCII.ReplaceAllString(name, "?")] = "ZooKeeper uses that name in an ASCII locale"
 	}
 	if rest, ok := strings.CutPrefix(dir, l.env["HOME"]+"/"); ok {
@@ -62,15 +64,51 @@ func (l *loader) otherReadings(dir string) map[string]string {
 			readings[home+rest] = literal
 		}
 	}
-	parent, base := path.Split(dir)
-	siblings, _ := l.in.volumes.list(path.Clean(parent)) // the parent need not exist yet
-	for _, name := range siblings {
-		if before, _, ok := strings.Cut(name, "#"); ok && strings.TrimSpace(before) == base && before != base {
-			readings[parent+name] = literal
-		}
+	for _, other := range append(l.lookalikes(dir), invisible.ReplaceAllString(decoded(dir), "")) {
+		other = path.Clean(other)
+		readings[other] = cmp.Or(readings[other], literal)
 	}
-	delete(readings, dir)
 	return readings
+}
+
+// lookalikes returns dir and the paths on disk that differ from it only in encoding, invisible characters or a comment.
+func (l *loader) lookalikes(dir string) []string {
+	paths, separator := []string{""}, ""
+	for part := range strings.SplitSeq(path.Clean(dir)+"/", "/") { // the last part matches names that are entirely invisible
+		var longer []string
+		for _, parent := range paths {
+			longer = append(longer, parent+separator+part)
+			names, _ := l.in.volumes.list(path.Clean(parent + separator)) // the parent need not exist yet
+			for _, name := range names {
+				if name != part && appearance(comment.Split(name, 2)[0]) == appearance(part) {
+					longer = append(longer, parent+separator+name)
+				}
+			}
+		}
+		paths, separator = longer, "/"
+	}
+	return paths
+}
+
+// appearance returns the same text for names that look alike. In an ASCII locale, Java writes ? for an invisible character.
+func appearance(name string) string {
+	return strings.Trim(invisible.ReplaceAllString(strings.Join(strings.Fields(decoded(name)), " "), ""), " ?")
+}
+
+// decoded converts a name to UTF-8 if it is in ISO 8859-1, or was misread as such.
+func decoded(name string) string {
+	if !utf8.ValidString(name) {
+		return latin1(name)
+	}
+	if original, err := charmap.ISO8859_1.NewEncoder().String(name); err == nil && utf8.ValidString(original) {
+		return original
+	}
+	return name
+}
+
+func latin1(bytes string) string {
+	text, _ := charmap.ISO8859_1.NewDecoder().String(bytes) // every byte is valid
+	return text
 }
 
 // asciiProperty returns a value in the form that ZooKeeper and Troupe read alike.

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
@@ -34,6 +35,57 @@ func TestDataUnderAnotherReadingOfThePath(t *testing.T) {
 		}
 		if _, warnings, err := start("dataDir=" + c.written); err != nil || len(warnings) > 0 {
 			t.Errorf("%q: without data: %v, %v", c, warnings, err)
+		}
+	}
+}
+
+func TestInvisibleCharactersNeverHideData(t *testing.T) {
+	start := func(key, value string, dirs ...string) (*Config, error) {
+		var files []string
+		for _, dir := range dirs {
+			files = append(files, path.Join(dir, "troupe/log/log.1"))
+		}
+		text := []byte("clientPort=2181\ndataDir=/other\n" + key + "=" + value)
+		c, _, err := load(sources{path: "zoo.cfg", text: text, readFile: memoryFiles{}.read, volumes: memoryVolumes{files: files}})
+		return c, err
+	}
+	chars := strings.Split("\u0085\u00a0\u00ad\u1680\u2003\u200b\u200d\u200e\u2028\u202f\u2060\u3000\u3164\ufe0f\ufeff", "")
+	for _, char := range append(chars, "\xa0") {
+		for _, form := range []string{"/a/zk%s", "/a/zk %s", "/a/zk/%s", "/a%s/zk"} {
+			pasted := fmt.Sprintf(form, char)
+			var misread []rune
+			for _, b := range []byte(pasted) {
+				misread = append(misread, rune(b))
+			}
+			for _, actual := range []string{"/a/zk", pasted, string(misread), nonASCII.ReplaceAllString(string(misread), "?")} {
+				for _, line := range [][2]string{{"dataDir", pasted}, {"dataLogDir", pasted}, {"dataDir", "/a/zk"}} {
+					used := strings.TrimSpace(line[1])
+					if _, err := start(line[0], line[1], actual); (err == nil) != (path.Clean(used) == actual) {
+						t.Errorf("%+q with data in %+q: %v", line, actual, err)
+					}
+					if c, err := start(line[0], line[1], actual, used); err != nil || c.Data.LogDir != used {
+						t.Errorf("%+q does not keep its own data: %v", line, err)
+					}
+				}
+			}
+		}
+	}
+	if _, err := start("dataDir", "/a/zk1", "/a/zk", "/a/zk2", "/a/zk 1", "/a/zk1é", "/b/zk1"); err != nil {
+		t.Errorf("the data of other servers prevents the start: %v", err)
+	}
+}
+
+func TestEveryPathWarnsOfInvisibleCharacters(t *testing.T) {
+	names := []string{"stage.audit.file"}
+	for _, key := range keyTable {
+		if key.path {
+			names = append(names, key.name)
+		}
+	}
+	for _, name := range names {
+		_, warnings, _ := load(sources{path: "zoo.cfg", text: []byte(name + "=/a\u200b"), readFile: memoryFiles{}.read})
+		if !strings.Contains(fmt.Sprint(warnings), `invisible character "\u200b"`) {
+			t.Errorf("%s: got the warnings %v", name, warnings)
 		}
 	}
 }

@@ -18,15 +18,14 @@ import (
 // applyServers reads the lines of the ensemble, from the main sources or from the dynamic file, and this server's id.
 func (l *loader) applyServers() {
 	e := &l.cfg.Ensemble
-	report := func(entry sourceEntry, text string) { l.problem(entry, text) }
 	lines := l.membershipLines()
 	if e.DynamicFile == "" {
-		e.Membership = buildMembership(lines, report)
+		e.Membership = buildMembership(lines, l.problem)
 		l.applyID()
 		return
 	}
 	if len(lines) > 0 {
-		report(lines[0].entry, "server, group and weight lines are not allowed together with dynamicConfigFile; move them to "+
+		l.problem(lines[0], "server, group and weight lines are not allowed together with dynamicConfigFile; move them to "+
 			e.DynamicFile)
 		return
 	}
@@ -37,18 +36,18 @@ func (l *loader) applyServers() {
 	case errors.As(err, &wrong):
 		l.problems = append(l.problems, wrong.Problems...)
 	case err != nil:
-		report(l.entries["dynamicConfigFile"], strings.TrimPrefix(err.Error(), "configuration: "))
+		l.problem(l.entries["dynamicConfigFile"], strings.TrimPrefix(err.Error(), "configuration: "))
 	default:
 		e.Membership = membership
 		l.applyID()
 	}
 }
 
-func (l *loader) membershipLines() []membershipLine {
-	var lines []membershipLine
+func (l *loader) membershipLines() []sourceEntry {
+	var lines []sourceEntry
 	for _, name := range l.sortedNames() {
-		if family, ok := isMembershipKey(name); ok {
-			lines = append(lines, membershipLine{family, l.entries[name]})
+		if isMembershipKey(name) {
+			lines = append(lines, l.entries[name])
 		}
 	}
 	return lines
@@ -342,7 +341,7 @@ func (l *loader) membershipSource() string {
 		return l.cfg.Ensemble.DynamicFile
 	}
 	for _, line := range l.membershipLines() {
-		return line.entry.origin.String()
+		return line.origin.String()
 	}
 	return l.in.path
 }

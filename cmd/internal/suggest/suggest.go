@@ -1,6 +1,10 @@
 package suggest
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // maxLength limits the length of a word, because the cost of a comparison is the product of both lengths.
 const maxLength = 100
@@ -22,7 +26,7 @@ func Nearest(word string, names []string) string {
 		lower := strings.ToLower(name)
 		edits := limit + 1
 		if known := []rune(lower); len(known) <= len(typed)+limit {
-			edits = distance(typed, known)
+			edits = messages.EditDistance(typed, known)
 		}
 		if strings.HasPrefix(lower, word) {
 			edits = min(edits, limit)
@@ -32,27 +36,4 @@ func Nearest(word string, names []string) string {
 		}
 	}
 	return best
-}
-
-// distance counts the insertions, deletions, replacements and swaps of adjacent characters that turn a into b.
-func distance(a, b []rune) int {
-	older, previous, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		older, previous, row = previous, row, older
-		row[0] = i
-		for j := 1; j <= len(b); j++ {
-			replace := previous[j-1]
-			if a[i-1] != b[j-1] {
-				replace++
-			}
-			row[j] = min(replace, previous[j]+1, row[j-1]+1)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				row[j] = min(row[j], older[j-2]+1)
-			}
-		}
-	}
-	return row[len(b)]
 }

@@ -58,9 +58,6 @@ func Lines(text string) []string {
 // joinContinued appends the following lines while the line ends in an odd number of backslashes. It returns the joined line
 // and the index of the last line used.
 func joinContinued(line string, lines []string, index int) (string, int) {
-	if !continues(line) {
-		return line, index
-	}
 	var b strings.Builder
 	for continues(line) {
 		b.WriteString(line[:len(line)-1])
@@ -75,10 +72,7 @@ func joinContinued(line string, lines []string, index int) (string, int) {
 }
 
 func continues(line string) bool {
-	count := 0
-	for i := len(line) - 1; i >= 0 && line[i] == '\\'; i-- {
-		count++
-	}
+	count := len(line) - len(strings.TrimRight(line, `\`))
 	return count%2 == 1
 }
 
