@@ -85,6 +85,9 @@ func (r *ImportReview) compareLimits(t *tree.Tree, c *config.Config) {
 		r.add("found %d %s with a TTL, but extendedTypesEnabled=false: existing TTL nodes still expire, but new ones cannot be created",
 			r.TTLNodes, english.PluralWord(r.TTLNodes, "node", ""))
 	}
+	if c.Purge.Interval <= 0 {
+		r.add("purging is off (autopurge.purgeInterval=0), and zkCleanup.sh does not see Troupe's files: set it to 1, or the disk will fill up")
+	}
 	outside := 0
 	for _, s := range t.Sessions() {
 		if at := time.Duration(s.Timeout) * time.Millisecond; at < c.Session.MinTimeout || at > c.Session.MaxTimeout {

@@ -129,6 +129,10 @@ func (a *assessment) disks(f *Facts, name string) {
 		a.stalled(f, name)
 		return
 	}
+	purge := ""
+	if f.PurgeOff {
+		purge = "; purging is off, and zkCleanup.sh does not see Troupe's files: set autopurge.purgeInterval=1 and restart the server"
+	}
 	if f.LogFull {
 		severity, consequence := Degraded, ""
 		switch {
@@ -142,21 +146,21 @@ func (a *assessment) disks(f *Facts, name string) {
 		if f.FilesUnusable {
 			consequence += "; check first that its volumes are mounted and accessible"
 		}
-		a.advise(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence)
+		a.advise(LogFull, severity, f.ID, "df -h "+logPath(f), "the disk of %s is full, and it accepts no writes%s", name, consequence+purge)
 		return
 	}
 	for _, d := range f.Disks {
 		look := "df -h " + d.Path
 		switch hours := d.FullInHours; {
 		case hours != nil && *hours <= fullSoon:
-			a.advise(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
+			a.advise(DiskFillsUp, Degraded, f.ID, look, "the disk of %s (%s) will be full in %s%s", name, d.Path, spanOfHours(*hours), purge)
 		case d.FreeBytes < minDiskFree:
-			a.advise(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left", name, d.Path, messages.FormatSize(d.FreeBytes))
+			a.advise(DiskLow, Degraded, f.ID, look, "the disk of %s (%s) has %s left%s", name, d.Path, messages.FormatSize(d.FreeBytes), purge)
 		case d.FreeInodes < min(minFreeInodes, d.Inodes/10):
-			a.advise(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %s left, and each new snapshot or log file needs one",
-				name, d.Path, messages.Plural(d.FreeInodes, "inode"))
+			a.advise(DiskLow, Degraded, f.ID, "df -i "+d.Path, "the disk of %s (%s) has %s left, and each new snapshot or log file needs one%s",
+				name, d.Path, messages.Plural(d.FreeInodes, "inode"), purge)
 		case hours != nil && *hours <= fullLater:
-			a.advise(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s", name, d.Path, spanOfHours(*hours))
+			a.advise(DiskFillsUp, Note, f.ID, look, "the disk of %s (%s) will be full in %s%s", name, d.Path, spanOfHours(*hours), purge)
 		}
 	}
 }

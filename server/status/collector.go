@@ -203,6 +203,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	f.Znodes, f.DataBytes, f.Ephemerals, f.Sessions = tree.Nodes, tree.Bytes, tree.Ephemerals, tree.Sessions
 	f.TreeMemory = &TreeMemory{UsedBytes: tree.Memory, LimitBytes: tree.Limit.Bytes, LimitMember: tree.Limit.Member}
 	f.Connections, f.OutstandingRequests = int64(env.Runtime.Conns.Len()), max(env.Runtime.Outstanding(), 0)
+	f.PurgeOff = env.Config.Purge.Interval <= 0
 	f.Stages, _ = c.stages()
 	f.Keeper, f.Backup, f.Security = c.keeper(), c.backup(), security
 	if _, member := env.Ensemble(); member {

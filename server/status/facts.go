@@ -84,7 +84,8 @@ type Facts struct {
 	Following *Following `json:"following"`        // null unless it follows a ZooKeeper ensemble before a takeover
 	Keeper    *Keeper    `json:"keeper,omitempty"` // absent unless it has keeper.compatible=true
 
-	TreeMemory *TreeMemory `json:"tree_memory"` // null if it runs an earlier release
+	PurgeOff   bool        `json:"purge_off,omitempty"` // it has autopurge.purgeInterval=0
+	TreeMemory *TreeMemory `json:"tree_memory"`         // null if it runs an earlier release
 
 	Znodes              int64  `json:"znodes"`
 	DataBytes           int64  `json:"data_bytes"` // size of paths and data, as ZooKeeper counts it

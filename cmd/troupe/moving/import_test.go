@@ -129,3 +129,16 @@ func TestImportRefusesPartialData(t *testing.T) {
 		t.Error("the refused import has left a directory")
 	}
 }
+
+func TestImportWarnsIfPurgingIsOff(t *testing.T) {
+	dir := writeZooKeeperDir(t)
+	file := filepath.Join(dir, "zoo.cfg")
+	for line, want := range map[string]bool{"": false, "autopurge.purgeInterval=0": true, "autopurge.purgeInterval=-1": true} {
+		if err := os.WriteFile(file, []byte("clientPort=2181\ndataDir="+filepath.ToSlash(dir)+"\n"+line), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := runImport(t, file, "--dry-run", "--allow-partial"); err != nil || strings.Contains(out, "zkCleanup.sh") != want {
+			t.Errorf("%q: %v\n%s", line, err, out)
+		}
+	}
+}
