@@ -6,8 +6,10 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/security/sasl"
@@ -93,7 +95,7 @@ func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return t.clientPorts.RoundTrip(r)
 	}
-	resp, err := t.adminPorts.RoundTrip(r)
+	resp, err := t.sendToAdminPort(r)
 	if err != nil || resp.StatusCode != http.StatusUnauthorized || r.Body != nil && r.GetBody == nil || r.Header.Get("Authorization") != "" {
 		return resp, err
 	}
@@ -109,7 +111,32 @@ func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 	}
 	again.Header.Set("Authorization", header)
-	return t.adminPorts.RoundTrip(again)
+	return t.sendToAdminPort(again)
+}
+
+// sendToAdminPort names the proxy, if there is one, in an error. It turns a proxy's refusal into an error, because callers would take it
+// for the server's. A server's denials have the header nosniff, and its failures are plain text or JSON.
+func (t *authTransport) sendToAdminPort(r *http.Request) (*http.Response, error) {
+	resp, err := t.adminPorts.RoundTrip(r)
+	transport, ok := t.adminPorts.(*http.Transport)
+	if !ok || transport.Proxy == nil {
+		return resp, err
+	}
+	proxy, _ := transport.Proxy(r) // RoundTrip has returned the same error
+	if proxy == nil {
+		return resp, err
+	}
+	if err == nil {
+		status, kind := resp.StatusCode, resp.Header.Get("Content-Type")
+		denied := status == http.StatusProxyAuthRequired || (status == http.StatusForbidden && resp.Header.Get("X-Content-Type-Options") == "")
+		failed := status >= http.StatusInternalServerError && (kind == "" || strings.HasPrefix(kind, "text/html"))
+		if resp.TLS != nil || (!denied && !failed) {
+			return resp, nil
+		}
+		err = errors.Join(errors.New(resp.Status), resp.Body.Close())
+	}
+	return nil, fmt.Errorf("the request through the proxy %s (%s_proxy) failed: %w; to connect directly, add %s to NO_PROXY",
+		proxy.Host, r.URL.Scheme, err, r.URL.Hostname())
 }
 
 // digest returns the Authorization header for the first digest credential, or "" if there is none.
@@ -135,6 +162,5 @@ func (t *authTransport) basic() string {
 }
 
 func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
