@@ -79,6 +79,10 @@ func (OSFS) SyncDir(dir string) error {
 	}
 	if err := d.Sync(); err != nil {
 		_ = d.Close()
+		if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+			return fmt.Errorf("%w: this file system cannot sync directories, so a power failure could lose files; move the directory "+
+				"and its contents to a local disk or a named Docker volume", err)
+		}
 		return diskFull(err)
 	}
 	return d.Close()

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -75,5 +76,15 @@ func TestReservedSpaceIsWritableOnAFullDisk(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestSyncDirNamesAnUnsuitableFileSystem(t *testing.T) {
+	err := OSFS{}.SyncDir("/proc/self")
+	if err == nil {
+		t.Skip("this kernel syncs the directories of procfs")
+	}
+	if !errors.Is(err, unix.EINVAL) || !strings.Contains(err.Error(), "file system cannot sync") {
+		t.Errorf("got %v", err)
 	}
 }

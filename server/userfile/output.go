@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/internal/s3url"
 )
 
@@ -234,10 +235,7 @@ func renameExclusive(from, to string) error {
 
 // syncDir makes the names in a directory durable. It skips a directory that the user may not read or that does not support syncing.
 func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err == nil {
-		err = errors.Join(d.Sync(), d.Close())
-	}
+	err := disk.OSFS{}.SyncDir(dir)
 	if err == nil || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
