@@ -105,6 +105,17 @@ func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 	if _, undo, _ := strings.Cut(out, "to undo the restore"); !strings.Contains(undo, " --keep-users") {
 		t.Errorf("the undo command does not keep the users: %s", out)
 	}
+	const warning = "users of the backup cannot log in: admin"
+	if r := cmdtest.Run(t, New(), append(restore, "--keep-users", "--dry-run")...); strings.Contains(r.Stderr, warning) {
+		t.Errorf("a warning although no user is left out: %v", r)
+	}
+	empty := servertest.Standalone(t)
+	for _, mode := range []string{"--dry-run", "--yes"} {
+		r := cmdtest.Run(t, New(), "restore", file, "--keep-users", mode, "--admin", empty.AdminAddress())
+		if r.Err != nil || !strings.Contains(r.Stderr, warning) {
+			t.Errorf("%s in a rebuild: %v", mode, r)
+		}
+	}
 }
 
 func TestConcurrentPreviews(t *testing.T) {
