@@ -74,13 +74,13 @@ func newEnsemble(dir string, s *settings, alerts string, days int, now time.Time
 		return nil, err
 	}
 	b.add(public, stored, adminDir, settingsFile)
-	return b, b.addHosts(s.Hosts, s, nil, cas[member], shared, days, now)
+	return b, b.addHosts(&hostChange{added: s.Hosts, days: days}, s, nil, cas[member], shared, now)
 }
 
 // addHosts adds the directories of members, which contact the hosts in s when they start. They get the settings of the existing hosts or,
 // if there are none, those in s.
-func (b *batch) addHosts(hosts []host, s *settings, existing []*hostConfig, issuer *ca, shared []file, days int, now time.Time) error {
-	for _, h := range hosts {
+func (b *batch) addHosts(c *hostChange, s *settings, existing []*hostConfig, issuer *ca, shared []file, now time.Time) error {
+	for _, h := range c.added {
 		config, err := b.newConfig(h, s, existing)
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (b *batch) addHosts(hosts []host, s *settings, existing []*hostConfig, issu
 		if indexOf(s.Observers, h) >= 0 {
 			config.set("peerType", "observer")
 		}
-		keyStore, err := issuer.issue(memberSubject(h), days, now)
+		keyStore, err := issuer.issue(memberSubject(h, c.aliases...), c.days, now)
 		if err != nil {
 			return err
 		}
@@ -131,12 +131,14 @@ func (b *batch) addClient(name string, issuer *ca, trustStore []byte, days int, 
 // A hostChange adds hosts to an ensemble, removes hosts from it, or both.
 type hostChange struct {
 	added, removed []host
-	observers      bool // the added hosts never vote
-	resized        bool // set by changeHosts if it has changed the bootstrapExpect of a remaining host
+	observers      bool   // the added hosts never vote
+	days           int    // the validity of their certificates; 0 means that of the other hosts
+	aliases        []host // set by inheritCertificates
+	resized        bool   // set by changeHosts if it has changed the bootstrapExpect of a remaining host
 }
 
 // changeHosts returns the files that apply a change to the ensemble in dir, and its new settings.
-func changeHosts(dir string, old *settings, c *hostChange, days int, now time.Time) (*batch, *settings, error) {
+func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batch, *settings, error) {
 	// The added hosts contact only the remaining ones, so they can never bootstrap an ensemble among themselves.
 	remaining, err := old.without(c.removed, c.added)
 	if err != nil {
@@ -168,7 +170,8 @@ func changeHosts(dir string, old *settings, c *hostChange, days int, now time.Ti
 		}
 	}
 	if len(c.added) > 0 {
-		if err := b.extend(c.added, remaining, configs, days, now); err != nil {
+		b.inheritCertificates(c, old.Hosts)
+		if err := b.extend(c, remaining, configs, now); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -179,8 +182,8 @@ func changeHosts(dir string, old *settings, c *hostChange, days int, now time.Ti
 }
 
 // extend adds the directories of the hosts that a change adds. The configurations are those of the remaining hosts.
-func (b *batch) extend(added []host, remaining *settings, configs []*hostConfig, days int, now time.Time) error {
-	for _, h := range added {
+func (b *batch) extend(c *hostChange, remaining *settings, configs []*hostConfig, now time.Time) error {
+	for _, h := range c.added {
 		dir := filepath.Join(b.dir, string(h))
 		if _, err := os.Lstat(dir); err == nil {
 			return fmt.Errorf("%s already exists and is never overwritten: if it is left from a removed host, run troupe cert revoke %s; "+
@@ -212,7 +215,7 @@ func (b *batch) extend(added []host, remaining *settings, configs []*hostConfig,
 	if len(configs) == 0 {
 		b.warn("no remaining host has its zoo.cfg in %s, so the new hosts have the settings of the first troupe init: repeat your edits", b.dir)
 	}
-	return b.addHosts(added, remaining, configs, issuer, shared, days, now)
+	return b.addHosts(c, remaining, configs, issuer, shared, now)
 }
 
 func (s *settings) voters() int { return len(s.Hosts) - len(s.Observers) }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -123,10 +124,5 @@ func (h host) withPort(port int) string { return net.JoinHostPort(h.canonical(),
 
 // indexOf returns the position of h in hosts, or -1.
 func indexOf(hosts []host, h host) int {
-	for i, other := range hosts {
-		if other.canonical() == h.canonical() {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(hosts, func(other host) bool { return other.canonical() == h.canonical() })
 }

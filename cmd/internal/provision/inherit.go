@@ -1,8 +1,10 @@
 package provision
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -62,6 +64,33 @@ func (b *batch) newConfig(h host, s *settings, existing []*hostConfig) (*hostCon
 		b.warn("%s has no %s, because it is specific to a host: add it", b.configPath(h), key)
 	}
 	return c, nil
+}
+
+// inheritCertificates gives a change the aliases that the current certificates of all hosts share, and their longest validity period.
+func (b *batch) inheritCertificates(c *hostChange, hosts []host) {
+	l, _ := loadLedger(b.dir) // recordIssued reports a damaged record
+	holders := map[host]int{}
+	var known, days int
+	for _, h := range hosts {
+		if certs := l.of(holder{member, string(h)}); len(certs) > 0 {
+			current := certs[len(certs)-1]
+			known++
+			days = max(days, int(current.NotAfter.Sub(current.NotBefore)/day))
+			for _, name := range alternativeNames(current) {
+				holders[name]++
+			}
+		}
+	}
+	c.days = cmp.Or(c.days, days, defaultDays)
+	for _, name := range slices.Sorted(maps.Keys(holders)) {
+		switch {
+		case holders[name] == 1 && indexOf(hosts, name) >= 0: // the host's own name
+		case holders[name] == known:
+			c.aliases = append(c.aliases, name)
+		default:
+			b.warn("new hosts lack the alias %s, which only some hosts have: if they need it, run troupe cert renew HOST --alias %[1]s", name)
+		}
+	}
 }
 
 func (b *batch) configPath(h host) string { return filepath.Join(b.dir, string(h), configFile) }

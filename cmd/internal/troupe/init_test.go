@@ -172,3 +172,21 @@ func TestInitWarnsOfAChangedJoinToken(t *testing.T) {
 		}
 	}
 }
+
+func TestNewHostsKeepAliasesAndValidity(t *testing.T) {
+	dir := t.TempDir()
+	files := runCert(t, dir, "init zk1 zk2 --days 30", "cert renew --alias zk.test,10.0.0.1 --days 30",
+		"cert renew zk1 --alias own.test --days 30", "init zk3 --replace zk2", "init zk4 --add", "init zk5 --observer --days 730")
+	for name, days := range map[string]int{"zk3": 30, "zk4": 30, "zk5": 730} {
+		text := []byte(files[name+"/member.pem"])
+		pair, err := tls.X509KeyPair(text, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := pair.Leaf
+		validity := int(c.NotAfter.Sub(c.NotBefore).Hours() / 24)
+		if !slices.Equal(c.DNSNames, []string{name, "zk.test"}) || c.VerifyHostname("10.0.0.1") != nil || validity != days {
+			t.Errorf("%s has %v and %v for %d days", name, c.DNSNames, c.IPAddresses, validity)
+		}
+	}
+}
