@@ -106,6 +106,7 @@ func (a *linkActor) end(ctx actor.Context) {
 		ctx.Send(a.owner, Down{
 			Link: ctx.Self(), Peer: a.core.peer, Reason: a.broken, Cause: a.cause, Stopped: a.stopped, DialFailed: a.dialFailed,
 		})
+		ctx.Unwatch(a.owner) // the library keeps a stopped watcher for as long as the owner runs
 	}
 	ctx.Stop(ctx.Self())
 }
