@@ -149,7 +149,7 @@ func (a *peerActor) childStopped(ctx actor.Context, child *actor.PID) {
 		a.step(ctx, peer.RefreshPorts{})
 	}
 	if child.Equal(a.roles.pid) {
-		a.roles.forgetActor()
+		a.roles.leaderLink = nil
 		a.step(ctx, peer.RoleActorEnded{})
 	}
 	s := &a.stopping

@@ -48,7 +48,7 @@ func (r *roleActors) startLearner(ctx actor.Context, e peer.StartLearner) {
 		e.Start.ZooKeeper = r.zooKeeper(e)
 	}
 	m := r.m
-	e.Start.Linked = func(pid *actor.PID) { m.post(leaderLinked{actor.NewPID(pid.Address, pid.Id)}) }
+	e.Start.Linked = func(pid *actor.PID) { m.post(leaderLinked{pid}) }
 	r.spawn(ctx, "learner", e.Generation, zab.NewLearnerActor(r.env, ctx.Self(), e.Generation, e.Observer, e.Start))
 }
 
@@ -98,9 +98,6 @@ func (r *roleActors) setStages(env stage.Env) {
 
 // forgetPipeline releases the tree, so that it is not in memory together with the next one.
 func (r *roleActors) forgetPipeline() { r.pipeline, r.stages = nil, stage.Env{} }
-
-// forgetActor releases a leader or learner actor that has stopped, which refers to the tree too. A PID caches its actor's mailbox.
-func (r *roleActors) forgetActor() { r.pid, r.leaderLink = actor.NewPID(r.pid.Address, r.pid.Id), nil }
 
 // view returns the view of the pipeline in a generation, or nil for generation 0.
 func (r *roleActors) view(generation int) *actors.View {

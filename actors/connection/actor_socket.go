@@ -31,7 +31,8 @@ type socket struct {
 func (s *socket) post(msg any) { s.rt.System.Root.Send(s.owner, msg) }
 
 func (s *socket) postAfter(wait time.Duration, msg any) engine.Timer {
-	return s.rt.Clock.After(wait, func() { s.post(msg) })
+	root, owner := s.rt.System.Root, s.owner // even a stopped timer can keep its function, which must not refer to the actor
+	return s.rt.Clock.After(wait, func() { root.Send(owner, msg) })
 }
 
 // reading is the flow control of a socket's input. A transport that is too far ahead pauses itself: the actor pauses it only when the

@@ -94,7 +94,7 @@ func (rt *Runtime) track(m *mailbox, self, parent *actor.PID, key groupKey, loop
 	c.live[self] = m
 }
 
-// Untrack removes an actor that has stopped from Inspect.
+// Untrack removes an actor that has stopped from Inspect, and releases its memory. It must be called in the actor's last turn.
 //
 // Server plumbing: stages do not use it.
 func (rt *Runtime) Untrack(self *actor.PID) {
@@ -106,6 +106,7 @@ func (rt *Runtime) Untrack(self *actor.PID) {
 		m.inspect(&last, 0)
 		m.group.info.Handled += last.Handled
 		delete(c.live, self)
+		m.retire(rt.System, self)
 	}
 }
 

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -259,13 +260,53 @@ func (m *mailbox) takeSystem() any {
 func (m *mailbox) handleSystem(msg any) {
 	switch msg.(type) {
 	case *actor.SuspendMailbox:
-		m.suspended = true
+		_, stopped := m.invoker.(*tombstone)
+		m.suspended = !stopped
 	case *actor.ResumeMailbox:
 		m.suspended = false
 	default:
 		m.invoker.InvokeSystemMessage(msg)
 	}
 }
+
+// retire releases an actor that has stopped. Every PID caches its actor's mailbox, and stale PIDs remain in other actors and in the
+// library's lists of children. Senders read none of the fields that change here without the lock.
+func (m *mailbox) retire(system *actor.ActorSystem, self *actor.PID) {
+	t := &tombstone{system: system, self: self}
+	if _, direct := m.invoker.(actor.Context); !direct {
+		t.wrapper = m.invoker
+	}
+	m.invoker, m.suspended = t, false // a suspended mailbox would keep its messages
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.batch, m.next = slices.Clone(m.batch[m.next:]), 0 // frees the unused capacity
+	m.user = slices.Clone(m.user)
+}
+
+// tombstone replaces a stopped actor, for the messages that were queued or being sent when it stopped. Later ones are dead letters.
+type tombstone struct {
+	system  *actor.ActorSystem
+	self    *actor.PID
+	wrapper actor.MessageInvoker // the wrapper of a custom actor, which accounts for dropped messages; otherwise nil
+}
+
+// InvokeSystemMessage implements actor.MessageInvoker. It ignores Restart, on which the library would revive the actor.
+func (t *tombstone) InvokeSystemMessage(message any) {
+	if watch, ok := message.(*actor.Watch); ok {
+		watcher, _ := t.system.ProcessRegistry.Get(watch.Watcher)
+		watcher.SendSystemMessage(watch.Watcher, &actor.Terminated{Who: t.self})
+	}
+}
+
+// InvokeUserMessage implements actor.MessageInvoker.
+func (t *tombstone) InvokeUserMessage(message any) {
+	if t.wrapper != nil {
+		t.wrapper.InvokeUserMessage(message)
+	}
+}
+
+// EscalateFailure implements actor.MessageInvoker.
+func (*tombstone) EscalateFailure(_, _ any) {}
 
 var _ actor.Mailbox = (*mailbox)(nil)
 

@@ -4,6 +4,7 @@ import (
 	"io"
 	"log/slog"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -75,6 +76,12 @@ func NewRuntime(w World) *Runtime {
 	// the leak checks of tests that embed a server.
 	throttle := actor.WithDeadLetterThrottleInterval(time.Millisecond)
 	rt.System = actor.NewActorSystem(throttle, actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return library }))
+	// The registry has 1,024 buckets of 32 maps, and each map keeps memory after its first name. New names would grow it for months.
+	names := rt.System.ProcessRegistry.LocalPIDs
+	for _, name := range []string{"deadletter", "eventstream"} {
+		names.LocalPIDs[0].MSet(names.GetBucket(name).Items())
+	}
+	names.LocalPIDs = slices.Clone(names.LocalPIDs[:1])
 	rt.System.EventStream.Subscribe(rt.deadLetter)
 	return rt
 }

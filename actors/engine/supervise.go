@@ -1,6 +1,9 @@
 package engine
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/asynkron/protoactor-go/actor"
 )
 
@@ -81,13 +84,9 @@ func (s *Supervisor) mayRebuild(child *actor.PID) bool {
 	if s.failures == nil {
 		s.failures = map[string][]int64{}
 	}
-	recent := s.failures[child.Id][:0]
-	for _, at := range s.failures[child.Id] {
-		if now-at < rebuildWindowMs {
-			recent = append(recent, at)
-		}
-	}
-	s.failures[child.Id] = append(recent, now)
+	expired := func(at int64) bool { return now-at >= rebuildWindowMs }
+	maps.DeleteFunc(s.failures, func(_ string, times []int64) bool { return expired(slices.Max(times)) }) // each generation has new names
+	s.failures[child.Id] = append(slices.DeleteFunc(s.failures[child.Id], expired), now)
 	return len(s.failures[child.Id]) <= rebuildLimit
 }
 

@@ -53,7 +53,7 @@ type Owner interface {
 type Family struct {
 	rt      *engine.Runtime
 	name    string
-	owner   Owner
+	owner   atomic.Pointer[Owner] // nil after Exited, because the stale PID of a member keeps the family reachable
 	log     *slog.Logger
 	stepped bool // a test or the simulation decides when actors run
 
@@ -78,10 +78,12 @@ type Family struct {
 // New creates a family without a root. name becomes part of the names of its actors, and is the component in their log lines.
 func New(rt *engine.Runtime, name string, owner Owner) *Family {
 	_, loops := rt.Dispatchers.Shared().(*engine.Loop)
-	return &Family{
-		rt: rt, name: name, owner: owner, stepped: !loops, log: newLogger(rt.Log.With().Str("component", name).Logger()),
+	f := &Family{
+		rt: rt, name: name, stepped: !loops, log: newLogger(rt.Log.With().Str("component", name).Logger()),
 		members: map[*actor.PID]*member{}, routers: map[string]*router{}, timers: map[*timer]struct{}{},
 	}
+	f.owner.Store(&owner)
+	return f
 }
 
 // uniqueSuffix returns a suffix that no other name in the registry has. The library's method for this is named NextId or NextID, depending
@@ -173,11 +175,11 @@ func (f *Family) overflow(err error) {
 // Fail reports a failure to the owner, unless the family has already failed or been stopped. It returns whether it did.
 func (f *Family) Fail(err error, stack []byte) bool {
 	f.mu.Lock()
-	first := !f.failed && !f.stopped
+	first, owner := !f.failed && !f.stopped, f.owner.Load()
 	f.failed = true
 	f.mu.Unlock()
 	if first {
-		f.owner.Failed(err, stack)
+		(*owner).Failed(err, stack)
 	}
 	return first
 }
@@ -261,7 +263,7 @@ func (f *Family) checkExit() {
 	if parent != nil {
 		f.rt.System.ProcessRegistry.Remove(parent)
 	}
-	f.owner.Exited()
+	(*f.owner.Swap(nil)).Exited()
 }
 
 // guardian is the parent of the root. It is a process without a mailbox, so it needs no goroutine and cannot be flooded.

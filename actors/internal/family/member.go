@@ -107,8 +107,8 @@ func (m *member) InvokeUserMessage(msg any) {
 	m.family.waiting.Add(-1)
 	// The library keeps delivering until the last child has stopped, but it would never stop a child that is spawned in that time.
 	if m.stopping || m.family.closed.Load() {
-		if m.crashed {
-			m.family.owner.Dropped(actor.UnwrapEnvelopeMessage(msg))
+		if owner := m.family.owner.Load(); m.crashed && owner != nil {
+			(*owner).Dropped(actor.UnwrapEnvelopeMessage(msg))
 		}
 		return
 	}
@@ -148,13 +148,11 @@ func (m *member) InvokeSystemMessage(msg any) {
 			return // the library would revive the actor
 		}
 	}
-	if m.invoker == nil {
-		return // an OnInit hook has panicked
-	}
 	m.inSystemMessage = true
 	defer func() { m.inSystemMessage = false }()
 	if m.invoker.InvokeSystemMessage(msg); m.exited {
 		m.family.awaitRouter(m.parent)
+		m.invoker, m.parent = nil, nil // stale PIDs keep the member reachable
 	}
 }
 
@@ -175,7 +173,9 @@ func (m *member) panicked(reason, msg any, stack []byte) {
 	if m.isRoot && m.family.Fail(fmt.Errorf("panic: %v", reason), stack) {
 		return
 	}
-	m.family.owner.Panicked(Panic{Actor: m.pid, Reason: reason, Message: actor.UnwrapEnvelopeMessage(msg), Stack: stack})
+	if owner := m.family.owner.Load(); owner != nil {
+		(*owner).Panicked(Panic{Actor: m.pid, Reason: reason, Message: actor.UnwrapEnvelopeMessage(msg), Stack: stack})
+	}
 }
 
 // setTimeout restarts the receive timeout, or cancels it if d is 0.
@@ -193,11 +193,7 @@ func (m *member) setTimeout(d time.Duration) {
 
 // exit is called after the actor has received Stopped.
 func (m *member) exit() {
-	if m.exited {
-		return
-	}
 	m.exited = true
-	m.PostSystemMessage(&actor.ResumeMailbox{}) // a suspended mailbox would keep its messages, which count as waiting
 	m.release()
 	m.family.leave(m)
 }

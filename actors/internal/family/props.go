@@ -49,8 +49,8 @@ func (f *Family) initialize(ctx actor.Context, hooks []func(actor.Context)) {
 			}
 			m.stopping = true
 			m.setTimeout(0)
-			m.exit()
 			m.Mailbox.RegisterHandlers(m, actor.NewDefaultDispatcher(throughput))
+			m.exit()
 			m.Mailbox.Start() // discards the messages that count as waiting
 		}
 	}()

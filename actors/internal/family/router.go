@@ -22,12 +22,12 @@ const routerTimeout = 10 * time.Second
 //
 // Stopping a router frees its name immediately. Its parent and its watchers receive Terminated when the routees have stopped.
 type router struct {
-	proxy      actor.Process
 	parent     *member
 	pid, actor *actor.PID
 	announced  chan struct{} // closed when the watchers and the parent have been told that the router has terminated
 
 	// The family's mutex guards these fields.
+	proxy               actor.Process // nil after the router has been stopped
 	stopped, terminated bool
 	watchers            actor.PIDSet
 	timer               engine.Timer
@@ -83,21 +83,22 @@ func (m *member) stopRouters() {
 	}
 }
 
-// successor returns nil while the router runs. Afterward it returns the process that has its name, as a PID does for an ordinary actor.
-func (r *router) successor() actor.Process {
+// target returns the proxy while the router runs. Afterward it returns the process that has its name, as a PID does for an ordinary actor.
+func (r *router) target() (process actor.Process, stopped bool) {
 	f := r.parent.family
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !r.stopped {
-		return nil
+		return r.proxy, false
 	}
-	process, _ := f.rt.System.ProcessRegistry.Get(r.pid)
-	return process
+	process, _ = f.rt.System.ProcessRegistry.Get(r.pid)
+	return process, true
 }
 
 // SendUserMessage implements actor.Process.
 func (r *router) SendUserMessage(pid *actor.PID, msg any) {
-	if next := r.successor(); next != nil {
+	next, stopped := r.target()
+	if stopped {
 		next.SendUserMessage(pid, msg)
 		return
 	}
@@ -105,10 +106,10 @@ func (r *router) SendUserMessage(pid *actor.PID, msg any) {
 	case *actor.PoisonPill: // as in the library, the router's actor finishes its messages, but the routees do not
 		r.stop(r.parent.family.rt.System.Root.Poison)
 	case interface{ ManagementMessage() }:
-		r.proxy.SendUserMessage(pid, msg)
+		next.SendUserMessage(pid, msg)
 		r.parent.family.awaitRouter(r.actor)
 	default:
-		r.proxy.SendUserMessage(pid, msg)
+		next.SendUserMessage(pid, msg)
 	}
 }
 
@@ -132,8 +133,8 @@ func (r *router) SendSystemMessage(pid *actor.PID, msg any) {
 		r.watchers.Remove(msg.Watcher)
 		f.mu.Unlock()
 	default:
-		if r.successor() == nil {
-			r.proxy.SendSystemMessage(pid, msg)
+		if proxy, stopped := r.target(); !stopped {
+			proxy.SendSystemMessage(pid, msg)
 			f.awaitRouter(r.actor)
 		}
 	}
@@ -141,7 +142,7 @@ func (r *router) SendSystemMessage(pid *actor.PID, msg any) {
 
 // Stop implements actor.Process.
 func (r *router) Stop(pid *actor.PID) {
-	if next := r.successor(); next != nil {
+	if next, stopped := r.target(); stopped {
 		next.Stop(pid)
 		return
 	}
@@ -155,7 +156,7 @@ func (r *router) stop(stopActor func(*actor.PID)) {
 	f.mu.Lock()
 	first := !r.stopped
 	if first {
-		r.stopped, r.timer = true, timer
+		r.stopped, r.timer, r.proxy = true, timer, nil
 		f.rt.System.ProcessRegistry.Remove(r.pid)
 	}
 	f.mu.Unlock()
@@ -163,7 +164,7 @@ func (r *router) stop(stopActor func(*actor.PID)) {
 		timer.Stop()
 		return
 	}
-	stopActor(r.actor)
+	stopActor(actor.NewPID(r.actor.Address, r.actor.Id)) // r.actor would cache the library's mailbox, which never releases its actor
 	f.awaitRouter(r.actor)
 }
 
