@@ -129,6 +129,7 @@ func DefaultPolicy() *Policy {
 		Exceptions: []Exception{
 			{"protoactor", "actors/custom/actor_api_test.go", "it tests that users' actors can use the library's routers"},
 			{"protoactor", "actors/custom/actor_library_scenarios_test.go", "it compares the whole library with its behavior in a stage"},
+			{"protoactor", "actors/internal/family/memory_test.go", "it tests that a stopped router releases its routees"},
 			{"future", "actors/internal/family/router.go", "only tests wait there, for an actor that the library runs on its own goroutine"},
 			{"mutex", "actors/final/lists.go", "direct reads use the cache on connection loops, and cannot wait for a message"},
 			{"mutex", "actors/connection/ledger.go", "connections on several loops share one budget and the buffers that it counts"},
