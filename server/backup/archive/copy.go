@@ -33,7 +33,7 @@ type Copier struct {
 const (
 	// currentBytesPerUpload limits the average size of the uploads of an unfinished segment, each of which repeats the earlier ones.
 	currentBytesPerUpload = 4 << 20
-	// currentBytesPerCopy gives the same rate for a directory, which the schedule checks six times as often.
+	// currentBytesPerCopy gives that rate to the reads that verify a copy in a directory, which is checked six times as often.
 	currentBytesPerCopy = currentBytesPerUpload / 6
 	// currentSuffix ends the name of the directory for unfinished segments. Releases up to 0.3 read it like the log of another server. Among
 	// the finished segments, they would take a partial copy for a complete one.
@@ -48,7 +48,7 @@ const (
 // purged before its upload starts, Copy uploads no later one until a new backup has bridged the gap. Every server can thus tell from the
 // end of the archive that a backup is needed.
 //
-// Copy also archives the committed part of the unfinished segment, which later calls replace with a longer one.
+// Copy also archives the committed part of the unfinished segment, which later calls extend in a directory and replace in a bucket.
 func (c *Copier) Copy(p Place, after messages.Zxid) (copied int, err error) {
 	p = p.mounted()
 	if !bucket.IsURL(p.Backups) {
@@ -162,7 +162,7 @@ func (c *Copier) copyCurrent(p Place, h *lineage.History, to string, after messa
 var errPurged = errors.New("the segment was purged after the scan")
 
 // copySegment copies a segment into the directory to, unless it is there already. A size other than 0 selects only the start of the
-// segment. It replaces a partial copy that is shorter. A damaged segment is reported to the store and is not copied.
+// segment. It completes a partial copy that is shorter. A damaged segment is reported to the store and is not copied.
 func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied bool, err error) {
 	fsys, name := p.FS, bucket.Join(to, path.Base(s.Path))
 	existing, err := fsys.Stat(name)
@@ -192,6 +192,10 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if bucket.IsURL(name) {
 		return true, upload(fsys, io.LimitReader(in, size), size, name)
 	}
+	small := size-existing.Size <= currentBytesPerUpload // a larger sync would delay the log; see disk.SteadyWriter
+	if existing.Size > 0 && small && extendFile(fsys, in, existing.Size, size, name) == nil {
+		return true, nil
+	}
 	err = copyFile(fsys, io.LimitReader(in, size), name)
 	if err == nil && whole {
 		err = disk.RemoveIfExists(fsys, path.Join(to+currentSuffix, path.Base(name)))
@@ -216,6 +220,21 @@ func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 		return fmt.Errorf("verify %s: %w", to, err)
 	}
 	return nil
+}
+
+// extendFile appends the bytes of in between two offsets to its partial copy, and verifies the whole copy. A crash leaves the earlier
+// records intact. After an error the caller replaces the copy, which repairs damage and also works on a share that cannot append.
+func extendFile(fsys disk.FS, in io.ReaderAt, from, upto int64, to string) error {
+	out, err := fsys.OpenRW(to)
+	if err != nil {
+		return err
+	}
+	_, err = transfer(io.NewOffsetWriter(out, from), io.NewSectionReader(in, from, upto-from))
+	if err := errors.Join(err, out.Sync(), out.Close()); err != nil {
+		return err
+	}
+	sum, err := transfer(io.Discard, io.NewSectionReader(in, 0, upto))
+	return cmp.Or(err, compare(fsys, to, sum))
 }
 
 // copyFile makes a durable copy and verifies it by reading it back.

@@ -2,10 +2,13 @@ package archive
 
 import (
 	"errors"
+	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
 	"github.com/troupekeeper/troupe/persistence/txnlog"
 )
@@ -71,6 +74,87 @@ func TestUnreadableHeaderIsAGap(t *testing.T) {
 		p.backupOf(1)
 		if reportsGap() {
 			t.Errorf("a backup does not bridge %s", damaged.Path)
+		}
+	}
+}
+
+// writeCounter counts the bytes that are written to log segments.
+type writeCounter struct {
+	disk.FS
+	bytes int
+}
+
+type countedFile struct {
+	disk.File
+	bytes *int
+}
+
+func (c *writeCounter) Create(name string) (disk.File, error) {
+	f, err := c.FS.Create(name)
+	if !strings.Contains(name, "/log.") {
+		return f, err
+	}
+	return countedFile{f, &c.bytes}, err
+}
+
+func (c *writeCounter) OpenRW(name string) (disk.File, error) {
+	f, err := c.FS.OpenRW(name)
+	return countedFile{f, &c.bytes}, err
+}
+
+func (f countedFile) Write(b []byte) (int, error) {
+	*f.bytes += len(b)
+	return f.File.Write(b)
+}
+
+func (f countedFile) WriteAt(b []byte, offset int64) (int, error) {
+	*f.bytes += len(b)
+	return f.File.WriteAt(b, offset)
+}
+
+func (p *past) copyOn(fsys disk.FS, server int) error {
+	place := p.place(server)
+	place.FS = fsys
+	_, err := new(Copier).Copy(place, 1)
+	return err
+}
+
+func TestCurrentSegmentIsWrittenOnce(t *testing.T) {
+	p := newPast(t, 1)
+	counter := &writeCounter{FS: p.fs}
+	for range 6 {
+		p.write(1)
+		disktest.Must(t, p.copyOn(counter, 0))
+	}
+	if info, err := p.fs.Stat(p.segments(logDir(backups, 1) + currentSuffix)[0].Path); err != nil || info.Size != int64(counter.bytes) {
+		t.Errorf("%d bytes were written for a copy of %d: %v", counter.bytes, info.Size, err)
+	}
+}
+
+// A crash keeps any of the sectors of an append. The earlier state must stay restorable, and any leader must continue the archive.
+func TestCrashWhileTheCopyIsExtended(t *testing.T) {
+	for seed := range uint64(24) {
+		p := newPast(t, 2)
+		p.write(1)
+		p.backupOf(1)
+		p.write(1)
+		disktest.Must(t, p.copyOn(p.fs, 0))
+		before := p.tree().LastZxid()
+		for range 5 {
+			p.write(1)
+		}
+		faulty := disk.NewFaultFS(p.fs)
+		faulty.CutPower(1)
+		if p.copyOn(faulty, 0) == nil {
+			t.Fatal("the copy was not interrupted")
+		}
+		p.write(2)
+		crashed := Place{FS: p.fs.(*disk.MemFS).CrashClone(rand.New(rand.NewPCG(seed, 0))), Backups: backups}
+		_, err := TreeAt(t.Context(), crashed, When{Zxid: before}, nil)
+		disktest.Must(t, err)
+		disktest.Must(t, p.copyOn(crashed.FS, int(seed%2)))
+		if s, err := TreeAt(t.Context(), crashed, Latest(), nil); err != nil || s.Tree.Digest() != p.tree().Digest() {
+			t.Errorf("seed %d: the archive was not continued: %v", seed, err)
 		}
 	}
 }
