@@ -30,7 +30,7 @@ func (a *Server) backupListRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w, release, ok := a.acquireHistorySlot(w, r)
+	w, release, ok := a.acquireSlot(a.slots.history, w, r)
 	if !ok {
 		return
 	}

@@ -26,25 +26,30 @@ const (
 	defaultHistoryLimit = 50                 // number of changes, unless the caller sets a limit
 )
 
-// acquireHistorySlot waits for a free slot and returns the writer for the response. If the server stays busy, it sends an error and
+// acquireSlot waits for a free slot and returns the writer for the response. If the server stays busy, it sends an error and
 // returns false.
-func (a *Server) acquireHistorySlot(w http.ResponseWriter, r *http.Request) (paced http.ResponseWriter, release func(), ok bool) {
-	if err := a.slots.history.acquire(r.Context()); err != nil {
+func (a *Server) acquireSlot(s slots, w http.ResponseWriter, r *http.Request) (paced http.ResponseWriter, release func(), ok bool) {
+	if err := s.acquire(r.Context()); err != nil {
 		a.fail(w, http.StatusServiceUnavailable, err)
 		return nil, nil, false
 	}
 	paced, finish := pacedResponseWithin(w, maxHistoryLag)
-	return paced, func() { finish(); a.slots.history.release() }, true
+	return paced, func() { finish(); s.release() }, true
 }
 
-// source returns the source of this server's history. If the server is not serving, it sends an error and returns false.
-func (a *Server) source(w http.ResponseWriter) (history.Source, bool) {
+// withHistory calls respond with this server's history while it holds a slot. If the server is busy or not serving, it sends an error.
+func (a *Server) withHistory(s slots, w http.ResponseWriter, r *http.Request, respond func(http.ResponseWriter, history.Source)) {
+	w, release, ok := a.acquireSlot(s, w, r)
+	if !ok {
+		return
+	}
+	defer release()
 	v := a.env.View()
 	if v == nil {
 		a.fail(w, http.StatusServiceUnavailable, errNotServing)
-		return history.Source{}, false
+		return
 	}
-	return history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree}, true
+	respond(w, history.Source{FS: a.env.FS, Store: a.env.Store, Upto: v.Tree.LastZxid(), Archive: a.env.Config.Backup.Dir, Tree: v.Tree})
 }
 
 // fail sends an error as JSON.
@@ -64,22 +69,15 @@ func (a *Server) historyRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w, release, ok := a.acquireHistorySlot(w, r)
-	if !ok {
-		return
-	}
-	defer release()
-	from, ok := a.source(w)
-	if !ok {
-		return
-	}
-	found, err := history.Read(r.Context(), from, q)
-	if err != nil {
-		a.fail(w, http.StatusInternalServerError, err)
-		return
-	}
-	a.nameUsers(r.Context(), found)
-	a.writeJSON(w, http.StatusOK, found)
+	a.withHistory(a.slots.history, w, r, func(w http.ResponseWriter, from history.Source) {
+		found, err := history.Read(r.Context(), from, q)
+		if err != nil {
+			a.fail(w, http.StatusInternalServerError, err)
+			return
+		}
+		a.nameUsers(r.Context(), found)
+		a.writeJSON(w, http.StatusOK, found)
+	})
 }
 
 func historyQuery(r *http.Request) (q history.Query, err error) {
@@ -127,25 +125,18 @@ func (a *Server) historyValueRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w, release, ok := a.acquireHistorySlot(w, r)
-	if !ok {
-		return
-	}
-	defer release()
-	from, ok := a.source(w)
-	if !ok {
-		return
-	}
-	data, err := history.Value(r.Context(), from, q.Path, q.Since)
-	switch {
-	case errors.Is(err, history.ErrNoValue):
-		a.fail(w, http.StatusNotFound, err)
-	case err != nil:
-		a.fail(w, http.StatusInternalServerError, err)
-	default:
-		feature.SetContentType(w, "application/octet-stream")
-		_, _ = w.Write(data)
-	}
+	a.withHistory(a.slots.history, w, r, func(w http.ResponseWriter, from history.Source) {
+		data, err := history.Value(r.Context(), from, q.Path, q.Since)
+		switch {
+		case errors.Is(err, history.ErrNoValue):
+			a.fail(w, http.StatusNotFound, err)
+		case err != nil:
+			a.fail(w, http.StatusInternalServerError, err)
+		default:
+			feature.SetContentType(w, "application/octet-stream")
+			_, _ = w.Write(data)
+		}
+	})
 }
 
 // nameUsers adds the user and address of each change's session.

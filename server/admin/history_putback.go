@@ -69,16 +69,11 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w, release, ok := a.acquireHistorySlot(w, r)
-	if !ok {
-		return
-	}
-	defer release()
-	from, ok := a.source(w)
-	if !ok {
-		return
-	}
-	found, err := history.Find(r.Context(), from, q.Path, q.Since)
+	a.withHistory(a.slots.putBacks, w, r, func(w http.ResponseWriter, from history.Source) { a.undelete(w, r, from, q.Since, out) })
+}
+
+func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.Source, at messages.Zxid, out Undeletion) {
+	found, err := history.Find(r.Context(), from, out.Path, at)
 	if err != nil {
 		a.fail(w, http.StatusNotFound, err)
 		return
@@ -91,47 +86,46 @@ func (a *Server) undeleteRoute(w http.ResponseWriter, r *http.Request) {
 		users, _ := a.audited(r.Context(), []messages.SessionID{found.Session})
 		out.User = users[out.Session].User
 	}
-	a.undelete(w, r, found, out)
-}
-
-func (a *Server) undelete(w http.ResponseWriter, r *http.Request, found *history.Subtree, out Undeletion) {
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	w.Header().Set("Cache-Control", "no-store")
-	control, reported := http.NewResponseController(w), time.Now()
-	caller := access.CallerOf(r.Context())
-	t, end, err := a.target(r.Context(), caller, out.DryRun)
-	if err == nil {
-		defer end()
+	err = a.putBack(w, r, "undelete", out.DryRun, func(t putback.Target, report func(any)) (err error) {
 		out.Undeleted, err = putback.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u putback.Undeleted) {
-			if time.Since(reported) >= progressInterval {
-				reported, out.Undeleted = time.Now(), u
-				_ = writeAnswer(w, out)
-				_ = control.Flush()
-			}
+			out.Undeleted = u
+			report(&out)
 		})
-	}
+		return err
+	})
 	if out.Finished = err == nil; err != nil {
 		out.Error = err.Error()
-	}
-	if !out.DryRun {
-		a.env.Audit.Operator(caller.IDs, caller.Address, "undelete", err != nil)
 	}
 	_ = writeAnswer(w, out)
 }
 
-// target returns this ensemble as a restore target, with superuser access. With readOnly, no client is connected.
-func (a *Server) target(ctx context.Context, caller access.Caller, readOnly bool) (t putback.Target, end func(), err error) {
-	t.Read = func(f func(*tree.Tree)) error { return a.readTree(ctx, f) }
-	if readOnly {
-		return t, func() {}, nil
+// putBack runs and audits an operation with superuser access to this ensemble. A dry run gets no client. report sends a line of progress
+// if one is due.
+func (a *Server) putBack(
+	w http.ResponseWriter, r *http.Request, operation string, dryRun bool, run func(t putback.Target, report func(any)) error,
+) (err error) {
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Cache-Control", "no-store")
+	t := putback.Target{Read: func(f func(*tree.Tree)) error { return a.readTree(r.Context(), f) }}
+	if !dryRun {
+		caller := access.CallerOf(r.Context())
+		defer func() { a.env.Audit.Operator(caller.IDs, caller.Address, operation, err != nil) }()
+		ids := append(slices.Clone(caller.IDs), messages.Identity{Scheme: messages.SchemeSuper})
+		ctx, cancel := context.WithTimeout(r.Context(), servingTimeout)
+		defer cancel()
+		if t.Client, err = a.env.Connect(ctx, caller.Address, ids); err != nil {
+			return fmt.Errorf("this server is not serving clients; try another member: %w", err)
+		}
+		defer t.Client.Close()
 	}
-	ids := append(slices.Clone(caller.IDs), messages.Identity{Scheme: messages.SchemeSuper})
-	ctx, cancel := context.WithTimeout(ctx, servingTimeout)
-	defer cancel()
-	if t.Client, err = a.env.Connect(ctx, caller.Address, ids); err != nil {
-		return t, nil, fmt.Errorf("this server is not serving clients; try another member: %w", err)
-	}
-	return t, func() { _ = t.Client.Close() }, nil
+	reported := time.Now()
+	return run(t, func(line any) {
+		if time.Since(reported) >= progressInterval {
+			reported = time.Now()
+			_ = writeAnswer(w, line)
+			_ = http.NewResponseController(w).Flush()
+		}
+	})
 }
 
 // readTree waits until the server is serving and then calls f with the tree.
@@ -175,7 +169,7 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w, release, ok := a.acquireHistorySlot(w, r)
+	w, release, ok := a.acquireSlot(a.slots.putBacks, w, r)
 	if !ok {
 		return
 	}
@@ -185,30 +179,17 @@ func (a *Server) subtreeRoute(w http.ResponseWriter, r *http.Request) {
 		a.fail(w, http.StatusBadRequest, err)
 		return
 	}
-	w.Header().Set("Content-Type", "application/x-ndjson")
-	w.Header().Set("Cache-Control", "no-store")
-	control, reported := http.NewResponseController(w), time.Now()
-	caller := access.CallerOf(r.Context())
-	t, end, err := a.target(r.Context(), caller, out.DryRun)
-	if err == nil {
-		defer end()
+	err = a.putBack(w, r, "restoreSubtree", out.DryRun, func(t putback.Target, report func(any)) (err error) {
 		if out.DryRun {
 			out.Difference, err = putback.Compare(r.Context(), t, q.Path, then)
-		} else {
-			out.Difference, err = putback.RestoreSubtree(r.Context(), t, q.Path, then, func(d putback.Difference) {
-				if time.Since(reported) >= progressInterval {
-					reported = time.Now()
-					_ = writeAnswer(w, SubtreeRestore{Difference: d})
-					_ = control.Flush()
-				}
-			})
+			return err
 		}
-	}
+		progress := func(d putback.Difference) { report(SubtreeRestore{Difference: d}) }
+		out.Difference, err = putback.RestoreSubtree(r.Context(), t, q.Path, then, progress)
+		return err
+	})
 	if out.Finished = err == nil; err != nil {
 		out.Error = err.Error()
-	}
-	if !out.DryRun {
-		a.env.Audit.Operator(caller.IDs, caller.Address, "restoreSubtree", err != nil)
 	}
 	_ = writeAnswer(w, out)
 }

@@ -38,13 +38,13 @@ type slots struct {
 func newSlots(what string, n int) slots { return slots{what, make(chan struct{}, n), slotTimeout} }
 
 // expensiveSlots holds the slots for each kind of expensive request.
-type expensiveSlots struct{ history, backups, bundles, storedACL, watchLists slots }
+type expensiveSlots struct{ history, putBacks, backups, bundles, storedACL, watchLists slots }
 
 func newExpensiveSlots() expensiveSlots {
 	return expensiveSlots{
-		history: newSlots("history reads, undeletes and subtree restores", 2), backups: newSlots("backup downloads", 4),
+		history: newSlots("history reads", 2), backups: newSlots("backup downloads", 4),
 		bundles: newSlots("support bundles", 1), storedACL: newSlots("reads of the stored data", 1),
-		watchLists: newSlots("lists of all watches", 1),
+		watchLists: newSlots("lists of all watches", 1), putBacks: newSlots("undeletes and subtree restores", 2),
 	}
 }
 
@@ -158,7 +158,7 @@ func newPacedBody(w http.ResponseWriter, r *http.Request, maxLag time.Duration) 
 	return &pacedBody{ReadCloser: r.Body, control: http.NewResponseController(w), lag: unusable, minLag: unusable}
 }
 
-// pacedUpload returns the body of a request that uploads a backup. Unless the request holds a history slot, a client that has sent data
+// pacedUpload returns the body of a request that uploads a backup. Unless the request holds a putBacks slot, a client that has sent data
 // may later fall behind by maxTransferLag.
 func pacedUpload(w http.ResponseWriter, r *http.Request) *pacedBody {
 	b, ok := r.Body.(*pacedBody)

@@ -65,7 +65,7 @@ func TestStalledClientIsDisconnected(t *testing.T) {
 
 func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 	a := &Server{env: idleEnvironment(t), slots: newExpensiveSlots()}
-	for _, s := range []*slots{&a.slots.history, &a.slots.backups, &a.slots.bundles, &a.slots.watchLists} {
+	for _, s := range []*slots{&a.slots.history, &a.slots.putBacks, &a.slots.backups, &a.slots.bundles, &a.slots.watchLists} {
 		for range cap(s.taken) {
 			if err := s.acquire(t.Context()); err != nil {
 				t.Fatal(err)
@@ -89,6 +89,16 @@ func TestExpensiveRoutesRefuseWhenBusy(t *testing.T) {
 		if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "is busy") {
 			t.Errorf("%s: %d %s", name, w.Code, w.Body)
 		}
+	}
+}
+
+func TestHistoryReadsDoNotDelayAnUndelete(t *testing.T) {
+	a := &Server{env: idleEnvironment(t), slots: newExpensiveSlots()}
+	a.slots.history.taken, a.slots.history.timeout = nil, 0 // no slot is ever free
+	w := httptest.NewRecorder()
+	a.undeleteRoute(w, httptest.NewRequest(http.MethodPost, "/?path=/a", nil))
+	if strings.Contains(w.Body.String(), "is busy") {
+		t.Error(w.Body)
 	}
 }
 
@@ -123,7 +133,7 @@ func (d *deadlineRecorder) SetWriteDeadline(at time.Time) error {
 
 func TestStalledHistoryReaderLosesItsSlotBeforeOthersAreRefused(t *testing.T) {
 	a, w := &Server{slots: newExpensiveSlots()}, &deadlineRecorder{ResponseWriter: httptest.NewRecorder()}
-	paced, release, _ := a.acquireHistorySlot(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/history", nil))
+	paced, release, _ := a.acquireSlot(a.slots.history, w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/history", nil))
 	if _, err := paced.Write(make([]byte, 4*transferChunk)); err != nil {
 		t.Fatal(err)
 	}
