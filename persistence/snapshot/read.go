@@ -70,7 +70,7 @@ func (r *Reader) readHeader(databaseID uint64) error {
 		return fmt.Errorf("get size of snapshot %s: %w", r.info.Path, err)
 	}
 	r.info.FileBytes = size
-	r.in = bufio.NewReaderSize(r.file, int(min(size, 256<<10)))
+	r.in = bufio.NewReaderSize(r.file, headerSize) // a listing needs only the header
 	b := make([]byte, headerSize)
 	if err := r.readFull(b, "header"); err != nil {
 		return err
@@ -97,6 +97,7 @@ func (r *Reader) readHeader(databaseID uint64) error {
 	}
 	r.sum = crc32.Checksum(b, disk.Castagnoli)
 	r.off += headerSize
+	r.in = bufio.NewReaderSize(r.in, int(min(size, 256<<10)))
 	return nil
 }
 

@@ -117,6 +117,9 @@ func (o *object) readAt(b []byte, offset int64) (n int, err error) {
 // fetch replaces the block with one that starts at offset and, if possible, has the wanted number of bytes.
 func (o *object) fetch(offset int64, wanted int) error {
 	length := int64(min(max(minBlock, 2*len(o.block), wanted), maxBlock))
+	if 0 < wanted && offset+int64(wanted) <= 2*maxHeadBytes && o.size > minBlock {
+		length = 2 * maxHeadBytes // a scan needs only the headers
+	}
 	tolerated := []error{fs.ErrNotExist}
 	if strings.HasSuffix(o.key.path, backupSuffix) { // like a file without read permission, it must not make the other backups unusable
 		tolerated = append(tolerated, fs.ErrPermission)

@@ -51,7 +51,7 @@ type Change struct {
 type Changes struct {
 	Path    string   `json:"path"`
 	Changes []Change `json:"changes"` // newest first
-	More    bool     `json:"more"`    // older changes exist
+	More    bool     `json:"more"`    // older changes exist, or older logs were not searched
 	// Reach is the zxid at which the log starts. For the time before that zxid, only the node's last value is known.
 	Reach   string   `json:"reaches_zxid"`
 	ReachMs int64    `json:"reaches_time_ms"`
@@ -72,13 +72,22 @@ const MostChanges = 10_000
 
 // Read returns the changes that match q.
 func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
-	r, err := s.open(ctx)
+	r, err := s.open(ctx, 0)
 	if err != nil {
 		return nil, err
 	}
-	defer r.close()
-	l := &lister{Query: q, reader: r, notes: r.unavailable}
-	first, err := r.visit(visitor{snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap, needs: s.Upto, timeout: listTimeout})
+	defer r.release()
+	l := &lister{Query: q, reader: r, found: []Change{}, notes: r.unavailable}
+	omit, err := l.findStart()
+	if err != nil {
+		return nil, err
+	}
+	if l.start != 0 {
+		l.first, l.firstMs = r.firstAfter(0)
+		l.more, l.complete = true, true
+	}
+	v := visitor{after: l.start, upto: s.Upto, omit: omit, snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap, timeout: listTimeout}
+	_, err = r.visit(v)
 	if err == nil && !q.Below && !l.complete && len(r.line.Bases) > 0 {
 		err = l.fromSnapshot(r.line.Bases[0], true)
 	}
@@ -86,18 +95,17 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 		return nil, err
 	}
 	slices.SortStableFunc(l.found, func(a, b Change) int { return cmp.Compare(b.Zxid, a.Zxid) })
-	l.trim(q.Limit)
-	out := &Changes{Path: q.Path, Changes: l.found, More: l.more, Reach: cmp.Or(first, s.Upto).String(), ReachMs: l.firstMs, Notes: l.notes}
-	if out.Changes == nil {
-		out.Changes = []Change{}
-	}
-	return out, nil
+	return &Changes{
+		Path: q.Path, Changes: l.found[:min(len(l.found), q.Limit)], More: l.more || len(l.found) > q.Limit,
+		Reach: cmp.Or(l.first, s.Upto).String(), ReachMs: l.firstMs, Notes: l.notes,
+	}, nil
 }
 
 // lister collects changes.
 type lister struct {
 	Query
 	*reader
+	start    messages.Zxid // the position after which the logs are read
 	found    []Change
 	more     bool
 	complete bool          // the oldest change found is the node's creation or comes from a snapshot
@@ -109,13 +117,49 @@ type lister struct {
 	exists   bool          // whether the node exists, as far as is known
 }
 
+// findStart sets l.start. It searches backward until it has passed enough changes, and returns the ranges that have none.
+func (l *lister) findStart() (omit map[messages.Zxid]txn, err error) {
+	l.start = slices.Max(l.startsBefore(l.Since))
+	if l.SinceMs > 0 {
+		l.start = max(l.start, l.startAt(l.SinceMs, l.Upto))
+	}
+	omit = map[messages.Zxid]txn{}
+	changes := 0
+	for after, upto := range l.windows() {
+		if after <= l.start || err != nil {
+			break
+		}
+		before, last, unbroken := changes, txn{}, true
+		_, err = l.visit(visitor{after: after, upto: upto, gap: func(gap) { unbroken = false }, txn: func(t *txn) error {
+			eachChange(t, func(c Change, _ []byte) {
+				if l.matches(c.Path) {
+					changes++
+				}
+			})
+			last.Zxid, last.Seen = t.Zxid, t.Seen
+			return nil
+		}})
+		if changes == before && unbroken {
+			omit[after] = last
+		}
+		if changes > l.Limit {
+			l.start = after
+		}
+	}
+	return omit, err
+}
+
+func (l *lister) matches(path string) bool {
+	return path == l.Path || (l.Below && messages.HasPathPrefix(path, l.Path))
+}
+
 func (l *lister) txn(t *txn) error {
 	if l.first == 0 {
 		l.first, l.firstMs = t.Zxid, t.Seen
 	}
-	return eachChange(t, func(c Change, data []byte) error {
-		if c.Path != l.Path && !(l.Below && messages.HasPathPrefix(c.Path, l.Path)) {
-			return nil
+	eachChange(t, func(c Change, data []byte) {
+		if !l.matches(c.Path) {
+			return
 		}
 		if !l.began {
 			l.began = true
@@ -125,8 +169,8 @@ func (l *lister) txn(t *txn) error {
 			l.newest, l.exists = c.Zxid, c.Change != Deleted
 		}
 		l.add(c, data)
-		return nil
 	})
+	return nil
 }
 
 // listTimeout is how long a list waits for the log. It is short, because a list is useful without the newest changes.
@@ -144,6 +188,13 @@ func (l *lister) noteGap(g gap) {
 func (l *lister) fromSnapshot(f lineage.Base, first bool) error {
 	if l.Below && first {
 		return nil
+	}
+	if l.start != 0 && l.newest == 0 { // the snapshot must be compared with the state before the start
+		l.newest, l.exists = l.start, true
+		if !l.Below {
+			n, err := l.nodeAt(l.Path, l.start)
+			l.newest, l.exists = max(n.Mzxid, 1), err == nil
+		}
 	}
 	nodes, err := l.snapshotNodes(f, l.Path, l.Below)
 	if ctx := l.ctx.Err(); ctx != nil {
@@ -200,12 +251,6 @@ func (l *lister) add(c Change, data []byte) {
 	}
 }
 
-func (l *lister) trim(limit int) {
-	if len(l.found) > limit {
-		l.found, l.more = l.found[:limit], true
-	}
-}
-
 // maxTextBytes is the maximum number of bytes of a value included in a list of changes.
 const maxTextBytes = 240
 
@@ -225,7 +270,7 @@ func preview(data []byte) (text string, cut bool) {
 }
 
 // eachChange calls emit for each node change in a transaction, with the node's resulting data.
-func eachChange(t *txn, emit func(c Change, data []byte) error) error {
+func eachChange(t *txn, emit func(c Change, data []byte)) {
 	c := Change{Zxid: t.Zxid, TimeMs: t.Seen, Session: t.Session, PutBack: t.Op == messages.OpPut}
 	switch b := t.Body.(type) {
 	case *messages.MultiTxn:
@@ -234,21 +279,16 @@ func eachChange(t *txn, emit func(c Change, data []byte) error) error {
 			ops = putOps(b)
 		}
 		for i := range ops {
-			if err := emitOne(c, ops[i].Body, emit); err != nil {
-				return err
-			}
+			emitOne(c, ops[i].Body, emit)
 		}
-		return nil
 	case *messages.CloseSessionTxn:
 		for _, path := range b.Paths {
 			c.Path, c.Change, c.Ephemeral, c.SessionEnded = path, Deleted, true, true
-			if err := emit(c, nil); err != nil {
-				return err
-			}
+			emit(c, nil)
 		}
-		return nil
+	default:
+		emitOne(c, t.Body, emit)
 	}
-	return emitOne(c, t.Body, emit)
 }
 
 // putOps returns the operations of a put that carry the node's data. The put's deletes and ACL changes are omitted, because they are
@@ -259,7 +299,7 @@ func putOps(m *messages.MultiTxn) []messages.MultiOp {
 	})
 }
 
-func emitOne(c Change, body messages.TxnBody, emit func(c Change, data []byte) error) error {
+func emitOne(c Change, body messages.TxnBody, emit func(c Change, data []byte)) {
 	var data []byte
 	switch b := body.(type) {
 	case *messages.CreateTxn:
@@ -271,9 +311,9 @@ func emitOne(c Change, body messages.TxnBody, emit func(c Change, data []byte) e
 	case *messages.SetACLTxn:
 		c.Path, c.Change, c.Version = b.Path, ChangedACL, b.Version
 	default:
-		return nil
+		return
 	}
-	return emit(c, data)
+	emit(c, data)
 }
 
 // ErrNoValue indicates that a node did not exist at the requested point in history.
@@ -281,83 +321,62 @@ var ErrNoValue = errors.New("the node did not exist")
 
 // Value returns the exact data that a node had right after a transaction.
 func Value(ctx context.Context, s Source, path string, at messages.Zxid) ([]byte, error) {
-	if at > s.Upto {
-		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
-	}
-	r, err := s.open(ctx)
+	r, err := s.open(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	defer r.close()
-	if err := r.line.Abandoned(at); err != nil {
-		return nil, err
-	}
-	var data []byte
+	defer r.release()
+	n, err := r.nodeAt(path, at)
+	return n.Data, err
+}
+
+// nodeAt returns the Data and the Mzxid that a node had right after a transaction.
+func (r *reader) nodeAt(path string, at messages.Zxid) (Node, error) {
+	var nodes []Node // empty if the node does not exist
 	var missing *gap // the last gap before the requested zxid
-	known, exists := false, false
-	take := func(f lineage.Base) error {
-		nodes, err := r.snapshotNodes(f, path, false)
-		if known, exists = true, len(nodes) > 0; exists {
-			data = nodes[0].Data
-		}
-		return err
-	}
-	first, err := r.visit(visitor{
-		needs: at, timeout: lineage.LogTimeout,
-		gap: func(g gap) {
-			if g.after < at {
-				known, exists, missing = false, false, &g
-			}
-		},
-		snapshot: func(f lineage.Base, _ bool) error {
-			if f.Zxid > at {
-				return errDone
-			}
-			return take(f)
+	known := false
+	v := visitor{
+		after: slices.Max(r.startsBefore(at)), upto: at, timeout: lineage.LogTimeout,
+		gap: func(g gap) { known, nodes, missing = false, nil, &g },
+		snapshot: func(f lineage.Base, _ bool) (err error) {
+			known = true
+			nodes, err = r.snapshotNodes(f, path, false)
+			return err
 		},
 		txn: func(t *txn) error {
-			if t.Zxid > at {
-				return errDone
-			}
-			return eachChange(t, func(c Change, now []byte) error {
-				if c.Path == path && c.Change != ChangedACL {
-					known, exists, data = true, c.Change != Deleted, bytes.Clone(now)
+			eachChange(t, func(c Change, data []byte) {
+				if c.Path == path && c.Change == Deleted {
+					known, nodes = true, nil
+				} else if c.Path == path && c.Change != ChangedACL {
+					known, nodes = true, []Node{{Data: bytes.Clone(data), Mzxid: c.Zxid}}
 				}
-				return nil
 			})
+			return nil
 		},
-	})
-	if err == nil && !known { // the log has no change to the node, so any snapshot with an old enough version of it has the value
-		data, known, err = r.unchangedValue(path, at, missing)
-		exists = known
+	}
+	_, err := r.visit(v)
+	if err == nil && !known && v.after != 0 { // the node was last changed in an earlier segment
+		nodes, v.after = r.newestNodes(at, path, false)
+		known, missing, v.timeout = v.after != 0, nil, 0
+		_, err = r.visit(v)
+	}
+	// Without a change in the log, any snapshot with an old enough version has the value. One from before a gap may be outdated.
+	for _, f := range r.line.Bases {
+		if err == nil && !known && (missing == nil || f.Zxid > missing.after) {
+			nodes, err = r.snapshotNodes(f, path, false)
+			known = len(nodes) > 0 && nodes[0].Mzxid <= at
+		}
 	}
 	switch {
 	case err != nil:
-		return nil, err
-	case !known && at < first:
-		return nil, fmt.Errorf("%w: %s at %v; this server's log starts at %v", ErrNoValue, path, at, first)
+		return Node{}, err
+	case !known && missing != nil && missing.after == 0 && !missing.unlogged && at <= missing.upto:
+		first, _ := r.firstAfter(0)
+		return Node{}, fmt.Errorf("%w: %s at %v; this server's log starts at %v", ErrNoValue, path, at, first)
 	case !known && missing != nil && (missing.after != 0 || missing.unlogged):
-		return nil, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
-	case !exists:
-		return nil, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)
+		return Node{}, fmt.Errorf("the value of %s at %v is unknown: %v", path, at, missing)
+	case !known || len(nodes) == 0:
+		return Node{}, fmt.Errorf("%w: %s at %v", ErrNoValue, path, at)
 	}
-	return data, nil
-}
-
-// unchangedValue looks for a snapshot in which the node was last changed at or before the given zxid. Snapshots from before a gap in
-// the log are skipped, because they may be outdated.
-func (r *reader) unchangedValue(path string, at messages.Zxid, missing *gap) (data []byte, found bool, err error) {
-	for _, f := range r.line.Bases {
-		if missing != nil && f.Zxid <= missing.after {
-			continue
-		}
-		nodes, err := r.snapshotNodes(f, path, false)
-		if err != nil {
-			return nil, false, err
-		}
-		if len(nodes) > 0 && nodes[0].Mzxid <= at {
-			return nodes[0].Data, true, nil
-		}
-	}
-	return nil, false, nil
+	return nodes[0], nil
 }

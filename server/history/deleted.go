@@ -40,29 +40,25 @@ const maxDeleteGapMs = 60_000
 // before its most recent deletion. That deletion includes the descendants that the same session deleted immediately before the node
 // itself.
 func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtree, error) {
-	r, err := s.open(ctx)
+	r, err := s.open(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	defer r.close()
-	found := &Subtree{Path: path, At: at}
-	begun := at + 1 // the first transaction of the deletion
-	if at == 0 {
-		run, err := r.lastDeletion(path)
-		if err != nil {
-			return nil, err
-		}
-		begun, found.At, found.TimeMs, found.Session = run.first, run.last, run.timeMs, run.session
-	} else if at > s.Upto {
-		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
-	} else if err := r.line.Abandoned(at); err != nil {
-		return nil, err
+	defer r.release()
+	if at != 0 {
+		return r.subtree(path, &run{first: at + 1, last: at})
 	}
-	b := &builder{path: path, nodes: map[string]*Node{}, deletion: found, begun: begun}
+	return r.lastDeletion(path)
+}
+
+// subtree reconstructs the subtree at path as of the end of a run, without the deletes of that run.
+func (r *reader) subtree(path string, d *run) (*Subtree, error) {
+	found := &Subtree{Path: path, At: d.last, TimeMs: d.timeMs, Session: d.session}
+	b := &builder{path: path, nodes: map[string]*Node{}, deletion: d}
 	if path == messages.RootPath { // no transaction creates the root
 		b.put(&Node{Path: path, ACL: messages.WorldACL(messages.PermAll)})
 	}
-	if err := r.build(b, begun-1); err != nil {
+	if err := r.build(b, d.first-1); err != nil {
 		return nil, err
 	}
 	if path == messages.RootPath {
@@ -87,51 +83,73 @@ func Find(ctx context.Context, s Source, path string, at messages.Zxid) (*Subtre
 
 // run is an unbroken sequence of deletes below a path by one session.
 type run struct {
-	session     messages.SessionID
-	first, last messages.Zxid
-	timeMs      int64
+	session         messages.SessionID
+	first, last     messages.Zxid
+	firstMs, timeMs int64 // of the first and the last delete
 }
 
-// lastDeletion returns the run of deletes that most recently deleted the node.
-func (r *reader) lastDeletion(path string) (*run, error) {
+// lastDeletion returns the subtree before the run of deletes that most recently deleted the node.
+func (r *reader) lastDeletion(path string) (*Subtree, error) {
 	var last *run
 	var missing gap
 	runs := map[messages.SessionID]*run{}
-	first, err := r.visit(visitor{
-		needs: r.Upto, timeout: lineage.LogTimeout,
+	v := visitor{
+		timeout: lineage.LogTimeout,
 		gap: func(g gap) {
 			clear(runs)
-			if onlyRestore := g.upto == g.after+1 && persistence.IsRestore(g.upto); !onlyRestore {
+			if onlyRestore := g.upto == g.after+1 && persistence.IsRestore(g.upto); !onlyRestore && g.upto > missing.upto {
 				missing = g
 			}
 		},
 		snapshot: func(lineage.Base, bool) error { clear(runs); return nil },
 		txn: func(t *txn) error {
-			return eachChange(t, func(c Change, _ []byte) error {
+			eachChange(t, func(c Change, _ []byte) {
 				switch {
 				case !messages.HasPathPrefix(c.Path, path):
-					return nil
+					return
 				case c.Change != Deleted:
 					delete(runs, t.Session)
-					return nil
+					return
 				case c.Ephemeral:
-					return nil
+					return
 				}
 				now := runs[t.Session]
 				if now == nil || t.Seen-now.timeMs > maxDeleteGapMs {
-					now = &run{session: t.Session, first: t.Zxid}
+					now = &run{session: t.Session, first: t.Zxid, firstMs: t.Seen}
 					runs[t.Session] = now
 				}
 				now.last, now.timeMs = t.Zxid, t.Seen
 				if c.Path == path {
-					ended := *now
-					last = &ended
+					last = now
 					delete(runs, t.Session)
 				}
-				return nil
 			})
+			return nil
 		},
-	})
+	}
+	var first messages.Zxid
+	var err error
+	for v.after, v.upto = range r.windows() {
+		clear(runs)
+		if first, err = r.visit(v); err != nil || last != nil {
+			break
+		}
+	}
+	var found *Subtree
+	var buildErr error
+	// The run may have started before the range that was read. The margin doubles, so that a long run takes few passes.
+	for margin := int64(maxDeleteGapMs); err == nil && last != nil; margin *= 2 {
+		found, buildErr = r.subtree(path, last)
+		if v.after == 0 || (buildErr == nil && found.hasAllCreated()) {
+			break
+		}
+		if _, ms := r.firstAfter(v.after); ms != 0 && last.firstMs-ms > maxDeleteGapMs {
+			break
+		}
+		clear(runs)
+		v.after, v.upto = r.startAt(last.firstMs-margin, v.after+1), last.last
+		_, err = r.visit(v)
+	}
 	switch {
 	case err != nil:
 	case last != nil && missing.upto > last.last: // an earlier deletion would bring back old values
@@ -141,8 +159,19 @@ func (r *reader) lastDeletion(path string) (*run, error) {
 		err = fmt.Errorf("the last deletion of %s is unknown: %v; try again or use another member", path, missing)
 	case last == nil:
 		err = fmt.Errorf("%s: %w, which starts at %v", path, ErrNotDeleted, first)
+	default:
+		return found, buildErr
 	}
-	return last, err
+	return nil, err
+}
+
+// hasAllCreated reports whether s has every node that was ever created below its root, so that no earlier delete can matter.
+func (s *Subtree) hasAllCreated() bool {
+	created := 1
+	for i := range s.Nodes {
+		created += int(s.Nodes[i].Creates)
+	}
+	return created == len(s.Nodes)
 }
 
 // builder maintains a subtree while transactions are replayed onto it.
@@ -150,48 +179,28 @@ type builder struct {
 	path     string
 	nodes    map[string]*Node
 	bytes    int64
-	deletion *Subtree
-	begun    messages.Zxid // from this zxid on, deletes by the deleting session are ignored
-	missing  gap           // the last gap that no snapshot has filled; zero if there is none
+	deletion *run // its deletes are ignored
+	missing  gap  // the last gap that no snapshot has filled; zero if there is none
 }
 
-// build starts from the newest readable snapshot at or before upto, or from an empty subtree, and replays the log up to b.deletion.At.
+// build starts from the newest readable snapshot at or before upto, or from an empty subtree, and replays the log up to b.deletion.last.
 func (r *reader) build(b *builder, upto messages.Zxid) error {
-	var after messages.Zxid
-	for _, f := range slices.Backward(r.line.Bases) {
-		if f.Zxid > upto {
-			continue
-		}
-		nodes, err := r.snapshotNodes(f, b.path, true)
-		if r.ctx.Err() != nil {
-			return r.ctx.Err()
-		}
-		if err == nil {
-			after = f.Zxid
-			b.replace(nodes)
-			break
-		}
+	nodes, after := r.newestNodes(upto, b.path, true)
+	if after != 0 {
+		b.replace(nodes)
 	}
 	_, err := r.visit(visitor{
-		after: after, needs: b.deletion.At, timeout: lineage.LogTimeout,
+		after: after, upto: b.deletion.last, timeout: lineage.LogTimeout,
 		gap: func(g gap) {
-			if g.after < b.deletion.At { // the subtree is complete only if it was created after the gap
-				b.replace(nil)
-				b.missing = g
-			}
+			b.replace(nil) // the subtree is complete only if it was created after the gap
+			b.missing = g
 		},
 		snapshot: func(f lineage.Base, _ bool) error {
-			if f.Zxid > b.deletion.At {
-				return errDone
-			}
 			nodes, err := r.snapshotNodes(f, b.path, true)
 			b.replace(nodes)
 			return err
 		},
 		txn: func(t *txn) error {
-			if t.Zxid > b.deletion.At {
-				return errDone
-			}
 			b.apply(t, t.Body)
 			if b.bytes > MostBytes {
 				return fmt.Errorf("%s held more than %d MiB: select a smaller subtree, or use a backup", b.path, MostBytes>>20)
@@ -243,7 +252,7 @@ func (b *builder) apply(t *txn, body messages.TxnBody) {
 			})
 		}
 	case *messages.DeleteTxn:
-		if t.Zxid < b.begun || t.Session != b.deletion.Session || t.Op == messages.OpPut {
+		if t.Zxid < b.deletion.first || t.Session != b.deletion.session || t.Op == messages.OpPut {
 			b.drop(m.Path)
 		}
 	case *messages.SetDataTxn:

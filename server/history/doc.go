@@ -1,7 +1,7 @@
 // Package history reads a server's snapshots and transaction log to find a node's past values, who changed them, and the contents of a
 // deleted subtree.
 //
-// It reads only the files on disk, while the server keeps serving. It makes one pass, pauses between chunks, and needs memory only for
+// It reads only the files on disk, while the server keeps serving. It searches backward, pauses between chunks, and needs memory only for
 // its result. Store.Hold prevents the files from being purged during the read. Transactions that the server has not applied are ignored
 // because they may never be committed. Files of other ensembles and abandoned branches are ignored too; see server/internal/lineage. A
 // value or subtree is never reconstructed across missing transactions.

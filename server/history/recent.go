@@ -53,13 +53,12 @@ func changesOf(record []byte) (changes []Change, err error) {
 		return nil, err
 	}
 	t.Seen = t.Made()
-	err = eachChange(&t, func(c Change, data []byte) error {
+	eachChange(&t, func(c Change, data []byte) {
 		c.Path = strings.Clone(c.Path)
 		c.complete(data)
 		changes = append(changes, c)
-		return nil
 	})
-	return changes, err
+	return changes, nil
 }
 
 // complete fills in the text forms of the ids, the data size and the data preview.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -66,6 +68,19 @@ func (r *reader) snapshotNodes(b lineage.Base, path string, below bool) ([]Node,
 		found[i].Data = messages.WithoutSecrets(found[i].Path, found[i].Data)
 	}
 	return found, err
+}
+
+// newestNodes is snapshotNodes for the newest readable snapshot at or before a zxid. at is its zxid, or 0 if there is none.
+func (r *reader) newestNodes(upto messages.Zxid, path string, below bool) (nodes []Node, at messages.Zxid) {
+	for _, b := range slices.Backward(r.line.Bases) {
+		if b.Zxid > upto {
+			continue
+		}
+		if nodes, err := r.snapshotNodes(b, path, below); err == nil {
+			return nodes, b.Zxid
+		}
+	}
+	return nil, 0
 }
 
 // recordReader reads the records of a snapshot or a backup.
@@ -183,12 +198,6 @@ func (s *selection) path(slot uint32, top string) string {
 	for ; slot != s.top; slot = s.parents[slot] {
 		names = append(names, s.named[slot])
 	}
-	var b strings.Builder
-	if top != messages.RootPath || len(names) == 0 {
-		b.WriteString(top)
-	}
-	for i := len(names) - 1; i >= 0; i-- {
-		b.WriteString("/" + names[i])
-	}
-	return b.String()
+	slices.Reverse(names)
+	return path.Join(top, path.Join(names...))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -27,18 +28,23 @@ type Source struct {
 	Tree *tree.Shared
 }
 
-// reader iterates over the available history, starting with the oldest transaction.
+// reader iterates over the available history.
 type reader struct {
 	Source
 	ctx     context.Context //nolint:containedctx // it is the life of one answer
 	line    *lineage.History
+	starts  []messages.Zxid // the positions at which a visit can start cheaply, ascending from 0
 	release func()
 	pace    pace
 
 	unavailable []string // has a note if Archive hangs, or is a bucket that cannot be read
 }
 
-func (s Source) open(ctx context.Context) (*reader, error) {
+// open returns an error if the zxid at, which may be 0, is not part of the history.
+func (s Source) open(ctx context.Context, at messages.Zxid) (*reader, error) {
+	if at > s.Upto {
+		return nil, fmt.Errorf("transaction %v has not been applied yet: this server is at %v", at, s.Upto)
+	}
 	r := &reader{Source: s, ctx: ctx, release: lineage.Hold(s.Store, s.Archive)}
 	r.FS = bucket.MountForReading(ctx, s.FS, s.Archive)
 	o := lineage.Options{FS: r.FS, Store: s.Store, Dir: s.Archive, Upto: s.Upto, Tree: s.Tree}
@@ -48,14 +54,17 @@ func (s Source) open(ctx context.Context) (*reader, error) {
 		r.FS, o.FS, o.Dir = s.FS, s.FS, ""
 		r.line, err = lineage.Open(o)
 	}
+	if err == nil {
+		err = r.line.Abandoned(at)
+	}
 	if err != nil {
 		r.release()
 		return nil, err
 	}
+	starts := r.line.Starts()
+	r.starts = slices.Replace(starts, 0, min(len(starts), 1), 0) // the oldest segment is visited with the snapshots before it
 	return r, nil
 }
-
-func (r *reader) close() { r.release() }
 
 // txn is one transaction from the log. The buffers of its body are valid only until the next transaction is read.
 type txn struct {
@@ -65,18 +74,17 @@ type txn struct {
 	Seen int64
 }
 
-// visitor receives all transactions after a zxid. It also receives the snapshots that hold state which is not in the logs: the oldest
+// visitor receives the transactions in (after, upto]. It also receives the snapshots that hold state which is not in the logs: the oldest
 // snapshot, and snapshots installed by a leader or a restore. Each snapshot is delivered before the transactions that follow it.
 type visitor struct {
-	after    messages.Zxid
-	snapshot func(b lineage.Base, first bool) error
-	txn      func(t *txn) error
+	after, upto messages.Zxid
+	snapshot    func(b lineage.Base, first bool) error // if nil, a restore counts as a gap, and damage is no error
+	txn         func(t *txn) error
 	// gap is called where transactions are missing, before any snapshot that follows. The visitor must then discard what it knows about
 	// the tree.
-	gap func(g gap)
-	// The visit waits up to timeout for each transaction up to needs that the server has not logged yet.
-	needs   messages.Zxid
-	timeout time.Duration
+	gap     func(g gap)
+	timeout time.Duration         // for each transaction that the server has not logged yet
+	omit    map[messages.Zxid]txn // ranges that need not be read: the last transaction of each, by the position before it
 }
 
 // gap is a range of transactions, (after, upto], that is in no log.
@@ -101,32 +109,35 @@ func (r *reader) visit(v visitor) (first messages.Zxid, err error) {
 	log := r.line.Cursor()
 	defer log.Close()
 	log.MoveTo(v.after)
-	if b := r.line.BaseAt(0); b != nil && v.after == 0 {
+	if b := r.line.BaseAt(0); b != nil && v.after == 0 && v.snapshot != nil {
 		err = v.snapshot(*b, true)
 	}
-	for seen := int64(0); err == nil; {
-		if log.At() >= v.needs {
-			v.timeout = 0
+	for seen := int64(0); err == nil && log.At() < v.upto; {
+		if last, ok := v.omit[log.At()]; ok {
+			log.MoveTo(last.Zxid)
+			seen = max(seen, last.Seen)
+			continue
 		}
 		rec, ok := log.Await(r.ctx, v.timeout)
 		if !ok {
-			err = r.skip(log, v, first == 0)
+			err = r.skip(log, v, first == 0 && v.after == 0)
 			continue
 		}
 		t := txn{}
 		if err = r.pace.rest(r.ctx, len(rec.Body)); err == nil {
 			t.TxnHeader, t.Body, err = messages.ViewTxn(rec.Body)
 		}
-		if err == nil {
+		if err == nil && t.Zxid <= v.upto {
 			seen = max(seen, t.Made())
 			t.Seen = seen
-			if first == 0 {
-				first = t.Zxid
-			}
+			first = cmp.Or(first, t.Zxid)
 			err = v.txn(&t)
 		}
 	}
-	return first, cmp.Or(bucket.Failure(r.FS), notDone(err))
+	if errors.Is(err, errDone) {
+		err = nil
+	}
+	return first, cmp.Or(bucket.Failure(r.FS), err)
 }
 
 // skip moves a cursor that has stopped to the next known state. It returns errDone at the end.
@@ -134,10 +145,12 @@ func (r *reader) skip(log *lineage.Cursor, v visitor, first bool) error {
 	at := log.At()
 	next, more := log.Resume()
 	switch {
-	case !more && at >= r.Upto:
-		return errDone
 	case r.ctx.Err() != nil:
 		return r.ctx.Err()
+	case v.snapshot == nil:
+		v.gap(gap{after: at, upto: next})
+		log.MoveTo(next)
+		return nil
 	case !more && log.Damage() != nil:
 		return fmt.Errorf("read the transaction log: %w", log.Damage())
 	case !more:
@@ -151,17 +164,10 @@ func (r *reader) skip(log *lineage.Cursor, v visitor, first bool) error {
 		v.gap(gap{after: next - 1, upto: next}) // only the restored state itself is missing
 	}
 	log.MoveTo(next)
-	if b == nil {
+	if b == nil || next > v.upto {
 		return nil
 	}
 	return v.snapshot(*b, first)
-}
-
-func notDone(err error) error {
-	if errors.Is(err, errDone) {
-		return nil
-	}
-	return err
 }
 
 // pace leaves disk and CPU time for the server by pausing for as long as the preceding read took. A pause is capped at maxPause,
@@ -177,13 +183,13 @@ const (
 	maxPause  = 200 * time.Millisecond
 )
 
-// rest accounts for bytes read and pauses when a pause is due. It returns an error if ctx is canceled during the pause.
+// rest accounts for bytes read and pauses when a pause is due. It returns an error if ctx is canceled.
 func (p *pace) rest(ctx context.Context, bytes int) error {
 	if p.began.IsZero() {
 		p.began = time.Now()
 	}
 	if p.bytes += bytes + 64; p.bytes < paceBytes {
-		return nil
+		return ctx.Err()
 	}
 	select {
 	case <-time.After(min(time.Since(p.began), maxPause)):

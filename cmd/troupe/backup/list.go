@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -25,8 +25,8 @@ const listLong = `Lists the backups in backup.dir of a running ensemble, and the
 command can be sent to any member and requires the admin role. Given a directory or s3://BUCKET/PREFIX, it lists that
 location and contacts no member.
 
-Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. To determine the range, the transaction logs
-are read from start to end; --quick omits the range.
+Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. The range comes from the first and last
+bytes of each log file, so damage inside a file shows only in "troupe backup restore --at TIME --dry-run". --quick omits the range.
 
 Exit codes: 0 listed; 1 the directory cannot be read or the request failed; 2 usage error.`
 
@@ -47,7 +47,7 @@ func newList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			catalog, err := awaitCatalog(ctx, cmd, read)
+			catalog, err := admincall.Await(ctx, cmd.ErrOrStderr(), "reading backups and transaction logs for %d s; --quick omits the logs", read)
 			if err != nil {
 				return err
 			}
@@ -96,31 +96,6 @@ func catalogSource(
 	return func() (*archive.Catalog, error) {
 		return archive.Place{FS: disk.OSFS{}, Backups: args[0], Ensemble: ensemble}.Catalog(ctx, withRanges)
 	}, nil
-}
-
-// awaitCatalog shows progress until read returns. It obeys an interrupt even if a network file system hangs.
-func awaitCatalog(ctx context.Context, cmd *cobra.Command, read func() (*archive.Catalog, error)) (*archive.Catalog, error) {
-	var catalog *archive.Catalog
-	done := make(chan error, 1)
-	go func() {
-		var err error
-		catalog, err = read()
-		done <- err
-	}()
-	p := screen.ProgressFor(cmd.ErrOrStderr(), logInterval)
-	defer p.Done()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for seconds := 1; ; seconds++ {
-		select {
-		case err := <-done:
-			return catalog, err
-		case <-ctx.Done():
-			return nil, operate.Interrupted
-		case <-tick.C:
-			p.Show("reading backups and transaction logs for %d s; --quick omits the logs", seconds)
-		}
-	}
 }
 
 func writeCatalog(w io.Writer, c *archive.Catalog) {

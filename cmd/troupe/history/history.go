@@ -16,6 +16,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
@@ -36,6 +37,8 @@ const historyExample = `  troupe history /app/config
   troupe history /app --all --since 2h
   troupe history /app/config --diff 0x100000005 0x100000009
   troupe history /app/config --value 0x100000005 > config.old`
+
+const searching = "searching the transaction logs for %d s"
 
 // New returns the history command.
 func New() *cobra.Command {
@@ -80,18 +83,22 @@ func New() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		valueAt := func(zxid string) ([]byte, error) {
+			return admincall.Await(ctx, cmd.ErrOrStderr(), searching, func() ([]byte, error) { return value(ctx, port, path, zxid) })
+		}
 		switch {
 		case query.diff:
-			return difference(ctx, cmd.OutOrStdout(), port, path, args[1], args[2])
+			return difference(cmd.OutOrStdout(), valueAt, path, args[1], args[2])
 		case query.value != "":
-			data, err := value(ctx, port, path, query.value)
+			data, err := valueAt(query.value)
 			if err == nil {
 				_, err = cmd.OutOrStdout().Write(data)
 			}
 			return err
 		}
 		var found history.Changes
-		if err := port.Get(ctx, "/history", values, &found); err != nil {
+		get := func() (any, error) { return nil, port.Get(ctx, "/history", values, &found) }
+		if _, err := admincall.Await(ctx, cmd.ErrOrStderr(), searching+"; --since shortens the search", get); err != nil {
 			return err
 		}
 		found.Path = shell.ClientPath(found.Path)
@@ -138,10 +145,10 @@ func value(ctx context.Context, port *adminport.Port, path, zxid string) ([]byte
 }
 
 // difference prints a line-by-line diff of a node's values at two zxids.
-func difference(ctx context.Context, w io.Writer, port *adminport.Port, path, from, to string) error {
+func difference(w io.Writer, valueAt func(zxid string) ([]byte, error), path, from, to string) error {
 	var values [2]string
 	for i, zxid := range []string{from, to} {
-		data, err := value(ctx, port, path, zxid)
+		data, err := valueAt(zxid)
 		if err != nil {
 			return err
 		}
@@ -181,7 +188,7 @@ func list(w io.Writer, h *history.Changes, paths bool) {
 		}
 		_ = t.Flush()
 		if h.More {
-			fmt.Fprint(w, "Older changes exist: use --limit and --since to see more")
+			fmt.Fprint(w, "Older changes may exist: use --limit and --since to see more")
 		} else {
 			fmt.Fprint(w, "No older changes")
 		}

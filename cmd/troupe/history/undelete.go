@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
@@ -100,27 +101,14 @@ func NewUndelete() *cobra.Command {
 
 // undelete sends one request, prints its progress, and returns the result with the paths that the user sees.
 func undelete(ctx context.Context, port *adminport.Port, values url.Values, progress io.Writer) (admin.Undeletion, error) {
-	resp, err := port.Do(ctx, http.MethodPost, "/undelete", values, nil)
+	post := func() (*http.Response, error) { return port.Do(ctx, http.MethodPost, "/undelete", values, nil) } //nolint:bodyclose // below
+	resp, err := admincall.Await(ctx, progress, searching, post)
 	if err != nil {
 		return admin.Undeletion{}, err
 	}
 	defer resp.Body.Close()
-	last, err := follow(resp.Body, port, func(u *admin.Undeletion) {
-		fmt.Fprintf(progress, "%d of %s\n", u.Put, messages.Plural(u.Missing, "node"))
-	})
-	shell := attach.From(ctx)
-	last.Path, last.As = shell.ClientPath(last.Path), shell.ClientPath(last.As)
-	for i, path := range last.Examples {
-		last.Examples[i] = shell.ClientPath(path)
-	}
-	return last, err
-}
-
-// follow reads an undelete's progress reports and returns the final one.
-func follow(in io.Reader, port *adminport.Port, progress func(*admin.Undeletion)) (last admin.Undeletion, err error) {
-	lines := json.NewDecoder(in)
-	for {
-		last = admin.Undeletion{}
+	for lines := json.NewDecoder(resp.Body); ; {
+		var last admin.Undeletion
 		switch err := lines.Decode(&last); {
 		case err != nil:
 			return last, fmt.Errorf("%s: the response ended early, so only some nodes may have been restored; run the same command to resume: %w",
@@ -128,9 +116,14 @@ func follow(in io.Reader, port *adminport.Port, progress func(*admin.Undeletion)
 		case last.Error != "":
 			return last, errors.New(last.Error)
 		case last.Finished:
+			shell := attach.From(ctx)
+			last.Path, last.As = shell.ClientPath(last.Path), shell.ClientPath(last.As)
+			for i, path := range last.Examples {
+				last.Examples[i] = shell.ClientPath(path)
+			}
 			return last, nil
 		}
-		progress(&last)
+		fmt.Fprintf(progress, "%d of %s\n", last.Put, messages.Plural(last.Missing, "node"))
 	}
 }
 

@@ -46,8 +46,7 @@ type Range struct {
 	Present  bool      `json:"present"` // the range ends with the server's current state
 }
 
-// Catalog lists the backups in p.Backups. If withRanges is true, it also reads all logs to determine the ranges, because only the
-// records show where a log file ends.
+// Catalog lists the backups in p.Backups. If withRanges is true, it also determines the ranges, without verifying every record in them.
 func (p Place) Catalog(ctx context.Context, withRanges bool) (*Catalog, error) {
 	p.FS = bucket.MountForReading(ctx, p.FS, p.Backups)
 	c := &Catalog{Dir: p.Backups, Backups: []Entry{}, Problems: []string{}}
@@ -122,16 +121,14 @@ func (p Place) ranges(ctx context.Context, cache *lineage.Cache, c *Catalog) ([]
 	return ranges, nil
 }
 
-// extend reads the logs up to their end or the next gap. It sets r.ToTime and r.Present, and returns the last zxid that it reached.
+// extend follows the logs up to their end or the next gap. It sets r.ToTime and r.Present, and returns the last zxid that it reached.
 func (w *walker) extend(ctx context.Context, r *Range) (messages.Zxid, error) {
-	for n := 0; n%progressEvery != 0 || ctx.Err() == nil; n++ {
+	for file := ""; ; {
 		end := w.log.At()
 		s, err := w.next(ctx)
 		switch {
-		case errors.Is(err, io.EOF) || errors.Is(err, lineage.ErrLogBehind):
+		case errors.Is(err, io.EOF) || errors.As(err, new(*gapError)):
 			r.Present = w.place.Store != nil && errors.Is(err, io.EOF)
-			return end, nil
-		case errors.As(err, new(*gapError)):
 			return end, nil
 		case err != nil:
 			return 0, err
@@ -141,6 +138,9 @@ func (w *walker) extend(ctx context.Context, r *Range) (messages.Zxid, error) {
 		if at := time.UnixMilli(s.timeMs()); at.After(r.ToTime) {
 			r.ToTime = at
 		}
+		if s.file != file {
+			file = s.file
+			w.log.SkipSegments()
+		}
 	}
-	return 0, ctx.Err()
 }

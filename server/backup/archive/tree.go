@@ -173,9 +173,6 @@ func (w *walker) apply(
 			at = time.UnixMilli(ms)
 		}
 		if n%progressEvery == 0 {
-			if ctx.Err() != nil {
-				return nil, ctx.Err()
-			}
 			progress(persistence.Progress{Phase: "log", Records: n})
 		}
 	}

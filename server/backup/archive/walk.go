@@ -28,6 +28,7 @@ type walker struct {
 type step struct {
 	header  messages.TxnHeader
 	body    messages.TxnBody
+	file    string           // the transaction's log segment
 	restore *backup.Timeline // nil for a transaction
 }
 
@@ -67,16 +68,16 @@ func (e *gapError) Unwrap() error { return e.reason }
 // next returns io.EOF when no later transaction is known, and a *gapError when some are missing.
 func (w *walker) next(ctx context.Context) (*step, error) {
 	rec, ok := w.log.Await(ctx, w.timeout)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	if ok {
-		s := &step{}
+		s := &step{file: rec.File}
 		var err error
 		if s.header, s.body, err = messages.DecodeTxn(rec.Body); err != nil {
 			return nil, fmt.Errorf("%s, byte %d: %w", rec.File, rec.Offset, err)
 		}
 		return s, nil
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
 	}
 	at := w.log.At()
 	if t, ok := w.line.RestoreAfter(at); ok && t.TimeMs != 0 {

@@ -1,6 +1,7 @@
 package lineage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -38,6 +39,9 @@ func (c *Cursor) Damage() error { return c.damage }
 // Next returns the record that directly follows the position, valid until the next call. It returns false at the end, at a restore
 // and at a gap.
 func (c *Cursor) Next() (txnlog.Record, bool) {
+	if c.at >= c.h.o.Upto { // finding the end of the log would read all of its preallocated space
+		return txnlog.Record{}, false
+	}
 	if c.reader != nil {
 		rec, err := c.reader.Next()
 		if err == nil && c.h.Usable(c.log, messages.Zxid(rec.Zxid)) {
@@ -46,9 +50,38 @@ func (c *Cursor) Next() (txnlog.Record, bool) {
 		}
 		c.Close()
 	}
-	return c.enterAny(slices.DeleteFunc(slices.Clone(c.h.logs()), func(l *Log) bool {
-		return len(l.Segments) == 0 || l.Segments[0].prev > c.at
-	})...)
+	return c.enterAny(c.h.logsAt(c.at)...)
+}
+
+// logsAt returns the logs that may continue after a zxid: first the server's own, then those with the closest start of a segment.
+func (h *History) logsAt(at messages.Zxid) []*Log {
+	logs := slices.DeleteFunc(slices.Clone(h.logs()), func(l *Log) bool { return l.segmentAt(at) == nil })
+	archived := logs[slices.Index(logs, h.Own)+1:]
+	slices.SortStableFunc(archived, func(a, b *Log) int { return cmp.Compare(b.segmentAt(at).prev, a.segmentAt(at).prev) })
+	return logs
+}
+
+// SkipSegments moves to the last of the finished segments that follow the position without a gap. It does not read their records.
+func (c *Cursor) SkipSegments() {
+	for at := c.h.segmentEnd(c.at); at != 0; {
+		next := c.h.segmentEnd(at)
+		if next != 0 {
+			c.MoveTo(at)
+		}
+		at = next
+	}
+}
+
+// segmentEnd returns the last zxid of a finished segment that continues after a zxid, or 0.
+func (h *History) segmentEnd(at messages.Zxid) messages.Zxid {
+	for _, l := range h.logsAt(at) {
+		s := l.segmentAt(at)
+		end := messages.Zxid(txnlog.ClosingZxid(l.fs, txnlog.Segment{Path: s.Path, First: uint64(s.First)}, uint64(l.Directory)))
+		if end > at && h.Usable(l, s.First) && h.Usable(l, end) && len(l.skipped) == 0 { // an unreadable header blocks earlier segments too
+			return end
+		}
+	}
+	return 0
 }
 
 // LogTimeout is how long an operation waits for transactions that it needs and that the server has not logged yet.
@@ -140,17 +173,13 @@ func (c *Cursor) enter(l *Log) (rec txnlog.Record, err error) {
 // Resume returns the first zxid after the cursor's position from which reading can continue, because a snapshot or backup exists at
 // that zxid or a log continues after it. It returns false if nothing later is known.
 func (c *Cursor) Resume() (messages.Zxid, bool) {
-	next := Unlimited
+	next, points := Unlimited, c.h.Starts()
 	for _, b := range c.h.Bases {
-		if b.Zxid > c.at {
-			next = min(next, b.Zxid)
-		}
+		points = append(points, b.Zxid)
 	}
-	for _, l := range c.h.logs() {
-		for _, s := range l.Segments {
-			if s.prev > c.at && c.h.Usable(l, s.First) {
-				next = min(next, s.prev)
-			}
+	for _, zxid := range points {
+		if zxid > c.at {
+			next = min(next, zxid)
 		}
 	}
 	return next, next != Unlimited

@@ -59,6 +59,29 @@ func (l *Log) Last(i int) messages.Zxid {
 	return s.last
 }
 
+// segmentAt returns the only segment that can have the record after a zxid, or nil.
+func (l *Log) segmentAt(zxid messages.Zxid) *Segment {
+	for _, s := range slices.Backward(l.Segments) {
+		if s.prev <= zxid {
+			return s
+		}
+	}
+	return nil
+}
+
+// Starts returns the zxids after which a usable segment starts, in ascending order.
+func (h *History) Starts() (starts []messages.Zxid) {
+	for _, l := range h.logs() {
+		for _, s := range l.Segments {
+			if h.Usable(l, s.First) {
+				starts = append(starts, s.prev)
+			}
+		}
+	}
+	slices.Sort(starts)
+	return slices.Compact(starts)
+}
+
 func (l *Log) open(after messages.Zxid) (*txnlog.Reader, error) {
 	return txnlog.OpenReader(txnlog.ReaderOptions{FS: l.fs, Dir: l.Dir, DatabaseID: uint64(l.Directory), After: uint64(after)})
 }
