@@ -34,6 +34,25 @@ func newOnSmallDisk(t *testing.T, capacity int64) (*scheduled, *disk.MemFS) {
 	return s, memory
 }
 
+func TestArchivedLogIsReclaimable(t *testing.T) {
+	t.Parallel()
+	s, _ := newOnSmallDisk(t, 32<<20)
+	s.Schedule = s.scheduleOn(s.disk)
+	if _, known := s.Reclaimable(false); known {
+		t.Error("the size is known before the first listing")
+	}
+	s.write()
+	s.checkAfter(0)
+	_, err := s.client.Set(t.Context(), "/n1", make([]byte, 100<<10), -1)
+	disktest.Must(t, err)
+	for _, snapshots := range []bool{false, true} { // first right after the copy, then from a listing
+		s.checkAfter(10 * time.Second)
+		if bytes, known := s.Reclaimable(snapshots); !known || bytes < 100<<10 || bytes > 110<<10 {
+			t.Errorf("%d bytes are reclaimable; known: %v", bytes, known)
+		}
+	}
+}
+
 // The log is several times as large as the disk. Writes must continue, the first backup must stay, and the archive must have no gap.
 func TestArchiveGivesWayToWrites(t *testing.T) {
 	slowtest.Mark(t)

@@ -24,6 +24,13 @@ func (a *Server) startBackupMetrics() (feature.Parts, error) {
 			}
 			return float64(at.UnixMilli()) / 1000
 		}),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Namespace: feature.Namespace, Name: "backup_reclaimable_bytes",
+			Help: "Space on the file system of the transaction log that backup.dir gives back when the data needs it.",
+		}, func() float64 {
+			bytes, _ := env.Reclaimable(false)
+			return float64(bytes)
+		}),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Namespace: feature.Namespace, Name: "backup_failures_total", Help: "Scheduled backups that failed. Each one is retried.",
 		}, func() float64 { return float64(env.BackupFailures()) }),

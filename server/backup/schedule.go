@@ -355,6 +355,7 @@ func (s *Schedule) list(fsys disk.FS) (archive.Place, *lineage.History, error) {
 		return p, nil, err
 	}
 	s.readShortened(p.Upto)
+	s.measure(h)
 	newest := int64(0)
 	for _, f := range h.Backups {
 		if !postdated(f, s.o.Now()) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,9 @@ type space struct {
 
 	shared   atomic.Bool // the last result of Schedule.spare
 	separate atomic.Bool // the directory was on another disk when the two disks could last be told apart
+
+	reclaimable        atomic.Int64 // the size of the archived logs and the scheduled backups, without the newest backup
+	onLog, onSnapshots atomic.Bool  // the disks that the directory shares
 
 	noting      sync.Mutex    // serializes the writes of the file with shortenedPrefix
 	cut         atomic.Uint64 // the log up to this zxid is not archived, because it had no space or was purged too early
@@ -109,12 +113,14 @@ func (s *Schedule) freeSpaceFor(incoming int64) error {
 	missing := func(removed int64) int64 { return (p.used+incoming-removed)/marginDivisor + incoming - removed - spare }
 	if !shared || (p.listed && missing(0) <= 0) {
 		p.used += incoming
+		p.reclaimable.Add(incoming) // the new file must not look like growth until the next listing
 		return nil
 	}
-	logs, backups, err := s.removable()
+	_, h, err := s.open(s.o.FS, &p.cache)
 	if err != nil {
 		return err
 	}
+	logs, backups := s.removable(h)
 	p.listed, p.used = true, totalSize(logs)+totalSize(backups)
 	var newest archivedFile
 	if n := len(backups); n > 0 {
@@ -128,6 +134,7 @@ func (s *Schedule) freeSpaceFor(incoming int64) error {
 		selected = append(selected, newest) // only this keeps writes from being refused
 	}
 	p.used += incoming - totalSize(selected)
+	p.reclaimable.Store(max(p.used-newest.size, 0))
 	return s.discard(selected, spare)
 }
 
@@ -152,11 +159,7 @@ func oldestHistory(logs, backups []archivedFile, newest messages.Zxid, missing f
 
 // removable returns this ensemble's archived log segments and scheduled backups, oldest first. It needs no leader, because a full disk may
 // be the reason why there is none.
-func (s *Schedule) removable() (logs, backups []archivedFile, err error) {
-	_, h, err := s.open(s.o.FS, &s.space.cache)
-	if err != nil {
-		return nil, nil, err
-	}
+func (s *Schedule) removable(h *lineage.History) (logs, backups []archivedFile) {
 	for _, l := range h.Archived {
 		for i, segment := range l.Segments {
 			if info, err := s.o.FS.Stat(segment.Path); err == nil && h.Abandoned(segment.First) == nil {
@@ -168,7 +171,26 @@ func (s *Schedule) removable() (logs, backups []archivedFile, err error) {
 	for _, b := range scheduled(h.Backups, s.o.Now()) {
 		backups = append(backups, archivedFile{b.Path, b.Info.FileBytes, b.Info.Zxid})
 	}
-	return logs, backups, nil
+	return logs, backups
+}
+
+// measure updates the results of Reclaimable.
+func (s *Schedule) measure(h *lineage.History) {
+	if spare, logOnly, shared := s.spare(); shared {
+		logs, backups := s.removable(h)
+		s.space.reclaimable.Store(totalSize(logs) + totalSize(backups[:max(len(backups)-1, 0)]))
+		s.space.onLog.Store(logOnly != math.MaxInt64)
+		s.space.onSnapshots.CompareAndSwap(false, spare != logOnly) // they are also equal just before a snapshot is finished
+	}
+}
+
+// Reclaimable returns the bytes that the directory would give back to the disk of the snapshots, or else to that of the log. known is
+// false until the first listing has finished or failed.
+func (s *Schedule) Reclaimable(snapshots bool) (bytes int64, known bool) {
+	if (snapshots && s.space.onSnapshots.Load()) || (!snapshots && s.space.onLog.Load()) {
+		bytes = s.space.reclaimable.Load()
+	}
+	return bytes, !s.Starting()
 }
 
 // discard removes files and waits until their space is free. spare is the result of Schedule.spare before the removal.

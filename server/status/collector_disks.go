@@ -24,10 +24,19 @@ type fileFacts struct {
 func (c *Collector) sampleDisks() {
 	minute := c.env.Runtime.Clock.MonoUs() / time.Minute.Microseconds()
 	for i := range c.disks {
-		if free, err := c.disks[i].free(); err == nil {
-			c.addToTrend(&c.disks[i].trend, minute, free)
+		archive, known := c.reclaimable(&c.disks[i])
+		if free, err := c.disks[i].free(); err == nil && known {
+			c.addToTrend(&c.disks[i].trend, minute, free+archive)
 		}
 	}
+}
+
+// reclaimable returns the space that backup.dir would give back to a disk. The forecast counts it as free.
+func (c *Collector) reclaimable(d *disk) (bytes int64, known bool) {
+	if c.env.Reclaimable == nil {
+		return 0, true
+	}
+	return c.env.Reclaimable(d.Holds == "snapshots")
 }
 
 func (c *Collector) addToTrend(t *trend, minute, free int64) {
@@ -67,7 +76,8 @@ func (c *Collector) describe(d *disk, used, free int64) Disk {
 	if growth, known := d.trend.growth(); known {
 		one.GrowthBytesPerHour = &growth
 		if growth > 0 {
-			one.FullInHours = new(float64(free) / float64(growth))
+			archive, _ := c.reclaimable(d)
+			one.FullInHours = new(float64(free+archive) / float64(growth))
 		}
 	}
 	return one

@@ -196,7 +196,7 @@ type Disk struct {
 	Inodes             int64    `json:"inodes,omitempty"`      // absent if the file system has no fixed number of them
 	FreeInodes         int64    `json:"free_inodes"`           // valid only with Inodes
 	HistorySeconds     int64    `json:"history_seconds"`       // how long the free space has been monitored
-	GrowthBytesPerHour *int64   `json:"growth_bytes_per_hour"` // loss of free space from any cause; null if the history is too short
+	GrowthBytesPerHour *int64   `json:"growth_bytes_per_hour"` // loss of free and reclaimable space; null if the history is too short
 	FullInHours        *float64 `json:"full_in_hours"`         // null if usage is not growing or there is no estimate yet
 }
 

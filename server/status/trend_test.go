@@ -1,6 +1,13 @@
 package status
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/server/admin/command"
+)
 
 func TestTrend(t *testing.T) {
 	const gb = 1 << 30
@@ -34,6 +41,24 @@ func TestTrend(t *testing.T) {
 		}
 		if w.history() != c.minutes {
 			t.Errorf("%s: a history of %d minutes", c.name, w.history())
+		}
+	}
+}
+
+func TestForecastCountsTheArchiveAsFree(t *testing.T) {
+	for _, dataPerMinute := range []int64{0, 1 << 30} {
+		clock, free, archive := actortest.NewClock(), int64(100<<30), int64(50<<30)
+		c := &Collector{disks: []disk{{free: func() (int64, error) { return free, nil }}}, env: &command.Environment{
+			Runtime: &engine.Runtime{}, Reclaimable: func(bool) (int64, bool) { return archive, true },
+		}}
+		c.env.Runtime.Clock = clock
+		for range 30 {
+			clock.Advance(time.Minute, func() {})
+			free, archive = free-dataPerMinute-1<<30, archive+1<<30
+			c.sampleDisks()
+		}
+		if hours := c.describe(&c.disks[0], 0, free).FullInHours; (hours == nil) != (dataPerMinute == 0) || (hours != nil && *hours != 2) {
+			t.Errorf("wrong forecast for %d bytes of data per minute", dataPerMinute)
 		}
 	}
 }

@@ -90,6 +90,8 @@ type Environment struct {
 	LastBackup     func() (at time.Time, ok bool) // the last good one, ok false: there is none yet; nil: none are configured
 	BackupFailures func() int64                   // how many scheduled ones have failed; nil as LastBackup
 
+	// Reclaimable is backup.Schedule.Reclaimable, or nil if no backups are configured.
+	Reclaimable func(snapshots bool) (bytes int64, known bool)
 	// ExpectedVoters returns how many voters the ensemble should have, or 0 if that is unknown. It may be nil.
 	ExpectedVoters func() int
 

@@ -60,7 +60,7 @@ func StartSchedule(env *command.Environment) (feature.Parts, error) {
 		return feature.Parts{}, env.Config.Wrong("backup.keep", err.Error())
 	}
 	schedule := NewSchedule(env, b.Dir, every, keep)
-	env.LastBackup, env.BackupFailures = schedule.Last, schedule.Failures
+	env.LastBackup, env.BackupFailures, env.Reclaimable = schedule.Last, schedule.Failures, schedule.Reclaimable
 	var search *periodic.Task
 	if stored := env.Auth.StoredUsers(); stored != nil {
 		wait := &restoreWait{env: env, schedule: schedule}

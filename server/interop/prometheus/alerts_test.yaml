@@ -17,6 +17,8 @@ tests:
       - {series: 'troupe_fsync_seconds_sum{job="troupe",instance="a"}', values: '0+1x100'}
       - {series: 'troupe_fsync_seconds_count{job="troupe",instance="a"}', values: '0+500x100'}
       - {series: 'troupe_disk_free_bytes{job="troupe",instance="a"}', values: '100000000000-1000x100'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="b"}', values: '10000000000-20000000x100'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="b"}', values: '0+20000000x100'}
       - {series: 'troupe_backup_last_success_timestamp_seconds{job="troupe",instance="a"}', values: '0x100'}
       - {series: 'troupe_certificate_expiry_timestamp_seconds{job="troupe",instance="a",file="/cert"}', values: '9000000x100'}
       - {series: 'process_open_fds{job="troupe",instance="a"}', values: '100x100'}

@@ -158,7 +158,7 @@ groups:
           action: "Run troupe status to see the error. Check that server's free space, inodes (df -i), permissions and disk. The job is retried automatically"
 
       - alert: TroupeDiskFullInADay
-        expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) < 0
+        expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) + (predict_linear(troupe_backup_reclaimable_bytes{job="troupe"}[6h], 24 * 3600) or 0 * troupe_disk_free_bytes{job="troupe"}) < 0
         for: 30m
         labels: {severity: critical}
         annotations:
