@@ -4,12 +4,10 @@ package cli
 
 import (
 	"fmt"
-	"math"
 
 	"github.com/spf13/pflag"
 
 	"github.com/troupekeeper/troupe/bench/internal/workload"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // unitValue is a flag that also accepts the notation of workload files, such as 200kB, 1_000 or "10 s".
@@ -38,7 +36,7 @@ func withUnits[T any](flag *pflag.Flag, parse func(string) (T, error)) {
 func acceptUnits(flag *pflag.Flag) {
 	switch kind := flag.Value.Type(); {
 	case flag.Name == "size" || flag.Name == "value":
-		withUnits(flag, func(text string) (int64, error) { return messages.ParseSize(text, math.Floor) })
+		withUnits(flag, workload.ParseBytes)
 		flag.Usage += ", or with a unit such as 200kB"
 	case kind == "int" || kind == "int64":
 		withUnits(flag, workload.ParseInt)

@@ -14,15 +14,3 @@ func TestParseMemoryLimit(t *testing.T) {
 		}
 	}
 }
-
-func TestOwnSizeKeysAcceptUnits(t *testing.T) {
-	for _, key := range keyTable {
-		if !key.own || key.unit != unitBytes {
-			continue
-		}
-		c := Default()
-		if err := key.set(c, "1.5MiB"); err != nil || key.format(c) != "1572864" || key.set(c, "1,5MiB") == nil {
-			t.Errorf("%s is %s: %v", key.name, key.format(c), err)
-		}
-	}
-}

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // valueKind is the form of a value.
@@ -122,11 +120,6 @@ func (k *keyRow) setWhole(target any, value string) error {
 		return nil
 	}
 	n, err := parseWhole(value)
-	if errors.Is(err, strconv.ErrSyntax) && k.own && k.unit == unitBytes { // ZooKeeper's keys have no units
-		if n, err = messages.ParseSize(value, math.Floor); err != nil {
-			return err
-		}
-	}
 	if err != nil {
 		if errors.Is(err, strconv.ErrRange) {
 			return errors.New("out of range; allowed: " + k.rangeText())

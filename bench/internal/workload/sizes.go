@@ -4,10 +4,8 @@ package workload
 
 import (
 	"go.yaml.in/yaml/v3"
-	"math"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // sizes is a distribution of value sizes: a weighted choice among uniform ranges.
@@ -80,10 +78,10 @@ func (d *decoder) sizeRange(n *yaml.Node) sizeRange {
 }
 
 func (d *decoder) bytes(n *yaml.Node, key string) int {
-	v, err := messages.ParseSize(n.Value, math.Floor)
+	v, err := ParseBytes(n.Value)
 	if err != nil || v > keyspace.ValueBytesMax {
 		d.invalid(n, key, "a number of bytes from 0 to 16MiB, such as 100, 200kB or 1MiB")
 		return 0
 	}
-	return int(v)
+	return v
 }

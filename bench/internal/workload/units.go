@@ -8,9 +8,20 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Workload files and flags share these parsers. The callers check the range and name the value in errors.
+
+// ParseBytes parses a size such as 100, 200kB or 1.5 MiB. It rejects commas, because 100,200 may be meant as a list of sizes.
+func ParseBytes(text string) (int, error) {
+	v, err := messages.ParseSize(text, math.Floor)
+	if err != nil || v > math.MaxInt || strings.Contains(text, ",") {
+		return 0, errors.New("must be a number of bytes, such as 100, 200kB or 1MiB")
+	}
+	return int(v), nil
+}
 
 // ParseDuration parses a duration such as 250ms or 1m 30s.
 func ParseDuration(text string) (time.Duration, error) {

@@ -132,8 +132,8 @@ func (b *batch) addClient(name string, issuer *ca, trustStore []byte, days int, 
 type hostChange struct {
 	added, removed []host
 	observers      bool   // the added hosts never vote
-	days           int    // the validity of their certificates; 0 means that of the other hosts
-	aliases        []host // set by inheritCertificates
+	days           int    // the validity of their certificates
+	aliases        []host // set by inheritAliases
 	resized        bool   // set by changeHosts if it has changed the bootstrapExpect of a remaining host
 }
 
@@ -170,7 +170,7 @@ func changeHosts(dir string, old *settings, c *hostChange, now time.Time) (*batc
 		}
 	}
 	if len(c.added) > 0 {
-		b.inheritCertificates(c, old.Hosts)
+		b.inheritAliases(c, old.Hosts)
 		if err := b.extend(c, remaining, configs, now); err != nil {
 			return nil, nil, err
 		}

@@ -1,7 +1,6 @@
 package provision
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -66,22 +65,20 @@ func (b *batch) newConfig(h host, s *settings, existing []*hostConfig) (*hostCon
 	return c, nil
 }
 
-// inheritCertificates gives a change the aliases that the current certificates of all hosts share, and their longest validity period.
-func (b *batch) inheritCertificates(c *hostChange, hosts []host) {
+// inheritAliases gives a change the aliases that the current certificates of all hosts share.
+func (b *batch) inheritAliases(c *hostChange, hosts []host) {
 	l, _ := loadLedger(b.dir) // recordIssued reports a damaged record
 	holders := map[host]int{}
-	var known, days int
+	known := 0
 	for _, h := range hosts {
 		if certs := l.of(holder{member, string(h)}); len(certs) > 0 {
 			current := certs[len(certs)-1]
 			known++
-			days = max(days, int(current.NotAfter.Sub(current.NotBefore)/day))
 			for _, name := range alternativeNames(current) {
 				holders[name]++
 			}
 		}
 	}
-	c.days = cmp.Or(c.days, days, defaultDays)
 	for _, name := range slices.Sorted(maps.Keys(holders)) {
 		switch {
 		case holders[name] == 1 && indexOf(hosts, name) >= 0: // the host's own name

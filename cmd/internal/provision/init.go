@@ -30,8 +30,7 @@ With --add, --observer or --replace, the command writes the directories of furth
 settings that the zoo.cfg files of the remaining hosts in DIR have now, and the files that those settings name. With --remove, it
 drops the hosts from the ensemble's lists. These flags change existing files: the join= line in each remaining host's zoo.cfg,
 bootstrapExpect if the voters fall below or return to their original number, the settings in DIR/admin, and, unless you have edited
-them, admin/env and the Prometheus configuration. A new certificate has the aliases that all hosts share and, without --days,
-the longest validity period of theirs.
+them, admin/env and the Prometheus configuration. A new certificate has the aliases that all hosts share.
 
 With --follow-zookeeper, the members copy a running ZooKeeper, and also accept clients without TLS or a login. After troupe takeover,
 --finish-migration changes each zoo.cfg in DIR to the usual settings, and keeps your other edits. Pass --plaintext-clients,
@@ -199,9 +198,7 @@ func (i *initCommand) change(cmd *cobra.Command, c hostChange) error {
 	if len(c.removed) > 0 && !cmd.Flags().Changed("observer") {
 		c.observers = !slices.ContainsFunc(c.removed, func(h host) bool { return indexOf(old.Observers, h) < 0 })
 	}
-	if cmd.Flags().Changed("days") {
-		c.days = i.days
-	}
+	c.days = i.days
 	b, s, err := changeHosts(i.out, old, &c, Now())
 	if err == nil {
 		err = b.commit()

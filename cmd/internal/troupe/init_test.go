@@ -173,11 +173,11 @@ func TestInitWarnsOfAChangedJoinToken(t *testing.T) {
 	}
 }
 
-func TestNewHostsKeepAliasesAndValidity(t *testing.T) {
+func TestNewHostsKeepSharedAliases(t *testing.T) {
 	dir := t.TempDir()
 	files := runCert(t, dir, "init zk1 zk2 --days 30", "cert renew --alias zk.test,10.0.0.1 --days 30",
-		"cert renew zk1 --alias own.test --days 30", "init zk3 --replace zk2", "init zk4 --add", "init zk5 --observer --days 730")
-	for name, days := range map[string]int{"zk3": 30, "zk4": 30, "zk5": 730} {
+		"cert renew zk1 --alias own.test --days 30", "init zk3 --replace zk2", "init zk4 --add", "init zk5 --observer --days 10")
+	for name, days := range map[string]int{"zk3": 730, "zk4": 730, "zk5": 10} {
 		text := []byte(files[name+"/member.pem"])
 		pair, err := tls.X509KeyPair(text, text)
 		if err != nil {
