@@ -2,6 +2,8 @@ package persistence
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 
 	"github.com/troupekeeper/troupe/persistence/disk"
@@ -109,6 +111,11 @@ func (p *Purger) Run() (PurgePlan, error) {
 	if in.Snapshots, err = snapshot.List(p.FS, p.SnapshotDir); err != nil {
 		return PurgePlan{}, err
 	}
+	p.mu.Lock()
+	maps.DeleteFunc(p.valid, func(path string, _ disk.FileInfo) bool { // a sync or an interim snapshot removes files too
+		return !slices.ContainsFunc(in.Snapshots, func(s snapshot.File) bool { return s.Path == path })
+	})
+	p.mu.Unlock()
 	if in.Segments, err = txnlog.ListSegments(p.FS, p.LogDir); err != nil {
 		return PurgePlan{}, err
 	}
@@ -136,9 +143,6 @@ func (p *Purger) carryOut(plan PurgePlan) error {
 		if err := disk.RemoveIfExists(p.FS, s.Path); err != nil {
 			return fmt.Errorf("purge snapshot %s: %w", s.Path, err)
 		}
-		p.mu.Lock()
-		delete(p.valid, s.Path)
-		p.mu.Unlock()
 	}
 	if len(plan.Snapshots) > 0 {
 		if err := p.FS.SyncDir(p.SnapshotDir); err != nil {

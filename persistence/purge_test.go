@@ -145,6 +145,18 @@ func TestPurgeReadsOnlyWhatItMustKnow(t *testing.T) {
 	}
 }
 
+func TestPurgerForgetsRemovedSnapshots(t *testing.T) {
+	m := purgeDisk(t, 3)
+	p := &Purger{FS: m, SnapshotDir: purgeSnapshots, LogDir: purgeLogs, DatabaseID: disktest.DatabaseID}
+	name := path.Join(purgeSnapshots, snapshotAt(10))
+	p.Trust(name)
+	disktest.Must(t, m.Remove(name))
+	_, err := p.Run()
+	if _, kept := p.valid[name]; kept || err != nil {
+		t.Errorf("remembered: %v; error: %v", kept, err)
+	}
+}
+
 // TestPurgeNeverDropsTheLast keeps the only valid snapshot however old it is.
 func TestPurgeNeverDropsTheLast(t *testing.T) {
 	m := purgeDisk(t, 8)
