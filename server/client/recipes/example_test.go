@@ -15,10 +15,10 @@ func ExampleMutex() {
 	conn, stop := startServer() // in a program, use client.Dial
 	defer stop()
 
-	err := recipes.NewMutex(conn, "/locks/billing").Run(context.Background(), func(ctx context.Context) error {
-		fmt.Println("sending invoices") // ctx ends before another client can get the lock
+	err := recipes.NewMutex(conn, "/locks/billing").Run(context.Background(), func(context.Context) error {
+		fmt.Println("sending invoices") // the context ends before another client can get the lock
 
-		_, err := recipes.NewMutex(conn, "/locks/billing").TryLock(ctx)
+		_, err := recipes.NewMutex(conn, "/locks/billing").TryLock(context.Background()) // another participant
 		fmt.Println("locked for others:", errors.Is(err, recipes.ErrLocked))
 		return nil
 	})
