@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/cmd/troupe/shell/terminal"
@@ -26,8 +27,8 @@ type ensembleFlags struct {
 	pairs                        []string // the arguments of --set, which also apply to an existing ensemble
 }
 
-// New returns the command.
-func New() *cobra.Command {
+// New returns the command for a binary that adds the given stages to its servers.
+func New(stages ...custom.Spec) *cobra.Command {
 	f := &ensembleFlags{}
 	c := &cobra.Command{
 		Use:   "ensemble",
@@ -38,7 +39,7 @@ func New() *cobra.Command {
 		Example: "  troupe ensemble\n  troupe ensemble --servers 5 --observers 1 --data-dir ./five\n" +
 			"  troupe ensemble --set console.write=true",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd, stages) },
 	}
 	c.Flags().IntVar(&f.servers, "servers", 3, "number of voting servers")
 	c.Flags().IntVar(&f.observers, "observers", 0, "number of observers")
@@ -48,7 +49,7 @@ func New() *cobra.Command {
 	return c
 }
 
-func (f *ensembleFlags) run(cmd *cobra.Command) error {
+func (f *ensembleFlags) run(cmd *cobra.Command, stages []custom.Spec) error {
 	if runtime.GOOS == "windows" {
 		return errors.New("the server does not run on Windows: use Linux, macOS or a container")
 	}
@@ -63,6 +64,7 @@ func (f *ensembleFlags) run(cmd *cobra.Command) error {
 	}
 	defer release()
 	layout.Settings = settings
+	layout.Stages = stages
 	if err := layout.checkSettings(cmd.ErrOrStderr()); err != nil {
 		return operate.UsageError{Err: err}
 	}

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/cmd/internal/offline"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
@@ -56,6 +57,7 @@ type ensembleLayout struct {
 	Folder   string // absolute
 	Servers  []ensembleServer
 	Settings map[string]string // override the files in this run
+	Stages   []custom.Spec     // added to every server by this binary
 }
 
 func (l ensembleLayout) dir(id int) string        { return filepath.Join(l.Folder, strconv.Itoa(id)) }

@@ -171,11 +171,9 @@ func (e *ensemble) introduce() {
 	fmt.Fprintf(e.out, "  clients  %s\n", e.layout.connectString())
 	fmt.Fprintf(e.out, "  data     %s (includes each server's log)\n", e.layout.Folder)
 	fmt.Fprintf(e.out, "  connect  troupe cli --server %s    (or zkCli, Curator, Kazoo …)\n", e.layout.connectString())
-	if port := e.layout.Servers[0].AdminPort; port != 0 {
-		fmt.Fprintf(e.out, "  operate  troupe status --admin %s    (or backup, history …)\n", loopback(port))
-	}
-	if address := e.layout.consoleAddress(); address != "" {
-		fmt.Fprintf(e.out, "  console  %s\n", address)
+	_, _ = fmt.Fprintf(e.out, "  operate  troupe status --server %s    (or backup, history …)\n", e.layout.connectString())
+	if urls := e.layout.consoleAddresses(); len(urls) > 0 {
+		_, _ = fmt.Fprintf(e.out, "  console  %s\n", strings.Join(urls, " or "))
 	}
 	if e.keys {
 		fmt.Fprintf(e.out, "  keys     a digit selects a server, then: k kill -9, s stop, p pause or resume, r restart\n")

@@ -56,7 +56,8 @@ func New() *cobra.Command {
 	return c
 }
 
-const nextSteps = `Created %[1]s, which builds against Troupe from %[2]s. The actor is in main.go. Next:
+const nextSteps = `Created %[1]s, which builds against Troupe from %[2]s. The actor is in main.go.
+Stop any local server or ensemble, and then run:
 
   cd %[3]s
   go test ./...

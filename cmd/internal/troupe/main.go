@@ -83,7 +83,7 @@ func (p Program) newRoot() *cobra.Command {
 		}
 		root.AddCommand(commands...)
 	}
-	group("Start", p.newServeCommand(), ensemble.New(), newCLICommand(), contexts.New())
+	group("Start", p.newServeCommand(), ensemble.New(p.Stages...), newCLICommand(), contexts.New())
 	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), usercmd.New(), status.New(), roll.New(), leave.New(), limitcmd.New(),
 		cli.New())
 	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),

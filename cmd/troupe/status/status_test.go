@@ -77,7 +77,8 @@ func TestNoMemberResponds(t *testing.T) {
 	t.Parallel()
 	free := servertest.New(t, servertest.Options{}).Members[0].AdminAddress()
 	r := cmdtest.Run(t, New(), "--admin", free)
-	if r.Code != 2 || r.Stdout != "" || !strings.Contains(r.Stderr, free) || !strings.Contains(r.Stderr, "next: ") {
+	if r.Code != 2 || r.Stdout != "" || !strings.Contains(r.Stderr, free) || !strings.Contains(r.Stderr, "next: ") ||
+		strings.Contains(r.Stderr, "troupe serve") { // a new server would take the port of a member that is down
 		t.Error(r)
 	}
 }

@@ -78,11 +78,12 @@ func (c *command) reportUnreachable(ctx context.Context, err error) error {
 			messages.Printable(c.access()))
 		return exitDown
 	}
-	fmt.Fprint(out, "Check on the servers' machines whether they are running\n"+
-		"  next: systemctl status troupe             # to start it: systemctl start troupe, or troupe serve zoo.cfg\n")
 	if c.port.AnyEnsemble {
-		_, _ = fmt.Fprintln(out, "Only localhost was tried. For an ensemble from troupe init, load its file admin/env first")
+		_, _ = fmt.Fprint(out, "Only one member was tried. Name all members; for an ensemble from troupe init, load its file admin/env\n"+
+			"  next: troupe status --server 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183     # for troupe ensemble with its default ports\n")
 	}
+	_, _ = fmt.Fprint(out, "Check on the servers' machines whether they are running\n"+
+		"  next: systemctl status troupe             # to start it: systemctl start troupe, or the key r in troupe ensemble\n")
 	return exitDown
 }
 

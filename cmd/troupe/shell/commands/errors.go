@@ -119,7 +119,8 @@ func Explain(err error) string {
 		return capital(err.Error()) + "; the server may be electing a leader (-w waits until it is ready), " +
 			"or may have reached its connection limit for this address (maxClientCnxns)"
 	case errors.Is(err, client.ErrNoServer):
-		return capital(err.Error()) + `; is a server running there? (start one with "troupe serve", or choose another with --server)`
+		return capital(err.Error()) + "; is a server running there? (name all members of your ensemble with --server; " +
+			`if you have no ensemble, start a server with "troupe serve")`
 	case !errors.As(err, &code):
 		return err.Error()
 	}

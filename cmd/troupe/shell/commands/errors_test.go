@@ -33,7 +33,7 @@ func TestLostConnectionIsExplained(t *testing.T) {
 func TestNoServerIsOneClearLine(t *testing.T) {
 	err := fmt.Errorf("%w at 127.0.0.1:1: refused", client.ErrNoServer)
 	if got := Explain(err); !strings.HasPrefix(got, "No server is available at 127.0.0.1:1") || strings.Contains(got, "\n") ||
-		!strings.Contains(got, "--server") {
+		!strings.Contains(got, "--server; if you have no ensemble") {
 		t.Errorf("got %q", got)
 	}
 	err = fmt.Errorf("%w at 127.0.0.1:1: handshake: %w", client.ErrNoServer, client.ErrClosedByServer)
