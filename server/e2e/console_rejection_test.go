@@ -62,4 +62,10 @@ func TestACLsHideReasons(t *testing.T) {
 	if text := p.textAs("adam", "/commands/stages"); strings.Count(text, "private") != 4 {
 		t.Errorf("an admin sees %s", text)
 	}
+	for user, visible := range map[string]bool{"olga": false, "adam": true} {
+		text := p.textAs(user, "/console/api/actors")
+		if !strings.Contains(text, `"rejected":5`) || strings.Contains(text, "private-name") != visible {
+			t.Errorf("%s sees the actors %s", user, text)
+		}
+	}
 }

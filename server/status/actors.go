@@ -58,6 +58,9 @@ type ActorNode struct {
 
 	Restarts    int64         `json:"restarts"`     // failures since the server started; each restarts or replaces the actor
 	LastFailure *ActorFailure `json:"last_failure"` // null if there was none
+
+	Rejected      int64         `json:"rejected,omitempty"`       // requests that a stage has rejected since the server started
+	LastRejection *ActorFailure `json:"last_rejection,omitempty"` // the operation, path and reason of the last one
 }
 
 // ActorEdge is a path along which work flows between two nodes.
@@ -90,7 +93,7 @@ type ActorTree struct {
 	Children    []ActorTree   `json:"children"`
 }
 
-// ActorFailure is a panic of an actor or a failure of a stage.
+// ActorFailure is a panic of an actor, a failure of a stage, or a request that a stage has rejected.
 type ActorFailure struct {
 	At time.Time `json:"at"`
 	// Message has no secrets. A caller that is not an admin gets a placeholder.

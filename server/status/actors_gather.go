@@ -108,10 +108,13 @@ func (c *Collector) actors(ctx context.Context) (*Actors, error) {
 	return a, nil
 }
 
-// eachFailure calls visit for the last failure of every node and of every actor in the tree.
+// eachFailure calls visit for the last failure and rejection of every node, and for the last failure of every actor in the tree.
 func (a *Actors) eachFailure(visit func(*ActorFailure)) {
 	for i := range a.Nodes {
 		if f := a.Nodes[i].LastFailure; f != nil {
+			visit(f)
+		}
+		if f := a.Nodes[i].LastRejection; f != nil {
 			visit(f)
 		}
 	}

@@ -213,6 +213,12 @@ func (w actorWindow) addStage(n *ActorNode) {
 	n.Place, n.State, n.About = s.Place, s.State, fmt.Sprintf("Runs the stage %s at the hook point %s.", s.ID, s.Place)
 	n.RequestsPerSecond, n.Busy = new(w.rate(work.items)), max(n.Busy, work.inCalls, work.holding)
 	n.Waiting += int64(s.load.Waiting)
+	n.Rejected = s.rejected
+	if len(s.latest) > 0 {
+		r := s.latest[0]
+		request := strings.TrimSpace(r.Op.String() + " " + r.Path)
+		n.LastRejection = &ActorFailure{At: time.UnixMilli(r.TimeMs).UTC(), Message: request + ": " + cmp.Or(r.Reason, r.Code.Error())}
+	}
 	if s.State == stageStuck || micros(s.load.InCallUs) >= minWindow {
 		n.State, n.Busy = stageStuck, 1
 	}

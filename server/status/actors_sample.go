@@ -75,6 +75,8 @@ type stageSample struct {
 	ordered   bool // each of its failures is also a panic of its wrapper
 	failure   string
 	failureMs int64
+	rejected  int64
+	latest    []custom.Rejection // newest first
 }
 
 // actorSamples holds the samples of the current inspection, oldest first. Only requests take samples.
@@ -145,6 +147,8 @@ func (c *Collector) sampleActors() *actorSample {
 			status := board[at].Status()
 			one.load, one.shown = board[at].Load(s.us), board[at].Shown.Load()
 			one.failure, one.failureMs = status.LastFailure, status.LastFailureMs
+			one.rejected = board[at].Refused.Load()
+			one.latest = status.Rejections
 		}
 		s.stages = append(s.stages, one)
 	}

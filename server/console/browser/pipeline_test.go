@@ -11,11 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server"
 	"github.com/troupekeeper/troupe/server/client"
@@ -155,6 +157,50 @@ func TestPipelineShowsAFailureInTheSupervisionTree(t *testing.T) {
 	_, _ = c.Create(t.Context(), "/a", nil, client.Persistent) // the stage's policy decides the result
 	s.seeIn(".supervision .supervised:has(.last-failure)", "search-index", "1 restart", "Last failure", "the <b>index</b> is corrupt")
 	s.seeIn("[data-actor=stage-search-index] .actor-restarted", "1")
+}
+
+// reserver rejects writes to /config, and panics on writes to /boom.
+type reserver struct{ env *custom.Env }
+
+func (r reserver) Receive(ctx actor.Context) {
+	batch, ok := ctx.Message().(*custom.Batch)
+	if !ok {
+		return
+	}
+	for i := range batch.Items {
+		for _, change := range batch.Items[i].Changes() {
+			switch change.Path {
+			case "/config":
+				batch.Items[i].Reject(messages.ErrNoAuth, "it is <b>reserved</b>")
+			case "/boom":
+				panic("my first bug")
+			}
+		}
+	}
+	r.env.Release(batch.Items...)
+}
+
+// TestPipelineEndsTheTour follows the last section of the manual page getting-started, starting on a follower.
+func TestPipelineEndsTheTour(t *testing.T) {
+	keep := custom.Spec{
+		ID: "keep", Place: custom.BeforePrep, Policy: custom.Refuse,
+		Actor: func(env *custom.Env) (actor.Actor, error) { return reserver{env}, nil },
+	}
+	s := open(t, servertest.Options{Voters: 3, Panics: true, Stages: []custom.Spec{keep}})
+	if _, err := s.connect().Create(t.Context(), "/config", nil, client.Persistent); err == nil {
+		t.Fatal("the stage accepted the write")
+	}
+	s.visit(fmt.Sprintf("/console/pipeline?member=%d", s.Leader().ID%3+1))
+	s.seeIn(".leader-stages", "keep")
+	s.click("keep")
+	s.seeIn("[data-actor=stage-keep]", "1 rejected")
+	s.seeIn(".actor-explanation", "Last rejection", "/config: it is <b>reserved</b>")
+	s.await(`!document.querySelector(".leader-stages")`)
+
+	if _, err := s.connect().Create(t.Context(), "/boom", nil, client.Persistent); err == nil {
+		t.Fatal("the write succeeded despite the panic")
+	}
+	s.seeIn(".supervision", "panic: my first bug", "1 restart since")
 }
 
 // TestPipelineStopsPolling replaces the page's timers, so that it can run a refresh and check that the refresh sends no request.

@@ -8,7 +8,7 @@ import { useAnswer } from "../lib/widgets.js";
 import { withStopped } from "../pipeline/actors.js";
 import { Card, Explanation } from "../pipeline/card.js";
 import { Graph } from "../pipeline/graph.js";
-import { Diagnosis, Switcher } from "../pipeline/summary.js";
+import { Diagnosis, LeaderStages, Switcher } from "../pipeline/summary.js";
 import { Supervision } from "../pipeline/supervision.js";
 import { html, useRef } from "../vendor/preact.js";
 
@@ -81,6 +81,7 @@ function ActorCards({ sample: { actors, at }, paused, query, change }) {
       <h2>Path of a request${actors.member !== 0 && html` on <a href=${to("member", { id: actors.member })}>server ${actors.member}</a>`}</h2>
       <span class="dim">${paused ? html`<b>Paused</b> at ${time(at)}` : "Live. Select an actor for details."} <a href=${to("help", { topic: "actors" })}>Help</a></span>
     </header>
+    <${LeaderStages} actors=${actors} />
     <${Graph} actors=${onPath} edges=${actors.edges} marks=${marks} />
     <div class="pipeline-support-heading">
       <button type="button" class="link" aria-expanded=${expanded} onClick=${() => change({ support: expanded ? "false" : "true" })}>

@@ -9,7 +9,8 @@ import { html } from "../vendor/preact.js";
  *   edges: Edge[], bottleneck: Bottleneck | null, tree: Branch[]}} Actors
  * @typedef {{id: string, label: string, about: string, kind: string, place?: string, peer?: number, step: number, group: boolean,
  *   count: number, state: string, loop: string, messages_per_second: number, requests_per_second: number | null, mailbox: number,
- *   waiting: number, busy: number, detail?: string, restarts: number, last_failure: Failure | null}} Actor
+ *   waiting: number, busy: number, detail?: string, restarts: number, last_failure: Failure | null, rejected?: number,
+ *   last_rejection?: Failure}} Actor
  * @typedef {{from: string, to: string, label: string, back?: boolean}} Edge
  * @typedef {{node: string, cause: string, reason: string, member?: number}} Bottleneck
  * @typedef {{name: string, node: string, count: number, on_failure: string, restarts: number, last_failure: Failure | null,
@@ -61,11 +62,11 @@ function mergeBranches(now, before) {
   return [...kept, ...added];
 }
 
-/** Displays the time and the message of a failure. @param {{failure: Failure}} props */
-export function LastFailure({ failure }) {
+/** Displays the time and the message of a failure. @param {{failure: Failure, title?: string}} props */
+export function LastFailure({ failure, title = "Last failure" }) {
   const at = Date.parse(failure.at);
   return html`<p class="last-failure">
-    <b>Last failure</b> <time datetime=${failure.at}>${time(at)}</time> <span class="dim">(${ago(at)})</span>${" "}
+    <b>${title}</b> <time datetime=${failure.at}>${time(at)}</time> <span class="dim">(${ago(at)})</span>${" "}
     <span class="mono">${visible(failure.message)}</span>
   </p>`;
 }

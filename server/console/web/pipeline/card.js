@@ -17,7 +17,8 @@ export function Card({ actor, step, marks }) {
   const selected = actor.id === marks.selected;
   const bottleneck = actor.id === marks.bottleneck;
   const state = actor.state === "up" ? "" : actor.state;
-  const note = [actor.waiting > 0 && `${short(actor.waiting)} waiting`, actor.detail, actor.group && noun(actor.count, "actor")];
+  const rejected = actor.rejected && `${short(actor.rejected)} rejected`;
+  const note = [actor.waiting > 0 && `${short(actor.waiting)} waiting`, actor.detail, rejected, actor.group && noun(actor.count, "actor")];
   const noteText = visible(note.filter(Boolean).join(" · ") || (actor.place ?? ""));
   return html`<button type="button" class="actor" data-actor=${actor.id} data-custom=${isCustom(actor) || undefined}
     data-bottleneck=${bottleneck || undefined} data-failing=${isFailing(actor) || undefined} aria-pressed=${selected}
@@ -53,6 +54,7 @@ export function Explanation({ actor, actors, onClose }) {
     ["Hook point", actor.place],
     ["Requests", actor.requests_per_second !== null && rate(actor.requests_per_second)],
     ["Waiting", count(actor.waiting)],
+    ["Rejected", !!actor.rejected && count(actor.rejected)],
     ["Measured", actor.detail],
     ["Runs on", loops[actor.loop]],
     ["Receives from", labels("to", "from")],
@@ -67,6 +69,7 @@ export function Explanation({ actor, actors, onClose }) {
       ${!!actor.peer && html`<a href=${to("pipeline", { member: actor.peer })}>Show the pipeline of server ${actor.peer}</a>`}
     </p>
     <dl>${facts.map(([name, value]) => value && html`<div><dt>${name}</dt> <dd>${visible(String(value))}</dd></div>`)}</dl>
+    ${actor.last_rejection && html`<${LastFailure} title="Last rejection" failure=${actor.last_rejection} />`}
     ${actor.last_failure && html`<${LastFailure} failure=${actor.last_failure} />`}
   </aside>`;
 }

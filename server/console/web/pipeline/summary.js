@@ -26,6 +26,16 @@ export function Switcher({ chosen, known }) {
   })}</nav>`;
 }
 
+/** Links to the stages that run on the leader but not on the displayed member. @param {{actors: Actors}} props */
+export function LeaderStages({ actors }) {
+  const leader = useHealth().report?.members.find((member) => member.state === "leader" && member.id !== actors.member);
+  const runsHere = (/** @type {string} */ id) => actors.nodes.some((actor) => actor.id === `stage-${id}` && actor.state !== "off");
+  const links = (leader?.facts?.stages ?? [])
+    .filter(({ id, state }) => state !== "off" && !runsHere(id))
+    .map(({ id }, i) => html`${i > 0 && ", "}<a href=${to("pipeline", { member: leader?.id, actor: `stage-${id}` })}>${visible(id)}</a>`);
+  return links.length ? html`<p class="leader-stages">Custom stages on the leader: ${links}</p>` : null;
+}
+
 const causes = /** @type {Record<string, string>} */ ({
   stage: "slow stage",
   stuck: "stuck actor",

@@ -6,8 +6,11 @@ import { LastFailure } from "./actors.js";
 
 /** @typedef {import("./actors.js").Branch} Branch */
 
-/** @param {Branch[]} branches @returns {number} */
-export const restartsIn = (branches) => branches.reduce((sum, branch) => sum + branch.restarts + restartsIn(branch.children), 0);
+/** A stage's restarts include those of its own actor. @param {Branch[]} branches @param {Branch} [parent] @returns {number} */
+export function restartsIn(branches, parent) {
+  const counted = parent?.name.match(/^stage (.+)/)?.[1].concat(" actor");
+  return branches.reduce((sum, one) => sum + (one.name === counted ? 0 : one.restarts) + restartsIn(one.children, one), 0);
+}
 
 /** @param {{tree: Branch[]}} props */
 export function Supervision({ tree }) {
