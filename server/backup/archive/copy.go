@@ -192,7 +192,7 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if bucket.IsURL(name) {
 		return true, upload(fsys, io.LimitReader(in, size), size, name)
 	}
-	small := size-existing.Size <= currentBytesPerUpload // a larger sync would delay the log; see disk.SteadyWriter
+	small := size-existing.Size <= min(4<<10+size/32, 128<<10) // otherwise a new copy is cheaper than the syncs of extendFile
 	if existing.Size > 0 && small && extendFile(fsys, in, existing.Size, size, name) == nil {
 		return true, nil
 	}
@@ -222,19 +222,26 @@ func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 	return nil
 }
 
-// extendFile appends the bytes of in between two offsets to its partial copy, and verifies the whole copy. A crash leaves the earlier
-// records intact. After an error the caller replaces the copy, which repairs damage and also works on a share that cannot append.
+// extendFile appends the bytes of in between two offsets to a copy of the bytes before them. After an error the caller replaces the copy,
+// which repairs damage and also works on a share that cannot append.
+//
+// Each sector is synced before the next one is written. Readers of all releases accept a torn end, but take a hole for damage, because
+// the records after it state that it was durable.
 func extendFile(fsys disk.FS, in io.ReaderAt, from, upto int64, to string) error {
+	const sector = 512
+	verify := func(size int64) error {
+		sum, err := transfer(io.Discard, io.NewSectionReader(in, 0, size))
+		return cmp.Or(err, compare(fsys, to, sum))
+	}
 	out, err := fsys.OpenRW(to)
 	if err != nil {
 		return err
 	}
-	_, err = transfer(io.NewOffsetWriter(out, from), io.NewSectionReader(in, from, upto-from))
-	if err := errors.Join(err, out.Sync(), out.Close()); err != nil {
-		return err
+	for err = verify(from); err == nil && from < upto; from += sector - from%sector {
+		_, err = io.Copy(io.NewOffsetWriter(out, from), io.NewSectionReader(in, from, min(sector-from%sector, upto-from)))
+		err = errors.Join(err, out.Sync())
 	}
-	sum, err := transfer(io.Discard, io.NewSectionReader(in, 0, upto))
-	return cmp.Or(err, compare(fsys, to, sum))
+	return cmp.Or(err, out.Close(), verify(upto))
 }
 
 // copyFile makes a durable copy and verifies it by reading it back.

@@ -133,7 +133,7 @@ func TestCurrentSegmentIsWrittenOnce(t *testing.T) {
 
 // A crash keeps any of the sectors of an append. The earlier state must stay restorable, and any leader must continue the archive.
 func TestCrashWhileTheCopyIsExtended(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range uint64(8) {
 		p := newPast(t, 2)
 		p.write(1)
 		p.backupOf(1)
@@ -144,17 +144,31 @@ func TestCrashWhileTheCopyIsExtended(t *testing.T) {
 			p.write(1)
 		}
 		faulty := disk.NewFaultFS(p.fs)
-		faulty.CutPower(1)
-		if p.copyOn(faulty, 0) == nil {
+		faulty.CutPower(1 + int(seed/2%4))
+		if p.copyOn(faulty, 0) == nil && seed == 0 {
 			t.Fatal("the copy was not interrupted")
 		}
 		p.write(2)
 		crashed := Place{FS: p.fs.(*disk.MemFS).CrashClone(rand.New(rand.NewPCG(seed, 0))), Backups: backups}
-		_, err := TreeAt(t.Context(), crashed, When{Zxid: before}, nil)
-		disktest.Must(t, err)
+		for outcome := range uint64(24) {
+			torn := Place{FS: p.fs.(*disk.MemFS).CrashClone(rand.New(rand.NewPCG(seed, outcome))), Backups: backups}
+			for _, when := range []When{{Zxid: before}, Latest(), {Time: time.UnixMilli(p.now + 1000)}} {
+				if s, err := TreeAt(t.Context(), torn, when, nil); err != nil || s.Tree.LastZxid() < before {
+					t.Fatalf("seed %d, %v: %v", seed, when, err)
+				}
+			}
+		}
 		disktest.Must(t, p.copyOn(crashed.FS, int(seed%2)))
 		if s, err := TreeAt(t.Context(), crashed, Latest(), nil); err != nil || s.Tree.Digest() != p.tree().Digest() {
 			t.Errorf("seed %d: the archive was not continued: %v", seed, err)
 		}
+	}
+}
+
+func TestCopyWithOtherContentsIsNotExtended(t *testing.T) {
+	counter := &writeCounter{FS: disktest.New(t, backups)}
+	disktest.Must(t, disk.WriteFileAtomic(counter, backups+"/copy", []byte("theirs")))
+	if err := extendFile(counter, strings.NewReader("our history"), 6, 11, backups+"/copy"); err == nil || counter.bytes != 0 {
+		t.Errorf("%d bytes were appended: %v", counter.bytes, err)
 	}
 }
