@@ -16,6 +16,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	file "github.com/troupekeeper/troupe/persistence/backup"
@@ -40,6 +41,8 @@ const (
 	followerListInterval = 10 * time.Minute
 	// bridgeInterval limits the extra backups for a store that is too slow for the log. They would otherwise displace all older backups.
 	bridgeInterval = time.Hour
+	// rollInterval limits the age of the current segment, which each upload to a bucket repeats. More segments would slow every scan.
+	rollInterval = 4 * time.Hour
 	// extraInterval limits the extra backups for a directory. Each of them replaces the previous one.
 	extraInterval = time.Minute
 	// extraPause is the pause before an extra backup, as a multiple of the duration of the previous backup.
@@ -75,6 +78,7 @@ type Schedule struct {
 	checked   localState // before the last successful check
 	checkedAt time.Time
 	bridgedAt time.Time    // of the last backup that was saved because of a gap in the archive
+	rolledAt  time.Time    // the start of the current rollInterval
 	copiedIn  *actors.View // the role in which the last backup was saved or the log was last copied
 	repairs   int64        // the store's number of repairs at the last check
 	repaired  bool         // a repair may have moved log files aside that were not archived
@@ -291,12 +295,6 @@ func (s *Schedule) noticePurgedLog(h *lineage.History) {
 	}
 }
 
-// extraDue reports whether an extra backup is due because the log after the newest one has been cut. No log is copied until then.
-func (s *Schedule) extraDue(h *lineage.History, now time.Time) bool {
-	last, _ := s.Last()
-	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
-}
-
 // copyLog archives the log since the oldest scheduled backup, except for the part that has given way to the data.
 func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Time) error {
 	own := scheduled(h.Backups, now)
@@ -317,6 +315,11 @@ func (s *Schedule) copyLog(place archive.Place, h *lineage.History, now time.Tim
 	}
 	if _, err := s.copier.Copy(place, after); err != nil && !errors.Is(err, errNoSpace) { // see extraDue
 		return fmt.Errorf("copy the transaction log: %w", err)
+	}
+	s.rolledAt = cmp.Or(s.rolledAt, now)
+	if view := s.copiedIn; bucket.IsURL(s.o.Dir) && now.Sub(s.rolledAt).Abs() >= rollInterval && view != nil && view.Sync != nil {
+		s.rolledAt = now
+		s.service.o.Root.Send(view.Sync, stage.RollLog{})
 	}
 	return nil
 }

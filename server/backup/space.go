@@ -287,3 +287,9 @@ func (s *Schedule) Shortened() (at time.Time, ok bool) {
 	kept := max(s.o.Keep.Age, time.Duration(s.o.Keep.Count)*cmp.Or(s.o.Every.Interval, 24*time.Hour))
 	return time.UnixMilli(ms), ms != 0 && s.o.Now().Sub(time.UnixMilli(ms)).Abs() < kept
 }
+
+// extraDue reports whether an extra backup is due because the log after the newest one has been cut. No log is copied until then.
+func (s *Schedule) extraDue(h *lineage.History, now time.Time) bool {
+	last, _ := s.Last()
+	return s.cut() > h.Backups[len(h.Backups)-1].Info.Zxid && now.Sub(last) >= extraInterval && now.Sub(s.savedAt).Abs() >= s.pause
+}
