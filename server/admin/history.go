@@ -167,10 +167,21 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 	}
 	ctx, cancel := context.WithTimeout(ctx, auditTimeout)
 	defer cancel()
-	answers := members.AskAll[[]stages.AuditedSession](ctx, a.env.Members, historyCall, sessions)
-	for _, answer := range answers {
-		for _, s := range answer.Value {
+	ids, arrived := a.env.Members.IDs(), make(chan int)
+	answers := make([]members.Answer[[]stages.AuditedSession], len(ids))
+	for i, id := range ids {
+		go func() {
+			answers[i].ID = id
+			answers[i].Value, answers[i].Err = members.Ask[[]stages.AuditedSession](ctx, a.env.Members, id, historyCall, sessions)
+			arrived <- i
+		}()
+	}
+	for range ids {
+		for _, s := range answers[<-arrived].Value {
 			users[s.Session] = s
+		}
+		if len(users) == len(sessions) { // the others would search their whole logs; the delay lets their calls finish connecting
+			time.AfterFunc(50*time.Millisecond, cancel)
 		}
 	}
 	if len(users) == len(sessions) {

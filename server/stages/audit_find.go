@@ -1,7 +1,6 @@
 package stages
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -37,59 +36,41 @@ func (t *AuditTrail) Sessions(ctx context.Context, sessions []messages.SessionID
 	case t.path == "":
 		return nil, ErrNoAuditLog
 	}
-	f, err := os.Open(t.path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil // nothing has been written yet
-	}
-	if err != nil {
+	found, err := findSessions(ctx, t.path, sessions)
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // without a file, nothing has been written yet
 		return nil, fmt.Errorf("failed to read the audit log: %w", err)
-	}
-	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > maxAuditScan {
-		if _, err := f.Seek(-maxAuditScan, io.SeekEnd); err != nil {
-			return nil, fmt.Errorf("failed to read the audit log: %w", err)
-		}
-	}
-	wanted := map[string]*AuditedSession{}
-	for _, id := range sessions {
-		wanted[id.String()] = nil
-	}
-	if err := findSessions(ctx, bufio.NewReaderSize(f, 64<<10), wanted); err != nil {
-		return nil, fmt.Errorf("failed to read the audit log: %w", err)
-	}
-	var found []AuditedSession
-	for _, s := range wanted {
-		if s != nil {
-			found = append(found, *s)
-		}
 	}
 	slices.SortFunc(found, func(a, b AuditedSession) int { return bytes.Compare([]byte(a.Session), []byte(b.Session)) })
 	return found, nil
 }
 
-// findSessions fills in the wanted sessions. The last line for each session wins, because a client may add identities over time.
-func findSessions(ctx context.Context, in *bufio.Reader, wanted map[string]*AuditedSession) error {
-	for n := 0; ; n++ {
-		line, err := in.ReadSlice('\n')
-		if errors.Is(err, io.EOF) {
-			return nil
+// findSessions searches backward until it has the last line of each session, because a client may add identities over time.
+func findSessions(ctx context.Context, path string, sessions []messages.SessionID) (found []AuditedSession, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	const block, overlap = 1 << 20, 64 << 10 // the overlap completes the fields of a line that crosses the end of a block
+	wanted, buffer := map[string]bool{}, make([]byte, block+overlap)
+	for _, id := range sessions {
+		wanted[id.String()] = true
+	}
+	size, err := f.Seek(0, io.SeekEnd)
+	for end := size; err == nil && len(wanted) > 0 && end > max(size-maxAuditScan, 0); end -= block {
+		var n int
+		if n, err = f.ReadAt(buffer, max(end-block, 0)); err == nil || errors.Is(err, io.EOF) {
+			err = ctx.Err()
 		}
-		if n%4096 == 0 && ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if _, fields, ok := bytes.Cut(line, []byte(" audit: session=")); ok {
+		for _, line := range slices.Backward(bytes.Split(buffer[:n], []byte("\n"))) {
+			_, fields, _ := bytes.Cut(line, []byte(" audit: session="))
 			id, fields, _ := bytes.Cut(fields, []byte("\tuser="))
 			user, fields, _ := bytes.Cut(fields, []byte("\tip="))
-			address, _, whole := bytes.Cut(fields, []byte("\t"))
-			if _, asked := wanted[string(id)]; asked && whole {
-				wanted[string(id)] = &AuditedSession{Session: string(id), User: string(user), Address: string(address)}
+			if address, _, whole := bytes.Cut(fields, []byte("\t")); whole && wanted[string(id)] {
+				delete(wanted, string(id))
+				found = append(found, AuditedSession{Session: string(id), User: string(user), Address: string(address)})
 			}
 		}
-		for errors.Is(err, bufio.ErrBufferFull) { // skip the rest of a long line
-			_, err = in.ReadSlice('\n')
-		}
-		if err != nil && !errors.Is(err, io.EOF) {
-			return err
-		}
 	}
+	return found, err
 }
