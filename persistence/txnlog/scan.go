@@ -294,3 +294,14 @@ func ReadDatabaseID(fsys disk.FS, seg Segment) (uint64, error) {
 	s.close()
 	return s.head.databaseID, nil
 }
+
+// OpeningTime returns the unverified time of a segment's first transaction in Unix milliseconds, or 0 if it is unknown.
+func OpeningTime(fsys disk.FS, path string) int64 {
+	var b [headerSize + recordHeaderSize + 40]byte // ends after the longest transaction header
+	if f, err := fsys.Open(path); err == nil {
+		_, _ = f.ReadAt(b[:], 0)
+		_ = f.Close()
+	}
+	h, _, _ := messages.ViewTxn(b[headerSize+recordHeaderSize:]) // the header is valid without the body
+	return h.Made()
+}

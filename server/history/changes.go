@@ -49,9 +49,10 @@ type Change struct {
 
 // Changes is the history of a node or subtree.
 type Changes struct {
-	Path    string   `json:"path"`
-	Changes []Change `json:"changes"` // newest first
-	More    bool     `json:"more"`    // older changes exist, or older logs were not searched
+	Path      string   `json:"path"`
+	Changes   []Change `json:"changes"`                  // newest first
+	More      bool     `json:"more"`                     // older changes exist, unless Uncertain is set
+	Uncertain bool     `json:"more_uncertain,omitempty"` // More is set only because older logs were not searched
 	// Reach is the zxid at which the log starts. For the time before that zxid, only the node's last value is known.
 	Reach   string   `json:"reaches_zxid"`
 	ReachMs int64    `json:"reaches_time_ms"`
@@ -78,25 +79,31 @@ func Read(ctx context.Context, s Source, q Query) (*Changes, error) {
 	}
 	defer r.release()
 	l := &lister{Query: q, reader: r, found: []Change{}, notes: r.unavailable}
-	omit, err := l.findStart()
-	if err != nil {
-		return nil, err
+	node, original := r.present(q.Path)
+	if original {
+		l.start = slices.Max(r.startsBefore(node.Czxid))
 	}
+	omit := l.findStart(&node)
 	if l.start != 0 {
 		l.first, l.firstMs = r.firstAfter(0)
-		l.more, l.complete = true, true
 	}
 	v := visitor{after: l.start, upto: s.Upto, omit: omit, snapshot: l.fromSnapshot, txn: l.txn, gap: l.noteGap, timeout: listTimeout}
 	_, err = r.visit(v)
-	if err == nil && !q.Below && !l.complete && len(r.line.Bases) > 0 {
+	if err == nil && l.start == 0 && !q.Below && !l.complete && len(r.line.Bases) > 0 {
 		err = l.fromSnapshot(r.line.Bases[0], true)
 	}
 	if err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(l.found, func(a, b Change) int { return cmp.Compare(b.Zxid, a.Zxid) })
+	more, uncertain := l.more || len(l.found) > q.Limit, false
+	if !more && l.start != 0 && (!original || node.Czxid <= l.start) {
+		createdBefore := node.Czxid != 0 && node.Czxid <= l.start && (!q.Below || node.Czxid >= l.first) // a subtree's list omits snapshots
+		existedBefore := !q.Below && l.began && !l.complete
+		more, uncertain = true, !createdBefore && !existedBefore
+	}
 	return &Changes{
-		Path: q.Path, Changes: l.found[:min(len(l.found), q.Limit)], More: l.more || len(l.found) > q.Limit,
+		Path: q.Path, Changes: l.found[:min(len(l.found), q.Limit)], More: more, Uncertain: uncertain,
 		Reach: cmp.Or(l.first, s.Upto).String(), ReachMs: l.firstMs, Notes: l.notes,
 	}, nil
 }
@@ -117,20 +124,25 @@ type lister struct {
 	exists   bool          // whether the node exists, as far as is known
 }
 
-// findStart sets l.start. It searches backward until it has passed enough changes, and returns the ranges that have none.
-func (l *lister) findStart() (omit map[messages.Zxid]txn, err error) {
-	l.start = slices.Max(l.startsBefore(l.Since))
+// findStart advances l.start. It searches backward until it has passed enough changes, and returns the ranges that have none.
+func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
+	l.start = max(l.start, slices.Max(l.startsBefore(l.Since)))
 	if l.SinceMs > 0 {
 		l.start = max(l.start, l.startAt(l.SinceMs, l.Upto))
 	}
 	omit = map[messages.Zxid]txn{}
-	changes := 0
-	for after, upto := range l.windows() {
-		if after <= l.start || err != nil {
+	changes, end := 0, l.Upto
+	unchanged := l.starts[len(l.startsBefore(max(node.Mzxid, l.line.Current().Start))):] // an ACL change or a restore can keep the mzxid
+	if !l.Below && node.Mzxid != 0 && node.Aversion == 0 && len(unchanged) > 0 {
+		end = max(unchanged[0], l.start)
+		omit[end] = txn{TxnHeader: messages.TxnHeader{Zxid: l.Upto}}
+	}
+	for after, upto := range windows(l.startsBefore(end), end) {
+		if after <= l.start || l.ctx.Err() != nil {
 			break
 		}
-		before, last, unbroken := changes, txn{}, true
-		_, err = l.visit(visitor{after: after, upto: upto, gap: func(gap) { unbroken = false }, txn: func(t *txn) error {
+		before, last, unbroken := changes, txn{TxnHeader: messages.TxnHeader{Zxid: upto}}, true
+		_, err := l.visit(visitor{after: after, upto: upto, gap: func(gap) { unbroken = false }, txn: func(t *txn) error {
 			eachChange(t, func(c Change, _ []byte) {
 				if l.matches(c.Path) {
 					changes++
@@ -139,14 +151,17 @@ func (l *lister) findStart() (omit map[messages.Zxid]txn, err error) {
 			last.Zxid, last.Seen = t.Zxid, t.Seen
 			return nil
 		}})
-		if changes == before && unbroken {
+		if changes == before && unbroken && err == nil { // the caller reads the range again, and reports the error
 			omit[after] = last
 		}
 		if changes > l.Limit {
 			l.start = after
 		}
 	}
-	return omit, err
+	for l.start != 0 && l.line.TimeAfter(l.start) == 0 { // an undelete has the time of the transaction before it
+		l.start = slices.Max(l.startsBefore(l.start))
+	}
+	return omit
 }
 
 func (l *lister) matches(path string) bool {

@@ -129,7 +129,7 @@ func (r *reader) lastDeletion(path string) (*Subtree, error) {
 	}
 	var first messages.Zxid
 	var err error
-	for v.after, v.upto = range r.windows() {
+	for v.after, v.upto = range windows(r.starts, r.Upto) {
 		clear(runs)
 		if first, err = r.visit(v); err != nil || last != nil {
 			break

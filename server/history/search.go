@@ -1,20 +1,21 @@
 package history
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/internal/lineage"
+	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// windows yields adjacent ranges (after, upto] of whole segments, from the present back to the start of the logs. Older ranges are
+// windows yields adjacent ranges (after, upto] of whole segments, from end back to the start of the logs. Older ranges are
 // longer, because opening a log reads the headers of all later segments.
-func (r *reader) windows() iter.Seq2[messages.Zxid, messages.Zxid] {
+func windows(starts []messages.Zxid, end messages.Zxid) iter.Seq2[messages.Zxid, messages.Zxid] {
 	return func(yield func(after, upto messages.Zxid) bool) {
-		for i, upto := len(r.starts)-1, r.Upto; yield(r.starts[i], upto) && i > 0; {
-			upto = r.starts[i]
-			i = max(i-1-(len(r.starts)-i)/8, 0)
+		for i, upto := len(starts)-1, end; yield(starts[i], upto) && i > 0; {
+			upto = starts[i]
+			i = max(i-1-(len(starts)-i)/8, 0)
 		}
 	}
 }
@@ -26,20 +27,42 @@ func (r *reader) startsBefore(zxid messages.Zxid) []messages.Zxid {
 }
 
 // startAt returns a position that precedes a zxid and the transactions since a time in Unix milliseconds. Clocks can go back, so it
-// requires two consecutive segments that start before that time, and no earlier snapshot or backup that is dated after it.
+// precedes by a whole segment the first segment that starts after that time, or in which the clock went back from a later time.
 func (r *reader) startAt(ms int64, zxid messages.Zxid) messages.Zxid {
-	if i := slices.IndexFunc(r.line.Bases, func(b lineage.Base) bool { return b.Time.UnixMilli() >= ms }); i >= 0 {
-		zxid = min(zxid, r.line.Bases[i].Zxid+1)
-	}
-	var next int64 // the time at which the following segment starts
-	for _, start := range slices.Backward(r.startsBefore(zxid)) {
-		_, made := r.firstAfter(start)
-		if 0 < made && made <= next && next < ms {
-			return start
+	var before, previous messages.Zxid
+	_, previousMs := r.firstAfter(0)
+	for _, start := range r.startsBefore(zxid)[1:] {
+		made := r.line.TimeAfter(start)
+		latest := made
+		if made < previousMs { // errors recur in the caller's visit, if they matter
+			_, _ = r.visit(visitor{after: previous, upto: start, gap: func(gap) {}, txn: func(t *txn) error { latest = t.Seen; return nil }})
 		}
-		next = made
+		if latest >= ms {
+			break
+		}
+		before, previous, previousMs = previous, start, cmp.Or(made, latest)
 	}
-	return 0
+	return before
+}
+
+// present returns the Stat of a user's node in the live tree, or zero. original reports that no earlier node had its path, because no
+// ancestor has ever lost a child.
+func (r *reader) present(path string) (stat messages.Stat, original bool) {
+	if r.Tree == nil || messages.HasPathPrefix(path, messages.SystemPath) {
+		return stat, false
+	}
+	r.Tree.Read(func(t *tree.Tree) {
+		if n, ok := t.LookupString(path); ok {
+			stat, original = n.Stat(), len(r.line.Timelines) == 0
+		}
+		for original && path != messages.RootPath {
+			path = messages.ParentPath(path)
+			n, _ := t.LookupString(path)
+			lost := n.Creates64() - int64(n.NumChildren())
+			original = lost < 0 || (lost == 0 && path != messages.RootPath) // no transaction creates /zookeeper
+		}
+	})
+	return stat, original
 }
 
 // firstAfter returns the zxid and the time of the first transaction after a position. Both are 0 if it cannot be read.

@@ -16,6 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/disktest"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/history"
@@ -35,6 +36,7 @@ func queryCosts(t *testing.T, dir string, segments int) map[string]int {
 	k, store, ctx := newKit(t), buckettest.Start(t), t.Context()
 	k.create(ann, "/bulk", "")
 	k.create(ann, "/old", "kept")
+	k.create(ann, "/still", "")
 	_, err := backup.SaveTree(k.fs, "/first", k.state.Tree, disktest.DatabaseID, backup.Of(k.state.Tree.Summary(), time.Unix(4, 0), "", ""))
 	disktest.Must(t, err)
 	saved, err := disk.ReadSmallFile(k.fs, "/first", 1<<20)
@@ -93,6 +95,9 @@ func queryCosts(t *testing.T, dir string, segments int) map[string]int {
 		found, err := history.Read(ctx, s, q)
 		record(name, err == nil && len(found.Changes) == 1 && found.More && found.ReachMs == 1000)
 	}
+	s.Tree = tree.NewShared(k.state.Tree)
+	still, err := history.Read(ctx, s, history.Query{Path: "/still", Limit: 9})
+	record("unchanged node", err == nil && len(still.Changes) == 1 && !still.More)
 	data, err := history.Value(ctx, s, "/old", deleted-1)
 	record("value", string(data) == "kept")
 	found, err := history.Find(ctx, s, "/old", 0)
@@ -142,21 +147,72 @@ func TestSearchReturnsTheEndOfTheWholeHistory(t *testing.T) {
 	for seed := range uint64(4) {
 		k := randomHistory(t, seed)
 		k.roll()
-		read := func(q history.Query) []history.Change {
-			found, err := history.Read(t.Context(), k.source(), q)
+		live := k.source()
+		live.Tree = tree.NewShared(k.state.Tree)
+		for _, path := range []string{"/a", "/a/b", "/d"} {
+			all, err := history.Read(t.Context(), k.source(), history.Query{Path: path, Limit: 100})
 			disktest.Must(t, err)
-			return found.Changes
-		}
-		for _, path := range []string{"/a/b", "/d"} {
-			all := read(history.Query{Path: path, Limit: 100})
-			for i, c := range all {
+			for i, c := range all.Changes {
 				for _, q := range []history.Query{{Path: path, Limit: i + 1}, {Path: path, Limit: 100, Since: c.Zxid}} {
-					if got := read(q); !slices.Equal(got, all[:i+1]) {
-						t.Fatalf("seed %d, %+v:\ngot  %v\nwant %v", seed, q, got, all[:i+1])
+					got, err := history.Read(t.Context(), live, q)
+					disktest.Must(t, err)
+					if !slices.Equal(got.Changes, all.Changes[:i+1]) || (!got.Uncertain && got.More != (i+1 < len(all.Changes))) {
+						t.Fatalf("seed %d, %+v:\ngot  %v\nwant %v", seed, q, got, all.Changes[:i+1])
 					}
 				}
 			}
 		}
+	}
+}
+
+func TestOlderChanges(t *testing.T) {
+	k := newKit(t)
+	for _, path := range []string{"/changed", "/deleted", "/still", "/p", "/p/again", "/p/again/child"} {
+		k.create(ann, path, "")
+	}
+	k.delete(ann, "/p/again/child", "/p/again")
+	k.roll()
+	since := k.set(ann, "/changed", "x")
+	for _, path := range []string{"/new", "/new/child", "/p/again", "/p/again/child"} {
+		k.create(ann, path, "")
+	}
+	check := func(more, uncertain bool, paths ...string) {
+		s := k.source()
+		s.Tree = tree.NewShared(k.state.Tree)
+		for _, path := range paths {
+			got, err := history.Read(t.Context(), s, history.Query{Path: path, Limit: 9, Since: since})
+			if err != nil || got.More != more || got.Uncertain != uncertain {
+				t.Errorf("%s: %+v, %v", path, got, err)
+			}
+		}
+	}
+	check(false, false, "/new", "/new/child")
+	check(true, true, "/p/again", "/p/again/child", "/never")
+	k.delete(ann, "/deleted")
+	check(true, false, "/changed", "/still", "/deleted")
+	check(true, true, "/new")
+}
+
+func TestACLChangeAfterTheLastValue(t *testing.T) {
+	k := newKit(t)
+	k.create(ann, "/a", "")
+	k.roll()
+	k.do(ann, messages.OpSetACL, &messages.SetACLTxn{Path: "/a", ACL: messages.WorldACL(messages.PermRead), Version: 1})
+	s := k.source()
+	s.Tree = tree.NewShared(k.state.Tree)
+	if got, err := history.Read(t.Context(), s, history.Query{Path: "/a", Limit: 9}); err != nil || len(got.Changes) != 2 {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+func TestUndeleteAtTheStartOfASegmentHasATime(t *testing.T) {
+	k := newKit(t)
+	k.roll()
+	create := &messages.CreateTxn{Path: "/a", ACL: messages.WorldACL(messages.PermAll), ParentCreates: 1}
+	put := k.do(ann, messages.OpPut, &messages.MultiTxn{Ops: []messages.MultiOp{{Op: messages.OpCreate, Body: create}}})
+	got, err := history.Read(t.Context(), k.source(), history.Query{Path: "/a", Limit: 9, Since: put})
+	if err != nil || len(got.Changes) != 1 || got.Changes[0].TimeMs != 2000 {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }
 
@@ -189,6 +245,26 @@ func TestSinceAfterTheClockWentBack(t *testing.T) {
 		k.roll()
 	}
 	k.expect("since", k.lines(history.Query{Path: "/a", SinceMs: 800_000}), "/a changed v1 new")
+}
+
+// The clock passes the requested time and then goes back, at every position in a segment. No snapshot shows it.
+func TestSinceAfterTheClockWentBackInTheLog(t *testing.T) {
+	for peak := range int64(9) {
+		k := newKit(t)
+		for i := range int64(24) {
+			if i%3 == 0 {
+				k.roll()
+			}
+			ms := 900_000 + i
+			if i > peak {
+				ms -= 500_000
+			}
+			k.doAt(ms, ann, messages.OpCreate, &messages.CreateTxn{Path: fmt.Sprint("/n", i), ParentCreates: int32(i + 1)})
+		}
+		if got := k.lines(history.Query{Path: "/", Below: true, SinceMs: 900_000 + peak}); int64(len(got)) != 24-peak {
+			t.Errorf("peak %d: %v", peak, got)
+		}
+	}
 }
 
 func TestSearchEndsWithItsCaller(t *testing.T) {

@@ -187,9 +187,12 @@ func list(w io.Writer, h *history.Changes, paths bool) {
 			line(t, &h.Changes[i], paths)
 		}
 		_ = t.Flush()
-		if h.More {
+		switch {
+		case h.Uncertain:
 			fmt.Fprint(w, "Older changes may exist: use --limit and --since to see more")
-		} else {
+		case h.More:
+			fmt.Fprint(w, "Older changes exist: use --limit and --since to see more")
+		default:
 			fmt.Fprint(w, "No older changes")
 		}
 	}

@@ -147,7 +147,7 @@
       help: Restores one subtree from the backup in the request body, and streams its progress as JSON lines. Sessions are kept.
       parameters: {<<: *restore, path: the subtree (required)}
     GET /history:
-      help: The newest changes to a node. `more` is true if older ones may exist.
+      help: The newest changes to a node. `more` is true if older ones exist or, with `more_uncertain`, may exist.
       parameters:
         path: the node (required)
         all: include its descendants

@@ -82,6 +82,16 @@ func (h *History) Starts() (starts []messages.Zxid) {
 	return slices.Compact(starts)
 }
 
+// TimeAfter returns the txnlog.OpeningTime of the segment after one of the Starts.
+func (h *History) TimeAfter(start messages.Zxid) int64 {
+	for _, l := range h.logs() {
+		if s := l.segmentAt(start); s != nil && s.prev == start && h.Usable(l, s.First) {
+			return txnlog.OpeningTime(l.fs, s.Path)
+		}
+	}
+	return 0
+}
+
 func (l *Log) open(after messages.Zxid) (*txnlog.Reader, error) {
 	return txnlog.OpenReader(txnlog.ReaderOptions{FS: l.fs, Dir: l.Dir, DatabaseID: uint64(l.Directory), After: uint64(after)})
 }
