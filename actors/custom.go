@@ -29,7 +29,9 @@ func customStages(env *stage.Env, place stage.Place) (list []stage.Spec) {
 	for _, s := range env.Options.Stages {
 		stays := place == stage.BeforeRequest || place == stage.AfterCommit || place == stage.BeforeReply ||
 			place == stage.Service && (s.RunsOn(stage.RoleFollower) || s.RunsOn(stage.RoleObserver))
-		if s.StagePlace() == place && (stays || s.RunsOn(env.Role)) {
+		// A stage whose roles all lack its hook point gets an idle wrapper on the leader, which reports that mistake.
+		misplaced := !s.RunsOn(stage.RoleStandalone) && (env.Role == stage.RoleLeader || env.Role == stage.RoleStandalone)
+		if s.StagePlace() == place && (stays || misplaced || s.RunsOn(env.Role)) {
 			list = append(list, stage.Spec{ID: customName(s), Class: engine.Ordered, Stays: stays, New: s.Wrapper(len(list))})
 		}
 	}

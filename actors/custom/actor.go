@@ -68,6 +68,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 		var random [8]byte
 		env.FillRandom(random[:])
 		a.core.serials = binary.BigEndian.Uint64(random[:])
+		a.core.report = a.reportMistake
 		a.place = newPlace(a, index)
 		return a
 	}
@@ -115,6 +116,7 @@ func (a *wrapperActor) Receive(ctx actor.Context) {
 func (a *wrapperActor) spawned(ctx actor.Context) {
 	self, root, load := ctx.Self(), a.env.System.Root, &a.stats.load
 	load.update(0, func() { load.refresh = func() { root.Send(self, publishLoad{}) } })
+	a.reportMistake(a.stage.checkReach())
 	a.applyRole(ctx)
 	a.scheduleCheck(ctx)
 }

@@ -126,7 +126,7 @@ func TestOnlyTheFirstReleaseOfTheCurrentInstanceCounts(t *testing.T) {
 	expectReplies(t, s, c)
 	env.Release(held...)
 	expectReplies(t, s, c, messages.ErrOK, messages.ErrOK, messages.ErrBadArguments)
-	expectStage(t, s, "test", "up", "")
+	expectStage(t, s, "test", "up", "after its release")
 }
 
 func TestTheLimitSettlesHeldItemsAndKeepsKnownResults(t *testing.T) {

@@ -53,7 +53,7 @@ const (
 )
 
 func newTapPlace(a *wrapperActor) *tapPlace {
-	p := &tapPlace{a: a, shown: messages.Zxid(a.stats.wasShown()), filter: newMatcher(a.stage.filter())}
+	p := &tapPlace{a: a, shown: messages.Zxid(a.stats.applied.Load()), filter: newMatcher(a.stage.filter())}
 	if p.shown == 0 {
 		p.shown = a.env.Tree.LastZxid()
 	}
@@ -229,9 +229,9 @@ func (p *tapPlace) send(ctx actor.Context, out []entry) {
 	for i := range out {
 		switch m := out[i].msg.(type) {
 		case tapGap:
-			p.a.stats.shown(uint64(m.to))
+			p.a.stats.applied.Store(uint64(m.to))
 		case tapSkip:
-			p.a.stats.shown(uint64(m.to))
+			p.a.stats.applied.Store(uint64(m.to))
 			if m.to == p.shown && p.a.core.state == stateUp {
 				p.unreported = m.to
 			}
@@ -240,7 +240,7 @@ func (p *tapPlace) send(ctx actor.Context, out []entry) {
 				p.a.trace.Delivered(p.a.stage.ID, zxid, zxid)
 			}
 			if i+1 == len(out) { // only the last position matters
-				p.a.stats.shown(uint64(out[i].item.Zxid()))
+				p.a.stats.applied.Store(uint64(out[i].item.Zxid()))
 			}
 		}
 	}

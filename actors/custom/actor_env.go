@@ -33,6 +33,7 @@ type Env struct {
 	stats  *Stats
 	runner *runner
 	tree   *tree.Borrower
+	report func(error) // see wrapperActor.reportMistake
 
 	decoders []*plainDecoder // see Plain
 	guard    *sync.Mutex     // see callback
@@ -76,7 +77,7 @@ func (a *wrapperActor) customEnv(r *runner) *Env {
 	return &Env{
 		ID: a.stage.ID, Place: a.stage.Place, Role: a.env.Role, Server: a.env.Options.SessionServer, Settings: a.stage.Settings,
 		Log: a.env.Log, Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r, tree: a.borrowTree(),
-		decoders: a.plainDecoders(),
+		decoders: a.plainDecoders(), report: a.reportMistake,
 	}
 }
 

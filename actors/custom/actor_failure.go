@@ -14,3 +14,14 @@ func (e *Env) ReportFailure(err error) {
 	text := "stage " + e.ID + " failed to process an item"
 	engine.Limited(e.env.Runtime).On(&e.Log, zerolog.WarnLevel, text).Err(err).Msg(text)
 }
+
+// reportMistake records a call or a declaration of the stage that has no effect, unless err is nil. This is a failure that never makes the
+// stage unstable, because that would stop a rolling restart although the stage serves as it always has. Any goroutine may call it.
+func (a *wrapperActor) reportMistake(err error) {
+	if err == nil {
+		return
+	}
+	a.stats.mistake(err, a.env.Clock.WallMs())
+	text := "stage " + a.stage.ID + " has a rule or call without effect"
+	engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.ErrorLevel, text).Err(err).Msg(text)
+}

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/rs/zerolog"
-
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
@@ -83,7 +81,7 @@ func (h *Histogram) Values() (count uint64, sum float64, buckets map[float64]uin
 // troupe_custom_<id>_<name>, except while the stage is off, and keeps its value when the stage restarts.
 //
 // A name starts with a lowercase letter and has at most 100 lowercase letters, digits and underscores. A stage has at most 100 gauges and
-// histograms. If the name is invalid or taken, or the limit is reached, the server logs an error, and the result works but is not exported.
+// histograms. If the name is invalid or taken, or the limit is reached, the server reports that, and the result works but is not exported.
 func (e *Env) Gauge(name, help string) *Gauge {
 	return e.metric(Metric{Name: name, Help: help, Gauge: &Gauge{}}, nil).Gauge
 }
@@ -114,8 +112,7 @@ func (e *Env) metric(m Metric, err error) Metric {
 		m, err = metricsOf(e.env.Runtime).register(m)
 	}
 	if err != nil {
-		engine.Limited(e.env.Runtime).On(&e.Log, zerolog.ErrorLevel, "metric of stage "+e.ID).
-			Msgf("the metric %.120q of stage %s is not exported: %v", m.Name, e.ID, err)
+		e.report(fmt.Errorf("the metric %.120q of stage %s is not exported: %w", m.Name, e.ID, err))
 	}
 	return m
 }

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"errors"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -66,6 +67,7 @@ func (i *Item) Repeated() bool { return i.repeated || i.request != nil && i.requ
 // Call EndBatch for a write that changes how the stage treats later writes, such as a write to the stage's own configuration. The
 // stage may receive this write and the earlier ones again. EndBatch has no effect at the other hook points.
 func (i *Item) EndBatch() {
+	i.calls.expect(i.pending != nil, "Item.EndBatch has an effect only at BeforeProposal")
 	i.endsBatch = true
 	i.calls.note(calledEndBatch, i.pending != nil) // at the other hook points, there is no effect to lose
 }
@@ -76,6 +78,10 @@ func (i *Item) EndBatch() {
 // Narrow is for a stage that learns its paths at run time. Call it before releasing the last item of a batch; it applies from the next
 // batch on. A new instance of the stage may not receive any write outside the previous instance's paths until it has received one inside.
 func (e *Env) Narrow(paths ...string) {
+	if e.Place != BeforeProposal {
+		e.report(errors.New("Env.Narrow has an effect only at BeforeProposal: use Spec.Filter"))
+	}
+	e.report(Filter{Paths: paths}.check())
 	m := newMatcher(Filter{Paths: paths})
 	e.runner.narrowed.Store(&m)
 }

@@ -2,6 +2,7 @@ package custom
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
 
@@ -35,11 +36,14 @@ type Answer struct {
 //
 // The session is closed when this instance of the stage stops or fails. Its operations that have no answer by then are either executed
 // before the first operation of the next instance, or not at all. Later calls are ignored.
+//
+// If done is nil, the server reports an error as a failure of the stage, unless a node to create exists or a node to delete is missing.
 func (e *Env) Submit(op messages.OpCode, body []byte, done func(Answer) []Item) {
 	e.submit(&stageSubmit{op: op, body: body, done: done})
 }
 
 func (e *Env) submit(m *stageSubmit) {
+	m.unchecked = m.done == nil
 	if done := m.done; done != nil && e.guard != nil {
 		m.done = func(answer Answer) []Item { return e.callback(func() []Item { return done(answer) }) }
 	}
@@ -77,13 +81,14 @@ func (e *Env) Delete(path string, version int32, done func(Answer) []Item) {
 }
 
 type stageSubmit struct {
-	instance int
-	op       messages.OpCode
-	body     []byte
-	done     func(Answer) []Item
-	state    string // the path of the state node that the operation creates; otherwise empty
-	xid      int32
-	sent     bool
+	instance  int
+	op        messages.OpCode
+	body      []byte
+	done      func(Answer) []Item
+	state     string // the path of the state node that the operation creates; otherwise empty
+	xid       int32
+	sent      bool
+	unchecked bool // the stage will not see the result
 }
 
 // stageSessionTimeout is the timeout of a stage's session in milliseconds. The wrapper touches the session with each check.
@@ -201,7 +206,12 @@ func (a *wrapperActor) output(m *messages.Output) {
 		if h.Err != messages.ErrOK {
 			answer.Err, answer.Rejection, answer.Body = h.Err, jute.DecodeRejection(answer.Body), nil
 		}
-		a.answer(s.waiting[0], answer)
+		w := s.waiting[0]
+		inEffect := h.Err == messages.ErrOK || h.Err == messages.ErrNodeExists || (w.op == messages.OpDelete && h.Err == messages.ErrNoNode)
+		if w.unchecked && !inEffect {
+			a.reportMistake(fmt.Errorf("the stage's %v of %.200q failed, and no callback handles the error: %w", w.op, jute.PeekPath(w.body), h.Err))
+		}
+		a.answer(w, answer)
 		s.waiting = s.waiting[1:]
 	}
 }

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -29,6 +30,9 @@ func (a *wrapperActor) replace(e *entry) {
 	} else if r := replaceInWrite(&e.item, replaced, a.env.Options); r != nil {
 		a.recordCodec(&e.item)
 		e.from, e.index = &messages.Requests{Items: []messages.Request{*r}, Sent: e.from.Sent}, 0
+	}
+	if e.item.verdict == messages.ErrSystemError { // the index was wrong
+		a.reportMistake(errors.New(e.item.reason))
 	}
 }
 

@@ -53,6 +53,44 @@ func (f Filter) check() error {
 	return nil
 }
 
+// checkReach returns an error if a part of the stage's Roles or Filter is valid, but selects nothing at its hook point.
+func (s Active) checkReach() error {
+	if s.Roles != nil && !slices.ContainsFunc(s.Roles, s.RunsOn) {
+		return fmt.Errorf("the stage never runs, because none of its Roles has the hook point %v: leave Roles unset", s.Place)
+	}
+	f := s.filter()
+	if s.consumer != nil {
+		f.Paths = []string{s.Settings.Text(pathKey)}
+	}
+	for _, path := range f.Paths {
+		if strings.Contains(path, "*") {
+			return fmt.Errorf("the stage's path %q is not a pattern, and selects only nodes with that name: use the root of a subtree", path)
+		}
+	}
+	m := newMatcher(f)
+	for _, op := range f.Ops {
+		if !s.receives(op, &m) {
+			return fmt.Errorf("the stage's Filter lists %v, but never selects it at %v: change the Filter or the Place", op, s.Place)
+		}
+	}
+	return nil
+}
+
+// receives reports whether an operation in the stage's filter can reach the stage.
+func (s Active) receives(op messages.OpCode, m *matcher) bool {
+	switch {
+	case op == messages.OpPing, op == messages.OpAuth, op == messages.OpSASL, op == messages.OpWhoAmI && m.roots != nil:
+		return false
+	case s.Place == BeforeReply && s.Values:
+		return !op.IsWrite()
+	case op == messages.OpCreateSession && m.ops&bit(messages.OpMulti) == 0: // as a part of WriteOps, it is harmless
+		return m.roots == nil && s.Place != BeforeRequest && s.Place != BeforeReply
+	case op == messages.OpCheck && m.ops&bit(messages.OpMulti) == 0: // a transaction does not record the path of a check
+		return m.roots == nil || s.Place != AfterCommit
+	}
+	return op.IsWrite() || s.Place == BeforeRequest || s.Place == BeforeReply
+}
+
 // opSet is a set of operations. Opcodes that are variants of one operation share a bit.
 type opSet uint64
 
@@ -279,10 +317,5 @@ func (m *matcher) contains(path string) bool {
 
 // completes reports whether appending a sequence number to prefix can produce the root of one of the subtrees.
 func (m *matcher) completes(prefix string) bool {
-	for _, root := range m.roots {
-		if addsSequence(root, prefix) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.roots, func(root string) bool { return addsSequence(root, prefix) })
 }

@@ -82,6 +82,7 @@ func (i *Item) RequestKey() string {
 
 // Conn returns the client's connection. It is 0 at AfterCommit, and if the client is connected to another server.
 func (i *Item) Conn() messages.ConnID {
+	i.calls.expect(i.request != nil, "Item.Conn and Item.Client are empty at AfterCommit: use BeforeReply")
 	if i.request != nil && i.request.Origin == 0 {
 		return i.request.Conn
 	}
@@ -92,7 +93,7 @@ func (i *Item) Conn() messages.ConnID {
 // server's own requests, after the client has disconnected, and at BeforePrep and BeforeProposal for the clients and stages of other
 // members. Use it only for logging. A rule needs HasIdentity or Principals, which include the client's IP address on every member.
 func (i *Item) Client() string {
-	if i.conns == nil || i.Conn() == 0 {
+	if i.Conn() == 0 || i.conns == nil {
 		return ""
 	}
 	return i.conns.Remote(i.Conn())
@@ -101,6 +102,7 @@ func (i *Item) Client() string {
 // Identities is low-level: use HasIdentity or Principals. It returns the client's identities as ACLs compare them. Do not modify or log
 // them. The user name in a digest identity proves nothing without the hash that follows it.
 func (i *Item) Identities() []messages.Identity {
+	i.calls.expect(i.request != nil, "an item has no identities at AfterCommit: use BeforePrep or BeforeReply")
 	if i.request != nil {
 		return i.request.Identities
 	}
@@ -125,6 +127,7 @@ func (i *Item) Txn() *messages.Proposal { return i.txn }
 
 // Zxid is the transaction's zxid, or the one in the reply; 0 before there is one.
 func (i *Item) Zxid() messages.Zxid {
+	i.calls.expect(i.reply != nil || i.txn != nil, "Item.Zxid is always 0 at BeforeRequest and BeforePrep: use Item.RequestKey")
 	switch {
 	case i.reply != nil:
 		return i.reply.zxid
@@ -136,6 +139,7 @@ func (i *Item) Zxid() messages.Zxid {
 
 // Outcome is the code in the reply; ErrOK at all places but BeforeReply.
 func (i *Item) Outcome() messages.ErrCode {
+	i.calls.expect(i.reply != nil || i.request == nil, "Item.Outcome is not known yet at this hook point: use BeforeReply")
 	if i.reply != nil {
 		return i.reply.code
 	}
@@ -144,6 +148,7 @@ func (i *Item) Outcome() messages.ErrCode {
 
 // LatencyUs is how many microseconds the request of a reply has taken; 0 at all places but BeforeReply.
 func (i *Item) LatencyUs() int64 {
+	i.calls.expect(i.reply != nil, "Item.LatencyUs is always 0 at this hook point: use BeforeReply")
 	if i.reply != nil {
 		return i.reply.latency
 	}

@@ -2,6 +2,8 @@ package custom
 
 import (
 	"cmp"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -32,8 +34,10 @@ type Access struct {
 	Watch bool // the access sets or restores a watch
 }
 
-// Touches reports whether the access may cover the node at root or one of its descendants.
+// Touches reports whether the access may cover the node at root or one of its descendants. It reads "/x/" and "x" as "/x". A root
+// is not a pattern: "/x/*" is the node named "*".
 func (a Access) Touches(root string) bool {
+	root = cleanRoot(root)
 	if messages.HasPathPrefix(a.Path, root) {
 		return true
 	}
@@ -48,6 +52,14 @@ func (a Access) Touches(root string) bool {
 		return strings.HasPrefix(root, a.Path)
 	}
 	return false
+}
+
+// cleanRoot corrects the slashes in the root of a subtree, which would otherwise match no node.
+func cleanRoot(root string) string {
+	if messages.ValidPath(root) {
+		return root
+	}
+	return path.Clean("/" + root)
 }
 
 // Within reports whether the access covers nothing but the node at root and its descendants. Use it for a rule that allows access only
@@ -269,10 +281,5 @@ func (m *matcher) selects(a Access) bool { return m.ops&bit(a.Op) != 0 && m.touc
 
 // touches reports whether an access may cover a node in one of the subtrees.
 func (m *matcher) touches(a Access) bool {
-	for _, root := range m.roots {
-		if a.Touches(root) {
-			return true
-		}
-	}
-	return m.roots == nil
+	return m.roots == nil || slices.ContainsFunc(m.roots, a.Touches)
 }

@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"strings"
+
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -37,6 +39,8 @@ func (i *Item) Principals() []Principal {
 // hash, so a user name alone never matches. An ip id may be a network, such as 10.0.0.0/8. Unlike an ACL, HasIdentity makes no exception
 // for superusers, who have the identity with the scheme super and an empty id. It returns false at AfterCommit.
 func (i *Item) HasIdentity(want messages.Identity) bool {
+	i.calls.expect(want.Scheme != messages.SchemeDigest || strings.Contains(want.ID, ":"),
+		"Item.HasIdentity never matches a digest user name alone: pass user:HASH, as getAcl shows it")
 	for _, id := range i.Identities() {
 		if id == want || id.Scheme == messages.SchemeIP && want.Scheme == messages.SchemeIP && (auth.IP{}).Matches(id.ID, want.ID) {
 			return true

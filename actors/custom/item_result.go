@@ -15,7 +15,9 @@ func (i *Item) Refuse(code messages.ErrCode) { i.Reject(code, "") }
 // Release the item that was rejected: the variable in `for _, item := range batch` is a copy. If the stage releases another copy, the
 // server reports a failure and applies the FailurePolicy. The same holds for ReplaceData, ReplaceValue and EndBatch.
 func (i *Item) Reject(code messages.ErrCode, reason string) {
+	i.calls.expect(i.request != nil || code == messages.ErrOK, "Item.Reject cannot undo a transaction at AfterCommit: use BeforePrep")
 	if code == messages.ErrOK {
+		i.calls.expect(reason == "" || i.verdict != messages.ErrOK, "Item.Reject with ErrOK rejects nothing: pass an error code, or no reason")
 		reason = ""
 	}
 	i.verdict, i.reason = code, reason

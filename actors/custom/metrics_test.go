@@ -57,7 +57,9 @@ func TestInvalidMetricsAreExplained(t *testing.T) {
 		if s.Settle(); !strings.Contains(log.String(), want) {
 			t.Errorf("the log lacks %q: %s", want, &log)
 		}
-		expectStage(t, s, "a", "up", "")
+		if status, _ := s.Status("a"); status.State != "up" {
+			t.Errorf("%s: the stage is %s", want, status.State)
+		}
 	}
 }
 

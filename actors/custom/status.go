@@ -38,9 +38,10 @@ type Stats struct {
 	oldest   int64
 	failure  string
 	failed   int64
+	mistaken int64
 	streak   failureStreak
-	rejected []Rejection // the newest last
-	applied  uint64      // zxid of the last transaction that a stage AfterCommit has finished
+	rejected []Rejection   // the newest last
+	applied  atomic.Uint64 // zxid of the last transaction that a stage AfterCommit has finished, in any pipeline
 
 	consumer   *ConsumerStatus // nil unless the stage is a Consumer
 	processing atomic.Bool     // a call of the Consumer is running, possibly from an earlier pipeline
@@ -59,6 +60,7 @@ type Status struct {
 	OldestUs          int64  // when it got the oldest of them, monotonic microseconds; 0: it has none
 	LastFailure       string
 	LastFailureMs     int64 // wall clock, milliseconds since 1970; 0: never
+	LastMistakeMs     int64 // like LastFailureMs, for those failures that are a rule or call without effect
 	UnstableUntilMs   int64 // wall clock; until then the stage counts as failing repeatedly, even while it is up
 	Counters          map[string]int64
 	Rejections        []Rejection     // the latest, the newest first
@@ -136,7 +138,7 @@ func (s *Stats) Status() Status {
 	defer s.mu.Unlock()
 	status := Status{
 		ID: s.ID, Place: s.Place.String(), Policy: s.Policy.String(), State: s.state, Hangs: s.hangs, Held: s.held, OldestUs: s.oldest,
-		LastFailure: s.failure, LastFailureMs: s.failed, Counters: map[string]int64{},
+		LastFailure: s.failure, LastFailureMs: max(s.failed, s.mistaken), LastMistakeMs: s.mistaken, Counters: map[string]int64{},
 	}
 	status.UnstableUntilMs = s.streak.untilMs
 	status.NeverStarted = !s.wasUp && s.failed != 0
@@ -181,6 +183,13 @@ func (s *Stats) fail(err error, wallMs int64) {
 	s.failure, s.failed = err.Error(), wallMs
 }
 
+func (s *Stats) mistake(err error, wallMs int64) {
+	s.Failures.Inc()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failure, s.mistaken = err.Error(), wallMs
+}
+
 // maxCounters is the number of counters that a stage can define. Each of them is a series in the metrics.
 const maxCounters = 1000
 
@@ -195,17 +204,4 @@ func (s *Stats) counter(name string) *engine.Counter {
 		s.counters[name] = c
 	}
 	return c
-}
-
-// shown and wasShown remember how far a stage AfterCommit has come, also from one pipeline to the next.
-func (s *Stats) shown(zxid uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.applied = zxid
-}
-
-func (s *Stats) wasShown() uint64 {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.applied
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // View reads the tree without checking ACLs; see Env.TreeAfter, Env.TreeBefore and Env.Committed. Its methods return copies, and any
-// goroutine may call them.
+// goroutine may call them. Those about children and descendants read "/x/" and "x" as "/x".
 type View struct {
 	read    func(func(*tree.Tree))
 	pending *pendingWrites // nil for the committed tree
@@ -71,6 +71,7 @@ func createdNode(c *Change, data []byte) Node {
 
 // NumChildren returns the number of a node's children, or 0 if the node does not exist. Its cost does not depend on that number.
 func (v View) NumChildren(path string) (n int) {
+	path = cleanRoot(path)
 	steps := v.pending.indexed().children[path]
 	v.read(func(t *tree.Tree) {
 		if node, ok := t.LookupString(path); ok {
@@ -84,6 +85,7 @@ func (v View) NumChildren(path string) (n int) {
 // NumDescendants returns the number of nodes below a node, or 0 if the node does not exist. The pipeline waits while the subtree is
 // counted, which happens once per batch at BeforeProposal. For a large subtree, use ZooKeeper's quotas instead.
 func (v View) NumDescendants(path string) (n int) {
+	path = cleanRoot(path)
 	index := v.pending.indexed()
 	steps := index.descendants[path]
 	if base, ok := index.counted.Load(path); ok {
@@ -102,6 +104,7 @@ func (v View) NumDescendants(path string) (n int) {
 // Children returns copies of a node's children, sorted by path. The pipeline waits while the data is copied, so use NumChildren or Node
 // for large directories.
 func (v View) Children(path string) []Node {
+	path = cleanRoot(path)
 	nodes := map[string]Node{}
 	var applied messages.Zxid
 	v.read(func(t *tree.Tree) {

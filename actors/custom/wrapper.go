@@ -40,8 +40,9 @@ type wrapper struct {
 	size    int               // size of the last batch, used to size the next one
 	spare   []entry           // empty slice kept for reuse
 
-	unusedCalls []calls // allocated in bulk; see lend
-	lostResults int     // not reported yet; see adopt
+	unusedCalls []calls     // allocated in bulk; see lend
+	lostResults int         // not reported yet; see adopt
+	report      func(error) // see wrapperActor.reportMistake
 
 	turns turns
 	pace  pace

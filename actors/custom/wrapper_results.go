@@ -14,19 +14,32 @@ var errLostResult = errors.New("the stage rejected or changed a copy of an item,
 	"replace `for _, item := range batch` with `for i := range batch`, and use &batch[i]")
 
 // calls records which methods a stage has called on any copy of an item, from any goroutine.
-type calls struct{ bits atomic.Uint32 }
+type calls struct {
+	bits   atomic.Uint32
+	report func(error)
+}
 
 const (
 	calledReject = 1 << iota
 	calledReplace
 	calledEndBatch
+	calledRelease // without a rejection, which would make later results irrelevant
 )
+
+// expect reports a mistake of the stage unless ok is true. The server's own calls, for which c is nil, are exempt.
+func (c *calls) expect(ok bool, mistake string) {
+	if !ok && c != nil {
+		c.report(errors.New(mistake))
+	}
+}
 
 func (c *calls) note(bit uint32, inEffect bool) {
 	switch {
 	case c == nil:
 	case inEffect:
-		c.bits.Or(bit)
+		before := c.bits.Or(bit)
+		c.expect(before&calledRelease == 0 || bit == calledRelease,
+			"the stage rejected or changed an item after its release: release each item only where it is checked, and after the check")
 	default:
 		c.bits.And(^bit)
 	}
@@ -38,6 +51,7 @@ func (w *wrapper) lend(item Item) Item {
 		w.unusedCalls = make([]calls, maxBatch)
 	}
 	item.calls, w.unusedCalls = &w.unusedCalls[0], w.unusedCalls[1:]
+	item.calls.report = w.report
 	return item
 }
 
@@ -55,6 +69,7 @@ func (w *wrapper) adopt(e *entry, released *Item) {
 	e.item.verdict, e.item.reason = released.verdict, released.reason
 	e.item.endsBatch = e.item.endsBatch || released.endsBatch
 	e.item.replaced = released.replaced.seal()
+	released.calls.note(calledRelease, released.verdict == messages.ErrOK)
 	if released.lacksResult() {
 		w.lostResults++
 		w.applyPolicy(e, errLostResult.Error())

@@ -132,6 +132,14 @@ func TestStageHealth(t *testing.T) {
 		"failed":   {state(stageFailed), "degraded stage_failed 1", "stage rule on server 1 (zk1:2181) has failed, so the requests"},
 		"stuck":    {state(stageStuck), "degraded stage_failed 1", "is stuck"},
 		"unstable": {state(stageUnstable), "degraded stage_failed 1", "keeps failing"},
+		"a mistake": {func(w *world) {
+			w.enable(rule, 1, 2, 3)
+			w.facts(1).Stages[0].LastMistake = new(w.assess(t).Time)
+		}, "degraded stage_failed 1", "without effect"},
+		"an old mistake": {func(w *world) {
+			w.enable(rule, 1, 2, 3)
+			w.facts(1).Stages[0].LastMistake = new(w.assess(t).Time.Add(-recentGap))
+		}, "note stage_failed 1", "without effect"},
 		"failed as the leader": {func(w *world) {
 			w.enable(rule, 1, 2, 3)
 			w.facts(2).Stages[0].State, w.facts(2).Stages[0].NeverStarted = stageOff, true

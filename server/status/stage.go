@@ -29,6 +29,8 @@ type Stage struct {
 	Failures int64  `json:"failures"` // since the server started
 	// NeverStarted means that every attempt to start the stage has failed, even if it is off in the server's current role.
 	NeverStarted bool `json:"never_started,omitempty"`
+	// LastMistake is when the server last found a rule or call of the stage to have no effect.
+	LastMistake *time.Time `json:"last_mistake,omitempty"`
 	// LastError is the cause of the last failure, or a consumer's current error. It is set only in a Report. A caller that is not an
 	// admin gets a placeholder.
 	LastError string `json:"last_error,omitempty"`
@@ -96,6 +98,9 @@ func (c *Collector) stages() ([]Stage, map[string]stageDetails) {
 			status := board[at].Status()
 			s.State, s.Failures = stageState(&status, now), board[at].Failures.Load()
 			s.NeverStarted = status.NeverStarted
+			if status.LastMistakeMs != 0 {
+				s.LastMistake = new(time.UnixMilli(status.LastMistakeMs).UTC())
+			}
 			cause := status.LastFailure
 			if s.Consumer = consumerOf(&status); s.Consumer != nil && s.Consumer.Failing && !s.broken() {
 				cause = status.Consumer.LastError

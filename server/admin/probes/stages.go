@@ -33,7 +33,7 @@ func (p *Prober) stageProblem(s *custom.Active, role custom.Role) (StageState, s
 	switch {
 	case status.State == "up":
 		return "", ""
-	case status.State != "failed" && status.LastFailureMs == 0:
+	case status.State != "failed" && status.LastFailureMs == status.LastMistakeMs: // a mistake does not keep it from starting
 		return StagesStarting, "stage " + s.ID + " is starting"
 	}
 	return StagesDown, "stage " + s.ID + " has failed; see `troupe status`"

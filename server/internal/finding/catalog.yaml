@@ -528,7 +528,7 @@
 
 - title: Stages
   rows:
-    - meaning: A stage is [failed, stuck or unstable](monitoring.md#stages).
+    - meaning: A stage is [failed, stuck or unstable](monitoring.md#stages), or has a [rule without effect](custom-actors.md#rules-without-effect).
       fix: Fix the error that `troupe status ID` shows, or undo the last change. A stage that is stuck or off needs a restart of the member.
       kinds:
         - code: stage_failed
