@@ -58,6 +58,16 @@ const (
 	PasswordsZooKeeper Passwords = "zookeeper"
 )
 
+// The defaults of an ensemble's members. Both the server's configuration and the test kit for stages use them.
+const (
+	DefaultHoldClients    = 5 * time.Second
+	DefaultLeaderTimeout  = time.Second
+	DefaultInitLimit      = 10 // ticks
+	DefaultSyncLimit      = 5  // ticks
+	DefaultCommitLogCount = 500
+	DefaultSnapshotFactor = 0.33
+)
+
 // DefaultOptions returns the default settings.
 func DefaultOptions() Options {
 	return Options{

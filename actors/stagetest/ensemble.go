@@ -39,7 +39,7 @@ type Ensemble struct {
 // test ends.
 func NewEnsemble(t testing.TB, o Options, stages ...custom.Spec) *Ensemble {
 	t.Helper()
-	e := startEnsemble(o, fatalf(t), stages...)
+	e := startEnsemble(o.loggingTo(t), fatalf(t), stages...)
 	t.Cleanup(func() { e.stop() })
 	return e
 }
@@ -79,7 +79,9 @@ func (e *Ensemble) boot(s *Server) {
 		return cluster.NewPeer(s.rt, cluster.Options{
 			Self:       link.Identity{ID: s.id, Incarnation: uint64(s.Clock.WallMs()+int64(len(s.instances))) << 20},
 			Membership: e.membership, Network: host, QuorumAcceptor: quorum, ElectionAcceptor: election,
-			Tick: 500 * time.Millisecond, InitLimit: 10, SyncLimit: 5, CommitLogCount: 500, SnapshotFactor: 0.33,
+			Tick: time.Duration(s.settings.Conn.TickMs) * time.Millisecond, InitLimit: stage.DefaultInitLimit, SyncLimit: stage.DefaultSyncLimit,
+			HoldClients: stage.DefaultHoldClients, LeaderTimeout: stage.DefaultLeaderTimeout,
+			CommitLogCount: stage.DefaultCommitLogCount, SnapshotFactor: stage.DefaultSnapshotFactor,
 			Actors: &s.settings, Auth: s.auth, Store: s.store, Listeners: []*actor.PID{s.listener},
 			Board: &cluster.StatusBoard{}, Failed: s.noteFatal,
 		}, &s.view), nil
@@ -158,7 +160,7 @@ func (e *Ensemble) transfer(to *Server) error {
 }
 
 // Kill crashes a member: its connections break, its unsynced writes are lost, and its stages cannot clean up. Goroutines that a stage
-// has started itself keep running. If the member was the leader, the others elect a new one.
+// has started itself keep running. If the member was the leader, the others elect a new one and keep their clients.
 func (e *Ensemble) Kill(s *Server) {
 	e.kill(s)
 	e.stabilize()
@@ -183,7 +185,7 @@ func (e *Ensemble) Restart(s *Server) {
 }
 
 // Partition drops all traffic between a member and the other members until Heal is called. The member stops serving. If it was the
-// leader, the others elect a new one.
+// leader, the others elect a new one. As on a real server, its stages and connections end only after several more seconds; see Pass.
 func (e *Ensemble) Partition(s *Server) {
 	for _, other := range e.members {
 		if other != s {

@@ -196,7 +196,6 @@ func TestAnEnsembleIsDeterministic(t *testing.T) {
 	}
 }
 
-// The manual page custom-builds shows this test.
 func TestHookSurvivesACrash(t *testing.T) {
 	seen := map[string]bool{}
 	hook := custom.Consumer{ID: "hook", Process: func(_ context.Context, commits []custom.Commit) error {

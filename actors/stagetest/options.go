@@ -5,7 +5,9 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
+	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
 )
@@ -19,7 +21,7 @@ type Options struct {
 	// Seed selects the order in which actors handle their messages. With 0 it is the order of arrival. Every other value selects a
 	// random order that is the same in each run.
 	Seed uint64
-	// Log receives the servers' log as JSON lines, for example t.Output(). If it is nil, the log is discarded.
+	// Log receives the servers' log as JSON lines, for example t.Output(). If it is nil, a failed test shows the stages' errors.
 	Log io.Writer
 	// With lists further stages that run on every server, such as actors to which the tested stage sends messages.
 	With []custom.Spec
@@ -36,6 +38,34 @@ type Options struct {
 	// stalled is shared by the checks of one Run, and nil otherwise. It is set when waiting for the stage's goroutines has timed out.
 	// The stage has most likely failed by then, so later waits are short.
 	stalled *atomic.Bool
+}
+
+// loggingTo returns options with which t, if it fails, shows the first warnings, errors and panics of the stages.
+func (o Options) loggingTo(t testing.TB) Options {
+	if o.Log == nil {
+		log := make(problemLog, 10)
+		o.Log = log
+		t.Cleanup(func() {
+			for t.Failed() && len(log) > 0 {
+				t.Log(strings.NewReplacer(`\n`, "\n", `\t`, "\t").Replace(<-log))
+			}
+		})
+	}
+	return o
+}
+
+// problemLog keeps as many log lines about problems of stages as it has capacity for.
+type problemLog chan string
+
+// Write implements io.Writer.
+func (l problemLog) Write(line []byte) (int, error) {
+	if text := string(line); strings.Contains(text, `"component":"stage`) && !strings.Contains(text, `"level":"info"`) {
+		select {
+		case l <- text:
+		default:
+		}
+	}
+	return len(line), nil
 }
 
 // configure validates the stages and o.With, and applies their settings.

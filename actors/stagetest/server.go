@@ -55,17 +55,13 @@ type instance struct {
 // New starts a standalone server with the stages. The server is stopped when the test ends.
 func New(t testing.TB, o Options, stages ...custom.Spec) *Server {
 	t.Helper()
-	s := start(o, fatalf(t), stages...)
+	s := startIn(newWorld(o.loggingTo(t), fatalf(t), stages))
 	t.Cleanup(func() { s.Stop() })
 	return s
 }
 
 func fatalf(t testing.TB) func(string, ...any) {
 	return func(format string, args ...any) { t.Helper(); t.Fatalf(format, args...) }
-}
-
-func start(o Options, fail func(string, ...any), stages ...custom.Spec) *Server {
-	return startIn(newWorld(o, fail, stages))
 }
 
 func startIn(w *world) *Server {
@@ -106,7 +102,9 @@ func (s *Server) assemble() error {
 	s.instance = &instance{process: p, net: actortest.NewNetwork(s.steps, s.options.Seed), settings: stage.DefaultOptions()}
 	s.instances = append(s.instances, s.instance)
 	s.settings.SetKeeper(stage.NewKeeper(s.options.KeeperCompatible))
+	s.settings.Conn.ProvesSessions = true
 	if s.id != 0 {
+		s.settings.Conn.PromptTouches = true
 		s.settings.SessionServer = s.id
 	}
 	for _, active := range s.stages {

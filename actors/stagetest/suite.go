@@ -1,6 +1,7 @@
 package stagetest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -46,7 +47,7 @@ func Run(t *testing.T, o Options, stage custom.Spec) {
 	o.stalled = new(atomic.Bool)
 	for _, c := range checks {
 		t.Run(c.name, func(t *testing.T) {
-			if err := runCheck(c, o, stage); err != nil {
+			if err := runCheck(c, o.loggingTo(t), stage); err != nil {
 				t.Errorf("%s\n%v", c.what, err)
 			}
 		})
@@ -119,10 +120,7 @@ func (c *checked) configure(stage custom.Spec) {
 	if err != nil {
 		failCheck("%v", err)
 	}
-	c.stage, c.active, c.prefix = stage, stages[0], c.o.Prefix
-	if c.prefix == "" {
-		c.prefix = "/stagetest"
-	}
+	c.stage, c.active, c.prefix = stage, stages[0], cmp.Or(c.o.Prefix, "/stagetest")
 	// The checks would pass trivially if their paths bypassed the stage.
 	roots := subtrees(c.active)
 	selected := func(root string) bool { return messages.HasPathPrefix(c.prefix+"-", root) }
@@ -152,7 +150,7 @@ func (c *checked) start(seed uint64) {
 	c.stop()
 	o := c.o
 	o.Seed = seed
-	c.s = start(o, failCheck, c.stage)
+	c.s = startIn(newWorld(o, failCheck, []custom.Spec{c.stage}))
 	c.createParents()
 }
 
@@ -238,8 +236,8 @@ func (c *checked) describe(s *Server) string {
 	if s.id != 0 {
 		where = fmt.Sprintf(" on member %d", s.id)
 	}
-	return fmt.Sprintf("the stage%s is %s, holds %d items and has failed %d times; last failure: %s",
-		where, status.State, status.Held, stats.Failures.Load(), status.LastFailure)
+	return fmt.Sprintf("the stage%s is %s, holds %d items and has failed %d times, and its children %d times; last failure: %s",
+		where, status.State, status.Held, stats.Failures.Load(), status.Counters["child_panics"], status.LastFailure)
 }
 
 // answered checks that all requests on open connections have been answered correctly.
@@ -262,10 +260,12 @@ func (c *checked) sound() error {
 		return err
 	}
 	status, stats := c.s.Status(c.stage.ID)
-	if stats.Failures.Load() > 0 || status.Held > 0 || !healthy(status) {
+	if stats.Failures.Load() > 0 || status.Counters["child_panics"] > 0 || status.Held > 0 || !healthy(status) {
 		return errors.New(c.describe(c.s))
 	}
 	return nil
 }
 
-func healthy(s custom.Status) bool { return s.State == "up" || s.State == "off" }
+func healthy(s custom.Status) bool {
+	return (s.State == "up" || s.State == "off") && s.LastMistakeMs == 0
+}

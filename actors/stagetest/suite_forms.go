@@ -34,7 +34,7 @@ func forbids(t testing.TB, o Options, stage custom.Spec, path string, forms []fo
 	if !messages.ValidPath(path) || messages.IsBuiltIn(path) {
 		t.Fatalf("invalid path %q: use the path of a node that a client can create, such as /app/node", path)
 	}
-	r := rule{o: o, stage: stage, path: path, fail: fatalf(t)}
+	r := rule{o: o.loggingTo(t), stage: stage, path: path, fail: fatalf(t)}
 	if escaped := r.escapes(forms); len(escaped) > 0 {
 		t.Errorf("these requests for %s escape stage %s:\n%s", path, stage.ID, describeEscapes(escaped))
 	}
@@ -138,7 +138,7 @@ func send(s *Server, op messages.OpCode, body []byte) (*Client, *Reply) {
 	cl.Ask(op, body)
 	s.await(cl.idle)
 	for _, active := range s.stages { // the failure policy must not pass for the stage's rule
-		if status, _ := s.Status(active.ID); status.Counters["results_lost"] > 0 {
+		if status, _ := s.Status(active.ID); status.Counters["results_lost"] > 0 || status.LastMistakeMs != 0 {
 			s.fail("stage %s failed: %s", active.ID, status.LastFailure)
 		}
 	}

@@ -64,7 +64,8 @@ func (c *checked) leaderKill() error {
 }
 
 func (c *checked) leaderPartition() error {
-	return c.changeLeader("the leader was partitioned", func(s *Server) { c.e.Partition(s) }, func(*Server) { c.e.Heal() })
+	maxHold := stage.DefaultSyncLimit*time.Duration(stage.DefaultConnOptions().TickMs)*time.Millisecond + stage.DefaultHoldClients
+	return c.changeLeader("the leader was partitioned", func(s *Server) { c.e.Partition(s); c.e.Pass(maxHold) }, func(*Server) { c.e.Heal() })
 }
 
 func (c *checked) startEnsemble(stages ...custom.Spec) {

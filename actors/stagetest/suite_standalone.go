@@ -173,9 +173,8 @@ func (c *checked) backpressure() error {
 	maxHeld := 0
 	c.load(150, 5, func() {})
 	for c.s.steps.Step() {
-		if status, _ := c.s.Status(c.stage.ID); status.Held > maxHeld {
-			maxHeld = status.Held
-		}
+		status, _ := c.s.Status(c.stage.ID)
+		maxHeld = max(maxHeld, status.Held)
 	}
 	for range 20 {
 		if c.rest(); c.idle() {

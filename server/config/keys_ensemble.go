@@ -1,6 +1,11 @@
 package config
 
-import "github.com/troupekeeper/troupe/messages"
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+)
 
 var ensembleGroup = &keyGroup{
 	title: "Ensemble membership",
@@ -47,11 +52,13 @@ var ensembleTimingGroup = &keyGroup{
 		keyBool("leaderServes", "yes", func(c *Config) any { return &c.Ensemble.LeaderServes },
 			"Whether the leader accepts client connections. If set to `no`, its client port answers only four-letter words. "+
 				"Its console, admin commands and stages still get sessions.").turnedBy(onlyNo),
-		keyMeasure("failover.holdClients", "5000", unitMillis, 0, func(c *Config) any { return &c.Ensemble.HoldClients },
+		keyMeasure("failover.holdClients", fmt.Sprint(stage.DefaultHoldClients.Milliseconds()), unitMillis, 0,
+			func(c *Config) any { return &c.Ensemble.HoldClients },
 			"Maximum time in milliseconds for which clients stay connected while this server has no leader. A client with a short session "+
 				"timeout is disconnected earlier. 0 disconnects all clients at once, as ZooKeeper does, and also when the leader has had no "+
 				"quorum for `failover.leaderTimeout`.").ours(),
-		keyMeasure("failover.leaderTimeout", "1000", unitMillis, 100, func(c *Config) any { return &c.Ensemble.LeaderTimeout },
+		keyMeasure("failover.leaderTimeout", fmt.Sprint(stage.DefaultLeaderTimeout.Milliseconds()), unitMillis, 100,
+			func(c *Config) any { return &c.Ensemble.LeaderTimeout },
 			"Time in milliseconds after which a silent leader is replaced, if a quorum has lost it. False alarms raise it for a while. 0 waits "+
 				"for `syncLimit`, as ZooKeeper does. `syncLimit` also applies if it is shorter.").orOff().ours(),
 		keyBool("localSessionsEnabled", "false", func(c *Config) any { return &c.Session.LocalEnabled },
@@ -73,9 +80,9 @@ var ensembleTimingGroup = &keyGroup{
 			"Whether an observer writes the transactions that it receives to its transaction log and snapshots. If false, the observer stores "+
 				"only the state that it receives when it synchronizes with the leader. After a restart or a leader change, it fetches the later "+
 				"transactions from the leader again.").also("observer.syncEnabled"),
-		keyCount("commitLogCount", "500", 0, func(c *Config) any { return &c.Data.CommitLogCount },
+		keyCount("commitLogCount", fmt.Sprint(stage.DefaultCommitLogCount), 0, func(c *Config) any { return &c.Data.CommitLogCount },
 			"Number of committed transactions kept in memory for synchronizing followers that reconnect.").raise(0, "500"),
-		keyFloat("snapshotSizeFactor", "0.33", func(c *Config) any { return &c.Data.SnapshotSizeFactor },
+		keyFloat("snapshotSizeFactor", fmt.Sprint(stage.DefaultSnapshotFactor), func(c *Config) any { return &c.Data.SnapshotSizeFactor },
 			"Maximum amount of on-disk transaction log that the leader sends to synchronize a follower, as a fraction of the snapshot size. If "+
 				"the follower needs more, the leader sends a snapshot instead. With a negative value, the leader always sends a "+
 				"snapshot if it has one that is newer than the follower's data.").noMoreThan(1),

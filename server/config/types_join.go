@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/limited"
 )
@@ -158,8 +159,8 @@ func ParseJoined(text string) (m messages.Membership, observer bool, err error) 
 
 // Default initLimit and syncLimit, in ticks, for a server whose configuration lists no members.
 const (
-	UsualInitLimit = 10
-	UsualSyncLimit = 5
+	UsualInitLimit = stage.DefaultInitLimit
+	UsualSyncLimit = stage.DefaultSyncLimit
 )
 
 const (
