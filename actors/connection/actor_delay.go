@@ -73,6 +73,7 @@ func (a *connActor) receiveDelay(ctx actor.Context) {
 	now := a.rt.Clock.MonoUs()
 	switch m := ctx.Message().(type) {
 	case delayEnded:
+		a.rt.Metrics.LimitWaits.Add(1)
 		a.send(ctx, a.core.resume(m.granted, now))
 	case keepAliveDue:
 		a.limits.timer = nil

@@ -72,6 +72,7 @@ type Metrics struct {
 	StaleRequests, StaleDropped      Counter // stale requests that went on; that were dropped before the pipeline
 	LargeRejected                    Counter // large requests that didn't fit, and whose connections were closed
 	Oversized                        Counter // requests above the size limit
+	LimitWaits                       Counter // completed waits of connections for a client limit
 	ThrottledOps                     Counter // requests answered with ErrThrottledOp
 	QuotaExceeded                    Counter
 	QuotaRejected                    CounterSet // writes beyond a hard quota, by the first name of their paths

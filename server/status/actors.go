@@ -74,7 +74,7 @@ type ActorEdge struct {
 // Bottleneck is the actor that delays requests the most.
 type Bottleneck struct {
 	Node string `json:"node"` // an ActorNode.ID
-	// Cause is stage (slow), stuck, disk, followers, leader (a learner waits for its leader) or cpu.
+	// Cause is stage (slow), stuck, disk, followers, leader (a learner waits for its leader), limit (a client limit) or cpu.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"` // one sentence
 	// Member is another member whose actors show more about the cause, or 0.

@@ -37,6 +37,7 @@ type rank int
 const (
 	rankBackground rank = iota // no client waits for it
 	rankFollower               // only the clients of another member wait for it
+	rankLimit                  // only the limited clients wait for it
 	rankLeader                 // the cause is on another member
 	rankLoop
 	rankDelay
@@ -69,6 +70,10 @@ func (w actorWindow) bottleneck(nodes []ActorNode) *Bottleneck {
 	}
 	loop := w.saturatedLoop(nodes)
 	suspects := []*suspect{loop, w.slowFollowers(nodes)}
+	if waits := w.last().limitWaits - w.first().limitWaits; waits >= minDelays {
+		suspects = append(suspects, newSuspect(rankLimit, 0, nodeConnection, "limit",
+			"Client limits delayed requests %d times in %s; troupe limit list shows the affected clients.", waits, brief(w.length())))
+	}
 	for i := range nodes {
 		switch n := &nodes[i]; {
 		case n.Step < 0:

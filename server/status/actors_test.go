@@ -80,6 +80,10 @@ func TestBottleneck(t *testing.T) {
 			"sync disk"},
 		{"a follower waits for its leader", Follower, custom.BeforeRequest, func(_, s *actorSample) { s.writes = total{4e6, 80} },
 			"learner leader Writes wait 50 ms for the leader, server 2"},
+		{"a client limit", Leader, custom.BeforePrep, func(_, s *actorSample) { s.limitWaits = 500 }, "connection limit Client limits"},
+		{"an earlier limit", Leader, custom.BeforePrep, func(a, b *actorSample) { a.limitWaits, b.limitWaits = 500, 500 }, ""},
+		{"a slow disk outweighs a limit", Leader, custom.BeforePrep, func(_, s *actorSample) { s.write(40, 0, 80, 1, 1); s.limitWaits = 9 },
+			"sync disk"},
 		{"a hung disk", Leader, custom.BeforePrep, func(a, b *actorSample) { a.set(nodeSync, 0, 1); b.set(nodeSync, 0, 1) }, "sync disk"},
 		{"an actor blocks the loop", Leader, custom.BeforePrep, func(a, b *actorSample) {
 			for _, id := range []string{nodeSync, nodeFinal} {

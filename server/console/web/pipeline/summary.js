@@ -42,6 +42,7 @@ const causes = /** @type {Record<string, string>} */ ({
   disk: "slow disk",
   followers: "slow followers",
   leader: "waiting for the leader",
+  limit: "client limit",
   cpu: "CPU",
 });
 
