@@ -23,12 +23,7 @@ import (
 
 // steadyCommand is a scenario with the usual flags and nothing else.
 func steadyCommand(use, short string, scenario load.Scenario) *cobra.Command {
-	f := &flags{}
-	c := &cobra.Command{Use: use, Short: short, Args: cobra.NoArgs}
-	c.RunE = func(c *cobra.Command, _ []string) error { return f.runAll(c, scenario) }
-	f.bind(c)
-	f.bindLoad(c)
-	return c
+	return shapedCommand(use, short, func(*pflag.FlagSet) {}, func() (load.Scenario, error) { return scenario, nil })
 }
 
 // shapedCommand is a scenario with the usual flags and one that shapes it.
@@ -91,23 +86,17 @@ func multiCommand() *cobra.Command {
 
 // bigCommand is the mix with values that do not fit into one read call.
 func bigCommand() *cobra.Command {
-	f := &flags{}
 	var reads int
-	c := &cobra.Command{Use: "big", Short: "Get and set large values (256 KiB by default)", Args: cobra.NoArgs}
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		scenario, err := scenario.Mixed(reads)
-		if err != nil {
-			return wrongUse(err)
-		}
-		scenario.Name = "big"
-		return f.runAll(c, scenario)
-	}
-	f.bind(c)
-	f.bindLoad(c)
+	c := shapedCommand("big", "Get and set large values (256 KiB by default)",
+		func(set *pflag.FlagSet) { set.IntVar(&reads, "reads", 50, "percentage of reads") },
+		func() (load.Scenario, error) {
+			s, err := scenario.Mixed(reads)
+			s.Name = "big"
+			return s, err
+		})
 	const keys, size = 64, 256 << 10
 	setDefault(c, "keys", keys)
 	setDefault(c, "size", size)
-	c.Flags().IntVar(&reads, "reads", 50, "percentage of reads")
 	return c
 }
 

@@ -162,17 +162,12 @@ func (g *grower) note(text string) {
 	g.cfg.Say("  " + text)
 }
 
-const (
-	// quietCores is how many processors other programs may keep busy during a
-	// run that counts as quiet.
-	quietCores = bystander.MaxCores
-	// quietSeconds is the length of a run from which on that can be told.
-	quietSeconds = 0.5
-)
+// quietSeconds is the minimum length of a run whose disturbance can be detected.
+const quietSeconds = 0.5
 
 // quiet says that no other program is known to have disturbed a run.
 func quiet(r *load.Result) bool {
-	return r == nil || r.Seconds < quietSeconds || r.ForeignCores <= quietCores
+	return r == nil || r.Seconds < quietSeconds || r.ForeignCores <= bystander.MaxCores
 }
 
 // with runs a function with fresh servers of the run's subject.

@@ -4,6 +4,7 @@ package page
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/chart"
@@ -70,11 +71,9 @@ func (m metric) label() string {
 // metricsOf lists the figures of a curve in the order in which they were taken.
 func metricsOf(g *grow.Growth, curve string) []metric {
 	var all []metric
-	seen := make(map[metric]bool)
 	for _, p := range g.Points {
 		m := metric{p.Metric, p.Unit}
-		if p.Curve == curve && !seen[m] {
-			seen[m] = true
+		if p.Curve == curve && !slices.Contains(all, m) {
 			all = append(all, m)
 		}
 	}

@@ -2,7 +2,11 @@
 
 package usage
 
-import "time"
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
 
 // Usage is what processes have used up to one moment.
 type Usage struct {
@@ -45,4 +49,15 @@ func Take(pids []int) Snapshot {
 		s.Server.RSSBytes += u.RSSBytes
 	}
 	return s
+}
+
+// processCPU returns the CPU used by this process.
+func processCPU() time.Duration { return rusage(unix.RUSAGE_SELF) }
+
+func rusage(who int) time.Duration {
+	var r unix.Rusage
+	if err := unix.Getrusage(who, &r); err != nil {
+		return 0
+	}
+	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }

@@ -87,17 +87,6 @@ func ThreadCPU() func() time.Duration {
 	return func() time.Duration { return rusage(unix.RUSAGE_THREAD) }
 }
 
-// processCPU tells the CPU used by this process.
-func processCPU() time.Duration { return rusage(unix.RUSAGE_SELF) }
-
-func rusage(who int) time.Duration {
-	var r unix.Rusage
-	if err := unix.Getrusage(who, &r); err != nil {
-		return 0
-	}
-	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
-}
-
 // systemInfo returns the model of the processor, the kernel's release and the
 // memory in MiB.
 func systemInfo() (model, kernel string, memoryMiB int64) {

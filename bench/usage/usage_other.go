@@ -19,15 +19,6 @@ func readMachine() (Machine, bool) { return Machine{}, false }
 // ThreadCPU cannot tell threads apart here, so it tells the whole process.
 func ThreadCPU() func() time.Duration { return processCPU }
 
-// processCPU tells the CPU used by this process.
-func processCPU() time.Duration {
-	var r unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &r); err != nil {
-		return 0
-	}
-	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
-}
-
 // systemInfo knows only the kernel's release here.
 func systemInfo() (model, kernel string, memoryMiB int64) {
 	var uts unix.Utsname
