@@ -45,6 +45,7 @@ type flags struct {
 	version *string // see identifyServers
 	startAt string
 	goal    string
+	admin   string
 	access  *connect.Flags // nil for a server of this process
 }
 
@@ -107,11 +108,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
-	f.countInstead(c)
-	if err := f.connect(c); err != nil {
-		return err
-	}
-	if err := f.check(scenarios); err != nil {
+	if err := f.check(c, scenarios...); err != nil {
 		return err
 	}
 	if c.Flags().Changed("find-rate") {
@@ -190,8 +187,12 @@ func (f *flags) connect(c *cobra.Command) error {
 	return nil
 }
 
-// check finds wrong values before anything is sent.
-func (f *flags) check(scenarios []load.Scenario) error {
+// check resolves the servers and validates the flags, before anything is sent.
+func (f *flags) check(c *cobra.Command, scenarios ...load.Scenario) error {
+	f.countInstead(c)
+	if err := f.connect(c); err != nil {
+		return err
+	}
 	err := f.cfg.Validate()
 	for _, s := range scenarios {
 		if err == nil && s.Check != nil {

@@ -31,14 +31,11 @@ The run fails if a session is lost, or if a reply shows that a write was lost, r
 		c.SilenceUsage = true
 		ctx, stop := interruptible(c)
 		defer stop()
-		if err := f.connect(c); err != nil {
+		if err := f.check(c); err != nil {
 			return err
 		}
 		if clients == 0 {
 			clients = max(3, len(f.cfg.Servers))
-		}
-		if err := f.check(nil); err != nil {
-			return err
 		}
 		version := f.identifyServers(ctx)
 		clear := f.progress(c.ErrOrStderr())
@@ -48,7 +45,8 @@ The run fails if a session is lost, or if a reply shows that a write was lost, r
 			return f.writeOutcome(c, err)
 		}
 		report.ServerVersion = version
-		return errors.Join(f.writeFailOver(c, report), err)
+		text := func(w io.Writer, _ int) error { return report.WriteText(w) }
+		return errors.Join(f.output(c, text, report, page.OfFailOver(report)), err)
 	}
 	f.bind(c)
 	f.cfg.Duration = time.Minute
@@ -57,9 +55,4 @@ The run fails if a session is lost, or if a reply shows that a write was lost, r
 	c.Flags().IntVarP(&f.cfg.Window, "window", "w", f.cfg.Window, "writes that a client sends together; above 1, their order is checked too")
 	c.Flags().DurationVar(&threshold, "longer-than", threshold, "minimum gap between a client's writes that counts as an outage")
 	return c
-}
-
-// writeFailOver prints the report in each form that was asked for.
-func (f *flags) writeFailOver(c *cobra.Command, report *failover.Report) error {
-	return f.output(c, func(w io.Writer, _ int) error { return report.WriteText(w) }, report, page.OfFailOver(report))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
@@ -86,6 +87,30 @@ func (f *flags) findWorkloadRate(ctx context.Context, c *cobra.Command, w *workl
 // measureFunc runs one step of a search.
 type measureFunc func(context.Context, load.Config) (*load.Result, error)
 
+// withDiagnosis adds the servers' bottlenecks to the result of each step.
+func (f *flags) withDiagnosis(ctx context.Context, measure measureFunc) measureFunc {
+	operator := f.httpClient()
+	ports, _ := f.adminPorts(ctx, operator) // Without the role viewer, the search has no diagnosis.
+	return func(ctx context.Context, cfg load.Config) (*load.Result, error) {
+		// The load may need every connection that maxClientCnxns allows, so polling waits for its first timed phase.
+		operator.CloseIdleConnections()
+		diagnose, show, watching := bottleneck.Watch(ctx, nil), cfg.Progress, false
+		cfg.Progress = func(p load.Progress) {
+			if p.Limit > 0 && !watching {
+				diagnose, watching = bottleneck.Watch(ctx, ports), true
+			}
+			if show != nil {
+				show(p)
+			}
+		}
+		result, err := measure(ctx, cfg)
+		if found := diagnose(); result != nil {
+			result.Bottlenecks = found
+		}
+		return result, err
+	}
+}
+
 // findRate runs a search and writes its report. Unless it is 0, length replaces the default duration of a step.
 func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Duration, measure measureFunc) error {
 	o, err := f.searchOptions(c, length)
@@ -105,6 +130,9 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 		}
 	}
 	version := f.identifyServers(ctx)
+	if strings.Contains(version, "Troupe") {
+		measure = f.withDiagnosis(ctx, measure)
+	}
 	erase := f.progress(c.ErrOrStderr())
 	o.Measure = func(ctx context.Context, rate float64) (*load.Result, error) {
 		defer erase()

@@ -143,10 +143,7 @@ func (f *flags) clean(c *cobra.Command) error {
 	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
-	if err := f.connect(c); err != nil {
-		return err
-	}
-	if err := f.check(nil); err != nil {
+	if err := f.check(c); err != nil {
 		return err
 	}
 	conn, progress, root, total := f.newConn(), progressOf(c, f.quiet), f.cfg.Keys.Root, 0

@@ -89,10 +89,7 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 		_, err = fmt.Fprintf(c.OutOrStdout(), "%s is valid (%s)\n%s\n", w.Name, w.Summary(), w.Needs())
 		return err
 	}
-	if err := f.connect(c); err != nil {
-		return err
-	}
-	if err := f.flags.check(nil); err != nil {
+	if err := f.flags.check(c); err != nil {
 		return err
 	}
 	if c.Flags().Changed("find-rate") {

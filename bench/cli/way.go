@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -21,10 +22,9 @@ import (
 // latencyCommand returns the latency command. It has its own report format because it also queries the servers.
 func latencyCommand() *cobra.Command {
 	f := &flags{}
-	var admin string
 	c := &cobra.Command{
 		Use: "latency", Aliases: []string{"way"}, Args: cobra.NoArgs,
-		Short: "Break down write latency by stage and find the busiest actor",
+		Short: "Break down write latency by stage and show the bottleneck",
 		Long: `Set random keys while polling the servers. The report shows where the median
 write and the slowest writes spent their time, and each kind of actor's busy time per write.
 By default a single client waits for each reply. In an ensemble, the client's server and
@@ -33,11 +33,11 @@ the leader are polled. Each server times its own part with its own clock.`,
   troupe bench latency -c 8 -w 32
   troupe bench latency -s zk2:2181 --sasl-user amy`,
 	}
-	c.RunE = func(c *cobra.Command, _ []string) error { return f.runLatency(c, admin) }
+	c.RunE = func(c *cobra.Command, _ []string) error { return f.runLatency(c) }
 	f.bind(c)
 	f.bindLoad(c)
 	setDefault(c, "sessions", 1)
-	c.Flags().StringVar(&admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; by default the client ports "+
+	c.Flags().StringVar(&f.admin, "admin", "", "admin ports of the servers: [https://]host:port[,host:port…]; by default the client ports "+
 		"are used")
 	for _, unused := range []string{"html", "png"} {
 		_ = c.Flags().MarkHidden(unused) // fails only if the flag does not exist
@@ -45,15 +45,11 @@ the leader are polled. Each server times its own part with its own clock.`,
 	return c
 }
 
-func (f *flags) runLatency(c *cobra.Command, admin string) error {
+func (f *flags) runLatency(c *cobra.Command) error {
 	c.SilenceUsage = true
 	ctx, stop := interruptible(c)
 	defer stop()
-	f.countInstead(c)
-	if err := f.connect(c); err != nil {
-		return err
-	}
-	if err := f.check(nil); err != nil {
+	if err := f.check(c); err != nil {
 		return err
 	}
 	if c.Flags().Changed("find-rate") {
@@ -65,7 +61,7 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	if f.html != "" || f.png != "" {
 		return wrongUse(errors.New("the latency breakdown does not support --html or --png; use --json for the full results"))
 	}
-	ports, err := f.adminPorts(ctx, admin)
+	ports, err := f.adminPorts(ctx, f.httpClient())
 	if err != nil {
 		return f.writeOutcome(c, err)
 	}
@@ -82,21 +78,21 @@ func (f *flags) runLatency(c *cobra.Command, admin string) error {
 	return errors.Join(f.output(c, report.WriteText, report, nil), failed)
 }
 
-// adminPorts returns the admin ports listed in the admin argument. If that argument is empty, it returns the ports of the servers
-// under test and of their leader.
-func (f *flags) adminPorts(ctx context.Context, admin string) (ports []*adminport.Port, err error) {
-	o := adminport.Options{
-		Servers: strings.Join(f.cfg.Servers, ","),
-		HTTP: connect.HTTPOptions{
-			TLS: f.cfg.Access.TLS, SASL: f.cfg.Access.SASL, Credentials: func() []client.Auth { return f.cfg.Access.Auth }, NamedAdmin: admin != "",
-		}.Client(),
-	}
-	if admin == "" {
+// httpClient returns a client for operator requests, with the TLS settings and credentials of the load.
+func (f *flags) httpClient() *http.Client {
+	credentials := func() []client.Auth { return f.cfg.Access.Auth }
+	return connect.HTTPOptions{TLS: f.cfg.Access.TLS, SASL: f.cfg.Access.SASL, Credentials: credentials, NamedAdmin: f.admin != ""}.Client()
+}
+
+// adminPorts returns the ports in --admin, or else those of the servers under test and of their leader.
+func (f *flags) adminPorts(ctx context.Context, operator *http.Client) (ports []*adminport.Port, err error) {
+	o := adminport.Options{Servers: strings.Join(f.cfg.Servers, ","), HTTP: operator}
+	if f.admin == "" {
 		return memberPorts(ctx, o, f.cfg.Servers)
 	}
-	for _, o.Admin = range strings.Split(admin, ",") {
+	for _, o.Admin = range strings.Split(f.admin, ",") {
 		if o.Admin == "" {
-			return nil, wrongUse(fmt.Errorf("invalid --admin %q: the list contains an empty address", admin))
+			return nil, wrongUse(fmt.Errorf("invalid --admin %q: the list contains an empty address", f.admin))
 		}
 		if err := o.Check(); err != nil {
 			return nil, wrongUse(err)

@@ -89,7 +89,7 @@ func (c *Client) greet(timeout time.Duration) error {
 		return err
 	}
 	timeoutMS := cmp.Or(int32(c.SessionTimeout.Milliseconds()), sessionTimeoutMS)
-	if _, err := c.conn.Write(wire.AppendReconnectRequest(nil, timeoutMS, c.zxid, c.session)); err != nil {
+	if _, err := c.conn.Write(wire.AppendReconnectRequest(nil, timeoutMS, c.zxid, c.session.WithReasons())); err != nil {
 		return wire.ExplainGreeting(err)
 	}
 	body, err := c.greeting(timeout)

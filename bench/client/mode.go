@@ -1,6 +1,8 @@
 package client
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -17,28 +19,35 @@ func Mode(address string, timeout time.Duration) (string, error) {
 
 // Mode is like the function [Mode], but uses TLS if that is configured.
 func (a *Access) Mode(address string, timeout time.Duration) (string, error) {
-	const answerMax = 64 << 10
-	conn, err := net.DialTimeout("tcp", address, timeout)
-	if err != nil {
-		return "", fmt.Errorf("connect to %s: %w", address, err)
-	}
-	if conn, err = a.secure(conn, address, timeout); err != nil {
-		return "", err
-	}
-	defer conn.Close()
-	if err = conn.SetDeadline(time.Now().Add(timeout)); err == nil {
-		_, err = io.WriteString(conn, "srvr")
-	}
-	var answer []byte
-	if err == nil {
-		answer, err = io.ReadAll(io.LimitReader(conn, answerMax))
-	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	answer, err := a.Srvr(ctx, address)
 	if err != nil {
 		return "", fmt.Errorf("query the mode of %s: %w", address, err)
 	}
-	if mode := srvr.Parse(string(answer)).Mode; mode != "" {
+	if mode := srvr.Parse(answer).Mode; mode != "" {
 		return mode, nil
 	}
-	first, _, _ := strings.Cut(string(answer), "\n")
+	first, _, _ := strings.Cut(answer, "\n")
 	return "", fmt.Errorf("%s did not report its mode; its response starts with %q", address, first)
+}
+
+// Srvr returns a server's response to the four-letter word srvr. After an error, it returns the part that has arrived.
+func (a *Access) Srvr(ctx context.Context, address string) (string, error) {
+	const maxBytes, handshakeTimeout = 64 << 10, time.Minute
+	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return "", err
+	}
+	defer raw.Close()
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+	conn, err := a.secure(raw, address, handshakeTimeout)
+	if err == nil {
+		_, err = io.WriteString(conn, "srvr")
+	}
+	var response []byte
+	if err == nil {
+		response, err = io.ReadAll(io.LimitReader(conn, maxBytes))
+	}
+	return string(response), cmp.Or(ctx.Err(), err)
 }

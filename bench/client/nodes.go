@@ -9,57 +9,39 @@ import (
 	"github.com/troupekeeper/troupe/bench/wire"
 )
 
-// Mkdir creates a node without data, if it does not exist yet.
-func (c *Client) Mkdir(path string, timeout time.Duration) error {
-	code, _, err := c.Call(wire.OpCreate, timeout, func(b []byte) []byte {
-		b = be.AppendUint32(wire.AppendString(b, path), 0)
-		return be.AppendUint32(append(b, wire.OpenACL...), 0)
-	})
-	if err == nil && code != wire.CodeOK && code != wire.CodeNodeExists {
-		err = errors.New(wire.CodeName(code))
+// callOn sends a request that consists of a path and the rest. The tolerated code is no error. Unless check is nil, it receives the record
+// of a successful reply.
+func (c *Client) callOn(op wire.Op, path string, rest []byte, tolerated int32, timeout time.Duration, check func([]byte) error) error {
+	code, answer, err := c.Call(op, timeout, func(b []byte) []byte { return append(wire.AppendString(b, path), rest...) })
+	if err == nil && code == wire.CodeOK && check != nil {
+		err = check(answer)
+	} else if err == nil && code != wire.CodeOK && code != tolerated {
+		err = errors.New(wire.Refusal(code, answer))
 	}
 	if err != nil {
-		return fmt.Errorf("create %s: %w", path, err)
+		return fmt.Errorf("%s %s: %w", op, path, err)
 	}
 	return nil
+}
+
+// Mkdir creates a node without data, if it does not exist yet.
+func (c *Client) Mkdir(path string, timeout time.Duration) error {
+	dataAndACL := append(be.AppendUint32(nil, 0), wire.OpenACL...)
+	return c.callOn(wire.OpCreate, path, be.AppendUint32(dataAndACL, 0), wire.CodeNodeExists, timeout, nil)
 }
 
 // Rmdir deletes a node, if it exists and has no children.
 func (c *Client) Rmdir(path string, timeout time.Duration) error {
-	code, _, err := c.Call(wire.OpDelete, timeout, func(b []byte) []byte {
-		return be.AppendUint32(wire.AppendString(b, path), ^uint32(0))
-	})
-	if err == nil && code != wire.CodeOK && code != wire.CodeNoNode {
-		err = errors.New(wire.CodeName(code))
-	}
-	if err != nil {
-		return fmt.Errorf("delete %s: %w", path, err)
-	}
-	return nil
-}
-
-// children returns the names of a node's children. It returns none if the node does not exist.
-func (c *Client) children(path string, timeout time.Duration) ([]string, error) {
-	code, answer, err := c.Call(wire.OpChildren, timeout, func(b []byte) []byte { return append(wire.AppendString(b, path), 0) })
-	switch {
-	case err == nil && code == wire.CodeNoNode:
-		return nil, nil
-	case err == nil && code != wire.CodeOK:
-		err = errors.New(wire.CodeName(code))
-	}
-	var names []string
-	if err == nil {
-		names, err = wire.ParseNames(answer)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", path, err)
-	}
-	return names, nil
+	return c.callOn(wire.OpDelete, path, be.AppendUint32(nil, ^uint32(0)), wire.CodeNoNode, timeout, nil)
 }
 
 // RemoveTree deletes a node and all its descendants, if it exists.
 func (c *Client) RemoveTree(path string, timeout time.Duration) error {
-	names, err := c.children(path, timeout)
+	var names []string
+	err := c.callOn(wire.OpChildren, path, []byte{0}, wire.CodeNoNode, timeout, func(answer []byte) (err error) {
+		names, err = wire.ParseNames(answer)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -73,29 +55,11 @@ func (c *Client) RemoveTree(path string, timeout time.Duration) error {
 
 // GetKey reads a key and checks its value.
 func (c *Client) GetKey(k keyspace.Keyspace, key uint32, timeout time.Duration) error {
-	code, answer, err := c.Call(wire.OpGet, timeout, func(b []byte) []byte {
-		return append(wire.AppendString(b, k.Path(key)), 0)
-	})
-	if err == nil && code != wire.CodeOK {
-		err = errors.New(wire.CodeName(code))
-	}
-	if err == nil {
-		err = wire.CheckData(answer, key, k.ValueBytes)
-	}
-	if err != nil {
-		return fmt.Errorf("get %s: %w", k.Path(key), err)
-	}
-	return nil
+	check := func(answer []byte) error { return wire.CheckData(answer, key, k.ValueBytes) }
+	return c.callOn(wire.OpGet, k.Path(key), []byte{0}, wire.CodeOK, timeout, check)
 }
 
 // Sync waits until the server has applied all transactions committed before the call.
 func (c *Client) Sync(path string, timeout time.Duration) error {
-	code, _, err := c.Call(wire.OpSync, timeout, func(b []byte) []byte { return wire.AppendString(b, path) })
-	if err == nil && code != wire.CodeOK {
-		err = errors.New(wire.CodeName(code))
-	}
-	if err != nil {
-		return fmt.Errorf("sync %s: %w", path, err)
-	}
-	return nil
+	return c.callOn(wire.OpSync, path, nil, wire.CodeOK, timeout, nil)
 }

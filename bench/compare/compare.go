@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"slices"
 	"time"
 
@@ -33,6 +34,8 @@ type Sample struct {
 	WarmupSeconds []float64 `json:"warmup_seconds,omitempty"`
 	// ForeignCores is a lower bound of the CPU usage of other programs, for a measurement without a Result or Phases. Zero means unknown.
 	ForeignCores float64 `json:"foreign_cores,omitempty"`
+	// GeneratorLimited reports that the load generator limited the measurement. Files of earlier releases lack it.
+	GeneratorLimited bool `json:"generator_limited,omitempty"`
 }
 
 // Comparison is everything a comparison measured.
@@ -72,6 +75,7 @@ type comparer struct {
 	out       *Comparison
 	workloads []*workload.Workload
 	selected  selection
+	cpus      int     // available to this process
 	failures  []error // of single rows; the comparison continues after them
 }
 
@@ -100,7 +104,7 @@ func Run(ctx context.Context, cfg Config) (*Comparison, error) {
 	if cfg.WorkloadsOnly || cfg.KillsOnly || !selected.needsFill(cfg.Ensemble > 1) {
 		cfg.FillKeys = 0
 	}
-	c := &comparer{cfg: cfg, workloads: workloads, selected: selected, out: &Comparison{
+	c := &comparer{cfg: cfg, workloads: workloads, selected: selected, cpus: runtime.GOMAXPROCS(0), out: &Comparison{
 		Began:   time.Now().UTC().Format(time.RFC3339),
 		Machine: usage.ThisMachine(), Versions: make(map[string]string), Rounds: cfg.Rounds,
 		Commits: make(map[string]string), Warmup: cfg.warmup(), TLS: cfg.TLS != nil,
@@ -236,10 +240,6 @@ func (c *comparer) warmUp(ctx context.Context, cfg load.Config) error {
 	if c.cfg.Warmup == 0 {
 		return nil
 	}
-	mixed, err := scenario.Mixed(70)
-	if err != nil {
-		return err
-	}
 	cfg.Warmup, cfg.Duration, cfg.Window, cfg.Sessions = 0, c.cfg.Warmup, 32, 8
 	if err := c.quietRun(ctx, cfg, mixed); err != nil {
 		return fmt.Errorf("warm up: %w", err)
@@ -300,6 +300,10 @@ func (c *comparer) quietRun(ctx context.Context, cfg load.Config, scenario load.
 // run runs a scenario and accepts only a complete one without errors.
 func (c *comparer) run(ctx context.Context, cfg load.Config, scenario load.Scenario) (*load.Result, error) {
 	cfg.Progress = c.cfg.Progress
+	cfg.Threads = min(max(c.cpus/2, 1), load.ThreadsMax) // An unpipelined request costs the generator about as much as the server.
+	if scenario.Check != nil && scenario.Check(cfg) != nil {
+		cfg.Threads = 1 // Sessions that wait for each other must share a thread.
+	}
 	return load.RunClean(ctx, cfg, scenario)
 }
 
@@ -329,6 +333,7 @@ func (c *comparer) add(measure, subject string, round int, value float64, r *loa
 
 // addSample records a sample, or that its measurement received no answer, and reports it as a status line.
 func (c *comparer) addSample(s Sample) {
+	s.GeneratorLimited = s.generatorLimited()
 	text := noAnswer
 	if s.answered() {
 		c.out.Samples, text = append(c.out.Samples, s), figure.Value(s.Value)

@@ -56,7 +56,7 @@ func TestEveryMeasureHasARow(t *testing.T) {
 	for _, row := range reportRows() {
 		rows[row.measure], echoes[row.echo] = row, true
 	}
-	single := slices.Concat(standaloneMeasures(1000), largeMeasures(), []loadMeasure{halfMeasure(1), filledSetsMeasure()}, bareMeasures(1000))
+	single := slices.Concat(standaloneMeasures(1000), largeMeasures(), []loadMeasure{halfMeasure(1), filledSetsMeasure()})
 	for _, m := range append(single, ensembleMeasures(1000)...) {
 		if rows[m.name].measure == "" || m.inSyncs != "" && rows[m.inSyncs].measure == "" {
 			t.Errorf("no row for %s or %s", m.name, m.inSyncs)

@@ -46,6 +46,9 @@ func (c *Comparison) GoalRows() [][]string {
 		if g.Reached() {
 			result = "reached"
 		}
+		if len(c.subjectsIn(c.attempts(Sample.generatorLimited), g.Measure)) > 0 {
+			result += " *"
+		}
 		rows = append(rows, []string{g.Measure, g.Unit, g.Figure.String(), bound + strconv.FormatFloat(g.Bound, 'f', -1, 64), result})
 	}
 	return rows

@@ -39,10 +39,6 @@ func echoMeasures() []loadMeasure {
 	}
 }
 
-// bareMeasures are what the bare server gets of the loads: all that one server
-// gets, but for the one at half load, which needs a rate.
-func bareMeasures(watchers int) []loadMeasure { return standaloneMeasures(watchers) }
-
 // echoCeilings measures the echo server, which does not support TLS.
 func (c *comparer) echoCeilings(ctx context.Context, round int) error {
 	if c.cfg.TLS != nil {
@@ -61,7 +57,7 @@ func (c *comparer) echoCeilings(ctx context.Context, round int) error {
 // ceilings measures the limits that are known before the subjects.
 func (c *comparer) ceilings(ctx context.Context, round int) error {
 	err := c.withBare(c.cfg.Keys, func(cfg load.Config) error {
-		if err := c.limitsOf(ctx, cfg, BareSubject, round, bareMeasures(c.cfg.Watchers)); err != nil {
+		if err := c.limitsOf(ctx, cfg, BareSubject, round, standaloneMeasures(c.cfg.Watchers)); err != nil {
 			return err
 		}
 		err := socket.EnoughFiles(2 * c.cfg.IdleSessions) // This process holds both ends of each connection.

@@ -87,12 +87,11 @@ func medianMS(r *load.Result) float64 { return median(r) / 1000 }
 
 func median(r *load.Result) float64 { return r.Main().P50US }
 
+// mixed is the load of the rows "mix" and of the warm-up. Mixed fails only for an invalid percentage.
+var mixed, _ = scenario.Mixed(mixReads)
+
 // loadMeasures are taken from each server in each round, in this order.
 func loadMeasures() []loadMeasure {
-	mixed, err := scenario.Mixed(mixReads)
-	if err != nil {
-		panic(err) // a percentage
-	}
 	return []loadMeasure{
 		{name: "get w32 c8", scenario: scenario.Read(), window: 32, sessions: 8, value: rate},
 		{name: measureWaitingGets, scenario: scenario.Read(), window: 1, sessions: 64, value: rate},
@@ -137,10 +136,6 @@ func ensembleMeasures(watchers int) []loadMeasure {
 // slower kind of request, in microseconds.
 func halfMeasure(peak float64) loadMeasure {
 	const half = 0.5
-	mixed, err := scenario.Mixed(mixReads)
-	if err != nil {
-		panic(err) // a percentage
-	}
 	return loadMeasure{name: measureHalf, scenario: mixed, window: 32, sessions: 8, rate: half * peak, value: slowest99}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/commit"
+	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -39,21 +40,12 @@ func sampleServerCPU(s Sample) (float64, bool) {
 	return us, ok && us > 0 // Zero means less than one tick of the kernel's clock.
 }
 
-func samplePercentile99(s Sample) (float64, bool) {
-	if s.Result == nil {
-		return 0, false
-	}
-	l := s.Result.Main()
-	return l.P99US, l.Count > 0
-}
+// latency returns the main latency of the sample's run, which is empty if there was no run.
+func (s Sample) latency() figure.Latency { return cmp.Or(s.Result, &load.Result{}).Main() }
 
-func sampleMedian(s Sample) (float64, bool) {
-	if s.Result == nil {
-		return 0, false
-	}
-	l := s.Result.Main()
-	return l.P50US, l.Count > 0
-}
+func samplePercentile99(s Sample) (float64, bool) { return s.latency().P99US, s.latency().Count > 0 }
+
+func sampleMedian(s Sample) (float64, bool) { return s.latency().P50US, s.latency().Count > 0 }
 
 func sampleForeign(s Sample) (float64, bool) {
 	if s.ForeignCores > 0 {
@@ -103,9 +95,9 @@ type Row struct {
 	Ratio    figure.Figure
 	Limit    figure.Figure
 
-	// columns and unanswered are indexed like Subjects.
-	columns    []map[int]float64
-	unanswered map[int]bool
+	// columns, unanswered and limited (by the generator) are indexed like Subjects.
+	columns             []map[int]float64
+	unanswered, limited map[int]bool
 }
 
 // Values returns the result of each round for the subject with the given index, in ascending order.
@@ -120,6 +112,9 @@ func (r Row) Values(subject int) []float64 {
 func (r Row) Text(subject int) string {
 	if r.Subjects[subject].Rounds == 0 && r.unanswered[subject] {
 		return noAnswer
+	}
+	if r.limited[subject] {
+		return r.Subjects[subject].String() + " *"
 	}
 	if r.Unit == unitCount && r.Subjects[subject].Rounds == 1 {
 		return figure.Count(r.Subjects[subject].Median)
@@ -157,10 +152,8 @@ func (c *Comparison) Tables() []Table {
 func (c *Comparison) table(view reportTable) Table {
 	t := Table{Title: view.title, Judged: view.judged && c.paired()}
 	for _, row := range c.rows() {
-		out := Row{Measure: row.measure, Unit: row.unit, Lower: row.lower, unanswered: c.unansweredBy(row.measure)}
-		if c.hasNone(row.measure, view.of) && (view.unit != "" || len(out.unanswered) == 0) {
-			continue
-		}
+		out := Row{Measure: row.measure, Unit: row.unit, Lower: row.lower, unanswered: c.subjectsIn(c.unanswered(), row.measure)}
+		out.limited = c.subjectsIn(c.attempts(Sample.generatorLimited), row.measure)
 		if view.unit != "" {
 			out.Lower, out.Unit = true, view.unit
 		}
@@ -168,6 +161,10 @@ func (c *Comparison) table(view reportTable) Table {
 		for _, s := range c.Subjects {
 			columns = append(columns, c.values(row.measure, s, view.of))
 			out.Subjects = append(out.Subjects, figure.OfRounds(columns[len(columns)-1]))
+		}
+		measured := slices.ContainsFunc(columns, func(column map[int]float64) bool { return len(column) > 0 })
+		if !measured && (view.unit != "" || len(out.unanswered) == 0) {
+			continue
 		}
 		if t.Judged {
 			out.Ratio = figure.OfRounds(ratios(columns[0], columns[len(columns)-1], out.Lower))
@@ -200,7 +197,7 @@ func (c *Comparison) WriteTextWithin(w io.Writer, width int) error {
 			continue
 		}
 		fmt.Fprintf(w, "\n%s\n", t.Title)
-		if err := c.layOut(t).Write(w, width); err != nil {
+		if err := c.LayOut(t).Write(w, width); err != nil {
 			return err
 		}
 	}
@@ -256,8 +253,8 @@ type reportTable struct {
 	judged bool
 }
 
-// layOut makes text of one table.
-func (c *Comparison) layOut(table Table) screen.Table {
+// LayOut formats the cells of a table, for the text and for the HTML report.
+func (c *Comparison) LayOut(table Table) screen.Table {
 	heading := append([]string{"measure", "unit"}, c.Subjects...)
 	if table.Judged {
 		heading = append(heading, c.judged()+" better by")
@@ -275,14 +272,4 @@ func (c *Comparison) layOut(table Table) screen.Table {
 		t.Rows = append(t.Rows, append(cells, row.Limit.String()))
 	}
 	return t
-}
-
-// hasNone says that no subject has a figure for the measure.
-func (c *Comparison) hasNone(measure string, of func(Sample) (float64, bool)) bool {
-	for _, s := range c.Subjects {
-		if len(c.values(measure, s, of)) > 0 {
-			return false
-		}
-	}
-	return true
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/internal/bystander"
+	"github.com/troupekeeper/troupe/bench/load"
 )
 
 // noAnswer replaces the value of a measurement that received no answer.
@@ -31,21 +32,33 @@ func (s Sample) answered() bool {
 	return s.Value > 0 || s.Measure == measureIdleMemory || s.Measure == measureIdleCPU
 }
 
-// unanswered returns all measurements that received no answer.
-func (c *Comparison) unanswered() []Attempt {
-	all := slices.Clone(c.Unanswered)
+// generatorLimited reports whether the generator limited the sample's run, or any phase of its workload.
+func (s Sample) generatorLimited() bool {
+	saturated := func(warning string) bool { return strings.HasPrefix(warning, bystander.Saturated) }
+	return slices.ContainsFunc(append([]*load.Result{s.Result}, s.Phases...), func(r *load.Result) bool {
+		return r != nil && (slices.ContainsFunc(r.Warnings, saturated) || (r.OpenLoop != nil && r.OpenLoop.LimitedBy == load.LimitGenerator))
+	})
+}
+
+// attempts returns the measurements whose samples match.
+func (c *Comparison) attempts(match func(Sample) bool) (all []Attempt) {
 	for _, s := range c.Samples {
-		if !s.answered() {
+		if match(s) {
 			all = append(all, s.attempt())
 		}
 	}
 	return all
 }
 
-// unansweredBy returns the indexes of the subjects that gave no answer for the measure in at least one round.
-func (c *Comparison) unansweredBy(measure string) map[int]bool {
+// unanswered returns all measurements that received no answer.
+func (c *Comparison) unanswered() []Attempt {
+	return slices.Concat(c.Unanswered, c.attempts(func(s Sample) bool { return !s.answered() }))
+}
+
+// subjectsIn returns the indexes of the subjects that have one of the attempts for the measure.
+func (c *Comparison) subjectsIn(attempts []Attempt, measure string) map[int]bool {
 	subjects := make(map[int]bool)
-	for _, a := range c.unanswered() {
+	for _, a := range attempts {
 		if i := slices.Index(c.Subjects, a.Subject); i >= 0 && a.Measure == measure {
 			subjects[i] = true
 		}
@@ -53,7 +66,7 @@ func (c *Comparison) unansweredBy(measure string) map[int]bool {
 	return subjects
 }
 
-// Warnings returns lines that name the rows whose measurements received no answer or were disturbed by other programs.
+// Warnings returns lines that name the rows whose measurements received no answer, were disturbed or were limited by the generator.
 func (c *Comparison) Warnings() []string {
 	var disturbed []Attempt
 	highest := 0.0
@@ -63,6 +76,8 @@ func (c *Comparison) Warnings() []string {
 		}
 	}
 	return slices.Concat(
+		listAttempts("warning: the load generator limited the results marked with *, so these servers may be faster than measured "+
+			"and the ratios may be wrong:", c.attempts(Sample.generatorLimited)),
 		listAttempts("warning: these measurements received no answer in time and are not part of any median or ratio; "+
 			"repeat the run with a longer --measure:", c.unanswered()),
 		listAttempts(fmt.Sprintf("warning: these measurements were disturbed, because other programs used more than %.1f CPU cores "+

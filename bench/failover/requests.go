@@ -76,7 +76,7 @@ func (w *writer) receive() error {
 		return fmt.Errorf("%w: %s: %s", wire.ErrRefusedSession, r.op, wire.CodeName(code))
 	case code != wire.CodeOK && code != codeBadVersion && code != wire.CodeNoNode:
 		w.history.reject()
-		return fmt.Errorf("%s: %s", r.op, wire.CodeName(code))
+		return fmt.Errorf("%s: %s", r.op, wire.Refusal(code, record))
 	}
 	if err := w.checkReply(r, code, record); err != nil {
 		return fmt.Errorf("%w: %s %w", wire.ErrWrongAnswer, w.outage.cfg.Keys.Path(w.key), err)

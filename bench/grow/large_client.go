@@ -68,7 +68,7 @@ func callMulti(c *client.Client, record []byte) error {
 	case err != nil:
 		return err
 	case code != wire.CodeOK:
-		return fmt.Errorf("the server refused a multi: %s", wire.CodeName(code))
+		return fmt.Errorf("the server refused a multi: %s", wire.Refusal(code, reply))
 	case len(reply) < 4 || be.Uint32(reply) != be.Uint32(record): // in a failed multi, every result has the type of an error
 		return errors.New("a multi failed; the server may have reached its memory limit")
 	}

@@ -80,7 +80,7 @@ func (l *loop) open(s *Session) error {
 	}
 	s.fd, s.state, s.wantWrite = fd, stateDialing, true
 	l.keepFD(s)
-	s.out = wire.AppendReconnectRequest(nil, s.requestedMS(), s.zxid, s.greeting)
+	s.out = wire.AppendReconnectRequest(nil, s.requestedMS(), s.zxid, s.greeting.WithReasons())
 	return nil
 }
 

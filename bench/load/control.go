@@ -127,23 +127,11 @@ func (c *Control) Redial(s *Session, server int, resume bool) {
 // Lose counts requests that will receive no reply.
 func (c *Control) Lose(requests int, cause error) {
 	c.loop.rec.lost += int64(requests)
-	c.note("lost: " + cause.Error())
-}
-
-// note counts an error text, but leaves room for that of a wrong reply.
-func (c *Control) note(text string) {
-	const reserved = 4
-	if known := c.loop.rec.messages; known[text] == 0 && len(known) >= messagesMax-reserved {
-		text = "further errors with other messages"
-	}
-	c.loop.rec.note(text)
+	c.loop.rec.note("lost: " + cause.Error())
 }
 
 // Refuse counts the reply that is being delivered as refused. what names the request.
-func (c *Control) Refuse(what string, code int32) {
-	c.loop.rec.refused++
-	c.note(what + " refused: " + wire.CodeName(code))
-}
+func (c *Control) Refuse(what string, code int32) { c.loop.rec.refuse(what, code, c.loop.record) }
 
 // Congested reports whether the socket of s has not accepted all earlier requests yet.
 func (c *Control) Congested(s *Session) bool { return s.wantWrite }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 var errUnexpectedReply = errors.New("received a reply with no outstanding request")
@@ -106,7 +107,9 @@ func (l *loop) answer(s *Session, body []byte) error {
 		err = errUnexpectedReply
 	}
 	if err != nil {
-		l.rec.fail(err)
+		if h.Xid != jute.XidRejection { // a stage may close the connection
+			l.rec.fail(err)
+		}
 		return fmt.Errorf("session with %v: %w", s.addr, err)
 	}
 	p := s.waiting.pop()
@@ -125,11 +128,13 @@ func (l *loop) answer(s *Session, body []byte) error {
 		s.arm(p.key, record)
 	}
 	if h.Code != wire.CodeOK && !l.expected(p, h.Code) {
-		l.rec.refuse(p.op, h.Code)
+		l.rec.answered++
+		l.rec.refuse(p.op.String(), h.Code, record)
 	} else if l.dropped == nil {
 		l.rec.done(p.op, l.now-p.sent)
 	}
 	if !l.halted() {
+		l.record = record
 		l.load.Answered(s, p.op, p.key, h.Code)
 	}
 	return nil

@@ -52,6 +52,7 @@ type loop struct {
 	consumer Consumer      // the load, if it checks replies while they arrive
 	maxWait  time.Duration // for sockets, in one step
 	rec      *recorder
+	record   []byte // of the reply that is being delivered
 	keys     keyspace.Keyspace
 	options  *Config
 	phase    *atomic.Int32

@@ -12,11 +12,7 @@ import (
 // This file has the requests other than get, set, create and delete of a key, and the checks for their replies.
 
 // Exists requests the Stat of a key, without setting a watch.
-func (s *Session) Exists(key uint32) {
-	if b, start, ok := s.begin(wire.OpExists, key); ok {
-		s.end(append(s.appendKey(b, key), 0), start)
-	}
-}
+func (s *Session) Exists(key uint32) { s.readKey(wire.OpExists, key, 0) }
 
 // Children lists a directory of the keyspace, without setting a watch.
 func (s *Session) Children(dir uint32) {

@@ -1,8 +1,8 @@
 package load
 
 import (
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
@@ -133,10 +133,9 @@ func (r *recorder) opened(latency time.Duration) {
 }
 
 // refuse counts an answer with an error code.
-func (r *recorder) refuse(op wire.Op, code int32) {
-	r.answered++
+func (r *recorder) refuse(what string, code int32, record []byte) {
 	r.refused++
-	r.note(fmt.Sprintf("%s refused: %s", op, wire.CodeName(code)))
+	r.note(what + " refused: " + wire.Refusal(code, record))
 }
 
 // lose counts n requests that were never answered.
@@ -151,9 +150,10 @@ func (r *recorder) fail(why error) {
 	r.note("wrong: " + why.Error())
 }
 
-// note counts an error text. The last of the messagesMax entries counts all further texts.
+// note counts an error text. The last of the messagesMax entries counts all further texts, except that of the first wrong reply.
 func (r *recorder) note(text string) {
-	if _, known := r.messages[text]; !known && len(r.messages) >= messagesMax-1 {
+	firstWrong := r.wrong == 1 && strings.HasPrefix(text, "wrong: ")
+	if _, known := r.messages[text]; !known && !firstWrong && len(r.messages) >= messagesMax-1 {
 		text = "further errors with other messages"
 	}
 	r.messages[text]++

@@ -79,6 +79,8 @@ type Result struct {
 	// report them; [Run] leaves it empty.
 	ServerVersion string `json:"server_version,omitempty"`
 
+	// Bottlenecks holds the diagnoses of the servers that gave one. Only the latency breakdown and the search for a rate request them.
+	Bottlenecks []Bottleneck `json:"bottlenecks,omitempty"`
 	// OpenLoop is nil for a closed loop.
 	OpenLoop *OpenLoop `json:"open_loop,omitempty"`
 	// Origins has one entry, or one per run in a merged result. MergeNotes describes the merge.
@@ -87,6 +89,18 @@ type Result struct {
 
 	from    time.Time // when the measured time began
 	passive bool      // the load has no rate and sent no request
+}
+
+// Bottleneck is a Troupe server's own diagnosis of the last seconds of a run.
+type Bottleneck struct {
+	Server string `json:"server"`
+	Cause  string `json:"cause"` // as in troupe status --actors, or "none"
+	Reason string `json:"reason"`
+}
+
+// String returns one line that is safe to print.
+func (b Bottleneck) String() string {
+	return messages.Printable(fmt.Sprintf("bottleneck on %s: %s. %s", b.Server, b.Cause, b.Reason))
 }
 
 // Message is an error text and how often it came.

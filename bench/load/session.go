@@ -9,10 +9,10 @@ import (
 	"net"
 	"time"
 
-	"github.com/troupekeeper/troupe/bench/internal/owned"
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/socket"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 var be = binary.BigEndian
@@ -81,13 +81,13 @@ func (s *Session) ReplyTimeout() time.Duration { return s.loop.options.ReplyTime
 func (s *Session) Outstanding() int { return s.waiting.size }
 
 // Get asks for the data of a key, without a watch.
-func (s *Session) Get(key uint32) {
-	b, start, ok := s.begin(wire.OpGet, key)
-	if !ok {
-		return
+func (s *Session) Get(key uint32) { s.readKey(wire.OpGet, key, 0) }
+
+// readKey sends a request that consists of a key's path and the watch flag.
+func (s *Session) readKey(op wire.Op, key uint32, watch byte) {
+	if b, start, ok := s.begin(op, key); ok {
+		s.end(append(s.appendKey(b, key), watch), start)
 	}
-	b = s.appendKey(b, key)
-	s.end(append(b, 0), start)
 }
 
 // Set gives a key a new value, whatever its version.
@@ -101,15 +101,7 @@ func (s *Session) Set(key uint32) {
 }
 
 // Create creates the persistent node of a key, open to everyone.
-func (s *Session) Create(key uint32) {
-	b, start, ok := s.begin(wire.OpCreate, key)
-	if !ok {
-		return
-	}
-	b = s.appendNewValue(s.appendKey(b, key), key)
-	b = append(b, owned.ACL(s.loop.keys.ValueBytes)...)
-	s.end(be.AppendUint32(b, 0), start)
-}
+func (s *Session) Create(key uint32) { s.CreateAs(key, wire.Persistent) }
 
 // Delete deletes the node of a key, whatever its version.
 func (s *Session) Delete(key uint32) {
@@ -300,7 +292,8 @@ func (s *Session) checkAnswer(p outstanding, h wire.ReplyHeader, record []byte) 
 		return fmt.Errorf("zxid decreased from %#x to %#x (%s)", s.zxid, h.Zxid, p.op)
 	}
 	if h.Code != wire.CodeOK {
-		if len(record) != 0 && p.op != wire.OpMulti && p.op != wire.OpRecipe { // a failed multi has results
+		mayHaveResults := p.op == wire.OpMulti || p.op == wire.OpRecipe
+		if len(record) != 0 && !mayHaveResults && jute.DecodeRejection(record) == nil {
 			return fmt.Errorf("error reply to %s has %d bytes, want 0", p.op, len(record))
 		}
 		return nil

@@ -84,6 +84,9 @@ func (r *Result) Notes() string {
 	for _, warning := range r.Warnings {
 		fmt.Fprintf(&b, "%s: warning: %s\n", r.Scenario, warning)
 	}
+	for _, bottleneck := range r.Bottlenecks {
+		fmt.Fprintln(&b, bottleneck)
+	}
 	return b.String()
 }
 

@@ -20,14 +20,7 @@ var ErrUnaskedEvent = errors.New("received a watch event without a matching watc
 
 // Watch asks for the data of a key and leaves a watch on it. When the key is
 // set, the load's Event is called once.
-func (s *Session) Watch(key uint32) {
-	b, start, ok := s.begin(wire.OpWatch, key)
-	if !ok {
-		return
-	}
-	b = s.appendKey(b, key)
-	s.end(append(b, 1), start)
-}
+func (s *Session) Watch(key uint32) { s.readKey(wire.OpWatch, key, 1) }
 
 // Now is the time since the run began, as of the last read call.
 func (s *Session) Now() time.Duration { return s.loop.now }

@@ -73,22 +73,8 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 }
 
 func comparedTable(c *compare.Comparison, t compare.Table) Table {
-	out := Table{Caption: t.Title, Head: append([]string{"measure", "unit"}, c.Subjects...)}
-	if t.Judged {
-		out.Head = append(out.Head, "better by")
-	}
-	out.Head = append(out.Head, "limit")
-	for _, row := range t.Rows {
-		cells := []string{row.Measure, row.Unit}
-		for i := range row.Subjects {
-			cells = append(cells, row.Text(i))
-		}
-		if t.Judged {
-			cells = append(cells, row.Ratio.Times())
-		}
-		out.Rows = append(out.Rows, append(cells, row.Limit.String()))
-	}
-	return out
+	rows := c.LayOut(t).Rows
+	return Table{Caption: t.Title, Head: rows[0], Rows: rows[1:]}
 }
 
 // Colours of what is compared; more subjects take those that follow.
@@ -105,7 +91,7 @@ func subjectInk(i int) int {
 func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 	b := &chart.Bars{Title: name, Note: "medians; each row has its own scale"}
 	if len(c.Warnings()) > 0 {
-		b.Note += "; some measurements were disturbed or unanswered"
+		b.Note += "; some measurements were disturbed, unanswered or limited by the generator"
 	}
 	for i, s := range c.Subjects {
 		b.Names, b.Inks = append(b.Names, s), append(b.Inks, subjectInk(i))
@@ -188,10 +174,8 @@ func runsOf(c *compare.Comparison) []chart.Drawing {
 // measuresOf lists the measures that have runs to show, in the order taken.
 func measuresOf(c *compare.Comparison) []string {
 	var all []string
-	seen := make(map[string]bool)
 	for _, s := range c.Samples {
-		if s.Result != nil && !seen[s.Measure] {
-			seen[s.Measure] = true
+		if s.Result != nil && !slices.Contains(all, s.Measure) {
 			all = append(all, s.Measure)
 		}
 	}

@@ -39,7 +39,7 @@ func between(before, after actorStats) Server {
 	return s
 }
 
-// busiestLoop returns the loop with the most work per write, which is the first to saturate. The actors argument must be sorted busiest
+// busiestLoop returns the loop with the most work per write, for [Server.First]. The actors argument must be sorted busiest
 // first, so that each loop is labeled with its busiest actor.
 func busiestLoop(actors []Actor) (first Loop) {
 	var loops []Loop

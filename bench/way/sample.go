@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -19,9 +20,7 @@ import (
 const (
 	sampleInterval = 100 * time.Millisecond
 	slowestSamples = 5
-	medianSamples  = 15
-	maxMedians     = 1000 // maximum number of near-median samples; the most recent are kept
-	searchStep     = 100  // a server accepts this many zxids per request
+	searchStep     = 25 // zxids per request
 	maxSearched    = 2000
 )
 
@@ -32,9 +31,9 @@ type sampler struct {
 	mu      sync.Mutex
 	replies []load.Reply // received since the last poll
 
-	medians []Write
-	slowest []Write // slowest first
-	failed  error   // the last error from an admin port
+	typical map[int]Write // one write for each latency, in steps of 1%, because the median is unknown until the run ends
+	slowest []Write       // slowest first
+	failed  error         // the last error from an admin port
 }
 
 func (s *sampler) record(r load.Reply) {
@@ -69,28 +68,24 @@ func (s *sampler) sample(ctx context.Context) {
 		return
 	}
 	slices.SortFunc(replies, func(a, b load.Reply) int { return cmp.Compare(b.Latency, a.Latency) })
-	top := min(slowestSamples, len(replies))
-	from := max(top, len(replies)/2-medianSamples/2)
-	sampled := slices.Concat(replies[:top], replies[from:min(from+medianSamples, len(replies))])
-	writes := s.fetchTimings(ctx, sampled)
-	for i, w := range writes {
-		if w.own() == nil {
-			continue
-		}
-		if i < top {
-			s.slowest = append(s.slowest, w)
-		} else {
-			s.medians = append(s.medians, w)
-		}
+	top, middle := min(slowestSamples, len(replies)), replies[len(replies)/2].Latency
+	slices.SortFunc(replies[top:], func(a, b load.Reply) int { return cmp.Compare((a.Latency - middle).Abs(), (b.Latency - middle).Abs()) })
+	if s.typical == nil {
+		s.typical = make(map[int]Write)
 	}
-	// In a pipelined load, only one write per batch has complete timings. Keep searching if a short run would otherwise have none.
-	for ; len(s.medians)+len(s.slowest) == 0 && s.failed == nil && top < min(len(replies), maxSearched); top += searchStep {
-		more := s.fetchTimings(ctx, replies[top:min(top+searchStep, len(replies))])
-		s.medians = slices.DeleteFunc(more, func(w Write) bool { return w.own() == nil })
+	// In a pipelined load, only one write per batch has complete timings, so the search continues outward from the median.
+	for from, done := 0, false; !done && from < min(len(replies), maxSearched); from += searchStep {
+		for i, w := range s.fetchTimings(ctx, replies[from:min(from+searchStep, len(replies))]) {
+			if w.own() != nil {
+				s.typical[int(100*math.Log1p(float64(w.LatencyUS)))] = w
+				s.slowest = append(s.slowest, w)
+				done = from+i >= top
+			}
+		}
+		done = done || s.failed != nil
 	}
 	slices.SortFunc(s.slowest, func(a, b Write) int { return cmp.Compare(b.LatencyUS, a.LatencyUS) })
 	s.slowest = s.slowest[:min(len(s.slowest), slowestSamples)]
-	s.medians = s.medians[max(0, len(s.medians)-maxMedians):]
 }
 
 // fetchTimings queries all servers for the stage timings of the given writes.
@@ -135,11 +130,10 @@ func (s *Stages) clip(latencyUS int64) {
 
 // median returns the sampled write whose latency is closest to the given value, in microseconds.
 func (s *sampler) median(us float64) (nearest *Write) {
-	all := slices.Concat(s.medians, s.slowest)
 	off := func(w *Write) float64 { return max(us-float64(w.LatencyUS), float64(w.LatencyUS)-us) }
-	for i := range all {
-		if nearest == nil || off(&all[i]) < off(nearest) {
-			nearest = &all[i]
+	for _, w := range s.typical {
+		if nearest == nil || off(&w) < off(nearest) {
+			nearest = &w
 		}
 	}
 	return nearest

@@ -4,9 +4,11 @@ package way
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,6 +54,35 @@ func TestPartsAddUpToTheLatency(t *testing.T) {
 		own := w.own()
 		if got := [3]int64{w.RestUS, own.PartsUS["fsync"], own.PartsUS["reply"]}; got != want || w.RestUS+own.TotalUS != w.LatencyUS {
 			t.Errorf("latency %d: network, fsync and reply are %v with the total %d, want %v", latency, got, own.TotalUS, want)
+		}
+	}
+}
+
+// The median is that of the whole run, however the writes are spread over the polls.
+func TestMedianOfTheWholeRun(t *testing.T) {
+	t.Parallel()
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var writes []stages
+		for zxid := range strings.SplitSeq(r.FormValue("zxid"), ",") {
+			writes = append(writes, stages{Zxid: zxid, Whole: true})
+		}
+		_ = json.NewEncoder(w).Encode(map[string]any{"writes": writes})
+	}))
+	defer s.Close()
+	port, err := adminport.Find(t.Context(), adminport.Options{Admin: s.URL, HTTP: s.Client()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, perPoll := range []int{1, 5, 6, 40} {
+		sampler := &sampler{ports: []*adminport.Port{port}}
+		for poll := range 201 {
+			for i := range perPoll {
+				sampler.record(load.Reply{Zxid: int64(i), Latency: time.Duration(poll) * time.Millisecond})
+			}
+			sampler.sample(t.Context())
+		}
+		if got := sampler.median(100_000).LatencyUS; got < 99_000 || got > 101_000 {
+			t.Errorf("%d writes per poll: the median is %d us, want 100 ms", perPoll, got)
 		}
 	}
 }

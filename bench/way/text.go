@@ -116,15 +116,7 @@ func (s *Server) writeText(w io.Writer, width int) error {
 	if err := t.Write(w, width); err != nil {
 		return err
 	}
-	if s.First.PerSecond == 0 {
-		return nil
-	}
-	where := "on the shared loop " + s.First.Name
-	if s.First.Name == ownLoop {
-		where = "on a dedicated loop"
-	}
-	_, err := fmt.Fprintf(w, "bottleneck: %s, %s,\n  which needs %s us/write and saturates at %s writes/s\nwaiting for fsyncs: %s us/write\n",
-		s.First.Actor, where, figure.Value(s.First.USPerWrite), figure.Count(s.First.PerSecond), figure.Value(s.FsyncUS))
+	_, err := fmt.Fprintf(w, "waiting for fsyncs: %s us/write\n", figure.Value(s.FsyncUS))
 	return err
 }
 

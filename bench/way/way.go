@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/scenario"
 	"github.com/troupekeeper/troupe/bench/wire"
@@ -65,7 +66,8 @@ type Actor struct {
 	loops      int     // number of loops that share this work
 }
 
-// Loop describes an actor loop that would saturate at PerSecond writes per second. Actor is its busiest actor.
+// Loop describes the actor loop with the most busy time per write, and its busiest actor. PerSecond is only the inverse of that time,
+// which falls as batches grow, so it is not a limit. [load.Result.Bottlenecks] has the diagnosis.
 type Loop struct {
 	Actor      string  `json:"actor"`
 	Name       string  `json:"loop"`
@@ -86,7 +88,9 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	sampling, stop := context.WithCancel(ctx)
 	defer stop()
 	var wait sync.WaitGroup
+	diagnose := bottleneck.Watch(ctx, nil) // replaced once the keys exist
 	begin := func() {
+		diagnose = bottleneck.Watch(ctx, ports)
 		for i, port := range ports {
 			if t, err := getActorStats(ctx, port); err == nil {
 				before[i] = t
@@ -96,10 +100,12 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	}
 	result, err := load.Run(ctx, cfg, scenario.WriteHeard(begin, s.record))
 	stop()
+	bottlenecks := diagnose()
 	wait.Wait()
 	if err != nil {
 		return nil, err
 	}
+	result.Bottlenecks = bottlenecks
 	r := &Report{Result: result, Slowest: s.slowest}
 	median := s.median(result.Of(wire.OpSet).P50US)
 	if median == nil {

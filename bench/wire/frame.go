@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 const (
@@ -65,16 +67,18 @@ type ReplyHeader struct {
 	Code int32
 }
 
-// ParseReplyHeader splits a reply into its header and its record.
+// ParseReplyHeader splits a reply into its header and its record. The notice that a stage has closed the connection is an error.
 func ParseReplyHeader(body []byte) (ReplyHeader, []byte, error) {
 	if len(body) < ReplyHeaderBytes {
 		return ReplyHeader{}, nil, fmt.Errorf("reply has %d bytes, want at least %d", len(body), ReplyHeaderBytes)
 	}
-	return ReplyHeader{
-		Xid:  int32(be.Uint32(body)),
-		Zxid: int64(be.Uint64(body[4:])),
-		Code: int32(be.Uint32(body[12:])),
-	}, body[ReplyHeaderBytes:], nil
+	h := ReplyHeader{Xid: int32(be.Uint32(body)), Zxid: int64(be.Uint64(body[4:])), Code: int32(be.Uint32(body[12:]))}
+	if h.Xid == jute.XidRejection {
+		if r := jute.DecodeRejection(body[ReplyHeaderBytes:]); r != nil {
+			return h, nil, r
+		}
+	}
+	return h, body[ReplyHeaderBytes:], nil
 }
 
 // ReadFrame reads one frame and returns its body, reusing buf if it is large enough.

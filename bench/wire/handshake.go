@@ -3,6 +3,9 @@ package wire
 import (
 	"errors"
 	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // ErrWrongAnswer indicates that a server violated the protocol or returned incorrect data.
@@ -19,16 +22,15 @@ func AppendConnectRequest(b []byte, timeoutMS int32) []byte {
 // AppendReconnectRequest appends the frame that resumes a session on a new connection. A server that has not yet seen the given zxid
 // must refuse the connection.
 func AppendReconnectRequest(b []byte, timeoutMS int32, zxid int64, session ConnectResponse) []byte {
-	start := len(b)
-	b = append(b, 0, 0, 0, 0)
-	b = be.AppendUint32(b, 0) // protocol version
-	b = be.AppendUint64(b, uint64(zxid))
-	b = be.AppendUint32(b, uint32(timeoutMS))
-	b = be.AppendUint64(b, uint64(session.SessionID)) // 0 for a new session
-	b = be.AppendUint32(b, passwordBytes)
-	b = append(b, session.password[:]...)
-	b = append(b, 0) // do not accept a read-only server
-	return EndFrame(b, start)
+	b, start := jute.BeginFrame(b)
+	r := jute.ConnectRequest{
+		LastZxidSeen: messages.Zxid(zxid), Timeout: timeoutMS, Session: messages.SessionID(session.SessionID),
+		Password: session.password[:], HasReadOnly: true,
+	}
+	if session.reasons {
+		return jute.EndFrame(r.AppendWantingReasons(b), start)
+	}
+	return jute.EndFrame(r.Append(b), start)
 }
 
 // ConnectResponse holds the fields of the handshake reply that the generator needs.
@@ -36,6 +38,13 @@ type ConnectResponse struct {
 	TimeoutMS int32
 	SessionID int64
 	password  [passwordBytes]byte
+	reasons   bool // the next handshake requests the reasons of rejections
+}
+
+// WithReasons makes a new session request the reasons why stages reject its requests. A resumed session keeps its setting.
+func (c ConnectResponse) WithReasons() ConnectResponse {
+	c.reasons = c.reasons || c.SessionID == 0
+	return c
 }
 
 // ParseConnectResponse decodes the handshake reply. A timeout of 0 means that the server refused the session.
@@ -44,7 +53,10 @@ func ParseConnectResponse(body []byte) (ConnectResponse, error) {
 	if len(body) < fixed {
 		return ConnectResponse{}, fmt.Errorf("handshake reply has %d bytes, want at least %d", len(body), fixed)
 	}
-	c := ConnectResponse{TimeoutMS: int32(be.Uint32(body[4:])), SessionID: int64(be.Uint64(body[8:]))}
+	if _, _, err := ParseReplyHeader(body); err != nil { // a rejection notice
+		return ConnectResponse{}, err
+	}
+	c := ConnectResponse{TimeoutMS: int32(be.Uint32(body[4:])), SessionID: int64(be.Uint64(body[8:])), reasons: jute.GivesReasons(body)}
 	if c.TimeoutMS <= 0 || c.SessionID == 0 {
 		return c, fmt.Errorf("%w (timeout %d ms, session %#x)", ErrRefusedSession, c.TimeoutMS, c.SessionID)
 	}

@@ -1,11 +1,13 @@
 package wire
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/troupekeeper/troupe/bench/keyspace"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // This file checks the records of successful replies.
@@ -144,4 +146,15 @@ func CheckNumbered(record []byte, prefix string) (int32, error) {
 		return 0, fmt.Errorf("sequential create of %s: %w", prefix, err)
 	}
 	return int32(number), nil
+}
+
+// Refusal is like [CodeName], but adds the stage and its reason if the record of the reply has them.
+func Refusal(code int32, record []byte) string {
+	for len(record) >= multiHeaderBytes+4 && int32(be.Uint32(record)) == -1 && record[4] == 0 { // the results of a failed multi
+		record = record[multiHeaderBytes+4:]
+	}
+	if r := jute.DecodeRejection(bytes.TrimPrefix(record, AppendMultiHeader(nil, -1, true))); r != nil {
+		return CodeName(code) + ", " + r.Error()
+	}
+	return CodeName(code)
 }

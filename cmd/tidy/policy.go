@@ -108,7 +108,7 @@ func DefaultPolicy() *Policy {
 		},
 		TestsMayImport: map[string][]string{
 			"server/client": {"server"},
-			"bench":         {"server"},
+			"bench":         {"server", "actors/custom"}, // its tests plant slow and rejecting stages
 			"cluster/sim":   {"server"},
 		},
 		Inward:    []string{"persistence", "actors", "cluster", "server"},

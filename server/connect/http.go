@@ -85,6 +85,11 @@ type authTransport struct {
 	adminPorts, clientPorts http.RoundTripper
 }
 
+// CloseIdleConnections closes the unused connections to client ports, which count toward a server's connection limits.
+func (t *authTransport) CloseIdleConnections() {
+	(&http.Client{Transport: t.clientPorts}).CloseIdleConnections()
+}
+
 // RoundTrip implements http.RoundTripper.
 func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == clientport.Scheme {

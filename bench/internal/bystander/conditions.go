@@ -10,6 +10,8 @@ const (
 	MinTime = 250 * time.Millisecond
 	// maxLoopLoad is the share of a core above which a generator thread is saturated.
 	maxLoopLoad = 0.95
+	// Saturated starts the warning about such a thread. Saved results are recognized by it, so do not reword it.
+	Saturated = "a generator thread was saturated"
 )
 
 // Conditions describes the machine during the measured time. CPU usage is in cores.
@@ -41,7 +43,7 @@ func (c Conditions) Judge() (disturbed bool, warnings []string) {
 		if c.OneThread {
 			remedy = "run several generators with --start-at"
 		}
-		warnings = append(warnings, "a generator thread was saturated, so the server may be faster than measured; "+remedy)
+		warnings = append(warnings, Saturated+", so the server may be faster than measured; "+remedy)
 	}
 	return disturbed, warnings
 }

@@ -62,6 +62,9 @@ func (r *Report) Summary() []string {
 		add("at %s/s the %s was the limit, so the server may sustain more; %s", figure.Value(r.RejectedRate), subject,
 			r.Steps[0].Result.OpenLoop.Remedy(r.LimitedBy))
 	}
+	for _, b := range r.Bottlenecks {
+		add("at %s/s, %s", figure.Value(r.RejectedRate), b)
+	}
 	return lines
 }
 

@@ -37,6 +37,8 @@ type Report struct {
 	RejectedRate float64 `json:"rejected_rate"`
 	// LimitedBy is the reason why RejectedRate missed the goal, with the values of [load.OpenLoop.LimitedBy].
 	LimitedBy string `json:"limited_by,omitempty"`
+	// Bottlenecks holds the servers' diagnoses of the last step at RejectedRate.
+	Bottlenecks []load.Bottleneck `json:"bottlenecks,omitempty"`
 	// Interrupted reports that a signal or an error ended the search, so a higher rate may meet the goal.
 	Interrupted bool   `json:"interrupted,omitempty"`
 	Steps       []Step `json:"steps"`
@@ -59,6 +61,9 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	}
 	r.Rate, r.RejectedRate = bounds(r.Steps)
 	for _, step := range r.Steps {
+		if step.Rate == r.RejectedRate {
+			r.Bottlenecks = step.Result.Bottlenecks
+		}
 		// If the two steps disagree, the server is not blamed.
 		if step.Rate == r.RejectedRate && !step.Met && (r.LimitedBy == "" || r.LimitedBy == load.LimitServer) {
 			r.LimitedBy = step.LimitedBy

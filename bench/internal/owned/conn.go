@@ -69,11 +69,11 @@ func newRequest(op messages.OpCode, path string, rest ...byte) request {
 }
 
 // check returns an error unless the code means success or is tolerated.
-func (q request) check(code int32, tolerated ...int32) error {
-	if code == wire.CodeOK || slices.Contains(tolerated, code) {
+func (q request) check(r reply, tolerated ...int32) error {
+	if r.code == wire.CodeOK || slices.Contains(tolerated, r.code) {
 		return nil
 	}
-	return q.failed(errors.New(wire.CodeName(code)))
+	return q.failed(errors.New(wire.Refusal(r.code, r.record)))
 }
 
 func (q request) failed(err error) error {
@@ -222,7 +222,7 @@ func (c *Conn) call(ctx context.Context, q request, tolerated ...int32) (reply, 
 func (c *Conn) send(ctx context.Context, batch []request, tolerated ...int32) ([]reply, error) {
 	replies, err := c.exchange(ctx, batch...)
 	for i, r := range replies {
-		if err := batch[i].check(r.code, tolerated...); err != nil {
+		if err := batch[i].check(r, tolerated...); err != nil {
 			return nil, err
 		}
 	}

@@ -57,20 +57,21 @@ func (c *Conn) mkdir(ctx context.Context, dir string) (created bool, err error) 
 		case err != nil:
 			return false, err
 		case r.code == codeNoAuth: // a server checks the parent's ACL first
-			if r, err = c.call(ctx, newRequest(messages.OpExists, dir, 0), wire.CodeNoNode, codeNoAuth); r.code == wire.CodeNoNode {
-				err = q.check(codeNoAuth)
+			exists, err := c.call(ctx, newRequest(messages.OpExists, dir, 0), wire.CodeNoNode, codeNoAuth)
+			if exists.code == wire.CodeNoNode {
+				err = q.check(r)
 			}
 			return false, err
 		case r.code != wire.CodeNoNode:
 			return r.code == wire.CodeOK, nil
 		case path.Dir(dir) == "/":
-			return false, q.check(r.code)
+			return false, q.check(r)
 		}
 		if _, err := c.mkdir(ctx, path.Dir(dir)); err != nil {
 			return false, err
 		}
 	}
-	return false, q.check(wire.CodeNoNode)
+	return false, q.check(reply{code: wire.CodeNoNode})
 }
 
 // MakeDirs creates the root and the directories of a keyspace.

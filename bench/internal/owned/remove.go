@@ -207,7 +207,7 @@ func (r *removal) delete(ctx context.Context, nodes []node) error {
 			case codeBadVersion, codeNotEmpty:
 				r.failed = cmp.Or(r.failed, batch[i].failed(errInUse))
 			default:
-				r.failed = cmp.Or(r.failed, batch[i].check(reply.code))
+				r.failed = cmp.Or(r.failed, batch[i].check(reply))
 			}
 		}
 	}

@@ -1,0 +1,120 @@
+//go:build full && unix
+
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/scenario"
+	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+// search misses its goal at the lowest rate that it may try, so it has two steps.
+const search = "write -c 1 --find-rate max=1us --rate 1 -d 600ms --warmup 0s"
+
+func stageThat(place custom.Place, handle func(*custom.Item)) []custom.Spec {
+	return []custom.Spec{{ID: "planted", Place: place, New: func(*custom.Env) (custom.Stage, error) {
+		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
+			for i := range batch {
+				handle(&batch[i])
+			}
+			return batch
+		}), nil
+	}}}
+}
+
+func TestPlantedCausesAreNamed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("each diagnosis takes a second")
+	}
+	t.Parallel()
+	const delay = 40 * time.Millisecond
+	var all sync.WaitGroup // The cases mostly wait, so they do not need a CPU each.
+	defer all.Wait()
+	for cause, o := range map[string]servertest.Options{
+		"none": {}, "limit": {}, "disk": {Faults: true},
+		"followers": {Faults: true, Voters: 3},
+		"stage":     {Stages: stageThat(custom.BeforePrep, func(*custom.Item) { <-time.After(delay) })},
+	} {
+		test := func(t *testing.T) {
+			e := servertest.Start(t, o)
+			m := e.Members[0]
+			switch cause {
+			case "disk":
+				m.Disk().Slow(delay)
+			case "followers":
+				m = e.Leader()
+				e.Follower().Disk().Slow(delay)
+			case "limit":
+				m.HTTP(http.MethodPost, "/limits", `{"action":"add","path":"/bench","rate":15}`)
+			}
+			want := fmt.Sprintf("bottleneck on %s: %s. ", m.Address(), cause)
+			for _, line := range []string{"latency --rate 40 -n 25", search + " --html -"} {
+				servertest.Await(t, want, func() error { // An overloaded machine is a bottleneck too.
+					out, err := execute(append(strings.Fields(line), "-s", m.Address(), "--keys", "2", "-q")...)
+					if !strings.Contains(out, want) || strings.Contains(out, "saturates") {
+						return errors.Join(err, fmt.Errorf("%s printed %.3000s", line, out))
+					}
+					return nil
+				})
+			}
+		}
+		all.Go(func() { t.Run(cause, test) })
+	}
+}
+
+// The load itself takes longer to send a request than the schedule allows.
+func TestPlantedGeneratorLimitIsNamed(t *testing.T) {
+	t.Parallel()
+	slow := scenario.Read()
+	slow.Load = func(p load.Part) load.Load {
+		return load.NewWindow(p.Window, func(s *load.Session) {
+			<-time.After(20 * time.Millisecond)
+			s.Get(p.Key())
+		})
+	}
+	address := servertest.Standalone(t).Address()
+	servertest.Await(t, "the search blames the generator", func() error {
+		var out strings.Builder
+		c := steadyCommand("slow", "", slow)
+		c.SetOut(&out)
+		c.SetErr(&out)
+		c.SetArgs(strings.Fields("--find-rate max=10ms --rate 1 -d 200ms --warmup 0s --keys 2 -s " + address))
+		if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), "the load generator was the limit") {
+			return errors.Join(err, errors.New(out.String()))
+		}
+		return nil
+	})
+}
+
+func TestRejectionsShowTheReason(t *testing.T) {
+	t.Parallel()
+	for line, op := range map[string]messages.OpCode{
+		"write -n 3 --keys 1": messages.OpSetData, "multi -n 3 --keys 1": messages.OpMulti, "read -n 3 --keys 1": messages.OpGetData,
+		"run multi --scale 0.01": messages.OpMulti, "fill --keys 1": messages.OpCreate, "churn -n 3": messages.OpCreateSession,
+	} {
+		place := custom.BeforePrep
+		if op == messages.OpGetData {
+			place = custom.BeforeRequest
+		}
+		e := servertest.Start(t, servertest.Options{Stages: stageThat(place, func(item *custom.Item) {
+			if item.Op() == op {
+				item.Reject(messages.ErrBadArguments, "closed today")
+			}
+		})})
+		out, err := execute(append(strings.Fields(line), "-s", e.ConnectString())...)
+		if err == nil || !strings.Contains(out+err.Error(), "rejected by stage planted: closed today") || errors.Is(err, wire.ErrWrongAnswer) {
+			t.Errorf("%s: %v\n%s", line, err, out)
+		}
+	}
+}
