@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"path"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/server/backup/archive"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 	"github.com/troupekeeper/troupe/server/members"
@@ -129,21 +129,13 @@ func (a *Server) catalog(ctx context.Context, withRanges bool) (*archive.Catalog
 // registerBackupListCall lets other members list and read this server's backups.
 func (a *Server) registerBackupListCall() {
 	a.env.Members.Handle(backupFileCall, a.serveBackupFile)
-	a.env.Members.Handle(backupListCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-		var withRanges bool
-		if err := r.Read(&withRanges); err != nil {
-			return err
-		}
+	jsoncall.Handle(a.env.Members, backupListCall, func(ctx context.Context, withRanges bool) (*archive.Catalog, error) {
 		if withRanges { // the headers alone are cheap, and the caller may hold this server's last slot
 			if err := a.slots.history.acquire(ctx); err != nil {
-				return err
+				return nil, err
 			}
 			defer a.slots.history.release()
 		}
-		c, err := a.catalog(ctx, withRanges)
-		if err != nil {
-			return err
-		}
-		return writeAnswer(answer, c)
+		return a.catalog(ctx, withRanges)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -207,19 +206,4 @@ func problems[T any](answers []members.Answer[T]) (notes []string) {
 		notes = append(notes, text)
 	}
 	return notes
-}
-
-// registerHistoryCall lets other members query this server's audit log.
-func (a *Server) registerHistoryCall() {
-	a.env.Members.Handle(historyCall, func(ctx context.Context, r *members.Request, answer io.Writer) error {
-		var sessions []messages.SessionID
-		if err := r.Read(&sessions); err != nil {
-			return err
-		}
-		found, err := a.env.Audit.Sessions(ctx, sessions)
-		if err != nil {
-			return err
-		}
-		return writeAnswer(answer, found)
-	})
 }

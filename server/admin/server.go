@@ -19,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/config"
 	"github.com/troupekeeper/troupe/server/internal/feature"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/stages"
 	"github.com/troupekeeper/troupe/server/status"
 )
@@ -64,7 +65,7 @@ func Start(env *command.Environment, feed *stages.Feed) (*Server, error) {
 	a := &Server{env: env, log: env.Runtime.Log.With().Str("component", "admin").Logger(), prober: probes.New(env), feed: feed}
 	a.authorizer = a.newAuthorizer(env.Config.AdminTLS.NeedClient)
 	a.slots, a.operators = newExpensiveSlots(), newIdleConns(maxIdleOperators)
-	a.registerHistoryCall()
+	jsoncall.Handle(env.Members, historyCall, env.Audit.Sessions) // lets other members query this server's audit log
 	a.registerBackupListCall()
 	var err error
 	if a.stop, err = feature.Start(&env.Features, a, ownFeatures); err != nil {

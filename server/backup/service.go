@@ -20,6 +20,7 @@ import (
 	file "github.com/troupekeeper/troupe/persistence/backup"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/errcode"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/internal/leadercall"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -60,7 +61,7 @@ func New(o Options) *Service {
 	}
 	s := &Service{o: o}
 	o.Members.Handle(callName, s.serveBackup)
-	o.Members.Handle(callTimelines, s.serveTimelines)
+	jsoncall.Handle(o.Members, callTimelines, s.serveTimelines)
 	return s
 }
 

@@ -2,9 +2,7 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"io"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors"
@@ -66,16 +64,12 @@ func (s *Service) leaderTimelines(ctx context.Context, view *actors.View) ([]fil
 	return timelines, err
 }
 
-func (s *Service) serveTimelines(_ context.Context, _ *members.Request, answer io.Writer) error {
+func (s *Service) serveTimelines(context.Context, struct{}) ([]file.Timeline, error) {
 	view := s.o.View()
 	if !leads(view) {
-		return ErrNoLeader
+		return nil, ErrNoLeader
 	}
-	timelines, err := s.recordTimelines(view, nil)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(answer).Encode(timelines)
+	return s.recordTimelines(view, nil)
 }
 
 // recordTimelines returns the timelines that lead to a view's tree, and saves them in the data directory. The backup directory is not

@@ -2,10 +2,8 @@ package restore
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -40,16 +38,12 @@ func (s *Service) Restored(ctx context.Context, zxid messages.Zxid) (bool, error
 }
 
 // serveRestored handles callRestored. Only a serving leader responds, because its history is committed.
-func (s *Service) serveRestored(ctx context.Context, r *members.Request, answer io.Writer) error {
-	var zxid messages.Zxid
-	if err := r.Read(&zxid); err != nil {
-		return err
-	}
+func (s *Service) serveRestored(ctx context.Context, zxid messages.Zxid) (bool, error) {
 	if s.current.Load().mayTakeEffect(zxid) {
-		return errors.New("that restore is still in progress")
+		return false, errors.New("that restore is still in progress")
 	}
 	if !s.leads() {
-		return backup.ErrNoLeader
+		return false, backup.ErrNoLeader
 	}
 	restored, err := s.o.Store.Replaced(zxid)
 	switch {
@@ -59,10 +53,7 @@ func (s *Service) serveRestored(ctx context.Context, r *members.Request, answer 
 	case !restored && s.trySession(ctx, 2*reportInterval) != nil: // a deposed leader would not know of the restore
 		err = backup.ErrNoLeader
 	}
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(answer).Encode(restored)
+	return restored, err
 }
 
 // AwaitsSessions reports whether an error from Restored, which may have crossed the network, means that the data has been restored but

@@ -21,6 +21,7 @@ import (
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/backup"
 	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -79,7 +80,7 @@ func New(o Options) *Service {
 	o.Members.Handle(callRestore, s.serveRestore)
 	o.Members.Handle(callSupersede, s.serveRestore)
 	o.Members.Handle(callKeepUsers, s.serveRestore)
-	o.Members.Handle(callRestored, s.serveRestored)
+	jsoncall.Handle(o.Members, callRestored, s.serveRestored)
 	o.Members.Handle(callCapacity, s.serveCapacity)
 	return s
 }

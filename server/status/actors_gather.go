@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -79,14 +78,6 @@ func UnknownActors(id messages.ServerID, problem string) *Actors {
 		Member: id, Members: []int{}, Problem: problem, State: Unknown,
 		Nodes: []ActorNode{}, Edges: []ActorEdge{}, Tree: []ActorTree{},
 	}
-}
-
-func (c *Collector) serveActors(ctx context.Context, _ *members.Request, answer io.Writer) error {
-	a, err := c.actors(ctx)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(answer).Encode(a)
 }
 
 // actors returns this server's actors. The failure messages have no secrets, but can name nodes.

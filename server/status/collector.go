@@ -93,7 +93,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		env.Members.Handle(callStopping, c.serveStopping)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
-		env.Members.Handle(callActors, c.serveActors)
+		jsoncall.Handle(env.Members, callActors, func(ctx context.Context, _ struct{}) (*Actors, error) { return c.actors(ctx) })
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})
@@ -122,9 +122,7 @@ func (c *Collector) Close() {
 	c.task.Stop()
 	c.watchTask.Stop()
 	c.recorder.copyTask.Stop()
-	if c.monitorTask != nil {
-		c.monitorTask.Stop()
-	}
+	c.monitorTask.Stop()
 	c.saveShortfall()
 	c.announceStop()
 }

@@ -3,14 +3,13 @@ package probes
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
+	"github.com/troupekeeper/troupe/server/internal/jsoncall"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -41,12 +40,12 @@ func New(env *command.Environment) *Prober {
 	if env.Members == nil {
 		return p
 	}
-	handle(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
-	handle(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
-	handle(env.Members, conditionCall, func(context.Context, struct{}) (any, error) { return p.condition(), nil })
-	handle(env.Members, restartCall, func(ctx context.Context, o restartRequest) (any, error) { return p.restartSelf(ctx, o) })
-	handle(env.Members, moveLeaderCall, func(ctx context.Context, m Move) (any, error) { return p.moveLeader(ctx, m) })
-	handle(env.Members, zxidCall, func(context.Context, struct{}) (any, error) { return p.appliedZxid() })
+	jsoncall.Handle(env.Members, standingCall, func(ctx context.Context, _ struct{}) (any, error) { return p.asLeader(ctx) })
+	jsoncall.Handle(env.Members, processCall, func(context.Context, struct{}) (any, error) { return p.process(), nil })
+	jsoncall.Handle(env.Members, conditionCall, func(context.Context, struct{}) (any, error) { return p.condition(), nil })
+	jsoncall.Handle(env.Members, restartCall, p.restartSelf)
+	jsoncall.Handle(env.Members, moveLeaderCall, p.moveLeader)
+	jsoncall.Handle(env.Members, zxidCall, func(context.Context, struct{}) (any, error) { return p.appliedZxid() })
 	return p
 }
 
@@ -67,23 +66,6 @@ func (p *Prober) appliedZxid() (messages.Zxid, error) {
 		return view.Tree.LastZxid(), nil
 	}
 	return 0, errors.New("the server is not serving requests")
-}
-
-// handle registers a handler for the named call. The arguments and the result are JSON documents.
-func handle[A any](calls *members.Calls, name string, do func(ctx context.Context, arguments A) (any, error)) {
-	calls.Handle(name, func(ctx context.Context, r *members.Request, w io.Writer) error {
-		var arguments A
-		if len(r.Arguments) > 0 {
-			if err := r.Read(&arguments); err != nil {
-				return err
-			}
-		}
-		result, err := do(ctx, arguments)
-		if err != nil {
-			return err
-		}
-		return json.NewEncoder(w).Encode(result)
-	})
 }
 
 // process is a member's report about itself.

@@ -9,11 +9,14 @@ import (
 )
 
 // Handle registers f for the named call. A call with missing or invalid arguments fails without reaching f.
+// For a call without arguments, Q is struct{}.
 func Handle[Q, A any](calls *members.Calls, name string, f func(context.Context, Q) (A, error)) {
 	calls.Handle(name, func(ctx context.Context, r *members.Request, response io.Writer) error {
 		var arguments Q
-		if err := r.Read(&arguments); err != nil {
-			return err
+		if _, none := any(arguments).(struct{}); !none {
+			if err := r.Read(&arguments); err != nil {
+				return err
+			}
 		}
 		result, err := f(ctx, arguments)
 		if err != nil {
