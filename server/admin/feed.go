@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -83,15 +84,8 @@ func feedHandler(ctx context.Context, feed *stages.Feed) http.HandlerFunc {
 }
 
 func subscribe(feed *stages.Feed, r *http.Request) (*stages.Subscription, error) {
-	path, after := r.URL.Query().Get("path"), stages.Now
-	if path == "" {
-		path = messages.RootPath
-	}
-	text := r.Header.Get("Last-Event-ID")
-	if text == "" {
-		text = r.URL.Query().Get("after")
-	}
-	if text != "" {
+	path, after := cmp.Or(r.URL.Query().Get("path"), messages.RootPath), stages.Now
+	if text := cmp.Or(r.Header.Get("Last-Event-ID"), r.URL.Query().Get("after")); text != "" {
 		n, err := strconv.ParseUint(strings.TrimPrefix(text, "0x"), 16, 64)
 		if err != nil {
 			return nil, fmt.Errorf("after: invalid zxid %q: use hexadecimal, for example 0x100000005", text)

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/join"
 )
 
@@ -41,8 +40,7 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	} else {
 		id, m, err = join.RemoveHost(r.Context(), a.env.Members, a.env.Board.Status().Members, host)
 	}
-	by := access.CallerOf(r.Context())
-	a.env.Audit.Operator(by.IDs, by.Address, "leave", err != nil)
+	a.auditRoute(r, "leave", err)
 	if err != nil {
 		failText(w, http.StatusConflict, err)
 		return

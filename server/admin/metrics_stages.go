@@ -44,11 +44,8 @@ func collectStages(ch chan<- prometheus.Metric, rt *engine.Runtime) {
 		ch <- series(desc, kind, value, labels...)
 	}
 	for _, s := range custom.BoardOf(rt).All() {
-		status, up := s.Status(), 0.0
-		if status.State == "up" || status.State == "off" {
-			up = 1
-		}
-		send(d.up, prometheus.GaugeValue, up, s.ID)
+		status := s.Status()
+		send(d.up, prometheus.GaugeValue, oneIf(status.State == "up" || status.State == "off"), s.ID)
 		send(d.shown, prometheus.CounterValue, float64(s.Shown.Load()), s.ID)
 		send(d.refused, prometheus.CounterValue, float64(s.Refused.Load()), s.ID)
 		send(d.held, prometheus.GaugeValue, float64(status.Held), s.ID)

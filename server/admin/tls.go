@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -73,7 +74,7 @@ func (c *sniffConn) Read(b []byte) (int, error) {
 	if _, err := io.ReadFull(c.Conn, first); err != nil {
 		return 0, err
 	}
-	var chosen net.Conn = &prefixedConn{c.Conn, first}
+	var chosen net.Conn = &prefixedConn{c.Conn, io.MultiReader(bytes.NewReader(first), c.Conn)}
 	if first[0] == tlsHandshakeByte {
 		secure := tls.Server(chosen, c.l.source.ZooKeeperServer())
 		if err := secure.Handshake(); err != nil {
@@ -111,17 +112,12 @@ func (c *sniffConn) Close() error {
 // prefixedConn replays bytes that were already read from a connection.
 type prefixedConn struct {
 	net.Conn
-	first []byte
+	in io.Reader
 }
 
 // Read implements net.Conn.
 func (c *prefixedConn) Read(b []byte) (int, error) {
-	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
-		return n, nil
-	}
-	return c.Conn.Read(b)
+	return c.in.Read(b)
 }
 
 type connKey struct{}

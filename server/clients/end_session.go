@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -84,12 +85,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 }
 
 func holds(places []Place, session ID) bool {
-	for i := range places {
-		if places[i].Session == session && places[i].Holds {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(places, func(p Place) bool { return p.Session == session && p.Holds })
 }
 
 // End closes a session as if it had expired, regardless of which member its client is connected to. It returns once the session and its

@@ -6,7 +6,6 @@ import (
 	"os"
 
 	"github.com/troupekeeper/troupe/messages"
-	"github.com/troupekeeper/troupe/server/config"
 )
 
 // Me describes the ensemble and the current user to a page.
@@ -24,7 +23,8 @@ type Me struct {
 }
 
 func (s *Service) me(r *Request) (any, error) {
-	me := configured(s.env.Config.Console)
+	c := s.env.Config.Console
+	me := Me{Ensemble: c.Name, Color: c.Color, Write: c.Write}
 	me.Version, me.Server, me.Users = s.env.Build.Version, s.env.Members.Self(), r.users()
 	me.LoginSchemes = s.missingSchemes(r.Caller)
 	me.NoQuorum = s.withoutLeader() >= electionGrace
@@ -46,6 +46,3 @@ func defaultName(clientAddress, hostname string) string {
 	}
 	return clientAddress
 }
-
-// configured returns the fields of Me that come from the configuration.
-func configured(c config.Console) Me { return Me{Ensemble: c.Name, Color: c.Color, Write: c.Write} }

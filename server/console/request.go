@@ -168,8 +168,5 @@ func pathOf(r *http.Request) (string, error) {
 	if path == "" {
 		return messages.RootPath, nil
 	}
-	if !messages.ValidPath(path) {
-		return "", badRequest("invalid path %q: it must start with /, must not end with /, and must not have an empty, . or .. element", path)
-	}
-	return path, nil
+	return path, validPath(path)
 }

@@ -2,6 +2,7 @@ package probes
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -13,12 +14,7 @@ type Check struct {
 
 // Failed reports whether any check failed.
 func Failed(checks []Check) bool {
-	for _, c := range checks {
-		if c.Err != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(checks, func(c Check) bool { return c.Err != nil })
 }
 
 // Text formats the checks like the Kubernetes API server: "[+]name ok", or "[-]name" and the reason.

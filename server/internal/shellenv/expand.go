@@ -47,7 +47,7 @@ func (s *Shell) set(node syntax.Node, name, value string) {
 		s.skip(s.at(node, Opaque, notComputed))
 		return
 	}
-	s.vars[name] = Variable{Value: value, File: s.script.path, Line: s.line(node)}
+	s.vars[name] = Variable{Value: value, File: s.script.path}
 }
 
 // word expands a word without splitting it.

@@ -37,7 +37,6 @@ type Options struct {
 type Variable struct {
 	Value string // may contain placeholders
 	File  string // location of the last assignment
-	Line  int
 	unset bool
 }
 
