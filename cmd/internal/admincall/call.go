@@ -3,6 +3,7 @@ package admincall
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,8 +24,19 @@ type Request struct {
 	Body         []byte // may be nil
 }
 
-// Do sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
-func Do(ctx context.Context, o adminport.Options, r Request) (*http.Response, error) {
+// Do sends a request and decodes its JSON response.
+func Do[T any](ctx context.Context, o adminport.Options, r Request) (result T, err error) {
+	response, err := send(ctx, o, r)
+	if err != nil {
+		return result, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	err = json.NewDecoder(response.Body).Decode(&result)
+	return result, err
+}
+
+// send sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
+func send(ctx context.Context, o adminport.Options, r Request) (*http.Response, error) {
 	port, err := adminport.Find(ctx, o)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package codeccmd
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -51,15 +50,10 @@ func newRetire() *cobra.Command {
 		}
 		ctx, stop := operate.Context(cmd)
 		defer stop()
-		response, err := admincall.Do(ctx, o, admincall.Request{
+		r, err := admincall.Do[result](ctx, o, admincall.Request{
 			Feature: "retiring a codec", Method: http.MethodPost, Path: "/codecs/" + url.PathEscape(args[0]) + "/retire",
 		})
 		if err != nil {
-			return err
-		}
-		defer func() { _ = response.Body.Close() }()
-		var r result
-		if err := json.NewDecoder(response.Body).Decode(&r); err != nil {
 			return err
 		}
 		return f.Print(cmd, r, func(w io.Writer) {

@@ -1,7 +1,6 @@
 package consumercmd
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -87,16 +86,11 @@ func newSkip() *cobra.Command {
 func post(cmd *cobra.Command, o adminport.Options, id string, query url.Values) (r result, err error) {
 	ctx, stop := operate.Context(cmd)
 	defer stop()
-	response, err := admincall.Do(ctx, o, admincall.Request{
+	r, err = admincall.Do[result](ctx, o, admincall.Request{
 		Feature: "skipping commits", Method: http.MethodPost, Path: "/consumers/" + url.PathEscape(id) + "/skip", Query: query,
 	})
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
 		return r, operate.UsageError{Err: err}
 	}
-	if err != nil {
-		return r, err
-	}
-	defer func() { _ = response.Body.Close() }()
-	err = json.NewDecoder(response.Body).Decode(&r)
 	return r, err
 }

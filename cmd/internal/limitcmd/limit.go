@@ -3,7 +3,6 @@ package limitcmd
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -228,22 +227,12 @@ func request(cmd *cobra.Command, f *operate.Flags, method string, body []byte) (
 	if err != nil {
 		return r, err
 	}
-	response, err := call(ctx, o, method, body)
+	r, err = admincall.Do[report](ctx, o, admincall.Request{Feature: "limits", Method: method, Path: "/limits", Body: body})
 	if e := (*adminport.Error)(nil); errors.As(err, &e) && e.Status == http.StatusBadRequest {
 		return r, operate.UsageError{Err: err}
 	}
-	if err != nil {
-		return r, err
-	}
-	defer response.Body.Close()
-	err = json.NewDecoder(response.Body).Decode(&r)
 	for _, warning := range r.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", messages.Printable(warning))
 	}
 	return r, err
-}
-
-// call sends a request to the first member that responds. It skips the client ports of members that run an earlier release.
-func call(ctx context.Context, o adminport.Options, method string, body []byte) (*http.Response, error) {
-	return admincall.Do(ctx, o, admincall.Request{Feature: "limits", Method: method, Path: "/limits", Body: body})
 }

@@ -1,11 +1,11 @@
 package limitcmd
 
 import (
-	"io"
 	"net/http"
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
@@ -35,13 +35,8 @@ func (e mixedEnsemble) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestMembersOfAnEarlierReleaseAreSkipped(t *testing.T) {
 	post := func(servers string) (string, error) {
 		o := adminport.Options{Servers: servers, HTTP: &http.Client{Transport: mixedEnsemble{make(chan struct{})}}}
-		response, err := call(t.Context(), o, http.MethodPost, []byte("change"))
-		if err != nil {
-			return "", err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		return string(body), err
+		r := admincall.Request{Feature: "limits", Method: http.MethodPost, Path: "/limits", Body: []byte(`"change"`)}
+		return admincall.Do[string](t.Context(), o, r)
 	}
 	if got, err := post("old,new:2181,older:2181"); got != "change" || err != nil {
 		t.Errorf("the upgraded member has received %q: %v", got, err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
@@ -58,8 +59,8 @@ func New() *cobra.Command {
 		defer stop()
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		r := &roller{
-			ensemble: &ensemble{flags: flags, cmd: cmd}, hook: hook, force: force, wait: wait, interval: pollInterval, now: time.Now,
-			out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
+			ensemble: &ensemble{admincall.Ensemble{Flags: flags, Command: cmd}}, hook: hook, force: force, wait: wait, interval: pollInterval,
+			now: time.Now, out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
 		}
 		if flags.JSON {
 			r.out = cmd.ErrOrStderr()

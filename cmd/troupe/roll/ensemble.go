@@ -8,9 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/spf13/cobra"
-
-	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
@@ -19,39 +17,11 @@ import (
 
 // ensemble sends requests through any member that responds. That member is eventually restarted too, so consecutive requests may go to
 // different members.
-type ensemble struct {
-	flags *operate.Flags
-	cmd   *cobra.Command
-	port  *adminport.Port // the member that responded last; nil if none
-	http  *adminport.Options
-}
-
-// call runs a request against a member's admin port.
-func (e *ensemble) call(ctx context.Context, question func(p *adminport.Port) error) error {
-	if e.http == nil { // prompt for a password only once
-		o, err := e.flags.HTTP(e.cmd)
-		if err != nil {
-			return err
-		}
-		e.http = &o
-	}
-	if e.port == nil {
-		p, err := adminport.Find(ctx, *e.http)
-		if err != nil {
-			return err
-		}
-		e.port = p
-	}
-	err := question(e.port)
-	if err != nil {
-		e.port = nil
-	}
-	return err
-}
+type ensemble struct{ admincall.Ensemble }
 
 func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	plan := &probes.Plan{}
-	if err := e.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
+	if err := e.Call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/restart", nil, plan) }); err != nil {
 		return nil, err
 	}
 	if len(plan.Members) == 0 {
@@ -78,17 +48,17 @@ func clientAddress(m probes.Planned) string {
 
 func (e *ensemble) restart(ctx context.Context, id messages.ServerID, force bool) error {
 	query := url.Values{"member": {strconv.Itoa(int(id))}, "force": {strconv.FormatBool(force)}}
-	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
+	return e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/restart", query, nil) })
 }
 
 func (e *ensemble) moveLeader(ctx context.Context, to messages.ServerID) error {
 	query := url.Values{"to": {strconv.Itoa(int(to))}}
-	return e.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", query, nil) })
+	return e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/move-leader", query, nil) })
 }
 
 func (e *ensemble) stages(ctx context.Context, id messages.ServerID) []status.Stage {
 	var report status.Report
-	_ = e.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/status", nil, &report) }) // a failure leaves the report empty
+	_ = e.Call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/status", nil, &report) }) // a failure leaves the report empty
 	for _, m := range report.Members {
 		if m.ID == id && m.Facts != nil {
 			return m.Facts.Stages

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/actors/security/dns"
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 	"github.com/troupekeeper/troupe/server/takeover"
@@ -90,7 +91,8 @@ func (c *command) run() error {
 	if alone, err := c.checkStandalone(ctx, out); alone || err != nil {
 		return err
 	}
-	m := &migration{troupe: &followers{flags: c.Flags, cmd: c.cmd}, probe: probe, conf: settingsOf, signaler: manualSignaler{out}, out: out}
+	troupe := &followers{admincall.Ensemble{Flags: c.Flags, Command: c.cmd, Sticky: true}}
+	m := &migration{troupe: troupe, probe: probe, conf: settingsOf, signaler: manualSignaler{out}, out: out}
 	if c.hook != "" {
 		m.signaler = newHook(c.hook, out)
 	}
@@ -172,42 +174,15 @@ func (c *command) checkStandalone(ctx context.Context, out io.Writer) (bool, err
 }
 
 // followers sends requests to the Troupe ensemble through any member that responds.
-type followers struct {
-	flags *operate.Flags
-	cmd   *cobra.Command
-	http  *adminport.Options
-	port  *adminport.Port // the member that responded last; nil if none
-}
-
-func (f *followers) call(ctx context.Context, question func(p *adminport.Port) error) error {
-	if f.http == nil { // prompt for a password only once
-		o, err := f.flags.HTTP(f.cmd)
-		if err != nil {
-			return err
-		}
-		f.http = &o
-	}
-	if f.port == nil {
-		p, err := adminport.Find(ctx, *f.http)
-		if err != nil {
-			return err
-		}
-		f.port = p
-	}
-	err := question(f.port)
-	if err != nil && !errors.As(err, new(*adminport.Error)) {
-		f.port = nil
-	}
-	return err
-}
+type followers struct{ admincall.Ensemble }
 
 func (f *followers) report(ctx context.Context) (*takeover.Report, error) {
 	r := &takeover.Report{}
-	return r, f.call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/takeover", nil, r) })
+	return r, f.Call(ctx, func(p *adminport.Port) error { return p.Get(ctx, "/takeover", nil, r) })
 }
 
 func (f *followers) step(ctx context.Context, step string, at takeover.Zxid) (*takeover.Report, error) {
 	r := &takeover.Report{}
 	query := url.Values{takeover.ParameterStep: {step}, takeover.ParameterZxid: {at.String()}}
-	return r, f.call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/takeover", query, r) })
+	return r, f.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/takeover", query, r) })
 }
