@@ -86,12 +86,7 @@ func (f *logDumpFlags) run(cmd *cobra.Command, args []string) error {
 	if f.tail < 0 {
 		return operate.UsageError{Err: fmt.Errorf("invalid --tail %d: must be at least 1", f.tail)}
 	}
-	return reading(cmd, func(ctx context.Context) (bool, error) {
-		in, err := f.where.open(ctx, cmd, args, userfile.Log)
-		if err != nil {
-			return false, err
-		}
-		defer in.close()
+	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return dump.Log(ctx, dump.LogOptions{
 			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Tail: f.tail,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
@@ -134,12 +129,7 @@ func (f *logCheckFlags) run(cmd *cobra.Command, args []string) error {
 	if f.yes {
 		return operate.UsageError{Err: errors.New("--yes requires --cut")}
 	}
-	return reading(cmd, func(ctx context.Context) (bool, error) {
-		in, err := f.where.open(ctx, cmd, args, userfile.Log)
-		if err != nil {
-			return false, err
-		}
-		defer in.close()
+	return f.where.read(cmd, args, userfile.Log, func(ctx context.Context, in stored) (bool, error) {
 		return dump.CheckLog(ctx, in.fs, in.place, style, cmd.OutOrStdout())
 	})
 }

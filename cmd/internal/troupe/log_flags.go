@@ -1,6 +1,7 @@
 package troupe
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,10 +73,7 @@ func (f *whereFlags) folder(args []string, of func(*config.Config) string) (stri
 		}
 		return args[0], nil
 	}
-	cfg := f.config
-	if cfg == "" {
-		cfg = os.Getenv("TROUPE_CONFIG")
-	}
+	cfg := cmp.Or(f.config, os.Getenv("TROUPE_CONFIG"))
 	set := map[string]string{}
 	if f.dataDir != "" {
 		set["dataDir"] = f.dataDir
@@ -87,10 +85,7 @@ func (f *whereFlags) folder(args []string, of func(*config.Config) string) (stri
 	if err != nil {
 		return "", err
 	}
-	if dir := of(c); dir != "" {
-		return dir, nil
-	}
-	return c.Data.Dir, nil
+	return cmp.Or(of(c), c.Data.Dir), nil
 }
 
 // styleFlags are those of both dumps.
@@ -155,14 +150,19 @@ func (f *filterFlags) parse() (filter dump.Filter, err error) {
 	return filter, filter.Validate()
 }
 
-// reading runs a command that only reads. Ctrl-C ends it between two lines, and a second one at once; a reader of the
-// output that has seen enough, such as head, ends it without a word.
-func reading(cmd *cobra.Command, run func(ctx context.Context) (whole bool, err error)) error {
+// read opens the files for a command that only reads, and runs it. Ctrl-C ends it between two lines, and a second one at once; a reader
+// of the output that has seen enough, such as head, ends it without a word.
+func (f *whereFlags) read(cmd *cobra.Command, args []string, kind userfile.Kind, run func(context.Context, stored) (bool, error)) error {
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	whole, err := run(ctx)
+	whole := false
+	in, err := f.open(ctx, cmd, args, kind)
+	if err == nil {
+		defer in.close()
+		whole, err = run(ctx, in)
+	}
 	switch {
 	case errors.Is(err, syscall.EPIPE):
 		return nil

@@ -71,12 +71,7 @@ func (f *snapshotDumpFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return operate.UsageError{Err: err}
 	}
-	return reading(cmd, func(ctx context.Context) (bool, error) {
-		in, err := f.where.open(ctx, cmd, args, userfile.Snapshot)
-		if err != nil {
-			return false, err
-		}
-		defer in.close()
+	return f.where.read(cmd, args, userfile.Snapshot, func(ctx context.Context, in stored) (bool, error) {
 		return dump.Snapshot(ctx, dump.SnapshotOptions{
 			FS: in.fs, Place: in.place, Filter: filter, Style: f.style.style(), Sort: f.sort, Summary: f.summary,
 			Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
@@ -93,12 +88,7 @@ func newSnapshotCheckCommand() *cobra.Command {
 		Long:  snapshotCheckLong,
 		Args:  atMostOneArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return reading(cmd, func(ctx context.Context) (bool, error) {
-				in, err := where.open(ctx, cmd, args, userfile.Snapshot)
-				if err != nil {
-					return false, err
-				}
-				defer in.close()
+			return where.read(cmd, args, userfile.Snapshot, func(ctx context.Context, in stored) (bool, error) {
 				return dump.CheckSnapshots(ctx, in.fs, in.place, dump.Style{Location: location(utc)}, cmd.OutOrStdout())
 			})
 		},
