@@ -247,10 +247,7 @@ func startCommand() *cobra.Command {
 				return err
 			}
 		}
-		if f.json != "" {
-			return writeJSON(c, f.json, s)
-		}
-		return nil
+		return writeJSON(c, f.json, s)
 	}
 	f.bind(c)
 	ignoreFlags(c, "html", "png", "pid")

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,12 +101,7 @@ func (e *ensemble) await(ctx context.Context) error {
 }
 
 func (e *ensemble) allServe() bool {
-	for _, v := range e.rows {
-		if !v.serves() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(e.rows, func(v serverView) bool { return !v.serves() })
 }
 
 // looker returns a look that may be taken on another goroutine: it shares nothing with the ensemble.
@@ -261,12 +257,7 @@ func (e *ensemble) tell(p *ensembleProcess, key byte) {
 }
 
 func (e *ensemble) noneRuns() bool {
-	for _, p := range e.processes {
-		if p.running() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(e.processes, (*ensembleProcess).running)
 }
 
 // stop asks all servers to end and waits for them. Those that take too long are killed, and all of them when hurry

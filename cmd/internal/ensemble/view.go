@@ -86,12 +86,10 @@ func ensembleNews(old, now []serverView) []string {
 			continue
 		}
 		switch v.State {
-		case "leader", "follower", "observer", "standalone":
+		case "leader", "follower", "observer", "standalone", "starting":
 			news = append(news, fmt.Sprintf("server %d is %s", v.ID, v.State))
 		case "looking":
 			news = append(news, fmt.Sprintf("server %d is looking for a leader", v.ID))
-		case "starting":
-			news = append(news, fmt.Sprintf("server %d is starting", v.ID))
 		default:
 			news = append(news, fmt.Sprintf("server %d: %s", v.ID, v.State))
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -47,9 +48,7 @@ func (r *restoreRun) subtree(ctx context.Context, path string) (err error) {
 // requestSubtree sends the request and reads progress reports until the final one.
 func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun bool) (*admin.SubtreeRestore, error) {
 	query := url.Values{"path": {path}, "dry_run": {strconv.FormatBool(dryRun)}}
-	for key, value := range r.query {
-		query[key] = value
-	}
+	maps.Copy(query, r.query)
 	p := screen.ProgressFor(r.cmd.ErrOrStderr(), 0)
 	defer p.Done()
 	resp, err := r.port.Do(ctx, http.MethodPost, "/restore/subtree", query, r.body(dryRun, p, nil))

@@ -130,11 +130,7 @@ func (f *Filter) matchesPath(body messages.TxnBody) bool {
 	case *messages.SetACLTxn:
 		return f.covers(b.Path)
 	case *messages.CloseSessionTxn:
-		for _, p := range b.Paths {
-			if f.covers(p) {
-				return true
-			}
-		}
+		return slices.ContainsFunc(b.Paths, f.covers)
 	case *messages.MultiTxn:
 		for _, op := range b.Ops {
 			if f.matchesPath(op.Body) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -153,9 +152,7 @@ func (c *compareRun) walk(ctx context.Context) error {
 	p := c.comparison.Progress()
 	switch {
 	case err == nil:
-		if c.resume != "" {
-			err = os.Remove(c.resume)
-		}
+		err = c.removeCheckpoint()
 		c.summary(&p, true)
 		if err != nil {
 			return c.unfinished(err)

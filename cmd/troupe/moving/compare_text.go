@@ -1,7 +1,6 @@
 package moving
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -62,14 +61,11 @@ func reason(err error) any {
 
 // document prints one line of JSON, escaped so that it is safe for a terminal.
 func (c *compareRun) document(v any) {
-	var text bytes.Buffer
-	e := json.NewEncoder(&text)
+	e := json.NewEncoder(c.cmd.OutOrStdout())
 	e.SetEscapeHTML(false)
 	if err := e.Encode(v); err != nil {
 		c.fail(err)
-		return
 	}
-	c.print("%s", text.String())
 }
 
 func (c *compareRun) print(format string, args ...any) {

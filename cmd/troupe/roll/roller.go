@@ -110,7 +110,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		if err := r.absent(plan, all); err != nil {
 			if absences++; absences >= absenceChecks {
-				return final(err)
+				return finalError{err}
 			}
 			return err
 		}
@@ -124,7 +124,7 @@ func (r *roller) next(ctx context.Context, all progress) (m *probes.Planned, err
 		}
 		err = fmt.Errorf("server %d is not safe to stop: %s", m.ID, m.Reason)
 		if !m.LinksMissing && !slices.ContainsFunc(plan.Members, func(m probes.Planned) bool { return !m.InStep }) {
-			return final(fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err))
+			return finalError{fmt.Errorf("%w. All members are in sync, so waiting will not help; use --force to restart it anyway", err)}
 		}
 		return err
 	})
@@ -251,8 +251,6 @@ func (r *roller) awaitRestart(ctx context.Context, before probes.Planned, begun 
 
 // finalError wraps an error that roller.until must return immediately instead of retrying.
 type finalError struct{ error }
-
-func final(err error) error { return finalError{err} }
 
 // The until method calls attempt repeatedly, and stops when it succeeds or r.wait has elapsed. Only the last error is returned.
 func (r *roller) until(ctx context.Context, attempt func() error) error {

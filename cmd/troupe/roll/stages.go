@@ -78,7 +78,7 @@ func (r *roller) awaitStages(ctx context.Context, all progress) (plan *probes.Pl
 				failures++
 			}
 			if failures >= absenceChecks {
-				return final(fmt.Errorf("%w\n%s%s", err, r.stageErrors(ctx, m.ID), stageAdvice))
+				return finalError{fmt.Errorf("%w\n%s%s", err, r.stageErrors(ctx, m.ID), stageAdvice)}
 			}
 			return err
 		}

@@ -3,22 +3,17 @@ package status
 import (
 	"fmt"
 	"io"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/troupekeeper/troupe/server/status"
 )
 
 // writeOverview prints the members of a reduced report.
 func writeOverview(w io.Writer, r *status.Report) {
-	var table strings.Builder
+	rows := [][]string{{"member", "state", "address", "behind"}}
 	for _, m := range r.Members {
-		table.WriteString(strings.Join([]string{idOf(m), printable(string(m.State)), printable(orDash(m.ClientAddress)), behind(r, m)}, "\t"))
-		table.WriteByte('\n')
+		rows = append(rows, []string{idOf(m), string(m.State), orDash(m.ClientAddress), behind(r, m)})
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = io.WriteString(t, "member\tstate\taddress\tbehind\n"+table.String())
-	_ = t.Flush() // write errors are detected when the command ends
+	writeRows(w, rows)
 	writeLoginHint(w)
 }
 

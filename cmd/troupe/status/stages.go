@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/troupekeeper/troupe/server/status"
@@ -16,29 +15,21 @@ func writeStages(w io.Writer, r *status.Report) {
 	if !slices.ContainsFunc(r.Members, func(m status.Member) bool { return m.Facts != nil && len(m.Facts.Stages) > 0 }) {
 		return
 	}
-	var table strings.Builder
-	row := func(cells ...string) {
-		for i := range cells {
-			cells[i] = printable(orDash(cells[i]))
-		}
-		table.WriteString(strings.Join(cells, "\t") + "\n")
-	}
-	row("member", "stage", "hook point", "policy", "state")
+	rows := [][]string{{"member", "stage", "hook point", "policy", "state"}}
 	for _, m := range r.Members {
 		if m.Facts == nil {
-			row(idOf(m), "(unknown)", "", "", "")
+			rows = append(rows, []string{idOf(m), "(unknown)", "-", "-", "-"})
 			continue
 		}
 		for _, s := range m.Facts.Stages {
-			row(idOf(m), stageName(&s), s.Place, s.Policy, stageState(&s))
+			rows = append(rows, []string{idOf(m), orDash(stageName(&s)), orDash(s.Place), orDash(s.Policy), orDash(stageState(&s))})
 		}
 		if len(m.Facts.Stages) == 0 {
-			row(idOf(m), "("+noStages(m.Facts)+")", "", "", "")
+			rows = append(rows, []string{idOf(m), "(" + noStages(m.Facts) + ")", "-", "-", "-"})
 		}
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = io.WriteString(t, "\n"+table.String())
-	_ = t.Flush() // write errors are detected when the command ends
+	fmt.Fprintln(w)
+	writeRows(w, rows)
 }
 
 // noStages describes a member whose list of stages is empty.

@@ -191,11 +191,9 @@ func (m *migration) freeze(ctx context.Context) (at takeover.Zxid, err error) {
 	m.printf("freeze ZooKeeper's followers, all within one second: %s", names(followers))
 	if m.signaler.automatic() {
 		m.startBlocked()
-	}
-	if !m.signaler.automatic() {
-		err = m.act(ctx, Freeze, followers, func(s Sight) bool { return s.Presence != Answers })
-	} else {
 		err = m.signaler.do(ctx, Freeze, followers) // the effect is verified while waiting for the pings
+	} else {
+		err = m.act(ctx, Freeze, followers, func(s Sight) bool { return s.Presence != Answers })
 	}
 	if err != nil {
 		return 0, err

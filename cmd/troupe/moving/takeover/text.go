@@ -1,6 +1,7 @@
 package takeover
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -43,10 +44,7 @@ func show(w io.Writer, l *Look) {
 	if len(l.ZooKeeper) > 0 {
 		fmt.Fprintln(t, "ZooKeeper\tstate\tzxid\trelease")
 		for _, s := range l.ZooKeeper {
-			mode := s.Mode
-			if mode == "" {
-				mode = string(s.Presence)
-			}
+			mode := cmp.Or(s.Mode, string(s.Presence))
 			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Client, printable(mode), printable(s.Zxid), printable(s.Version))
 		}
 		_ = t.Flush() // write errors are detected when the command ends, here and below
@@ -61,9 +59,7 @@ func show(w io.Writer, l *Look) {
 		switch f := m.State; {
 		case f == nil:
 			fmt.Fprintf(t, "%s\t%s\t-\t-\n", name, Unreachable)
-		case f.Following == nil:
-			fmt.Fprintf(t, "%s\t%s\t-\t-\n", name, f.State)
-		case f.TakenOver():
+		case f.Following == nil, f.TakenOver():
 			fmt.Fprintf(t, "%s\t%s\t-\t-\n", name, f.State)
 		default:
 			fmt.Fprintf(t, "%s\t%s\t%v\t%d\n", name, f.Following.Phase, f.Following.Zxid, f.Following.Behind)

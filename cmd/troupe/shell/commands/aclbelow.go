@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
@@ -89,12 +90,9 @@ func (env *Env) applyACL(
 
 // aclLine formats an ACL in the syntax that setAcl accepts.
 func aclLine(acl []messages.ACL) string {
-	text := ""
+	entries := make([]string, len(acl))
 	for i, a := range acl {
-		if i > 0 {
-			text += ","
-		}
-		text += messages.OneLine(a.String())
+		entries[i] = messages.OneLine(a.String())
 	}
-	return text
+	return strings.Join(entries, ",")
 }

@@ -1,11 +1,9 @@
 package commands
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
-	"unicode/utf8"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -52,16 +50,8 @@ type dataJSON struct {
 }
 
 func newDataJSON(path string, data []byte, s messages.Stat) dataJSON {
-	r := dataJSON{Path: path, Stat: newStatJSON(s)}
-	switch {
-	case data == nil:
-	case utf8.Valid(data):
-		text := string(data)
-		r.Data = &text
-	default:
-		r.Base64 = base64.StdEncoding.EncodeToString(data)
-	}
-	return r
+	v := value(data).document()
+	return dataJSON{Path: path, Data: v.Data, Base64: v.Base64, Stat: newStatJSON(s)}
 }
 
 // childrenJSON is a list of children by name.

@@ -77,10 +77,7 @@ func (c *Command) ParseAt(dir string, words []Word) (Arguments, error) {
 func (c *Command) Next(words []Word) string {
 	if last := len(words) - 1; last >= 0 && strings.HasPrefix(words[last].Text, "-") {
 		name := strings.TrimLeft(words[last].Text, "-")
-		o := c.option(name)
-		if o == nil {
-			o = commonOption(name)
-		}
+		o := cmp.Or(c.option(name), findOption(commonOptions, name))
 		if o != nil && o.Value != "" {
 			if o.Name == FileArgument {
 				return FileArgument // zkCli's usage calls this value "path"
@@ -151,10 +148,7 @@ func (c *Command) parseWords(words []Word) (Arguments, error) {
 			continue
 		}
 		name, value, inline := strings.Cut(strings.TrimPrefix(word[1:], "-"), "=")
-		opt := c.option(name)
-		if opt == nil {
-			opt = commonOption(name)
-		}
+		opt := cmp.Or(c.option(name), findOption(commonOptions, name))
 		switch {
 		case opt != nil && opt.Value == "" && !inline:
 			a.set[name] = append(a.set[name], "")
@@ -271,19 +265,14 @@ func (c *Command) AllOptions() []Option {
 	return list
 }
 
-func commonOption(name string) *Option {
-	for i := range commonOptions {
-		if commonOptions[i].Name == name {
-			return &commonOptions[i]
-		}
-	}
-	return nil
+func (c *Command) option(name string) *Option {
+	return findOption(c.Options, name)
 }
 
-func (c *Command) option(name string) *Option {
-	for i := range c.Options {
-		if c.Options[i].Name == name {
-			return &c.Options[i]
+func findOption(options []Option, name string) *Option {
+	for i := range options {
+		if options[i].Name == name {
+			return &options[i]
 		}
 	}
 	return nil

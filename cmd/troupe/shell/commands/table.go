@@ -39,10 +39,9 @@ type column struct {
 func rowsOf(documents []any) []any {
 	rows := make([]any, len(documents))
 	for i, d := range documents {
-		if rows[i] = d; d != nil {
-			if t, ok := d.(Tabular); ok {
-				rows[i] = t.Rows()
-			}
+		rows[i] = d
+		if t, ok := d.(Tabular); ok {
+			rows[i] = t.Rows()
 		}
 	}
 	return rows
