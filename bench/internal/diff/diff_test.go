@@ -146,6 +146,14 @@ func TestComparisons(t *testing.T) {
 		"[get w32 c8: ZooKeeper in round 2]", "[start to first read: Troupe in round 1]")
 }
 
+func TestComparisonsWithOtherThreadsHaveTheSameLoad(t *testing.T) {
+	a, b := comparison("Troupe", 8, 100), comparison("Troupe", 8, 100)
+	a.Samples[0].Result.Threads, b.Samples[0].Result.Threads = 1, 4
+	if Of(runOf(t, a), runOf(t, b)).Summary.LoadsDiffer {
+		t.Error("the loads differ")
+	}
+}
+
 func TestOtherFormats(t *testing.T) {
 	for want, document := range map[string]any{
 		"throughput ops/s 100 100":       map[string]any{"result": result(100), "servers": []any{}},

@@ -39,7 +39,8 @@ func (r *Run) addComparison(c *compare.Comparison) {
 			r.warnOfErrors(s.Subject+": "+s.Measure, s.Result)
 		}
 		unpaced := *s.Result
-		unpaced.Rate = 0 // The rate of an open loop follows from the throughput measured in the same round.
+		unpaced.Threads = 0 // They follow from the CPUs, and were always 1 up to 0.4.
+		unpaced.Rate = 0    // The rate of an open loop follows from the throughput measured in the same round.
 		if unpaced.OpenLoop != nil && unpaced.OpenLoop.AutoWindow {
 			unpaced.Window = 0
 		}
