@@ -254,8 +254,8 @@ func TestEveryFilterHasItsEffectOrIsReported(t *testing.T) {
 func sendEveryOperation(s *stagetest.Server) {
 	c, open := s.ConnectAs(messages.Identity{Scheme: messages.SchemeSuper}), messages.WorldACL(messages.PermAll)
 	c.Create("/x", "")
-	c.CreateEphemeral("/x/e", "")
-	c.Multi(stagetest.CheckOp("/x", -1), stagetest.SetOp("/x", ""))
+	_ = c.CreateEphemeral("/x/e", "")
+	_ = c.Multi(stagetest.CheckOp("/x", -1), stagetest.SetOp("/x", ""))
 	c.Do(messages.OpSetACL, (&jute.SetACLRequest{Path: "/x", ACL: open, Version: -1}).Append(nil))
 	c.Do(messages.OpPut, (&jute.PutRequest{Path: "/x/p", Mode: jute.PutNew, ACL: open}).Append(nil))
 	c.Do(messages.OpMultiRead, jute.AppendMulti(nil, []jute.MultiOp{getOf("/x")}))
@@ -279,8 +279,9 @@ func TestAMistakeLeavesTheStageStable(t *testing.T) {
 		expectCode(t, "create", s.Connect().Create(path, ""), messages.ErrOK)
 	}
 	for _, id := range []string{"never", "neither", "often"} {
-		if status, _ := s.Status(id); status.LastMistakeMs == 0 || status.UnstableUntilMs != 0 || status.NeverStarted {
-			t.Errorf("got %+v", status)
+		status, stats := s.Status(id)
+		if status.LastMistakeMs == 0 || status.UnstableUntilMs != 0 || status.NeverStarted || stats.Failures.Load() != 1 {
+			t.Errorf("got %+v and %d failures", status, stats.Failures.Load())
 		}
 	}
 }

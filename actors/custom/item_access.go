@@ -56,7 +56,7 @@ func (a Access) Touches(root string) bool {
 
 // cleanRoot corrects the slashes in the root of a subtree, which would otherwise match no node.
 func cleanRoot(root string) string {
-	if messages.ValidPath(root) {
+	if root == "/" || (strings.HasPrefix(root, "/") && !strings.HasSuffix(root, "/") && !strings.Contains(root, "//")) {
 		return root
 	}
 	return path.Clean("/" + root)

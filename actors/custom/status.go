@@ -183,11 +183,18 @@ func (s *Stats) fail(err error, wallMs int64) {
 	s.failure, s.failed = err.Error(), wallMs
 }
 
+// mistake counts only the first mistake as a failure, because alerts take repeated failures for crashes. It keeps the text of a failure
+// that makes the stage unstable or has stopped it.
 func (s *Stats) mistake(err error, wallMs int64) {
-	s.Failures.Inc()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.failure, s.mistaken = err.Error(), wallMs
+	if s.mistaken == 0 {
+		s.Failures.Inc()
+	}
+	s.mistaken = wallMs
+	if s.failed == 0 || (s.state == stateNames[stateUp] && wallMs >= s.streak.untilMs) {
+		s.failure = err.Error()
+	}
 }
 
 // maxCounters is the number of counters that a stage can define. Each of them is a series in the metrics.

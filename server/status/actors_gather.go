@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
 	"github.com/troupekeeper/troupe/server/config"
+	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
 	"github.com/troupekeeper/troupe/server/internal/visibility"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -88,6 +89,7 @@ func (c *Collector) actors(ctx context.Context) (*Actors, error) {
 	}
 	a := w.describe()
 	a.eachFailure(func(f *ActorFailure) {
+		f.Message = stagesecrets.OfCodecs(c.env.Stages).HideValues(f.Message)
 		for i := range c.env.Stages {
 			f.Message = withoutSecretSettings(f.Message, &c.env.Stages[i])
 		}

@@ -47,12 +47,8 @@ func (a *assessment) checkStage(m *Member, s *Stage) {
 			what = fmt.Sprintf("keeps failing (%d failures)", s.Failures)
 		}
 		a.find(StageFailed, Degraded, m.ID, "stage %s on %s %s%s: %s%s%s", s.ID, m.name(), what, s.consequence(), remedy, undo, s.skipAdvice())
-	} else if s.LastMistake != nil {
-		severity := Note
-		if a.Time.Sub(*s.LastMistake) < recentGap {
-			severity = Degraded
-		}
-		a.find(StageFailed, severity, m.ID, "stage %s on %s has a rule or call without effect: fix the cause of its last error", s.ID, m.name())
+	} else if s.LastMistake != nil { // Only a note, because the stage serves, and any client can make its writes fail.
+		a.find(StageFailed, Note, m.ID, "stage %s on %s has a rule or call without effect: fix the cause of its last error", s.ID, m.name())
 	}
 	c := s.Consumer
 	if c == nil {

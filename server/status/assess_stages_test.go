@@ -135,10 +135,6 @@ func TestStageHealth(t *testing.T) {
 		"a mistake": {func(w *world) {
 			w.enable(rule, 1, 2, 3)
 			w.facts(1).Stages[0].LastMistake = new(w.assess(t).Time)
-		}, "degraded stage_failed 1", "without effect"},
-		"an old mistake": {func(w *world) {
-			w.enable(rule, 1, 2, 3)
-			w.facts(1).Stages[0].LastMistake = new(w.assess(t).Time.Add(-recentGap))
 		}, "note stage_failed 1", "without effect"},
 		"failed as the leader": {func(w *world) {
 			w.enable(rule, 1, 2, 3)
