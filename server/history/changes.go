@@ -154,7 +154,7 @@ func (l *lister) findStart(node *messages.Stat) (omit map[messages.Zxid]txn) {
 		if changes == before && unbroken && err == nil { // the caller reads the range again, and reports the error
 			omit[after] = last
 		}
-		if changes > l.Limit {
+		if changes >= l.Limit {
 			l.start = after
 		}
 	}

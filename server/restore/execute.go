@@ -116,7 +116,7 @@ func (s *Service) steps(ctx context.Context, q *Request, r *members.Request, p *
 	tables := ""
 	view.Tree.Read(func(t *tree.Tree) {
 		if lost := droppedUsers(protection.StoredUsers(restored), protection.StoredUsers(t)); q.KeepUsers && len(lost) > 0 {
-			warnings = append(warnings, "with --keep-users, these users of the backup cannot log in: "+strings.Join(lost, ", ")+
+			warnings = append(warnings, "with --keep-users, the logins of these users of the backup are not restored: "+strings.Join(lost, ", ")+
 				". If you are rebuilding a lost ensemble and know an admin's password from that time, restore without --keep-users")
 		}
 		for _, path := range kept {

@@ -54,8 +54,8 @@ func (r *Report) Summary() []string {
 	case r.Rate > 0:
 		add("highest rate that meets %s: %s operations per second", r.Goal, figure.Value(r.Rate))
 	default:
-		add("no rate meets %s, down to %s operations per second; relax the goal, or raise --duration so that lower rates yield "+
-			"enough samples", r.Goal, figure.Value(r.RejectedRate))
+		add("no rate meets %s, down to %s operations per second; if no request failed, relax the goal, or raise --duration so that "+
+			"lower rates yield enough samples", r.Goal, figure.Value(r.RejectedRate))
 	}
 	subjects := map[string]string{load.LimitGenerator: "load generator", load.LimitWindow: "window", load.LimitKeys: "number of keys"}
 	if subject, ok := subjects[r.LimitedBy]; ok {

@@ -82,10 +82,10 @@ func (b *batch) inheritAliases(c *hostChange, hosts []host) {
 	for _, name := range slices.Sorted(maps.Keys(holders)) {
 		switch {
 		case holders[name] == 1 && indexOf(hosts, name) >= 0: // the host's own name
-		case holders[name] == known:
+		case holders[name] == known && known > 1: // a single host's aliases may be its own addresses
 			c.aliases = append(c.aliases, name)
 		default:
-			b.warn("new hosts lack the alias %s, which only some hosts have: if they need it, run troupe cert renew HOST --alias %[1]s", name)
+			b.warn("new hosts lack the alias %s, which may belong to particular hosts: if they need it, run troupe cert renew HOST --alias %[1]s", name)
 		}
 	}
 }

@@ -190,3 +190,12 @@ func TestNewHostsKeepSharedAliases(t *testing.T) {
 		}
 	}
 }
+
+func TestNewHostsDoNotGetTheAliasesOfASingleHost(t *testing.T) {
+	files := runCert(t, t.TempDir(), "init zk1", "cert renew zk1 --alias zk1.test", "init zk2 --add")
+	text := []byte(files["zk2/member.pem"])
+	pair, err := tls.X509KeyPair(text, text)
+	if err != nil || pair.Leaf.VerifyHostname("zk1.test") == nil {
+		t.Errorf("zk2 has the other host's name, or no certificate: %v", err)
+	}
+}

@@ -105,7 +105,7 @@ func TestRestoreKeepsUsersAndLimits(t *testing.T) {
 	if _, undo, _ := strings.Cut(out, "to undo the restore"); !strings.Contains(undo, " --keep-users") {
 		t.Errorf("the undo command does not keep the users: %s", out)
 	}
-	const warning = "users of the backup cannot log in: admin"
+	const warning = "users of the backup are not restored: admin"
 	if r := cmdtest.Run(t, New(), append(restore, "--keep-users", "--dry-run")...); strings.Contains(r.Stderr, warning) {
 		t.Errorf("a warning although no user is left out: %v", r)
 	}

@@ -176,6 +176,9 @@ func formatTime(ms int64) string {
 func list(w io.Writer, h *history.Changes, paths bool) {
 	if len(h.Changes) == 0 {
 		fmt.Fprintf(w, "No changes to %s", messages.Printable(h.Path))
+		if h.More {
+			fmt.Fprint(w, " in that period")
+		}
 	} else {
 		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 		head := "zxid\ttime\tchange\tversion\tbytes\tby\tvalue\n"
