@@ -63,7 +63,11 @@ var (
 // An actor is busy while 16,384 messages are waiting.
 func (e *Env) Send(id string, msg any) error {
 	if err := directoryOf(e.env).send(id, msg); err != nil {
-		return fmt.Errorf("failed to send %T to stage %s: %w", actor.UnwrapEnvelopeMessage(msg), id, err)
+		err = fmt.Errorf("failed to send %T to stage %s: %w", actor.UnwrapEnvelopeMessage(msg), id, err)
+		if errors.Is(err, ErrUnknownActor) { // no retry can succeed
+			e.report(err)
+		}
+		return err
 	}
 	return nil
 }

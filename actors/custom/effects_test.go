@@ -46,7 +46,7 @@ func (x *trial) stores(path, want string) {
 
 func valueIn(v custom.View) string { n, _ := v.Node("/x/a"); return string(n.Data) }
 
-// methodEffects has a character for each of effectPlaces: + for an effect, ! for a report, and . if a Service has no item for the call.
+// methodEffects has a character for each of effectPlaces: + for an effect, ! for a report, and . if the row does not apply there.
 var methodEffects = []struct {
 	name, want string
 	call       func(x *trial)
@@ -56,6 +56,10 @@ var methodEffects = []struct {
 		x.ok = a.Touches("/x/") && a.Touches("x") && !a.Touches("/y/")
 	}},
 	{"Item.Changes", "+++++.", func(x *trial) { x.ok = string(x.item.Changes()[0].Data) == "new" }},
+	{"Item.Changes overwritten", "...++.", func(x *trial) {
+		clear(x.item.Changes()[0].Data)
+		x.ok = string(x.item.Changes()[0].Data) == "new"
+	}},
 	{"Item.Client", "+++!+.", func(x *trial) { x.ok = x.item.Client() != "" }},
 	{"Item.Conn", "+++!+.", func(x *trial) { x.ok = x.item.Conn() != 0 }},
 	{"Item.EndBatch", "!!+!!.", func(x *trial) { x.item.EndBatch(); x.stores("/x/a", "new") }},
@@ -118,6 +122,7 @@ var methodEffects = []struct {
 	{"Env.Request", "++++++", func(x *trial) { _ = x.env.Request("peer", "hello", x.peer) }},
 	{"Env.Run", "++++++", func(x *trial) { x.env.Run(x.fire) }},
 	{"Env.Send", "++++++", func(x *trial) { _ = x.env.Send("peer", "hello") }},
+	{"Env.Send to an unknown stage", "!!!!!!", func(x *trial) { _ = x.env.Send("pear", "hello") }},
 	{"Env.SendAfter", "++++++", func(x *trial) { x.env.SendAfter(time.Millisecond, x.peer, "hello") }},
 	{"Env.Set", "++++++", func(x *trial) { x.env.Set("/y", []byte("own"), -1, nil); x.stores("/y", "own") }},
 	{"Env.Set of a missing node", "!!!!!!", func(x *trial) { x.env.Set("/z", nil, -1, nil) }},
@@ -130,6 +135,7 @@ var methodEffects = []struct {
 	{"Env.TimeLeft", "+++++.", func(x *trial) { x.ok = x.env.TimeLeft(*x.item) == custom.DefaultLimit }},
 	{"Env.Timelines", "++++++", func(x *trial) { x.ok = reflect.ValueOf(x.env.Timelines()).IsZero() }},
 	{"Env.TreeAfter", "!!+!!.", func(x *trial) { x.ok = valueIn(x.env.TreeAfter(x.item)) == "new" }},
+	{"Env.TreeBefore with a trailing slash", "!!+!!.", func(x *trial) { x.ok = x.env.TreeBefore(x.item).Exists("/x/") }},
 	{"Env.TreeBefore", "!!+!!.", func(x *trial) { x.ok = valueIn(x.env.TreeBefore(x.item)) == "old" }},
 }
 

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -52,10 +53,16 @@ type Change struct {
 // Changes returns one Change for each node that the item writes, in order. It returns nil for a read, and for a malformed request,
 // which prep rejects.
 func (i *Item) Changes() []Change {
-	if i.txn != nil {
-		return TxnChanges(i.txn)
+	if i.txn == nil {
+		return requestChanges(i.request)
 	}
-	return requestChanges(i.request)
+	list := TxnChanges(i.txn)
+	if i.pending == nil { // The leader may still send these bytes to a follower, so a stage that overwrites them must do no harm.
+		for k := range list {
+			list[k].Data = bytes.Clone(list[k].Data)
+		}
+	}
+	return list
 }
 
 // TxnChanges is low-level: use Item.Changes. It lists the nodes that a transaction changes. It returns nil for a change of the stored

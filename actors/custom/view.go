@@ -13,7 +13,7 @@ import (
 )
 
 // View reads the tree without checking ACLs; see Env.TreeAfter, Env.TreeBefore and Env.Committed. Its methods return copies, and any
-// goroutine may call them. Those about children and descendants read "/x/" and "x" as "/x".
+// goroutine may call them. They read "/x/" and "x" as "/x", except for Node and Exists of the committed tree.
 type View struct {
 	read    func(func(*tree.Tree))
 	pending *pendingWrites // nil for the committed tree
@@ -30,6 +30,9 @@ func (v View) Exists(path string) bool {
 }
 
 func (v View) lookup(path string, withData bool) (node Node, ok bool) {
+	if v.pending != nil && path != "" { // before prep, "/x/" can be the path of a sequential create
+		path = cleanRoot(path)
+	}
 	writes := v.pending.indexed().nodes[path]
 	last := sort.Search(len(writes), func(i int) bool { return writes[i].zxid > v.upTo }) - 1
 	var w *nodeWrite
