@@ -2,8 +2,10 @@ package server_test
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,7 +36,14 @@ type rig struct {
 	servers        []*server.Server // the leader is the last one
 	dials          int
 	discards       bool // the servers have started, so storedBytes applies
-	marked         bool // callgrind counts the servers' work, which reading the memory statistics would increase
+
+	keys   map[string]string               // further settings of all servers
+	adjust func(id int, o *server.Options) // may be nil
+	loops  []*countedLoop                  // those that adjust assigns, in order of priority; shared then runs only the network
+
+	marked   bool     // callgrind counts the servers' work, which reading the memory statistics would increase
+	part     string   // the part of the servers that is running
+	profiles []string // the part for each call of endCount
 
 	used    costs
 	elapsed time.Duration // real time in the servers' code, for the benchmark
@@ -50,7 +59,37 @@ func (r *rig) Conn(uint64) actor.Dispatcher             { return r.shared }
 func (r *rig) Pinned(string) (actor.Dispatcher, func()) { return r.pinned, func() {} }
 
 // step runs one turn. As on a real server, the log is written when the stages are idle.
-func (r *rig) step() bool { return r.shared.Step() || r.pinned.Step() }
+func (r *rig) step() bool { return r.shared.Step() || r.pinned.Step() || r.drainLoop() }
+
+// countedLoop is a loop whose instructions are counted as one part of a server.
+type countedLoop struct {
+	steppedLoop
+	part  string
+	woken atomic.Bool
+}
+
+func (l *countedLoop) init(part string) { l.Steps, l.part = actortest.NewSteps(), part }
+
+func (l *countedLoop) Schedule(fn func()) {
+	l.Steps.Schedule(fn)
+	l.woken.Store(true)
+}
+
+// drainLoop runs the first counted loop that has work until it is idle, because each change of the part costs a profile.
+func (r *rig) drainLoop() bool {
+	for _, l := range r.loops {
+		if !l.woken.Load() {
+			continue
+		}
+		r.count(l.part)
+		for l.woken.Swap(false) {
+			l.Settle()
+		}
+		r.count("")
+		return true
+	}
+	return false
+}
 
 func (r *rig) settle() {
 	for r.step() {
@@ -89,10 +128,13 @@ func withoutPeriodicTasks(_ string, inner actor.Actor) actor.Actor {
 	return inner
 }
 
-func newRig(t testing.TB, members int) *rig {
+func newRig(t testing.TB, members int, options ...func(*rig)) *rig {
 	r := &rig{
 		t: t, clock: actortest.NewClock(), ports: map[string]*meteredPort{},
 		shared: steppedLoop{actortest.NewSteps()}, pinned: steppedLoop{actortest.NewSteps()},
+	}
+	for _, option := range options {
+		option(r)
 	}
 	for id := 1; id <= members; id++ {
 		r.servers = append(r.servers, r.newServer(id, members))
@@ -139,6 +181,7 @@ func (r *rig) newServer(id, members int) *server.Server {
 			keys[fmt.Sprint("server.", m)] = fmt.Sprintf("127.0.0.%d:2888:3888", m)
 		}
 	}
+	maps.Copy(keys, r.keys)
 	c, _, err := config.Load("", nil, keys)
 	if err != nil {
 		r.t.Fatal(err)
@@ -149,6 +192,9 @@ func (r *rig) newServer(id, members int) *server.Server {
 		Tune: func(o *cluster.Options) { o.CommitLogBytes = 64 << 20 }, // The default depends on the machine's memory.
 	}
 	o.SetDispatchers(r)
+	if r.adjust != nil {
+		r.adjust(id, &o)
+	}
 	s, err := server.New(o)
 	if err != nil {
 		r.t.Fatal(err)
@@ -159,9 +205,11 @@ func (r *rig) newServer(id, members int) *server.Server {
 // run lets the servers handle everything that the clients have sent. The clients' allocations occur outside of it.
 func (r *rig) run() {
 	if r.marked {
-		beginCount()
+		if r.loops == nil {
+			r.count("all")
+		}
 		r.settle()
-		endCount()
+		r.count("")
 		return
 	}
 	var before, after runtime.MemStats
