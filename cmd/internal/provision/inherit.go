@@ -85,7 +85,7 @@ func (b *batch) inheritAliases(c *hostChange, hosts []host) {
 		case holders[name] == known && known > 1: // a single host's aliases may be its own addresses
 			c.aliases = append(c.aliases, name)
 		default:
-			b.warn("new hosts lack the alias %s, which may belong to particular hosts: if they need it, run troupe cert renew HOST --alias %[1]s", name)
+			b.warn("new hosts lack the alias %s, which may be specific to a host: if they need it, run troupe cert renew HOST --alias %[1]s", name)
 		}
 	}
 }
