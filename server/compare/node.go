@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -37,10 +38,7 @@ func (n *Node) fingerprint() fingerprint {
 
 // failure returns the error that prevented reading part of the node, or nil.
 func (n *Node) failure() error {
-	if n.NoData != nil {
-		return n.NoData
-	}
-	return n.NoACL
+	return cmp.Or(n.NoData, n.NoACL)
 }
 
 func (n *Node) children() int32 {

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -49,18 +50,10 @@ func (o Options) Check() error {
 }
 
 func (o Options) complete() (Options, error) {
-	if o.Path == "" {
-		o.Path = messages.RootPath
-	}
-	if o.What == 0 {
-		o.What = Everything
-	}
-	if o.recheckDelay == 0 {
-		o.recheckDelay = defaultRecheckDelay
-	}
-	if o.Patience == 0 {
-		o.Patience = DefaultPatience
-	}
+	o.Path = cmp.Or(o.Path, messages.RootPath)
+	o.What = cmp.Or(o.What, Everything)
+	o.recheckDelay = cmp.Or(o.recheckDelay, defaultRecheckDelay)
+	o.Patience = cmp.Or(o.Patience, DefaultPatience)
 	if o.Found == nil {
 		o.Found = func(Finding) {}
 	}

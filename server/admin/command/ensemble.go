@@ -126,19 +126,15 @@ func (votingCommand) run(env *Environment, _ url.Values) (commandResult, error) 
 	for _, id := range s.Members.Voters() {
 		m, _ := s.Members.Member(id)
 		r.Current = append(r.Current, field{strconv.Itoa(int(id)), votingElement{
-			Servers: quorumAddresses(m), Elections: electionAddresses(m), Client: m.Client(), Type: m.Role.String(),
+			Servers: addresses(m, quorumPort), Elections: addresses(m, electionPort), Client: m.Client(), Type: m.Role.String(),
 		}})
 	}
 	return r, nil
 }
 
-func quorumAddresses(m messages.Member) []string {
-	return addresses(m, func(a messages.MemberAddress) int { return a.QuorumPort })
-}
+func quorumPort(a messages.MemberAddress) int { return a.QuorumPort }
 
-func electionAddresses(m messages.Member) []string {
-	return addresses(m, func(a messages.MemberAddress) int { return a.ElectionPort })
-}
+func electionPort(a messages.MemberAddress) int { return a.ElectionPort }
 
 // addresses lists host:port of each address of a member.
 func addresses(m messages.Member, port func(messages.MemberAddress) int) []string {

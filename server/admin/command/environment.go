@@ -8,6 +8,7 @@ import (
 	"math"
 	"net"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -287,10 +288,8 @@ type decimal float64
 
 func (d decimal) String() string {
 	text := strconv.FormatFloat(math.Round(float64(d)*1e4)/1e4, 'f', -1, 64)
-	for i := range text {
-		if text[i] == '.' {
-			return text
-		}
+	if strings.Contains(text, ".") {
+		return text
 	}
 	return text + ".0"
 }

@@ -59,13 +59,14 @@ func (zabCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	m, last := env.self(s), env.Tree().Zxid
 	return zabMemberResult{
 		ID: s.ID, Leads: s.State == messages.Leading, Client: env.ClientAddress(), Voting: s.Voter(),
-		Quorum:   addressSetOf(m, quorumAddresses(m), func(a messages.MemberAddress) int { return a.QuorumPort }),
-		Election: addressSetOf(m, electionAddresses(m), func(a messages.MemberAddress) int { return a.ElectionPort }),
+		Quorum:   addressSetOf(m, quorumPort),
+		Election: addressSetOf(m, electionPort),
 		LastZxid: last.String(), Epoch: last.Epoch(), Counter: last.Counter(), State: s.Phase.String(),
 	}, nil
 }
 
-func addressSetOf(m messages.Member, all []string, port func(messages.MemberAddress) int) addressSet {
+func addressSetOf(m messages.Member, port func(messages.MemberAddress) int) addressSet {
+	all := addresses(m, port)
 	set := addressSet{Empty: len(all) == 0, All: all, Wildcards: []string{}, Ports: []int{}, Hosts: []string{}}
 	for i, a := range m.Addresses {
 		if i == 0 {
