@@ -106,7 +106,7 @@ func consumerChanges(txn *messages.Proposal, root string) (changes []Change, pos
 		positions = positions || own
 		return own || !messages.HasPathPrefix(c.Path, root)
 	})
-	return changes, positions
+	return copyData(changes), positions
 }
 
 // history summarizes the transactions that a member has applied, in constant space, so that it can estimate a consumer's lag.

@@ -56,13 +56,18 @@ func (i *Item) Changes() []Change {
 	if i.txn == nil {
 		return requestChanges(i.request)
 	}
-	list := TxnChanges(i.txn)
-	if i.pending == nil { // The leader may still send these bytes to a follower, so a stage that overwrites them must do no harm.
-		for k := range list {
-			list[k].Data = bytes.Clone(list[k].Data)
-		}
+	if i.pending != nil {
+		return TxnChanges(i.txn)
 	}
-	return list
+	return copyData(TxnChanges(i.txn))
+}
+
+// copyData protects committed values, which the leader may still send to a follower, from a stage that overwrites them.
+func copyData(changes []Change) []Change {
+	for k := range changes {
+		changes[k].Data = bytes.Clone(changes[k].Data)
+	}
+	return changes
 }
 
 // TxnChanges is low-level: use Item.Changes. It lists the nodes that a transaction changes. It returns nil for a change of the stored
