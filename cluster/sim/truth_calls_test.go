@@ -59,6 +59,9 @@ func (d *deployment) environment(s *server) *command.Environment {
 
 // membership returns the members that a server knows.
 func membership(s *server) messages.Membership {
+	if s.life == nil { // it has crashed while one of its calls was pending
+		return s.configured
+	}
 	if m := s.life.board.Status().Members; len(m.Members) > 0 {
 		return m
 	}
@@ -207,7 +210,7 @@ func (q *asking) report(s *server, done func(*status.Report)) {
 				stopped := o == refused && !contact.Up && !contact.TimedOut && !q.excuseFirewall(s, q.machine(s, id))
 				answers[i] = status.Answer{ID: id, Problem: "no response", Stopped: stopped, RecentContact: recent}
 			}
-			if to := q.machine(s, id); o == refused && to.waiting != nil {
+			if to := q.machine(s, id); o == refused && to != nil && to.waiting != nil {
 				answers[i] = status.Answer{ID: id, Unjoined: true}
 			}
 			gathered()
