@@ -5,14 +5,10 @@ import (
 )
 
 // actorsCommand reports how busy the actors are.
-type actorsCommand struct{}
-
-func (actorsCommand) about() Info {
-	return Info{
-		Names: []string{"actors"}, idle: true,
-		Help: "Busy time of each kind of actor. Actors that run on the same event loop share one CPU core.",
-	}
-}
+var actorsCommand = command{run: runActors, Info: Info{
+	Names: []string{"actors"}, idle: true,
+	Help: "Busy time of each kind of actor. Actors that run on the same event loop share one CPU core.",
+}}
 
 // actorsResult holds times in microseconds. The Now field is a reading of a monotonic clock. If an event loop is saturated, its busy
 // time increases between two responses by the same amount as Now.
@@ -31,7 +27,7 @@ type actorReport struct {
 	Busy  int64  `json:"busy_us"`
 }
 
-func (actorsCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runActors(env *Environment, _ url.Values) (commandResult, error) {
 	m := env.Runtime.Metrics
 	r := actorsResult{
 		Now: env.Runtime.Clock.MonoUs(), Fsync: m.FsyncTime.Values().Sum, Writes: m.Commits.Load(), Actors: []actorReport{},

@@ -10,12 +10,11 @@ import (
 	"github.com/troupekeeper/troupe/server/config"
 )
 
-// A command is one thing that an operator may ask of the running server. Each is a small type of its own and knows
-// nothing of how it is asked: run returns a typed result, and the two front ends, four-letter words and HTTP, only
-// give it a form.
-type command interface {
-	about() Info
-	run(env *Environment, a url.Values) (commandResult, error)
+// A command is one operation that an operator can run on the server. It is independent of the front ends, four-letter words and HTTP:
+// run returns a typed result, which they only format.
+type command struct {
+	Info
+	run func(env *Environment, a url.Values) (commandResult, error)
 }
 
 // Info is what the front ends need to know before they run a command.
@@ -50,11 +49,11 @@ type texter interface {
 
 // commands is the registry: every command of both front ends.
 var commands = []command{
-	confCommand{}, consCommand{}, crstCommand{}, dirsCommand{}, dumpCommand{}, enviCommand{}, gtmkCommand{},
-	stmkCommand{}, hashCommand{}, icfgCommand{}, isroCommand{}, lsnpCommand{}, leadCommand{}, mntrCommand{},
-	obsrCommand{}, orstCommand{}, ruokCommand{}, srvrCommand{}, statCommand{}, srstCommand{}, syspCommand{},
-	votingCommand{}, wchcCommand{}, wchpCommand{}, wchsCommand{}, zabCommand{}, snapshotCommand{}, restoreCommand{},
-	moveLeaderCommand{}, stagesCommand{}, writesCommand{}, actorsCommand{},
+	confCommand, consCommand, crstCommand, dirsCommand, dumpCommand, enviCommand, gtmkCommand,
+	stmkCommand, hashCommand, icfgCommand, isroCommand, lsnpCommand, leadCommand, mntrCommand,
+	obsrCommand, orstCommand, ruokCommand, srvrCommand, statCommand, srstCommand, syspCommand,
+	votingCommand, wchcCommand, wchpCommand, wchsCommand, zabCommand, snapshotCommand, restoreCommand,
+	moveLeaderCommand, stagesCommand, writesCommand, actorsCommand,
 }
 
 // byWord and byName find commands for the front ends.
@@ -71,7 +70,7 @@ var (
 func indexCommands(keys func(Info) []string) map[string]command {
 	index := map[string]command{}
 	for _, c := range commands {
-		for _, k := range keys(c.about()) {
+		for _, k := range keys(c.Info) {
 			if _, twice := index[k]; twice {
 				panic("duplicate command name: " + k)
 			}
@@ -85,7 +84,7 @@ func indexCommands(keys func(Info) []string) map[string]command {
 func List() []Info {
 	list := make([]Info, len(commands))
 	for i, c := range commands {
-		list[i] = c.about()
+		list[i] = c.Info.clone()
 	}
 	return list
 }
@@ -93,10 +92,13 @@ func List() []Info {
 // Find tells about the command that a name over HTTP stands for.
 func Find(name string) (Info, bool) {
 	c, ok := byName[name]
-	if !ok {
-		return Info{}, false
-	}
-	return c.about(), true
+	return c.Info.clone(), ok
+}
+
+// clone returns a copy that the caller can modify without changing the registry.
+func (i Info) clone() Info {
+	i.Names = slices.Clone(i.Names)
+	return i
 }
 
 // Status is that of the command's answers over HTTP. As in ZooKeeper it is 200 whatever is wrong; only what a backup script could take

@@ -229,9 +229,9 @@ func TestRegistry(t *testing.T) {
 	}
 	env := testEnvironment(t)
 	for _, cmd := range commands {
-		about := cmd.about()
+		about := cmd.Info
 		if len(about.Names) == 0 || !strings.HasSuffix(about.Help, ".") {
-			t.Errorf("%T has no name, or no sentence of help", cmd)
+			t.Errorf("%+v has no name, or no sentence of help", about)
 		}
 		if about.word == "" {
 			continue

@@ -11,14 +11,10 @@ import (
 )
 
 // confCommand shows the settings that matter for clients and for the disk.
-type confCommand struct{}
-
-func (confCommand) about() Info {
-	return Info{
-		word: "conf", Names: []string{"configuration", "conf", "config"},
-		Help: "The main client and disk settings. system_properties lists all settings.",
-	}
-}
+var confCommand = command{run: runConf, Info: Info{
+	word: "conf", Names: []string{"configuration", "conf", "config"},
+	Help: "The main client and disk settings. system_properties lists all settings.",
+}}
 
 // confResult: times are milliseconds, sizes bytes. Those without a JSON name are shown by the four-letter word only.
 type confResult struct {
@@ -47,7 +43,7 @@ type confMember struct {
 	Members                           string
 }
 
-func (confCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runConf(env *Environment, _ url.Values) (commandResult, error) {
 	cfg := env.Config
 	snapshots, logs := env.Sizes()
 	r := confResult{
@@ -95,20 +91,16 @@ func (r confResult) text(w *bytes.Buffer) {
 }
 
 // icfgCommand shows the configuration file as it was read.
-type icfgCommand struct{}
-
-func (icfgCommand) about() Info {
-	return Info{
-		Names: []string{"initial_configuration", "icfg"},
-		Help:  "The configuration file as read at startup, without passwords.",
-	}
-}
+var icfgCommand = command{run: runIcfg, Info: Info{
+	Names: []string{"initial_configuration", "icfg"},
+	Help:  "The configuration file as read at startup, without passwords.",
+}}
 
 type icfgResult struct {
 	Text *string `json:"initial_configuration"` // null when the server was started without a file
 }
 
-func (icfgCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runIcfg(env *Environment, _ url.Values) (commandResult, error) {
 	if env.Config.File == "" {
 		return icfgResult{}, nil
 	}
@@ -117,16 +109,12 @@ func (icfgCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 
 // syspCommand shows every setting with the value in effect. In ZooKeeper these are Java's system properties, which is
 // where half of its settings come from.
-type syspCommand struct{}
+var syspCommand = command{run: runSysp, Info: Info{
+	Names: []string{"system_properties", "sysp"}, idle: true,
+	Help: "All settings with their effective values, without passwords.",
+}}
 
-func (syspCommand) about() Info {
-	return Info{
-		Names: []string{"system_properties", "sysp"}, idle: true,
-		Help: "All settings with their effective values, without passwords.",
-	}
-}
-
-func (syspCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runSysp(env *Environment, _ url.Values) (commandResult, error) {
 	f := fields{}
 	for _, s := range env.Config.Settings() {
 		f = append(f, field{s.Key, s.Value})

@@ -12,21 +12,17 @@ import (
 )
 
 // consCommand lists the connections of clients with all that is known of them.
-type consCommand struct{}
-
-func (consCommand) about() Info {
-	return Info{
-		word: "cons", Names: []string{"connections", "cons"},
-		Help: "Client connections with their session, last request and latencies.",
-	}
-}
+var consCommand = command{run: runCons, Info: Info{
+	word: "cons", Names: []string{"connections", "cons"},
+	Help: "Client connections with their session, last request and latencies.",
+}}
 
 type consResult struct {
 	Connections []connDetail `json:"connections"`
 	Secure      []connDetail `json:"secure_connections"`
 }
 
-func (consCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runCons(env *Environment, _ url.Values) (commandResult, error) {
 	r := consResult{Connections: []connDetail{}, Secure: []connDetail{}}
 	for _, e := range env.Runtime.Conns.All() {
 		if e.Stats.Secure {

@@ -13,14 +13,10 @@ import (
 )
 
 // lsnpCommand reports the newest snapshot.
-type lsnpCommand struct{}
-
-func (lsnpCommand) about() Info {
-	return Info{
-		Names: []string{"last_snapshot", "lsnp"},
-		Help:  "Zxid (hexadecimal) and Unix time (seconds) of the newest snapshot. Both are -1 if there is no snapshot yet.",
-	}
-}
+var lsnpCommand = command{run: runLsnp, Info: Info{
+	Names: []string{"last_snapshot", "lsnp"},
+	Help:  "Zxid (hexadecimal) and Unix time (seconds) of the newest snapshot. Both are -1 if there is no snapshot yet.",
+}}
 
 // lsnpResult describes the newest snapshot. Without one, both fields are -1, which Zxid shows as ffffffffffffffff.
 type lsnpResult struct {
@@ -28,7 +24,7 @@ type lsnpResult struct {
 	Timestamp int64  `json:"timestamp"`
 }
 
-func (lsnpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runLsnp(env *Environment, _ url.Values) (commandResult, error) {
 	zxid, written, ok := env.LastSnap()
 	if !ok {
 		return lsnpResult{strconv.FormatUint(math.MaxUint64, 16), -1}, nil
@@ -37,17 +33,13 @@ func (lsnpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 }
 
 // snapshotCommand takes a backup. The admin server handles it directly, because the response is the backup file.
-type snapshotCommand struct{}
+var snapshotCommand = command{run: runHTTPOnly, Info: Info{
+	Names: []string{"snapshot", "snap"}, idle: true, Guarded: true, Streams: true,
+	Help: "Downloads a backup of the ensemble. With ?streaming=false, returns only its zxid and size as headers.",
+	off:  func(c config.Admin) bool { return !c.SnapshotEnabled },
+}}
 
-func (snapshotCommand) about() Info {
-	return Info{
-		Names: []string{"snapshot", "snap"}, idle: true, Guarded: true, Streams: true,
-		Help: "Downloads a backup of the ensemble. With ?streaming=false, returns only its zxid and size as headers.",
-		off:  func(c config.Admin) bool { return !c.SnapshotEnabled },
-	}
-}
-
-func (snapshotCommand) run(*Environment, url.Values) (commandResult, error) {
+func runHTTPOnly(*Environment, url.Values) (commandResult, error) {
 	return nil, errors.New("this command is available only over HTTP")
 }
 
@@ -55,36 +47,24 @@ func (snapshotCommand) run(*Environment, url.Values) (commandResult, error) {
 func (i Info) Off(c *config.Config) bool { return i.Status(c) == http.StatusServiceUnavailable }
 
 // restoreCommand is ZooKeeper's restore command. It needs an HTTP request body, so package admin handles it.
-type restoreCommand struct{}
-
-func (restoreCommand) about() Info {
-	return Info{
-		Names: []string{"restore", "rest"}, Post: true, idle: true, Guarded: true, Streams: true,
-		Help: "Restores the whole ensemble from the backup in the request body. `troupe backup restore` previews the changes first.",
-		off:  func(c config.Admin) bool { return !c.RestoreEnabled },
-	}
-}
-
-func (restoreCommand) run(*Environment, url.Values) (commandResult, error) {
-	return nil, errors.New("this command is available only over HTTP")
-}
+var restoreCommand = command{run: runHTTPOnly, Info: Info{
+	Names: []string{"restore", "rest"}, Post: true, idle: true, Guarded: true, Streams: true,
+	Help: "Restores the whole ensemble from the backup in the request body. `troupe backup restore` previews the changes first.",
+	off:  func(c config.Admin) bool { return !c.RestoreEnabled },
+}}
 
 // dirsCommand reports disk usage.
-type dirsCommand struct{}
-
-func (dirsCommand) about() Info {
-	return Info{
-		word: "dirs", Names: []string{"dirs"},
-		Help: "Disk usage of the snapshots and the transaction log, in bytes.",
-	}
-}
+var dirsCommand = command{run: runDirs, Info: Info{
+	word: "dirs", Names: []string{"dirs"},
+	Help: "Disk usage of the snapshots and the transaction log, in bytes.",
+}}
 
 type dirsResult struct {
 	Data int64 `json:"datadir_size"`
 	Log  int64 `json:"logdir_size"`
 }
 
-func (dirsCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runDirs(env *Environment, _ url.Values) (commandResult, error) {
 	snapshots, logs := env.Sizes()
 	return dirsResult{Data: snapshots, Log: logs}, nil
 }

@@ -8,20 +8,18 @@ import (
 	"slices"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
 // dumpCommand tells when which sessions expire, and which ephemeral nodes they hold.
-type dumpCommand struct{}
-
-func (dumpCommand) about() Info {
-	return Info{
-		word: "dump", Names: []string{"dump"},
-		Help: "Sessions by expiry time, and the ephemeral nodes of each session.",
-	}
-}
+var dumpCommand = command{run: runDump, Info: Info{
+	word: "dump", Names: []string{"dump"},
+	Help: "Sessions by expiry time, and the ephemeral nodes of each session.",
+}}
 
 // dumpResult: the keys of Expiry are milliseconds since 1970.
 type dumpResult struct {
@@ -40,18 +38,23 @@ type dumpConn struct {
 	session messages.SessionID
 }
 
-func (dumpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runDump(env *Environment, _ url.Values) (commandResult, error) {
 	r := dumpResult{
 		Expiry: map[int64][]messages.SessionID{}, Ephemerals: env.ephemerals(), conns: map[int64][]dumpConn{},
 		zone: env.Zone,
 	}
+	var err error
 	if s, ok := env.Ensemble(); ok && s.State != messages.Leading {
 		r.learner, r.sessions = true, env.sessions()
-	} else if err := env.expiries(&r); err != nil {
+	} else if v := env.View(); v == nil {
+		return nil, errNotServing
+	} else if r.global, err = r.add(env, v.Sessions); err != nil {
 		return nil, err
 	}
-	if err := env.localExpiries(&r); err != nil {
-		return nil, err
+	if v := env.View(); v != nil && v.LocalSessions != nil {
+		if r.local, err = r.add(env, v.LocalSessions); err != nil {
+			return nil, err
+		}
 	}
 	expires := r.expires()
 	for _, e := range env.Runtime.Conns.All() {
@@ -61,30 +64,19 @@ func (dumpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	return r, nil
 }
 
-// expiries sorts the ensemble's sessions by the time at which they expire.
-func (env *Environment) expiries(r *dumpResult) error {
-	buckets, err := env.sessionBuckets()
-	r.global = r.add(env, buckets)
-	return err
-}
-
-// localExpiries does so with those that only this server knows.
-func (env *Environment) localExpiries(r *dumpResult) error {
-	buckets, ok, err := env.localBuckets()
-	if ok {
-		r.local = r.add(env, buckets)
+// add queries a session tracker, adds its sessions to r.Expiry, and returns them grouped by expiry time.
+func (r *dumpResult) add(env *Environment, tracker *actor.PID) (map[int64][]messages.SessionID, error) {
+	report, err := ask[messages.SessionReport](env, tracker, &messages.SessionQuery{})
+	if err != nil {
+		return nil, err
 	}
-	return err
-}
-
-func (r *dumpResult) add(env *Environment, buckets []messages.BucketReport) map[int64][]messages.SessionID {
 	sets := map[int64][]messages.SessionID{}
-	for _, b := range buckets {
+	for _, b := range report.Buckets {
 		at := env.wallOf(b.Deadline).UnixMilli()
 		sets[at] = append(sets[at], b.Sessions...)
 		r.Expiry[at] = append(r.Expiry[at], b.Sessions...)
 	}
-	return sets
+	return sets, nil
 }
 
 // expires tells when each session does.

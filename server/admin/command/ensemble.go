@@ -10,22 +10,14 @@ import (
 )
 
 // The commands about an ensemble. On a server that runs alone they answer as ZooKeeper's do there.
-type (
-	leadCommand   struct{}
-	obsrCommand   struct{}
-	orstCommand   struct{}
-	votingCommand struct{}
-)
 
 // errAlone is the answer of a command that has a meaning in an ensemble only; the words are known to tools.
 var errAlone = errors.New("server is not initialized")
 
-func (leadCommand) about() Info {
-	return Info{
-		Names: []string{"leader", "lead"},
-		Help:  "The current leader of the ensemble. Fails on a standalone server.",
-	}
-}
+var leadCommand = command{run: runLead, Info: Info{
+	Names: []string{"leader", "lead"},
+	Help:  "The current leader of the ensemble. Fails on a standalone server.",
+}}
 
 type leadResult struct {
 	Leads bool              `json:"is_leader"`
@@ -33,7 +25,7 @@ type leadResult struct {
 	Host  string            `json:"leader_ip"` // as the membership names it
 }
 
-func (leadCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runLead(env *Environment, _ url.Values) (commandResult, error) {
 	s, ok := env.member()
 	if !ok {
 		return nil, errAlone
@@ -45,9 +37,9 @@ func (leadCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	return r, nil
 }
 
-func (obsrCommand) about() Info {
-	return Info{Names: []string{"observers", "obsr"}, Help: "The observers connected to this server."}
-}
+var obsrCommand = command{run: runObsr, Info: Info{
+	Names: []string{"observers", "obsr"}, Help: "The observers connected to this server.",
+}}
 
 type obsrResult struct {
 	Synced    int           `json:"synced_observers"`
@@ -68,7 +60,7 @@ type obsrElement struct {
 	LastZxid    messages.Zxid     `json:"last_zxid"`
 }
 
-func (obsrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runObsr(env *Environment, _ url.Values) (commandResult, error) {
 	r := obsrResult{Observers: []obsrElement{}}
 	s, ok := env.member()
 	if !ok {
@@ -88,23 +80,21 @@ func (obsrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 	return r, nil
 }
 
-func (orstCommand) about() Info {
-	return Info{
-		Names: []string{"observer_connection_stat_reset", "orst"}, Changes: true,
-		Help: "Resets the counters of the observer connections.",
-	}
-}
+var orstCommand = command{run: runOrst, Info: Info{
+	Names: []string{"observer_connection_stat_reset", "orst"}, Changes: true,
+	Help: "Resets the counters of the observer connections.",
+}}
 
-func (orstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runOrst(env *Environment, _ url.Values) (commandResult, error) {
 	if s, ok := env.member(); ok {
 		env.observers.reset(s.Learners)
 	}
 	return emptyResult{}, nil
 }
 
-func (votingCommand) about() Info {
-	return Info{Names: []string{"voting_view"}, Help: "The voting members. Empty on a standalone server."}
-}
+var votingCommand = command{run: runVoting, Info: Info{
+	Names: []string{"voting_view"}, Help: "The voting members. Empty on a standalone server.",
+}}
 
 type votingResult struct {
 	Current fields `json:"current_config"`
@@ -117,7 +107,7 @@ type votingElement struct {
 	Type      string   `json:"learner_type"`
 }
 
-func (votingCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runVoting(env *Environment, _ url.Values) (commandResult, error) {
 	s, ok := env.member()
 	if !ok {
 		return votingResult{}, nil

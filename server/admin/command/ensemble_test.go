@@ -137,13 +137,13 @@ func TestObserverReset(t *testing.T) {
 	env := testEnvironment(t)
 	testBoard(t, env, "leader")
 	counters := func() obsrElement {
-		r, err := obsrCommand{}.run(env, nil)
+		r, err := obsrCommand.run(env, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return r.(obsrResult).Observers[0]
 	}
-	if _, err := (orstCommand{}).run(env, nil); err != nil {
+	if _, err := orstCommand.run(env, nil); err != nil {
 		t.Fatal(err)
 	}
 	if o := counters(); o.Received != 0 || o.Sent != 0 || o.Requests != 0 || o.Queued != 2 {
@@ -190,7 +190,7 @@ func TestMoveLeader(t *testing.T) {
 		if c.can {
 			env.MoveLeader = func(_ context.Context, to messages.ServerID) error { asked = to; return c.fails }
 		}
-		r, err := runCommand(env, moveLeaderCommand{}, false, url.Values{"to": {c.to}})
+		r, err := runCommand(env, moveLeaderCommand, false, url.Values{"to": {c.to}})
 		if asked != c.asked || (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%+v: asked for %d, error %v", c, asked, err)
 		}
@@ -198,7 +198,7 @@ func TestMoveLeader(t *testing.T) {
 			t.Errorf("%+v: answered %+v", c, r)
 		}
 	}
-	if _, err := runCommand(testEnvironment(t), moveLeaderCommand{}, false, url.Values{"to": {"2"}}); !errors.Is(err, errAlone) {
+	if _, err := runCommand(testEnvironment(t), moveLeaderCommand, false, url.Values{"to": {"2"}}); !errors.Is(err, errAlone) {
 		t.Errorf("a server alone answers %v", err)
 	}
 }

@@ -17,16 +17,12 @@ import (
 
 // enviCommand describes the process and its machine. The keys are ZooKeeper's, those about Java included, because
 // inventories look for them; what Go has no counterpart for is empty.
-type enviCommand struct{}
+var enviCommand = command{run: runEnvi, Info: Info{
+	word: "envi", Names: []string{"environment", "env", "envi"}, idle: true, idleWord: true,
+	Help: "Information about the process and its host.",
+}}
 
-func (enviCommand) about() Info {
-	return Info{
-		word: "envi", Names: []string{"environment", "env", "envi"}, idle: true, idleWord: true,
-		Help: "Information about the process and its host.",
-	}
-}
-
-func (enviCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runEnvi(env *Environment, _ url.Values) (commandResult, error) {
 	host, _ := os.Hostname()
 	home, _ := os.UserHomeDir()
 	dir, _ := os.Getwd()

@@ -164,33 +164,6 @@ func (env *Environment) Watches(list bool) (*messages.WatchReport, error) {
 	return ask[messages.WatchReport](env, v.Final, &messages.WatchQuery{List: list})
 }
 
-// sessionBuckets asks the tracker which sessions expire when.
-func (env *Environment) sessionBuckets() ([]messages.BucketReport, error) {
-	v := env.View()
-	if v == nil {
-		return nil, errNotServing
-	}
-	return env.buckets(v.Sessions)
-}
-
-// localBuckets are those of the sessions that only this server knows; false where there can be none.
-func (env *Environment) localBuckets() ([]messages.BucketReport, bool, error) {
-	v := env.View()
-	if v == nil || v.LocalSessions == nil {
-		return nil, false, nil
-	}
-	buckets, err := env.buckets(v.LocalSessions)
-	return buckets, true, err
-}
-
-func (env *Environment) buckets(tracker *actor.PID) ([]messages.BucketReport, error) {
-	r, err := ask[messages.SessionReport](env, tracker, &messages.SessionQuery{})
-	if err != nil {
-		return nil, err
-	}
-	return r.Buckets, nil
-}
-
 // TreeFacts are the numbers about the tree, all of one moment.
 type TreeFacts struct {
 	Zxid                        messages.Zxid

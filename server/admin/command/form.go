@@ -44,8 +44,8 @@ func AnswerWordTo(env *Environment, by Operator, word string, argument []byte) [
 		fmt.Fprintf(&w, "%s is not executed because it is not in the whitelist.\n", word)
 		return w.Bytes()
 	}
-	result, err := runCommand(env, cmd, cmd.about().idleWord, wordArguments(word, argument))
-	Audit(env, cmd.about(), by, err != nil)
+	result, err := runCommand(env, cmd, cmd.idleWord, wordArguments(word, argument))
+	Audit(env, cmd.Info, by, err != nil)
 	if err != nil {
 		fmt.Fprintf(&w, "%v\n", err)
 		return w.Bytes()
@@ -76,9 +76,9 @@ func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) (
 	if !ok {
 		return formatJSON(name, nil, "Unknown command: "+name)
 	}
-	name = cmd.about().Names[0]
-	result, err := runCommand(env, cmd, cmd.about().idle, args)
-	Audit(env, cmd.about(), by, err != nil)
+	name = cmd.Names[0]
+	result, err := runCommand(env, cmd, cmd.idle, args)
+	Audit(env, cmd.Info, by, err != nil)
 	if code := errcode.Of(err); code != "" {
 		return formatJSON(name, fields{{"error_code", code}}, err.Error())
 	}
@@ -91,7 +91,7 @@ func AnswerJSONTo(env *Environment, by Operator, name string, args url.Values) (
 // RejectionJSON returns the response for a command that was not run. The HTTP status also indicates the reason.
 func RejectionJSON(name, why string) ([]byte, error) {
 	if cmd, ok := byName[name]; ok {
-		name = cmd.about().Names[0]
+		name = cmd.Names[0]
 	}
 	return formatJSON(name, nil, why)
 }

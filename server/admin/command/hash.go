@@ -10,18 +10,14 @@ import (
 )
 
 // hashCommand gives a digest of the tree: servers that stand at the same zxid must have the same.
-type hashCommand struct{}
+var hashCommand = command{run: runHash, Info: Info{
+	word: "hash", Names: []string{"hash"},
+	Help: "The current tree digest and the digest at every 128th transaction. Digests at the same zxid must match on all servers.",
+}}
 
 // digestVersion tells how the digest is made. It is none of ZooKeeper's numbers, because the digest is made in another
 // way: it must not be compared with one of a ZooKeeper server.
 const digestVersion = 1001
-
-func (hashCommand) about() Info {
-	return Info{
-		word: "hash", Names: []string{"hash"},
-		Help: "The current tree digest and the digest at every 128th transaction. Digests at the same zxid must match on all servers.",
-	}
-}
 
 // hashResult has the newest digest first.
 type hashResult struct {
@@ -34,7 +30,7 @@ type treeDigest struct {
 	Version int           `json:"digestVersion"`
 }
 
-func (hashCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runHash(env *Environment, _ url.Values) (commandResult, error) {
 	v := env.View()
 	if v == nil {
 		return nil, errNotServing

@@ -13,18 +13,14 @@ import (
 
 // mntrCommand gives the numbers that monitoring of ZooKeeper reads. What doesn't exist here has no key: a 0 would say that it
 // never happens. /metrics has what is Troupe's own.
-type mntrCommand struct{}
-
-func (mntrCommand) about() Info {
-	return Info{
-		word: "mntr", Names: []string{"monitor", "mntr"},
-		Help: "The monitoring metrics that ZooKeeper reports.",
-	}
-}
+var mntrCommand = command{run: runMntr, Info: Info{
+	word: "mntr", Names: []string{"monitor", "mntr"},
+	Help: "The monitoring metrics that ZooKeeper reports.",
+}}
 
 type mntrResult struct{ fields }
 
-func (mntrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runMntr(env *Environment, _ url.Values) (commandResult, error) {
 	numbers, err := env.gauges()
 	if err != nil {
 		return nil, err

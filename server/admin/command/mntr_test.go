@@ -20,7 +20,7 @@ func TestEachNumberOfMntrCounts(t *testing.T) {
 	env.Handshakes = func() int64 { return 7 }
 	env.Board = &cluster.StatusBoard{}
 	env.Board.PutPeer(cluster.PeerStatus{Looking: 2})
-	r, err := mntrCommand{}.run(env, nil)
+	r, err := mntrCommand.run(env, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,10 @@ import (
 
 // moveLeaderCommand lets another server lead before work on this one: the ensemble goes on after a moment,
 // instead of finding out by silence that its leader is gone.
-type moveLeaderCommand struct{}
+var moveLeaderCommand = command{run: runMoveLeader, Info: Info{
+	Names: []string{"move_leader"}, Post: true,
+	Help: "Transfers leadership to another server. POST to the leader with ?to=<id>.",
+}}
 
 // moveLeaderArgument is the id of the server that is to lead.
 const moveLeaderArgument = "to"
@@ -25,19 +28,12 @@ const moveLeaderPatience = 25 * time.Second
 
 var errNoMove = errors.New("leadership transfer is not supported by this version of Troupe")
 
-func (moveLeaderCommand) about() Info {
-	return Info{
-		Names: []string{"move_leader"}, Post: true,
-		Help: "Transfers leadership to another server. POST to the leader with ?to=<id>.",
-	}
-}
-
 type moveLeaderResult struct {
 	From messages.ServerID `json:"from"`
 	To   messages.ServerID `json:"to"` // equal to From when it led already
 }
 
-func (moveLeaderCommand) run(env *Environment, a url.Values) (commandResult, error) {
+func runMoveLeader(env *Environment, a url.Values) (commandResult, error) {
 	s, ok := env.member()
 	if !ok {
 		return nil, errAlone

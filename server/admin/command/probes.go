@@ -6,37 +6,29 @@ import (
 )
 
 // ruokCommand tells that the process runs. It says nothing about whether clients are served; srvr and /healthz do.
-type ruokCommand struct{}
-
-func (ruokCommand) about() Info {
-	return Info{
-		word: "ruok", Names: []string{"ruok"}, idleWord: true, Probe: true,
-		Help: "Confirms that the process is running and responsive.",
-	}
-}
+var ruokCommand = command{run: runRuok, Info: Info{
+	word: "ruok", Names: []string{"ruok"}, idleWord: true, Probe: true,
+	Help: "Confirms that the process is running and responsive.",
+}}
 
 type ruokResult struct{}
 
-func (ruokCommand) run(*Environment, url.Values) (commandResult, error) { return ruokResult{}, nil }
+func runRuok(*Environment, url.Values) (commandResult, error) { return ruokResult{}, nil }
 
 func (ruokResult) text(w *bytes.Buffer) { w.WriteString("imok") }
 
 // isroCommand tells whether the server only serves reads. Clients ask it to find a server that takes writes.
-type isroCommand struct{}
-
-func (isroCommand) about() Info {
-	return Info{
-		word: "isro", Names: []string{"is_read_only", "isro"}, idleWord: true,
-		Help: "Reports whether the server is in read-only mode.",
-	}
-}
+var isroCommand = command{run: runIsro, Info: Info{
+	word: "isro", Names: []string{"is_read_only", "isro"}, idleWord: true,
+	Help: "Reports whether the server is in read-only mode.",
+}}
 
 type isroResult struct {
 	ReadOnly bool `json:"read_only"`
 	serving  bool
 }
 
-func (isroCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runIsro(env *Environment, _ url.Values) (commandResult, error) {
 	return isroResult{ReadOnly: env.readOnly(), serving: env.View() != nil}, nil
 }
 

@@ -6,18 +6,14 @@ import (
 )
 
 // crstCommand resets the counters of all connections.
-type crstCommand struct{}
-
-func (crstCommand) about() Info {
-	return Info{
-		word: "crst", Changes: true, Names: []string{"connection_stat_reset", "crst"},
-		Help: "Resets the counters and latencies of all connections.",
-	}
-}
+var crstCommand = command{run: runCrst, Info: Info{
+	word: "crst", Changes: true, Names: []string{"connection_stat_reset", "crst"},
+	Help: "Resets the counters and latencies of all connections.",
+}}
 
 type crstResult struct{}
 
-func (crstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runCrst(env *Environment, _ url.Values) (commandResult, error) {
 	for _, e := range env.Runtime.Conns.All() {
 		e.Stats.Reset()
 	}
@@ -27,18 +23,14 @@ func (crstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
 func (crstResult) text(w *bytes.Buffer) { w.WriteString("Connection stats reset.\n") }
 
 // srstCommand resets the server's counters.
-type srstCommand struct{}
-
-func (srstCommand) about() Info {
-	return Info{
-		word: "srst", Changes: true, Names: []string{"stat_reset", "srst"},
-		Help: "Resets the server's counters and latencies.",
-	}
-}
+var srstCommand = command{run: runSrst, Info: Info{
+	word: "srst", Changes: true, Names: []string{"stat_reset", "srst"},
+	Help: "Resets the server's counters and latencies.",
+}}
 
 type srstResult struct{}
 
-func (srstCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runSrst(env *Environment, _ url.Values) (commandResult, error) {
 	env.Runtime.Metrics.ResetServer()
 	return srstResult{}, nil
 }

@@ -13,7 +13,7 @@ func jsonSchemas(t *testing.T, env *Environment) string {
 	t.Helper()
 	var b strings.Builder
 	for _, cmd := range commands {
-		about := cmd.about()
+		about := cmd.Info
 		name := about.Names[0]
 		fmt.Fprintf(&b, "%s (%s)\n", name, strings.Join(about.Names[1:], ", "))
 		if name == "set_trace_mask" {

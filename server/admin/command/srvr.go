@@ -10,14 +10,10 @@ import (
 )
 
 // srvrCommand is the short account of a server: version, load, role.
-type srvrCommand struct{}
-
-func (srvrCommand) about() Info {
-	return Info{
-		word: "srvr", Names: []string{"server_stats", "srvr"},
-		Help: "Version, latencies, request counts, role and tree size.",
-	}
-}
+var srvrCommand = command{run: runSrvr, Info: Info{
+	word: "srvr", Names: []string{"server_stats", "srvr"},
+	Help: "Version, latencies, request counts, role and tree size.",
+}}
 
 // srvrResult: latencies and uptime are milliseconds, sizes bytes; a size is -1 before the first reply that has one.
 type srvrResult struct {
@@ -56,7 +52,7 @@ type responseSizes struct {
 	Max  int64 `json:"max_buffer_size"`
 }
 
-func (srvrCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runSrvr(env *Environment, _ url.Values) (commandResult, error) {
 	return env.serverStats(), nil
 }
 
@@ -109,14 +105,10 @@ func (r srvrResult) tail(w *bytes.Buffer) {
 }
 
 // statCommand is srvr with the connections of clients.
-type statCommand struct{}
-
-func (statCommand) about() Info {
-	return Info{
-		word: "stat", Names: []string{"stats", "stat"},
-		Help: "The output of server_stats plus a brief list of connections.",
-	}
-}
+var statCommand = command{run: runStat, Info: Info{
+	word: "stat", Names: []string{"stats", "stat"},
+	Help: "The output of server_stats plus a brief list of connections.",
+}}
 
 type statResult struct {
 	srvrResult
@@ -124,7 +116,7 @@ type statResult struct {
 	Secure      []connBrief `json:"secure_connections"`
 }
 
-func (statCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runStat(env *Environment, _ url.Values) (commandResult, error) {
 	r := statResult{srvrResult: env.serverStats(), Connections: []connBrief{}, Secure: []connBrief{}}
 	for _, e := range env.Runtime.Conns.All() {
 		if e.Stats.Secure {

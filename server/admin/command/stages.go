@@ -10,13 +10,9 @@ import (
 )
 
 // stagesCommand tells how the stages of somebody's own do.
-type stagesCommand struct{}
-
-func (stagesCommand) about() Info {
-	return Info{
-		Names: []string{"stages"}, Help: "The custom stages in this server's pipeline, with their state, held requests and failures.", idle: true,
-	}
-}
+var stagesCommand = command{run: runStages, Info: Info{
+	Names: []string{"stages"}, Help: "The custom stages in this server's pipeline, with their state, held requests and failures.", idle: true,
+}}
 
 type stagesResult struct {
 	Stages []stageReport `json:"stages"`
@@ -53,7 +49,7 @@ type stageRejection struct {
 	source      custom.Rejection
 }
 
-func (stagesCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runStages(env *Environment, _ url.Values) (commandResult, error) {
 	r := stagesResult{Stages: []stageReport{}}
 	now := env.Runtime.Clock.MonoUs()
 	for _, s := range custom.BoardOf(env.Runtime).All() {

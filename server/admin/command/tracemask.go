@@ -7,12 +7,6 @@ import (
 	"strconv"
 )
 
-// gtmkCommand reads the trace mask, stmkCommand sets it. See traceMaskDefault for what it is good for.
-type (
-	gtmkCommand struct{}
-	stmkCommand struct{}
-)
-
 // traceMaskDefault is ZooKeeper's: requests, sessions, warnings. The mask is kept for tools that set it and has no
 // effect here; log.level decides what is logged.
 const traceMaskDefault = 306
@@ -20,29 +14,27 @@ const traceMaskDefault = 306
 // traceMaskArgument is the name of stmk's argument over HTTP. The four-letter word has it as 8 bytes behind the word.
 const traceMaskArgument = "traceMask"
 
-func (gtmkCommand) about() Info {
-	return Info{
-		word: "gtmk", Names: []string{"get_trace_mask", "gtmk"}, idle: true, idleWord: true,
-		Help: "Returns the trace mask. The mask has no effect; log.level controls logging.",
-	}
-}
+// gtmkCommand reads the trace mask. See traceMaskDefault for its purpose.
+var gtmkCommand = command{run: runGtmk, Info: Info{
+	word: "gtmk", Names: []string{"get_trace_mask", "gtmk"}, idle: true, idleWord: true,
+	Help: "Returns the trace mask. The mask has no effect; log.level controls logging.",
+}}
 
-func (stmkCommand) about() Info {
-	return Info{
-		word: "stmk", Changes: true, Names: []string{"set_trace_mask", "stmk"}, idle: true, idleWord: true,
-		Help: "Sets the trace mask to the traceMask argument. The mask has no effect; log.level controls logging.",
-	}
-}
+// stmkCommand sets the trace mask.
+var stmkCommand = command{run: runStmk, Info: Info{
+	word: "stmk", Changes: true, Names: []string{"set_trace_mask", "stmk"}, idle: true, idleWord: true,
+	Help: "Sets the trace mask to the traceMask argument. The mask has no effect; log.level controls logging.",
+}}
 
 type maskResult struct {
 	Mask int64 `json:"tracemask"`
 }
 
-func (gtmkCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runGtmk(env *Environment, _ url.Values) (commandResult, error) {
 	return maskResult{env.traceMask.Load() ^ traceMaskDefault}, nil
 }
 
-func (stmkCommand) run(env *Environment, a url.Values) (commandResult, error) {
+func runStmk(env *Environment, a url.Values) (commandResult, error) {
 	text := a.Get(traceMaskArgument)
 	if text == "" {
 		return nil, fmt.Errorf("missing argument %s", traceMaskArgument)

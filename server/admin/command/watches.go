@@ -11,18 +11,10 @@ import (
 )
 
 // wchsCommand counts the watches on data; wchcCommand lists them by session, wchpCommand by path. The lists can be long.
-type (
-	wchsCommand struct{}
-	wchcCommand struct{}
-	wchpCommand struct{}
-)
-
-func (wchsCommand) about() Info {
-	return Info{
-		word: "wchs", Names: []string{"watch_summary", "wchs"},
-		Help: "The number of data watches, watching connections and watched nodes.",
-	}
-}
+var wchsCommand = command{run: runWchs, Info: Info{
+	word: "wchs", Names: []string{"watch_summary", "wchs"},
+	Help: "The number of data watches, watching connections and watched nodes.",
+}}
 
 type wchsResult struct {
 	Connections int64 `json:"num_connections"`
@@ -30,7 +22,7 @@ type wchsResult struct {
 	Total       int64 `json:"num_total_watches"`
 }
 
-func (wchsCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runWchs(env *Environment, _ url.Values) (commandResult, error) {
 	r, err := env.Watches(false)
 	if err != nil {
 		return nil, err
@@ -42,18 +34,16 @@ func (r wchsResult) text(w *bytes.Buffer) {
 	fmt.Fprintf(w, "%d connections watching %d paths\nTotal watches:%d\n", r.Connections, r.Paths, r.Total)
 }
 
-func (wchcCommand) about() Info {
-	return Info{
-		word: "wchc", Names: []string{"watches", "wchc"},
-		Help: "The watched paths of each session. Expensive if there are many watches.",
-	}
-}
+var wchcCommand = command{run: runWchc, Info: Info{
+	word: "wchc", Names: []string{"watches", "wchc"},
+	Help: "The watched paths of each session. Expensive if there are many watches.",
+}}
 
 type wchcResult struct {
 	Paths map[messages.SessionID][]string `json:"session_id_to_watched_paths"`
 }
 
-func (wchcCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runWchc(env *Environment, _ url.Values) (commandResult, error) {
 	report, err := env.Watches(true)
 	if err != nil {
 		return nil, err
@@ -75,18 +65,16 @@ func (r wchcResult) text(w *bytes.Buffer) {
 	w.WriteByte('\n')
 }
 
-func (wchpCommand) about() Info {
-	return Info{
-		word: "wchp", Names: []string{"watches_by_path", "wchp"},
-		Help: "The sessions that watch each path. Expensive if there are many watches.",
-	}
-}
+var wchpCommand = command{run: runWchp, Info: Info{
+	word: "wchp", Names: []string{"watches_by_path", "wchp"},
+	Help: "The sessions that watch each path. Expensive if there are many watches.",
+}}
 
 type wchpResult struct {
 	Sessions map[string][]messages.SessionID `json:"path_to_session_ids"`
 }
 
-func (wchpCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runWchp(env *Environment, _ url.Values) (commandResult, error) {
 	report, err := env.Watches(true)
 	if err != nil {
 		return nil, err

@@ -11,14 +11,10 @@ import (
 )
 
 // writesCommand reports the latency breakdown of writes.
-type writesCommand struct{}
-
-func (writesCommand) about() Info {
-	return Info{
-		Names: []string{"slow_writes"}, idle: true,
-		Help: "The slowest writes of the last few minutes, with the time that each spent in each part of the server.",
-	}
-}
+var writesCommand = command{run: runWrites, Info: Info{
+	Names: []string{"slow_writes"}, idle: true,
+	Help: "The slowest writes of the last few minutes, with the time that each spent in each part of the server.",
+}}
 
 // zxidsArgument selects specific transactions to report instead of the slowest ones.
 const (
@@ -45,7 +41,7 @@ type writeReport struct {
 	Parts     fields `json:"parts_us"`
 }
 
-func (writesCommand) run(env *Environment, a url.Values) (commandResult, error) {
+func runWrites(env *Environment, a url.Values) (commandResult, error) {
 	timeline := &env.Runtime.Metrics.Timeline
 	if !a.Has(zxidsArgument) {
 		return writesResult{writeReports(timeline.Slowest())}, nil

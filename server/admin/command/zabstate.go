@@ -10,14 +10,10 @@ import (
 
 // zabCommand tells how far this server has come with the broadcast protocol. It answers also while nobody is served:
 // that is when one wants to know.
-type zabCommand struct{}
-
-func (zabCommand) about() Info {
-	return Info{
-		Names: []string{"zabstate"}, idle: true,
-		Help: "The current Zab phase. Empty on a standalone server.",
-	}
-}
+var zabCommand = command{run: runZab, Info: Info{
+	Names: []string{"zabstate"}, idle: true,
+	Help: "The current Zab phase. Empty on a standalone server.",
+}}
 
 type zabResult struct {
 	Voting bool   `json:"voting"`
@@ -48,7 +44,7 @@ type addressSet struct {
 	Hosts     []string `json:"all_host_strings"`
 }
 
-func (zabCommand) run(env *Environment, _ url.Values) (commandResult, error) {
+func runZab(env *Environment, _ url.Values) (commandResult, error) {
 	s, ok := env.Ensemble()
 	if !ok {
 		if env.View() == nil {
