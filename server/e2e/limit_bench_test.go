@@ -30,7 +30,7 @@ const (
 // millisecond. It takes 1,000 samples of both on the idle server, 100 while eight sessions keep 500 reads and writes outstanding each, and
 // 1,000 once that flood is limited. The ratio limited/idle should be below 2. The benchmark fails if any request of the flood fails.
 func BenchmarkLimitedFlood(b *testing.B) {
-	e := servertest.Start(b, servertest.Options{Program: servertest.Troupe(b)})
+	e := servertest.Start(b, servertest.Options{Program: benchProgram(b)})
 	quiet := e.Connect()
 	for _, path := range []string{"/quiet", "/flood"} {
 		if _, err := quiet.Create(b.Context(), path, make([]byte, 100), client.Persistent); err != nil {

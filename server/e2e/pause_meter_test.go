@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	pauseBinary = flag.String("pause.binary", "", "the server for the benchmarks of large requests; the default is built from this tree")
+	benchBinary = flag.String("troupe", "", "the server for the benchmarks of large requests and floods; the default is built from this tree")
 	pauseTick   = flag.Duration("pause.tick", 2*time.Second, "tickTime; syncLimit is 5 ticks, and the other clients' sessions last 2")
 )
 
@@ -47,11 +47,7 @@ var probes = [...]struct {
 
 // startProcesses starts servers for large requests. If dataDir is not empty, they keep their data below it.
 func startProcesses(b *testing.B, voters int, dataDir string) *servertest.Ensemble {
-	binary := *pauseBinary
-	if binary == "" {
-		binary = servertest.Binary(b)
-	}
-	e := servertest.New(b, servertest.Options{Voters: voters, Program: servertest.TroupeAt(binary), Keys: servertest.Keys(
+	e := servertest.New(b, servertest.Options{Voters: voters, Program: benchProgram(b), Keys: servertest.Keys(
 		"keeper.compatible=true", number("keeper.maxRequestSize=%d", *pauseRequest), "preAllocSize=", "syncLimit=5",
 		number("tickTime=%d", pauseTick.Milliseconds()), number("maxSessionTimeout=%d", largeTimeout.Milliseconds()),
 	)})
@@ -67,6 +63,13 @@ func startProcesses(b *testing.B, voters int, dataDir string) *servertest.Ensemb
 		w.createAll(1, 0, func(int) string { return probePath })
 	}
 	return e
+}
+
+func benchProgram(b *testing.B) *servertest.Program {
+	if *benchBinary == "" {
+		return servertest.Troupe(b)
+	}
+	return servertest.TroupeAt(*benchBinary)
 }
 
 func mustSucceed(t testing.TB, err error) {
