@@ -17,7 +17,7 @@ const probeDelay = 50 * time.Millisecond
 
 // Losses counts lost connections and the requests that failed with them.
 type Losses struct {
-	// Disconnects counts connections that broke, or that a client gave up after an error reply or a timeout.
+	// Disconnects counts connections that broke, or that a client gave up after a timeout or an error other than a stage's rejection.
 	Disconnects int64 `json:"disconnects"`
 	// FailedRequests counts requests that received an error or no reply.
 	FailedRequests int64 `json:"failed_requests"`
@@ -83,6 +83,16 @@ func (o *Outage) Rebalance(ctx context.Context, limit time.Duration) error {
 		}
 	}
 	return nil
+}
+
+// rejected counts a request that a stage has rejected.
+func (o *Outage) rejected(w *writer, why error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	w.trouble = why
+	w.counts.FailedRequests++
+	o.impact.Surviving.FailedRequests++
+	o.causes[fmt.Sprintf("%s: %v", o.cfg.Servers[w.at], why)]++
 }
 
 // disconnected counts the writer's connection and its pending requests as lost.

@@ -56,7 +56,7 @@ type Outage struct {
 	// unattributed holds each server's losses until they are added to impact. It is nil if outages are marked.
 	unattributed []Losses
 	impact       Impact
-	causes       map[string]int64 // the number of disconnects by their cause
+	causes       map[string]int64 // the number of disconnects and rejections by their cause
 	lostClients  map[string]int   // see Report.Disconnected
 }
 

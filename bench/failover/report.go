@@ -36,7 +36,7 @@ type Report struct {
 	// Window is the number of writes that a client sends together. Files of earlier releases have no Window and no Impact.
 	Window int     `json:"window,omitempty"`
 	Impact *Impact `json:"impact,omitempty"`
-	// Messages counts the disconnects by server and cause.
+	// Messages counts the disconnects and rejections by server and cause.
 	Messages []load.Message `json:"messages,omitempty"`
 	// Disconnected counts the distinct clients that each server has lost, by its address. It is nil in files of earlier releases.
 	Disconnected map[string]int `json:"disconnected,omitzero"`

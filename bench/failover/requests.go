@@ -11,6 +11,7 @@ import (
 	"github.com/troupekeeper/troupe/bench/keyspace"
 	"github.com/troupekeeper/troupe/bench/wire"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 const (
@@ -18,6 +19,9 @@ const (
 	codeBadVersion    = int32(messages.ErrBadVersion)
 	statVersionOffset = 32
 )
+
+// errRejected means that a stage has rejected a request. The connection remains usable.
+var errRejected = errors.New("failed")
 
 // request is a request that awaits its reply.
 type request struct {
@@ -65,12 +69,18 @@ func (w *writer) queueGet() {
 	w.pending = append(w.pending, request{op: wire.OpGet, write: w.history.sent})
 }
 
-// receive reads and checks the reply to the oldest pending request. The request stays pending if it fails.
+// receive reads and checks the reply to the oldest pending request. The request stays pending if it fails, unless a stage rejects it.
 func (w *writer) receive() error {
 	r := w.pending[0]
 	code, record, err := w.client.Receive(r.op, time.Duration(w.outage.replyTimeout.Load()))
 	switch {
 	case err != nil:
+		return err
+	case code != wire.CodeOK && jute.DecodeRejection(record) != nil:
+		w.history.starts = append(w.history.starts, r.write+1)
+		w.pending = w.pending[1:]
+		err = fmt.Errorf("%s %w: %s", r.op, errRejected, wire.Refusal(code, record))
+		w.outage.rejected(w, err)
 		return err
 	case code == wire.CodeSessionExpired:
 		return fmt.Errorf("%w: %s: %s", wire.ErrRefusedSession, r.op, wire.CodeName(code))
@@ -95,6 +105,8 @@ func (w *writer) checkReply(r request, code int32, record []byte) error {
 		return fmt.Errorf("returned %s for a %s", wire.CodeName(code), r.op)
 	case r.conflicts:
 		return errors.New("accepted a set with the wrong version: a write was repeated or reordered")
+	case r.op == wire.OpGet && w.history.seen == 0: // all sets were rejected, so the value may be that of an earlier run
+		return nil
 	}
 	write, stat := r.write, record
 	if r.op == wire.OpGet {

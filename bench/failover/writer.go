@@ -78,10 +78,11 @@ func (w *writer) writeBatch() error {
 	w.queueBatch()
 	for len(w.pending) > 0 {
 		r := w.pending[0]
-		if err := w.receive(); err != nil {
+		switch err := w.receive(); {
+		case errors.Is(err, errRejected):
+		case err != nil:
 			return err
-		}
-		if r.op == wire.OpSet && !r.conflicts {
+		case r.op == wire.OpSet && !r.conflicts:
 			w.failures = 0
 			w.outage.acknowledged(w, begun)
 		}
@@ -103,7 +104,9 @@ func (w *writer) connect() error {
 func (w *writer) tryNextServer(why error) {
 	if w.client.IsOpen() {
 		w.client.HangUp()
-		w.outage.disconnected(w, why)
+		if !errors.Is(why, errRejected) {
+			w.outage.disconnected(w, why)
+		}
 		w.pending = nil
 	}
 	servers := len(w.outage.cfg.Servers)
