@@ -61,6 +61,9 @@ func (f *flags) runLatency(c *cobra.Command) error {
 	if f.html != "" || f.png != "" {
 		return wrongUse(errors.New("the latency breakdown does not support --html or --png; use --json for the full results"))
 	}
+	if f.admin == "" && strings.HasPrefix(f.identifyServers(ctx), "ZooKeeper") { // the list is sorted, so it has no Troupe
+		return f.writeOutcome(c, errors.New("ZooKeeper does not report latency by stage; measure the total with `troupe bench write`"))
+	}
 	ports, err := f.adminPorts(ctx, f.httpClient())
 	if err != nil {
 		return f.writeOutcome(c, err)

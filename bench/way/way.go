@@ -109,30 +109,23 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	r := &Report{Result: result, Slowest: s.slowest}
 	median := s.median(result.Of(wire.OpSet).P50US)
 	if median == nil {
-		if result.Err() == nil {
-			return nil, s.unknown()
+		if s.failed != nil {
+			result.Conclude(fmt.Errorf("fetch the latency by stage: %w", s.failed), result.Interrupted)
+		} else if result.Err() == nil {
+			return nil, fmt.Errorf("%v did not handle any of the writes: --admin must include the admin port of the server in --servers", ports)
 		}
 		return r, nil // the result has the failures
 	}
 	r.Median = *median
 	for i, port := range ports {
 		after, err := getActorStats(context.WithoutCancel(ctx), port)
-		if err != nil && result.Err() != nil {
-			continue
-		}
 		if err != nil {
-			return nil, err
+			result.Warnings = append(result.Warnings, fmt.Sprintf("the report omits a server whose final query failed: %v", err))
+			continue
 		}
 		server := between(before[i], after)
 		server.Admin, server.Leader = port.String(), isLeader(context.WithoutCancel(ctx), port)
 		r.Servers = append(r.Servers, server)
 	}
 	return r, nil
-}
-
-func (s *sampler) unknown() error {
-	if s.failed != nil {
-		return s.failed
-	}
-	return fmt.Errorf("%v did not handle any of the writes: --admin must include the admin port of the server in --servers", s.ports)
 }
