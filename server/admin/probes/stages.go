@@ -29,23 +29,28 @@ func (p *Prober) stageProblem(s *custom.Active, role custom.Role) (StageState, s
 	if !s.RunsOn(role) {
 		return "", ""
 	}
-	status := p.stageStatus(s.ID)
-	switch {
+	stats := p.stageStats(s.ID)
+	switch status := stats.Status(); {
 	case status.State == "up":
 		return "", ""
-	case status.State != "failed" && status.LastFailureMs == status.LastMistakeMs: // a mistake does not keep it from starting
+	case !hasFailed(status, stats.Failures.Load()):
 		return StagesStarting, "stage " + s.ID + " is starting"
 	}
 	return StagesDown, "stage " + s.ID + " has failed; see `troupe status`"
 }
 
-func (p *Prober) stageStatus(id string) custom.Status {
+// hasFailed reports whether a stage has had a failure other than a mistake. All its mistakes together count as one of the failures.
+func hasFailed(status custom.Status, failures int64) bool {
+	return status.State == "failed" || status.LastFailureMs != status.LastMistakeMs || failures > 1
+}
+
+func (p *Prober) stageStats(id string) *custom.Stats {
 	for _, stats := range custom.BoardOf(p.env.Runtime).All() {
 		if stats.ID == id {
-			return stats.Status()
+			return stats
 		}
 	}
-	return custom.Status{}
+	return &custom.Stats{}
 }
 
 // stageState returns the state of this server's stages, and the reason if it is StagesStarting or StagesDown.
@@ -65,7 +70,7 @@ func (p *Prober) stageState() (state StageState, reason string) {
 			return found, text
 		case found == StagesStarting:
 			state, reason = found, text
-		case s.RunsOn(v.Role) && p.stageStatus(s.ID).UnstableUntilMs > p.env.Runtime.Clock.WallMs():
+		case s.RunsOn(v.Role) && p.stageStats(s.ID).Status().UnstableUntilMs > p.env.Runtime.Clock.WallMs():
 			return StagesDown, "stage " + s.ID + " keeps failing; see `troupe status`"
 		case state == "" && v.Role == custom.RoleFollower && s.RunsOn(custom.RoleLeader) && !s.RunsOn(v.Role) && !codec:
 			state = StagesUntried
