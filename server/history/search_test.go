@@ -91,6 +91,7 @@ func queryCosts(t *testing.T, dir string, segments int) map[string]int {
 		"since a zxid": {Path: "/old", Limit: 9, Since: deleted},
 		"since a time": {Path: "/old", Limit: 9, SinceMs: int64(deleted.Counter()) * 1000},
 		"limit":        {Path: "/", Below: true, Limit: 1},
+		"exact limit":  {Path: "/old", Limit: 1}, // the next older change is in the first segment
 	} {
 		found, err := history.Read(ctx, s, q)
 		record(name, err == nil && len(found.Changes) == 1 && found.More && found.ReachMs == 1000)
