@@ -233,7 +233,7 @@ func TestTeamsShareSealAndCopy(t *testing.T) {
 	a.succeeds("user add red --subtree /red", "belongs to red")
 	a.succeeds("user list", "/red (sealed)")
 	a.succeeds("user list", "/blue, /red (shared: cdrw)")
-	a.succeeds("user remove blue --share /red", "released")
+	a.succeeds("user remove blue --share /red", "/red is no longer shared with blue")
 	a.wantCreate(blue, "/red/a/b", messages.ErrNoAuth)
 	a.succeeds("user add blue --share-read /red", "shared")
 	a.wantCreate(blue, "/red/a/b", messages.ErrNoAuth)

@@ -87,7 +87,12 @@ func (s *subtreeCommand) run(stdin bool) error {
 			return err
 		}
 		return printReport(s.cmd, s.flags, result.Report, func(w io.Writer) {
-			fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.paths(), ", "))
+			if len(s.change.Paths) > 0 {
+				fmt.Fprintf(w, "released %s; no user or node was deleted, and the ACLs are unchanged\n", strings.Join(s.change.Paths, ", "))
+			}
+			for _, path := range s.change.Share {
+				fmt.Fprintf(w, "%s is no longer shared with %s\n", path, s.change.Name)
+			}
 		})
 	}
 	s.change.Adopt = s.flags.Yes
