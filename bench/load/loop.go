@@ -196,6 +196,7 @@ func (l *loop) step() bool {
 
 // follow acts on the phase and reports whether the loop is through.
 func (l *loop) follow(p phase) bool {
+	shortest := l.options.Duration / 2 // A loop that a busy machine has started late still measures for this long.
 	if (p == phaseMeasure || p == phaseFinish) && !l.rec.active && !l.idleSent {
 		l.rec.begin(l.now)
 		l.cpuSpent[0] = l.cpu()
@@ -206,9 +207,12 @@ func (l *loop) follow(p phase) bool {
 	}
 	if p >= phaseWarm && !l.started {
 		l.started = true
+		if l.pace != nil { // The offset keeps requests from being due exactly at the end of a phase.
+			l.pace.due = l.now + min(l.maxWait, shortest)
+		}
 		l.startAll()
 	}
-	if p >= phaseFinish {
+	if p == phaseDrain || (p == phaseFinish && l.now-l.rec.from >= shortest) {
 		l.finish()
 	}
 	l.draining = l.draining || p == phaseDrain

@@ -131,9 +131,6 @@ func (l *loop) sendDue() {
 		return
 	}
 	l.clock()
-	if p.due == 0 {
-		p.due = l.now
-	}
 	if p.stuck {
 		p.stuck, p.freed = false, l.now
 	}
