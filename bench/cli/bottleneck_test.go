@@ -43,7 +43,7 @@ func TestPlantedCausesAreNamed(t *testing.T) {
 	defer all.Wait()
 	for cause, o := range map[string]servertest.Options{
 		"none": {}, "limit": {}, "disk": {Faults: true},
-		"followers": {Faults: true, Voters: 3},
+		"followers": {Faults: true, Voters: 3, Keys: servertest.Keys("syncLimit=600", "failover.leaderTimeout=0")}, // the leader must stay
 		"stage":     {Stages: stageThat(custom.BeforePrep, func(*custom.Item) { <-time.After(delay) })},
 	} {
 		test := func(t *testing.T) {

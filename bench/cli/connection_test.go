@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -24,12 +25,20 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 		"storm --watchers 29":             " of 30 to ",
 		"failover -c 30":                  " of 30 to ",
 	} {
-		address := servertest.Standalone(t, "maxClientCnxns=20").Address()
-		out, err := execute(append(strings.Fields(line), "--server", address, "--keys", "50", "-d", "100ms")...)
-		if err == nil || !strings.Contains(err.Error(), want+address+" was refused") ||
-			!strings.Contains(err.Error(), "--set maxClientCnxns=0") || !strings.Contains(err.Error(), "zoo.cfg") {
-			t.Errorf("%s: got %v, want %q and the remedy\n%s", line, err, want, out)
-		}
+		servertest.Await(t, "the server counts only the run's sessions", func() error {
+			m := servertest.Standalone(t, "maxClientCnxns=20")
+			_, err := execute(append(strings.Fields(line), "--server", m.Address(), "--keys", "50", "-d", "100ms")...)
+			got := fmt.Sprint(err)
+			if strings.Contains(got, want+m.Address()+" was refused") &&
+				strings.Contains(got, "--set maxClientCnxns=0") && strings.Contains(got, "zoo.cfg") {
+				return nil
+			}
+			if rejected := m.Metrics()["connections_rejected_total"]; rejected > 10 { // the query for its version still had a slot
+				return fmt.Errorf("%s: %d rejections: %s", line, rejected, got)
+			}
+			t.Errorf("%s: got %s, want %q and the remedy", line, got, want)
+			return nil
+		})
 	}
 }
 

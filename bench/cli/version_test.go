@@ -3,11 +3,13 @@
 package cli
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/troupekeeper/troupe/bench/benchtest"
 	"github.com/troupekeeper/troupe/server"
@@ -33,28 +35,37 @@ func TestEveryReportNamesTheServer(t *testing.T) {
 	t.Parallel()
 	address := servertest.Standalone(t).Address()
 	for _, line := range []string{"mixed -n 20", "failover -d 50ms"} {
-		json, html := filepath.Join(t.TempDir(), "a.json"), filepath.Join(t.TempDir(), "a.html")
-		out, err := execute(append(strings.Fields(line), "-s", address, "--keys", "10", "--json", json, "--html", html)...)
+		servertest.RetrySlower(t, versionTimeout, func(time.Duration) error { // the query for the version has a fixed timeout
+			stalls := servertest.NewStallMeter(t, versionTimeout/2)
+			return stalls.Excuse(checkServerInReports(t, line, address))
+		})
+	}
+}
+
+func checkServerInReports(t *testing.T, line, address string) error {
+	t.Helper()
+	json, html := filepath.Join(t.TempDir(), "a.json"), filepath.Join(t.TempDir(), "a.html")
+	out, err := execute(append(strings.Fields(line), "-s", address, "--keys", "10", "--json", json, "--html", html)...)
+	if err != nil {
+		t.Fatal(err, out)
+	}
+	if !strings.Contains(out, "sending load to "+address+"\n") || !strings.Contains(out, " at "+address+"\n") {
+		return fmt.Errorf("%s: the address is missing before the run or in the report:\n%s", line, out)
+	}
+	reports := []string{out}
+	for _, file := range []string{json, html} {
+		text, err := os.ReadFile(file)
 		if err != nil {
-			t.Fatal(err, out)
+			t.Fatal(err)
 		}
-		if !strings.Contains(out, "sending load to "+address+"\n") || !strings.Contains(out, " at "+address+"\n") {
-			t.Errorf("%s: the address is missing before the run or in the report:\n%s", line, out)
-		}
-		reports := []string{out}
-		for _, file := range []string{json, html} {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			reports = append(reports, string(text))
-		}
-		for _, report := range reports {
-			if !strings.Contains(report, "Troupe "+server.Version) {
-				t.Errorf("%s: no version in\n%.1000s", line, report)
-			}
+		reports = append(reports, string(text))
+	}
+	for _, report := range reports {
+		if !strings.Contains(report, "Troupe "+server.Version) {
+			return fmt.Errorf("%s: no version in\n%.1000s", line, report)
 		}
 	}
+	return nil
 }
 
 func TestUnknownVersionIsLeftOut(t *testing.T) {

@@ -24,6 +24,7 @@ type applications struct {
 
 func startApplications(t *testing.T, voters int, keys ...string) applications {
 	t.Helper()
+	keys = append(keys, "failover.leaderTimeout=9000") // load must not change the leader
 	return applications{servertest.Start(t, servertest.Options{
 		Voters: voters, Profile: servertest.Production, Program: servertest.TroupeAt(servertest.Binary(t)), Keys: servertest.Keys(keys...),
 	}), t}
