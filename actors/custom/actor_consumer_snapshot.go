@@ -1,7 +1,6 @@
 package custom
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -76,10 +75,10 @@ func (s *consumerSnapshot) read(t *tree.Tree, q *commitQueue, nowMs int64) {
 			return true
 		}
 		c := Change{
-			Op: messages.OpCreate, Path: path, Data: bytes.Clone(messages.WithoutSecrets(path, n.Data())), ACL: n.ACL(), Version: n.Version(),
+			Op: messages.OpCreate, Path: path, Data: messages.WithoutSecrets(path, n.Data()), ACL: n.ACL(), Version: n.Version(),
 			Ephemeral: owner.IsEphemeral(), Container: owner.IsContainer(), TTL: ttl(owner.TTL()),
 		}
-		q.push(Commit{Zxid: s.from, TimeMs: nowMs, Changes: []Change{c}}, len(path)+len(c.Data))
+		q.push(Commit{Zxid: s.from, TimeMs: nowMs, Changes: copyData([]Change{c})}, len(path)+len(c.Data))
 		return q.lessThanBatch()
 	})
 }

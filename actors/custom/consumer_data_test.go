@@ -7,9 +7,10 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/stagetest"
+	"github.com/troupekeeper/troupe/messages"
 )
 
-// Both consumers overwrite the data, so their order does not matter.
+// Both consumers overwrite the data and the ACL, so their order does not matter.
 func TestAConsumerOverwritesOnlyItsOwnCopy(t *testing.T) {
 	var seen []string
 	spec := func(id string) custom.Spec {
@@ -17,7 +18,11 @@ func TestAConsumerOverwritesOnlyItsOwnCopy(t *testing.T) {
 			for _, commit := range commits {
 				for _, c := range commit.Changes {
 					seen = append(seen, string(c.Data))
+					if c.Op == messages.OpCreate && !slices.Equal(c.ACL, messages.WorldACL(messages.PermAll)) {
+						t.Errorf("%s received the ACL %v", id, c.ACL)
+					}
 					clear(c.Data)
+					clear(c.ACL)
 				}
 			}
 			return nil
@@ -39,4 +44,6 @@ func TestAConsumerOverwritesOnlyItsOwnCopy(t *testing.T) {
 	check("set", "new", "new")
 	c.Set(positionNode, "snapshot")
 	check("snapshot", "new")
+	c.Set(positionNode, "snapshot")
+	check("second snapshot", "new")
 }

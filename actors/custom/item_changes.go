@@ -2,6 +2,7 @@ package custom
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -62,10 +63,10 @@ func (i *Item) Changes() []Change {
 	return copyData(TxnChanges(i.txn))
 }
 
-// copyData protects committed values, which the leader may still send to a follower, from a stage that overwrites them.
+// copyData protects committed values and ACLs, which the leader may still send to a follower, from a stage that overwrites them.
 func copyData(changes []Change) []Change {
 	for k := range changes {
-		changes[k].Data = bytes.Clone(changes[k].Data)
+		changes[k].Data, changes[k].ACL = bytes.Clone(changes[k].Data), slices.Clone(changes[k].ACL)
 	}
 	return changes
 }
