@@ -208,7 +208,7 @@ func (l *loop) follow(p phase) bool {
 	if p >= phaseWarm && !l.started {
 		l.started = true
 		if l.pace != nil { // The offset keeps requests from being due exactly at the end of a phase.
-			l.pace.due = l.now + min(l.maxWait, shortest)
+			l.pace.due = l.now + min(l.maxWait, shortest, l.pace.interval/2)
 		}
 		l.startAll()
 	}

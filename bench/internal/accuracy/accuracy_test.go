@@ -260,10 +260,10 @@ func TestOperationsThatWereDueDuringAFinalStallAreMeasured(t *testing.T) {
 		{command: "run $F", at: due - 1, file: `{tree: {t: }, clients: {c: {count: 1, session-timeout: 39s}},
   phases: [{name: p, duration: 1h, run: [{clients: c, rate: 1, window: 1, steps: [get]}]}]}`},
 	} {
-		servertest.RetrySlower(t, 200*time.Millisecond, func(d time.Duration) error {
+		servertest.RetrySlower(t, 400*time.Millisecond, func(d time.Duration) error {
 			timed := k
 			timed.command += fmt.Sprint(" -d $D --rate ", (due-0.5)/d.Seconds())
-			stalls := servertest.NewStallMeter(t, d/10) // the last operation is due d/5 before the end
+			stalls := servertest.NewStallMeter(t, d/10) // the last operation is due almost d/5 before the end
 			r := timed.run(t, server, stall, d)
 			if result := r.result(t); result.Answers != due || result.Unsent != 0 || result.Main().P50US < us(d) {
 				return stalls.Excuse(fmt.Errorf("want %d replies, of which two waited for the stall: %s", due, r.output))
