@@ -167,7 +167,7 @@ func TestModelSeesEveryOperation(t *testing.T) {
 // TestLargeWrites lets reads and faults arrive between the steps of a write. In the last two seeds, a learner starts to serve then.
 func TestLargeWrites(t *testing.T) {
 	slowtest.Mark(t)
-	runSeeds(t, 8, sim.WithLargeWrites, 1, 2, 9438946725502, 16116232328878)
+	runSeeds(t, 8, sim.WithLargeWrites, 1, 2, 9438946725502, 16116232328878, 10932876196065)
 }
 
 // runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short. A sample replaces that

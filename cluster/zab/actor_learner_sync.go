@@ -72,7 +72,11 @@ func (a *learnerActor) leaderInfo(ctx actor.Context, m *messages.LeaderInfo) err
 	a.env.pace().roundTrip = a.meter.roundTrip(a.env.now())
 	fresh, err := a.core.LeaderInfo(m.Epoch)
 	if err != nil {
-		return errors.Join(err, a.env.Store.FoundEnsemble(a.last()))
+		if imported := a.env.Store.FoundEnsemble(a.last()); imported != nil || a.start.InPlace == nil || a.core.epoch != 0 {
+			return errors.Join(err, imported)
+		}
+		a.loseLeader(ctx, EndedOther, err.Error()) // An outdated leader has changed nothing here, so clients can wait for the next one.
+		return nil
 	}
 	if fresh {
 		if err := a.env.Store.SetEpoch(persistence.AcceptedEpochFile, m.Epoch); err != nil {
