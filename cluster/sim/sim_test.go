@@ -164,7 +164,8 @@ func TestModelSeesEveryOperation(t *testing.T) {
 	}
 }
 
-// TestLargeWrites lets reads and faults arrive between the steps of a write. In the last two seeds, a learner starts to serve then.
+// TestLargeWrites lets reads and faults arrive between the steps of a write. In the third and fourth seeds, a learner starts to serve
+// then. In the fifth, a member with waiting clients reaches a leader whose epoch is outdated.
 func TestLargeWrites(t *testing.T) {
 	slowtest.Mark(t)
 	runSeeds(t, 8, sim.WithLargeWrites, 1, 2, 9438946725502, 16116232328878, 10932876196065)
