@@ -29,6 +29,7 @@ const (
 	caBeingReplaced   = "ca_being_replaced"
 	historyShortened  = "backup_history_shortened"
 	notRestored       = "backup_not_restored"
+	loginMissing      = "login_missing"
 )
 
 var memberIsDown = []string{status.MemberAway, status.OneMoreLoss}
@@ -319,6 +320,7 @@ func (o *owner) rebuild(share string) {
 	o.must(err)
 	o.app.forgetAfter(last)
 
+	o.optional = []string{loginMissing} // The empty ensemble does not know the application's user.
 	o.start(o.listed...)
 	o.shell("cp first.password prod/admin/password")
 	r := o.expect(status.Degraded, notRestored)
