@@ -99,6 +99,9 @@ func (c *checked) changeLeader(event string, depose, repair func(old *Server)) e
 	if follows {
 		resume = old.PauseStage(c.stage.ID)
 		l.write(c.clients[0], 4)
+		// Deposing advances the clock, which must not overtake the goroutines of a stage that also runs on followers.
+		busy := func(s *Server) bool { status, _ := s.Status(c.stage.ID); return status.Held > 0 }
+		c.s.await(func() bool { return !slices.ContainsFunc(c.e.Followers(), busy) })
 	}
 	c.load(3, 11, func() { c.s.steps.Step() })
 	depose(old)
