@@ -19,6 +19,7 @@ actors/security/tlsconfig actors/security/tlsconfig/certtest
 server/bucket server/servertest/buckettest
 cluster/link cluster/link/linktest
 bench/load bench/benchtest
+bench/cli bench/internal/bottleneck
 cmd/internal/wrap cmd/internal/job cmd/internal/cmdtest
 cmd/internal/troupe cmd/troupe/recovery actors/security/users server/internal/userstore server/internal/certwatch'
 # Of the package at the start of a line, only the named tests run.
@@ -54,12 +55,12 @@ concurrent=0
 while IFS='|' read -r package imports names tests; do
 	[ "$package" != "$module" ] || continue # the root has only documentation
 	package=${package#"$module"/}
-	in_part "${tested_by[$package]-$package}" || continue
 	read -ra files <<<"$names"
 	[ ${#files[@]} -gt 0 ] || continue
 	[[ " $imports " =~ \ sync(/atomic)?\  ]] || grep -qE '(^\s*|[{;] )go [[:alpha:]_(]' "${files[@]/#/$package/}" || continue
 	[ "$tests" != '[]' ] || [ -n "${tested_by[$package]-}" ] ||
 		fail "$package is concurrent but has no tests: write some, or name the package whose tests run it in .ci/lib/race.sh"
+	in_part "${tested_by[$package]-$package}" || continue
 	selected[${tested_by[$package]-$package}]=1
 	concurrent=$((concurrent + 1))
 done <"$CI_TEMP/$CI_STEP.list"
