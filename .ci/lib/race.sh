@@ -19,7 +19,7 @@ actors/security/tlsconfig actors/security/tlsconfig/certtest
 server/bucket server/servertest/buckettest
 cluster/link cluster/link/linktest
 bench/load bench/benchtest
-bench/cli bench/internal/bottleneck
+bench/way bench/internal/bottleneck
 cmd/internal/wrap cmd/internal/job cmd/internal/cmdtest
 cmd/internal/troupe cmd/troupe/recovery actors/security/users server/internal/userstore server/internal/certwatch'
 # Of the package at the start of a line, only the named tests run.
