@@ -151,6 +151,7 @@ func openStore(s *step, fs disk.FS) (*persistence.Store, *persistence.Recovered)
 //	  [full]       the disk has no space for a synchronization
 //	  [digests]    the leader's release compares digests
 //	  [in-place]   clients have stayed connected since a leadership transfer
+//	  [moves]      the previous leader has reported its session moves, so clients can wait for a successor
 func (r *diskScene) start(s *step, env Environment) {
 	r.memory = disk.NewMemFS()
 	r.faults = disk.NewFaultFS(r.memory)
@@ -168,6 +169,9 @@ func (r *diskScene) start(s *step, env Environment) {
 	}
 	if s.flag("in-place") {
 		start.InPlace, start.State = &stage.Links{}, nil
+	}
+	if s.flag("moves") {
+		start.Moves.last = 1
 	}
 	env.Store = store
 	r.learner = &learnerActor{
