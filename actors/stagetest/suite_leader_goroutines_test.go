@@ -3,6 +3,7 @@ package stagetest
 import (
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,11 +21,13 @@ func TestAPartitionWaitsForTheFollowersStages(t *testing.T) {
 	isLate := func(i custom.Item) bool { // This node is written while the leader's stage is paused.
 		return i.Op() == messages.OpSetData && strings.HasSuffix(i.Path(), "-node4")
 	}
+	var delayed atomic.Bool
 	slow := custom.Spec{ID: "slow", Place: custom.AfterCommit, Actor: func(env *custom.Env) (actor.Actor, error) {
 		return actor.ReceiveFunc(func(ctx actor.Context) {
 			batch, ok := ctx.Message().(*custom.Batch)
 			switch {
 			case ok && slices.ContainsFunc(batch.Items, isLate):
+				delayed.Store(true)
 				time.AfterFunc(goroutineTimeout/3, func() { env.Release(batch.Items...) })
 			case ok:
 				env.Release(batch.Items...)
@@ -33,5 +36,8 @@ func TestAPartitionWaitsForTheFollowersStages(t *testing.T) {
 	}}
 	if err := runCheck(check{run: (*checked).leaderPartition}, Options{}, slow); err != nil {
 		t.Error(err)
+	}
+	if !delayed.Load() {
+		t.Error("the stage delayed no write")
 	}
 }
