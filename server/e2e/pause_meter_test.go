@@ -233,10 +233,22 @@ func (p *pauseMeter) cpuOf(m *servertest.Member) time.Duration {
 	return (user + system) * tick
 }
 
+// peakMiB returns the largest resident size that the member's process has had.
+func (p *pauseMeter) peakMiB(m *servertest.Member) float64 {
+	status, err := os.ReadFile(number("/proc/%d/status", m.PID()))
+	mustSucceed(p.b, err)
+	_, value, _ := strings.Cut(string(status), "VmHWM:")
+	var kibibytes float64
+	_, err = fmt.Sscan(value, &kibibytes)
+	mustSucceed(p.b, err)
+	return kibibytes / 1024
+}
+
 func (p *pauseMeter) report() {
 	p.b.ReportMetric(0, "ns/op")
 	p.b.ReportMetric(p.took.Seconds()*1e3/float64(p.requests), "ms/request")
 	p.b.ReportMetric(p.cpu.Seconds()*1e6/float64(p.operations), "cpu-µs/op")
+	p.b.ReportMetric(p.peakMiB(p.e.Leader()), "leader-peak-MiB")
 	for kind, longest := range p.longest {
 		p.b.ReportMetric(longest.Seconds()*1e3, probes[kind].name+"-ms")
 	}
