@@ -1,7 +1,6 @@
 package recipes;
 
 import static interop.Check.await;
-import static interop.Check.equal;
 import static interop.Check.eventually;
 import static interop.Check.that;
 
@@ -12,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.barriers.DistributedBarrier;
 import org.apache.curator.framework.recipes.barriers.DistributedDoubleBarrier;
@@ -43,27 +41,34 @@ final class Barriers {
 
     private static void doubleBarrier(Scope scope) throws Exception {
         CuratorFramework first = Curator.withRoot(scope);
-        AtomicInteger inside = new AtomicInteger();
-        AtomicInteger outside = new AtomicInteger();
-        List<CompletableFuture<Void>> members = new ArrayList<>();
+        String path = scope.root + "/double";
+        List<DistributedDoubleBarrier> members = new ArrayList<>();
+        List<CompletableFuture<Boolean>> entering = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            DistributedDoubleBarrier barrier = new DistributedDoubleBarrier(Curator.connect(scope), scope.root + "/double", 4);
-            members.add(Check.spawn(() -> {
-                that(barrier.enter(Check.WAIT_SECONDS, TimeUnit.SECONDS), "enter");
-                inside.incrementAndGet();
-                that(barrier.leave(Check.WAIT_SECONDS, TimeUnit.SECONDS), "leave");
-                equal(inside.get(), 4, "who leaves has seen everyone in");
-                outside.incrementAndGet();
-                return null;
-            }));
-            if (i == 2) {
-                eventually(() -> Curator.childCount(first, scope.root + "/double") == 3, "three wait");
-                equal(inside.get(), 0, "nobody is in before the last");
+            DistributedDoubleBarrier member = new DistributedDoubleBarrier(Curator.connect(scope), path, 4);
+            members.add(member);
+            entering.add(Check.spawn(() -> member.enter(Check.WAIT_SECONDS, TimeUnit.SECONDS)));
+            if (entering.size() == 3) {
+                eventually(() -> Curator.childCount(first, path) == 3, "three wait");
+                that(entering.stream().noneMatch(CompletableFuture::isDone), "no member enters before the last");
             }
         }
-        for (CompletableFuture<Void> member : members) {
-            await(member);
+        for (CompletableFuture<Boolean> entered : entering) {
+            that(await(entered), "enter");
         }
-        equal(outside.get(), 4, "members that left");
+        eventually(() -> Curator.childCount(first, path) == 5, "the nodes of four members, and the ready node");
+
+        // Curator's leave may return while one other member's node remains, so two members stay to hold the barrier.
+        List<CompletableFuture<Boolean>> leaving = new ArrayList<>();
+        for (DistributedDoubleBarrier member : members) {
+            leaving.add(Check.spawn(() -> member.leave(Check.WAIT_SECONDS, TimeUnit.SECONDS)));
+            if (leaving.size() == 2) {
+                eventually(() -> Curator.childCount(first, path) < 5, "a member has deleted its node");
+                that(leaving.stream().noneMatch(CompletableFuture::isDone), "no member leaves while two stay");
+            }
+        }
+        for (CompletableFuture<Boolean> left : leaving) {
+            that(await(left), "leave");
+        }
     }
 }
