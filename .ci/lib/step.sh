@@ -20,8 +20,9 @@ build_as_user() { export CGO_ENABLED=$caller_cgo GOFLAGS=$caller_goflags; }
 # Lines that have changed since this commit are linted.
 export BASELINE=2339db5e17c684f9941456bcb4a85bb16103f71d
 # The last release. Its whole Go API is kept, and its members must serve one ensemble with those of this commit.
-export RELEASE=69b466818ff1f876079914c02975d1fd808cf6b7
-# The releases 0.3, 0.2 and 0.1. Their members must also serve one ensemble with those of this commit.
+export RELEASE=e3bdb2445755ae2d6e7e52b6d458855aa02b9db5
+# The releases 0.4, 0.3, 0.2 and 0.1. Their members must also serve one ensemble with those of this commit.
+export RELEASE_0_4=69b466818ff1f876079914c02975d1fd808cf6b7
 export RELEASE_0_3=381ab17347a5536e0513429c693309699192950a
 export RELEASE_0_2=1280ed43d0f1d5d9fd78cf0875c40deadc4bff39
 export RELEASE_0_1=5323b840ca48db382cca17c330813a0f8e519a45
