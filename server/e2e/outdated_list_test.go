@@ -107,6 +107,10 @@ func TestOriginalConfigurationAfterRecovery(t *testing.T) {
 		m.Set(reconfig)
 		m.Start()
 		m.AwaitMode("leader")
+		body := m.HTTP(http.MethodGet, "/status", "").Body
+		if reconfig == "reconfigEnabled=false" && !strings.Contains(body, `so it uses the stored voters (1)"`) {
+			t.Errorf("the status must report the list without advising an edit, which could make the survivor standalone: %s", body)
+		}
 		m.Stop()
 		if err := errors.Join(os.Remove(filepath.Join(m.DataDir(), "troupe", persistence.MembershipFile)), m.TryStart()); err != nil {
 			t.Fatal(err)

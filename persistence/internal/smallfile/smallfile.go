@@ -45,7 +45,7 @@ var table = map[string]struct{ subject, remedy string }{
 	CurrentEpoch:  {"the current epoch", repairRemedy},
 	Identity:      {"the identity of the data directory", repairRemedy},
 	Membership: {"the membership of the ensemble",
-		"restore the file from a copy, or list the current members in this server's configuration and remove the file"},
+		"restore the file from a copy, or list the current members and standaloneEnabled=false in the configuration and remove the file"},
 	Origin:     {"the record of whether this data was written standalone", "remove the file"},
 	LogEnd:     {"the endOfLog file", "leave the file in place: the server repairs it, in an ensemble once the other members are running"},
 	Order:      {"the pending recovery order", "remove the file and run troupe recover again"},

@@ -53,7 +53,7 @@
           text: the ensemble has fewer voters than expected
           next: troupe help membership
     - meaning: "*Note.* A member ignores its outdated `server.N` lines."
-      fix: Update them, and restart it.
+      fix: Keep them after a recovery. Otherwise see [Membership](membership.md#change-a-hand-written-ensemble).
       kinds:
         - code: outdated_member_list
           text: it ignores the outdated member list in its configuration

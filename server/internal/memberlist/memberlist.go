@@ -20,9 +20,9 @@ func Start(env *command.Environment) (feature.Parts, error) {
 		if !now.OutdatedList {
 			return nil
 		}
-		text := fmt.Sprintf("its configuration has an outdated member list, so it uses the stored voters (%s): copy the members from "+
-			"`troupe cli config` into its configuration, and restart it. To force the list after the permanent loss of all other members, "+
-			"move it to a dynamicConfigFile named zoo.cfg.dynamic.%x", quorum.Describe(now.Members), uint64(now.Members.Version))
+		// The text advises no edit. After a recovery, the list is current again once the lost members have returned, and a list of the only
+		// survivor would start a standalone server.
+		text := fmt.Sprintf("its configuration has an outdated member list, so it uses the stored voters (%s)", quorum.Describe(now.Members))
 		return []feature.Finding{{Code: "outdated_member_list", Text: text}}
 	}}, nil
 }
