@@ -124,7 +124,13 @@ func (a *prepActor) flush(ctx actor.Context) {
 		a.env.Metrics.QuotaRejected.Inc(messages.Namespace(path))
 		a.env.Metrics.QuotaExceeded.Inc()
 	}
+	for _, root := range a.core.exceededQuotas {
+		if observe := a.env.Metrics.QuotaObserver.Load(); observe != nil {
+			(*observe)(root)
+		}
+	}
 	a.core.beyondQuota = a.core.beyondQuota[:0]
+	a.core.exceededQuotas = a.core.exceededQuotas[:0]
 	a.accepted.add(a.core.proposals)
 	out := a.core.Flush()
 	began := stamp(out, a.env.Clock.MonoUs)

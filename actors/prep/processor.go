@@ -55,6 +55,7 @@ type Processor struct {
 	ensemble       *ensembleState                             // nil on a standalone server
 	overQuota      func(root, what string, used, limit int64) // called when a soft quota is exceeded; may be nil
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
+	exceededQuotas []string                                   // paths of those quotas
 	quotaChanges   quotaChanges
 	subtreeCache   ownership.Cache
 	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil

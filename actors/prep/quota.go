@@ -30,8 +30,7 @@ func (p *Processor) checkQuota(path string, count, bytes int64) (*usage, message
 	usedCount, usedBytes := q.UsedCount+inFlight.count+count, q.UsedBytes+inFlight.bytes+bytes
 	if count > 0 {
 		if p.opts.EnforceQuota && over(usedCount, q.CountHard) {
-			p.beyondQuota = append(p.beyondQuota, path)
-			return nil, messages.ErrQuotaExceeded
+			return nil, p.rejectForQuota(q.Root, path)
 		}
 		p.warnQuota(q.Root, "count", usedCount, q.Count)
 		name := int64(len(messages.BaseName(path)))
@@ -42,12 +41,17 @@ func (p *Processor) checkQuota(path string, count, bytes int64) (*usage, message
 	}
 	if bytes > 0 { // unlike in ZooKeeper, a value may shrink in a subtree that is above its limit
 		if p.opts.EnforceQuota && over(usedBytes, q.BytesHard) {
-			p.beyondQuota = append(p.beyondQuota, path)
-			return nil, messages.ErrQuotaExceeded
+			return nil, p.rejectForQuota(q.Root, path)
 		}
 		p.warnQuota(q.Root, "bytes", usedBytes, q.Bytes)
 	}
 	return inFlight, messages.ErrOK
+}
+
+func (p *Processor) rejectForQuota(root, path string) messages.ErrCode {
+	p.beyondQuota = append(p.beyondQuota, path)
+	p.exceededQuotas = append(p.exceededQuotas, root)
+	return messages.ErrQuotaExceeded
 }
 
 func over(used, limit int64) bool { return limit >= 0 && used > limit }

@@ -82,7 +82,8 @@ func (p *Processor) withdraw(t savepoint) {
 	if p.ensemble != nil {
 		*p.ensemble = t.ensemble
 	}
-	p.proposals, p.rejected, p.rejectedRemote, p.syncs, p.beyondQuota = nil, nil, nil, nil, nil
+	p.proposals, p.rejected, p.rejectedRemote, p.syncs = nil, nil, nil, nil
+	p.beyondQuota, p.exceededQuotas = nil, nil
 }
 
 // acceptedTxns lists the transactions that prep has proposed and the tree has not applied yet. Custom stages read slices of the list on

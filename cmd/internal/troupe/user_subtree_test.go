@@ -141,8 +141,9 @@ func TestRestoreReportsQuotas(t *testing.T) {
 	}
 	a.succeeds("cli delete /red/b", "")
 	a.succeeds("user add red --subtree /red --max-nodes 1", "")
-	a.fails("status", "reached its quota")
+	a.succeeds("status", "reached its quota")
 	a.fails("cli create /red/b", "")
+	a.fails("status", "rejected a write")
 	if !strings.Contains(a.Leader().HTTP(http.MethodGet, "/metrics", "").Body, "troupe_quota_exceeded_total 1") {
 		t.Error("the rejection is not counted")
 	}

@@ -351,7 +351,7 @@
         - code: memory_full
           text: the tree has reached its memory limit
           next: troupe help limits
-    - meaning: A subtree uses 80% (a note) or all of its quota.
+    - meaning: "*Note.* A subtree uses 80% or all of its quota. It is degraded for a minute after each rejected write."
       fix: Delete nodes, or [raise the quota](security.md#subtrees).
       kinds:
         - code: quota_near_limit

@@ -1,7 +1,7 @@
 package quotas
 
 import (
-	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -25,7 +25,9 @@ type reporter struct{ env *command.Environment }
 // Start starts the feature, which exports the usage of hard quotas and reports if they are full or not enforced.
 func Start(env *command.Environment) (feature.Parts, error) {
 	r := reporter{env}
-	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: r.findings}, nil
+	rejected := newRejections(func() time.Duration { return time.Duration(env.Runtime.Clock.MonoUs()) * time.Microsecond })
+	env.Runtime.Metrics.QuotaObserver.Store(new(rejected.add))
+	return feature.Parts{Metrics: []prometheus.Collector{r}, Findings: func() []feature.Finding { return r.findings(rejected) }}, nil
 }
 
 func (r reporter) read() (limits []Usage, owners users.Subtrees) {
@@ -49,22 +51,16 @@ func OfSubtrees(env *command.Environment) (owned []users.Quota) {
 	return owned
 }
 
-func (r reporter) findings() []feature.Finding {
-	status, member := r.env.Ensemble()
-	leads := !member || status.Leader == r.env.Members.Self()
-	switch limits, _ := r.read(); {
-	case len(limits) > 0 && !r.env.Config.Nodes.EnforceQuota:
+func (r reporter) findings(rejected *rejections) []feature.Finding {
+	limits, _ := r.read()
+	if len(limits) > 0 && !r.env.Config.Nodes.EnforceQuota {
 		return []feature.Finding{{
 			Code: "quota_not_enforced",
 			Text: "hard quotas are set, but this server does not enforce them: set enforceQuota=true on every member",
 		}}
-	case leads && slices.ContainsFunc(limits, Usage.full): // the note quota_near_limit names the path to the callers that may see it
-		return []feature.Finding{{
-			Code: "quota_full", Degraded: true,
-			Text: "a subtree has reached its quota, so its writes and locks can fail: delete data, or raise the quota",
-		}}
 	}
-	return nil
+	status, member := r.env.Ensemble()
+	return rejected.findings(limits, !member || status.Leader == r.env.Members.Self())
 }
 
 // Describe implements prometheus.Collector.
