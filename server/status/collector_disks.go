@@ -13,6 +13,8 @@ type disk struct {
 	Disk
 	free  func() (int64, error)
 	trend trend
+
+	lastFree, lastArchive int64 // of the previous sample
 }
 
 // fileFacts holds the facts that are read from the file system.
@@ -26,7 +28,7 @@ func (c *Collector) sampleDisks() {
 	for i := range c.disks {
 		archive, known := c.reclaimable(&c.disks[i])
 		if free, err := c.disks[i].free(); err == nil && known {
-			c.addToTrend(&c.disks[i].trend, minute, free+archive)
+			c.addToTrend(&c.disks[i], minute, free, archive)
 		}
 	}
 }
@@ -39,10 +41,16 @@ func (c *Collector) reclaimable(d *disk) (bytes int64, known bool) {
 	return c.env.Reclaimable(d.Holds == "snapshots")
 }
 
-func (c *Collector) addToTrend(t *trend, minute, free int64) {
+// addToTrend records a sample. If most of the archive has disappeared without freeing its space, an operator has moved it. That is not
+// growth, so the trend starts again.
+func (c *Collector) addToTrend(d *disk, minute, free, archive int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t.sample(minute, free)
+	if gone := d.lastArchive - archive; gone > max(archive, trendNoise) && free-d.lastFree < gone/2 {
+		d.trend = trend{}
+	}
+	d.lastFree, d.lastArchive = free, archive
+	d.trend.sample(minute, free+archive)
 }
 
 // readFiles measures the disks and checks the certificate files. It blocks while a disk hangs, so it holds no lock during I/O.

@@ -62,3 +62,27 @@ func TestForecastCountsTheArchiveAsFree(t *testing.T) {
 		}
 	}
 }
+
+func TestMovingTheBackupsIsNotGrowth(t *testing.T) {
+	const gb = 1 << 30
+	for name, freedAt := range map[string]int64{"on the same disk": -1, "to another disk": 60, "before the next listing": 58} {
+		for _, dataPerMinute := range []int64{0, gb / 4} {
+			c, d := &Collector{}, &disk{}
+			free, archive := int64(60*gb), int64(20*gb)
+			for minute := range int64(120) {
+				free -= dataPerMinute
+				if minute == freedAt {
+					free += 20 * gb
+				}
+				if minute == 60 {
+					archive = 0
+				}
+				c.addToTrend(d, minute, free, archive)
+				growth, known := d.trend.growth()
+				if (minute >= 70 && growth != 60*dataPerMinute) || (minute == 60 && known != (freedAt == 60)) {
+					t.Fatalf("%s, minute %d: growth %d (known: %t), want %d", name, minute, growth, known, 60*dataPerMinute)
+				}
+			}
+		}
+	}
+}

@@ -233,6 +233,37 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: moving the backups is not growth, and hides none
+    interval: 1m
+    input_series:
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="moved"}', values: '60e9x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="moved"}', values: '20e9x400 0x399'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="moved-and-deleted"}', values: '10e9x400 30e9x399'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="moved-and-deleted"}', values: '20e9x400 0x399'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="moved-while-growing"}', values: '40e9-5e7x400 20e9x399'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="moved-while-growing"}', values: '0+5e7x400 0x399'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="moved-on-the-same-disk"}', values: '50e9-5e7x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="moved-on-the-same-disk"}', values: '10e9+5e7x400 0+5e7x399'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="moved-with-downtime"}', values: '60e9x400 stale _x20 60e9x378'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="moved-with-downtime"}', values: '20e9x400 stale _x20 0x378'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="turned-off"}', values: '60e9x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="turned-off"}', values: '20e9x400 stale'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="turned-off-while-growing"}', values: '40e9-5e7x400 20e9x399'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="turned-off-while-growing"}', values: '0+5e7x400 stale'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="fills"}', values: '70e9-8e7x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="fills"}', values: '0x800'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="fills-and-moved"}', values: '70e9-8e7x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="fills-and-moved"}', values: '20e9x400 0x399'}
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="fills-as-backups-yield"}', values: '5e9x800'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="fills-as-backups-yield"}', values: '40e9-5e7x800'}
+    promql_expr_test:
+      - expr: sum by (instance) (count_over_time(ALERTS{alertname="TroupeDiskFullInADay",alertstate="firing"}[699m30s]))
+        eval_time: 800m
+        exp_samples:
+          - {value: 700, labels: '{instance="fills"}'}
+          - {value: 700, labels: '{instance="fills-and-moved"}'}
+          - {value: 700, labels: '{instance="fills-as-backups-yield"}'}
+
   - name: a disk is full
     interval: 1m
     input_series:

@@ -158,7 +158,18 @@ groups:
           action: "Run troupe status to see the error. Check that server's free space, inodes (df -i), permissions and disk. The job is retried automatically"
 
       - alert: TroupeDiskFullInADay
-        expr: predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600) + (predict_linear(troupe_backup_reclaimable_bytes{job="troupe"}[6h], 24 * 3600) or 0 * troupe_disk_free_bytes{job="troupe"}) < 0
+        # Space that backup.dir would give back counts as free. It drops suddenly when the backups are moved, which is not growth. After such
+        # a step, the alert therefore stays silent if the disk lasts for a day at the average rate before and after the step.
+        expr: >-
+          predict_linear(troupe_disk_free_bytes{job="troupe"}[6h], 24 * 3600)
+          + (predict_linear(troupe_backup_reclaimable_bytes{job="troupe"}[6h], 24 * 3600) or 0 * troupe_disk_free_bytes{job="troupe"}) < 0
+          unless (
+            min_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[6h]) < max_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[6h]) / 2
+            and troupe_disk_free_bytes{job="troupe"} + troupe_backup_reclaimable_bytes{job="troupe"} + 24 * 3600 * avg_over_time((
+              deriv(troupe_disk_free_bytes{job="troupe"}[15m]) + deriv(troupe_backup_reclaimable_bytes{job="troupe"}[15m])
+              unless min_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) < max_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) / 2
+            )[6h:5m]) >= 0
+          )
         for: 30m
         labels: {severity: critical}
         annotations:
