@@ -82,6 +82,9 @@ func TestLiveCopyStartsInEveryOrder(t *testing.T) {
 					if (start == 0 && last < small.last && warnings != 1) || ((start == 1 || log.last >= small.last) && warnings != 0) {
 						t.Errorf("%s: start %d has %d warnings", dataDir, start, warnings)
 					}
+					if losses := s.UnconfirmedLosses(); (len(losses) == 1) != (last < small.last) {
+						t.Errorf("%s: start %d reports the losses %q", dataDir, start, losses)
+					}
 					disktest.Must(t, s.Close())
 				}
 			}

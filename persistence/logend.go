@@ -173,6 +173,11 @@ func (s *Store) acceptLiveCopy(in *inspection, tail *logTail) error {
 		action += ", and moved the incomplete end of the log to " + kept
 		tail.notices = slices.Delete(tail.notices, i, i+1) // its text claims that the bytes were never acknowledged
 	}
+	if recorded := messages.Zxid(in.end.Last); in.last < recorded { // otherwise a snapshot has all that the log is known to lack
+		if err := s.losses.mark(in.last, recorded); err != nil {
+			return err
+		}
+	}
 	s.repairs.note(Repair{
 		Problem: fmt.Sprintf("the transaction log in %s is incomplete: the data ends at %v, but this server had reached at least %v, "+
 			"so its files were copied while it was running, or the disk has lost writes", s.dir.LogDir, in.last, messages.Zxid(in.end.Last)),

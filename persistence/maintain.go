@@ -14,11 +14,14 @@ const (
 	accessIntervalUs  = 5_000_000
 )
 
-// Maintain brings the record of the log's end up to date, and checks that the server may still write to its directories. It should be
-// called every second, by the goroutine that calls Verify. now is in monotonic microseconds.
+// Maintain brings the record of the log's end and UnconfirmedLosses up to date, and checks that the server may still write to its
+// directories. It should be called every second, by the goroutine that calls Verify. now is in monotonic microseconds.
 func (s *Store) Maintain(now int64) {
 	if _, tracking := s.files.baseZxid(); !tracking {
 		return
+	}
+	if len(s.UnconfirmedLosses()) > 0 {
+		s.losses.refresh()
 	}
 	if now >= s.nextRefresh && !s.files.replaced() {
 		s.nextRefresh = now + refreshIntervalUs

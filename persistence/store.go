@@ -63,6 +63,7 @@ type Store struct {
 	written     txnlog.Extent
 	logEnd      logend.Record
 	nextRefresh int64 // of logEnd, in monotonic microseconds
+	losses      lossMarkers
 	access      accessCheck
 	verifier    verifier
 	repairLimit rateLimit // belongs to the log's owner
@@ -102,6 +103,8 @@ func OpenStore(o StoreOptions) (*Store, error) {
 	s.space.store, s.importer.store, s.handover.store, s.verifier.store = s, s, s, s
 	s.repairs.notice = o.Notice
 	s.logEnd = logend.Record{Files: smallfile.Dir{FS: s.cached, Name: dir.EpochDir}, LogDir: dir.LogDir, Waiting: s.operations.foreground}
+	s.losses.dir = s.logEnd.Files
+	s.losses.refresh()
 	s.access.mounts = slices.DeleteFunc([]string{o.DataDir, dir.o.LogDir}, func(dir string) bool { return !disk.MountPoint(s.cached, dir) })
 	s.importer.prepared.Store(o.Import.Prepared)
 	s.o.Import.Prepared = nil

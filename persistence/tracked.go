@@ -153,6 +153,7 @@ func (t *trackedFS) add(name string) {
 	switch {
 	case strings.HasPrefix(base, quarantine.Prefix):
 		t.noQuarantine.Store(false)
+	case strings.HasPrefix(base, lossPrefix): // a repair must not restore a marker that an operator has removed
 	case dir == t.dir.EpochDir && base != lockName && base != smallfile.LogEnd && !strings.HasSuffix(base, disk.TempSuffix):
 		t.mirror(name)
 		if name == t.dir.format {

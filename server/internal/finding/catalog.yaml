@@ -295,6 +295,12 @@
         - code: files_inaccessible
           text: it cannot access its files
           next: troupe help disaster-recovery
+    - meaning: A standalone server has started without writes that it had acknowledged.
+      fix: "[Confirm the loss](disaster-recovery.md#lost-writes)."
+      kinds:
+        - code: writes_lost
+          text: it has lost acknowledged writes; to confirm that, remove the lostWrites file in its data directory
+          next: troupe help disaster-recovery
     - meaning: "*Note.* A server has repaired its files, or started with an incomplete log."
       fix: Check the disk.
       kinds:

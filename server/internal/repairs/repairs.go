@@ -3,6 +3,7 @@ package repairs
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -32,6 +33,7 @@ type journal interface {
 	Repairs() (recent []persistence.Repair, total int64)
 	Damage() (problems []string, failure error)
 	Obstacle() error
+	UnconfirmedLosses() (files []string)
 	StoredID() (id int, ok bool)
 }
 
@@ -136,6 +138,9 @@ func (r *reporter) findings() (all []feature.Finding) {
 	add := func(code string, degraded bool, text string) {
 		all = append(all, feature.Finding{Code: code, Degraded: degraded, Text: messages.Printable(text)})
 	}
+	for _, file := range r.store.UnconfirmedLosses() {
+		all = append(all, lossFinding(file))
+	}
 	if problems, failure := r.store.Damage(); len(problems) > 0 {
 		text := problems[0] + "; the repair is pending"
 		if failure != nil {
@@ -162,6 +167,19 @@ func (r *reporter) findings() (all []feature.Finding) {
 		add("log_truncated", false, e.text())
 	}
 	return all
+}
+
+// lossFinding returns the finding for the file that marks a loss. Its command works in any directory of the server's machine.
+func lossFinding(file string) feature.Finding {
+	if absolute, err := filepath.Abs(file); err == nil {
+		file = absolute
+	}
+	file = messages.Printable(messages.ShellWord(file))
+	return feature.Finding{
+		Code: "writes_lost", Degraded: true, Next: "rm " + file,
+		Text: "it has lost acknowledged writes, because its disk has failed or its files were copied while it was running: check the disk " +
+			"and the applications' data. To confirm the loss, remove " + file + " on its machine",
+	}
 }
 
 func (e entry) text() string {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -16,15 +18,17 @@ type fakeJournal struct {
 	problems []string
 	failure  error
 	obstacle error
+	losses   []string
 	id       int
 }
 
 func (j *fakeJournal) Repairs() ([]persistence.Repair, int64) {
 	return j.repairs, int64(len(j.repairs))
 }
-func (j *fakeJournal) Damage() ([]string, error) { return j.problems, j.failure }
-func (j *fakeJournal) Obstacle() error           { return j.obstacle }
-func (j *fakeJournal) StoredID() (int, bool)     { return j.id, j.id != 0 }
+func (j *fakeJournal) Damage() ([]string, error)   { return j.problems, j.failure }
+func (j *fakeJournal) UnconfirmedLosses() []string { return j.losses }
+func (j *fakeJournal) Obstacle() error             { return j.obstacle }
+func (j *fakeJournal) StoredID() (int, bool)       { return j.id, j.id != 0 }
 
 func TestFindings(t *testing.T) {
 	j, now := &fakeJournal{}, time.Duration(0)
@@ -40,6 +44,9 @@ func TestFindings(t *testing.T) {
 		}
 	}
 	expect()
+	j.losses = []string{"lostWrites.0x1-0x2"}
+	expect("writes_lost true")
+	j.losses = nil
 	j.id = 3
 	expect("id_changed true")
 	j.id, j.obstacle = 1, fs.ErrPermission
@@ -58,5 +65,26 @@ func TestFindings(t *testing.T) {
 	expect()
 	if repairs, truncations := r.update(); repairs.total != recurringRepairs || truncations.total != recurringRepairs {
 		t.Errorf("%d repairs and %d truncations", repairs.total, truncations.total)
+	}
+}
+
+func TestConfirmationRemovesOnlyTheMarker(t *testing.T) {
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip(err)
+	}
+	t.Chdir(t.TempDir())
+	files := []string{"my data", "my*", "my's", "$my", "my"}
+	for _, file := range files {
+		if err := os.WriteFile(file, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, file := range files {
+		cmd := exec.Command("sh", "-c", lossFinding(file).Next)
+		cmd.Dir = t.TempDir()
+		out, err := cmd.CombinedOutput()
+		if left, _ := os.ReadDir("."); err != nil || len(left) != len(files)-i-1 {
+			t.Fatalf("%v leaves %v: %v %s", cmd, left, err, out)
+		}
 	}
 }
