@@ -122,15 +122,22 @@ func (t *authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // sendToAdminPort names the proxy, if there is one, in an error. It turns a proxy's refusal into an error, because callers would take it
 // for the server's. A server's denials have the header nosniff, and its failures are plain text or JSON.
 func (t *authTransport) sendToAdminPort(r *http.Request) (*http.Response, error) {
-	resp, err := t.adminPorts.RoundTrip(r)
 	transport, ok := t.adminPorts.(*http.Transport)
 	if !ok || transport.Proxy == nil {
-		return resp, err
+		return t.adminPorts.RoundTrip(r)
 	}
-	proxy, _ := transport.Proxy(r) // RoundTrip has returned the same error
+	proxy, _ := transport.Proxy(r) // RoundTrip returns the same error
 	if proxy == nil {
-		return resp, err
+		return transport.RoundTrip(r)
 	}
+	if r.URL.Scheme == "https" && t.o.TLS != nil {
+		// In a tunnel, net/http uses TLSClientConfig instead of DialTLSContext. The settings depend on the host, so each request gets its
+		// own transport.
+		transport = transport.Clone()
+		transport.TLSClientConfig = t.o.TLS(r.URL.Hostname()).Clone()
+		transport.DisableKeepAlives, transport.ForceAttemptHTTP2 = true, false
+	}
+	resp, err := transport.RoundTrip(r)
 	if err == nil {
 		status, kind := resp.StatusCode, resp.Header.Get("Content-Type")
 		denied := status == http.StatusProxyAuthRequired || (status == http.StatusForbidden && resp.Header.Get("X-Content-Type-Options") == "")
