@@ -122,6 +122,7 @@ func (m *migration) check(ctx context.Context, flag string, zxid takeover.Zxid) 
 	default:
 		l.Zxid = followed.Zxid.String()
 		m.checkZooKeeper(l, followed)
+		l.noteClients()
 		m.settings(ctx, l)
 		l.checkTroupe(times, followed)
 		if len(l.Obstacles) == 0 {
@@ -219,6 +220,24 @@ func (m *migration) checkZooKeeper(l *Look, followed *takeover.Following) {
 	if leaders != 1 {
 		l.obstacle("found %d leaders among these ZooKeeper members: list all members with --zookeeper, or wait for the election to "+
 			"finish", leaders)
+	}
+}
+
+// noteClients adds a note if clients still use ZooKeeper. They are not an obstacle, because they may also know Troupe's addresses.
+func (l *Look) noteClients() {
+	var total int64
+	var where []string
+	for _, s := range l.ZooKeeper {
+		if s.clients > 0 {
+			total += s.clients
+			where = append(where, fmt.Sprintf("%d on %s", s.clients, s.Client))
+		} else if s.Presence == Answers && s.Mode == "" {
+			l.note("%s does not report how many clients use it", s.Client)
+		}
+	}
+	if total > 0 {
+		l.note("ZooKeeper still has %s (%s): clients that know only its addresses will lose their sessions in the takeover",
+			messages.Plural(total, "client"), strings.Join(where, ", "))
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -110,5 +112,51 @@ func TestFindMembers(t *testing.T) {
 		if !strings.Contains(strings.Join(got, ", "), c.want) {
 			t.Errorf("%q and %q give %q, want %q", c.flag, c.members, got, c.want)
 		}
+	}
+}
+
+// probeReply probes a port that sends the given reply.
+func probeReply(t *testing.T, reply string) Sight {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		if conn, err := l.Accept(); err == nil {
+			_, _ = conn.Read(make([]byte, 16))
+			_, _ = io.WriteString(conn, reply)
+			_ = conn.Close()
+		}
+	}()
+	return probe(t.Context(), l.Addr().String())
+}
+
+func TestRemainingClientsAreCounted(t *testing.T) {
+	for reply, want := range map[string]string{
+		"Connections: 1\nMode: follower\n": "",
+		"Connections: 4\nMode: follower\n": "still has 6 clients (3 on zk2:2181, 3 on zk3:2181)",
+		"not serving\n":                    "zk2:2181 does not report how many clients",
+	} {
+		follower := probeReply(t, reply)
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld()
+			w.probe = func(ctx context.Context, address string) Sight {
+				if address == w.leader.Client {
+					return w.probeOne(ctx, address)
+				}
+				s := follower
+				s.Client = address
+				return s
+			}
+			l, err := w.migration.check(t.Context(), all, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			notes := strings.Join(l.Notes, "\n")
+			if l.Stage != Ready || !strings.Contains(notes, want) || (want == "" && strings.Contains(notes, "client")) {
+				t.Errorf("%q: %s with the notes %s", reply, l.Stage, notes)
+			}
+		})
 	}
 }

@@ -60,6 +60,8 @@ type Sight struct {
 	Mode     string   `json:"mode"` // leader, follower, observer or standalone; "" if it is not serving or does not report a mode
 	Version  string   `json:"version"`
 	Zxid     string   `json:"zxid"`
+
+	clients int64 // connections other than that of the probe
 }
 
 // A process counts as silent if it does not reply to a four-letter word within these timeouts. fastProbeTimeout applies while clients
@@ -70,7 +72,7 @@ const probeTimeout, fastProbeTimeout = 3 * time.Second, 250 * time.Millisecond
 func probe(ctx context.Context, address string) Sight {
 	text, err := client.FourLetterWord(ctx, address, "srvr")
 	r := srvr.Parse(text)
-	s := Sight{Client: address, Presence: presence(err), Mode: r.Mode}
+	s := Sight{Client: address, Presence: presence(err), Mode: r.Mode, clients: max(r.Connections-1, 0)}
 	s.Version, _, _ = strings.Cut(r.Version, "-")
 	if r.Mode != "" {
 		s.Zxid = r.Zxid.String()
