@@ -151,6 +151,8 @@ func TestAbandonedBranchIsNotReplayed(t *testing.T) {
 	if err != nil || len(changes.Changes) > 0 {
 		t.Errorf("history of an abandoned node: %+v, %v", changes, err)
 	}
+	survivor.archive(51)
+	wantNoGaps(t, fsys)
 }
 
 // A deposed leader keeps its uncommitted proposals in its log when it catches up from a snapshot. These proposals are neither archived

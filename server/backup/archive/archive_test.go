@@ -244,4 +244,6 @@ func TestRestoreIsPartOfHistory(t *testing.T) {
 	if s, err := TreeAt(t.Context(), p.place(0), When{Zxid: before}, nil); err != nil || s.Tree.LastZxid() != p.moments[40].zxid {
 		t.Errorf("between the last transaction and the restore: %v", err)
 	}
+	disktest.Must(t, p.copyOn(p.fs, 0))
+	wantNoGaps(t, p.fs)
 }

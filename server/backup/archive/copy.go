@@ -11,6 +11,7 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/disk"
+	"github.com/troupekeeper/troupe/persistence/txnlog"
 	"github.com/troupekeeper/troupe/server/bucket"
 	"github.com/troupekeeper/troupe/server/internal/lineage"
 )
@@ -35,6 +36,8 @@ const (
 	currentBytesPerUpload = 4 << 20
 	// currentBytesPerCopy gives that rate to the reads that verify a copy in a directory, which is checked six times as often.
 	currentBytesPerCopy = currentBytesPerUpload / 6
+	// maxAppendBytes limits an append to a copy, which is held in memory and whose fsync can delay that of the log.
+	maxAppendBytes = 4 << 20
 	// currentSuffix ends the name of the directory for unfinished segments. Releases up to 0.3 read it like the log of another server. Among
 	// the finished segments, they would take a partial copy for a complete one.
 	currentSuffix = "-current"
@@ -181,7 +184,8 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if whole {
 		size, err = in.Size()
 	}
-	if err != nil || existing.Size >= size {
+	// In a directory, a crash can leave a copy that has the right size and a hole.
+	if err != nil || existing.Size > size || (existing.Size == size && bucket.IsURL(name)) {
 		return false, err
 	}
 	if whole { // the caller has read the records of a partial segment
@@ -192,8 +196,9 @@ func copySegment(p Place, s *lineage.Segment, to string, size int64) (copied boo
 	if bucket.IsURL(name) {
 		return true, upload(fsys, io.LimitReader(in, size), size, name)
 	}
-	small := size-existing.Size <= min(4<<10+size/32, 128<<10) // otherwise a new copy is cheaper than the syncs of extendFile
-	if existing.Size > 0 && small && extendFile(fsys, in, existing.Size, size, name) == nil {
+	// If the copy cannot be extended, it is replaced. That repairs damage, and also works on a share that cannot append.
+	source := txnlog.Segment{Path: s.Path, First: uint64(s.First)}
+	if existing.Size > 0 && size-existing.Size <= maxAppendBytes && txnlog.ExtendCopy(fsys, source, size, name) == nil {
 		return true, nil
 	}
 	err = copyFile(fsys, io.LimitReader(in, size), name)
@@ -220,28 +225,6 @@ func upload(fsys disk.FS, in io.Reader, size int64, to string) error {
 		return fmt.Errorf("verify %s: %w", to, err)
 	}
 	return nil
-}
-
-// extendFile appends the bytes of in between two offsets to a copy of the bytes before them. After an error the caller replaces the copy,
-// which repairs damage and also works on a share that cannot append.
-//
-// Each sector is synced before the next one is written. Readers of all releases accept a torn end, but take a hole for damage, because
-// the records after it state that it was durable.
-func extendFile(fsys disk.FS, in io.ReaderAt, from, upto int64, to string) error {
-	const sector = 512
-	verify := func(size int64) error {
-		sum, err := transfer(io.Discard, io.NewSectionReader(in, 0, size))
-		return cmp.Or(err, compare(fsys, to, sum))
-	}
-	out, err := fsys.OpenRW(to)
-	if err != nil {
-		return err
-	}
-	for err = verify(from); err == nil && from < upto; from += sector - from%sector {
-		_, err = io.Copy(io.NewOffsetWriter(out, from), io.NewSectionReader(in, from, min(sector-from%sector, upto-from)))
-		err = errors.Join(err, out.Sync())
-	}
-	return cmp.Or(err, out.Close(), verify(upto))
 }
 
 // copyFile makes a durable copy and verifies it by reading it back.

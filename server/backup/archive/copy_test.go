@@ -37,6 +37,7 @@ func TestDirectoryGetsTheCommittedPartOfTheCurrentSegment(t *testing.T) {
 			t.Fatalf("the archive ends at %v, want %v", s.Tree.LastZxid(), place.Upto)
 		}
 	}
+	wantNoGaps(t, p.fs)
 	partial, finished := p.segments(logDir(backups, 1)+currentSuffix), p.segments(logDir(backups, 1))
 	if len(partial) > 2 || finished[len(finished)-1].First >= partial[len(partial)-1].First {
 		t.Errorf("want one partial copy for each term, apart from the finished ones; got %v and %v", partial, finished)
@@ -66,6 +67,9 @@ func TestUnreadableHeaderIsAGap(t *testing.T) {
 		disktest.Flip(t, p.fs, damaged.Path, 20, 1)
 		if c, err := p.place(0).Catalog(t.Context(), true); err != nil || len(c.Problems) != 1 || !reportsGap() {
 			t.Errorf("%s is not reported: %+v, %v", damaged.Path, c, err)
+		}
+		if archived { // the copier has repaired it
+			disktest.Flip(t, p.fs, damaged.Path, 20, 1)
 		}
 		_, err := TreeAt(t.Context(), Place{FS: p.fs, Backups: backups}, When{Time: time.UnixMilli(p.now + 1000)}, nil)
 		if !errors.Is(err, ErrIncomplete) && !errors.As(err, new(*gapError)) {
@@ -126,7 +130,8 @@ func TestCurrentSegmentIsWrittenOnce(t *testing.T) {
 		p.write(1)
 		disktest.Must(t, p.copyOn(counter, 0))
 	}
-	if info, err := p.fs.Stat(p.segments(logDir(backups, 1) + currentSuffix)[0].Path); err != nil || info.Size != int64(counter.bytes) {
+	const marks = 4 * 24 // each append overwrites the mark of the previous one
+	if info, err := p.fs.Stat(p.currentCopy()); err != nil || info.Size+marks != int64(counter.bytes) {
 		t.Errorf("%d bytes were written for a copy of %d: %v", counter.bytes, info.Size, err)
 	}
 }
@@ -165,10 +170,66 @@ func TestCrashWhileTheCopyIsExtended(t *testing.T) {
 	}
 }
 
-func TestCopyWithOtherContentsIsNotExtended(t *testing.T) {
-	counter := &writeCounter{FS: disktest.New(t, backups)}
-	disktest.Must(t, disk.WriteFileAtomic(counter, backups+"/copy", []byte("theirs")))
-	if err := extendFile(counter, strings.NewReader("our history"), 6, 11, backups+"/copy"); err == nil || counter.bytes != 0 {
-		t.Errorf("%d bytes were appended: %v", counter.bytes, err)
+func (p *past) currentCopy() string { return p.segments(logDir(backups, 1) + currentSuffix)[0].Path }
+
+func TestUpdateSyncsOnce(t *testing.T) {
+	p := newPast(t, 1)
+	p.write(1)
+	p.write(1)
+	disktest.Must(t, p.copyOn(p.fs, 0))
+	for _, writes := range []int{1, 4, 2} {
+		for range writes {
+			p.write(1)
+			disktest.Must(t, p.states[0].Log.Mark())
+		}
+		traced := disk.NewFaultFS(p.fs)
+		disktest.Must(t, p.copyOn(traced, 0))
+		if trace := strings.Join(traced.TakeTrace(), "\n"); strings.Count(trace, "sync") != 1 {
+			t.Errorf("want one fsync for %d writes:\n%s", writes, trace)
+		}
+	}
+}
+
+func TestDamageInTheLastUpdateIsNotATornEnd(t *testing.T) {
+	p := newPast(t, 1)
+	p.write(1)
+	p.backupOf(1)
+	for range 2 {
+		p.write(1)
+		disktest.Must(t, p.copyOn(p.fs, 0))
+	}
+	info, err := p.fs.Stat(p.currentCopy())
+	disktest.Must(t, err)
+	disktest.Flip(t, p.fs, p.currentCopy(), info.Size-40, 1)
+	if _, err := TreeAt(t.Context(), Place{FS: p.fs, Backups: backups}, Latest(), nil); !errors.Is(err, ErrIncomplete) {
+		t.Errorf("the restore returned %v", err)
+	}
+}
+
+func TestCopyWithOtherContentsIsReplaced(t *testing.T) {
+	for name, spoil := range map[string]func(p *past){
+		"damage in a copy of the right size": func(p *past) { disktest.Flip(t, p.fs, p.currentCopy(), 100, 1) },
+		"another history": func(p *past) {
+			other := newPast(t, 1)
+			other.now++
+			other.write(1)
+			disktest.Must(t, other.copyOn(other.fs, 0))
+			data, err := disk.ReadSmallFile(other.fs, other.currentCopy(), 1<<20)
+			disktest.Must(t, err)
+			disktest.Must(t, disk.WriteFileAtomic(p.fs, p.currentCopy(), data))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPast(t, 1)
+			p.backupOf(1)
+			p.write(1)
+			p.write(1)
+			disktest.Must(t, p.copyOn(p.fs, 0))
+			spoil(p)
+			disktest.Must(t, p.copyOn(p.fs, 0))
+			if s, err := TreeAt(t.Context(), Place{FS: p.fs, Backups: backups}, Latest(), nil); err != nil || s.Tree.Digest() != p.tree().Digest() {
+				t.Errorf("the archive has another state: %v", err)
+			}
+		})
 	}
 }
