@@ -33,6 +33,8 @@ With --json: `
 const logCheckLong = `Verifies a log: the checksum, position and contents of each record, and that the log is consistent with the newest
 snapshot. The check only reads, so the server may be running.
 
+Given a backup directory, it verifies every archived segment and reports gaps between them. It does not verify the backups.
+
 --cut repairs a corrupt log by truncating it at the position that the damage report suggests. The command shows what will
 be lost, asks for confirmation, and saves the removed bytes in files named "cut.*" in the same directory. The server must
 be stopped.

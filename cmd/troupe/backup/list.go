@@ -26,7 +26,8 @@ command can be sent to any member and requires the admin role. Given a directory
 location and contacts no member.
 
 Only the header of each backup is read; "troupe backup inspect FILE" verifies a whole file. The range comes from the first and last
-bytes of each log file, so damage inside a file shows only in "troupe backup restore --at TIME --dry-run". --quick omits the range.
+bytes of each log file, so damage inside a file shows only in "troupe log check DIRECTORY" and in
+"troupe backup restore --at TIME --dry-run". --quick omits the range.
 
 Exit codes: 0 listed; 1 the directory cannot be read or the request failed; 2 usage error.`
 

@@ -24,6 +24,9 @@ type LogOptions struct {
 // Log dumps a log. whole is false if it met damage, which it has described on o.Err after all that could be read. The
 // error is for a log that can't be read, a cancelled context, or output that nobody takes.
 func Log(ctx context.Context, o LogOptions) (whole bool, err error) {
+	if logs := o.Place.archivedLogs(o.FS); logs != nil {
+		return false, fmt.Errorf("%s holds archived logs: specify one of them, such as %s", o.Place.Dir, logs[0])
+	}
 	out := bufio.NewWriterSize(o.Out, 64<<10)
 	write := txnWriter(out, o.Style)
 	var found findings

@@ -34,8 +34,20 @@ func (s *segmentSum) add(h *messages.TxnHeader) {
 
 // CheckLog verifies all of a log, each record's checksum, place and contents, and that it fits the newest snapshot if that
 // lies beside it. It describes what it found on out, and tells whether the log is whole. The error is for a log that can't
-// be read, or a cancelled context.
+// be read, or a cancelled context. In a backup directory, CheckLog verifies all archived logs.
 func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out io.Writer) (whole bool, err error) {
+	if logs := place.archivedLogs(fsys); logs != nil {
+		return checkArchive(ctx, fsys, path.Dir(place.Dir), logs, style, out)
+	}
+	if segments, err := place.segments(fsys); err == nil && len(segments) == 0 { // only a server's own log can be empty
+		if _, err := fsys.Stat(path.Join(path.Dir(place.Dir), lockName)); place.own == "" || (err != nil && place.databaseID(fsys) == 0) {
+			return false, fmt.Errorf("no log segments in %s", place.Dir)
+		}
+	}
+	return checkLog(ctx, fsys, place, style, out)
+}
+
+func checkLog(ctx context.Context, fsys disk.FS, place Place, style Style, out io.Writer) (whole bool, err error) {
 	had, endErr := recordedEnd(fsys, place) // first, because a running server advances it
 	s := scan{fs: fsys, place: place}
 	sums := map[string]*segmentSum{}
@@ -108,7 +120,7 @@ func printSegments(out io.Writer, fsys disk.FS, place Place, segments []txnlog.S
 			bytes = messages.FormatSize(info.Size)
 		}
 		sum := sums[seg.Path]
-		if sum == nil {
+		if sum == nil || sum.count == 0 {
 			fmt.Fprintf(w, "  %s\t%s\t0\t-\t-\t-\t-\n", path.Base(seg.Path), bytes)
 			continue
 		}

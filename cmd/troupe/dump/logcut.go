@@ -74,7 +74,7 @@ func Cut(ctx context.Context, o CutOptions) (whole bool, err error) {
 	if len(report.SetAside) == 0 {
 		fmt.Fprintln(o.Out, "log cut; there was no data after that offset to save")
 	}
-	return CheckLog(ctx, o.FS, folder, o.Style, o.Out)
+	return checkLog(ctx, o.FS, folder, o.Style, o.Out)
 }
 
 // lockFolder takes the lock that a server would have. A copy that lies elsewhere and has never had a server has none.

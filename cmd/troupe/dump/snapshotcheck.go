@@ -34,8 +34,8 @@ func CheckSnapshots(ctx context.Context, fsys disk.FS, place Place, style Style,
 			return false, ctx.Err()
 		}
 		ok, err := checkSnapshot(ctx, fsys, f.Path, place.databaseID(fsys), style, out)
-		if isMissing(err) && place.File == "" {
-			continue // a running server has removed it since
+		if place.File == "" && wasRemoved(fsys, f.Path, err) {
+			continue
 		}
 		if err != nil {
 			return false, err
@@ -48,6 +48,8 @@ func CheckSnapshots(ctx context.Context, fsys disk.FS, place Place, style Style,
 		}
 	}
 	switch {
+	case checked == 0:
+		return false, fmt.Errorf("all snapshots in %s were removed during the check", place.Dir)
 	case good == checked:
 		_, err = fmt.Fprintln(out, "intact")
 	case place.File != "":
