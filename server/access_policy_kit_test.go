@@ -26,8 +26,9 @@ type policyKit struct {
 
 var policyActors = []string{"owner", "certificate", "guest", "reader", "admin", "former", "outsider"}
 
-func newPolicyKit(t *testing.T) *policyKit {
-	k := &policyKit{t: t, member: servertest.Standalone(t, "superUser.stored=role:admin"), clients: map[string]*client.Client{}}
+func newPolicyKit(t *testing.T, keys ...string) *policyKit {
+	keys = append(keys, "superUser.stored=role:admin")
+	k := &policyKit{t: t, member: servertest.Standalone(t, keys...), clients: map[string]*client.Client{}}
 	env := k.member.Server().Env()
 	env.Auth.SASL().CertLogins = true
 	for _, name := range []string{"admin", "owner", "guest", "reader", "former", "outsider", "third"} {

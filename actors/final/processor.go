@@ -6,7 +6,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/actors/internal/ownership"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -42,7 +42,7 @@ type environment struct {
 	metrics *engine.Metrics
 	options *stage.Options // nil if the processor serves neither Keeper's extensions nor a memory limit
 	keeper  *stage.Keeper  // the same value as options.Keeper
-	owners  ownership.Cache
+	owners  policy.Cache
 
 	readOnly bool // writes are rejected because there is no leader, not because a disk is full
 	stepSize int  // operations in one step of a large transaction; 0 means that no read is long
@@ -53,7 +53,8 @@ type environment struct {
 
 // allowedAsOwner reports whether a client that acl does not admit has a permission because it acts as the owner of the subtree at path.
 func (env *environment) allowedAsOwner(path string, acl []messages.ACL, perm messages.Perm, ids []messages.Identity) bool {
-	return ownership.Allowed(env.auth, env.owners.Subtrees(env.tree).At(path), acl, perm, ids)
+	c := policy.Client{IDs: ids, Auth: env.auth, Subtrees: env.owners.Subtrees(env.tree)}
+	return c.MayAsOwner(perm, path, acl)
 }
 
 // hasPublicStat reports whether every client may call exists on path. Applications in subtrees use the root for health checks.

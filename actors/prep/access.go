@@ -1,11 +1,15 @@
 package prep
 
 import (
-	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/internal/ownership"
-	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
 )
+
+// client returns the sender of a request, for the access policy. The result is valid until the next call.
+func (p *Processor) client(r *messages.Request) *policy.Client {
+	p.sender = policy.Client{IDs: r.Identities, Auth: p.auth, Admins: p.opts.Admins, Subtrees: p.subtrees()}
+	return &p.sender
+}
 
 // allowed reports whether a request has a permission on the node at path, whose ACL is acl.
 func (p *Processor) allowed(r *messages.Request, path string, acl []messages.ACL, perm messages.Perm) bool {
@@ -13,23 +17,18 @@ func (p *Processor) allowed(r *messages.Request, path string, acl []messages.ACL
 		return true
 	}
 	// Every tool creates the nodes of a quota with the open ACL, so the ACL of /zookeeper/quota decides who may change them.
-	if messages.HasPathPrefix(path, messages.QuotaPath) && perm != messages.PermRead && messages.IsOpenACL(acl) && !p.isAdmin(r) {
+	if messages.HasPathPrefix(path, messages.QuotaPath) && perm != messages.PermRead && messages.IsOpenACL(acl) && !p.client(r).IsAdmin() {
 		acl = p.quotaACL()
 	}
-	return p.auth.Allowed(acl, perm, r.Identities) || ownership.Allowed(p.auth, p.subtrees().At(path), acl, perm, r.Identities)
+	return p.auth.Allowed(acl, perm, r.Identities) || p.client(r).MayAsOwner(perm, path, acl)
 }
 
-// allowedChild reports whether a request may create or delete the node at path. The parent's ACL decides, except that the root of a
-// subtree belongs to its owner: applications delete and recreate their root, and an open parent must not let others replace it.
+// allowedChild reports whether a request may create or delete the node at path. The parent's ACL decides, except for a subtree's root.
 func (p *Processor) allowedChild(r *messages.Request, path, parentPath string, acl []messages.ACL, perm messages.Perm) bool {
-	if subtree, isRoot := p.subtrees()[path]; isRoot {
-		return p.isAdmin(r) || p.allowed(r, path, privateACL(subtree.User), messages.PermAdmin) // no share has this permission
+	if _, isRoot := p.subtrees()[path]; isRoot {
+		return fromServer(r) || p.client(r).MayReplaceRoot(path)
 	}
 	return p.allowed(r, parentPath, acl, perm)
-}
-
-func (p *Processor) isAdmin(r *messages.Request) bool {
-	return auth.IsSuper(r.Identities) || p.auth.Listed(p.opts.Admins, r.Identities) || p.auth.StoredRole(r.Identities) == users.Admin
 }
 
 func (p *Processor) quotaACL() []messages.ACL {
@@ -40,5 +39,5 @@ func (p *Processor) quotaACL() []messages.ACL {
 // managesQuota reports whether a permitted write at path is the change of a quota that not every client could have made.
 func (p *Processor) managesQuota(r *messages.Request, path string) bool {
 	return messages.HasPathPrefix(path, messages.QuotaPath) &&
-		(p.isAdmin(r) || !p.auth.Allowed(p.quotaACL(), messages.PermCreate|messages.PermWrite, nil))
+		(p.client(r).IsAdmin() || !p.auth.Allowed(p.quotaACL(), messages.PermCreate|messages.PermWrite, nil))
 }

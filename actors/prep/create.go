@@ -94,7 +94,8 @@ func (p *Processor) checkCreator(r *messages.Request, q *jute.CreateRequest, par
 	case p.allowedChild(r, q.Path, parentPath, parent.acl, messages.PermCreate):
 		return messages.ErrOK
 	}
-	if _, exists := p.pending.get(q.Path); exists && (byParent || p.ownsBelow(r, q.Path)) {
+	// Applications create each node on the path to their root, and ignore only NodeExists.
+	if _, exists := p.pending.get(q.Path); exists && (byParent || p.client(r).HasHomeBelow(q.Path)) {
 		return messages.ErrNodeExists
 	}
 	return messages.ErrNoAuth

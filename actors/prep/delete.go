@@ -1,6 +1,7 @@
 package prep
 
 import (
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -56,7 +57,7 @@ func (p *Processor) deleteContainer(r *messages.Request, path string) (messages.
 		return nil, messages.ErrNoNode
 	case node.children > 0:
 		return nil, messages.ErrNotEmpty
-	case node.owner.IsEphemeral(), fromServer(r) && !p.sweepable(&node):
+	case node.owner.IsEphemeral(), fromServer(r) && (!p.sweepable(&node) || policy.LeadsToSubtree(p.subtrees(), path)):
 		return nil, messages.ErrBadVersion
 	}
 	p.enterDelete(path, &node, parentPath, &parent)

@@ -75,7 +75,7 @@ const maxExtraACLBytes = 1 << 20
 
 // fixACL wraps auth.Registry.FixACL for the node at path. It returns an error code for the client.
 func (p *Processor) fixACL(r *messages.Request, path string, list []messages.ACL) ([]messages.ACL, messages.ErrCode) {
-	acl, err := p.auth.FixACL(list, p.creators(r, path, list))
+	acl, err := p.client(r).Expand(path, list)
 	if err != nil {
 		return nil, p.atLimit(r, err)
 	}

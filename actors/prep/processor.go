@@ -3,12 +3,13 @@ package prep
 import (
 	"bytes"
 	"math"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/handshake"
-	"github.com/troupekeeper/troupe/actors/internal/ownership"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -57,7 +58,8 @@ type Processor struct {
 	beyondQuota    []string                                   // paths of writes rejected by a hard quota
 	exceededQuotas []string                                   // paths of those quotas
 	quotaChanges   quotaChanges
-	subtreeCache   ownership.Cache
+	subtreeCache   policy.Cache
+	sender         policy.Client                        // the result of client, which therefore allocates nothing
 	overLimit      func(r *messages.Request, err error) // called when a request exceeds a limit; may be nil
 	inFlight       inFlight
 	memory         memoryLedger
@@ -215,7 +217,7 @@ func (p *Processor) reject(r *messages.Request, code messages.ErrCode, results [
 	if results != nil && p.limited {
 		rejection.Rejection = &clientcode.AtLimit
 	}
-	if code == messages.ErrInvalidACL && r.Op == messages.OpSetACL {
+	if r.Op == messages.OpSetACL && slices.Contains(probeResults, code) {
 		rejection.Rejection = p.ownerRejection(r)
 	}
 	if code == messages.ErrOutOfMemory && r.Op != messages.OpRejected {

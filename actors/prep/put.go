@@ -38,9 +38,9 @@ func (p *Processor) put(r *messages.Request, q *jute.PutRequest) (messages.TxnBo
 	case exists && q.Mode == jute.PutReplace && node.children > 0:
 		return nil, messages.ErrNotEmpty
 	}
-	if !exists || !slices.Equal(node.acl, q.ACL) { // a backup or an export may predate the subtree, and must not open its nodes
+	if !exists || !slices.Equal(node.acl, q.ACL) {
 		parent, _ := p.pending.get(messages.ParentPath(q.Path))
-		q.ACL = p.subtrees().NodeACL(q.Path, q.ACL, parent.acl)
+		q.ACL = p.client(r).PutACL(q.Path, q.ACL, parent.acl)
 	}
 	seen := p.pending.buried(q.Path)
 	switch q.Mode {
@@ -84,7 +84,7 @@ func (p *Processor) checkPut(r *messages.Request, q *jute.PutRequest) messages.E
 	}
 	reserved := messages.HasPathPrefix(q.Path, messages.UsersPath) || messages.HasPathPrefix(q.Path, messages.LimitsPath) ||
 		messages.HasPathPrefix(q.Path, messages.CodecsPath)
-	if reserved || (!fromServer(r) && !p.isAdmin(r)) {
+	if reserved || (!fromServer(r) && !p.client(r).IsAdmin()) {
 		return messages.ErrNoAuth
 	}
 	creates := q.Mode == jute.PutNew || q.Mode == jute.PutReplace

@@ -54,7 +54,7 @@ func (p *Processor) setACL(r *messages.Request, q *jute.SetACLRequest) (messages
 	if code != messages.ErrOK {
 		return nil, code
 	}
-	acl = p.sealedACL(r, q.Path, acl)
+	acl = p.client(r).SetACL(q.Path, acl)
 	txn := &messages.SetACLTxn{Path: q.Path, ACL: acl, Version: version}
 	if code := p.checkLength(r, "bytes in the transaction", messages.TxnSize(txn)); code != messages.ErrOK {
 		return nil, code

@@ -7,12 +7,15 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 var superuser = messages.Identity{Scheme: messages.SchemeSuper}
+
+func identityOf(user string) messages.Identity { return policy.Private(user)[0].ID }
 
 func (d *kit) as(ids ...messages.Identity) *kit {
 	d.ids = ids
@@ -86,7 +89,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 		put.ACL = open
 		d.as(superuser).wantAll(messages.ErrOK, d.code(messages.OpPut, put.Append(nil)))
 	}
-	d.wantACL(privateACL("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl", "/red/keeper",
+	d.wantACL(policy.Private("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl", "/red/keeper",
 		"/red/twice", "/red/m", "/red/m/n", "/red/put")
 	d.wantACL(open, "/redder", "/open")
 }
@@ -94,7 +97,7 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 // A client of ZooKeeper or of an earlier release can create a node at the table's path, but not with the ACL of the user store.
 func TestSubtreeTableOfAClientHasNoEffect(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
-	d.as(messages.UserStore()).wantAll(messages.ErrOK, d.replaceACL(messages.SubtreesPath, privateACL("red")))
+	d.as(messages.UserStore()).wantAll(messages.ErrOK, d.replaceACL(messages.SubtreesPath, policy.Private("red")))
 	d.apply()
 	d.as(identityOf("red")).mustCreate("/red/a")
 	d.wantACL(actortest.OpenACL(), "/red/a")
@@ -104,7 +107,7 @@ func TestSubtreeTableOfAClientHasNoEffect(t *testing.T) {
 
 func TestOwnerSharesNodes(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
-	both := slices.Concat(privateACL("red"), privateACL("blue"))
+	both := slices.Concat(policy.Private("red"), policy.Private("blue"))
 	d.wantAll(messages.ErrOK, d.createWith("/red/both", "", both), d.create("/red/all", 0), d.replaceACL("/red/all", actortest.OpenACL()))
 	d.as(identityOf("blue")).mustCreate("/red/both/a", "/red/all/a")
 	d.wantACL(both, "/red/both/a")
@@ -113,12 +116,12 @@ func TestOwnerSharesNodes(t *testing.T) {
 
 func TestCreatorACLAdmitsOnlyUsersOfTheWholeSubtree(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{})
-	both := slices.Concat(privateACL("red"), privateACL("blue"))
+	both := slices.Concat(policy.Private("red"), policy.Private("blue"))
 	readers := append(messages.WorldACL(messages.PermRead), messages.ACL{Perms: messages.PermRead, ID: identityOf("green")})
 	creator := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}
 	d.wantAll(messages.ErrOK, d.createWith("/red/both", "", both), d.createWith("/red/both/secret", "", creator),
 		d.replaceACL("/red", slices.Concat(both, readers)), d.createWith("/red/a", "", creator))
-	d.wantACL(privateACL("red"), "/red/both/secret")
+	d.wantACL(policy.Private("red"), "/red/both/secret")
 	d.wantACL(both, "/red/a")
 }
 
@@ -133,7 +136,7 @@ func TestRootOfASubtreeBelongsToItsOwner(t *testing.T) {
 	d.as(identityOf("red")).wantAll(messages.ErrOK, d.delete("/red", -1), d.delete("/open/red", -1))
 	d.as(identityOf("blue")).wantAll(messages.ErrNoAuth, d.create("/open/red", 0))
 	d.as(identityOf("red")).mustCreate("/red", "/open/red")
-	d.wantACL(privateACL("red"), "/red", "/open/red")
+	d.wantACL(policy.Private("red"), "/red", "/open/red")
 }
 
 func TestCreatorACLInASubtreeOmitsThePassword(t *testing.T) {
@@ -141,8 +144,8 @@ func TestCreatorACLInASubtreeOmitsThePassword(t *testing.T) {
 	d := newSubtreeKit(t, stage.PrepOptions{}).as(identityOf("red"), digest)
 	creator := []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeAuth}}}
 	d.wantAll(messages.ErrOK, d.createWith("/red/a", "", creator), d.createWith("/open/a", "", creator))
-	d.wantACL(privateACL("red"), "/red/a")
-	d.wantACL(append(privateACL("red"), messages.ACL{Perms: messages.PermAll, ID: digest}), "/open/a")
+	d.wantACL(policy.Private("red"), "/red/a")
+	d.wantACL(append(policy.Private("red"), messages.ACL{Perms: messages.PermAll, ID: digest}), "/open/a")
 }
 
 func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
@@ -155,7 +158,7 @@ func TestOnlyAdminsChangeAProtectedQuota(t *testing.T) {
 	d.apply()
 	d.as(identityOf("red"))
 	d.wantAll(messages.ErrNoAuth, d.set(limits, "", -1), d.delete(limits, -1), d.create(top+"/more", 0),
-		d.replaceACL(limits, privateACL("red")))
+		d.replaceACL(limits, policy.Private("red")))
 	d.wantAll(messages.ErrOK, d.set("/red/n000", "shorter", -1), d.delete("/red/n001", -1), d.delete("/red/n002", -1))
 	d.wantAll(messages.ErrQuotaExceeded, d.set("/red/n000", "longer again", -1))
 }
@@ -172,6 +175,18 @@ func TestOneSessionLeavesTheReserveToOthers(t *testing.T) {
 			if _, rejection := d.validate(messages.Request{Conn: 2, Session: kitSession + 1, Op: messages.OpCreate, Body: body}); rejection != nil {
 				t.Fatalf("lock %d of another session: %v", i, rejection.Err)
 			}
+		}
+	}
+}
+
+// The sweeper may have selected the node before it became a root.
+func TestSweeperCannotDeleteTheRootOfASubtree(t *testing.T) {
+	for op, flags := range map[messages.OpCode]int32{messages.OpCreateContainer: stage.FlagContainer, messages.OpCreateTTL: stage.FlagTTL} {
+		d := newSubtreeKit(t, stage.PrepOptions{ExtendedTypes: true})
+		root := jute.CreateRequest{Path: "/red", ACL: actortest.OpenACL(), Flags: flags, TTL: 1}
+		d.wantAll(messages.ErrOK, d.delete("/red", -1), d.code(op, root.Append(nil, op)), d.create("/red/a", 0), d.delete("/red/a", -1))
+		if proposal, _ := d.validate(messages.Request{Op: messages.OpDeleteContainer, Body: jute.AppendString(nil, "/red")}); proposal != nil {
+			t.Errorf("the root was deleted after %v", op)
 		}
 	}
 }

@@ -1,11 +1,13 @@
 package upkeep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -16,8 +18,9 @@ type sweepNow struct{}
 
 // sweeperActor asks prep to delete empty containers and TTL nodes whose time is over. Prep validates each delete again.
 type sweeperActor struct {
-	env   *stage.Env
-	timer engine.Timer
+	env    *stage.Env
+	timer  engine.Timer
+	owners policy.Cache
 }
 
 // NewSweeper makes the stage that deletes empty containers and expired TTL nodes.
@@ -50,7 +53,11 @@ func (a *sweeperActor) sweep(ctx actor.Context) {
 	limit := max(1, int(int64(o.PerMinute)*o.Interval.Milliseconds()/time.Minute.Milliseconds()))
 	var paths []string
 	a.env.Tree.Peek(func(t *tree.Tree) {
-		paths = t.SweepCandidates(a.env.Clock.WallMs(), o.NeverUsed.Milliseconds(), limit)
+		// Each subtree protects at most one node without children, and these nodes must not use up the limit.
+		subtrees := a.owners.Subtrees(t)
+		paths = t.SweepCandidates(a.env.Clock.WallMs(), o.NeverUsed.Milliseconds(), limit+len(subtrees))
+		paths = slices.DeleteFunc(paths, func(path string) bool { return policy.LeadsToSubtree(subtrees, path) })
+		paths = paths[:min(len(paths), limit)]
 	})
 	if len(paths) == 0 {
 		return

@@ -66,5 +66,5 @@ func (a *Server) ServedRoutes() map[string]ServedRoute {
 func (a *Server) Registries() (complete *prometheus.Registry, restricted prometheus.Gatherer) {
 	r := a.registry()
 	a.metricsRoute(r) // registers the handler's own metric
-	return r, withoutNamespaces{r}
+	return r, withoutNamespaces{r, func(string) bool { return false }}
 }

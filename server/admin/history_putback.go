@@ -87,6 +87,7 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.S
 		out.User = users[out.Session].User
 	}
 	err = a.putBack(w, r, "undelete", out.DryRun, func(t putback.Target, report func(any)) (err error) {
+		t.History = &from
 		out.Undeleted, err = putback.Undelete(r.Context(), t, found, out.As, out.DryRun, func(u putback.Undeleted) {
 			out.Undeleted = u
 			report(&out)

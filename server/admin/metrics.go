@@ -37,7 +37,7 @@ func newMetricsRegistry(env *command.Environment) *prometheus.Registry {
 // metricsHandler serves the registry. A number that can't be had just now doesn't cost the others.
 func metricsHandler(r *prometheus.Registry, shown prometheus.Gatherer) http.Handler {
 	h := promhttp.HandlerFor(shown, promhttp.HandlerOpts{
-		ErrorHandling: promhttp.ContinueOnError, Registry: r, MaxRequestsInFlight: 4,
+		ErrorHandling: promhttp.ContinueOnError, Registry: r, MaxRequestsInFlight: maxScrapes,
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if allow(w, req, http.MethodGet, http.MethodHead) {
@@ -45,6 +45,9 @@ func metricsHandler(r *prometheus.Registry, shown prometheus.Gatherer) http.Hand
 		}
 	})
 }
+
+// maxScrapes is the maximum number of concurrent requests for metrics.
+const maxScrapes = 4
 
 // metricsCollector reads all numbers at the moment of a scrape. Actors only add to plain counters meanwhile.
 type metricsCollector struct{ env *command.Environment }

@@ -13,20 +13,35 @@ import (
 )
 
 // metricsRoute serves the registry. The labels of per-namespace metrics are the names of the root's children, so a caller that may not
-// list the root does not receive these metrics.
+// list the root receives these metrics only for the subtrees that it owns or shares.
 func (a *Server) metricsRoute(registry *prometheus.Registry) http.Handler {
-	complete, restricted := metricsHandler(registry, registry), metricsHandler(registry, withoutNamespaces{registry})
+	complete := metricsHandler(registry, registry)
+	slots := make(chan struct{}, maxScrapes) // each restricted request has its own handler, whose limit therefore has no effect
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if visibility.New(a.env.View(), a.env.Auth, access.CallerOf(r.Context())).TopLevel() {
+		visible := visibility.New(a.env.View(), a.env.Auth, access.CallerOf(r.Context()))
+		if visible.TopLevel() {
 			complete.ServeHTTP(w, r)
 			return
 		}
-		restricted.ServeHTTP(w, r)
+		select {
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
+			metricsHandler(registry, withoutNamespaces{registry, visible.Namespace}).ServeHTTP(w, r)
+		default:
+			http.Error(w, "too many concurrent requests for metrics: try again later", http.StatusServiceUnavailable)
+		}
 	})
 }
 
-// withoutNamespaces replaces the per-namespace metrics with a gauge that counts them.
-type withoutNamespaces struct{ all prometheus.Gatherer }
+// withoutNamespaces replaces the metrics of hidden namespaces with a gauge that counts them.
+type withoutNamespaces struct {
+	all     prometheus.Gatherer
+	visible func(namespace string) bool
+}
+
+func (g withoutNamespaces) hides(m *dto.Metric) bool {
+	return !slices.ContainsFunc(m.GetLabel(), func(l *dto.LabelPair) bool { return l.GetName() == "key" && g.visible(l.GetValue()) })
+}
 
 // Gather implements prometheus.Gatherer.
 func (g withoutNamespaces) Gather() ([]*dto.MetricFamily, error) {
@@ -36,8 +51,10 @@ func (g withoutNamespaces) Gather() ([]*dto.MetricFamily, error) {
 		if !strings.Contains(f.GetName(), visibility.NamespaceMetric) {
 			return false
 		}
-		hidden += len(f.GetMetric())
-		return true
+		count := len(f.Metric)
+		f.Metric = slices.DeleteFunc(f.Metric, g.hides)
+		hidden += count - len(f.Metric)
+		return len(f.Metric) == 0
 	})
 	if hidden > 0 {
 		families = append(families, &dto.MetricFamily{

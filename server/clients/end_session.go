@@ -9,7 +9,6 @@ import (
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
-	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 const (
@@ -62,7 +61,8 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 	if !open {
 		return nil, ErrNoSession
 	}
-	l.Paths, l.Hidden = s.visibleTo(ctx).Paths(l.Paths)
+	visible := s.visibleTo(ctx)
+	l.Paths, l.Hidden = visible.Paths(l.Paths)
 	seen := map[string]bool{}
 	for _, path := range l.Paths {
 		at := messages.ParentPath(path)
@@ -70,7 +70,7 @@ func (s *Service) Legacy(ctx context.Context, session messages.SessionID) (*Lega
 			continue
 		}
 		seen[at] = true
-		if line, err := s.lineOf(at, access.CallerOf(ctx)); err == nil && holds(line.Places, ID(session)) {
+		if line, err := s.lineOf(at, visible); err == nil && holds(line.Places, ID(session)) {
 			l.Passes = append(l.Passes, Pass{Path: at, Recipe: line.Recipe, To: append([]Place{}, successors(line.Places, ID(session))...)})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
 const (
@@ -114,7 +115,7 @@ func (s *Service) nameClients(ctx context.Context, places []*Place) []Missing {
 // Line returns the queue of a node, in order. The argument who lists the caller's identities. It returns messages.ErrNoAuth
 // unless the caller is an admin or may read the node.
 func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) (*Line, error) {
-	l, err := s.lineOf(at, access.Caller{IDs: who, Role: access.CallerOf(ctx).Role})
+	l, err := s.lineOf(at, visibility.New(s.o.View(), s.o.Auth, access.Caller{IDs: who, Role: access.CallerOf(ctx).Role}))
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +129,7 @@ func (s *Service) Line(ctx context.Context, at string, who []messages.Identity) 
 }
 
 // lineOf is like Line, but returns all entries and does not look up their clients.
-func (s *Service) lineOf(at string, caller access.Caller) (*Line, error) {
+func (s *Service) lineOf(at string, visible *visibility.Filter) (*Line, error) {
 	v := s.o.View()
 	if v == nil {
 		return nil, ErrNotServing
@@ -136,13 +137,14 @@ func (s *Service) lineOf(at string, caller access.Caller) (*Line, error) {
 	l := &Line{Path: at, Places: []Place{}, Whole: true, Missing: []Missing{}}
 	var acquiring ID
 	var problem error
+	client := visible.Client()
 	v.Tree.Read(func(t *tree.Tree) {
 		node, ok := t.LookupString(at)
 		if !ok {
 			problem = messages.ErrNoNode
 			return
 		}
-		if caller.Role != access.Admin && !s.o.Auth.Allowed(node.ACL(), messages.PermRead, caller.IDs) {
+		if !visible.All() && !client.May(messages.PermRead, at, node.ACL()) {
 			problem = fmt.Errorf("cannot list the queue: log in as an admin or as a user that may read the node (%w)", messages.ErrNoAuth)
 			return
 		}

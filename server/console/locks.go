@@ -9,6 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/clients"
+	"github.com/troupekeeper/troupe/server/internal/visibility"
 )
 
 // maxLabelBytes is how much of a participant's name the console shows.
@@ -18,16 +19,17 @@ const maxLabelBytes = 200
 func (s *Service) withLabels(answer clients.Answer) func(*Request) (any, error) {
 	return func(r *Request) (any, error) {
 		document, err := ofClients(answer)(r)
+		visible := visibility.New(s.env.View(), s.env.Auth, r.Caller)
 		switch d := document.(type) {
 		case *clients.Line:
-			s.label(r, d.Path, d.Places)
+			s.label(r, visible, d.Path, d.Places)
 		case *clients.Lines:
 			for i := range d.Lines {
-				s.label(r, d.Lines[i].Path, d.Lines[i].Places)
+				s.label(r, visible, d.Lines[i].Path, d.Lines[i].Places)
 			}
 		case *clients.Legacy:
 			for _, pass := range d.Passes {
-				s.label(r, pass.Path, pass.To)
+				s.label(r, visible, pass.Path, pass.To)
 			}
 		}
 		return document, err
@@ -36,7 +38,7 @@ func (s *Service) withLabels(answer clients.Answer) func(*Request) (any, error) 
 
 // label sets the Label of each participant in the queue at path. The recipes of Kazoo, Curator and Troupe all store the name as the data
 // of the participant's node, so the user sees it only if a client with the same identities could read that node.
-func (s *Service) label(r *Request, path string, places []clients.Place) {
+func (s *Service) label(r *Request, visible *visibility.Filter, path string, places []clients.Place) {
 	v := s.env.View()
 	if v == nil || s.missingSchemes(r.Caller) != nil {
 		return
@@ -45,14 +47,15 @@ func (s *Service) label(r *Request, path string, places []clients.Place) {
 	if slices.ContainsFunc(places, hidden) { // a client would not receive the stored values
 		return
 	}
+	client := visible.Client()
 	v.Tree.Read(func(t *tree.Tree) {
 		for i := range places {
 			p := &places[i]
 			if p.Session == 0 { // a persistent node holds an item of work
 				continue
 			}
-			node, ok := t.LookupString(messages.JoinPath(path, p.Name))
-			if ok && s.env.Auth.Allowed(node.ACL(), messages.PermRead, r.Caller.IDs) {
+			child := messages.JoinPath(path, p.Name)
+			if node, ok := t.LookupString(child); ok && client.May(messages.PermRead, child, node.ACL()) {
 				p.Label = labelOf(node.Data())
 			}
 		}

@@ -9,12 +9,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/history"
-	"github.com/troupekeeper/troupe/server/internal/protection"
 	"github.com/troupekeeper/troupe/server/restore/preview"
 )
 
@@ -33,6 +31,8 @@ type Difference struct {
 	Details *preview.Details `json:"details,omitempty"`
 	// ExceededQuotas lists the paths whose hard quota is too small for the restored nodes. It is set like Details.
 	ExceededQuotas []string `json:"exceeded_quotas,omitempty"`
+	// OtherUsers lists the users that the restored ACLs admit to a subtree that they do not own, as "scheme:name".
+	OtherUsers []string `json:"other_users,omitempty"`
 }
 
 // MostSubtrees is the maximum length of Difference.Subtrees.
@@ -56,7 +56,7 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 		if err != nil {
 			return total.result(), err
 		}
-		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), guards: guards}
+		r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), guards: guards, others: &total.sum.OtherUsers}
 		r.w = &writer{ctx: ctx, c: t.Client, done: func(path string, bytes int) {
 			total.add(path, r.doing[path], int64(bytes))
 			delete(r.doing, path)
@@ -79,6 +79,7 @@ func RestoreSubtree(ctx context.Context, t Target, path string, backup *tree.Tre
 // Compare returns the changes that RestoreSubtree would make. It uses only t.Read.
 func Compare(ctx context.Context, t Target, path string, backup *tree.Tree) (Difference, error) {
 	r := &restorer{Target: t, ctx: ctx, backup: backup, counter: newCounter(path), growth: map[string]growth{}, exceeded: map[string]bool{}}
+	r.others = &r.counter.sum.OtherUsers
 	err := r.run(path)
 	d := r.counter.result()
 	d.Details = &r.details
@@ -142,7 +143,8 @@ func (c *counter) result() Difference {
 // restorer makes one pass over a subtree.
 type restorer struct {
 	Target
-	owned    users.Subtrees
+	owners   owners
+	others   *[]string       // Difference.OtherUsers
 	ctx      context.Context //nolint:containedctx // it is the life of one restore
 	backup   *tree.Tree
 	counter  *counter
@@ -155,7 +157,8 @@ type restorer struct {
 }
 
 func (r *restorer) run(path string) error {
-	if err := r.Read(func(t *tree.Tree) { r.owned, _ = protection.Subtrees(t) }); err != nil { // the status reports an invalid list
+	r.owners = ownersInBackup(r.backup)
+	if err := r.owners.readCurrent(&r.Target); err != nil {
 		return err
 	}
 	if !messages.ValidPath(path) || messages.HasPathPrefix(path, messages.SystemPath) {
@@ -282,8 +285,14 @@ func (r *restorer) restore(path string) error {
 		r.counter.add(path, kept, 0)
 		return nil
 	}
-	if root, _ := r.owned.Find(path); root != "" && now.exists && r.owned[root].Opens(then.ACL) {
+	if s := r.owners.now.At(path); s.User != "" && now.exists && s.Opens(then.ACL) {
 		then.ACL = now.ACL // a restore opens no node in the subtree of a user
+	}
+	if !slices.Equal(then.ACL, now.ACL) {
+		then.ACL = r.owners.acl(&then, path)
+	}
+	if !slices.Equal(then.ACL, now.ACL) {
+		*r.others = r.owners.appendOthers(*r.others, path, then.ACL)
 	}
 	if mode, differs := modeFor(&now, &then); differs {
 		if err := r.put(&now, &then, mode); err != nil {

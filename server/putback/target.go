@@ -21,6 +21,8 @@ type Target struct {
 	// Read calls f with the tree of the server that the client is connected to, like tree.Shared.Read. It fails while the server is not
 	// serving.
 	Read func(f func(*tree.Tree)) error
+	// History is where Undelete looks up who owned the deleted nodes. If it is nil, a former owner may keep its entries, and is reported.
+	History *history.Source
 }
 
 // live is the current state of a node in the ensemble.

@@ -25,6 +25,8 @@ type Undeleted struct {
 	PutBytes int64 `json:"put_bytes"`
 	// Examples lists the paths of the first few missing nodes.
 	Examples []string `json:"examples"`
+	// OtherUsers lists the users that the restored ACLs admit to a subtree that they do not own, as "scheme:name".
+	OtherUsers []string `json:"other_users,omitempty"`
 }
 
 // maxExamples is the maximum length of Undeleted.Examples.
@@ -52,6 +54,10 @@ func Undelete(ctx context.Context, t Target, s *history.Subtree, as string, dryR
 		return u.result, errors.Join(err, fmt.Errorf("%s: %w: restore %s first, or specify another destination",
 			as, ErrParentMissing, messages.ParentPath(as)))
 	}
+	u.owners = ownersInHistory(ctx, t.History, s)
+	if err := u.owners.readCurrent(&t); err != nil {
+		return u.result, err
+	}
 	if err := u.compare(); err != nil || dryRun {
 		return u.result, err
 	}
@@ -73,6 +79,7 @@ type undeletion struct {
 	as       string
 	left     []int // indices of the nodes that remain to be written
 	guards   bool  // the leader supports jute.PutCreates
+	owners   owners
 	result   Undeleted
 	progress func(Undeleted)
 }
@@ -100,6 +107,7 @@ func (u *undeletion) compare() error {
 		}
 		u.left = append(u.left, i)
 		u.result.Missing++
+		u.result.OtherUsers = u.owners.appendOthers(u.result.OtherUsers, u.destination(n), u.owners.acl(n, u.destination(n)))
 		u.result.Bytes += int64(len(n.Data))
 		if len(u.result.Examples) < maxExamples {
 			u.result.Examples = append(u.result.Examples, u.destination(n))
@@ -168,6 +176,8 @@ func (u *undeletion) pass(ctx context.Context) error {
 		}
 		if q.Mode == jute.PutCreates {
 			raised[q.Path] = true
+		} else {
+			q.ACL = u.owners.acl(&u.Nodes[i], q.Path)
 		}
 		if err := w.put(q); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/troupekeeper/troupe/server/internal/stagesecrets"
@@ -22,7 +23,7 @@ func withoutHiddenNames(visible *visibility.Filter, name string, text []byte) (f
 	var out bytes.Buffer
 	hidden := 0
 	for line := range strings.Lines(string(text)) {
-		if isMetrics && strings.Contains(line, visibility.NamespaceMetric) && !visible.TopLevel() {
+		if isMetrics && strings.Contains(line, visibility.NamespaceMetric) && !visible.Namespace(namespaceOf(line)) {
 			hidden++
 			continue
 		}
@@ -38,6 +39,14 @@ func withoutHiddenNames(visible *visibility.Filter, name string, text []byte) (f
 		note = fmt.Sprintf(" (lines with node names hidden by ACLs: %d; an admin's bundle is complete)", hidden)
 	}
 	return out.Bytes(), note
+}
+
+// namespaceOf returns the label of a per-namespace sample in Prometheus' text format, or "".
+func namespaceOf(line string) string {
+	_, rest, _ := strings.Cut(line, "{key=")
+	quoted, _ := strconv.QuotedPrefix(rest)
+	name, _ := strconv.Unquote(quoted)
+	return name
 }
 
 // withoutStageSettings removes the text settings of custom stages from a file. Each member does this, because only it knows its values.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -31,14 +30,15 @@ type Plan struct {
 	Counters bool `json:"counters"`
 	// Examples lists the first few paths that exist and differ.
 	Examples []string `json:"-"`
+	// OtherUsers lists the users that the written ACLs admit to a subtree that they do not own, as "scheme:name".
+	OtherUsers []string `json:"other_users,omitempty"`
 
-	source      Source
-	to          Place
-	now         map[string]*existing
-	copied      map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
-	owner       string                // of the destination; see reassign
-	sourceOwner string
-	askedOwners bool
+	source   Source
+	to       Place
+	now      map[string]*existing
+	copied   map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
+	handover handover
+	probed   map[string]ownership // by relative path
 }
 
 // existing is the state of a node at the destination.
@@ -50,7 +50,7 @@ type existing struct {
 	czxid             messages.Zxid
 	ephemeral         bool
 	masked            bool // the ACL was returned without password hashes
-	private           bool // see staysPrivate; determined only if the source's node is open
+	private           bool // see ownership; determined only if the source's node is open
 	sealed            bool // like private, for the read permission
 	stays             bool // the node is in the source, or is an ancestor of an ephemeral node
 	whole             bool // the node was created as a copy of the source node, including the count of created children
@@ -86,7 +86,7 @@ var (
 // Compare determines what Apply would do at the destination. The optional callback each is called for every node that is missing or
 // different at the destination, or that is not in the source. Memory use grows with the number of nodes already at the destination.
 func Compare(ctx context.Context, source Source, to Place, each func(Change) error) (*Plan, error) {
-	p := &Plan{Path: to.Path, source: source, to: to, now: map[string]*existing{}}
+	p := &Plan{Path: to.Path, source: source, to: to, now: map[string]*existing{}, probed: map[string]ownership{}}
 	if each == nil {
 		each = func(Change) error { return nil }
 	}
@@ -94,7 +94,7 @@ func Compare(ctx context.Context, source Source, to Place, each func(Change) err
 		return nil, err
 	}
 	err := source.Nodes(ctx, func(n *Node) error {
-		if err := errors.Join(p.reassign(ctx, n), p.notePrivate(ctx, n)); err != nil {
+		if err := errors.Join(p.reassign(ctx, n), p.notePrivate(ctx, n), p.noteOtherUsers(ctx, n)); err != nil {
 			return err
 		}
 		return p.compare(n, each)
@@ -148,33 +148,6 @@ func (p *Plan) readDestination(ctx context.Context) error {
 	})
 }
 
-// reassign gives a node to the owner of the destination, if there is one. If the source names no owner, as with an export, that is taken to
-// be the first user with the admin permission in its ACLs.
-func (p *Plan) reassign(ctx context.Context, n *Node) (err error) {
-	isUser := func(entry messages.ACL) bool { return entry.ID.Scheme == auth.SchemeSASL }
-	if !p.askedOwners && !n.keepACL && slices.ContainsFunc(n.ACL, isUser) {
-		p.askedOwners = true
-		_, p.owner, err = staysPrivate(ctx, p.to.Client, p.to.Path, messages.PermAll)
-		if from, live := p.source.(Place); live && p.owner != "" {
-			_, p.sourceOwner, err = staysPrivate(ctx, from.Client, from.Path, messages.PermAll)
-		}
-	}
-	var acl []messages.ACL
-	for _, entry := range n.ACL {
-		if p.sourceOwner == "" && isUser(entry) && entry.Perms&messages.PermAdmin != 0 {
-			p.sourceOwner = entry.ID.ID
-		}
-		if p.owner != "" && isUser(entry) && entry.ID.ID == p.sourceOwner {
-			entry.ID.ID = p.owner
-		}
-		if entry.ID.ID != p.owner || !slices.Contains(acl, entry) {
-			acl = append(acl, entry)
-		}
-	}
-	n.ACL = acl
-	return err
-}
-
 // notePrivate determines whether the destination keeps its ACL although the source's node is open. Parents precede their children.
 func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	now := p.now[n.Path]
@@ -183,10 +156,13 @@ func (p *Plan) notePrivate(ctx context.Context, n *Node) (err error) {
 	case n.Path != "" && p.now[parentOf(n.Path)] != nil && p.now[parentOf(n.Path)].private:
 		now.private, now.sealed = true, p.now[parentOf(n.Path)].sealed
 	case !n.keepACL && (users.Subtree{Sealed: true}).Opens(n.ACL) && !now.hasACL(n.ACL):
-		now.private, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path), messages.PermAll)
-		if now.private {
-			now.sealed, _, err = staysPrivate(ctx, p.to.Client, p.to.at(n.Path), messages.PermRead)
+		var all, read ownership
+		path := p.to.Client.ServerPath(p.to.at(n.Path))
+		all, err = probeOwnership(ctx, p.to.Client, path, messages.PermAll)
+		if all.private {
+			read, err = probeOwnership(ctx, p.to.Client, path, messages.PermRead)
 		}
+		now.private, now.sealed = all.private, read.private
 	}
 	return err
 }

@@ -34,21 +34,6 @@ func supportsGuards(ctx context.Context, c *client.Client) (bool, error) {
 	return false, awaitServer(ctx, c)
 }
 
-// staysPrivate reports whether a node is in a user's subtree, where the server gives perms to no outsider. It refuses a guarded request
-// to open such a node. Elsewhere the request fails too, because no node matches its guard. The owner is empty if the leader withholds it.
-func staysPrivate(ctx context.Context, c *client.Client, path string, perms messages.Perm) (private bool, owner string, err error) {
-	open := &jute.SetACLRequest{Path: c.ServerPath(path), ACL: messages.WorldACL(perms), Version: jute.GuardedVersion}
-	err = repeat(ctx, c, func() error {
-		call := c.Send(messages.OpSetACL, &guarded{open, jute.Guard{Czxid: math.MaxInt64}})
-		err := call.Wait(ctx)
-		if errors.Is(err, messages.ErrInvalidACL) && call.Rejection != nil && call.Rejection.Stage == messages.SubtreesPath {
-			owner = call.Rejection.Reason
-		}
-		return err
-	})
-	return errors.Is(err, messages.ErrInvalidACL), owner, ignoreCode(err)
-}
-
 // deleteSame deletes a node only if it matches a guard; otherwise the done callback receives ErrBadVersion. The argument guards is the
 // result of supportsGuards.
 func (w *writer) deleteSame(ctx context.Context, path string, g jute.Guard, guards bool, done func(error) error) error {

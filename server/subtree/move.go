@@ -88,7 +88,7 @@ func DeleteCopied(ctx context.Context, from Place, to Source, progress func(Dele
 func (p *Plan) DeleteMoved(
 	ctx context.Context, from Place, changed func(path string, err error), progress func(Deletion),
 ) (Deletion, error) {
-	r := remover{from: from, copied: p.copied, owned: p.owner != "", progress: progress, changed: changed}
+	r := remover{from: from, copied: p.copied, owned: p.handover.to != "", progress: progress, changed: changed}
 	return r.run(ctx, p.to)
 }
 

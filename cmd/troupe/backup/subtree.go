@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin"
@@ -58,7 +59,12 @@ func (r *restoreRun) requestSubtree(ctx context.Context, path string, dryRun boo
 	defer resp.Body.Close()
 	for in := json.NewDecoder(resp.Body); ; {
 		next := &admin.SubtreeRestore{}
-		switch err := in.Decode(next); {
+		err := in.Decode(next)
+		if len(next.OtherUsers) > 0 && (next.Finished || next.Error != "") {
+			p.Done()
+			fmt.Fprintln(r.cmd.ErrOrStderr(), "warning:", admincall.OtherUsersWarning(next.OtherUsers))
+		}
+		switch {
 		case err != nil:
 			return nil, fmt.Errorf("the response from %s was interrupted, so the subtree may be only partly restored; run the same command to "+
 				"resume: %w", r.port, err)

@@ -109,7 +109,11 @@ func undelete(ctx context.Context, port *adminport.Port, values url.Values, prog
 	defer resp.Body.Close()
 	for lines := json.NewDecoder(resp.Body); ; {
 		var last admin.Undeletion
-		switch err := lines.Decode(&last); {
+		err := lines.Decode(&last)
+		if len(last.OtherUsers) > 0 && (last.Finished || last.Error != "") {
+			fmt.Fprintln(progress, "warning:", admincall.OtherUsersWarning(last.OtherUsers))
+		}
+		switch {
 		case err != nil:
 			return last, fmt.Errorf("%s: the response ended early, so only some nodes may have been restored; run the same command to resume: %w",
 				port, err)

@@ -121,7 +121,12 @@ func (r mntrResult) hide(visible *visibility.Filter) commandResult {
 	if visible.TopLevel() {
 		return r
 	}
-	shown := slices.DeleteFunc(r.fields, func(f field) bool { return strings.Contains(f.key, visibility.NamespaceMetric) })
+	var shown fields
+	for i, f := range r.fields {
+		if !strings.Contains(f.key, visibility.NamespaceMetric) || visible.Namespace(r.namespaces[i]) {
+			shown = append(shown, f)
+		}
+	}
 	if hidden := len(r.fields) - len(shown); hidden > 0 {
 		shown = append(shown, field{"hidden", hidden})
 	}

@@ -18,7 +18,10 @@ var mntrCommand = command{run: runMntr, Info: Info{
 	Help: "The monitoring metrics that ZooKeeper reports.",
 }}
 
-type mntrResult struct{ fields }
+type mntrResult struct {
+	fields
+	namespaces map[int]string // by the index of a field
+}
 
 func runMntr(env *Environment, _ url.Values) (commandResult, error) {
 	numbers, err := env.gauges()
@@ -38,16 +41,21 @@ func runMntr(env *Environment, _ url.Values) (commandResult, error) {
 		all, _ := k.read(sources.Metrics)
 		f = append(f, summaryFields(k.key, all, k.detailed, k.unit)...)
 	}
+	namespaces := map[int]string{}
 	for _, k := range mntrSets {
 		for key, s := range k.of(sources.Metrics).Each() {
-			f = append(f, summaryFields(key+"_"+k.key, s.Values(), k.detailed, k.unit)...)
+			for _, one := range summaryFields(key+"_"+k.key, s.Values(), k.detailed, k.unit) {
+				namespaces[len(f)] = key
+				f = append(f, one)
+			}
 		}
 	}
 	for _, n := range env.namespaceNumbers() {
+		namespaces[len(f)] = n.namespace
 		f = append(f, n.field())
 	}
 	f = append(f, stageFields(custom.BoardOf(env.Runtime))...)
-	return mntrResult{f}, nil
+	return mntrResult{f, namespaces}, nil
 }
 
 func (env *Environment) mntrSources() mntrSources {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/members"
 )
@@ -39,7 +39,7 @@ func (s *store) rotationWarnings(ctx context.Context, user string) (warnings []s
 	if view := s.env.View(); view != nil {
 		view.Tree.Read(func(t *tree.Tree) {
 			for _, acl := range t.ACLs {
-				if len(withLogin(acl, user)) > len(acl) {
+				if len(policy.WithLogin(acl, user)) > len(acl) {
 					warnings = append(warnings, fmt.Sprintf("some nodes admit %s only by the digest of one password: to admit every login of "+
 						"this user, run troupe user add %[1]s --subtree PATH --yes", user))
 					return
@@ -48,21 +48,4 @@ func (s *store) rotationWarnings(ctx context.Context, user string) (warnings []s
 		})
 	}
 	return warnings
-}
-
-// withLogin returns an ACL that also gives a user's login the permissions of the digests with its name, which match only one password.
-func withLogin(acl []messages.ACL, user string) []messages.ACL {
-	login := messages.ACL{ID: privateACL(user)[0].ID}
-	var granted messages.Perm
-	for _, entry := range acl {
-		if entry.ID == login.ID || entry.ID.Scheme == messages.SchemeWorld {
-			granted |= entry.Perms
-		} else if entry.ID.Scheme == messages.SchemeDigest && strings.HasPrefix(entry.ID.ID, user+":") {
-			login.Perms |= entry.Perms
-		}
-	}
-	if login.Perms&^granted == 0 {
-		return acl
-	}
-	return append(slices.Clone(acl), login)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -25,6 +26,7 @@ type subtreeJob struct {
 	send   func() // sends progress to the caller
 
 	client   *client.Client    // has the caller's identities, and bypasses ACLs
+	before   users.Subtrees    // the records before the change
 	planned  users.Subtrees    // the current records, with those that the job adds
 	previous map[string]string // users.Subtree.Previous by path
 	quotas   []tree.Quota      // to set
@@ -74,6 +76,7 @@ func (j *subtreeJob) plan(t *tree.Tree, stored *users.Table) (err error) {
 	if j.planned, err = protection.Subtrees(t); err != nil {
 		return err
 	}
+	j.before, _ = protection.Subtrees(t) // a second copy, because the plan changes the first
 	if c.Action == "remove" {
 		return cmp.Or(j.checkOwner(j.planned), j.share(j.planned))
 	}
@@ -105,11 +108,7 @@ func (j *subtreeJob) planPath(t *tree.Tree, path string) error {
 	seals := c.Sealed != nil && *c.Sealed && !j.planned[path].Sealed
 	if n, exists := t.LookupString(path); exists && (j.planned[path].User != c.Name || j.planned[path].Opens(n.ACL()) || seals) {
 		j.progress.Existing = append(j.progress.Existing, path)
-		if owner := j.planned[path].User; owner != "" {
-			j.previous[path] = owner
-		} else if acl := n.ACL(); len(acl) == 1 && slices.Equal(acl, privateACL(acl[0].ID.ID)) {
-			j.previous[path] = acl[0].ID.ID
-		}
+		j.previous[path] = cmp.Or(j.planned[path].User, policy.SoleUser(n.ACL()))
 	}
 	if c.MaxNodes == 0 && c.MaxBytes == 0 {
 		return nil

@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
 )
@@ -20,25 +19,23 @@ const (
 	progressInterval = time.Second
 )
 
-func privateACL(user string) []messages.ACL {
-	return []messages.ACL{{Perms: messages.PermAll, ID: messages.Identity{Scheme: auth.SchemeSASL, ID: user}}}
-}
-
 // setUp creates the root of a subtree if it is missing, and closes its open nodes. Each node is closed before its children are listed, so
 // a child that a running application creates is either listed or inherits the new ACL.
 func (j *subtreeJob) setUp(ctx context.Context, root string) error {
-	private := privateACL(j.change.Name)
+	private := policy.Private(j.change.Name)
 	if err := createWithParents(ctx, j.client, root, private); err != nil {
 		return err
 	}
-	record, reported := j.planned[root], time.Now()
+	seals := j.change.Sealed != nil && *j.change.Sealed
+	adoption := &policy.Adoption{Root: root, Record: j.planned[root], Seals: seals, Confirmed: j.change.Adopt}
+	reported := time.Now()
 	shared, example := 0, ""
-	for queue := []*visit{{path: root, root: root, acl: private}}; len(queue) > 0; {
+	for queue := []*visit{{path: root}}; len(queue) > 0; {
 		group := queue[:min(len(queue), concurrentVisits)]
 		queue = queue[len(group):]
 		var wg sync.WaitGroup
 		for _, v := range group {
-			wg.Go(func() { v.run(ctx, j.client, record, &j.change) })
+			wg.Go(func() { v.run(ctx, j.client, adoption) })
 		}
 		wg.Wait()
 		for _, v := range group {
@@ -57,7 +54,7 @@ func (j *subtreeJob) setUp(ctx context.Context, root string) error {
 				example = cmp.Or(example, v.path)
 			}
 			for _, name := range v.children {
-				queue = append(queue, &visit{path: messages.JoinPath(v.path, name), root: root, acl: v.acl})
+				queue = append(queue, &visit{path: messages.JoinPath(v.path, name), acl: v.acl})
 			}
 		}
 		if time.Since(reported) >= progressInterval {
@@ -99,48 +96,30 @@ func createWithParents(ctx context.Context, c *client.Client, path string, acl [
 // visit is the work on one node.
 type visit struct {
 	path string
-	root string         // of the subtree
-	acl  []messages.ACL // the parent's or, for the root, the owner's; after run, the node's own
+	acl  []messages.ACL // the parent's, or nil for the root; after run, the node's own
 
 	closed   bool
 	children []string
 	err      error
 }
 
-func (v *visit) run(ctx context.Context, c *client.Client, record users.Subtree, change *users.SubtreeChange) {
+func (v *visit) run(ctx context.Context, c *client.Client, adoption *policy.Adoption) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
-		v.err = v.attempt(ctx, c, record, change)
+		v.err = v.attempt(ctx, c, adoption)
 		if !errors.Is(v.err, messages.ErrBadVersion) {
 			return
 		}
 	}
 }
 
-func (v *visit) attempt(ctx context.Context, c *client.Client, record users.Subtree, change *users.SubtreeChange) error {
+func (v *visit) attempt(ctx context.Context, c *client.Client, adoption *policy.Adoption) error {
 	current, stat, err := c.ACL(ctx, v.path)
 	if err != nil {
 		return err
 	}
-	wanted := slices.Clone(current)
-	for i := range wanted {
-		if record.Previous != "" && wanted[i].ID == privateACL(record.Previous)[0].ID {
-			wanted[i].ID.ID = record.User
-		}
-	}
-	seals := change.Sealed != nil && *change.Sealed
-	switch {
-	case v.path == v.root && record.Unfinished: // new nodes inherit this ACL, so it must admit the owner and exclude the world
-		wanted = slices.Concat(v.acl, slices.DeleteFunc(slices.Clone(current), func(entry messages.ACL) bool {
-			return entry.ID.Scheme == messages.SchemeWorld || entry.ID == v.acl[0].ID || entry.ID == privateACL(record.Previous)[0].ID
-		}))
-	case record.Opens(current) && (record.Unfinished || seals || stat.Aversion == 0): // otherwise the owner has shared it with setACL
-		wanted = users.Subtrees{v.root: record}.NodeACL(v.path, wanted, v.acl)
-	}
-	if record.Unfinished || change.Adopt { // this needs confirmation, because the digest may be a fence
-		wanted = withLogin(wanted, record.User)
-	}
+	wanted := adoption.ACL(v.path, current, v.acl, stat.Aversion != 0)
 	v.closed = !slices.Equal(wanted, current)
 	if v.closed {
 		if stat, err = c.SetACL(ctx, v.path, wanted, stat.Aversion); err != nil {

@@ -54,6 +54,7 @@ func (s *store) subtreesRoute(w http.ResponseWriter, r *http.Request) {
 	}
 	err = j.run(r.Context(), dryRun)
 	if !dryRun {
+		j.warnOfLocks(r.Context())
 		action := strings.Join(append([]string{"user " + j.change.Action + " " + j.change.Name}, j.change.Paths...), " --subtree ")
 		action = strings.Join(append([]string{action}, j.change.Share...), " --share ")
 		action = strings.Join(append([]string{action}, j.change.ShareRead...), " --share-read ")

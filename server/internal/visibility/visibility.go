@@ -6,6 +6,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors"
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -16,10 +17,11 @@ const NamespaceMetric = "_per_namespace"
 
 // Filter holds the decisions for one response. It caches them, so it does not notice later ACL changes. It is not safe for concurrent use.
 type Filter struct {
-	view   *actors.View
-	auth   *auth.Registry
-	caller access.Caller
-	nodes  map[string]state
+	view     *actors.View
+	auth     *auth.Registry
+	caller   access.Caller
+	nodes    map[string]state
+	asClient *policy.Client // nil until Client is called
 }
 
 // state describes whether the caller may list a node's children.
@@ -40,10 +42,27 @@ func New(view *actors.View, registry *auth.Registry, caller access.Caller) *Filt
 // All reports whether the caller sees everything regardless of ACLs.
 func (f *Filter) All() bool { return f.caller.Role == access.Admin || f.auth == nil }
 
+// Client returns the caller as the access policy sees it, regardless of its role. It must not be called while the tree is locked.
+func (f *Filter) Client() *policy.Client {
+	if f.asClient == nil {
+		f.asClient = &policy.Client{IDs: f.caller.IDs, Auth: f.auth}
+		if f.view != nil {
+			f.view.Tree.ReadSystem(func(t *tree.Tree) { f.asClient.Subtrees = new(policy.Cache).Subtrees(t) })
+		}
+	}
+	return f.asClient
+}
+
+// Namespace reports whether the caller may see the metrics of one child of the root.
+func (f *Filter) Namespace(name string) bool {
+	return f.TopLevel() || f.Client().Home(messages.RootPath+name) != ""
+}
+
 // TopLevel reports whether the caller may see the names of the root's children, which metrics use as namespaces.
 func (f *Filter) TopLevel() bool { return f.All() || f.stateOf(messages.RootPath) == listable }
 
-// Path reports whether the caller may list the children of every existing ancestor of path.
+// Path reports whether the caller may list the children of every existing ancestor of path. In a subtree that the caller owns or
+// shares, the nodes above the subtree are irrelevant.
 func (f *Filter) Path(path string) bool { return f.Below(messages.RootPath, path) }
 
 // Below is like Path for a caller that has named the ancestor root, which makes the nodes above root irrelevant.
@@ -62,7 +81,7 @@ func (f *Filter) Value(path string, requested []messages.ACL) bool {
 	case !f.PastPath(path) || f.stateOf(path) == closed:
 		return false
 	case len(requested) > 0:
-		return f.auth.Allowed(requested, messages.PermRead, f.caller.IDs)
+		return f.Client().May(messages.PermRead, path, requested)
 	}
 	return f.stateOf(path) == listable
 }
@@ -89,7 +108,13 @@ const delimiters = " \t\n\"'`=:,;([{<"
 
 // ancestors returns the state of the first ancestor of path, from root downward, that is not listable.
 func (f *Filter) ancestors(root, path string) state {
-	if f.All() || len(path) <= len(root) {
+	if f.All() {
+		return listable
+	}
+	if home := f.Client().Home(path); len(home) > len(root) {
+		root = home
+	}
+	if len(path) <= len(root) {
 		return listable
 	}
 	for end := len(root); ; {
@@ -113,11 +138,12 @@ func (f *Filter) stateOf(path string) state {
 	if known {
 		return s
 	}
+	client := f.Client()
 	f.view.Tree.Read(func(t *tree.Tree) {
 		switch node, ok := t.LookupString(path); {
 		case !ok:
 			s = absent
-		case !f.auth.Allowed(node.ACL(), messages.PermRead, f.caller.IDs):
+		case !client.May(messages.PermRead, path, node.ACL()):
 			s = closed
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/troupekeeper/troupe/bench/screen"
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/client"
@@ -71,6 +72,9 @@ func (t *transfer) compare(ctx context.Context) (*subtree.Plan, error) {
 	if err == nil && p.Counters && strings.Contains(t.a.value("acl"), messages.SchemeAuth+"::") {
 		err = errors.New("-acl: specify the identity explicitly instead of using the auth scheme: with your privileges, this command stores " +
 			"ACLs exactly as given and does not expand that scheme")
+	}
+	if err == nil && len(p.OtherUsers) > 0 {
+		t.env.warn(admincall.OtherUsersWarning(p.OtherUsers))
 	}
 	if err != nil || each == nil {
 		return p, err

@@ -52,7 +52,7 @@ export function Deleted({ path, canWrite, onChange }) {
     }`;
 }
 
-/** @typedef {{nodes: number, missing: number, missing_bytes: number, existing_nodes: number, put: number, examples: string[], finished: boolean, error?: string}} Undeletion */
+/** @typedef {{nodes: number, missing: number, missing_bytes: number, existing_nodes: number, put: number, examples: string[], other_users?: string[], finished: boolean, error?: string}} Undeletion */
 
 /** @param {{path: string, onClose: () => void, onDone: () => void}} props */
 function PutBack({ path, onClose, onDone }) {
@@ -96,6 +96,7 @@ function PutBack({ path, onClose, onDone }) {
       plan &&
       html`<p>${noun(plan.missing, "node")} (${bytes(plan.missing_bytes)}) will be restored, with versions, timestamps and ACLs as of the deletion.
       ${plan.existing_nodes > 0 && ` ${noun(plan.existing_nodes, "existing node")} will not be changed.`}</p>
+      ${plan.other_users && html`<p role="alert">The ACLs admit users that do not own this subtree: ${visible(plan.other_users.join(", "))}.</p>`}
       <ul class="plain mono">${plan.examples.map((one) => html`<li>${visible(one)}</li>`)}</ul>`
     }
     ${busy && html`<p role="status">${count(done)} restored…</p>`}

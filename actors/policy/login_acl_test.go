@@ -1,4 +1,4 @@
-package prep
+package policy
 
 import (
 	"slices"
@@ -13,7 +13,7 @@ func TestDigestOfTheOwnersLoginSurvivesARotation(t *testing.T) {
 	digest := func(id string) messages.ACL {
 		return messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeDigest, ID: id}}
 	}
-	owner, password, fence := privateACL("app")[0], digest("app:password"), digest("fence:secret")
+	owner, password, fence := Private("app")[0], digest("app:password"), digest("fence:secret")
 	reader := messages.ACL{Perms: messages.PermRead, ID: owner.ID}
 	for name, c := range map[string]struct {
 		subtree   users.Subtree

@@ -1,4 +1,4 @@
-package ownership_test
+package policy_test
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
 	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/internal/ownership"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/actors/stagetest"
 	"github.com/troupekeeper/troupe/messages"
@@ -162,9 +162,9 @@ func TestCertificateNeedsTheSettingAndItsUser(t *testing.T) {
 		directory.Set(new(users.Table).With(users.User{Name: stored}))
 		for _, enabled := range []bool{false, true} {
 			reg.SASL().CertLogins = enabled
-			got := ownership.Perms(reg, users.Subtree{User: "red"}, []messages.Identity{id("x509", "CN=red")})
-			if (got != 0) != (enabled && stored == "red") {
-				t.Errorf("stored user %s, certificates %v: permissions %q", stored, enabled, got)
+			c := policy.Client{Auth: reg, Subtrees: users.Subtrees{"/red": {User: "red"}}, IDs: []messages.Identity{id("x509", "CN=red")}}
+			if got := c.May(messages.PermRead, "/red", full(red)); got != (enabled && stored == "red") {
+				t.Errorf("stored user %s, certificates %v: may read: %v", stored, enabled, got)
 			}
 		}
 	}

@@ -1,0 +1,13 @@
+package admincall
+
+import (
+	"strings"
+
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// OtherUsersWarning describes the users that an import or a restore admits to a subtree that they do not own.
+func OtherUsersWarning(names []string) string {
+	return "the source's ACLs admit users that do not own the destination's subtree: " + messages.Printable(strings.Join(names, ", ")) +
+		". If one is a former owner, replace its entries with troupe cli setAcl"
+}

@@ -1,0 +1,26 @@
+package troupe
+
+import (
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+)
+
+func TestImportsAndRestoresNameOtherUsers(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	a, dir := startApplications(t, 1), t.TempDir()
+	for _, command := range []string{
+		"user add red --password-stdin --subtree /red", "cli create /red/a v sasl:blue:cdrwa,sasl:red:r",
+		"cli export /red/a " + dir + "/export", "backup save " + dir + "/backup",
+	} {
+		a.succeeds(command, "")
+	}
+	for _, command := range []string{
+		"cli import " + dir + "/export /red/a", "undelete --yes /red/a", "backup restore --yes --path /red " + dir + "/backup",
+	} {
+		a.succeeds("cli delete /red/a", "")
+		a.succeeds(command, "do not own the destination's subtree: sasl:blue.")
+		a.wantACL("/red/a", "blue:cdrwa,red:r")
+	}
+}

@@ -1,0 +1,92 @@
+package server_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/security/users"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
+	"github.com/troupekeeper/troupe/server/servertest"
+)
+
+func TestEndOfAShareNamesTheGuestsLocks(t *testing.T) {
+	t.Parallel()
+	k := newPolicyKit(t)
+	for _, c := range []struct {
+		name, action, user string
+		change             func(roots []string) users.SubtreeChange
+		warns              bool
+	}{
+		{"removed", "remove", "guest", func(r []string) users.SubtreeChange { return users.SubtreeChange{Share: r} }, true},
+		{"made read-only", "add", "guest", func(r []string) users.SubtreeChange { return users.SubtreeChange{ShareRead: r} }, true},
+		{"subtree released", "remove", "owner", func(r []string) users.SubtreeChange { return users.SubtreeChange{Paths: r} }, true},
+		{"repeated", "add", "guest", func(r []string) users.SubtreeChange { return users.SubtreeChange{Share: r} }, false},
+		{"another share removed", "remove", "reader", func(r []string) users.SubtreeChange { return users.SubtreeChange{Share: r} }, false},
+	} {
+		root := k.sharedSubtree(false)
+		for _, user := range []string{"guest", "owner"} {
+			_, err := k.clients[user].Create(t.Context(), root+"/"+user, nil, client.Ephemeral)
+			k.must(err)
+		}
+		report := k.change(c.action, c.user, c.change([]string{root}))
+		for user, want := range map[string]bool{"guest": c.warns, "owner": false} {
+			if session, _ := k.clients[user].Session(); strings.Contains(report, session.String()) != want {
+				t.Errorf("%s: want the session of %s to be named: %v; got %s", c.name, user, want, report)
+			}
+		}
+	}
+	report := k.change("remove", "guest", users.SubtreeChange{Share: []string{k.sharedSubtree(false)}})
+	if strings.Contains(report, "ephemeral") {
+		t.Errorf("the guest has locks only in other subtrees: %s", report)
+	}
+}
+
+func TestOwnersAndGuestsSeeTheMetricsOfTheirSubtree(t *testing.T) {
+	t.Parallel()
+	k := newPolicyKit(t)
+	root, other := k.sharedSubtree(false), k.place(k.newPath(""), "admin:cdrwa")
+	for _, route := range []string{"/metrics", "/commands/mntr"} {
+		for user, want := range map[string][2]bool{"admin": {true, true}, "owner": {true}, "reader": {true}, "former": {}} {
+			body := k.http(user, http.MethodGet, route, "").Body
+			if got := [2]bool{strings.Contains(body, root[1:]), strings.Contains(body, other[1:])}; got != want {
+				t.Errorf("%s shows %s the subtree and another node: %v, want %v", route, user, got, want)
+			}
+		}
+	}
+}
+
+// Each sweep deletes at most one node here, so protected nodes could starve the others.
+func TestSweeperKeepsThePathToASubtree(t *testing.T) {
+	t.Parallel()
+	k, ctx := newPolicyKit(t, "znode.container.checkIntervalMs=10", "znode.container.maxPerMinute=1"), t.Context()
+	for _, path := range []string{"/first", "/root", "/above", "/last"} {
+		_, err := k.admin.Create(ctx, path, nil, client.Container)
+		k.must(err)
+		k.place(path+"/child", "world:cdrwa")
+	}
+	k.give("/root", "owner", false)
+	k.give("/above/child", "owner", false)
+	awaitSweep := func(path string) {
+		servertest.Await(t, path+" is deleted", func() error {
+			if _, err := k.admin.Exists(ctx, path); !errors.Is(err, messages.ErrNoNode) {
+				return errors.Join(err, fmt.Errorf("%s exists", path))
+			}
+			return nil
+		})
+	}
+	for _, path := range []string{"/root", "/above", "/first", "/last"} {
+		k.must(k.admin.Delete(ctx, path+"/child", -1))
+	}
+	awaitSweep("/first")
+	awaitSweep("/last")
+	for _, path := range []string{"/root", "/above"} {
+		_, err := k.admin.Exists(ctx, path)
+		k.must(err)
+	}
+	k.release("/root", "owner")
+	awaitSweep("/root")
+}
