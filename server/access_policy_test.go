@@ -122,7 +122,7 @@ func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) st
 	d.MaybeScanArgs(k.t, "scope", &scope)
 	d.MaybeScanArgs(k.t, "to", &place)
 	ctx, above := k.t.Context(), k.newPath("")
-	root, node := above+"/root", above+"/root/node"
+	root, node := above+"/app", above+"/app/node"
 	k.give(root, first, false)
 	k.place(node, acl)
 	if d.HasArg("released") {

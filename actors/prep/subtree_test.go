@@ -89,8 +89,8 @@ func TestEveryFormOfCreateInheritsInASubtree(t *testing.T) {
 		put.ACL = open
 		d.as(superuser).wantAll(messages.ErrOK, d.code(messages.OpPut, put.Append(nil)))
 	}
-	d.wantACL(policy.Private("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl", "/red/keeper",
-		"/red/twice", "/red/m", "/red/m/n", "/red/put")
+	d.wantACL(policy.Private("red"), "/red", "/open/red", "/red/0000000000", "/red/lock", "/red/two", "/red/container", "/red/ttl",
+		"/red/keeper", "/red/twice", "/red/m", "/red/m/n", "/red/put")
 	d.wantACL(open, "/redder", "/open")
 }
 
