@@ -44,6 +44,7 @@ type mailbox struct {
 	batch      []any
 	next       int
 	suspended  bool
+	stopping   bool // Stop has been handled
 	signal     bool // a message was handled since the last Drained
 	invoker    actor.MessageInvoker
 	dispatcher actor.Dispatcher
@@ -264,6 +265,13 @@ func (m *mailbox) handleSystem(msg any) {
 		m.suspended = !stopped
 	case *actor.ResumeMailbox:
 		m.suspended = false
+	case *actor.Stop:
+		m.stopping = true
+		m.invoker.InvokeSystemMessage(msg)
+	case *actor.Restart:
+		if !m.stopping { // the library would revive the actor
+			m.invoker.InvokeSystemMessage(msg)
+		}
 	default:
 		m.invoker.InvokeSystemMessage(msg)
 	}
@@ -290,7 +298,7 @@ type tombstone struct {
 	wrapper actor.MessageInvoker // the wrapper of a custom actor, which accounts for dropped messages; otherwise nil
 }
 
-// InvokeSystemMessage implements actor.MessageInvoker. It ignores Restart, on which the library would revive the actor.
+// InvokeSystemMessage implements actor.MessageInvoker.
 func (t *tombstone) InvokeSystemMessage(message any) {
 	if watch, ok := message.(*actor.Watch); ok {
 		watcher, _ := t.system.ProcessRegistry.Get(watch.Watcher)

@@ -95,3 +95,40 @@ func TestASupervisorForgetsPastChildren(t *testing.T) {
 		t.Errorf("the recorded failures are %v", s.failures)
 	}
 }
+
+// An actor with a child handles further system messages between Stopping and Stopped.
+func TestStopIsFinal(t *testing.T) {
+	rt, d := newTestRuntime(t), &steps{limit: 100}
+	others := []any{&actor.SuspendMailbox{}, &actor.ResumeMailbox{}, &actor.Restart{}, &actor.Stop{}}
+	for _, before := range others {
+		for _, after := range others {
+			for _, panicsOn := range []string{"nothing", "*actor.Stopping", "*actor.Terminated", "*actor.Stopped"} {
+				t.Run(fmt.Sprintf("%T, Stop, %T, panic on %s", before, after, panicsOn), func(t *testing.T) {
+					props := func(receive actor.ReceiveFunc) *actor.Props {
+						return rt.PropsOn("test", d, func() actor.Actor { return receive })
+					}
+					last, starts := "", 0
+					pid := rt.System.Root.Spawn(props(func(ctx actor.Context) {
+						last = fmt.Sprintf("%T", ctx.Message())
+						switch last {
+						case "*actor.Started":
+							starts++
+							ctx.Spawn(props(func(actor.Context) {}))
+						case panicsOn:
+							panic("planted")
+						}
+					}))
+					d.settle()
+					process, _ := rt.System.ProcessRegistry.Get(pid)
+					process.SendSystemMessage(pid, before)
+					process.Stop(pid)
+					process.SendSystemMessage(pid, after)
+					d.settle()
+					if last != "*actor.Stopped" || starts != 1 {
+						t.Errorf("the actor has started %d times, and its last message is %s", starts, last)
+					}
+				})
+			}
+		}
+	}
+}

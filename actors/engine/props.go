@@ -142,6 +142,10 @@ func (s *lifecycle) Receive(ctx actor.Context) {
 	case *actor.Restarting:
 		s.lastMessage(ctx)
 	case *actor.Terminated:
+		if s.stopping {
+			s.lastMessage(ctx)
+			return
+		}
 		s.Actor.Receive(ctx)
 	case *actor.Touch: // the library answers it, which tells a probe that this actor gets to its messages
 	case *actor.Stopped:

@@ -143,9 +143,9 @@ func (m *member) InvokeSystemMessage(msg any) {
 			m.family.Fail(errors.New("the actor stopped, but it must run until the server stops it"), nil)
 		}
 		m.stopping = true
-	case *actor.Restart, *actor.Failure:
+	case *actor.Failure:
 		if m.stopping {
-			return // the library would revive the actor
+			return // the child is being stopped too, and needs no supervision
 		}
 	}
 	m.inSystemMessage = true
