@@ -120,7 +120,7 @@ func hashACL(list []messages.ACL) uint64 {
 // ACLs goes through the lists that nodes have, each one once, with its id.
 func (t *Tree) ACLs(yield func(id uint32, list []messages.ACL) bool) {
 	for id := range t.acls.entries {
-		if e := &t.acls.entries[id]; e.refs > 0 && !yield(uint32(id), e.list) {
+		if e := &t.acls.entries[id]; e.refs > 0 && !yield(uint32(id), expose(t, e.list)) {
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -74,17 +75,27 @@ func (s *Shared) Borrower(name string, overdue func(waited time.Duration)) *Borr
 	return l.borrowers[name]
 }
 
-// Read calls f with a view of the tree, which does not change during the call. f must not keep anything that it gets from the view, except
-// ACLs. Read waits for a transaction that is being applied in steps, and while the borrower's overdue reads keep too much memory alive.
+// Read calls f with a view of the tree, which does not change during the call. The view returns copies of slices, but f must not keep a
+// Node. Read waits for a transaction that is being applied in steps, and while the borrower's overdue reads keep too much memory alive.
 // After Reclaim, it returns without calling f.
 func (b *Borrower) Read(f func(*Tree)) {
 	switch l, private := b.borrow(); {
 	case private != nil:
-		f(private)
+		view := &Tree{borrowed: true} // other readers use the same copy
+		private.alias(view)
+		f(view)
 	case l != nil:
 		defer b.giveBack(l)
 		f(&l.view)
 	}
+}
+
+// expose returns a slice of the tree's memory. A borrower receives a copy, so that it cannot alter the tree.
+func expose[E any](t *Tree, s []E) []E {
+	if t.borrowed {
+		return slices.Clone(s)
+	}
+	return s
 }
 
 // borrow returns a loan, or a copy of the tree that the writer does not change. Both are nil after Reclaim.
@@ -107,7 +118,7 @@ func (b *Borrower) borrow() (_ *loan, private *Tree) {
 		return nil, nil
 	}
 	if l.current == nil {
-		l.current, l.stale = &loan{reads: map[*Borrower]int{}}, true
+		l.current, l.stale = &loan{view: Tree{borrowed: true}, reads: map[*Borrower]int{}}, true
 	}
 	if l.stale {
 		s.tree.alias(&l.current.view)

@@ -150,13 +150,13 @@ func (n Node) Stat() (st messages.Stat) {
 
 // Data is the node's data; nil is not the same as empty. The slice is the tree's: it is valid until the next Apply, so
 // who wants to keep the bytes copies them, and nobody may write to it.
-func (n Node) Data() []byte { return n.t.arena.data(n.node().ref) }
+func (n Node) Data() []byte { return expose(n.t, n.t.arena.data(n.node().ref)) }
 
 // DataLength is the length of the data in bytes.
-func (n Node) DataLength() int { return len(n.Data()) }
+func (n Node) DataLength() int { return len(n.t.arena.data(n.node().ref)) }
 
 // ACL is the node's list. It is shared and never changed in place.
-func (n Node) ACL() []messages.ACL { return n.t.acls.list(n.t.aclOf(n.node())) }
+func (n Node) ACL() []messages.ACL { return expose(n.t, n.t.acls.list(n.t.aclOf(n.node()))) }
 
 // Owner is the stored owner: 0, a session, or the marker of a container or TTL node.
 func (n Node) Owner() messages.Owner { return n.t.ownerOf(n.node()) }
@@ -194,13 +194,13 @@ func (n Node) Pzxid() messages.Zxid { return n.t.pzxidOf(n.node()) }
 func (n Node) EachChild(yield func(name []byte)) {
 	for c := n.dir().first; c != none; {
 		child := n.t.nodes.at(c)
-		yield(n.t.arena.name(child.ref))
+		yield(expose(n.t, n.t.arena.name(child.ref)))
 		c = child.next
 	}
 }
 
 // Name is the last part of the path; the root's is empty. It is the tree's, valid until the next Apply.
-func (n Node) Name() []byte { return n.t.arena.name(n.node().ref) }
+func (n Node) Name() []byte { return expose(n.t, n.t.arena.name(n.node().ref)) }
 
 // NameLength is the length of the last part of the path; the root's is 0.
 func (n Node) NameLength() int { return len(n.t.arena.name(n.node().ref)) }

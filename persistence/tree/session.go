@@ -60,7 +60,7 @@ func (t *Tree) Session(id messages.SessionID) (Session, bool) {
 		return Session{}, false
 	}
 	r := &t.sessions.records[i]
-	return Session{Timeout: r.timeout, Password: r.password}, true
+	return Session{Timeout: r.timeout, Password: expose(t, r.password)}, true
 }
 
 // SessionCount is the number of open sessions.

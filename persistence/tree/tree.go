@@ -25,6 +25,8 @@ type Tree struct {
 	acls   aclTable
 	seed   maphash.Seed
 
+	borrowed bool // the tree is the view of a Borrower; see expose
+
 	sessions   sessionTable
 	ephemerals map[messages.SessionID]*ownerList
 	ephCount   int
