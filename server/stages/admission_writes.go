@@ -1,7 +1,6 @@
 package stages
 
 import (
-	"bytes"
 	"fmt"
 	"path"
 	"strings"
@@ -90,7 +89,7 @@ func (o *oldNodes) get(w *admissionWrite) (_ *oldNode, err error) {
 	} else if !ok {
 		o.env.Read(func(t *tree.Tree) {
 			if n, ok := t.LookupString(w.Path); ok {
-				node = &oldNode{bytes.Clone(n.Data()), n.Version()}
+				node = &oldNode{n.Data(), n.Version()}
 			}
 		})
 		if node != nil {

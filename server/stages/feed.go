@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sort"
 	"sync"
 
@@ -308,7 +309,7 @@ func (s *Subscription) take(txn *messages.Proposal) {
 	for _, c := range custom.TxnChanges(txn) {
 		if messages.HasPathPrefix(c.Path, s.path) {
 			changes = append(changes, Change{
-				Type: changeTypes[c.Op], Path: c.Path, Data: c.Data, ACL: c.ACL, Version: c.Version,
+				Type: changeTypes[c.Op], Path: c.Path, Data: slices.Clone(c.Data), ACL: slices.Clone(c.ACL), Version: c.Version,
 				Ephemeral: c.Ephemeral && c.Op == messages.OpCreate,
 			})
 		}

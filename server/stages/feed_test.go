@@ -55,3 +55,19 @@ func TestFeedKeepsALimitedNumberOfBytes(t *testing.T) {
 		t.Errorf("the feed keeps %d transactions with %d bytes after %v", len(f.kept), f.bytes, f.base)
 	}
 }
+
+func TestAFeedReaderOverwritesOnlyItsOwnCopy(t *testing.T) {
+	feed := NewFeed()
+	c := stagetest.New(t, stagetest.Options{}, feed.Stage()).Connect()
+	first, _ := feed.Subscribe("/n", Now)
+	second, _ := feed.Subscribe("/n", Now)
+	c.Create("/n", "value")
+	for _, sub := range []*Subscription{first, second} {
+		e, err := sub.Next(t.Context())
+		if err != nil || string(e.Changes[0].Data) != "value" || e.Changes[0].ACL[0].Perms != messages.PermAll {
+			t.Fatalf("got %+v, %v", e, err)
+		}
+		clear(e.Changes[0].Data)
+		clear(e.Changes[0].ACL)
+	}
+}
