@@ -69,6 +69,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 		env.FillRandom(random[:])
 		a.core.serials = binary.BigEndian.Uint64(random[:])
 		a.core.report = a.reportMistake
+		a.core.builtIn = st.builtIn
 		a.place = newPlace(a, index)
 		return a
 	}

@@ -65,7 +65,7 @@ func (e *Env) Send(id string, msg any) error {
 	if err := directoryOf(e.env).send(id, msg); err != nil {
 		err = fmt.Errorf("failed to send %T to stage %s: %w", actor.UnwrapEnvelopeMessage(msg), id, err)
 		if errors.Is(err, ErrUnknownActor) { // no retry can succeed
-			e.report(err)
+			e.report(fmt.Errorf("%w: %w", err, warning("check the ID, unless that stage is optional")))
 		}
 		return err
 	}

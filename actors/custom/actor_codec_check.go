@@ -118,11 +118,11 @@ func codecSamples(t *tree.Tree, id string) (newer, older []Value) {
 			return true
 		case n.DataLength() == 0:
 		case n.Mzxid() > record.Mzxid():
-			newer = append(newer, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
+			newer = append(newer, Value{Path: n.Path(), Data: n.Data()})
 		case n.Mzxid() == record.Mzxid() && len(restored) < maxCodecSamples:
-			restored = append(restored, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
+			restored = append(restored, Value{Path: n.Path(), Data: n.Data()})
 		case len(older) < maxCodecSamples && int(record.Version()) < len(roots): // each change of the record has added a root
-			older = append(older, Value{Path: n.Path(), Data: bytes.Clone(n.Data())})
+			older = append(older, Value{Path: n.Path(), Data: n.Data()})
 		}
 		if len(newer) < maxCodecSamples {
 			n.Children(visit)

@@ -70,6 +70,13 @@ func callConsumer(ctx context.Context, r *runner, batch []Commit, limit time.Dur
 			panic(fmt.Sprintf("%v (while processing the commits from %v to %v)", reason, first, last))
 		}
 	}()
+	for i := range batch { // a retry needs the originals
+		c := &batch[i]
+		c.Changes = copyData(slices.Clone(c.Changes))
+		if c.Gap != nil {
+			c.Gap = new(*c.Gap)
+		}
+	}
 	if r.decoder != nil {
 		if batch, err = r.decoder.plainCommits(ctx, batch, limit); err != nil {
 			return 1, err

@@ -78,7 +78,7 @@ func (s *consumerSnapshot) read(t *tree.Tree, q *commitQueue, nowMs int64) {
 			Op: messages.OpCreate, Path: path, Data: messages.WithoutSecrets(path, n.Data()), ACL: n.ACL(), Version: n.Version(),
 			Ephemeral: owner.IsEphemeral(), Container: owner.IsContainer(), TTL: ttl(owner.TTL()),
 		}
-		q.push(Commit{Zxid: s.from, TimeMs: nowMs, Changes: copyData([]Change{c})}, len(path)+len(c.Data))
+		q.push(Commit{Zxid: s.from, TimeMs: nowMs, Changes: []Change{c}}, len(path)+len(c.Data))
 		return q.lessThanBatch()
 	})
 }

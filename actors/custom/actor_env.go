@@ -98,8 +98,8 @@ func (e *Env) After(d time.Duration, f func() []Item) engine.Timer {
 func (e *Env) Counter(name string) *engine.Counter { return e.stats.counter(name) }
 
 // Read is low-level: use the View from Committed, unless several reads must see one state. It calls f with a view of this server's tree,
-// which does not change during the call. f must not keep a Node, or the bytes that Data returns or EachChild yields: copy them. It may keep
-// what ACL returns. After the stage has stopped, Read may return without calling f.
+// which does not change during the call. Values, names and ACLs are copies. f must not keep a Node, or call a method that changes the
+// tree, such as Apply. After the stage has stopped, Read may return without calling f.
 //
 // f holds no lock, and may call any method of Env; a nested read may see a later state. Keep f short. A write waits for it for 20 ms, or
 // up to a second in a large tree. The server then copies the tree in order to continue, logs a warning and counts it in slow_reads.

@@ -1,6 +1,8 @@
 package custom
 
 import (
+	"errors"
+
 	"github.com/rs/zerolog"
 
 	"github.com/troupekeeper/troupe/actors/engine"
@@ -17,8 +19,16 @@ func (e *Env) ReportFailure(err error) {
 
 // reportMistake records a call or a declaration of the stage that has no effect, unless err is nil. This is a failure that never makes the
 // stage unstable, because that would stop a rolling restart although the stage serves as it always has. Any goroutine may call it.
+//
+// An error that wraps a warning is not a failure, and is logged only once.
 func (a *wrapperActor) reportMistake(err error) {
 	if err == nil {
+		return
+	}
+	if w, ok := errors.AsType[warning](err); ok {
+		if _, logged := a.stats.warned.LoadOrStore(w, true); !logged {
+			a.env.Log.Warn().Str("advice", err.Error()).Msg("stage " + a.stage.ID + " has a rule or call that may have no effect")
+		}
 		return
 	}
 	a.stats.mistake(err, a.env.Clock.WallMs())

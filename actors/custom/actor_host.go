@@ -12,7 +12,6 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/family"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // host connects one instance of a Spec.Actor stage to its wrapper. The user's goroutines call it, so it filters and collects their
@@ -104,7 +103,7 @@ func (h *host) release(items []Item) {
 		if seq, ok := h.held[item.seq]; ok {
 			delete(h.held, item.seq)
 			item.seq = seq
-			item.calls.note(calledRelease, item.verdict == messages.ErrOK)
+			item.noteRelease()
 			if !item.lacksResult() {
 				item.calls = nil // a call after the release does not count
 			}

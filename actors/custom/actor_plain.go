@@ -77,7 +77,8 @@ func (d *plainDecoder) apply(caller *Env, path string, data []byte) ([]byte, err
 	if d.stage.decoder.concurrent() {
 		unlock()
 	}
-	return d.decode.apply(path, data)
+	plain, err := d.decode.apply(path, data)
+	return bytes.Clone(plain), err // the codec may reuse its buffer
 }
 
 // callback calls f, which the stage has passed to Env. The callbacks of a plainDecoder use the runner of the stage that calls Plain, so

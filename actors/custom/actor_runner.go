@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -195,6 +196,7 @@ func (r *runner) call(kind callKind, f func() ([]Item, error)) {
 		}
 	}()
 	result.items, result.err = f()
+	result.items = slices.Clone(result.items) // the next call may reuse the slice before the wrapper reads it
 }
 
 // end lets the present call finish and frees the goroutine. Calls that wait are dropped. With closing the stage's Close is

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -39,7 +40,7 @@ type Answer struct {
 //
 // If done is nil, the server reports an error as a failure of the stage, unless a node to create exists or a node to delete is missing.
 func (e *Env) Submit(op messages.OpCode, body []byte, done func(Answer) []Item) {
-	e.submit(&stageSubmit{op: op, body: body, done: done})
+	e.submit(&stageSubmit{op: op, body: bytes.Clone(body), done: done})
 }
 
 func (e *Env) submit(m *stageSubmit) {

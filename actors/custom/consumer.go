@@ -54,7 +54,7 @@ type Consumer struct {
 
 // ProcessFunc handles the next commits of a Consumer and may block. Calls on one server never overlap. Returning nil marks all commits
 // as done. After an error, the function is called again with the same commits, following a delay that doubles from 100 ms to 30 s. A
-// new leader may repeat the last batch, so the function must be idempotent. It must not modify the commits. See RetryError for a
+// new leader may repeat the last batch, so the function must be idempotent. Each call receives its own copies. See RetryError for a
 // longer delay and for partial progress.
 //
 // The context is canceled when this server stops leading, or when the call has taken longer than stage.<id>.limit (one minute).

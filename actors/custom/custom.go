@@ -115,6 +115,7 @@ type Spec struct {
 	// and Actor are not. It should therefore read the files that they need, but must not write or depend on another service.
 	Validate func(Settings) error
 
+	builtIn  bool      // set by RegisterBuiltIn; the stage modifies nothing that it reads, and needs no copies
 	consumer *Consumer // set by Consumer.Spec
 	codec    *Codec    // set by Codec.Spec
 	decoder  *Codec    // replaces codec in the instance at BeforeReply

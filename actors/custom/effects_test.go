@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,7 +45,8 @@ func (x *trial) stores(path, want string) {
 
 func valueIn(v custom.View) string { n, _ := v.Node("/x/a"); return string(n.Data) }
 
-// methodEffects has a character for each of effectPlaces: + for an effect, ! for a report, and . if the row does not apply there.
+// methodEffects has a character for each of effectPlaces: + for an effect, ! for a failure, w for a warning, and . if the row does not
+// apply there.
 var methodEffects = []struct {
 	name, want string
 	call       func(x *trial)
@@ -56,23 +56,23 @@ var methodEffects = []struct {
 		x.ok = a.Touches("/x/") && a.Touches("x") && !a.Touches("/y/")
 	}},
 	{"Item.Changes", "+++++.", func(x *trial) { x.ok = string(x.item.Changes()[0].Data) == "new" }},
-	{"Item.Changes overwritten", "...++.", func(x *trial) {
+	{"Item.Changes overwritten", "+++++.", func(x *trial) {
 		clear(x.item.Changes()[0].Data)
 		x.ok = string(x.item.Changes()[0].Data) == "new"
 	}},
-	{"Item.Client", "+++!+.", func(x *trial) { x.ok = x.item.Client() != "" }},
-	{"Item.Conn", "+++!+.", func(x *trial) { x.ok = x.item.Conn() != 0 }},
+	{"Item.Client", "+++w+.", func(x *trial) { x.ok = x.item.Client() != "" }},
+	{"Item.Conn", "+++w+.", func(x *trial) { x.ok = x.item.Conn() != 0 }},
 	{"Item.EndBatch", "!!+!!.", func(x *trial) { x.item.EndBatch(); x.stores("/x/a", "new") }},
-	{"Item.HasIdentity", "+++!+.", func(x *trial) { x.ok = x.item.HasIdentity(messages.Identity{Scheme: "sasl", ID: "bob"}) }},
+	{"Item.HasIdentity", "+++w+.", func(x *trial) { x.ok = x.item.HasIdentity(messages.Identity{Scheme: "sasl", ID: "bob"}) }},
 	{"Item.HasIdentity without a hash", "!!!!!.", func(x *trial) { x.item.HasIdentity(messages.Identity{Scheme: "digest", ID: "bob"}) }},
-	{"Item.Identities", "+++!+.", func(x *trial) { x.ok = len(x.item.Identities()) > 0 }},
-	{"Item.LatencyUs", "!!!!+.", func(x *trial) { x.ok = x.item.LatencyUs() >= 0 }},
+	{"Item.Identities", "+++w+.", func(x *trial) { x.ok = len(x.item.Identities()) > 0 }},
+	{"Item.LatencyUs", "wwww+.", func(x *trial) { x.ok = x.item.LatencyUs() >= 0 }},
 	{"Item.Op", "+++++.", func(x *trial) { x.ok = x.item.Op() == messages.OpSetData }},
-	{"Item.Outcome", "!!!++.", func(x *trial) { x.ok = x.item.Outcome() == messages.ErrOK }},
+	{"Item.Outcome", "www++.", func(x *trial) { x.ok = x.item.Outcome() == messages.ErrOK }},
 	{"Item.Own", "+++++.", func(x *trial) { x.ok = !x.item.Own() }},
 	{"Item.Part", "+++++.", func(x *trial) { x.ok = !x.item.Part() }},
 	{"Item.Path", "+++++.", func(x *trial) { x.ok = x.item.Path() == "/x/a" }},
-	{"Item.Principals", "+++!+.", func(x *trial) { x.ok = len(x.item.Principals()) > 0 }},
+	{"Item.Principals", "+++w+.", func(x *trial) { x.ok = len(x.item.Principals()) > 0 }},
 	{"Item.Reason", "+++!+.", func(x *trial) { x.item.Reject(messages.ErrNoAuth, "no"); x.ok = x.item.Reason() == "no" }},
 	{"Item.Refuse", "+++!+.", func(x *trial) { x.item.Refuse(messages.ErrNoAuth); x.rejects() }},
 	{"Item.Refused", "+++!+.", func(x *trial) { x.item.Refuse(messages.ErrNoAuth); x.ok = x.item.Refused() == messages.ErrNoAuth }},
@@ -85,12 +85,15 @@ var methodEffects = []struct {
 	{"Item.ReplaceValue", "!!!!+.", func(x *trial) { x.item.ReplaceValue(0, []byte("other")); x.stores("/x/a", "other") }},
 	{"Item.ReplaceValue without Spec.Values", "!!!!!.", func(x *trial) { x.item.ReplaceValue(0, nil) }},
 	{"Item.Request", "+++!+.", func(x *trial) { x.ok = x.item.Request().Op == messages.OpSetData }},
+	{"Item.Request edited", "!!!.!.", func(x *trial) { clear(x.item.Request().Body) }},
+	{"Item.Request of a copy", "+++++.", func(x *trial) { c := *x.item; x.ok = c.Request() == x.item.Request() && c.Txn() == x.item.Txn() }},
 	{"Item.RequestKey", "+++++.", func(x *trial) { x.ok = x.item.RequestKey() != "" }},
 	{"Item.Session", "+++++.", func(x *trial) { x.ok = x.item.Session() != 0 }},
 	{"Item.Subtrees", "+++++.", func(x *trial) { x.ok = len(x.item.Subtrees()) == 0 }},
 	{"Item.Txn", "!!+++.", func(x *trial) { x.ok = x.item.Txn().Header.Zxid != 0 }},
+	{"Item.Txn edited", "..!!!.", func(x *trial) { clear(custom.TxnChanges(x.item.Txn())[0].Data) }},
 	{"Item.Values", "!!!!+.", func(x *trial) { x.ok = string(x.item.Values()[0].Data) == "new" }},
-	{"Item.Zxid", "!!+++.", func(x *trial) { x.ok = x.item.Zxid() != 0 }},
+	{"Item.Zxid", "ww+++.", func(x *trial) { x.ok = x.item.Zxid() != 0 }},
 
 	{"Env.After", "++++++", func(x *trial) { x.env.After(time.Millisecond, x.fire) }},
 	{"Env.Children", "++++++", func(x *trial) { x.ok = len(x.env.Children("/x/")) == 1 }},
@@ -122,7 +125,7 @@ var methodEffects = []struct {
 	{"Env.Request", "++++++", func(x *trial) { _ = x.env.Request("peer", "hello", x.peer) }},
 	{"Env.Run", "++++++", func(x *trial) { x.env.Run(x.fire) }},
 	{"Env.Send", "++++++", func(x *trial) { _ = x.env.Send("peer", "hello") }},
-	{"Env.Send to an unknown stage", "!!!!!!", func(x *trial) { _ = x.env.Send("pear", "hello") }},
+	{"Env.Send to an unknown stage", "wwwwww", func(x *trial) { _ = x.env.Send("pear", "hello") }},
 	{"Env.SendAfter", "++++++", func(x *trial) { x.env.SendAfter(time.Millisecond, x.peer, "hello") }},
 	{"Env.Set", "++++++", func(x *trial) { x.env.Set("/y", []byte("own"), -1, nil); x.stores("/y", "own") }},
 	{"Env.Set of a missing node", "!!!!!!", func(x *trial) { x.env.Set("/z", nil, -1, nil) }},
@@ -219,6 +222,8 @@ func tryCall(t *testing.T, spec custom.Spec, call func(*trial)) byte {
 	switch {
 	case stats.Failures.Load() > 0 && status.LastFailure != "" && logged: // the suite accepts no failure
 		return '!'
+	case stats.Failures.Load() == 0 && status.LastFailureMs == 0 && strings.Contains(log.String(), "may have no effect"):
+		return 'w'
 	case stats.Failures.Load() == 0 && x.ok:
 		return '+'
 	}
@@ -227,6 +232,7 @@ func tryCall(t *testing.T, spec custom.Spec, call func(*trial)) byte {
 
 func TestEveryFilterHasItsEffectOrIsReported(t *testing.T) {
 	filters := []custom.Filter{{Paths: []string{"/x"}}, {Paths: []string{"/x/*"}}, {Ops: custom.WriteOps(), Paths: []string{"/x"}}}
+	filters = append(filters, custom.Filter{Ops: []messages.OpCode{messages.OpPing}, Paths: []string{"/x/*"}}) // a warning hides no failure
 	for _, op := range messages.OpCodes() {
 		if op == op.Equivalent().Base() { // the others are variants of these
 			filters = append(filters, custom.Filter{Ops: []messages.OpCode{op}}, custom.Filter{Ops: []messages.OpCode{op}, Paths: []string{"/x"}})
@@ -249,7 +255,7 @@ func TestEveryFilterHasItsEffectOrIsReported(t *testing.T) {
 				continue
 			}
 			status, stats := s.Status(spec.ID)
-			works := stats.Shown.Load() > 0 && !slices.Contains(f.Paths, "/x/*") // the end of a session may affect any path
+			works := stats.Shown.Load() > 0
 			if works == (status.LastMistakeMs != 0) {
 				t.Errorf("%v with %v: %d items, and the report %q", place, f, stats.Shown.Load(), status.LastFailure)
 			}
@@ -260,6 +266,7 @@ func TestEveryFilterHasItsEffectOrIsReported(t *testing.T) {
 func sendEveryOperation(s *stagetest.Server) {
 	c, open := s.ConnectAs(messages.Identity{Scheme: messages.SchemeSuper}), messages.WorldACL(messages.PermAll)
 	c.Create("/x", "")
+	c.Create("/x/*", "")
 	_ = c.CreateEphemeral("/x/e", "")
 	_ = c.Multi(stagetest.CheckOp("/x", -1), stagetest.SetOp("/x", ""))
 	c.Do(messages.OpSetACL, (&jute.SetACLRequest{Path: "/x", ACL: open, Version: -1}).Append(nil))

@@ -62,15 +62,15 @@ func (s Active) checkReach() error {
 	if s.consumer != nil {
 		f.Paths = []string{s.Settings.Text(pathKey)}
 	}
-	for _, path := range f.Paths {
-		if strings.Contains(path, "*") {
-			return fmt.Errorf("the stage's path %q is not a pattern, and selects only nodes with that name: use the root of a subtree", path)
-		}
-	}
 	m := newMatcher(f)
 	for _, op := range f.Ops {
 		if !s.receives(op, &m) {
 			return fmt.Errorf("the stage's Filter lists %v, but never selects it at %v: change the Filter or the Place", op, s.Place)
+		}
+	}
+	for _, path := range f.Paths { // last, so that the warning hides no failure
+		if strings.Contains(path, "*") {
+			return fmt.Errorf("the stage's path %q is not a pattern: %w", path, warning("it selects only the subtree with exactly that name"))
 		}
 	}
 	return nil

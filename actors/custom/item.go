@@ -2,6 +2,7 @@ package custom
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/replyvalues"
@@ -82,7 +83,7 @@ func (i *Item) RequestKey() string {
 
 // Conn returns the client's connection. It is 0 at AfterCommit, and if the client is connected to another server.
 func (i *Item) Conn() messages.ConnID {
-	i.calls.expect(i.request != nil, "Item.Conn and Item.Client are empty at AfterCommit: use BeforeReply")
+	i.calls.warnUnless(i.request != nil, "Item.Conn and Item.Client are empty at AfterCommit: use BeforeReply")
 	if i.request != nil && i.request.Origin == 0 {
 		return i.request.Conn
 	}
@@ -99,10 +100,17 @@ func (i *Item) Client() string {
 	return i.conns.Remote(i.Conn())
 }
 
-// Identities is low-level: use HasIdentity or Principals. It returns the client's identities as ACLs compare them. Do not modify or log
+// Identities is low-level: use HasIdentity or Principals. It returns a copy of the client's identities as ACLs compare them. Do not log
 // them. The user name in a digest identity proves nothing without the hash that follows it.
 func (i *Item) Identities() []messages.Identity {
-	i.calls.expect(i.request != nil, "an item has no identities at AfterCommit: use BeforePrep or BeforeReply")
+	if i.needsCopies() {
+		return slices.Clone(i.identities())
+	}
+	return i.identities()
+}
+
+func (i *Item) identities() []messages.Identity {
+	i.calls.warnUnless(i.request != nil, "an item has no identities at AfterCommit: use BeforePrep or BeforeReply")
 	if i.request != nil {
 		return i.request.Identities
 	}
@@ -117,17 +125,27 @@ func (i *Item) Own() bool {
 	return i.txn.Header.Session == 0
 }
 
-// Request is low-level: use Accesses and Changes, which decode the request. It is the client's request; nil at AfterCommit. It must not be
-// changed. Keeper's operations are translated as for Op.
-func (i *Item) Request() *messages.Request { return i.request }
+// Request is low-level: use Accesses and Changes, which decode the request. It returns a copy of the client's request, or nil at
+// AfterCommit. Keeper's operations are translated as for Op. Modifying its body has no effect, and is reported as a failure.
+func (i *Item) Request() *messages.Request {
+	if i.needsCopies() {
+		return copyOnce(&i.calls.request, i.request, copyRequest)
+	}
+	return i.request
+}
 
-// Txn is low-level: use Accesses and Changes, which decode the transaction. It is the transaction; nil before there is one, and for a reply
-// that belongs to none. It must not be changed.
-func (i *Item) Txn() *messages.Proposal { return i.txn }
+// Txn is low-level: use Accesses and Changes, which decode the transaction. It returns a copy of the transaction, or nil before there is
+// one and for a reply that belongs to none. Modifying its body has no effect, and is reported as a failure.
+func (i *Item) Txn() *messages.Proposal {
+	if i.needsCopies() {
+		return copyOnce(&i.calls.txn, i.txn, copyTxn)
+	}
+	return i.txn
+}
 
 // Zxid is the transaction's zxid, or the one in the reply; 0 before there is one.
 func (i *Item) Zxid() messages.Zxid {
-	i.calls.expect(i.reply != nil || i.txn != nil, "Item.Zxid is always 0 at BeforeRequest and BeforePrep: use Item.RequestKey")
+	i.calls.warnUnless(i.reply != nil || i.txn != nil, "Item.Zxid is always 0 at BeforeRequest and BeforePrep: use Item.RequestKey")
 	switch {
 	case i.reply != nil:
 		return i.reply.zxid
@@ -139,7 +157,7 @@ func (i *Item) Zxid() messages.Zxid {
 
 // Outcome is the code in the reply; ErrOK at all places but BeforeReply.
 func (i *Item) Outcome() messages.ErrCode {
-	i.calls.expect(i.reply != nil || i.request == nil, "Item.Outcome is not known yet at this hook point: use BeforeReply")
+	i.calls.warnUnless(i.reply != nil || i.request == nil, "Item.Outcome is not known yet at this hook point: use BeforeReply")
 	if i.reply != nil {
 		return i.reply.code
 	}
@@ -148,7 +166,7 @@ func (i *Item) Outcome() messages.ErrCode {
 
 // LatencyUs is how many microseconds the request of a reply has taken; 0 at all places but BeforeReply.
 func (i *Item) LatencyUs() int64 {
-	i.calls.expect(i.reply != nil, "Item.LatencyUs is always 0 at this hook point: use BeforeReply")
+	i.calls.warnUnless(i.reply != nil, "Item.LatencyUs is always 0 at this hook point: use BeforeReply")
 	if i.reply != nil {
 		return i.reply.latency
 	}

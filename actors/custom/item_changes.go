@@ -1,8 +1,6 @@
 package custom
 
 import (
-	"bytes"
-	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -14,7 +12,7 @@ import (
 // "" if there is none.
 func (i *Item) Path() string {
 	if i.txn != nil || i.request.Op.IsWrite() {
-		if list := i.Changes(); len(list) > 0 {
+		if list := i.changes(); len(list) > 0 {
 			return list[0].Path
 		}
 		return ""
@@ -38,7 +36,7 @@ func (i *Item) Path() string {
 type Change struct {
 	Op      messages.OpCode // create, delete, setData, setACL or check
 	Path    string
-	Data    []byte         // of create and setData; shared: don't change it
+	Data    []byte         // of create and setData
 	ACL     []messages.ACL // of create and setACL
 	Version int32          // for a request the expected version, for a transaction the new one
 	// Ephemeral is set for a create of an ephemeral node, and for a delete in the transaction that ends a session. For any other change,
@@ -52,27 +50,24 @@ type Change struct {
 }
 
 // Changes returns one Change for each node that the item writes, in order. It returns nil for a read, and for a malformed request,
-// which prep rejects.
+// which prep rejects. The changes are copies, so modifying them has no effect; use ReplaceData.
 func (i *Item) Changes() []Change {
+	if i.txn != nil && i.needsCopies() {
+		return copyData(i.changes())
+	}
+	return i.changes()
+}
+
+// changes is like Changes, but shares the memory of a transaction.
+func (i *Item) changes() []Change {
 	if i.txn == nil {
 		return requestChanges(i.request)
 	}
-	if i.pending != nil {
-		return TxnChanges(i.txn)
-	}
-	return copyData(TxnChanges(i.txn))
-}
-
-// copyData protects committed values and ACLs, which the leader may still send to a follower, from a stage that overwrites them.
-func copyData(changes []Change) []Change {
-	for k := range changes {
-		changes[k].Data, changes[k].ACL = bytes.Clone(changes[k].Data), slices.Clone(changes[k].ACL)
-	}
-	return changes
+	return TxnChanges(i.txn)
 }
 
 // TxnChanges is low-level: use Item.Changes. It lists the nodes that a transaction changes. It returns nil for a change of the stored
-// users.
+// users. The changes share the memory of p.
 func TxnChanges(p *messages.Proposal) []Change {
 	if writesUsers(p.Body) {
 		return nil

@@ -29,7 +29,7 @@ func (p Principal) String() string {
 // record identities.
 func (i *Item) Principals() []Principal {
 	var list []Principal
-	for _, id := range i.Identities() {
+	for _, id := range i.identities() {
 		list = append(list, Principal{Scheme: id.Scheme, Name: auth.ReportedName(id), Verified: id.Scheme != messages.SchemeDigest})
 	}
 	return list
@@ -41,7 +41,7 @@ func (i *Item) Principals() []Principal {
 func (i *Item) HasIdentity(want messages.Identity) bool {
 	i.calls.expect(want.Scheme != messages.SchemeDigest || strings.Contains(want.ID, ":"),
 		"Item.HasIdentity never matches a digest user name alone: pass user:HASH, as getAcl shows it")
-	for _, id := range i.Identities() {
+	for _, id := range i.identities() {
 		if id == want || id.Scheme == messages.SchemeIP && want.Scheme == messages.SchemeIP && (auth.IP{}).Matches(id.ID, want.ID) {
 			return true
 		}

@@ -23,7 +23,7 @@ type translation struct {
 // Deprecated: Use Accesses, whose Scope reports the same.
 func (i *Item) Subtrees() (list []string) {
 	if i.keeper != nil {
-		list = slices.Clip(i.keeper.subtrees)
+		list = slices.Clone(i.keeper.subtrees)
 	}
 	if i.parts != nil {
 		list = append(list, i.parts.named...)

@@ -19,7 +19,10 @@ var registry = struct {
 func Register(s Spec) { register(registry.own, s) }
 
 // RegisterBuiltIn is low-level server plumbing. It is like Register, for the stages that are in every build.
-func RegisterBuiltIn(s Spec) { register(registry.builtIn, s) }
+func RegisterBuiltIn(s Spec) {
+	s.builtIn = true
+	register(registry.builtIn, s)
+}
 
 func register(stages map[string]Spec, s Spec) {
 	if err := s.Check(); err != nil {

@@ -29,6 +29,7 @@ type Stats struct {
 	Failures, Stuck engine.Counter // all failures, and those because the stage was stuck
 	counters        map[string]*engine.Counter
 	load            loadMeter
+	warned          sync.Map // the set of warnings that have been logged
 
 	mu       sync.Mutex
 	state    string

@@ -15,9 +15,9 @@ import (
 // View reads the tree without checking ACLs; see Env.TreeAfter, Env.TreeBefore and Env.Committed. Its methods return copies, and any
 // goroutine may call them. They read "/x/" and "x" as "/x", except for Node and Exists of the committed tree.
 type View struct {
-	read    func(func(*tree.Tree))
-	pending *pendingWrites // nil for the committed tree
-	upTo    messages.Zxid  // the last pending transaction that the view includes
+	read    func(func(*tree.Tree)) // Env.Read, whose tree returns copies
+	pending *pendingWrites         // nil for the committed tree
+	upTo    messages.Zxid          // the last pending transaction that the view includes
 }
 
 // Node returns a copy of a node, and reports whether the node exists.
@@ -44,7 +44,7 @@ func (v View) lookup(path string, withData bool) (node Node, ok bool) {
 		if n, ok = t.LookupString(path); ok {
 			node = storedNode(path, n, nil)
 			if withData && w == nil {
-				node.Data = bytes.Clone(messages.WithoutSecrets(path, n.Data()))
+				node.Data = messages.WithoutSecrets(path, n.Data())
 			}
 		}
 	})
@@ -64,7 +64,7 @@ func (v View) lookup(path string, withData bool) (node Node, ok bool) {
 
 func storedNode(path string, n tree.Node, data []byte) Node {
 	o := n.Owner()
-	data = bytes.Clone(messages.WithoutSecrets(path, data))
+	data = messages.WithoutSecrets(path, data)
 	return Node{Path: path, Data: data, Ephemeral: o.IsEphemeral(), Container: o.IsContainer(), TTL: ttl(o.TTL())}
 }
 

@@ -40,7 +40,7 @@ type wrapper struct {
 	size    int               // size of the last batch, used to size the next one
 	spare   []entry           // empty slice kept for reuse
 
-	unusedCalls []calls     // allocated in bulk; see lend
+	builtIn     bool        // see Spec.builtIn
 	lostResults int         // not reported yet; see adopt
 	report      func(error) // see wrapperActor.reportMistake
 
@@ -159,6 +159,7 @@ func (w *wrapper) next(now int64) []Item {
 	}
 	w.size = len(w.flight)
 	batch := make([]Item, 0, w.size)
+	records := make([]calls, w.size)
 	for i := range w.flight {
 		e := &w.flight[i]
 		w.waitingBytes -= int(e.size)
@@ -166,7 +167,7 @@ func (w *wrapper) next(now int64) []Item {
 			if e.at = now; w.concurrency > 0 {
 				e.item.deadline = now + w.limit
 			}
-			batch = append(batch, w.lend(e.item))
+			batch = append(batch, w.lend(e.item, &records[i]))
 		}
 	}
 	w.busy, w.since, w.pace.items = true, now, len(batch)

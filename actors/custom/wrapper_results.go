@@ -15,8 +15,12 @@ var errLostResult = errors.New("the stage rejected or changed a copy of an item,
 
 // calls records which methods a stage has called on any copy of an item, from any goroutine.
 type calls struct {
-	bits   atomic.Uint32
-	report func(error)
+	bits    atomic.Uint32
+	builtIn bool
+	report  func(error)
+
+	request atomic.Pointer[messages.Request] // see copyOnce
+	txn     atomic.Pointer[messages.Proposal]
 }
 
 const (
@@ -33,6 +37,19 @@ func (c *calls) expect(ok bool, mistake string) {
 	}
 }
 
+// warning describes a call or a declaration that may be a mistake, but that a correct stage can contain too. Its text is a constant.
+type warning string
+
+// Error implements error.
+func (w warning) Error() string { return string(w) }
+
+// warnUnless is like expect for a call that returns a documented empty result.
+func (c *calls) warnUnless(ok bool, w warning) {
+	if !ok && c != nil {
+		c.report(w)
+	}
+}
+
 func (c *calls) note(bit uint32, inEffect bool) {
 	switch {
 	case c == nil:
@@ -46,13 +63,16 @@ func (c *calls) note(bit uint32, inEffect bool) {
 }
 
 // lend returns the copy of an item that the stage receives.
-func (w *wrapper) lend(item Item) Item {
-	if len(w.unusedCalls) == 0 {
-		w.unusedCalls = make([]calls, maxBatch)
-	}
-	item.calls, w.unusedCalls = &w.unusedCalls[0], w.unusedCalls[1:]
-	item.calls.report = w.report
+func (w *wrapper) lend(item Item, c *calls) Item {
+	c.report, c.builtIn = w.report, w.builtIn
+	item.calls = c
 	return item
+}
+
+// noteRelease records that the stage has released this copy of the item.
+func (i *Item) noteRelease() {
+	i.calls.note(calledRelease, i.verdict == messages.ErrOK)
+	i.calls.expect(!i.edited(), "the stage modified the result of Item.Request or Item.Txn, which is a copy: use Item.ReplaceData")
 }
 
 // lacksResult reports whether the item would continue without a decision that the stage has made on another copy.
@@ -69,7 +89,7 @@ func (w *wrapper) adopt(e *entry, released *Item) {
 	e.item.verdict, e.item.reason = released.verdict, released.reason
 	e.item.endsBatch = e.item.endsBatch || released.endsBatch
 	e.item.replaced = released.replaced.seal()
-	released.calls.note(calledRelease, released.verdict == messages.ErrOK)
+	released.noteRelease()
 	if released.lacksResult() {
 		w.lostResults++
 		w.applyPolicy(e, errLostResult.Error())

@@ -40,14 +40,18 @@ type Options struct {
 	stalled *atomic.Bool
 }
 
-// loggingTo returns options with which t, if it fails, shows the first warnings, errors and panics of the stages.
+// loggingTo returns options with which t, if it fails, shows the first warnings, errors and panics of the stages. A test that
+// passes shows only the advice about calls that may have no effect.
 func (o Options) loggingTo(t testing.TB) Options {
 	if o.Log == nil {
-		log := make(problemLog, 10)
+		log := problemLog{problems: make(chan string, 10), advice: make(chan string, 10)}
 		o.Log = log
 		t.Cleanup(func() {
-			for t.Failed() && len(log) > 0 {
-				t.Log(strings.NewReplacer(`\n`, "\n", `\t`, "\t").Replace(<-log))
+			for len(log.advice) > 0 {
+				t.Log(<-log.advice)
+			}
+			for t.Failed() && len(log.problems) > 0 {
+				t.Log(strings.NewReplacer(`\n`, "\n", `\t`, "\t").Replace(<-log.problems))
 			}
 		})
 	}
@@ -55,13 +59,17 @@ func (o Options) loggingTo(t testing.TB) Options {
 }
 
 // problemLog keeps as many log lines about problems of stages as it has capacity for.
-type problemLog chan string
+type problemLog struct{ problems, advice chan string }
 
 // Write implements io.Writer.
 func (l problemLog) Write(line []byte) (int, error) {
 	if text := string(line); strings.Contains(text, `"component":"stage`) && !strings.Contains(text, `"level":"info"`) {
+		lines := l.problems
+		if strings.Contains(text, `"advice":`) {
+			lines = l.advice
+		}
 		select {
-		case l <- text:
+		case lines <- text:
 		default:
 		}
 	}

@@ -85,3 +85,36 @@ func TestMistakesOfAChildFailTheSuite(t *testing.T) {
 		}
 	}
 }
+
+func TestAnActorThatEditsARequestHasFailed(t *testing.T) {
+	spec := custom.Spec{ID: "rule", Place: custom.BeforeRequest, Actor: func(env *custom.Env) (actor.Actor, error) {
+		return actor.ReceiveFunc(func(ctx actor.Context) {
+			if batch, ok := ctx.Message().(*custom.Batch); ok {
+				clear(batch.Items[0].Request().Body)
+				env.Release(batch.Items...)
+			}
+		}), nil
+	}}
+	s := stagetest.New(t, stagetest.Options{}, spec)
+	code := s.Connect().Create("/app", "")
+	if status, _ := s.Status(spec.ID); code != messages.ErrOK || status.LastMistakeMs == 0 {
+		t.Errorf("got %v and %+v", code, status)
+	}
+}
+
+func TestAWarningIsShownOnceAndFailsNoTest(t *testing.T) {
+	spec := stage("logger", custom.BeforePrep, function(func(batch []custom.Item) []custom.Item {
+		_ = batch[0].Zxid()
+		return batch
+	}))
+	r := &recordedTest{}
+	t.Run("server", func(t *testing.T) {
+		r.TB = t
+		stagetest.New(r, stagetest.Options{}, spec).Connect().Create("/app", "")
+	})
+	if strings.Count(r.log, "Item.Zxid is always 0") != 1 {
+		t.Errorf("the test's log is %q", r.log)
+	}
+	spec.Filter = func(custom.Settings) custom.Filter { return custom.Filter{Paths: []string{"/dns/*.example.com"}} }
+	stagetest.Run(t, stagetest.Options{}, spec)
+}
