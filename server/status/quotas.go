@@ -8,12 +8,16 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/quotas"
 )
 
-const quotaNearLimit = "quota_near_limit"
+const (
+	quotaNearLimit = "quota_near_limit"
+	// nearQuota is the used share from which a hard quota is reported. The alert TroupeQuotaNearLimit has the same threshold.
+	nearQuota = 0.8
+)
 
 // fullQuotas returns a note for each of the fullest subtrees that are near or at a hard quota.
 func fullQuotas(t *tree.Tree) (found []Finding) {
 	for i, u := range quotas.Fullest(t) {
-		if u.Ratio() < quotas.NearLimit {
+		if u.Ratio() < nearQuota {
 			break
 		}
 		f := Finding{Code: quotaNearLimit, Severity: Note, Next: finding.KindOf(quotaNearLimit).Next}

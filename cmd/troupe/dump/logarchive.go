@@ -2,6 +2,7 @@ package dump
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"path"
@@ -44,6 +45,11 @@ func checkArchive(ctx context.Context, fsys disk.FS, backups string, logs []stri
 			return false, err
 		}
 		fmt.Fprintf(out, "archived log in %s\n", dir)
+		labeled, err := checkLabel(fsys, dir, out)
+		if err != nil {
+			return false, err
+		}
+		intact = intact && labeled
 		sums := map[string]*segmentSum{}
 		for _, seg := range segments {
 			sums[seg.Path] = &segmentSum{}
@@ -62,20 +68,38 @@ func checkArchive(ctx context.Context, fsys disk.FS, backups string, logs []stri
 	if read == 0 {
 		return false, fmt.Errorf("no archived log segments in %s", backups)
 	}
-	fmt.Fprintf(out, "%s read; to verify a backup, run troupe backup inspect FILE\n", operate.Count(read, "segment"))
+	fmt.Fprintf(out, "%s read; troupe backup list shows which times they cover, and troupe backup inspect FILE verifies a backup\n",
+		operate.Count(read, "segment"))
 	if !intact {
 		_, err = fmt.Fprintln(out, "the archived log is DAMAGED")
 		return false, err
 	}
 	gaps, err := archive.Gaps(ctx, fsys, backups)
 	for _, gap := range gaps {
-		fmt.Fprintf(out, "MISSING: %v; troupe backup list shows which times can be restored\n", gap)
+		fmt.Fprintf(out, "MISSING: %v\n", gap)
 	}
 	if err != nil || len(gaps) > 0 {
 		return false, err
 	}
 	_, err = fmt.Fprintln(out, "intact")
 	return true, err
+}
+
+// checkLabel reports whether the file that assigns an archived log to its ensemble is undamaged. Early releases wrote none.
+func checkLabel(fsys disk.FS, dir string, out io.Writer) (intact bool, err error) {
+	const maxBytes = 4 << 20
+	file := path.Join(dir, "timelines")
+	text, err := disk.ReadSmallFile(fsys, file, maxBytes)
+	switch {
+	case isMissing(err):
+		fmt.Fprintf(out, "notice: %s is missing, so a restore may ignore this log\n", file)
+	case err != nil:
+		return false, err
+	case !json.Valid(text):
+		fmt.Fprintf(out, "DAMAGED: %s is not valid JSON, so a restore may ignore this log: %s\n", file, archiveRemedy)
+		return false, nil
+	}
+	return true, nil
 }
 
 // checkArchived reads one archived segment into sum, and describes any damage on out.

@@ -83,6 +83,18 @@ func TestCheckOfBackupDirectory(t *testing.T) {
 	}
 }
 
+func TestCheckOfOneArchivedLog(t *testing.T) {
+	const dir = "/b/troupe/log/0000000000000007"
+	m := newArchive(t, func(_ int, data []byte) []byte { return data })
+	if got := checkResult(t, m, dir); got != '0' {
+		t.Errorf("another log has the segment that this one lacks: exit code %c", got)
+	}
+	must(t, disk.WriteFileAtomic(m, dir+"/timelines", []byte("junk")))
+	if got := checkResult(t, m, "/b/troupe"); got != '1' {
+		t.Errorf("the label is damaged: exit code %c", got)
+	}
+}
+
 func TestNothingUnreadIsIntact(t *testing.T) {
 	m := newArchive(t, func(int, []byte) []byte { return nil })
 	must(t, m.MkdirAll("/var/log"))

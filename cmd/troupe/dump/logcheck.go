@@ -39,6 +39,10 @@ func CheckLog(ctx context.Context, fsys disk.FS, place Place, style Style, out i
 	if logs := place.archivedLogs(fsys); logs != nil {
 		return checkArchive(ctx, fsys, path.Dir(place.Dir), logs, style, out)
 	}
+	dir := path.Clean(place.Dir)
+	if logs := path.Dir(dir); place.File == "" && path.Base(logs) == "log" && archivedLogName.MatchString(path.Base(dir)) {
+		return checkArchive(ctx, fsys, path.Dir(logs), []string{dir}, style, out)
+	}
 	if segments, err := place.segments(fsys); err == nil && len(segments) == 0 { // only a server's own log can be empty
 		if _, err := fsys.Stat(path.Join(path.Dir(place.Dir), lockName)); place.own == "" || (err != nil && place.databaseID(fsys) == 0) {
 			return false, fmt.Errorf("no log segments in %s", place.Dir)

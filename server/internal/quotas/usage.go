@@ -7,9 +7,6 @@ import (
 	"github.com/troupekeeper/troupe/persistence/tree"
 )
 
-// NearLimit is the used share from which a hard quota is reported. The alert TroupeQuotaNearLimit has the same threshold.
-const NearLimit = 0.8
-
 // Usage is the state of one hard limit.
 type Usage struct {
 	Path        string
