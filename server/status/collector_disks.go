@@ -41,12 +41,12 @@ func (c *Collector) reclaimable(d *disk) (bytes int64, known bool) {
 	return c.env.Reclaimable(d.Holds == "snapshots")
 }
 
-// addToTrend records a sample. If most of the archive has disappeared without freeing its space, an operator has moved it. That is not
-// growth, so the trend starts again.
+// addToTrend records a sample. If most of the archive has disappeared and the free space has hardly changed, an operator has moved it.
+// That is not growth, so the trend starts again.
 func (c *Collector) addToTrend(d *disk, minute, free, archive int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if gone := d.lastArchive - archive; gone > max(archive, trendNoise) && free-d.lastFree < gone/2 {
+	if gone := d.lastArchive - archive; gone > max(archive, trendNoise) && max(free-d.lastFree, d.lastFree-free) < gone/2 {
 		d.trend = trend{}
 	}
 	d.lastFree, d.lastArchive = free, archive

@@ -86,3 +86,15 @@ func TestMovingTheBackupsIsNotGrowth(t *testing.T) {
 		}
 	}
 }
+
+func TestBurstToWhichTheBackupsYieldIsGrowth(t *testing.T) {
+	const gb = 1 << 30
+	c, d := &Collector{}, &disk{}
+	for minute := range int64(60) {
+		c.addToTrend(d, minute, 60*gb, gb)
+	}
+	c.addToTrend(d, 60, 5*gb, 0)
+	if _, known := d.trend.growth(); !known {
+		t.Error("the trend has started again")
+	}
+}

@@ -37,12 +37,12 @@ func (r *rejections) add(root string) {
 }
 
 // blocksWrites reports whether a quota has recently rejected a write for lack of space. Large values never fill a quota completely, but a
-// quota that is far from full has since been raised or cleaned up, or has only met an oversized write.
+// quota that is at most half full has since been raised or cleaned up, or has only met an oversized write.
 func (r *rejections) blocksWrites(u Usage) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	at, ok := r.last[u.Path]
-	return ok && r.now()-at < rejectionShown && (u.Ratio() >= NearLimit || u.Limit == 0)
+	return ok && r.now()-at < rejectionShown && (u.Used > u.Limit/2 || u.Limit == 0)
 }
 
 // findings reports full quotas. A former leader still reports the writes that it rejected. The note quota_near_limit names the path to the

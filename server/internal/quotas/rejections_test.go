@@ -19,6 +19,7 @@ func TestVerdict(t *testing.T) {
 		{"almost a minute later", 100, 100, "/apps/red", time.Minute - 1, degraded, degraded},
 		{"a minute later", 100, 100, "/apps/red", time.Minute, note, none},
 		{"the next value does not fit", 90, 100, "/apps/red", 0, degraded, degraded},
+		{"the next large value does not fit", 51, 100, "/apps/red", 0, degraded, degraded},
 		{"no value fits", 0, 0, "/apps/red", 0, degraded, degraded},
 		{"raised", 100, 200, "/apps/red", 0, none, none},
 	} {

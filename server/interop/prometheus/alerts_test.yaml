@@ -264,6 +264,16 @@ tests:
           - {value: 700, labels: '{instance="fills-and-moved"}'}
           - {value: 700, labels: '{instance="fills-as-backups-yield"}'}
 
+  - name: a burst to which a small archive yields is growth
+    interval: 1m
+    input_series:
+      - {series: 'troupe_disk_free_bytes{job="troupe",instance="a"}', values: '60e9x400 60e9-11e9x5 5e9x100'}
+      - {series: 'troupe_backup_reclaimable_bytes{job="troupe",instance="a"}', values: '1e8x402 0x104'}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="TroupeDiskFullInADay",alertstate="firing"})
+        eval_time: 500m
+        exp_samples: [{value: 1, labels: '{}'}]
+
   - name: a disk is full
     interval: 1m
     input_series:

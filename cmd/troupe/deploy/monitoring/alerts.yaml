@@ -167,7 +167,10 @@ groups:
             min_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[6h]) < max_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[6h]) / 2
             and troupe_disk_free_bytes{job="troupe"} + troupe_backup_reclaimable_bytes{job="troupe"} + 24 * 3600 * avg_over_time((
               deriv(troupe_disk_free_bytes{job="troupe"}[15m]) + deriv(troupe_backup_reclaimable_bytes{job="troupe"}[15m])
-              unless min_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) < max_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) / 2
+              unless (
+                min_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) < max_over_time(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) / 2
+                and delta(troupe_disk_free_bytes{job="troupe"}[15m]) > delta(troupe_backup_reclaimable_bytes{job="troupe"}[15m]) / 2
+              )
             )[6h:5m]) >= 0
           )
         for: 30m
