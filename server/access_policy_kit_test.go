@@ -48,6 +48,7 @@ func newPolicyKit(t *testing.T, keys ...string) *policyKit {
 		case "admin":
 			ids = append(ids, messages.Identity{Scheme: messages.SchemeSuper})
 		}
+		ids = append(ids, messages.Identity{Scheme: messages.SchemeIP, ID: "127.0.0.1"})
 		c, err := env.Connect(t.Context(), "127.0.0.1", ids)
 		k.must(err)
 		t.Cleanup(func() { _ = c.Close() })
@@ -142,7 +143,7 @@ func (k *policyKit) outcome(path string, err error) string {
 	for _, entry := range acl {
 		entries = append(entries, entry.String())
 	}
-	return strings.NewReplacer("sasl:", "", ":anyone", "", "digest:", "#", ":hash", "").Replace(strings.Join(entries, ","))
+	return strings.NewReplacer("sasl:", "", ":anyone", "", "digest:", "#", ":hash", "", ":127.0.0.1", "").Replace(strings.Join(entries, ","))
 }
 
 func parsePolicyACL(text string) (acl []messages.ACL) {
@@ -154,6 +155,8 @@ func parsePolicyACL(text string) (acl []messages.ACL) {
 			entry.ID = messages.Identity{Scheme: name, ID: messages.WorldAnyone}
 		case name == messages.SchemeAuth:
 			entry.ID = messages.Identity{Scheme: name}
+		case name == messages.SchemeIP:
+			entry.ID = messages.Identity{Scheme: name, ID: "127.0.0.1"}
 		case name[0] == '#':
 			entry.ID = messages.Identity{Scheme: messages.SchemeDigest, ID: name[1:] + ":hash"}
 		}

@@ -117,7 +117,8 @@ func (k *policyKit) adopt(rootACL, acl string, sealed bool) string {
 
 // transfer saves a node with the given ACL, and writes it back with the command of d.
 func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) string {
-	first, scope, place := "owner", "node", "same"
+	first, scope, place, actor := "owner", "node", "same", "admin"
+	d.MaybeScanArgs(k.t, "by", &actor)
 	d.MaybeScanArgs(k.t, "saved-under", &first)
 	d.MaybeScanArgs(k.t, "scope", &scope)
 	d.MaybeScanArgs(k.t, "to", &place)
@@ -129,8 +130,8 @@ func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) st
 		k.release(root, first)
 	}
 	from := map[string]string{"node": node, "root": root, "above": above}[scope]
-	to := map[string]string{"same": from, "sibling": root + "/sibling", "third": above + "/third/node"}[place]
-	writeBack := k.save(d.Cmd, from, to)
+	to := map[string]string{"same": from, "sibling": root + "/sibling", "third": above + "/b/node", "second": above + "/b/node"}[place]
+	writeBack := k.save(d.Cmd, from, to, k.clients[actor])
 	if d.Cmd != "copy" {
 		k.must(k.admin.Delete(ctx, node, -1))
 	}
@@ -139,9 +140,9 @@ func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) st
 	}
 	k.give(root, "owner", sealed)
 	defer k.release(root, "owner")
-	if place == "third" {
-		k.give(above+"/third", "third", sealed)
-		defer k.release(above+"/third", "third")
+	if user, ok := map[string]string{"second": "owner", "third": "third"}[place]; ok {
+		k.give(above+"/b", user, sealed)
+		defer k.release(above+"/b", user)
 	}
 	var report struct {
 		Users []string `json:"other_users"`
@@ -155,7 +156,7 @@ func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) st
 }
 
 // save prepares a transfer. The returned function executes it, and returns its report as JSON.
-func (k *policyKit) save(command, from, to string) func() string {
+func (k *policyKit) save(command, from, to string, importer *client.Client) func() string {
 	ctx, live := k.t.Context(), subtree.Place{Client: k.admin, Path: from}
 	var source subtree.Source = live
 	switch command {
@@ -175,7 +176,7 @@ func (k *policyKit) save(command, from, to string) func() string {
 		k.t.Fatalf("unknown command %q", command)
 	}
 	return func() string {
-		plan, err := subtree.Compare(ctx, source, subtree.Place{Client: k.admin, Path: to}, nil)
+		plan, err := subtree.Compare(ctx, source, subtree.Place{Client: importer, Path: to}, nil)
 		k.must(err)
 		_, err = plan.Apply(ctx, subtree.ApplyOptions{Overwrite: true})
 		k.must(err)

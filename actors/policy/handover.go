@@ -73,6 +73,15 @@ func Reassign(acl []messages.ACL, from, to string) []messages.ACL {
 	return result
 }
 
+// isOtherUser reports whether id is a login, a digest or a certificate with a name other than owner.
+func isOtherUser(id messages.Identity, owner string) bool {
+	user, isCertificate := certificateUser(id)
+	if !isCertificate {
+		user = auth.UserName(id)
+	}
+	return user != owner && id.Scheme != messages.SchemeWorld && id.Scheme != messages.SchemeIP
+}
+
 // maxOthers limits the result of AppendOthers, because each node may name another user.
 const maxOthers = 1000
 
@@ -80,15 +89,10 @@ const maxOthers = 1000
 // because their source does not always show whether a user is a former owner or was admitted deliberately.
 func AppendOthers(names []string, acl []messages.ACL, owner string) []string {
 	for _, entry := range acl {
-		id := entry.ID
-		user, isCertificate := certificateUser(id)
-		if !isCertificate {
-			user = auth.UserName(id)
-		}
-		if user == owner || entry.Perms == 0 || id.Scheme == messages.SchemeWorld || id.Scheme == messages.SchemeIP {
+		if entry.Perms == 0 || !isOtherUser(entry.ID, owner) {
 			continue
 		}
-		name := id.Scheme + ":" + auth.ReportedName(id)
+		name := entry.ID.Scheme + ":" + auth.ReportedName(entry.ID)
 		if i, found := slices.BinarySearch(names, name); !found && len(names) < maxOthers {
 			names = slices.Insert(names, i, name)
 		}

@@ -65,7 +65,7 @@ func (c *Client) CreateACL(n *Create) []messages.ACL {
 		return acl
 	}
 	acl, withheld := limitOwner(owner, acl, n.Sent, n.Parent)
-	return c.keepCreator(acl, n.Parent, withheld)
+	return c.keepCreator(owner, acl, n.Parent, withheld)
 }
 
 // SetACL returns the ACL that a permitted setACL stores, given the result of Expand. It is literal, unless the subtree is sealed. Then
@@ -87,16 +87,24 @@ func (c *Client) SetACL(path string, acl []messages.ACL) []messages.ACL {
 	return sealed
 }
 
-// PutACL returns the ACL that an admin's import or restore stores. The source may predate the subtree, and must not open its nodes. A
-// parent whose ACL the owner may change is the application's own fence, as with YARN, so it does not limit the owner.
+// PutACL returns the ACL that an admin's import or restore stores. The source may predate the subtree, and must not open its nodes.
 func (c *Client) PutACL(path string, sent, parent []messages.ACL) []messages.ACL {
 	root, owner := c.Subtrees.Find(path)
 	acl := c.Subtrees.NodeACL(path, sent, parent)
 	isOwner := c.ownerPerms(c.Subtrees[root], c.IDs...) == messages.PermAll
-	if root != "" && root != path && !isOwner && permsOf(owner, parent)&messages.PermAdmin == 0 {
+	if root != "" && root != path && !isOwner && outranked(owner, parent) {
 		acl, _ = limitOwner(owner, acl, sent, parent)
 	}
 	return acl
+}
+
+// outranked reports whether acl gives another user a permission that the owner lacks and cannot grant itself. Any other restriction may be
+// the application's own, such as YARN's fence, and must not spread to the open nodes that are imported with it.
+func outranked(owner string, acl []messages.ACL) bool {
+	perms := permsOf(owner, acl)
+	return perms&messages.PermAdmin == 0 && slices.ContainsFunc(acl, func(entry messages.ACL) bool {
+		return entry.Perms&^perms != 0 && isOtherUser(entry.ID, owner)
+	})
 }
 
 // loginACL admits the owner where it has named itself only by the digest of its password, which a rotation would lock out. Unless the
@@ -157,20 +165,26 @@ func limitOwner(owner string, acl, sent, parent []messages.ACL) (limited []messa
 	return limited, withheld
 }
 
-// keepCreator gives the client's login those of perms that the client has on the parent, but not by acl. A seal or a share may have
-// turned the client's own entry into the owner's, and limitOwner must not lock the client out of its node.
-func (c *Client) keepCreator(acl, parent []messages.ACL, perms messages.Perm) []messages.ACL {
-	var lost messages.Perm
+// keepCreator adds the parent's entries that match the client, with those of perms that the client lacks. A seal or a share may have
+// turned the client's own entry into the owner's, and limitOwner must not lock the client out of its node. The owner takes the place of an
+// address, which may be the owner's too, and would expose a secret.
+func (c *Client) keepCreator(owner string, acl, parent []messages.ACL, perms messages.Perm) []messages.ACL {
 	for perm := messages.PermRead; perm <= messages.PermAdmin; perm <<= 1 {
-		if perms&perm != 0 && c.Auth.Allowed(parent, perm, c.IDs) && !c.Auth.Allowed(acl, perm, c.IDs) {
-			lost |= perm
+		if perms&perm != 0 && c.Auth.Allowed(acl, perm, c.IDs) {
+			perms &^= perm
 		}
 	}
-	for _, scheme := range []string{auth.SchemeSASL, auth.SchemeX509} {
-		if i := slices.IndexFunc(c.IDs, func(id messages.Identity) bool { return id.Scheme == scheme }); i >= 0 && lost != 0 {
-			acl = slices.DeleteFunc(acl, func(entry messages.ACL) bool { return entry.Perms == 0 })
-			return append(acl, messages.ACL{Perms: lost, ID: c.IDs[i]})
+	for _, entry := range parent {
+		entry.Perms &= perms
+		if entry.Perms == 0 || entry.ID.Scheme == messages.SchemeWorld || !c.Auth.Listed([]messages.Identity{entry.ID}, c.IDs) {
+			continue
 		}
+		if entry.ID.Scheme == messages.SchemeIP {
+			entry.ID = login(owner)
+		}
+		perms &^= entry.Perms
+		covered := func(old messages.ACL) bool { return old.Perms == 0 || (old.ID == entry.ID && old.Perms&^entry.Perms == 0) }
+		acl = append(slices.DeleteFunc(acl, covered), entry)
 	}
 	return acl
 }

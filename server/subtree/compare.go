@@ -39,6 +39,7 @@ type Plan struct {
 	copied   map[string]jute.Guard // the source's nodes as Apply read them; set only with ApplyOptions.Move
 	handover handover
 	probed   map[string]ownership // by relative path
+	knowsPut bool                 // the destination runs Troupe, so it may have subtrees
 }
 
 // existing is the state of a node at the destination.
@@ -123,7 +124,7 @@ func (p *Plan) readDestination(ctx context.Context) error {
 		return fmt.Errorf("%s: %w", path, ErrSystem)
 	}
 	var err error
-	if p.Counters, err = keepsCounters(ctx, c); err != nil {
+	if p.Counters, p.knowsPut, err = keepsCounters(ctx, c); err != nil {
 		return err
 	}
 	if err := ignoreCode(c.Sync(ctx, messages.RootPath)); err != nil { // a lagging server could show nothing to do

@@ -13,16 +13,16 @@ import (
 
 // keepsCounters reports whether nodes can be created with explicit counters and timestamps. It probes by sending a put request for the
 // root, which has no effect because the root exists. The error code shows whether the user may send put requests. ZooKeeper does not
-// know the request and closes the connection.
-func keepsCounters(ctx context.Context, c *client.Client) (bool, error) {
-	err := c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath}).Wait(ctx)
+// know the request and closes the connection; knowsPut is false then.
+func keepsCounters(ctx context.Context, c *client.Client) (keeps, knowsPut bool, err error) {
+	err = c.Send(messages.OpPut, &jute.PutRequest{Path: messages.RootPath}).Wait(ctx)
 	switch {
 	case errors.Is(err, messages.ErrBadArguments), errors.Is(err, messages.ErrNodeExists):
-		return true, nil
+		return true, true, nil
 	case errors.Is(err, messages.ErrUnimplemented):
-		return false, awaitServer(ctx, c)
+		return false, false, awaitServer(ctx, c)
 	}
-	return false, ignoreCode(err)
+	return false, true, ignoreCode(err)
 }
 
 // ignoreCode returns nil for an error code from a server, and keeps connection and context errors.

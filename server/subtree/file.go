@@ -27,7 +27,7 @@ type File struct {
 	sum   uint64  // hash of the text that was validated; 0 before the first complete read
 	nodes []*Node // the nodes, parents first, if the lines are out of order; otherwise nil
 
-	users map[string]bool // the logins that the ACLs name
+	users map[string]messages.Perm // the permissions of each login in all ACLs together
 }
 
 // FileError reports an invalid line or file.
@@ -64,7 +64,7 @@ const maxLineBytes = 128 << 20
 // called again each time the File is read. A later read fails at its end if the text differs from the validated one, as it does for a
 // pipe. The name appears in errors.
 func OpenFile(ctx context.Context, name string, open func() (io.ReadCloser, error)) (*File, error) {
-	f := &File{name: name, open: open, seed: maphash.MakeSeed(), users: map[string]bool{}}
+	f := &File{name: name, open: open, seed: maphash.MakeSeed(), users: map[string]messages.Perm{}}
 	return f, f.check(ctx)
 }
 
@@ -106,7 +106,7 @@ func (f *File) check(ctx context.Context) error {
 		f.Count++
 		for _, entry := range n.ACL {
 			if isLogin(entry) {
-				f.users[entry.ID.ID] = true
+				f.users[entry.ID.ID] |= entry.Perms
 			}
 		}
 		return nil

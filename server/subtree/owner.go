@@ -41,7 +41,6 @@ func probeOwnership(ctx context.Context, c *client.Client, path string, perms me
 type handover struct {
 	known    bool
 	from, to string // the owners of the source and the destination; empty if there is none
-	guess    bool   // the source's owner is taken to be the first user with the admin permission in its ACLs
 }
 
 func isLogin(entry messages.ACL) bool { return entry.ID.Scheme == auth.SchemeSASL }
@@ -56,15 +55,14 @@ func firstAdmin(acl []messages.ACL) string {
 	return ""
 }
 
-// reassign gives a node to the owner of the destination, if there is one.
+// reassign gives a node to the owner of the destination, if there is one. If the source's owner is unknown, it is taken to be the first
+// user with the admin permission in the source's ACLs.
 func (p *Plan) reassign(ctx context.Context, n *Node) (err error) {
 	h := &p.handover
 	if !h.known && !n.keepACL && slices.ContainsFunc(n.ACL, isLogin) {
 		*h, err = p.findOwners(ctx, n)
 	}
-	if h.guess {
-		h.from = cmp.Or(h.from, firstAdmin(n.ACL))
-	}
+	h.from = cmp.Or(h.from, firstAdmin(n.ACL))
 	n.ACL = policy.Reassign(n.ACL, h.from, h.to)
 	return err
 }
@@ -72,7 +70,7 @@ func (p *Plan) reassign(ctx context.Context, n *Node) (err error) {
 // findOwners determines the owners of the source and the destination. first is the first node whose ACL names a user.
 func (p *Plan) findOwners(ctx context.Context, first *Node) (handover, error) {
 	destination, err := p.ownershipOf(ctx, "")
-	h := handover{known: true, to: destination.owner, guess: true}
+	h := handover{known: true, to: destination.owner}
 	if err != nil || h.to == "" {
 		return h, err
 	}
@@ -81,27 +79,43 @@ func (p *Plan) findOwners(ctx context.Context, first *Node) (handover, error) {
 		h.from = source.owner
 		return h, err
 	}
-	file, ok := p.source.(*File)
-	if !ok || !messages.ValidPath(file.Source) {
-		return h, nil
+	if file, ok := p.source.(*File); ok && messages.ValidPath(file.Source) {
+		h.from, err = p.ownerOfExport(ctx, file, first, h.to)
 	}
-	// An export has no field for the owner, because earlier releases would reject it. The current owner of its path is the best evidence.
-	source, err := probeOwnership(ctx, p.to.Client, file.Source, messages.PermAll)
-	switch {
-	case err != nil:
-		return h, err
-	case file.users[source.owner]:
-		h.from = source.owner
-	case source.owner == h.to:
-		// The nodes may exclude the owner deliberately. Only the subtree's root shows that the export is from the time of another owner.
-		h.guess = false
-		parent, err := probeOwnership(ctx, p.to.Client, messages.ParentPath(file.Source), messages.PermAll)
-		if now := p.now[""]; first.Path == "" && !parent.private && (now == nil || !now.hasACL(first.ACL)) {
-			h.from = firstAdmin(first.ACL)
+	return h, err
+}
+
+// ownerOfExport returns the user that owned the nodes of an export, or "" if it must be guessed. An export has no field for that, because
+// earlier releases would reject it. The evidence is the subtree that now contains the exported path. to owns the destination.
+func (p *Plan) ownerOfExport(ctx context.Context, file *File, first *Node, to string) (string, error) {
+	var root, owner string
+	for path := file.Source; path != messages.RootPath; path = messages.ParentPath(path) {
+		o, err := probeOwnership(ctx, p.to.Client, path, messages.PermAll)
+		if err != nil {
+			return "", err
 		}
-		return h, err
+		if o.owner == "" {
+			break
+		}
+		root, owner = path, o.owner
 	}
-	return h, nil
+	// Other nodes may exclude the owner deliberately. A root that does so is from the time of another owner, unless it still has that ACL.
+	isOwnedRoot := file.Source == root && first.Path == "" && firstAdmin(first.ACL) != ""
+	namesOwner := slices.ContainsFunc(first.ACL, func(entry messages.ACL) bool { return isLogin(entry) && entry.ID.ID == owner })
+	unchanged := p.now[""] != nil && p.now[""].hasACL(first.ACL)
+	switch {
+	case owner == "", isOwnedRoot && !namesOwner && !unchanged:
+		return "", nil
+	case file.users[owner]&messages.PermAdmin != 0, file.users[owner] != 0 && owner == to:
+		return owner, nil
+	case !messages.HasPathPrefix(p.to.Client.ServerPath(p.to.Path), root):
+		return "", nil
+	case !p.Counters && !unchanged: // a seal drops the other users from a non-admin's ACLs, which would leave none
+		if seal, err := probeOwnership(ctx, p.to.Client, root, messages.PermRead); seal.private || err != nil {
+			return "", err
+		}
+	}
+	return owner, nil
 }
 
 // ownershipOf returns the ownership of a relative path at the destination. It probes only the top, and the children of nodes that are
@@ -124,8 +138,7 @@ func (p *Plan) ownershipOf(ctx context.Context, path string) (o ownership, err e
 func (p *Plan) noteOtherUsers(ctx context.Context, n *Node) error {
 	now := p.now[n.Path]
 	written := !n.keepACL && !n.Owner.IsEphemeral() && (now == nil || !now.hasACL(n.ACL))
-	mayHaveOwners := p.Counters || p.handover.known // this spares other servers a request that they may not understand
-	if !written || !mayHaveOwners || messages.IsOpenACL(n.ACL) {
+	if !written || !p.knowsPut || messages.IsOpenACL(n.ACL) {
 		return nil
 	}
 	o, err := p.ownershipOf(ctx, n.Path)
