@@ -30,7 +30,7 @@ const (
 	// freeingInterval is how often the free space is checked while the file system frees removed files in steps.
 	freeingInterval = 100 * time.Millisecond
 	// shortenedPrefix and the ensemble id name a file in the backup directory. It has the fields shortenedAt and cut, for restarts.
-	shortenedPrefix = "history-shortened-"
+	shortenedPrefix = lineage.ShortenedPrefix
 )
 
 var errNoSpace = errors.New("backup.dir shares a disk with the data, which needs the remaining space; enlarge the disk or move backup.dir")

@@ -46,17 +46,21 @@ func (p Place) gaps(ctx context.Context) (gaps []error, err error) {
 	w := &walker{place: p, line: line, log: line.Cursor()}
 	defer w.log.Close()
 	var oldest, newest messages.Zxid
+	retained := false // the log after oldest should be complete
 	if n := len(line.Bases); n > 0 {
 		// The log is retained only from the oldest scheduled backup on.
 		scheduled := slices.IndexFunc(line.Bases, func(b lineage.Base) bool { return strings.HasPrefix(path.Base(b.Path), "scheduled-") })
 		oldest, newest = line.Bases[max(scheduled, 0)].Zxid, line.Bases[n-1].Zxid
+		names, _ := p.FS.ReadDir(p.Backups) // open has just listed it
+		shortened := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, lineage.ShortenedPrefix) })
+		retained = scheduled >= 0 && !shortened
 	}
 	end := oldest
 	for _, start := range append([]messages.Zxid{oldest}, line.Starts()...) {
 		if start < end {
 			continue
 		}
-		expired := end == oldest && (start <= newest || len(line.Bases) == 0) // a full disk removes the oldest segments first
+		expired := !retained && end == oldest && (start <= newest || len(line.Bases) == 0) // a full disk removes the oldest segments first
 		if start > end && !expired && !persistence.IsRestore(start) {
 			gaps = append(gaps, &gapError{after: end, next: start + 1})
 		}

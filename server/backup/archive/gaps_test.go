@@ -46,6 +46,24 @@ func TestGaps(t *testing.T) {
 	}
 }
 
+func TestGapAfterTheOldestScheduledBackup(t *testing.T) {
+	p := newPast(t, 1)
+	p.write(1)
+	p.backupOf(1)
+	disktest.Must(t, p.fs.Rename(fmt.Sprintf("%s/%x%s", backups, uint64(p.tree().LastZxid()), Suffix), backups+"/scheduled-1"+Suffix))
+	for range 80 {
+		p.write(1)
+	}
+	disktest.Must(t, p.copyOn(p.fs, 0))
+	p.backupOf(1)
+	disktest.Must(t, p.fs.Remove(p.segments(logDir(backups, 1))[0].Path))
+	if gaps, err := Gaps(t.Context(), p.fs, backups); err != nil || len(gaps) != 1 {
+		t.Errorf("got %v, %v", gaps, err)
+	}
+	disktest.Must(t, disk.WriteFileAtomic(p.fs, backups+"/history-shortened-1", nil))
+	wantNoGaps(t, p.fs)
+}
+
 func TestGapIsNotFilledByAnotherEnsemble(t *testing.T) {
 	fsys := disktest.New(t, backups)
 	for _, m := range []*member{newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xb)} {

@@ -25,6 +25,9 @@ const (
 	maxLabel  = 4 << 20     // bytes
 )
 
+// ShortenedPrefix and the ensemble id name the file in a backup directory that records when history was removed before its time.
+const ShortenedPrefix = "history-shortened-"
+
 // label records which ensemble and which timelines a log belongs to.
 type label struct {
 	Ensemble  messages.EnsembleID  `json:"ensemble"`
