@@ -144,6 +144,9 @@ func (k *policyKit) transfer(d *datadriven.TestData, acl string, sealed bool) st
 		k.give(above+"/b", user, sealed)
 		defer k.release(above+"/b", user)
 	}
+	if d.HasArg("present") {
+		k.place(node, acl)
+	}
 	var report struct {
 		Users []string `json:"other_users"`
 	}

@@ -183,7 +183,9 @@ func (c *Client) keepCreator(owner string, acl, parent []messages.ACL, perms mes
 			entry.ID = login(owner)
 		}
 		perms &^= entry.Perms
-		covered := func(old messages.ACL) bool { return old.Perms == 0 || (old.ID == entry.ID && old.Perms&^entry.Perms == 0) }
+		covered := func(old messages.ACL) bool {
+			return old.Perms == 0 || (old.ID == entry.ID && old.Perms&^entry.Perms == 0)
+		}
 		acl = append(slices.DeleteFunc(acl, covered), entry)
 	}
 	return acl

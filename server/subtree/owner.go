@@ -108,7 +108,7 @@ func (p *Plan) ownerOfExport(ctx context.Context, file *File, first *Node, to st
 		return "", nil
 	case file.users[owner]&messages.PermAdmin != 0, file.users[owner] != 0 && owner == to:
 		return owner, nil
-	case !messages.HasPathPrefix(p.to.Client.ServerPath(p.to.Path), root):
+	case p.to.Client.ServerPath(p.to.Path) != file.Source:
 		return "", nil
 	case !p.Counters && !unchanged: // a seal drops the other users from a non-admin's ACLs, which would leave none
 		if seal, err := probeOwnership(ctx, p.to.Client, root, messages.PermRead); seal.private || err != nil {
