@@ -188,8 +188,9 @@ func exposeEverywhere(t *testing.T, name string, edit func(reflect.Value)) (seen
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
 			for i := range batch {
 				if item := &batch[i]; strings.HasPrefix(name, "Item.") || item.Path() == "/x/a" { // excludes the stages' own requests
+					seen = append(seen, dump(item.Changes())) // a stage may see its own edits there
 					expose(env, item)
-					seen = append(seen, dump([]any{item.Changes(), item.Subtrees(), item.Principals()}))
+					seen = append(seen, dump([]any{item.Subtrees(), item.Principals()}))
 				}
 			}
 			return batch
@@ -303,5 +304,29 @@ func TestACodecMayReuseItsBuffer(t *testing.T) {
 	plain, _ := env.Plain("/x", stored)
 	if read, _ := c.Get("/x"); read != "a" || string(plain) != "c" || string(stored) != "c" {
 		t.Errorf("a client reads %q, and Plain has turned %q into %q", read, stored, plain)
+	}
+}
+
+func TestEditOfACopyIsAMistake(t *testing.T) {
+	for name, edit := range map[string]func(*custom.Item){
+		"none":        func(i *custom.Item) { _, _, _ = i.Changes(), i.Request(), i.Txn() },
+		"Change.Data": func(i *custom.Item) { clear(i.Changes()[0].Data) },
+		"Change.ACL":  func(i *custom.Item) { clear(i.Changes()[0].ACL) },
+		"Request.Op":  func(i *custom.Item) { i.Request().Op++ },
+		"Txn.Header":  func(i *custom.Item) { i.Txn().Header.Time++ },
+		"Txn.Encoded": func(i *custom.Item) { clear(i.Txn().Encoded) },
+	} {
+		rule := custom.StageFunc(func(batch []custom.Item) []custom.Item {
+			if batch[0].Path() == "/app" {
+				edit(&batch[0])
+			}
+			return batch
+		})
+		spec := custom.Spec{ID: "rule", Place: custom.BeforeProposal, New: func(*custom.Env) (custom.Stage, error) { return rule, nil }}
+		s := stagetest.New(t, stagetest.Options{}, spec)
+		code := s.Connect().Create("/app", "secret")
+		if status, _ := s.Status(spec.ID); code != messages.ErrOK || (status.LastMistakeMs == 0) != (name == "none") {
+			t.Errorf("%s: got %v and %+v", name, code, status)
+		}
 	}
 }

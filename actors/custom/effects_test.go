@@ -56,7 +56,7 @@ var methodEffects = []struct {
 		x.ok = a.Touches("/x/") && a.Touches("x") && !a.Touches("/y/")
 	}},
 	{"Item.Changes", "+++++.", func(x *trial) { x.ok = string(x.item.Changes()[0].Data) == "new" }},
-	{"Item.Changes overwritten", "+++++.", func(x *trial) {
+	{"Item.Changes overwritten", "++!++.", func(x *trial) {
 		clear(x.item.Changes()[0].Data)
 		x.ok = string(x.item.Changes()[0].Data) == "new"
 	}},

@@ -126,7 +126,7 @@ func (i *Item) Own() bool {
 }
 
 // Request is low-level: use Accesses and Changes, which decode the request. It returns a copy of the client's request, or nil at
-// AfterCommit. Keeper's operations are translated as for Op. Modifying its body has no effect, and is reported as a failure.
+// AfterCommit. Keeper's operations are translated as for Op. Modifying it has no effect, and is reported as a failure.
 func (i *Item) Request() *messages.Request {
 	if i.needsCopies() {
 		return copyOnce(&i.calls.request, i.request, copyRequest)
@@ -135,7 +135,7 @@ func (i *Item) Request() *messages.Request {
 }
 
 // Txn is low-level: use Accesses and Changes, which decode the transaction. It returns a copy of the transaction, or nil before there is
-// one and for a reply that belongs to none. Modifying its body has no effect, and is reported as a failure.
+// one and for a reply that belongs to none. Modifying it has no effect, and is reported as a failure.
 func (i *Item) Txn() *messages.Proposal {
 	if i.needsCopies() {
 		return copyOnce(&i.calls.txn, i.txn, copyTxn)

@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"slices"
 	"time"
 
 	"github.com/troupekeeper/troupe/actors/stage"
@@ -52,10 +53,15 @@ type Change struct {
 // Changes returns one Change for each node that the item writes, in order. It returns nil for a read, and for a malformed request,
 // which prep rejects. The changes are copies, so modifying them has no effect; use ReplaceData.
 func (i *Item) Changes() []Change {
-	if i.txn != nil && i.needsCopies() {
+	switch {
+	case i.txn == nil || !i.needsCopies():
+		return i.changes()
+	case i.pending == nil:
 		return copyData(i.changes())
+	case i.calls.changes.Load() == nil: // before the commit, an edit is an attempt to change the write; see edited
+		i.calls.changes.CompareAndSwap(nil, new(copyData(i.changes())))
 	}
-	return i.changes()
+	return slices.Clone(*i.calls.changes.Load())
 }
 
 // changes is like Changes, but shares the memory of a transaction.

@@ -23,13 +23,15 @@ func copyOnce[T any](cache *atomic.Pointer[T], original *T, clone func(T) *T) *T
 	return cache.Load()
 }
 
-// edited reports whether the stage has modified the body in its copy of the request or the transaction.
+// edited reports whether the stage has modified its copy of the request, the transaction or the changes.
 func (i *Item) edited() bool {
 	if !i.needsCopies() {
 		return false
 	}
-	r, txn := i.calls.request.Load(), i.calls.txn.Load()
-	return (r != nil && !bytes.Equal(r.Body, i.request.Body)) || (txn != nil && !reflect.DeepEqual(txn.Body, i.txn.Body))
+	r, txn, changes := i.calls.request.Load(), i.calls.txn.Load(), i.calls.changes.Load()
+	same := func(a, b Change) bool { return bytes.Equal(a.Data, b.Data) && slices.Equal(a.ACL, b.ACL) }
+	return (r != nil && !reflect.DeepEqual(r, i.request)) || (txn != nil && !reflect.DeepEqual(txn, i.txn)) ||
+		(changes != nil && !slices.EqualFunc(*changes, i.changes(), same))
 }
 
 func copyRequest(r messages.Request) *messages.Request {

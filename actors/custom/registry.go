@@ -16,7 +16,10 @@ var registry = struct {
 // Register makes a stage available to all servers in this process. A server runs the stage if it is listed in the server's "stages"
 // setting. The stage replaces a built-in stage with the same ID. Call Register from an init function. It panics if the Spec is invalid
 // or the program has already registered the ID.
-func Register(s Spec) { register(registry.own, s) }
+func Register(s Spec) {
+	s.builtIn = false // the Spec may be derived from a built-in one
+	register(registry.own, s)
+}
 
 // RegisterBuiltIn is low-level server plumbing. It is like Register, for the stages that are in every build.
 func RegisterBuiltIn(s Spec) {

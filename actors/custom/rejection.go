@@ -20,7 +20,7 @@ func newRejection(i *Item, wallMs int64) Rejection {
 	r := Rejection{
 		TimeMs: wallMs, Code: i.verdict, Op: i.Op(), Path: i.Path(), Session: i.Session(), Reason: messages.NewRejection("", i.reason).Reason,
 	}
-	changes := i.Changes()
+	changes := i.changes()
 	if len(changes) > maxRejectedNodes || r.Op == messages.OpMultiRead {
 		return r
 	}

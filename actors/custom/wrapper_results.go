@@ -21,6 +21,7 @@ type calls struct {
 
 	request atomic.Pointer[messages.Request] // see copyOnce
 	txn     atomic.Pointer[messages.Proposal]
+	changes atomic.Pointer[[]Change] // only at BeforeProposal
 }
 
 const (
@@ -72,7 +73,7 @@ func (w *wrapper) lend(item Item, c *calls) Item {
 // noteRelease records that the stage has released this copy of the item.
 func (i *Item) noteRelease() {
 	i.calls.note(calledRelease, i.verdict == messages.ErrOK)
-	i.calls.expect(!i.edited(), "the stage modified the result of Item.Request or Item.Txn, which is a copy: use Item.ReplaceData")
+	i.calls.expect(!i.edited(), "the stage modified a copy from Item.Changes, Item.Request or Item.Txn: use Item.ReplaceData")
 }
 
 // lacksResult reports whether the item would continue without a decision that the stage has made on another copy.
