@@ -55,13 +55,15 @@ func (p Place) gaps(ctx context.Context) (gaps []error, err error) {
 		shortened := slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, lineage.ShortenedPrefix) })
 		retained = scheduled >= 0 && !shortened
 	}
+	shared := slices.ContainsFunc(line.Archived, func(l *lineage.Log) bool { return l.Directory != line.Archived[0].Directory })
 	end := oldest
 	for _, start := range append([]messages.Zxid{oldest}, line.Starts()...) {
 		if start < end {
 			continue
 		}
-		expired := !retained && end == oldest && (start <= newest || len(line.Bases) == 0) // a full disk removes the oldest segments first
-		if start > end && !expired && !persistence.IsRestore(start) {
+		expired := !retained && end == oldest && (start <= newest || len(line.Bases) == 0) // a full disk removes these first
+		elsewhere := !shared && start.Epoch() > end.Epoch()                                // a member's own directory lacks the terms of other leaders
+		if start > end && !expired && !elsewhere && !persistence.IsRestore(start) {
 			gaps = append(gaps, &gapError{after: end, next: start + 1})
 		}
 		w.log.MoveTo(start)

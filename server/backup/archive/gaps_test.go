@@ -64,6 +64,17 @@ func TestGapAfterTheOldestScheduledBackup(t *testing.T) {
 	wantNoGaps(t, p.fs)
 }
 
+func TestTermsOfOtherLeadersAreNoGapInAMembersOwnDirectory(t *testing.T) {
+	fsys := disktest.New(t, backups)
+	m := newMember(t, fsys, 1, 0xa)
+	for i, epoch := range []uint32{1, 2, 3, 4, 5} {
+		m.create(epoch, 1, i, fmt.Sprint("/", i), nil)
+		m.archive(i)
+	}
+	disktest.Must(t, fsys.Remove(logDir(backups, 1)+"/log.0000000300000001"))
+	wantNoGaps(t, fsys)
+}
+
 func TestGapIsNotFilledByAnotherEnsemble(t *testing.T) {
 	fsys := disktest.New(t, backups)
 	for _, m := range []*member{newMember(t, fsys, 1, 0xa), newMember(t, fsys, 2, 0xb)} {
