@@ -287,7 +287,7 @@ func (r *restorer) restore(path string) error {
 	}
 	if s := r.owners.now.At(path); s.User != "" && now.exists && s.Opens(then.ACL) {
 		then.ACL = now.ACL // a restore opens no node in the subtree of a user
-	} else {
+	} else if !slices.Equal(then.ACL, now.ACL) || r.owners.then().At(path).User != "" { // only a record can overrule a current ACL
 		then.ACL = r.owners.acl(&then, path)
 	}
 	if !slices.Equal(then.ACL, now.ACL) {

@@ -103,12 +103,16 @@ func (p *Plan) ownerOfExport(ctx context.Context, file *File, first *Node, to st
 	isOwnedRoot := file.Source == root && first.Path == "" && firstAdmin(first.ACL) != ""
 	namesOwner := slices.ContainsFunc(first.ACL, func(entry messages.ACL) bool { return isLogin(entry) && entry.ID.ID == owner })
 	unchanged := p.now[""] != nil && p.now[""].hasACL(first.ACL)
+	ownPlace := p.to.Client.ServerPath(p.to.Path) == file.Source
+	administers := file.users[owner]&messages.PermAdmin != 0
 	switch {
+	case ownPlace && administers:
+		return owner, nil
 	case owner == "", isOwnedRoot && !namesOwner && !unchanged:
 		return "", nil
-	case file.users[owner]&messages.PermAdmin != 0, file.users[owner] != 0 && owner == to:
+	case administers, file.users[owner] != 0 && owner == to:
 		return owner, nil
-	case p.to.Client.ServerPath(p.to.Path) != file.Source:
+	case !ownPlace:
 		return "", nil
 	case !p.Counters && !unchanged: // a seal drops the other users from a non-admin's ACLs, which would leave none
 		if seal, err := probeOwnership(ctx, p.to.Client, root, messages.PermRead); seal.private || err != nil {
