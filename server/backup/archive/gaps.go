@@ -62,7 +62,8 @@ func (p Place) gaps(ctx context.Context) (gaps []error, err error) {
 			continue
 		}
 		expired := !retained && end == oldest && (start <= newest || len(line.Bases) == 0) // a full disk removes these first
-		elsewhere := !shared && start.Epoch() > end.Epoch()                                // a member's own directory lacks the terms of other leaders
+		// A member's own directory lacks the terms of other leaders.
+		elsewhere := !shared && start.Epoch() > end.Epoch()
 		if start > end && !expired && !elsewhere && !persistence.IsRestore(start) {
 			gaps = append(gaps, &gapError{after: end, next: start + 1})
 		}
