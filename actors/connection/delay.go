@@ -276,7 +276,7 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	case due && d.head != nil && d.head.KeepAlive:
 		c.pass(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
 	case stalled && !d.closing && silentMs >= int64(c.timeout):
-		c.close("a limit has stopped the server from reading and replying for a session timeout", false)
+		c.closeForLimit("a limit has stopped the server from reading and replying for a session timeout", false)
 		return nil
 	}
 	if stalled || !c.reasons && !d.pinged {
