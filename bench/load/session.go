@@ -232,7 +232,7 @@ func (s *Session) flush() error {
 	if len(rest) == 0 {
 		s.giveBack()
 	} else {
-		s.out = append([]byte(nil), rest...)
+		s.out = s.out[:copy(s.out, rest)]
 	}
 	return s.watchWrites(len(rest) > 0)
 }
