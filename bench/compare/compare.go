@@ -53,6 +53,8 @@ type Comparison struct {
 	Rounds   int               `json:"rounds"`
 	Notes    []string          `json:"notes,omitempty"` // what went otherwise than planned
 	Samples  []Sample          `json:"samples"`
+	// Counts holds the failure counts of the neighbor rows. Unlike Samples, they can be zero, and tables show their totals.
+	Counts []Sample `json:"counts,omitempty"`
 	// Workloads lists the names of the workloads, which are also the measures of their samples.
 	Workloads []string `json:"workloads,omitempty"`
 	// Unanswered lists the measurements that received no answer within the measured time. They have no sample.
@@ -221,6 +223,9 @@ func (c *comparer) turn(ctx context.Context, s subject.Subject, round int) error
 			return err
 		}
 		if err := c.runWorkloads(ctx, servers, round); err != nil {
+			return err
+		}
+		if err := c.neighbors(ctx, servers, round); err != nil {
 			return err
 		}
 		return c.filledTree(ctx, servers, round)

@@ -46,6 +46,7 @@ type Config struct {
 	// KillsOnly skips all measurements except the leader kills and freezes, which require an ensemble. The servers are still warmed up.
 	KillsOnly bool
 	// Rows is a regular expression that selects rows by name; "" selects all. A row that the same measurement yields is included too.
+	// The rows of a quiet client during a flood are measured only if the expression contains "neighbor".
 	Rows string
 	// TLS secures all ports of the subjects and of the bare server. Nil means plaintext.
 	TLS *subject.TLS

@@ -68,6 +68,9 @@ func (c *comparer) ensembleTurn(ctx context.Context, servers *subject.Servers, r
 	if err := c.runWorkloads(ctx, servers, round); err != nil {
 		return err
 	}
+	if err := c.neighbors(ctx, servers, round); err != nil {
+		return err
+	}
 	if err := c.filledTree(ctx, servers, round); err != nil {
 		return err
 	}

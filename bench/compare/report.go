@@ -16,7 +16,7 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// values returns the figures of a measure for a subject, by round.
+// values returns the figures of a measure for a subject, by round. Counts yield one total, because a median would hide a rare failure.
 func (c *Comparison) values(measure, subject string, of func(Sample) (float64, bool)) map[int]float64 {
 	out := make(map[int]float64)
 	for _, s := range c.Samples {
@@ -25,6 +25,11 @@ func (c *Comparison) values(measure, subject string, of func(Sample) (float64, b
 		}
 		if v, ok := of(s); ok {
 			out[s.Round] = v
+		}
+	}
+	for _, s := range c.Counts {
+		if v, ok := of(s); ok && s.Measure == measure && s.Subject == subject {
+			out[1] += v
 		}
 	}
 	return out

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
+	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 )
 
@@ -25,6 +27,9 @@ func selectRows(pattern string, workloads []*workload.Workload) (selection, erro
 	rows, s := reportRows(), make(selection)
 	for _, w := range workloads {
 		rows = append(rows, workloadRow(w.Name))
+	}
+	if strings.Contains(pattern, neighborGroup) {
+		rows = append(rows, neighborRows(neighbor.Loads...)...)
 	}
 	for _, row := range rows {
 		if matcher.MatchString(row.measure) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/internal/neighbor"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/subject"
@@ -43,13 +44,13 @@ func loadWorkloads(sources []string) ([]*workload.Workload, error) {
 
 func workloadRow(name string) reportRow { return reportRow{measure: name, unit: "s", lower: true} }
 
-// rows returns the standard rows, followed by those of the workloads.
+// rows returns the standard rows, followed by those of the workloads and the neighbor loads.
 func (c *Comparison) rows() []reportRow {
 	rows := reportRows()
 	for _, name := range c.Workloads {
 		rows = append(rows, workloadRow(name))
 	}
-	return rows
+	return append(rows, neighborRows(neighbor.Loads...)...)
 }
 
 // runWorkloads measures each workload once. A workload that fails without a wrong reply does not stop the comparison, whose

@@ -103,6 +103,9 @@ func barsOf(c *compare.Comparison, name string, t compare.Table) *chart.Bars {
 			better = "lower is better"
 		}
 		bar := chart.BarRow{Label: row.Measure, Unit: row.Unit + ", " + better}
+		if group, part, ok := strings.Cut(row.Measure, ": "); ok && strings.HasPrefix(group, "neighbor ") { // too long for one line
+			bar.Label, bar.Unit = group, part+", "+row.Unit
+		}
 		for _, f := range append(row.Subjects, row.Limit) {
 			v := math.NaN()
 			if f.Rounds > 0 {
