@@ -44,9 +44,7 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 	for left, decided := shortTurnSize, false; w.refill(next); {
 		if !decided && w.inHand.Bytes > left {
 			decided = true
-			if s.lastWriter.Swap(uint64(s.id)) == uint64(s.id) {
-				left += turnSize - shortTurnSize
-			}
+			left += s.largeTurn() - shortTurnSize
 		}
 		if left <= 0 {
 			if engine.NextTurn(s.transport, func() { s.post(restWritten{}) }) {
@@ -69,6 +67,14 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 		left -= n
 	}
 	return true, nil
+}
+
+// largeTurn returns the size of a turn for output that exceeds a short one.
+func (s *socket) largeTurn() int {
+	if s.lastWriter.Swap(uint64(s.id)) == uint64(s.id) {
+		return turnSize
+	}
+	return shortTurnSize
 }
 
 func (s *socket) restWritten() {
