@@ -36,8 +36,8 @@ type connActor struct {
 	budgets   *budgets
 	share     share
 
-	vigil      vigil
-	vigilTimer engine.Timer // nil unless the connection is throttled
+	liveness      liveness
+	livenessTimer engine.Timer // nil unless the connection is throttled
 
 	lease      sessionLease
 	renewals   *session.Renewals
@@ -86,8 +86,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.changeLeader(ctx)
 	case leaseChanged, leaseDue, messages.SessionTouch:
 		a.receiveLease(ctx)
-	case vigilDue:
-		a.checkVigil(ctx)
+	case livenessDue:
+		a.checkLiveness(ctx)
 	case delayEnded, keepAliveDue:
 		a.receiveDelay(ctx)
 	case *messages.Connect: // the request processor has lowered the timeout
@@ -280,8 +280,8 @@ func (a *connActor) release() {
 	if a.leaseTimer != nil {
 		a.leaseTimer.Stop()
 	}
-	if a.vigilTimer != nil {
-		a.vigilTimer.Stop()
+	if a.livenessTimer != nil {
+		a.livenessTimer.Stop()
 	}
 	for _, stop := range a.core.logins.untrack {
 		stop()

@@ -28,7 +28,7 @@ type budgets struct {
 	// closed. At least one connection with pending output is always left open.
 	output ledger
 	// replies replaces output for clients that are reading the replies to their own requests. Above the budget, further requests wait.
-	// Connections are closed only if replies that were already under way exceed it by OutputLimit.
+	// Connections are closed only if replies that were already in progress exceed it by OutputLimit.
 	replies ledger
 	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
 	delayed atomic.Int64
@@ -59,7 +59,7 @@ func contribute(total *atomic.Int64, part *int64, n int64) {
 }
 
 // account updates the amounts that this connection contributes to the budgets. The amounts stay at zero while the client keeps reading
-// and sends only a few small requests at a time. A client that does not read is not busy, because its requests delay nobody.
+// and sends only a few small requests at a time. A client that does not read is not busy, because its requests only wait.
 func (a *connActor) account(ctx actor.Context) {
 	var busy, weight int64
 	if (a.core.flight.weight > fewRequests || a.core.queue.held) && !a.socket.stuck() {
@@ -86,7 +86,7 @@ func (a *connActor) account(ctx actor.Context) {
 
 // readsItsReplies reports whether the client is still taking its pending output, and has requested most of it.
 func (a *connActor) readsItsReplies() bool {
-	stopped := a.vigil.stoppedReading && !a.socket.out.signs.wrote
+	stopped := a.liveness.stoppedReading && !a.socket.out.signs.wrote
 	return a.core.session != 0 && !stopped && a.core.out.events <= a.pendingOutput()/2
 }
 

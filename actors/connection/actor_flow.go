@@ -9,8 +9,8 @@ import (
 	"github.com/troupekeeper/troupe/messages"
 )
 
-// vigilDue is the message of connActor.vigilTimer.
-type vigilDue struct{}
+// livenessDue is the message of connActor.livenessTimer.
+type livenessDue struct{}
 
 // forward answers the queued requests or sends them to the pipeline, as far as flow control allows.
 func (a *connActor) forward(ctx actor.Context) {
@@ -76,7 +76,8 @@ func (a *connActor) backedUp() bool {
 // requestsFull reports whether the connection's unanswered requests use too much memory to read more.
 func (a *connActor) requestsFull() bool {
 	budget := a.core.opts.RequestBudget
-	return (a.share.requests > 0 && a.budgets.requests.Load() > budget) || (a.share.queued >= minQueueBytes && a.budgets.queued.Load() > budget)
+	return (a.share.requests > 0 && a.budgets.requests.Load() > budget) ||
+		(a.share.queued >= minQueueBytes && a.budgets.queued.Load() > budget)
 }
 
 // flow pauses or resumes the client's input.
@@ -85,7 +86,7 @@ func (a *connActor) flow(ctx actor.Context) {
 	a.account(ctx)
 	p := pressure{
 		mustWait: a.accountDelays() || c.inputWaits() || c.waitingInputFull(), full: a.requestsFull(),
-		listening: a.vigil.listening, backedUp: a.backedUp(), soleWriter: c.flight.soleWriter,
+		listening: a.liveness.listening, backedUp: a.backedUp(), soleWriter: c.flight.soleWriter,
 		forwarded: c.outstanding, queued: int64(c.queued()), share: fewRequests,
 	}
 	if p.forwarded+p.queued > fewRequests {
@@ -102,8 +103,8 @@ func (a *connActor) flow(ctx actor.Context) {
 		a.decodeLater(ctx)
 	}
 	a.socket.pause(mode != intakeRead || c.backlogged())
-	if a.vigilTimer == nil && (mode != intakeRead || c.queue.held || a.socket.stuck()) {
-		a.startVigil()
+	if a.livenessTimer == nil && (mode != intakeRead || c.queue.held || a.socket.stuck()) {
+		a.startLiveness()
 	}
 }
 
@@ -113,7 +114,7 @@ func (a *connActor) decodeLater(ctx actor.Context) {
 		return
 	}
 	a.resuming = true
-	yields := a.core.outstanding == 0 || a.vigil.listening
+	yields := a.core.outstanding == 0 || a.liveness.listening
 	if !yields || !engine.NextTurn(a.socket.transport, func() { a.socket.post(chunkRead{}) }) {
 		ctx.Send(ctx.Self(), chunkRead{})
 	}
@@ -126,21 +127,21 @@ func (a *connActor) resumeInput(ctx actor.Context) {
 	a.core.closeIfAnswered()
 }
 
-func (a *connActor) startVigil() {
+func (a *connActor) startLiveness() {
 	if a.core.session != 0 {
 		a.socket.out.signs = signs{}
-		a.vigil.wroteAt = a.rt.Clock.MonoUs()
-		a.scheduleVigil()
+		a.liveness.wroteAt = a.rt.Clock.MonoUs()
+		a.scheduleLiveness()
 	}
 }
 
-func (a *connActor) scheduleVigil() {
-	interval := time.Duration(patienceUs(a.core.timeout)) * time.Microsecond / checksPerPatience
-	a.vigilTimer = a.socket.postAfter(max(interval, time.Millisecond), vigilDue{})
+func (a *connActor) scheduleLiveness() {
+	interval := time.Duration(readPauseUs(a.core.timeout)) * time.Microsecond / checksPerPause
+	a.livenessTimer = a.socket.postAfter(max(interval, time.Millisecond), livenessDue{})
 }
 
-// checkVigil continues until the connection has caught up. Waits for a leader and for a Limiter have their own rules for the session.
-func (a *connActor) checkVigil(ctx actor.Context) {
+// checkLiveness continues until the connection has caught up. Waits for a leader and for a Limiter have their own rules for the session.
+func (a *connActor) checkLiveness(ctx actor.Context) {
 	c, now := a.core, a.rt.Clock.MonoUs()
 	if a.socket.closed() {
 		return
@@ -148,12 +149,12 @@ func (a *connActor) checkVigil(ctx actor.Context) {
 	s := a.socket.out.signs
 	a.socket.out.signs = signs{}
 	s.inputAt, s.full = c.lastInput, a.requestsFull()
-	if a.vigil.check(s, patienceUs(c.timeout), now) && !c.wait.active() && c.delays.queue.Len() == 0 && c.cause.reason == "" {
+	if a.liveness.check(s, readPauseUs(c.timeout), now) && !c.wait.active() && c.delays.queue.Len() == 0 && c.cause.reason == "" {
 		a.send(ctx, c.touch(now))
 	}
 	if c.unanswered() || a.socket.out.state != writeIdle || a.socket.out.resumed {
-		a.scheduleVigil()
+		a.scheduleLiveness()
 		return
 	}
-	a.vigil, a.vigilTimer = vigil{}, nil
+	a.liveness, a.livenessTimer = liveness{}, nil
 }

@@ -12,9 +12,9 @@ const (
 	// fewRequests is the smallest share. With so many unanswered requests, a connection also reads while the server is overloaded, so that
 	// the pings of a client that waits for one slow write are answered immediately.
 	fewRequests = 4
-	// soleWriterFactor multiplies the limit for the only writer of the ensemble, which delays nobody. An import needs that much in flight
-	// if the members are far apart.
-	soleWriterFactor = 8
+	// soleWriterFactor multiplies the limit for the only writer of the ensemble. An import needs that much in flight if the members are
+	// far apart. The writer stops reading at soleReadFactor times the limit in requests, for the sake of the next client that writes.
+	soleWriterFactor, soleReadFactor = 8, 2
 	// replyRoom is the size in bytes of the expected replies at which a write waits. Final must encode all of them before it applies the
 	// write, even if the client does not read.
 	replyRoom = 1 << 20
@@ -73,7 +73,7 @@ const (
 type pressure struct {
 	mustWait   bool // for a handshake, a login, a leader or a Limiter
 	full       bool // the connection's requests use too much memory
-	listening  bool // it must find the client's pings; see vigil
+	listening  bool // it must find the client's pings; see liveness
 	backedUp   bool // its client has not taken the earlier output
 	soleWriter bool
 
@@ -93,6 +93,9 @@ func (p *pressure) intake() intakeMode {
 	case p.forwarded+p.queued <= p.share, p.queued <= p.unused:
 		return intakeRead
 	case p.soleWriter && p.queued == 0:
+		if p.forwarded/soleReadFactor <= p.share {
+			return intakeRead
+		}
 		return intakeDecode
 	}
 	return intakeStop

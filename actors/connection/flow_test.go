@@ -57,7 +57,8 @@ func TestIntake(t *testing.T) {
 		"within its share":         {pressure{forwarded: 3, queued: 1, share: 4, unused: -9}, intakeRead},
 		"above its share":          {pressure{forwarded: 4, queued: 1, share: 4}, intakeStop},
 		"below the limit":          {pressure{forwarded: 4, queued: 9, share: 4, unused: 9}, intakeRead},
-		"only writer":              {pressure{soleWriter: true, forwarded: 9, share: 4, unused: -1}, intakeDecode},
+		"only writer":              {pressure{soleWriter: true, forwarded: 8, share: 4, unused: -4}, intakeRead},
+		"only writer far ahead":    {pressure{soleWriter: true, forwarded: 10, share: 4, unused: -6}, intakeDecode},
 		"only writer without room": {pressure{soleWriter: true, forwarded: 9, queued: 1, share: 4, unused: -1}, intakeStop},
 		"output is backed up":      {pressure{backedUp: true}, intakeStop},
 		"listening":                {pressure{listening: true, backedUp: true, queued: 9}, intakeRead},
@@ -102,12 +103,12 @@ func TestReplyToAPingFreesNoWeight(t *testing.T) {
 }
 
 // Pings cannot be found behind a full queue, so replies count as signs of life.
-func TestVigilOfAFullQueue(t *testing.T) {
-	const patience = 800
+func TestLivenessOfAFullQueue(t *testing.T) {
+	const maxPause = 800
 	for _, wrote := range []bool{true, false} {
-		var v vigil
-		for now := int64(0); now < 10*patience; now += patience / checksPerPatience {
-			if got := v.check(signs{full: true, wrote: wrote}, patience, now); got != (wrote || now < patience*3/2) {
+		var v liveness
+		for now := int64(0); now < 10*maxPause; now += maxPause / checksPerPause {
+			if got := v.check(signs{full: true, wrote: wrote}, maxPause, now); got != (wrote || now < maxPause*3/2) {
 				t.Fatalf("with replies %v, at %d: touch %v", wrote, now, got)
 			}
 		}

@@ -28,7 +28,7 @@ type writing struct {
 	inHand  Unwritten
 	rest    int   // bytes of inHand that the transport is writing, in the state writeStuck
 	resumed bool  // the state has returned to writeIdle, but the remaining output has not been tried yet
-	signs   signs // for the next check of the vigil
+	signs   signs // for the next liveness check
 }
 
 func (s *socket) stuck() bool { return s.out.state == writeStuck }
