@@ -6,8 +6,8 @@ package connection
 //   - While replies go out, the client needs no reply to a ping, and its session is touched.
 //   - If they stop, or no input has been read for a while, the connection listens: it reads on into its queue, and finds the pings.
 //   - Touches end some time after the last sign of life, so a dead client's backlog postpones its expiry by less than three times the
-//     longest pause (L9). Besides input, the signs are a client that reads from a full socket, and replies to one that has sent more than the
-//     queue can hold.
+//     longest pause in reading (L9). Besides input, the signs are a client that reads from a full socket, and replies to one that has
+//     sent more than the queue can hold.
 //
 // All times are monotonic microseconds.
 type liveness struct {

@@ -7,7 +7,7 @@ const (
 	// system call.
 	turnSize = 1 << 20
 	// shortTurnSize replaces turnSize while other connections have large output too.
-	shortTurnSize = 128 << 10
+	shortTurnSize = 256 << 10
 	// restSize is how many bytes the transport writes in the background before it reports progress. The connection then tries to write
 	// directly again.
 	restSize = 64 << 10
