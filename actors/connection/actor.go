@@ -35,6 +35,7 @@ type connActor struct {
 	limits    limitLink
 	budgets   *budgets
 	share     share
+	quiet     bool // the last result of isQuiet
 
 	liveness      liveness
 	livenessTimer engine.Timer // nil unless the connection is throttled
@@ -245,6 +246,9 @@ func (a *connActor) drained(ctx actor.Context) {
 
 // write writes the pending output, and notifies the final stage if that waits for it.
 func (a *connActor) write(ctx actor.Context) {
+	if a.socket.out.state == writeIdle && !a.socket.out.resumed && a.core.out.isEmpty() {
+		return
+	}
 	if a.socket.stuck() && a.core.out.size() > a.core.opts.OutputLimit && !a.readsItsReplies() {
 		a.core.closeForLimit("the client is not reading, and too much output is pending", false)
 		a.finish(ctx)

@@ -80,9 +80,22 @@ func (a *connActor) requestsFull() bool {
 		(a.share.queued >= minQueueBytes && a.budgets.queued.Load() > budget)
 }
 
+// isQuiet reports whether the connection contributes to no budget and has no reason to stop reading.
+func (a *connActor) isQuiet() bool {
+	c := a.core
+	return c.phase == phaseServing && c.batch == nil && c.outstanding <= fewRequests && c.flight.weight <= fewRequests &&
+		len(c.input.large) == 0 && c.delays.bytes == 0 && c.delays.probes == 0 && !c.intake.keeper && !c.backlogged() &&
+		a.socket.out.state == writeIdle
+}
+
 // flow pauses or resumes the client's input.
 func (a *connActor) flow(ctx actor.Context) {
-	c := a.core
+	c, wasQuiet := a.core, a.quiet
+	a.quiet = a.isQuiet()
+	if wasQuiet && a.quiet {
+		a.socket.pause(false)
+		return
+	}
 	a.account(ctx)
 	p := pressure{
 		mustWait: a.accountDelays() || c.inputWaits() || c.waitingInputFull(), full: a.requestsFull(),

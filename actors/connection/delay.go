@@ -83,7 +83,8 @@ func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) 
 // pass adds a request to the next batch.
 func (c *Conn) pass(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	c.input.request(size, c.isLarge(size))
-	c.enqueue(c.newRequest(h, body, nowUs))
+	r := c.newRequest(h, body, nowUs)
+	c.enqueue(&r)
 }
 
 func (c *Conn) limiting() bool { return c.limits != nil && c.limits.limiting() }
@@ -196,7 +197,7 @@ func (c *Conn) forwardFirst(nowUs int64) {
 	if r := c.takeFirst(); r.Op != messages.OpAuth {
 		r.Received = nowUs
 		c.input.request(r.size, c.isLarge(r.size))
-		c.enqueue(r.Request)
+		c.enqueue(&r.Request)
 	}
 }
 

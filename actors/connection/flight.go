@@ -14,7 +14,15 @@ const (
 	scanFrom, operationBytes = 2 << 10, 128
 )
 
+// weightOf is short enough to be inlined.
 func weightOf(r *messages.Request) int {
+	if len(r.Body) < operationsPerWeight*operationBytes {
+		return 1
+	}
+	return largeWeight(r)
+}
+
+func largeWeight(r *messages.Request) int {
 	size, operations := len(r.Body), 0
 	switch {
 	case r.Op == messages.OpMulti && size >= scanFrom:

@@ -12,6 +12,8 @@ const (
 	// fewRequests is the smallest share. With so many unanswered requests, a connection also reads while the server is overloaded, so that
 	// the pings of a client that waits for one slow write are answered immediately.
 	fewRequests = 4
+	// maxShares keeps hundreds of busy connections from paying a system call for every few replies.
+	maxShares = 64
 	// soleWriterFactor multiplies the limit for the only writer of the ensemble. An import needs that much in flight if the members are
 	// far apart. The writer stops reading at soleReadFactor times the limit in requests, for the sake of the next client that writes.
 	soleWriterFactor, soleReadFactor = 8, 2
@@ -31,8 +33,8 @@ type contention struct {
 	weight int64 // of their requests in the pipeline; see weightOf
 }
 
-// share returns an equal part of the limit.
-func (c contention) share() int64 { return max(c.limit/(c.busy+1), fewRequests) }
+// share returns an equal part of the limit, but at least 1/maxShares.
+func (c contention) share() int64 { return max(c.limit/min(c.busy+1, maxShares), fewRequests) }
 
 // room returns the weight in the pipeline at which a connection stops forwarding: its share, or all that the others leave unused.
 func (c contention) room(soleWriter bool) int64 {

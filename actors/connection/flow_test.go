@@ -19,7 +19,7 @@ func TestRoom(t *testing.T) {
 		"only writer, one reader":  {contention{1000, 1, 900}, true, 500},
 		"equal shares":             {contention{1000, 19, 990}, false, 50},
 		"unused shares":            {contention{1000, 19, 100}, false, 900},
-		"smallest share":           {contention{1000, 5000, 20000}, false, fewRequests},
+		"smallest share":           {contention{1000, 5000, 20000}, false, 15},
 		"smallest limit":           {contention{limit: 1}, false, fewRequests},
 		"largest limit":            {contention{limit: math.MaxInt64}, true, math.MaxInt64},
 	} {

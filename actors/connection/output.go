@@ -122,6 +122,11 @@ func (q *outputQueue) newest() Unwritten {
 	return Unwritten{frames: q.frames, pieces: q.pieces, Bytes: len(q.frames) + dataLength(q.pieces)}
 }
 
+// isEmpty reports whether there is nothing to write or to report.
+func (q *outputQueue) isEmpty() bool {
+	return len(q.frames) == 0 && len(q.full) == 0 && len(q.pieces) == 0 && !q.report
+}
+
 // size returns the number of bytes still to be written.
 func (q *outputQueue) size() int { return q.fullBytes + len(q.frames) + dataLength(q.pieces) }
 

@@ -15,11 +15,11 @@ type queueState struct {
 }
 
 // enqueue adds a request to the queue.
-func (c *Conn) enqueue(r messages.Request) {
+func (c *Conn) enqueue(r *messages.Request) {
 	if c.batch == nil {
 		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
 	}
-	c.batch.Items = append(c.batch.Items, r)
+	c.batch.Items = append(c.batch.Items, *r)
 	c.queue.bytes += len(r.Body) + delayedOverhead
 	if r.Op == messages.OpPing {
 		c.queue.pings = true
@@ -50,9 +50,9 @@ func (c *Conn) dropQueue() { c.batch, c.queue = nil, queueState{} }
 // takeAdmitted returns the oldest requests as far as the gate admits them, and all pings. It returns nil if there are none. The other
 // arguments are for flight.expectedReply.
 func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requests {
-	f := &c.flight
-	for i := range c.batch.Items {
-		r := &c.batch.Items[i]
+	f, items := &c.flight, c.batch.Items
+	for i := range items {
+		r := &items[i]
 		if r.Op == messages.OpPing {
 			f.untracked++
 			continue

@@ -55,6 +55,7 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 		}
 		offered, n, err := w.try(s.transport, left)
 		w.wrote(n)
+		w.signs.wrote = w.signs.wrote || n > 0
 		if err != nil {
 			return false, err
 		}
@@ -79,7 +80,9 @@ func (s *socket) largeTurn() int {
 
 func (s *socket) restWritten() {
 	s.out.wrote(s.out.rest)
-	s.out.signs.read = s.out.signs.read || s.stuck()
+	if s.stuck() {
+		s.out.signs.wrote, s.out.signs.read = true, true
+	}
 	s.out.state, s.out.rest, s.out.resumed = writeIdle, 0, true
 	s.end.progress = true
 }
@@ -111,7 +114,6 @@ func (w *writing) try(t engine.Transport, limit int) (offered, n int, err error)
 }
 
 func (w *writing) wrote(n int) {
-	w.signs.wrote = w.signs.wrote || n > 0
 	before := w.inHand.pieces
 	w.inHand.wrote(n)
 	clear(before[:len(before)-len(w.inHand.pieces)]) // the output budget no longer counts these pieces, so they must not be retained
