@@ -7,7 +7,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
-	"github.com/troupekeeper/troupe/messages"
 )
 
 // These are the messages from a socket to its actor.
@@ -26,9 +25,6 @@ type socket struct {
 	in        reading
 	out       writing
 	end       closing
-
-	id         messages.ConnID
-	lastWriter *atomic.Uint64 // see budgets
 }
 
 // post sends a message to the socket's actor. Any goroutine may call it.

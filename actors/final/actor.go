@@ -135,6 +135,7 @@ func (a *finalActor) handle(ctx actor.Context) {
 		a.core.applier.compare = nil
 	case engine.Drained:
 		a.flush(ctx)
+		a.core.Rested()
 	default:
 		a.other(ctx)
 	}
