@@ -57,8 +57,8 @@ The report then shows the pauses, the disconnected clients and the failed reques
 With --both, standalone servers are compared first, then ensembles.
 Eight bundled workloads of troupe bench run are measured too; --workloads selects others.
 A --rows pattern that contains "neighbor" times a quiet client during floods: 1 writer, 20 writers,
-55 writers, large writes, large reads, large mix, listings, watches and churn. Its failed
-requests count as 15s, and counts are totals of all rounds.
+55 writers, large writes, large reads, large mix, listings, watches and churn. A failed request of
+the quiet client counts as 15s. Failure counts are totals of all rounds and do not change the exit code.
 Both servers are warmed up with each load before it is measured. The column "limit" is the
 result of a bare server that does the least possible work.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
