@@ -32,9 +32,9 @@ func TestNoMixtureOfRequestsHurtsOthers(t *testing.T) {
 		clients  = 4
 		requests = 1500
 		longest  = 200_000
-		// Another client has to wait for at most this much output: one window and one additional reply per busy client, plus the overdraft
-		// for the busy clients' writes.
-		between = clients*3<<20 + 70<<20
+		// Another client has to wait for at most this much output: one window and one additional reply per busy client, plus the replies
+		// that precede their writes.
+		between = clients * 5 << 20
 	)
 	for seed := range seeds(6) {
 		r := rand.New(rand.NewPCG(seed, 2))

@@ -35,6 +35,10 @@ type connActor struct {
 	limits    limitLink
 	budgets   *budgets
 	share     share
+	quiet     bool // the last result of isQuiet
+
+	liveness      liveness
+	livenessTimer engine.Timer // nil unless the connection is throttled
 
 	lease      sessionLease
 	renewals   *session.Renewals
@@ -45,11 +49,13 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 ) *connActor {
 	a := &connActor{
 		PrivateChildren: engine.PrivateChildren{Runtime: rt},
-		rt:              rt, links: links, socket: socket{rt: rt, transport: t}, id: id, budgets: budgetsOf(rt),
+		rt:              rt, links: links, id: id, budgets: budgetsOf(rt),
 		renewals: session.RenewalsOf(rt),
 		core:     NewConn(id, t.Remote(), o, reg, links.LastZxid),
 		stats:    &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t), Via: via(t)},
 	}
+	a.socket = socket{rt: rt, transport: t, id: id, lastWriter: &a.budgets.lastWriter}
+	a.core.inTurns = true
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
 	a.core.adoptIdentities(t)
 	_, a.stats.InProcess = t.(trustedTransport)
@@ -81,6 +87,8 @@ func (a *connActor) Receive(ctx actor.Context) {
 		a.changeLeader(ctx)
 	case leaseChanged, leaseDue, messages.SessionTouch:
 		a.receiveLease(ctx)
+	case livenessDue:
+		a.checkLiveness(ctx)
 	case delayEnded, keepAliveDue:
 		a.receiveDelay(ctx)
 	case *messages.Connect: // the request processor has lowered the timeout
@@ -99,9 +107,11 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *saslStep, saslTimedOut, userRemoved, *actor.Terminated:
 		a.receiveStep(ctx)
 	case outputTooLarge:
-		a.abort(ctx, "the client is not reading, and its pending output uses too much memory", false)
+		a.core.closeForLimit(m.reason, false)
+		a.finish(ctx)
 	case streamEnded:
 		a.streamEnded(ctx, m.err)
+	case engine.Continue: // drained follows, and forwards the requests that have waited for the output
 	case engine.Drained:
 		a.drained(ctx)
 	case *actor.Stopping:
@@ -217,9 +227,16 @@ func (a *connActor) drained(ctx actor.Context) {
 		a.forward(ctx)
 	}
 	a.readUs = 0
+	if a.core.cause.reason != "" {
+		a.core.dropQueue()
+	}
+	backedUp := a.core.queue.held && a.backedUp()
 	a.write(ctx)
 	if a.socket.closed() { // the connection has left the budgets
 		return
+	}
+	if backedUp && !a.backedUp() {
+		ctx.Send(ctx.Self(), engine.Continue{})
 	}
 	a.flow(ctx)
 	if _, _, closing := a.core.Closing(); closing && a.socket.drain() {
@@ -227,27 +244,14 @@ func (a *connActor) drained(ctx actor.Context) {
 	}
 }
 
-// forward answers the requests that have been read, or sends them to the pipeline.
-func (a *connActor) forward(ctx actor.Context) {
-	if a.core.batch == nil || !a.mayAnswer() {
-		return
-	}
-	batch := a.core.TakeRequests()
-	n := int64(len(batch.Items))
-	a.share.outstanding += n
-	a.rt.CountOutstanding(n)
-	a.rt.Metrics.PacketsReceived.Add(n)
-	a.stats.Received.Add(n)
-	a.stats.Outstanding.Store(a.share.outstanding)
-	if !a.answerReads(batch) {
-		ctx.Send(a.links.Entry(), batch)
-	}
-}
-
 // write writes the pending output, and notifies the final stage if that waits for it.
 func (a *connActor) write(ctx actor.Context) {
-	if a.socket.stuck() && a.core.out.size() > a.core.opts.OutputLimit {
-		a.abort(ctx, "the client is not reading, and too much output is pending", false)
+	if a.socket.out.state == writeIdle && !a.socket.out.resumed && a.core.out.isEmpty() {
+		return
+	}
+	if a.socket.stuck() && a.core.out.size() > a.core.opts.OutputLimit && !a.readsItsReplies() {
+		a.core.closeForLimit("the client is not reading, and too much output is pending", false)
+		a.finish(ctx)
 		return
 	}
 	flushed, err := a.socket.write(a.takeOutput)
@@ -256,6 +260,7 @@ func (a *connActor) write(ctx actor.Context) {
 		return
 	}
 	a.rt.Metrics.Timeline.Replied(a.id, a.stats.LastZxid.Load(), a.rt.Clock.MonoUs)
+	a.core.out.events = 0
 	if a.core.out.report {
 		a.core.out.report = false
 		a.tell(ctx, a.links.Final, &messages.OutputWritten{Conn: a.id})
@@ -279,6 +284,9 @@ func (a *connActor) release() {
 	if a.leaseTimer != nil {
 		a.leaseTimer.Stop()
 	}
+	if a.livenessTimer != nil {
+		a.livenessTimer.Stop()
+	}
 	for _, stop := range a.core.logins.untrack {
 		stop()
 	}
@@ -290,6 +298,7 @@ func (a *connActor) release() {
 	a.endDelays()
 	a.core.out = outputQueue{}
 	a.core.dropInput()
+	a.core.dropQueue()
 	a.rt.CountOutstanding(-a.share.outstanding)
 }
 
@@ -314,9 +323,13 @@ func (a *connActor) finish(ctx actor.Context) {
 		return
 	}
 	line := a.rt.Log.Debug().Str("component", "connection")
-	if !quiet {
+	if limit := a.core.cause.limit; limit || !quiet {
+		level := zerolog.InfoLevel
+		if limit {
+			level = zerolog.WarnLevel
+		}
 		log := a.rt.Log.With().Str("component", "connection").Logger()
-		line = engine.Limited(a.rt).On(&log, zerolog.InfoLevel, reason)
+		line = engine.Limited(a.rt).On(&log, level, reason)
 	}
 	line.Stringer("conn", a.id).Str("client", a.stats.Remote).
 		Stringer("session", a.core.session).Msg("connection closed: " + reason)

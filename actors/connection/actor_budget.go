@@ -9,41 +9,14 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 )
 
-// `flow` pauses or resumes reading from the client. While a client's output is backed up, the final stage holds back that
-// client's requests, so there is no point in reading more of them.
-func (a *connActor) flow(ctx actor.Context) {
-	a.account(ctx)
-	pending := 0
-	if a.socket.stuck() {
-		pending = a.socket.out.inHand.Bytes + a.core.out.size()
-	}
-	pause := a.accountDelays() || a.core.Pause(a.rt.Outstanding(), pending) || (a.socket.stuck() && a.core.out.report) ||
-		(a.share.requests > 0 && a.budgets.requests.Load() > a.core.opts.RequestBudget) || a.core.waitingInputFull()
-	if a.core.backlogged() {
-		if !pause && !a.resuming {
-			a.resuming = true
-			ctx.Send(ctx.Self(), chunkRead{})
-		}
-		pause = true
-	}
-	if pause != a.socket.in.paused {
-		a.stats.Paused.Store(pause)
-		if pause {
-			a.rt.Metrics.ThrottleWaits.Inc()
-		}
-	}
-	a.socket.pause(pause)
-}
-
-// resumeInput translates more of the input that has already arrived. The connection triggers it by sending itself an empty chunk.
-func (a *connActor) resumeInput(ctx actor.Context) {
-	a.resuming = false
-	a.send(ctx, a.core.frames(a.rt.Clock.MonoUs()))
-	a.core.closeIfAnswered()
-}
-
-// budgets tracks the memory used by all connections together.
+// budgets tracks what all connections together use.
 type budgets struct {
+	// busy counts the connections that need more than the smallest share, and weight is that of their requests in the pipeline.
+	busy, weight atomic.Int64
+	// queued is the memory held by requests that are decoded but not forwarded.
+	queued atomic.Int64
+	// lastWriter is the connection that has most recently had more than a short turn to write.
+	lastWriter atomic.Uint64
 	// requests is the total size of unanswered requests of at least largeRequest bytes. Above RequestBudget, reading is paused.
 	requests atomic.Int64
 	// `limited` is the total size of unanswered requests larger than the LargeRequest option. When the total would exceed the
@@ -54,6 +27,9 @@ type budgets struct {
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
 	// closed. At least one connection with pending output is always left open.
 	output ledger
+	// replies replaces output for clients that are reading the replies to their own requests. Above the budget, further requests wait.
+	// Connections are closed only if replies that were already in progress exceed it by OutputLimit.
+	replies ledger
 	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
 	delayed atomic.Int64
 	limiter atomic.Pointer[Limiter]
@@ -62,62 +38,101 @@ type budgets struct {
 // share is the amount that one connection contributes to the budgets of the same names.
 type share struct {
 	requests, limited, receiving int64
-	outstanding                  int64 // requests without a reply
-	output                       bool  // the ledger has an entry for the connection
+	busy, weight, queued         int64
+	outstanding                  int64   // requests without a reply
+	output                       *ledger // the one that has an entry for the connection, or nil
 }
 
 // outputTooLarge orders a connection to close immediately and discard its remaining output.
-type outputTooLarge struct{}
+type outputTooLarge struct{ reason string }
 
 func budgetsOf(rt *engine.Runtime) *budgets {
 	return engine.Shared(rt, func() *budgets { return &budgets{} })
 }
 
+// contribute sets a connection's part of a total.
+func contribute(total *atomic.Int64, part *int64, n int64) {
+	if n != *part {
+		total.Add(n - *part)
+		*part = n
+	}
+}
+
 // account updates the amounts that this connection contributes to the budgets. The amounts stay at zero while the client keeps reading
-// and sends only small requests.
+// and sends only a few small requests at a time. A client that does not read is not busy, because its requests only wait.
 func (a *connActor) account(ctx actor.Context) {
-	if n := int64(a.core.input.bytes); n != a.share.requests {
-		a.budgets.requests.Add(n - a.share.requests)
-		a.share.requests = n
+	var busy, weight int64
+	if (a.core.flight.weight > fewRequests || a.core.queue.held) && !a.socket.stuck() {
+		busy, weight = 1, a.core.flight.weight
 	}
-	if n := int64(a.core.input.limited); n != a.share.limited {
-		a.budgets.limited.Add(n - a.share.limited)
-		a.share.limited = n
-	}
+	contribute(&a.budgets.busy, &a.share.busy, busy)
+	contribute(&a.budgets.weight, &a.share.weight, weight)
+	contribute(&a.budgets.queued, &a.share.queued, int64(a.core.queue.bytes))
+	contribute(&a.budgets.requests, &a.share.requests, int64(a.core.input.bytes))
+	contribute(&a.budgets.limited, &a.share.limited, int64(a.core.input.limited))
 	if n := int64(a.core.receiving()); n != a.share.receiving {
 		total := a.budgets.receiving.Add(n - a.share.receiving)
 		if budget := a.core.receivingBudget(); n > a.share.receiving && total > budget {
 			a.rt.Metrics.LargeRejected.Inc()
-			a.core.close(fmt.Sprintf("large request rejected: incomplete requests are limited to %d bytes in total "+
+			a.core.closeForLimit(fmt.Sprintf("large request rejected: incomplete requests are limited to %d bytes in total "+
 				"(a multiple of keeper.maxRequestSize)", budget), false)
 		}
 		a.share.receiving = n
 	}
-	if !a.socket.stuck() {
-		a.releaseOutput()
-		return
+	if a.socket.out.state != writeIdle || a.share.output != nil {
+		a.accountOutput(ctx)
 	}
-	held, evicted := a.budgets.output.record(a.id, a.core.out.backlog(&a.socket.out.inHand, !a.share.output), a.core.opts.OutputBudget)
-	a.share.output = true
+}
+
+// readsItsReplies reports whether the client is still taking its pending output, and has requested most of it.
+func (a *connActor) readsItsReplies() bool {
+	stopped := a.liveness.stoppedReading && !a.socket.out.signs.wrote
+	return a.core.session != 0 && !stopped && a.core.out.events <= a.pendingOutput()/2
+}
+
+func (a *connActor) accountOutput(ctx actor.Context) {
+	switch o := &a.core.opts; {
+	case a.socket.out.state != writeIdle && a.readsItsReplies():
+		ceiling := max(o.OutputBudget+int64(o.OutputLimit), o.OutputBudget) // the sum can overflow
+		a.recordOutput(ctx, &a.budgets.replies, ceiling, "too many very large replies are pending at once (maxUnreadBytes)")
+	case a.socket.stuck():
+		a.recordOutput(ctx, &a.budgets.output, o.OutputBudget,
+			"the client is not reading, and its pending output uses too much memory (maxUnreadBytes)")
+	default:
+		a.releaseOutput()
+	}
+}
+
+// recordOutput enters the pending output in a ledger, and closes the connections that exceed its budget.
+func (a *connActor) recordOutput(ctx actor.Context, l *ledger, budget int64, reason string) {
+	first := a.share.output != l
+	if first {
+		a.releaseOutput()
+	}
+	held, evicted := l.record(a.id, a.core.out.backlog(&a.socket.out.inHand, first), budget)
+	a.share.output = l
 	a.stats.Unwritten.Store(held)
 	for _, id := range evicted {
 		if e := a.rt.Conns.Entry(id); e.PID != nil {
 			e.Stats.Ending.Store(e.Stats.Unwritten.Load())
-			ctx.Send(e.PID, outputTooLarge{})
+			ctx.Send(e.PID, outputTooLarge{reason})
 		}
 	}
 }
 
 func (a *connActor) releaseOutput() {
-	if a.share.output {
-		a.share.output = false
+	if a.share.output != nil {
+		a.share.output.forget(a.id)
+		a.share.output = nil
 		a.stats.Unwritten.Store(0)
-		a.budgets.output.forget(a.id)
 	}
 }
 
 // leaveBudgets subtracts a closing connection's amounts from the budgets.
 func (a *connActor) leaveBudgets() {
+	a.budgets.busy.Add(-a.share.busy)
+	a.budgets.weight.Add(-a.share.weight)
+	a.budgets.queued.Add(-a.share.queued)
 	a.budgets.requests.Add(-a.share.requests)
 	a.budgets.limited.Add(-a.share.limited)
 	a.budgets.receiving.Add(-a.share.receiving)

@@ -33,7 +33,7 @@ func (a *connActor) handOver() {
 	switch {
 	case a.operators.open.Add(1) > maxOperatorConns:
 		a.rt.Metrics.ConnRejected.Inc()
-		a.core.close(fmt.Sprintf("already %d operator connections", maxOperatorConns), true)
+		a.core.closeForLimit(fmt.Sprintf("already %d operator connections", maxOperatorConns), true)
 	case !a.operators.serve(conn, a.core.identities):
 		a.core.close("the server is not accepting operator connections", true)
 	default:

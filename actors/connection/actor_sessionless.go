@@ -63,12 +63,12 @@ func (s *sessionlessConn) leave() {
 func (a *connActor) evict() {
 	if a.stranger.spare {
 		if a.core.phase == phaseFirstBytes && len(a.core.first) == 0 && !engine.TLSBegun(a.socket.transport) {
-			a.core.close("the connection is above a connection limit", true)
+			a.core.closeForLimit("the connection is above a connection limit", true)
 		}
 		return
 	}
 	if a.core.isSessionless() && !engine.ComputesHandshake(a.socket.transport) {
-		a.core.close("too many connections have not sent a request yet, so the oldest of them is closed (maxSessionlessCnxns)", false)
+		a.core.closeForLimit("too many connections have not sent a request yet, so the oldest of them is closed (maxSessionlessCnxns)", false)
 		a.rt.Metrics.SessionlessExpired.Inc()
 	}
 }

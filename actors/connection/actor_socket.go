@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // These are the messages from a socket to its actor.
@@ -25,6 +26,9 @@ type socket struct {
 	in        reading
 	out       writing
 	end       closing
+
+	id         messages.ConnID
+	lastWriter *atomic.Uint64 // see budgets
 }
 
 // post sends a message to the socket's actor. Any goroutine may call it.

@@ -6,6 +6,7 @@ import "fmt"
 type closeCause struct {
 	reason string
 	quiet  bool // it is an everyday event
+	limit  bool // the client or the server has exceeded a limit
 }
 
 // HandshakeTimeout ends a connection that has no session yet, and reports whether it did.
@@ -42,9 +43,16 @@ func (c *Conn) close(reason string, quiet bool) {
 		if reason == "" {
 			reason = "closed"
 		}
-		c.cause = closeCause{reason, quiet}
+		c.cause = closeCause{reason: reason, quiet: quiet}
 	}
 	c.phase = phaseClosed
+}
+
+// closeForLimit is like close, but the end is always logged as a warning.
+func (c *Conn) closeForLimit(reason string, quiet bool) {
+	first := c.cause.reason == ""
+	c.close(reason, quiet)
+	c.cause.limit = c.cause.limit || first
 }
 
 func (c *Conn) closeIfWriteFailed(err error) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/auth"
-	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
@@ -38,6 +37,7 @@ type Conn struct {
 	// admitLarge tells whether there is room for a large request, of which only the length has come or all.
 	admitLarge func(size int, whole bool) bool
 	limits     limitSource // nil if no limit can apply
+	inTurns    bool        // the caller resumes a backlogged connection, so frames may stop after decodeTurn
 	id         messages.ConnID
 	peer       auth.Peer
 
@@ -68,7 +68,9 @@ type Conn struct {
 
 	batch          *messages.Requests // nil: nothing has been read
 	lastBatch      int                // size of the last batch, for the capacity of the next one
-	outstanding    int64              // requests without an answer
+	outstanding    int64              // forwarded requests without an answer
+	queue          queueState
+	flight         flight
 	input          input
 	delays         delays
 	out            outputQueue
@@ -147,8 +149,12 @@ func (c *Conn) firstBytes(chunk []byte) ([]byte, messages.Outbox) {
 const slotCommands messages.Slot = 100
 
 func (c *Conn) frames(nowUs int64) (out messages.Outbox) {
-	c.intake.translated = 0
-	for c.phase == phaseConnect || c.phase == phaseServing {
+	c.intake.translated, c.intake.interrupted = 0, false
+	for n := 0; c.phase == phaseConnect || c.phase == phaseServing; n++ {
+		if n > decodeTurn && c.inTurns {
+			c.intake.interrupted = true
+			break
+		}
 		frame, ok := c.split.Next()
 		if !ok {
 			if c.phase == phaseServing && c.refill(&out, nowUs) {
@@ -220,14 +226,6 @@ func (c *Conn) newRequest(h jute.RequestHeader, body []byte, nowUs int64) messag
 	}
 }
 
-// enqueue adds a request to the next batch.
-func (c *Conn) enqueue(r messages.Request) {
-	if c.batch == nil {
-		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
-	}
-	c.batch.Items = append(c.batch.Items, r)
-}
-
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
 	c.out.frames, start = jute.BeginFrame(c.out.frames)
 	c.out.frames = jute.AppendReplyHeader(c.out.frames, jute.ReplyHeader{Xid: xid, Err: code})
@@ -289,28 +287,8 @@ func (c *Conn) Relinked() messages.Outbox {
 	return messages.Outbox{}.To(messages.SlotSessions, &messages.Touch{Session: c.session, Now: c.touched})
 }
 
-// TakeRequests returns what has been read since the last call; nil: nothing.
-func (c *Conn) TakeRequests() *messages.Requests {
-	batch := c.batch
-	if batch == nil {
-		return nil // only replies went out: that says nothing about the size of the next batch
-	}
-	c.batch, c.lastBatch = nil, len(batch.Items)
-	c.outstanding += int64(len(batch.Items))
-	return batch
-}
-
 // waits tells whether what arrives has to wait.
 func (c *Conn) waits() bool { return c.phase == phaseWaiting || c.phase == phaseProving }
 
-// fewRequests is the number of outstanding requests with which a connection reads even while the server is overloaded. A client that waits
-// for one slow write would otherwise lose its connection, or its session, because of other clients' requests: its pings would not be read.
-const fewRequests = 4
-
-// Pause tells whether the connection should stop reading: because what arrives has to wait, because too many bytes of
-// output wait (pending), or because too many requests are outstanding in the whole server and more than fewRequests of
-// them are this connection's.
-func (c *Conn) Pause(outstanding int64, pending int) bool {
-	return c.waits() && !c.awaitsInputEnd() || pending > c.opts.PendingOutput ||
-		(c.outstanding > fewRequests && outstanding > c.opts.OutstandingLimit)
-}
+// inputWaits reports whether the handshake or a login stops the connection from reading.
+func (c *Conn) inputWaits() bool { return c.waits() && !c.awaitsInputEnd() }

@@ -83,7 +83,8 @@ func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) 
 // pass adds a request to the next batch.
 func (c *Conn) pass(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	c.input.request(size, c.isLarge(size))
-	c.enqueue(c.newRequest(h, body, nowUs))
+	r := c.newRequest(h, body, nowUs)
+	c.enqueue(&r)
 }
 
 func (c *Conn) limiting() bool { return c.limits != nil && c.limits.limiting() }
@@ -196,7 +197,7 @@ func (c *Conn) forwardFirst(nowUs int64) {
 	if r := c.takeFirst(); r.Op != messages.OpAuth {
 		r.Received = nowUs
 		c.input.request(r.size, c.isLarge(r.size))
-		c.enqueue(r.Request)
+		c.enqueue(&r.Request)
 	}
 }
 
@@ -276,7 +277,7 @@ func (c *Conn) keepAlive(silentMs, nowUs int64) messages.Outbox {
 	case due && d.head != nil && d.head.KeepAlive:
 		c.pass(jute.RequestHeader{Xid: messages.XidPing, Op: messages.OpPing}, nil, 0, nowUs)
 	case stalled && !d.closing && silentMs >= int64(c.timeout):
-		c.close("a limit has stopped the server from reading and replying for a session timeout", false)
+		c.closeForLimit("a limit has stopped the server from reading and replying for a session timeout", false)
 		return nil
 	}
 	if stalled || !c.reasons && !d.pinged {

@@ -52,7 +52,7 @@ func (i *input) count(size int, limited bool) {
 func (c *Conn) isLarge(size int) bool { return c.opts.LargeRequest > 0 && size > c.opts.LargeRequest }
 
 func (c *Conn) closeLarge(size int) {
-	c.close(fmt.Sprintf("large request of %d bytes rejected: outstanding large requests are limited to %d bytes in total "+
+	c.closeForLimit(fmt.Sprintf("large request of %d bytes rejected: outstanding large requests are limited to %d bytes in total "+
 		"(largeRequestMaxBytes)",
 		size, c.opts.LargeRequests), false)
 }

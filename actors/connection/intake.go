@@ -5,16 +5,20 @@ import (
 	"github.com/troupekeeper/troupe/messages/jute"
 )
 
-// intake is the state of the path from the client's bytes to the splitter. It stays zero for a plain client that keeps to its limit.
+// intake is the state of the path from the client's bytes to the splitter.
 //
 // A length that the splitter rejects is handled only after all earlier requests, because those can raise the client's limit.
 type intake struct {
-	stalled    []byte     // the input from a rejected length on, or after a discarded request; nil if there is none
-	cause      error      // why the splitter rejected that length
-	discarding *oversized // the request whose bytes are being skipped, or nil
-	translated int        // bytes taken from the stream in this turn
-	keeper     bool       // the limit for ClickHouse is in effect
+	stalled     []byte     // the input from a rejected length on, or after a discarded request; nil if there is none
+	cause       error      // why the splitter rejected that length
+	discarding  *oversized // the request whose bytes are being skipped, or nil
+	translated  int        // bytes taken from the stream in this turn
+	interrupted bool       // the turn has ended after decodeTurn frames
+	keeper      bool       // the limit for ClickHouse is in effect
 }
+
+// decodeTurn is about how many frames are decoded before flow control applies again. One read can contain thousands.
+const decodeTurn = 256
 
 // translateTurn is how many bytes of a stream are translated before flow control applies again. A few bytes of compressed input can
 // expand to any number of requests.
@@ -82,7 +86,7 @@ func (c *Conn) translate() bool {
 
 // backlogged reports whether the last turn may have left input that needs no further bytes from the client.
 func (c *Conn) backlogged() bool {
-	return c.phase == phaseServing && c.intake.translated >= translateTurn
+	return c.phase == phaseServing && (c.intake.interrupted || c.intake.translated >= translateTurn)
 }
 
 // receiving returns the size of the incomplete input if it is more than ZooKeeper's clients can make the server hold, and otherwise 0.

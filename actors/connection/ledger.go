@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -14,6 +15,7 @@ import (
 type ledger struct {
 	mu       sync.Mutex
 	used     int64
+	total    atomic.Int64            // a copy of used that needs no lock
 	buffers  map[*byte]*sharedBuffer // by the address of the last byte, which all pieces of a buffer have in common
 	holdings map[messages.ConnID]*holding
 }
@@ -74,6 +76,7 @@ func (l *ledger) record(conn messages.ConnID, b backlog, budget int64) (held int
 	if l.used > before && l.used > budget {
 		evicted = l.evict(budget * 3 / 4)
 	}
+	l.total.Store(l.used)
 	return held, evicted
 }
 
@@ -126,6 +129,7 @@ func (l *ledger) forget(conn messages.ConnID) {
 	if h := l.holdings[conn]; h != nil {
 		l.releaseAll(h)
 		delete(l.holdings, conn)
+		l.total.Store(l.used)
 	}
 }
 

@@ -32,7 +32,7 @@ func (c *Conn) login() (out messages.Outbox) {
 	for c.phase == phaseLogin && len(c.first) >= 4 {
 		size := binary.BigEndian.Uint32(c.first)
 		if size > maxLoginFrame {
-			c.close(fmt.Sprintf("a frame in an operator login has %d bytes, and the maximum is %d", size, maxLoginFrame), false)
+			c.closeForLimit(fmt.Sprintf("a frame in an operator login has %d bytes, and the maximum is %d", size, maxLoginFrame), false)
 			break
 		}
 		end := 4 + int(size)
@@ -59,12 +59,12 @@ func (c *Conn) loginFrame(frame []byte) messages.Outbox {
 	}
 	// Other clients need a session before they can try a password, so the throttle for sessions limits these attempts too.
 	if c.saslTokens == 0 && c.opts.Throttle.Tokens > 0 && !c.admitSession(false) {
-		c.close("too many clients are logging in (connection_throttle_tokens)", true)
+		c.closeForLimit("too many clients are logging in (connection_throttle_tokens)", true)
 		return nil
 	}
 	if c.auth.SASL().Active() == nil { // sasl does not count the tokens that it ignores
 		if c.saslTokens++; c.saslTokens > maxSASLTokens {
-			c.close(fmt.Sprintf("an operator login has more than %d SASL tokens", maxSASLTokens), false)
+			c.closeForLimit(fmt.Sprintf("an operator login has more than %d SASL tokens", maxSASLTokens), false)
 			return nil
 		}
 	}

@@ -15,6 +15,10 @@ func (c *Conn) Output(m *messages.Output) {
 	c.out.add(m)
 	c.outstanding -= int64(m.Replies)
 	c.input.replies(m.Replies)
+	c.flight.answered(int(m.Replies), m.Last, c.lastInput)
+	if c.outstanding == 0 && c.batch == nil && !c.backlogged() {
+		c.flight.idle()
+	}
 	if m.Close {
 		c.close("", true)
 	}
@@ -38,10 +42,14 @@ type outputQueue struct {
 	fullMemory int              // capacity of the buffers in full
 	fullPieces int              // number of pieces in full
 	newPieces  int              // number of pieces queued since the last backlog
+	events     int              // bytes of outputs without a reply, since everything was last written
 	report     bool             // the final stage waits until all of it is written
 }
 
 func (q *outputQueue) add(m *messages.Output) {
+	if m.Replies == 0 {
+		q.events += len(m.Frames) + dataLength(m.Pieces)
+	}
 	if len(q.frames) > 0 && (len(q.frames) >= maxCoalesce || len(m.Frames) > turnSize) && len(q.frames)+len(m.Frames) > cap(q.frames) {
 		q.seal()
 	}
@@ -112,6 +120,11 @@ func (q *outputQueue) take() (u Unwritten) {
 
 func (q *outputQueue) newest() Unwritten {
 	return Unwritten{frames: q.frames, pieces: q.pieces, Bytes: len(q.frames) + dataLength(q.pieces)}
+}
+
+// isEmpty reports whether there is nothing to write or to report.
+func (q *outputQueue) isEmpty() bool {
+	return len(q.frames) == 0 && len(q.full) == 0 && len(q.pieces) == 0 && !q.report
 }
 
 // size returns the number of bytes still to be written.

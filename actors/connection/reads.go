@@ -1,19 +1,21 @@
 package connection
 
-import "github.com/troupekeeper/troupe/messages"
-
-// answerReads answers the reads at the start of a batch directly from the tree, provided that the client has no other request
-// outstanding. It reports whether the whole batch was answered. Any remaining requests must go through the pipeline.
-func (a *connActor) answerReads(batch *messages.Requests) (all bool) {
-	waits := a.core.outstanding > int64(len(batch.Items))
-	if a.links.Reads == nil || a.upToDate == nil || waits || a.socket.out.state != writeIdle {
-		return false
+// answerReads answers the reads at the start of the queue directly from the tree, provided that the client has no other request
+// outstanding. Any remaining requests must go through the pipeline. scarce is that of the gate.
+func (a *connActor) answerReads(scarce bool) {
+	if a.links.Reads == nil || a.upToDate == nil || a.core.outstanding > 0 || a.socket.out.state != writeIdle || a.backedUp() {
+		return
 	}
-	n, out := a.links.Reads.Answer(batch.Items, a.upToDate)
+	items, most := a.core.batch.Items, 2*decodeTurn
+	if scarce {
+		most = fewRequests
+	}
+	n, out := a.links.Reads.Answer(items[:min(len(items), most)], a.upToDate)
 	if n == 0 {
-		return false
+		return
 	}
+	a.core.takeDirect(n)
+	a.countRequests(int64(n))
 	a.rt.CountReads(n)
 	a.output(&out)
-	return batch.Skip(n)
 }

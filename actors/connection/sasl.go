@@ -61,7 +61,8 @@ func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 		return nil
 	}
 	if c.saslTokens++; c.saslTokens > maxSASLTokens || len(token) > maxSASLToken {
-		c.close(fmt.Sprintf("the SASL exchange has more than %d tokens, or a token is larger than %d bytes", maxSASLTokens, maxSASLToken), false)
+		c.closeForLimit(fmt.Sprintf("the SASL exchange has more than %d tokens, or a token is larger than %d bytes",
+			maxSASLTokens, maxSASLToken), false)
 		return nil
 	}
 	step := &saslStep{xid: xid, token: token}

@@ -6,6 +6,8 @@ const (
 	// turnSize is how many bytes a connection writes before yielding to others. It lets a value of the default maximum size go out in one
 	// system call.
 	turnSize = 1 << 20
+	// shortTurnSize replaces turnSize while other connections have large output too.
+	shortTurnSize = 256 << 10
 	// restSize is how many bytes the transport writes in the background before it reports progress. The connection then tries to write
 	// directly again.
 	restSize = 64 << 10
@@ -22,9 +24,11 @@ const (
 
 // writing is the output that a socket has taken from its actor.
 type writing struct {
-	state  writeState
-	inHand Unwritten
-	rest   int // bytes of inHand that the transport is writing, in the state writeStuck
+	state   writeState
+	inHand  Unwritten
+	rest    int   // bytes of inHand that the transport is writing, in the state writeStuck
+	resumed bool  // the state has returned to writeIdle, but the remaining output has not been tried yet
+	signs   signs // for the next liveness check
 }
 
 func (s *socket) stuck() bool { return s.out.state == writeStuck }
@@ -36,7 +40,12 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 	if w.state != writeIdle {
 		return false, nil
 	}
-	for left := turnSize; w.refill(next); {
+	w.resumed = false
+	for left, decided := shortTurnSize, false; w.refill(next); {
+		if !decided && w.inHand.Bytes > left {
+			decided = true
+			left += s.largeTurn() - shortTurnSize
+		}
 		if left <= 0 {
 			if engine.NextTurn(s.transport, func() { s.post(restWritten{}) }) {
 				w.state = writeYielded
@@ -46,6 +55,7 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 		}
 		offered, n, err := w.try(s.transport, left)
 		w.wrote(n)
+		w.signs.wrote = w.signs.wrote || n > 0
 		if err != nil {
 			return false, err
 		}
@@ -60,9 +70,20 @@ func (s *socket) write(next func(*Unwritten)) (flushed bool, err error) {
 	return true, nil
 }
 
+// largeTurn returns the size of a turn for output that exceeds a short one.
+func (s *socket) largeTurn() int {
+	if s.lastWriter.Swap(uint64(s.id)) == uint64(s.id) {
+		return turnSize
+	}
+	return shortTurnSize
+}
+
 func (s *socket) restWritten() {
 	s.out.wrote(s.out.rest)
-	s.out.state, s.out.rest = writeIdle, 0
+	if s.stuck() {
+		s.out.signs.wrote, s.out.signs.read = true, true
+	}
+	s.out.state, s.out.rest, s.out.resumed = writeIdle, 0, true
 	s.end.progress = true
 }
 

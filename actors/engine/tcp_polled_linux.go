@@ -28,7 +28,6 @@ type polledSocket struct {
 	full     bool // the socket had no room: an event tells when it has some
 	rest     []byte
 	done     func(err error)
-	next     func()      // see NextTurn
 	linger   *time.Timer // ends a close that waits for the other side
 }
 
@@ -124,18 +123,11 @@ func (s *polledSocket) ready(events uint32) {
 }
 
 // read continues where the socket was stopped to let others have their turn.
-func (s *polledSocket) read() {
-	if next := s.next; next != nil {
-		s.next = nil
-		next()
-	}
-	s.readUntil(true)
-}
+func (s *polledSocket) read() { s.readUntil(true) }
 
 // nextTurn is for NextTurn.
 func (s *polledSocket) nextTurn(fn func()) bool {
-	s.next = fn
-	s.loop.poll.more = append(s.loop.poll.more, s)
+	s.loop.poll.turns.Add(socketTurn{s, fn})
 	return true
 }
 
@@ -244,7 +236,7 @@ func (s *polledSocket) Close() {
 		return
 	}
 	s.closing = true
-	s.rest, s.done, s.next = nil, nil, nil
+	s.rest, s.done = nil, nil
 	if s.ended || s.received == nil {
 		s.release()
 		return

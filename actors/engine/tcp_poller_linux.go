@@ -31,10 +31,20 @@ type poller struct {
 	lastKey   int32
 	guests    []*poller       // of the loops that this loop hosts
 	more      []*polledSocket // sockets with more to read, as the last read has filled the buffer
-	others    int32           // how many loops may keep a processor while they wait, see wait
+	turns     FIFO[socketTurn]
+	others    int32 // how many loops may keep a processor while they wait, see wait
 	events    [128]unix.EpollEvent
 	buf       []byte // for reads of all sockets
 }
+
+// socketTurn is a call of NextTurn.
+type socketTurn struct {
+	socket *polledSocket
+	fn     func()
+}
+
+// turnsPerPoll is how many socketTurns start between two polls. New input therefore waits for that many, however many sockets are busy.
+const turnsPerPoll = 2
 
 // pollBuffer is how much one read takes from a socket.
 const pollBuffer = 64 << 10
@@ -193,12 +203,19 @@ func (p *poller) removeGuest(guest *poller) {
 	_ = unix.EpollCtl(p.epoll, unix.EPOLL_CTL_DEL, guest.epoll, nil)
 }
 
-// unfinished tells whether a socket has more to read.
+// unfinished tells whether a socket has more to read, or waits for a turn.
 func (p *poller) unfinished() bool {
-	return len(p.more) > 0 || slices.ContainsFunc(p.guests, (*poller).unfinished)
+	return len(p.more) > 0 || p.turns.Len() > 0 || slices.ContainsFunc(p.guests, (*poller).unfinished)
 }
 
 func (p *poller) readMore() {
+	for range min(p.turns.Len(), turnsPerPoll) {
+		turn := *p.turns.First()
+		p.turns.Drop(1)
+		if !turn.socket.closing {
+			turn.fn()
+		}
+	}
 	now := p.more
 	p.more = nil
 	for _, s := range now {

@@ -56,3 +56,22 @@ func TestNextTurnIsBehindOtherSockets(t *testing.T) {
 		}
 	})
 }
+
+// New input waits for only a few of the turns that are due.
+func TestInputOvertakesMostTurns(t *testing.T) {
+	transports(t, func(t *testing.T, c *transportTest) {
+		if c.loop.poll == nil || c.client != clientStream(c.tcp) {
+			return
+		}
+		const turns = 20
+		c.do(func() {
+			c.send([]byte("r"))
+			for range turns {
+				NextTurn(c.side, func() { c.events <- streamEvent{bytes: []byte("t")} })
+			}
+		})
+		if got := c.next(turns + 1); bytes.IndexByte(got, 'r') > turns/4 {
+			t.Errorf("the order is %s", got)
+		}
+	})
+}

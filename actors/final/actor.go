@@ -135,7 +135,6 @@ func (a *finalActor) handle(ctx actor.Context) {
 		a.core.applier.compare = nil
 	case engine.Drained:
 		a.flush(ctx)
-		a.core.Rested()
 	default:
 		a.other(ctx)
 	}

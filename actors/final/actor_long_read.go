@@ -22,7 +22,6 @@ func (a *finalActor) continueReads(ctx actor.Context) {
 	}
 	a.reading = false
 	a.stepRead(ctx)
-	a.core.Rested() // engine.Drained does not arrive between the steps
 }
 
 func (a *finalActor) stepRead(ctx actor.Context) {

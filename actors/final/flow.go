@@ -13,15 +13,11 @@ import (
 //
 // Held requests are answered in session order, so they must not see a later write by the same client. The transaction of that write
 // cannot be delayed, so all held requests of the client are answered before the transaction is applied, even if that exceeds the
-// window. The excess is charged to an allowance that all clients share, called the overdraft. A client that needs more than the
-// remaining overdraft is disconnected. The same applies to a rejected write, whose error is true only until the next transaction.
-const (
-	// window is the maximum output in flight per connection, in cost units.
-	window = 1 << 20
-	// overdraft is the total cost by which all connections together may exceed their windows because their clients' writes cannot wait. It
-	// is renewed whenever the final stage is idle, and corresponds to about 30 milliseconds of copying.
-	overdraft = 64 << 20
-)
+// window. The same applies to a rejected write, whose error is true only until the next transaction. The excess is small, because a
+// connection forwards a write only when the replies before it fit (connection/flow.go).
+
+// window is the maximum output in flight per connection, in cost units.
+const window = 1 << 20
 
 // The cost of a reply is its size in bytes, plus a charge for work and memory that its size does not reflect.
 const (
@@ -104,7 +100,7 @@ func isRejected(d *messages.Delivery) bool {
 func (sc *scheduler) written(c *connState) {
 	c.flow.written()
 	sc.serveHeld(c)
-	// After an overdraft the window can still be full. No reply then carries the request for the next acknowledgment, so an empty output
+	// After catchUp the window can still be full. No reply then carries the request for the next acknowledgment, so an empty output
 	// has to.
 	if c.flow.cost >= window && !c.closed {
 		sc.replies.touch(c)
@@ -123,18 +119,9 @@ func (sc *scheduler) catchUp(c *connState) {
 		c.flow.order, sc.awaiting = nil, slices.DeleteFunc(sc.awaiting, func(other *connState) bool { return other == c })
 	}
 	for len(c.flow.held) > 0 && !c.closed && c.flow.long == nil {
-		if sc.overdrawn > overdraft && c.flow.cost >= window {
-			c.closed = true
-			sc.replies.send(messages.SlotConn, &messages.CloseConn{
-				Conn: c.id, Reason: "the client reads too slowly: the unread replies to its requests before a write use too much memory",
-			})
-			return
-		}
 		if sc.queueIfLong(c, &c.flow.held[0], true) {
 			return
 		}
-		before := c.flow.cost
 		sc.serve(c, sc.nextHeld(c))
-		sc.overdrawn += c.flow.cost - before
 	}
 }

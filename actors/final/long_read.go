@@ -38,7 +38,7 @@ type longReads struct {
 // longRead answers the first held request of a connection.
 type longRead struct {
 	c      *connState
-	forced bool // it was queued for a write of its client, so it is charged to the overdraft and does not wait for a sorted order
+	forced bool // it was queued for a write of its client, so it does not wait for a sorted order
 	late   bool // it started while a delivery was waiting for another read
 
 	scope   string // the root of a subtree that contains every path that it has read; empty before the first one
@@ -118,15 +118,11 @@ func (sc *scheduler) stepLongRead(nowUs int64) {
 	} else {
 		sc.replies.resume(c, &l.reply)
 	}
-	before := c.flow.cost
 	sc.replies.now = nowUs
 	l.pauseAt = l.work + sc.stepSize*operationWork
 	sc.reader.pacer.running = l
 	_, paused := l.resume()
 	sc.reader.pacer.running = nil
-	if l.forced {
-		sc.overdrawn += c.flow.cost - before
-	}
 	if paused {
 		sc.replies.suspend(c, &l.reply)
 		return

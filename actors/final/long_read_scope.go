@@ -92,7 +92,7 @@ func (sc *scheduler) overtakeBlocked(items []messages.Delivery) (served int) {
 }
 
 // mayServeHeld reports whether a connection's held requests may overtake a blocked delivery. The window of a client whose write is waiting
-// stays closed, so that the overdraft limits how long its reads delay all writes.
+// stays closed, because catchUp answers its requests.
 func (sc *scheduler) mayServeHeld(c *connState) bool {
 	return sc.large == nil && !sc.waiting[c.flow.held[0].Request.Session]
 }

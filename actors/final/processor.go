@@ -152,8 +152,10 @@ func (f *Processor) Written(m *messages.OutputWritten, nowUs int64) {
 	}
 }
 
-// Rested resets the overdraft. It is called when the final stage is idle, which means that no client is waiting.
-func (f *Processor) Rested() { f.scheduler.overdrawn = 0 }
+// Rested does nothing.
+//
+// Deprecated: The processor does not need to know when it is idle.
+func (f *Processor) Rested() {}
 
 // Sort continues sorting children for a short time and reports whether more work remains. The nodes take turns, so that a small one does
 // not wait for a huge one.

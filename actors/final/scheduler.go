@@ -20,10 +20,9 @@ type scheduler struct {
 	completer *completer
 	estimator estimator
 
-	held      int // requests of all connections
-	overdrawn int // cost of the replies that exceeded their window because a write could not wait
-	long      longReads
-	awaiting  []*connState // connections whose first held request waits for a sorted order
+	held     int // requests of all connections
+	long     longReads
+	awaiting []*connState // connections whose first held request waits for a sorted order
 
 	large   *largeTxn                   // nil unless a transaction is being applied in steps
 	waiting map[messages.SessionID]bool // sessions that have a postponed request which could not overtake

@@ -44,6 +44,10 @@ func (c *Client) CreateACL(n *Create) []messages.ACL {
 	}
 	s, acl := c.Subtrees[root], n.Expanded
 	isOwner := c.ownerPerms(s, c.IDs...) == messages.PermAll
+	private := Private(owner)
+	if isOwner && slices.Equal(n.Sent, messages.WorldACL(messages.PermAll)) && slices.Equal(n.Parent, private) {
+		return private // the rules below give the same result for this most common create, but more slowly
+	}
 	byShare := !isOwner && c.isGuest(s, c.IDs...) && !c.Auth.Allowed(n.Parent, messages.PermCreate, c.IDs)
 	if !messages.IsOpenACL(acl) { // the open ACL inherits what an admin has shared
 		acl = loginACL(s, c.IDs, acl)

@@ -58,7 +58,7 @@ func NewStage(env *stage.Env) actor.Actor {
 	a.core.notify = runsStagesBeforePrep(env)
 	if o := env.Options.Throttle; o.MaxRequests > 0 {
 		a.throttle = newThrottle(a.core, o, env.Metrics)
-		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, env.LogLimit
+		a.throttle.timeout, a.throttle.log = env.Conns.Timeout, a.logLimit
 	}
 	if env.Options.ClientMemory != nil {
 		a.ledger = newSessionLedger()

@@ -1,10 +1,14 @@
 package request
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
 
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -40,6 +44,17 @@ func (a *requestActor) requests(m *messages.Requests) {
 		a.throttle.Requests(m.Items, a.env.Clock.MonoUs())
 	}
 	a.env.DoneWith(m)
+}
+
+// logLimit logs a request that exceeds a limit, as a warning if that closes its connection.
+func (a *requestActor) logLimit(r *messages.Request, err error) {
+	if !errors.Is(err, errStale) && !errors.Is(err, errSessionMemory) {
+		a.env.LogLimit(r, err)
+		return
+	}
+	client := auth.PeerIdentity(auth.Peer{Remote: a.env.Conns.Remote(r.Conn)})
+	engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.WarnLevel, err.Error()).Str("client", client.ID).
+		Stringer("session", r.Session).Stringer("op", r.Op).Msg("request rejected: " + err.Error())
 }
 
 func (a *requestActor) connClosed(m *messages.ConnClosed) {

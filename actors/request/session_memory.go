@@ -125,7 +125,7 @@ func (a *requestActor) connect(m *messages.Connect) {
 		return
 	}
 	if _, allowance := a.sessionAllowance(); h.Bytes+sessionMemory > allowance {
-		a.env.LogLimit(&messages.Request{Op: messages.OpCreateSession, Identities: []messages.Identity{address}}, errSessionMemory)
+		a.logLimit(&messages.Request{Conn: m.Conn, Op: messages.OpCreateSession}, errSessionMemory)
 		refusal := &messages.CloseConn{Conn: m.Conn, Reason: errSessionMemory.Error(), Rejection: &sessionRejection}
 		a.core.out = a.core.out.To(messages.SlotConn, refusal)
 		return

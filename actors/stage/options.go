@@ -96,7 +96,7 @@ type ConnOptions struct {
 	MinTimeout       int32         // minimum session timeout, in milliseconds
 	MaxTimeout       int32         // maximum session timeout, in milliseconds
 	TickMs           int64         // session deadlines are multiples of this
-	OutstandingLimit int64         // maximum unanswered requests across all connections (globalOutstandingLimit)
+	OutstandingLimit int64         // weight of the requests in the pipeline that busy connections share (globalOutstandingLimit)
 	HandshakeTimeout time.Duration // how long a connection may remain without a session
 	// KeeperMaxFrame replaces MaxFrame for ClickHouse's sessions (keeper.maxRequestSize). Zero means MaxFrame; see KeeperFrameLimit.
 	KeeperMaxFrame int
@@ -111,10 +111,10 @@ type ConnOptions struct {
 	// events keep accumulating for a client that has stopped reading, even if it sends no requests.
 	OutputLimit int
 	// OutputBudget is the memory, in bytes, that the pending output of all connections may use (maxUnreadBytes). Above it, the connections
-	// that hold the most are closed.
+	// that hold the most are closed, unless their clients keep reading the replies that they have requested.
 	OutputBudget int64
 	// RequestBudget limits the total size, in bytes, of unanswered large requests across all connections. Above it, connections that have
-	// such requests stop reading.
+	// such requests stop reading. It also limits the memory of the requests that wait in connections.
 	RequestBudget int64
 	// LargeRequest is the size in bytes above which a request counts as large (largeRequestThreshold); 0 disables the check. LargeRequests
 	// limits the total size of unanswered large requests across all connections (largeRequestMaxBytes). A connection is closed if its

@@ -94,6 +94,12 @@
 // judges it by what its clients receive (guards_scene_test.go). The patches in .ci/mutants remove those conditions, and the CI step
 // "mutation" checks that the test then fails.
 //
+// # Flow control
+//
+// The tests named TestFlood… check L11 (flood_test.go). They count the transactions and bytes that are committed ahead of a quiet client's
+// request while other connections send without waiting. TestHeldRequests runs the usual checks with a globalOutstandingLimit so small that
+// requests wait in their connections. So does every eighth seed from laterSeeds on.
+//
 // # Operator
 //
 // TestOperator adds a simulated operator to the faults and the client load. Each seed bootstraps an ensemble, from a configured list or

@@ -94,6 +94,13 @@ func WithLargeWrites(o Options) Options {
 	return o
 }
 
+// WithHeldRequests returns the options of a run in which flow control often holds requests. The seed selects the other features.
+func WithHeldRequests(o Options) Options {
+	o.outstandingLimit = 1
+	o.abilities = o.Seed%4 == 2
+	return o
+}
+
 // WithBusyClients returns the options of a run without faults, in which many clients use the full API and Keeper's operations.
 // The network is fast and the ticks are short, so that no delay hides an expiry that is slightly early.
 func WithBusyClients(o Options) Options {

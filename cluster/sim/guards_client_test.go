@@ -24,6 +24,8 @@ type sceneConn struct {
 	seen     messages.Zxid // the lastZxidSeen of a connection that continues this one
 	xid      int32
 	pending  []*sceneCall
+	unsent   []byte // that the network has not accepted yet
+	writing  bool   // a WriteRest is in progress
 	events   int
 	ready    bool
 	closed   bool
@@ -82,11 +84,27 @@ func (c *sceneConn) granted() *sceneConn {
 	return c
 }
 
-// write ignores errors, because the connection's end is also reported to received.
 func (c *sceneConn) write(body []byte) {
 	frame := frameOf(body)
 	c.record.Sent(frame)
-	_, _ = c.t.TryWrite(frame)
+	c.unsent = append(c.unsent, frame...)
+	c.flush()
+}
+
+// flush ignores errors, because the connection's end is also reported to received.
+func (c *sceneConn) flush() {
+	if c.writing || len(c.unsent) == 0 {
+		return
+	}
+	out := c.unsent
+	c.unsent = nil
+	if n, err := c.t.TryWrite(out); err == nil && n < len(out) {
+		c.writing = true
+		c.t.WriteRest(out[n:], func(error) {
+			c.writing = false
+			c.flush()
+		})
+	}
 }
 
 func (c *sceneConn) received(chunk []byte, _ error) {

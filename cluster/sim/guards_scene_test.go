@@ -39,11 +39,16 @@ type scene struct {
 
 // newScene returns an ensemble that has not started. Among voters with equal histories, the highest id wins an election.
 func newScene(t *testing.T, voters int, tune ...func(*plan)) *scene {
+	return newSeededScene(t, 1, voters, tune...)
+}
+
+// newSeededScene is like newScene. The seed decides the order in which actors run.
+func newSeededScene(t *testing.T, seed uint64, voters int, tune ...func(*plan)) *scene {
 	e := &scene{t: t}
 	intercept := func(a *recorder, ctx actor.Context) bool {
 		return slices.ContainsFunc(e.hooks, func(hook interceptor) bool { return hook(a, ctx) })
 	}
-	e.World = newWorld(Options{Seed: 1, serverLog: &e.log, bug: intercept, tune: func(p *plan) {
+	e.World = newWorld(Options{Seed: seed, serverLog: &e.log, bug: intercept, tune: func(p *plan) {
 		*p = plan{
 			voters: voters, tick: sceneTick, initLimit: 20, syncLimit: int(sceneSync / sceneTick), holdClients: sceneHold, commitLogCount: 100,
 			snapCount: 1000, segmentBytes: 16 << 10, buffer: 1 << 20, delay: 100 * time.Microsecond, observerLog: true,

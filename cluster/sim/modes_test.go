@@ -11,20 +11,21 @@ import (
 
 // modes has an entry for each function With… of the package.
 var modes = map[string]func(sim.Options) sim.Options{
-	"Abilities":   sim.WithAbilities,
-	"BusyClients": sim.WithBusyClients,
-	"Damage":      sim.WithDamage,
-	"Doubts":      func(o sim.Options) sim.Options { return sim.WithDoubts(o, "") },
-	"Failover":    sim.WithFailover,
-	"Growth":      sim.WithGrowth,
-	"Keeper":      sim.WithKeeper,
-	"LargeWrites": sim.WithLargeWrites,
-	"Liveness":    func(o sim.Options) sim.Options { return sim.WithLiveness(o, "") },
-	"Operator":    sim.WithOperator,
-	"Procedures":  sim.WithProcedures,
-	"SharedFault": func(o sim.Options) sim.Options { return sim.WithSharedFault(o, "") },
-	"Stages":      sim.WithStages,
-	"StatusCheck": func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithOperator(o)) },
+	"Abilities":    sim.WithAbilities,
+	"BusyClients":  sim.WithBusyClients,
+	"Damage":       sim.WithDamage,
+	"Doubts":       func(o sim.Options) sim.Options { return sim.WithDoubts(o, "") },
+	"Failover":     sim.WithFailover,
+	"Growth":       sim.WithGrowth,
+	"HeldRequests": sim.WithHeldRequests,
+	"Keeper":       sim.WithKeeper,
+	"LargeWrites":  sim.WithLargeWrites,
+	"Liveness":     func(o sim.Options) sim.Options { return sim.WithLiveness(o, "") },
+	"Operator":     sim.WithOperator,
+	"Procedures":   sim.WithProcedures,
+	"SharedFault":  func(o sim.Options) sim.Options { return sim.WithSharedFault(o, "") },
+	"Stages":       sim.WithStages,
+	"StatusCheck":  func(o sim.Options) sim.Options { return sim.WithStatusCheck(sim.WithOperator(o)) },
 }
 
 // TestOneSeedOfEachMode covers all modes without the build tag "full". Its seed is one that the tests of the modes do not run.

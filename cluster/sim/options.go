@@ -24,6 +24,8 @@ type Options struct {
 	commands    *commands        // if set, an operator works on the ensemble with them
 	bug         interceptor      // a planted bug
 	serverLog   io.Writer        // replaces Log, and omits the actors' messages, which are expensive to format
+
+	outstandingLimit int64 // of a run whose seed draws none; 0: the default
 }
 
 // Result is what has come of a run.

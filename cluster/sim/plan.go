@@ -38,6 +38,7 @@ type plan struct {
 	largest           int           // bytes of a large value
 	mostEnded         int           // bytes of paths in a transaction that ends a session, so that it takes several; 0: the usual limit
 	stepSize          int           // operations in a step of a large write; 0: the default, which no write of the workload reaches
+	outstandingLimit  int64         // globalOutstandingLimit; 0: the default, which the workload does not reach
 	stepCost          int64         // microseconds that one message takes at most
 	diskDelay         time.Duration // that what writes to the disk takes at most for a message
 	delay, jitter     time.Duration
@@ -103,6 +104,13 @@ func (p *plan) drawHold(r *rand.Rand) {
 	p.holdClients = pick(r, 0, 0, 0, 0, time.Minute, time.Second, 200*time.Millisecond, noHold)
 }
 
+// drawOutstandingLimit gives every eighth run a limit so small that requests often wait in their connections.
+func (p *plan) drawOutstandingLimit(r *rand.Rand) {
+	if r.IntN(8) == 0 {
+		p.outstandingLimit = pick[int64](r, 1, 1, 8)
+	}
+}
+
 // holdTime returns the value of failover.holdClients.
 func (p *plan) holdTime() time.Duration { return max(cmp.Or(p.holdClients, 5*time.Second), 0) }
 
@@ -132,6 +140,7 @@ func (p *plan) actorOptions(id messages.ServerID) stage.Options {
 	o.Conn.MinTimeout = int32(2 * p.tick.Milliseconds())
 	o.Conn.MaxTimeout = int32(40 * p.tick.Milliseconds())
 	o.Conn.TickMs = p.tick.Milliseconds()
+	o.Conn.OutstandingLimit = cmp.Or(p.outstandingLimit, o.Conn.OutstandingLimit)
 	o.Prep.ReconfigEnabled = p.reconfig
 	o.Prep.EnforceQuota = p.fullAPI
 	o.Prep.MaxEnded = p.mostEnded

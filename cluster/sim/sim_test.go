@@ -171,6 +171,12 @@ func TestLargeWrites(t *testing.T) {
 	runSeeds(t, 8, sim.WithLargeWrites, 1, 2, 9438946725502, 16116232328878, 10932876196065)
 }
 
+// TestHeldRequests runs seeds with the smallest globalOutstandingLimit, and takes the same flags.
+func TestHeldRequests(t *testing.T) {
+	slowtest.Mark(t)
+	runSeeds(t, 8, sim.WithHeldRequests, 2, 4)
+}
+
 // runSeeds runs the seeds that the flags specify. The default is the usual number, or half of it with -short. A sample replaces that
 // default unless -long is set, as it is in the CI step "sim". Choose its seeds so that they cover many of the events in the statistics.
 func runSeeds(t *testing.T, usual uint64, kind func(sim.Options) sim.Options, sample ...uint64) {

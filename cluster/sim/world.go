@@ -112,6 +112,10 @@ func newWorld(o Options) *World {
 	w.plan = newPlan(w.rand)
 	w.plan.drawSpares(rand.New(rand.NewPCG(o.Seed, 4)))
 	w.plan.drawHold(rand.New(rand.NewPCG(o.Seed, 40)))
+	w.plan.outstandingLimit = o.outstandingLimit
+	if o.Seed >= laterSeeds {
+		w.plan.drawOutstandingLimit(rand.New(rand.NewPCG(o.Seed, 54)))
+	}
 	if o.failover {
 		w.failover = &failover{World: w, round: newRound(0)}
 		w.drawFailover(rand.New(rand.NewPCG(o.Seed, 41)))

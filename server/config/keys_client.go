@@ -78,8 +78,8 @@ var limitsGroup = &keyGroup{
 				"servers.").means("jute.maxbuffer").below(0, "1024").
 			without("records on disk and between servers may be up to 240 MiB, regardless of jute.maxbuffer"),
 		keyCount("globalOutstandingLimit", "1000", 1, func(c *Config) any { return &c.Limits.OutstandingRequests },
-			"Maximum number of outstanding requests in the server. Above this limit, the server stops reading from connections that have more "+
-				"than four requests in flight.").raise(1, "1"),
+			"Number of requests in progress that the busy connections of a server share. A large request counts as several. See troupe help "+
+				"limits.").raise(1, "1"),
 		keyMeasure("largeRequestMaxBytes", "104857600", unitBytes, 1,
 			func(c *Config) any { return &c.Limits.LargeRequestMaxBytes },
 			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). If a request would exceed this limit, the "+
@@ -97,7 +97,7 @@ var limitsGroup = &keyGroup{
 				"sessions once it holds as much as remains free, so one client can take at most half.").ours(),
 		keyMeasure("maxUnreadBytes", "67108864", unitBytes, 1<<20, func(c *Config) any { return &c.Limits.UnreadBytes },
 			"Maximum total size in bytes of the output that is buffered for slow clients, across all connections. Above this limit, the "+
-				"connections with the most buffered output are closed.").
+				"connections with the most buffered output are closed. Clients that keep reading their replies are slowed down instead.").
 			upTo(math.MaxInt64).ours(),
 		keyCount("maxEphemeralsPerSession", "1000000", 0, func(c *Config) any { return &c.Limits.EphemeralsPerSession },
 			"Maximum number of ephemeral nodes per session. 0 means unlimited.").ours(),

@@ -1,0 +1,119 @@
+package connection
+
+import (
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+)
+
+// The weight of a request approximates its work, as a number of small requests.
+const (
+	bytesPerWeight      = 4 << 10
+	operationsPerWeight = 2 // in a multi
+	// The operations of a multi are counted only from the size scanFrom. Otherwise each is assumed to have operationBytes.
+	scanFrom, operationBytes = 2 << 10, 128
+)
+
+// weightOf is short enough to be inlined.
+func weightOf(r *messages.Request) int {
+	if len(r.Body) < operationsPerWeight*operationBytes {
+		return 1
+	}
+	return largeWeight(r)
+}
+
+func largeWeight(r *messages.Request) int {
+	size, operations := len(r.Body), 0
+	switch {
+	case r.Op == messages.OpMulti && size >= scanFrom:
+		d := jute.NewDecoder(r.Body)
+		jute.ScanMulti(&d, func(messages.OpCode, int32) { operations++ })
+	case r.Op == messages.OpMulti, r.Op == messages.OpMultiRead, r.Op == messages.OpSetWatches, r.Op == messages.OpSetWatches2:
+		operations = size / operationBytes
+	}
+	return 1 + size/bytesPerWeight + operations/operationsPerWeight
+}
+
+// flight tracks a connection's requests in the pipeline.
+type flight struct {
+	requests engine.FIFO[forwarded]
+	weight   int64
+	replies  int64 // expected bytes
+	writes   int
+	// untracked counts pings and direct reads. Replies count for these first, because pings overtake other requests.
+	untracked int
+
+	soleWriter  bool          // all recent transactions of the ensemble were this connection's
+	zxid        messages.Zxid // of the last reply; 0 if the connection has been idle since
+	sharedUntil int64         // until when soleWriter stays false, in monotonic microseconds
+}
+
+type forwarded struct {
+	weight, reply int32
+	write         bool
+}
+
+// soleWriterAfterUs is the time without other clients' transactions after which a connection is the only writer again.
+const soleWriterAfterUs = 5_000_000
+
+func (f *flight) add(r forwarded) {
+	f.requests.Add(r)
+	f.weight += int64(r.weight)
+	f.replies += int64(r.reply)
+	if r.write {
+		f.writes++
+	}
+}
+
+// answered removes the requests of n replies, of which the last has this zxid. The zxid reveals the writers on other members too.
+func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
+	if n <= f.untracked {
+		f.untracked -= n
+		return
+	}
+	n = min(n-f.untracked, f.requests.Len())
+	f.untracked = 0
+	writes := 0
+	for _, r := range f.requests.Items()[:n] {
+		f.weight -= int64(r.weight)
+		f.replies -= int64(r.reply)
+		if r.write {
+			writes++
+		}
+	}
+	f.requests.Drop(n)
+	f.writes -= writes
+	switch {
+	case f.zxid == 0:
+	case zxid != f.zxid+messages.Zxid(writes):
+		f.soleWriter, f.sharedUntil = false, nowUs+soleWriterAfterUs
+	case writes > 0:
+		f.soleWriter = nowUs >= f.sharedUntil
+	}
+	f.zxid = zxid
+}
+
+// idle notes that no request is unanswered. The connection then no longer sees who else writes.
+func (f *flight) idle() { f.zxid, f.soleWriter = 0, false }
+
+// replySizer predicts the bytes of a read's reply from the current tree. It returns at most limit.
+type replySizer interface {
+	ReplySize(r *messages.Request, limit int) int
+}
+
+// assumedValue is the most that final copies for a getData. It only refers to a larger value.
+const assumedValue = 16 << 10
+
+// expectedReply returns the bytes to reserve for the reply to a read. Unless exact is set, it looks up a value only if assuming its size
+// could interrupt a series of writes.
+func (f *flight) expectedReply(r *messages.Request, sizer replySizer, exact bool) int {
+	switch {
+	case r.Op == messages.OpExists:
+		return 0
+	case r.Op == messages.OpGetData && !exact && (f.replies < replyRoom/2 || f.writes == 0):
+		return assumedValue
+	case sizer == nil:
+		return replyRoom
+	}
+	return sizer.ReplySize(r, replyRoom)
+}

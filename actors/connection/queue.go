@@ -1,0 +1,121 @@
+package connection
+
+import (
+	"slices"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// queueState describes Conn.batch, the queue of requests that are decoded but not forwarded.
+type queueState struct {
+	bytes int  // memory of the requests
+	pings bool // it may contain pings
+	held  bool // the gate has stopped at one of the requests
+}
+
+// enqueue adds a request to the queue.
+func (c *Conn) enqueue(r *messages.Request) {
+	if c.batch == nil {
+		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
+	}
+	c.batch.Items = append(c.batch.Items, *r)
+	c.queue.bytes += len(r.Body) + delayedOverhead
+	if r.Op == messages.OpPing {
+		c.queue.pings = true
+	}
+}
+
+func (c *Conn) queued() int {
+	if c.batch == nil {
+		return 0
+	}
+	return len(c.batch.Items)
+}
+
+// TakeRequests returns what has been read since the last call; nil: nothing.
+func (c *Conn) TakeRequests() *messages.Requests {
+	batch := c.batch
+	if batch == nil {
+		return nil // only replies went out: that says nothing about the size of the next batch
+	}
+	c.dropQueue()
+	c.lastBatch = len(batch.Items)
+	c.outstanding += int64(len(batch.Items))
+	return batch
+}
+
+func (c *Conn) dropQueue() { c.batch, c.queue = nil, queueState{} }
+
+// takeAdmitted returns the oldest requests as far as the gate admits them, and all pings. It returns nil if there are none. The other
+// arguments are for flight.expectedReply.
+func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requests {
+	f, items := &c.flight, c.batch.Items
+	for i := range items {
+		r := &items[i]
+		if r.Op == messages.OpPing {
+			f.untracked++
+			continue
+		}
+		next := forwarded{write: r.Op.IsWrite()}
+		if !g.admits(next.write, f.weight, f.replies) {
+			return c.takePart(i)
+		}
+		next.weight = int32(weightOf(r))
+		if !next.write && r.Op.IsRead() {
+			next.reply = int32(f.expectedReply(r, sizer, exact))
+		}
+		f.add(next)
+	}
+	return c.TakeRequests()
+}
+
+// takePart returns the first n requests and the later pings. At least one request remains.
+func (c *Conn) takePart(n int) *messages.Requests {
+	c.queue.held = true
+	part := messages.NewRequests(n)
+	part.Items = append(part.Items, c.batch.Items[:n]...)
+	c.removeFirst(n)
+	if c.queue.pings {
+		c.queue.pings = false
+		c.batch.Items = slices.DeleteFunc(c.batch.Items, func(r messages.Request) bool {
+			if r.Op == messages.OpPing {
+				part.Items = append(part.Items, r)
+				c.queue.bytes -= delayedOverhead
+				c.flight.untracked++
+			}
+			return r.Op == messages.OpPing
+		})
+	}
+	if len(part.Items) == 0 {
+		part.Done()
+		return nil
+	}
+	c.outstanding += int64(len(part.Items))
+	return part
+}
+
+// takeDirect removes the first n requests, whose replies the caller passes to Output next.
+func (c *Conn) takeDirect(n int) {
+	c.flight.untracked += n
+	if n == len(c.batch.Items) {
+		c.TakeRequests().Done()
+		return
+	}
+	c.outstanding += int64(n)
+	c.removeFirst(n)
+}
+
+// removeFirst removes some but not all requests. A short queue is moved to the front, so that its memory can be reused.
+func (c *Conn) removeFirst(n int) {
+	items := c.batch.Items
+	for i := range n {
+		c.queue.bytes -= len(items[i].Body) + delayedOverhead
+	}
+	if len(items) <= 2*decodeTurn {
+		c.batch.Skip(n)
+		return
+	}
+	clear(items[:n])
+	*c.batch = messages.Requests{Items: items[n:]} // not for reuse, which would retain the whole array
+}
