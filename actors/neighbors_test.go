@@ -196,6 +196,57 @@ func TestThrottledSessionLivesAsLongAsItsClient(t *testing.T) {
 	}
 }
 
+// Kazoo sends no ping while it receives replies, so it looks like a frozen client until its backlog ends. That must neither cost it the
+// session nor take as long as its share would need.
+func TestBacklogOfASilentClientEndsBeforeItsSession(t *testing.T) {
+	for name, x := range map[string]struct{ perSecond, seconds int }{"slow disk": {1 << 30, 20}, "slow stage": {200, 75}} {
+		t.Run(name, func(t *testing.T) {
+			p, v := newValve(t, smallLimit)
+			c := p.connect(nil)
+			c.mustCreate("/n")
+			v.shut = true
+			c.askMany(10_000, messages.OpSetData, setRequest("/n", "x", -1))
+			for range x.seconds {
+				v.release(x.perSecond)
+				p.pass(time.Second)
+			}
+			c.wantAllReplies()
+			p.pass(2 * clientTimeout)
+			if p.sessions() != 0 {
+				t.Error("the session has outlived its backlog")
+			}
+		})
+	}
+}
+
+func TestStalledClientLeavesTheBudgetOfLargeRequestsToOthers(t *testing.T) {
+	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.LargeRequest, o.Conn.LargeRequests = 50_000, 2_100_000 }})
+	stalled, other := p.connect(nil), p.connect(nil)
+	stalled.createValue("/n", 500_000)
+	stalled.peer.Window = 0
+	stalled.askMany(40, messages.OpGetData, getRequest("/n", false))
+	p.settle()
+	stalled.askMany(20, messages.OpSetData, setRequest("/n", content(1, 100_000), -1))
+	p.pass(5 * time.Second)
+	other.ask(messages.OpSetData, setRequest("/n", content(1, 500_000), -1))
+	other.wantAllReplies()
+}
+
+func TestListingsThatOutgrowTheirPredictionAreBounded(t *testing.T) {
+	p, v := newValve(t, nil)
+	c := p.connect(nil)
+	c.mustCreate("/n")
+	v.shut, c.peer.Window = true, 0
+	c.ask(messages.OpCreate, createRequest("/n/"+strings.Repeat("c", 900_000), 0))
+	c.askMany(400, messages.OpGetChildren, getRequest("/n", false))
+	c.ask(messages.OpSetData, setRequest("/n", "x", -1))
+	p.settle()
+	v.open()
+	if got := p.rt.Metrics.PacketsSent.Load(); got > 350 {
+		t.Errorf("the write has forced %d replies of 900 KB", got)
+	}
+}
+
 // Clients that keep reading get all replies, however small the budget is. Their writes wait meanwhile.
 func TestReadingClientsAreNotClosed(t *testing.T) {
 	for name, read := range map[string]recordOf{
@@ -241,8 +292,12 @@ func TestSmallReadsDoNotDelayWrites(t *testing.T) {
 		{messages.OpGetData, getRequest("/n", false)}, {messages.OpExists, getRequest("/n", true)},
 		{messages.OpGetChildren2, getRequest("/", false)}, {messages.OpGetACL, pathRequest("/n")}, {messages.OpSync, pathRequest("/n")},
 		{messages.OpMultiRead, multiRead(messages.OpGetData, "/n", 3)},
+		{messages.OpListRecursive, jute.AppendInt(pathRequest("/"), 100)},
+		{messages.OpFilteredListWithStats, append(pathRequest("/"), 0, 0, 1, 1)},
+		{messages.OpChildrenPage, (&jute.ChildrenPageRequest{Path: "/"}).Append(nil)},
+		{messages.OpWalk, (&jute.WalkRequest{Path: "/"}).Append(nil)},
 	} {
-		p, v := newValve(t, nil)
+		p, v := newValve(t, func(o *stage.Options) { o.SetKeeper(stage.NewKeeper(true)) })
 		c := p.connect(nil)
 		c.mustCreate("/n")
 		v.shut = true

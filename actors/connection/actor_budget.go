@@ -27,7 +27,7 @@ type budgets struct {
 	// output is the memory held by output that clients are not reading. When it exceeds the budget, the connections that hold the most are
 	// closed. At least one connection with pending output is always left open.
 	output ledger
-	// replies replaces output for clients that are reading the replies to their own requests. Above the budget, further requests wait.
+	// replies is the memory held by output that clients have requested and are still reading. Above the budget, further requests wait.
 	// Connections are closed only if replies that were already in progress exceed it by OutputLimit.
 	replies ledger
 	// delayed is the memory held by requests that wait for the limiter, which is nil while the server has no limits.
@@ -67,9 +67,11 @@ func (a *connActor) account(ctx actor.Context) {
 	}
 	contribute(&a.budgets.busy, &a.share.busy, busy)
 	contribute(&a.budgets.weight, &a.share.weight, weight)
-	contribute(&a.budgets.queued, &a.share.queued, int64(a.core.queue.bytes))
-	contribute(&a.budgets.requests, &a.share.requests, int64(a.core.input.bytes))
-	contribute(&a.budgets.limited, &a.share.limited, int64(a.core.input.limited))
+	// Queued requests have their own budget. Otherwise a client that stalls would keep the others from sending large ones.
+	queued := a.core.queue.bytes
+	contribute(&a.budgets.queued, &a.share.queued, int64(queued))
+	contribute(&a.budgets.requests, &a.share.requests, int64(max(a.core.input.bytes-queued, 0)))
+	contribute(&a.budgets.limited, &a.share.limited, int64(max(a.core.input.limited-queued, 0)))
 	if n := int64(a.core.receiving()); n != a.share.receiving {
 		total := a.budgets.receiving.Add(n - a.share.receiving)
 		if budget := a.core.receivingBudget(); n > a.share.receiving && total > budget {

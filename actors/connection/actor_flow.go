@@ -25,6 +25,9 @@ func (a *connActor) forward(ctx actor.Context) {
 	}
 	if !a.backedUp() {
 		g.room = a.contention().room(c.flight.soleWriter)
+		if a.liveness.silent {
+			g.room = max(g.room, a.contention().forSilentClient().room(false))
+		}
 	}
 	sizer, _ := a.links.Reads.(replySizer)
 	copiesValues := a.links.Custom != nil && len(a.links.Custom.BeforeReply) > 1
@@ -143,7 +146,8 @@ func (a *connActor) resumeInput(ctx actor.Context) {
 func (a *connActor) startLiveness() {
 	if a.core.session != 0 {
 		a.socket.out.signs = signs{}
-		a.liveness.wroteAt = a.rt.Clock.MonoUs()
+		now := a.rt.Clock.MonoUs()
+		a.liveness = liveness{wroteAt: now, listenedAt: now, answered: a.core.flight.finished}
 		a.scheduleLiveness()
 	}
 }
@@ -161,7 +165,7 @@ func (a *connActor) checkLiveness(ctx actor.Context) {
 	}
 	s := a.socket.out.signs
 	a.socket.out.signs = signs{}
-	s.inputAt, s.full = c.lastInput, a.requestsFull()
+	s.inputAt, s.answered, s.full = c.lastInput, c.flight.finished, a.requestsFull()
 	if a.liveness.check(s, readPauseUs(c.timeout), now) && !c.wait.active() && c.delays.queue.Len() == 0 && c.cause.reason == "" {
 		a.send(ctx, c.touch(now))
 	}

@@ -40,6 +40,7 @@ type flight struct {
 	weight   int64
 	replies  int64 // expected bytes
 	writes   int
+	finished int64 // total weight of the answered requests
 	// untracked counts pings and direct reads. Replies count for these first, because pings overtake other requests.
 	untracked int
 
@@ -73,7 +74,7 @@ func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
 	}
 	n = min(n-f.untracked, f.requests.Len())
 	f.untracked = 0
-	writes := 0
+	writes, before := 0, f.weight
 	for _, r := range f.requests.Items()[:n] {
 		f.weight -= int64(r.weight)
 		f.replies -= int64(r.reply)
@@ -83,6 +84,7 @@ func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
 	}
 	f.requests.Drop(n)
 	f.writes -= writes
+	f.finished += before - f.weight
 	switch {
 	case f.zxid == 0:
 	case zxid != f.zxid+messages.Zxid(writes):

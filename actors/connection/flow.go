@@ -17,6 +17,8 @@ const (
 	// soleWriterFactor multiplies the limit for the only writer of the ensemble. An import needs that much in flight if the members are
 	// far apart. The writer stops reading at soleReadFactor times the limit in requests, for the sake of the next client that writes.
 	soleWriterFactor, soleReadFactor = 8, 2
+	// silentRoom is added to the limit for the connections of silent clients; see liveness.
+	silentRoom = 8000
 	// replyRoom is the size in bytes of the expected replies at which a write waits. Final must encode all of them before it applies the
 	// write, even if the client does not read.
 	replyRoom = 1 << 20
@@ -42,6 +44,12 @@ func (c contention) room(soleWriter bool) int64 {
 		return max(c.limit*soleWriterFactor, c.limit) // the product can overflow
 	}
 	return max(c.share(), c.limit-c.weight)
+}
+
+// forSilentClient returns the contention with the higher limit that silent clients share.
+func (c contention) forSilentClient() contention {
+	c.limit = max(c.limit+silentRoom, c.limit) // the sum can overflow
+	return c
 }
 
 // gate decides which requests are forwarded. Pings always are.

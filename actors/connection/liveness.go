@@ -4,22 +4,28 @@ package connection
 // while flow control holds the connection's input, or its output is stuck.
 //
 //   - While replies go out, the client needs no reply to a ping, and its session is touched.
-//   - If they stop, or no input has been read for a while, the connection listens: it reads on into its queue, and finds the pings.
-//   - Touches end some time after the last sign of life, so a dead client's backlog postpones its expiry by less than three times the
-//     longest pause in reading (L9). Besides input, the signs are a client that reads from a full socket, and replies to one that has
-//     sent more than the queue can hold.
+//   - If they stop, and otherwise at intervals, the connection listens: it reads on into its queue, and finds the pings.
+//   - A client from which nothing more arrives is silent. It may be dead, but Kazoo and the C client also send no ping while they receive
+//     replies. Only the end of the backlog reveals which it is, so the connection gets more room in the pipeline.
+//   - Touches end some time after the last sign of life (L9). Besides input, the signs are a client that reads from a full socket, replies
+//     to one that has sent more than the queue can hold, and steady progress through the backlog.
 //
 // All times are monotonic microseconds.
 type liveness struct {
 	wroteAt, aliveAt int64
-	listening        bool
-	stoppedReading   bool // the client has taken no output for stoppedReadingUs
+	listenedAt       int64 // when the connection was last up to date with its client, or had no memory to find out
+	answered         int64 // signs.answered when progress last counted as a sign of life
+
+	listening, silent bool
+	stoppedReading    bool // the client has taken no output for stoppedReadingUs
 }
 
 const (
 	maxReadPauseUs = 10_000_000
 	checksPerPause = 8
-	// stoppedReadingUs is long because the kernel reports a client's progress only after about a megabyte.
+	// steadyProgress is the weight of the answered requests that count as one sign of life.
+	steadyProgress = 1000
+	// stoppedReadingUs is long because the kernel reports a client's progress only in large steps.
 	stoppedReadingUs = 5_000_000
 )
 
@@ -28,10 +34,11 @@ func readPauseUs(timeoutMs int32) int64 { return min(int64(timeoutMs)*1000, maxR
 
 // signs are the observations for one check.
 type signs struct {
-	inputAt int64
-	wrote   bool // the socket has accepted output since the last check …
-	read    bool // … after it was full
-	full    bool // the queue has no space for listening
+	inputAt  int64
+	answered int64 // total weight of the answered requests
+	wrote    bool  // the socket has accepted output since the last check …
+	read     bool  // … after it was full
+	full     bool  // the queue has no space for listening
 }
 
 // check reports whether the session is to be touched.
@@ -43,7 +50,15 @@ func (v *liveness) check(s signs, maxPause, now int64) (touch bool) {
 	if s.read || (s.wrote && s.full) {
 		v.aliveAt = now
 	}
-	v.listening = now-v.wroteAt >= maxPause/4 || now-s.inputAt >= maxPause
+	if s.answered-v.answered >= steadyProgress {
+		v.aliveAt, v.answered = now, s.answered
+	}
+	// Input at the start of listening may have waited in the socket.
+	if from := v.listenedAt + maxPause; now > from && (s.full || s.inputAt > from+maxPause/4) {
+		v.listenedAt = now
+	}
+	v.listening = now-v.wroteAt >= maxPause/4 || now-v.listenedAt >= maxPause
+	v.silent = now-max(v.listenedAt+maxPause, s.inputAt) >= maxPause/2
 	v.stoppedReading = now-v.wroteAt >= stoppedReadingUs
 	return (s.wrote || s.full) && now-v.aliveAt < maxPause*3/2
 }

@@ -1,7 +1,7 @@
 package connection
 
 // answerReads answers the reads at the start of the queue directly from the tree, provided that the client has no other request
-// outstanding. Any remaining requests must go through the pipeline. scarce is that of the gate.
+// outstanding. Any remaining requests must go through the pipeline. While memory for replies is scarce, it answers only a few.
 func (a *connActor) answerReads(scarce bool) {
 	if a.links.Reads == nil || a.upToDate == nil || a.core.outstanding > 0 || a.socket.out.state != writeIdle || a.backedUp() {
 		return

@@ -56,6 +56,10 @@ func NewStage(env *stage.Env) actor.Actor {
 		const text = "closing connections after a change of leader: the error of a rejected write was lost"
 		engine.Limited(env.Runtime).On(&env.Log, zerolog.InfoLevel, text).Stringer("session", r.Session).Msg(text)
 	}
+	a.core.scheduler.exceeded = func(r *messages.Request) {
+		engine.Limited(env.Runtime).On(&env.Log, zerolog.WarnLevel, excessReason).Str("client", env.Conns.Remote(r.Conn)).
+			Stringer("session", r.Session).Msg("connection closed: " + excessReason)
+	}
 	a.core.stepSize = cmp.Or(env.Options.StepSize, steps.DefaultSize)
 	if a.reads != nil {
 		a.reads.stepSize.Store(int64(a.core.stepSize))

@@ -19,6 +19,12 @@ import (
 // window is the maximum output in flight per connection, in cost units.
 const window = 1 << 20
 
+// maxExcess is the cost in flight at which catchUp closes a connection rather than answer another listing. It is reached only if the
+// replies have become far larger than the connection predicted.
+const maxExcess = 64 << 20
+
+const excessReason = "the replies to its listings before a write exceed 64 MiB: the client must wait for them before it writes"
+
 // The cost of a reply is its size in bytes, plus a charge for work and memory that its size does not reflect.
 const (
 	lentShare = 4  // a referenced byte costs 1/lentShare as much as a copied byte
@@ -119,6 +125,14 @@ func (sc *scheduler) catchUp(c *connState) {
 		c.flow.order, sc.awaiting = nil, slices.DeleteFunc(sc.awaiting, func(other *connState) bool { return other == c })
 	}
 	for len(c.flow.held) > 0 && !c.closed && c.flow.long == nil {
+		if r := &c.flow.held[0].Request; c.flow.cost >= maxExcess && r.Op != messages.OpGetData && r.Op != messages.OpExists {
+			c.closed = true
+			sc.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Reason: excessReason})
+			if sc.exceeded != nil {
+				sc.exceeded(r)
+			}
+			return
+		}
 		if sc.queueIfLong(c, &c.flow.held[0], true) {
 			return
 		}

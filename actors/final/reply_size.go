@@ -51,7 +51,9 @@ func (est *estimator) replySize(r *messages.Request, limit int64) (size int64) {
 	case messages.OpGetEphemerals, messages.OpGetAllChildrenNumber:
 		return minListingSize + est.estimate(r, false)
 	case messages.OpChildrenPage, messages.OpWalk:
-		return limit
+		if n, ok := est.tree.Lookup(jute.DecodePath(&d)); ok {
+			return int64(n.DataLength()) + sizeBelow(n, r.Op == messages.OpWalk, limit)
+		}
 	}
 	return size
 }
@@ -64,12 +66,29 @@ func (est *estimator) listingSize(op messages.OpCode, q *jute.ListRequest, limit
 	}
 	l, size := newListing(op, q, entry{Node: n}), minListingSize+n.ListReplySize()
 	switch {
-	case l.recursive():
-		return limit
-	case q.WithData:
-		return size + int64(n.NumChildren())*lendAbove
+	case l.recursive(), q.WithData:
+		return sizeBelow(n, l.recursive(), limit)
 	case !l.isPlain():
 		return size + int64(n.NumChildren())*2*visitWork
+	}
+	return size
+}
+
+// sizeBelow predicts a listing with values of the children or descendants of root. It returns limit if they are too many to visit.
+func sizeBelow(root tree.Node, recursive bool, limit int64) int64 {
+	const maxVisits, entrySize = 256, 128
+	size, visits := int64(minListingSize), 0
+	for parents := []tree.Node{root}; len(parents) > 0; parents = parents[1:] {
+		visits += parents[0].NumChildren()
+		if visits > maxVisits {
+			return limit
+		}
+		for child := range parents[0].Children {
+			size += int64(entrySize + child.NameLength() + child.DataLength())
+			if recursive && child.NumChildren() > 0 {
+				parents = append(parents, child)
+			}
+		}
 	}
 	return size
 }

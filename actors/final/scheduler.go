@@ -19,6 +19,7 @@ type scheduler struct {
 	reader    *reader
 	completer *completer
 	estimator estimator
+	exceeded  func(r *messages.Request) // reports a close for maxExcess; may be nil
 
 	held     int // requests of all connections
 	long     longReads
