@@ -219,6 +219,22 @@ func TestBacklogOfASilentClientEndsBeforeItsSession(t *testing.T) {
 	}
 }
 
+func TestSilentClientKeepsItsSessionWhileWritesWaitForReplies(t *testing.T) {
+	p, v := newValve(t, nil)
+	c := p.connect(nil)
+	c.mustCreate("/n")
+	c.mustCreate("/n/" + strings.Repeat("c", 400_000))
+	v.shut = true
+	for range 120 {
+		c.ask(messages.OpGetChildren, getRequest("/n", false))
+		c.ask(messages.OpSetData, setRequest("/n", "x", -1))
+	}
+	for p.settle(); len(v.held) > 0; p.pass(time.Second) {
+		v.release(len(v.held))
+	}
+	c.wantAllReplies()
+}
+
 func TestStalledClientLeavesTheBudgetOfLargeRequestsToOthers(t *testing.T) {
 	p := newPipeline(t, pipelineOptions{set: func(o *stage.Options) { o.Conn.LargeRequest, o.Conn.LargeRequests = 50_000, 2_100_000 }})
 	stalled, other := p.connect(nil), p.connect(nil)

@@ -165,7 +165,8 @@ func (a *connActor) checkLiveness(ctx actor.Context) {
 	}
 	s := a.socket.out.signs
 	a.socket.out.signs = signs{}
-	s.inputAt, s.answered, s.full = c.lastInput, c.flight.finished, a.requestsFull()
+	s.inputAt, s.answered = c.lastInput, c.flight.finished
+	s.held, s.full = c.queue.held, a.requestsFull()
 	if a.liveness.check(s, readPauseUs(c.timeout), now) && !c.wait.active() && c.delays.queue.Len() == 0 && c.cause.reason == "" {
 		a.send(ctx, c.touch(now))
 	}

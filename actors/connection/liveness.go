@@ -7,8 +7,9 @@ package connection
 //   - If they stop, and otherwise at intervals, the connection listens: it reads on into its queue, and finds the pings.
 //   - A client from which nothing more arrives is silent. It may be dead, but Kazoo and the C client also send no ping while they receive
 //     replies. Only the end of the backlog reveals which it is, so the connection gets more room in the pipeline.
-//   - Touches end some time after the last sign of life (L9). Besides input, the signs are a client that reads from a full socket, replies
-//     to one that has sent more than the queue can hold, and steady progress through the backlog.
+//   - Unless the gate still holds requests while replies go out, touches end some time after the last sign of life (L9). Besides input,
+//     the signs are a client that reads from a full socket, replies to one that has sent more than the queue can hold, and steady progress
+//     through the backlog.
 //
 // All times are monotonic microseconds.
 type liveness struct {
@@ -38,6 +39,7 @@ type signs struct {
 	answered int64 // total weight of the answered requests
 	wrote    bool  // the socket has accepted output since the last check …
 	read     bool  // … after it was full
+	held     bool  // the gate holds requests
 	full     bool  // the queue has no space for listening
 }
 
@@ -60,5 +62,6 @@ func (v *liveness) check(s signs, maxPause, now int64) (touch bool) {
 	v.listening = now-v.wroteAt >= maxPause/4 || now-v.listenedAt >= maxPause
 	v.silent = now-max(v.listenedAt+maxPause, s.inputAt) >= maxPause/2
 	v.stoppedReading = now-v.wroteAt >= stoppedReadingUs
-	return (s.wrote || s.full) && now-v.aliveAt < maxPause*3/2
+	recent := now-v.aliveAt < maxPause*3/2
+	return (s.wrote && (s.held || recent)) || (s.full && recent)
 }

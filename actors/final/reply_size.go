@@ -35,31 +35,31 @@ func (est *estimator) replySize(r *messages.Request, limit int64) (size int64) {
 			size = int64(messages.ACLSize(n.ACL()))
 		}
 	case messages.OpGetChildren, messages.OpGetChildren2:
-		return est.listingSize(r.Op, &jute.ListRequest{Path: jute.DecodePath(&d)}, limit)
+		return est.listingSize(r.Op, &jute.ListRequest{Path: jute.DecodePath(&d)})
 	case messages.OpFilteredList, messages.OpFilteredListWithStats, messages.OpListRecursive, messages.OpListWithOptions:
 		q := jute.DecodeListRequest(&d, r.Op)
-		return est.listingSize(r.Op, &q, limit)
+		return est.listingSize(r.Op, &q)
 	case messages.OpMultiRead:
 		for p := readPartsOf(r); size < limit && p.next(); {
 			size += partWork
 			if p.op == messages.OpGetData {
 				size += est.copiedBytes(p.q.Path)
 			} else if p.op != messages.OpExists {
-				size += est.listingSize(p.op, &p.q, limit)
+				size += est.listingSize(p.op, &p.q)
 			}
 		}
 	case messages.OpGetEphemerals, messages.OpGetAllChildrenNumber:
 		return minListingSize + est.estimate(r, false)
 	case messages.OpChildrenPage, messages.OpWalk:
 		if n, ok := est.tree.Lookup(jute.DecodePath(&d)); ok {
-			return int64(n.DataLength()) + sizeBelow(n, r.Op == messages.OpWalk, limit)
+			return int64(n.DataLength()) + sizeBelow(n, r.Op == messages.OpWalk)
 		}
 	}
 	return size
 }
 
 // listingSize does not use estimateListing, which may touch the sorted orders that belong to the final stage.
-func (est *estimator) listingSize(op messages.OpCode, q *jute.ListRequest, limit int64) int64 {
+func (est *estimator) listingSize(op messages.OpCode, q *jute.ListRequest) int64 {
 	n, ok := est.tree.Lookup(q.Path)
 	if !ok || n.NumChildren() == 0 {
 		return minListingSize
@@ -67,28 +67,30 @@ func (est *estimator) listingSize(op messages.OpCode, q *jute.ListRequest, limit
 	l, size := newListing(op, q, entry{Node: n}), minListingSize+n.ListReplySize()
 	switch {
 	case l.recursive(), q.WithData:
-		return sizeBelow(n, l.recursive(), limit)
+		return sizeBelow(n, l.recursive())
 	case !l.isPlain():
 		return size + int64(n.NumChildren())*2*visitWork
 	}
 	return size
 }
 
-// sizeBelow predicts a listing with values of the children or descendants of root. It returns limit if they are too many to visit.
-func sizeBelow(root tree.Node, recursive bool, limit int64) int64 {
+// sizeBelow predicts a listing with values of the children or descendants of root. It extrapolates from the first ones.
+func sizeBelow(root tree.Node, recursive bool) int64 {
 	const maxVisits, entrySize = 256, 128
-	size, visits := int64(minListingSize), 0
+	var size, visited int64
+	known := int64(root.NumChildren())
 	for parents := []tree.Node{root}; len(parents) > 0; parents = parents[1:] {
-		visits += parents[0].NumChildren()
-		if visits > maxVisits {
-			return limit
-		}
 		for child := range parents[0].Children {
 			size += int64(entrySize + child.NameLength() + child.DataLength())
 			if recursive && child.NumChildren() > 0 {
 				parents = append(parents, child)
+				known += int64(child.NumChildren())
+			}
+			visited++
+			if visited == maxVisits {
+				return minListingSize + size/visited*known
 			}
 		}
 	}
-	return size
+	return minListingSize + size
 }
