@@ -219,11 +219,11 @@ func (c *Conn) credentials(h jute.RequestHeader, d *jute.Decoder) (out messages.
 	return out
 }
 
-func (c *Conn) newRequest(h jute.RequestHeader, body []byte, nowUs int64) messages.Request {
-	return messages.Request{
-		Conn: c.id, Session: c.session, Xid: h.Xid, Op: h.Op, Body: body,
-		Identities: c.identities, Fresh: c.linearizable, Keeper: c.keeper, Received: nowUs,
-	}
+// fillRequest sets the fields in place, because copying a request is a measurable part of a read.
+func (c *Conn) fillRequest(r *messages.Request, h jute.RequestHeader, body []byte, nowUs int64) {
+	r.Conn, r.Session, r.Identities = c.id, c.session, c.identities
+	r.Xid, r.Op, r.Body = h.Xid, h.Op, body
+	r.Fresh, r.Keeper, r.Received = c.linearizable, c.keeper, nowUs
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {

@@ -83,8 +83,7 @@ func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) 
 // pass adds a request to the next batch.
 func (c *Conn) pass(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	c.input.request(size, c.isLarge(size))
-	r := c.newRequest(h, body, nowUs)
-	c.enqueue(&r)
+	c.fillRequest(c.enqueue(h.Op, body), h, body, nowUs)
 }
 
 func (c *Conn) limiting() bool { return c.limits != nil && c.limits.limiting() }
@@ -111,7 +110,7 @@ func (c *Conn) overtakes(h jute.RequestHeader) bool {
 // delay completes r and appends it to the queue. It copies the body, which would otherwise retain everything that was read with it.
 func (c *Conn) delay(h jute.RequestHeader, body []byte, r delayedRequest) {
 	d := &c.delays
-	r.Request = c.newRequest(h, bytes.Clone(body), 0)
+	c.fillRequest(&r.Request, h, bytes.Clone(body), 0)
 	d.queue.Add(r)
 	d.bytes += len(body) + delayedOverhead
 	d.closing, d.pinged = h.Op == messages.OpCloseSession, false
@@ -197,7 +196,7 @@ func (c *Conn) forwardFirst(nowUs int64) {
 	if r := c.takeFirst(); r.Op != messages.OpAuth {
 		r.Received = nowUs
 		c.input.request(r.size, c.isLarge(r.size))
-		c.enqueue(&r.Request)
+		*c.enqueue(r.Op, r.Body) = r.Request
 	}
 }
 

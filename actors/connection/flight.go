@@ -1,7 +1,8 @@
 package connection
 
 import (
-	"github.com/troupekeeper/troupe/actors/engine"
+	"slices"
+
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
 )
@@ -12,11 +13,12 @@ const (
 	operationsPerWeight = 2 // in a multi
 	// The operations of a multi are counted only from the size scanFrom. Otherwise each is assumed to have operationBytes.
 	scanFrom, operationBytes = 2 << 10, 128
+	smallBody                = operationsPerWeight * operationBytes // below this size, any request has the weight 1
 )
 
 // weightOf is short enough to be inlined.
 func weightOf(r *messages.Request) int {
-	if len(r.Body) < operationsPerWeight*operationBytes {
+	if len(r.Body) < smallBody {
 		return 1
 	}
 	return largeWeight(r)
@@ -36,7 +38,7 @@ func largeWeight(r *messages.Request) int {
 
 // flight tracks a connection's requests in the pipeline.
 type flight struct {
-	requests engine.FIFO[forwarded]
+	requests []forwarded
 	weight   int64
 	replies  int64 // expected bytes
 	writes   int
@@ -58,12 +60,37 @@ type forwarded struct {
 const soleWriterAfterUs = 5_000_000
 
 func (f *flight) add(r forwarded) {
-	f.requests.Add(r)
+	f.requests = append(f.requests, r)
 	f.weight += int64(r.weight)
 	f.replies += int64(r.reply)
 	if r.write {
 		f.writes++
 	}
+}
+
+// addOrdinary adds the small writes and getData requests at the start of items, as far as they clearly fit, and returns their number.
+// It is a shortcut for takeAdmitted, whose calls would triple the cost.
+func (f *flight) addOrdinary(items []messages.Request, room int64) (n int) {
+	items = items[:max(min(int64(len(items)), room-f.weight), 0)]
+	before, replies := len(f.requests), f.replies
+	f.requests = slices.Grow(f.requests, len(items))
+	added := f.requests[before:][:len(items)]
+	for ; n < len(items) && len(items[n].Body) < smallBody && replies < replyRoom/2; n++ {
+		op := items[n].Op
+		if op == messages.OpGetData {
+			added[n] = forwarded{weight: 1, reply: assumedValue}
+			replies += assumedValue
+			continue
+		}
+		if !op.IsWrite() {
+			break
+		}
+		added[n] = forwarded{weight: 1, write: true}
+		f.writes++
+	}
+	f.requests, f.replies = f.requests[:before+n], replies
+	f.weight += int64(n)
+	return n
 }
 
 // answered removes the requests of n replies, of which the last has this zxid. The zxid reveals the writers on other members too.
@@ -72,17 +99,17 @@ func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
 		f.untracked -= n
 		return
 	}
-	n = min(n-f.untracked, f.requests.Len())
+	n = min(n-f.untracked, len(f.requests))
 	f.untracked = 0
 	writes, before := 0, f.weight
-	for _, r := range f.requests.Items()[:n] {
+	for _, r := range f.requests[:n] {
 		f.weight -= int64(r.weight)
 		f.replies -= int64(r.reply)
 		if r.write {
 			writes++
 		}
 	}
-	f.requests.Drop(n)
+	f.requests = f.requests[:copy(f.requests, f.requests[n:])]
 	f.writes -= writes
 	f.finished += before - f.weight
 	switch {
@@ -96,7 +123,15 @@ func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
 }
 
 // idle notes that no request is unanswered. The connection then no longer sees who else writes.
-func (f *flight) idle() { f.zxid, f.soleWriter = 0, false }
+func (f *flight) idle() {
+	f.zxid, f.soleWriter = 0, false
+	if cap(f.requests) > keptRequests {
+		f.requests = nil
+	}
+}
+
+// keptRequests is the capacity that an idle connection may keep.
+const keptRequests = 4096
 
 // replySizer predicts the bytes of a read's reply from the current tree. It returns at most limit.
 type replySizer interface {
@@ -110,10 +145,10 @@ const assumedValue = 16 << 10
 // could interrupt a series of writes.
 func (f *flight) expectedReply(r *messages.Request, sizer replySizer, exact bool) int {
 	switch {
-	case r.Op == messages.OpExists:
-		return 0
 	case r.Op == messages.OpGetData && !exact && (f.replies < replyRoom/2 || f.writes == 0):
 		return assumedValue
+	case r.Op == messages.OpExists, !r.Op.IsRead():
+		return 0
 	case sizer == nil:
 		return replyRoom
 	}

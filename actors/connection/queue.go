@@ -14,16 +14,18 @@ type queueState struct {
 	held  bool // the gate has stopped at one of the requests
 }
 
-// enqueue adds a request to the queue.
-func (c *Conn) enqueue(r *messages.Request) {
+// enqueue adds an empty request to the queue, for the caller to fill in.
+func (c *Conn) enqueue(op messages.OpCode, body []byte) *messages.Request {
 	if c.batch == nil {
 		c.batch = messages.NewRequests(engine.BatchCap(c.lastBatch, 1))
 	}
-	c.batch.Items = append(c.batch.Items, *r)
-	c.queue.bytes += len(r.Body) + delayedOverhead
-	if r.Op == messages.OpPing {
+	c.queue.bytes += len(body) + delayedOverhead
+	if op == messages.OpPing {
 		c.queue.pings = true
 	}
+	b := c.batch
+	b.Items = append(b.Items, messages.Request{})
+	return &b.Items[len(b.Items)-1]
 }
 
 func (c *Conn) queued() int {
@@ -51,7 +53,11 @@ func (c *Conn) dropQueue() { c.batch, c.queue = nil, queueState{} }
 // arguments are for flight.expectedReply.
 func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requests {
 	f, items := &c.flight, c.batch.Items
-	for i := range items {
+	first := 0
+	if !exact && !g.scarce {
+		first = f.addOrdinary(items, g.room)
+	}
+	for i := first; i < len(items); i++ {
 		r := &items[i]
 		if r.Op == messages.OpPing {
 			f.untracked++
@@ -62,7 +68,7 @@ func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requ
 			return c.takePart(i)
 		}
 		next.weight = int32(weightOf(r))
-		if !next.write && r.Op.IsRead() {
+		if !next.write {
 			next.reply = int32(f.expectedReply(r, sizer, exact))
 		}
 		f.add(next)
