@@ -69,7 +69,7 @@ func (f *flight) add(r forwarded) {
 }
 
 // addOrdinary adds the small writes and getData requests at the start of items, as far as they clearly fit, and returns their number.
-// It is a shortcut for takeAdmitted, whose calls would triple the cost.
+// It is a shortcut for takeAdmitted, whose calls would double the cost.
 func (f *flight) addOrdinary(items []messages.Request, room int64) (n int) {
 	items = items[:max(min(int64(len(items)), room-f.weight), 0)]
 	before, replies := len(f.requests), f.replies
