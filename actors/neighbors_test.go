@@ -152,11 +152,12 @@ func TestThrottledSessionLivesAsLongAsItsClient(t *testing.T) {
 		body                 []byte
 		sent, passed, window int // passed and window are per second
 	}{
-		"slow stage":            {messages.OpSetData, setRequest("/n", "x", -1), 6000, 2, megabyte},
-		"stalled stage":         {messages.OpSetData, setRequest("/n", "x", -1), 6000, 0, megabyte},
-		"stalled, large writes": {messages.OpSetData, setRequest("/n", content(1, 100_000), -1), 60, 0, megabyte},
-		"slow reader":           {messages.OpGetData, getRequest("/n", false), 300, 1000, 100_000},
-		"stalled reader":        {messages.OpGetData, getRequest("/n", false), 300, 1000, 0},
+		"slow stage":             {messages.OpSetData, setRequest("/n", "x", -1), 6000, 2, megabyte},
+		"slow stage, long queue": {messages.OpSetData, setRequest("/n", "x", -1), 12_000, 2, megabyte},
+		"stalled stage":          {messages.OpSetData, setRequest("/n", "x", -1), 6000, 0, megabyte},
+		"stalled, large writes":  {messages.OpSetData, setRequest("/n", content(1, 100_000), -1), 60, 0, megabyte},
+		"slow reader":            {messages.OpGetData, getRequest("/n", false), 300, 1000, 100_000},
+		"stalled reader":         {messages.OpGetData, getRequest("/n", false), 300, 1000, 0},
 	} {
 		for _, alive := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, alive %v", name, alive), func(t *testing.T) {

@@ -165,8 +165,8 @@ func (a *connActor) checkLiveness(ctx actor.Context) {
 	}
 	s := a.socket.out.signs
 	a.socket.out.signs = signs{}
-	s.inputAt, s.answered = c.lastInput, c.flight.finished
-	s.held, s.full = c.queue.held, a.requestsFull()
+	s.inputAt, s.full = c.lastInput, a.requestsFull()
+	s.answered, s.inFlight = c.flight.finished, c.flight.weight
 	if a.liveness.check(s, readPauseUs(c.timeout), now) && !c.wait.active() && c.delays.queue.Len() == 0 && c.cause.reason == "" {
 		a.send(ctx, c.touch(now))
 	}

@@ -68,8 +68,22 @@ func (f *flight) add(r forwarded) {
 	}
 }
 
+// admit adds a request if the gate admits it, and reports whether it did. The other arguments are for expectedReply.
+func (f *flight) admit(r *messages.Request, g gate, sizer replySizer, exact bool) bool {
+	next := forwarded{write: r.Op.IsWrite()}
+	if !g.admits(next.write, f.weight, f.replies) {
+		return false
+	}
+	next.weight = int32(weightOf(r))
+	if !next.write {
+		next.reply = int32(f.expectedReply(r, sizer, exact))
+	}
+	f.add(next)
+	return true
+}
+
 // addOrdinary adds the small writes and getData requests at the start of items, as far as they clearly fit, and returns their number.
-// It is a shortcut for takeAdmitted, whose calls would double the cost.
+// It is a shortcut for admit, whose calls would double the cost.
 func (f *flight) addOrdinary(items []messages.Request, room int64) (n int) {
 	items = items[:max(min(int64(len(items)), room-f.weight), 0)]
 	before, replies := len(f.requests), f.replies

@@ -2,6 +2,8 @@ package connection
 
 import (
 	"math"
+	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -124,6 +126,54 @@ func TestTurnIsLongOnlyWithoutOtherLargeOutput(t *testing.T) {
 	}{{a, shortTurnSize}, {a, turnSize}, {b, shortTurnSize}, {a, shortTurnSize}} {
 		if got := x.socket.largeTurn(); got != x.want {
 			t.Errorf("turn %d has %d bytes, want %d", i, got, x.want)
+		}
+	}
+}
+
+// The shortcut for ordinary requests must admit and record exactly what the general path does.
+func TestShortcutAgreesWithTheGate(t *testing.T) {
+	ops := []messages.OpCode{messages.OpSetData, messages.OpGetData, messages.OpMulti, messages.OpGetChildren, messages.OpSync}
+	sizes := []int{0, 0, 0, 0, 0, 0, smallBody - 1, smallBody}
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 2000 {
+		g := gate{room: random.Int64N(20)}
+		f := flight{weight: random.Int64N(10), replies: random.Int64N(replyRoom)}
+		items := make([]messages.Request, random.IntN(10))
+		for i := range items {
+			items[i] = messages.Request{Op: ops[random.IntN(len(ops))], Body: make([]byte, sizes[random.IntN(len(sizes))])}
+		}
+		want := f
+		for i := range f.addOrdinary(items, g.room) {
+			if !want.admit(&items[i], g, nil, false) {
+				t.Fatalf("the gate does not admit request %d", i)
+			}
+		}
+		if !slices.Equal(f.requests, want.requests) || f.weight != want.weight || f.replies != want.replies || f.writes != want.writes {
+			t.Fatalf("got %+v, want %+v", f, want)
+		}
+	}
+}
+
+// A silent client stays alive only at a pace that ends its backlog, or that its share imposes.
+func TestLivenessOfASilentClient(t *testing.T) {
+	const maxPause = 800
+	for name, x := range map[string]struct {
+		perCheck, inFlight int64
+		alive              bool
+	}{
+		"fast server": {steadyProgress / checksPerPause, 9000, true},
+		"small share": {1, 4, true},
+		"slow server": {10, 9000, false},
+		"only events": {0, 0, false},
+	} {
+		var v liveness
+		var answered int64
+		for now := int64(0); now < 10*maxPause; now += maxPause / checksPerPause {
+			answered += x.perCheck
+			got := v.check(signs{wrote: true, answered: answered, inFlight: x.inFlight}, maxPause, now)
+			if got != (x.alive || now < maxPause*3/2) {
+				t.Fatalf("%s, at %d: touch %v", name, now, got)
+			}
 		}
 	}
 }

@@ -7,9 +7,8 @@ package connection
 //   - If they stop, and otherwise at intervals, the connection listens: it reads on into its queue, and finds the pings.
 //   - A client from which nothing more arrives is silent. It may be dead, but Kazoo and the C client also send no ping while they receive
 //     replies. Only the end of the backlog reveals which it is, so the connection gets more room in the pipeline.
-//   - Unless the gate still holds requests while replies go out, touches end some time after the last sign of life (L9). Besides input,
-//     the signs are a client that reads from a full socket, replies to one that has sent more than the queue can hold, and steady progress
-//     through the backlog.
+//   - Touches end one and a half pauses after the last sign of life (L9). Besides input, the signs are a client that reads from a full
+//     socket, replies to one that has sent more than the queue can hold, and steady progress through the backlog.
 //
 // All times are monotonic microseconds.
 type liveness struct {
@@ -24,7 +23,9 @@ type liveness struct {
 const (
 	maxReadPauseUs = 10_000_000
 	checksPerPause = 8
-	// steadyProgress is the weight of the answered requests that count as one sign of life.
+	// steadyProgress is the weight of the answered requests that count as one sign of life. ZooKeeper needs a similar pace, because it
+	// touches a session when a request is admitted and must then answer its default limit of requests within the timeout. If the
+	// connection has less in the pipeline, that is enough: flow control then sets the pace, and must not cost a client its session.
 	steadyProgress = 1000
 	// stoppedReadingUs is long because the kernel reports a client's progress only in large steps.
 	stoppedReadingUs = 5_000_000
@@ -37,9 +38,9 @@ func readPauseUs(timeoutMs int32) int64 { return min(int64(timeoutMs)*1000, maxR
 type signs struct {
 	inputAt  int64
 	answered int64 // total weight of the answered requests
+	inFlight int64 // weight of the requests in the pipeline
 	wrote    bool  // the socket has accepted output since the last check …
 	read     bool  // … after it was full
-	held     bool  // the gate holds requests
 	full     bool  // the queue has no space for listening
 }
 
@@ -52,7 +53,7 @@ func (v *liveness) check(s signs, maxPause, now int64) (touch bool) {
 	if s.read || (s.wrote && s.full) {
 		v.aliveAt = now
 	}
-	if s.answered-v.answered >= steadyProgress {
+	if s.answered-v.answered >= min(max(s.inFlight, 1), steadyProgress) {
 		v.aliveAt, v.answered = now, s.answered
 	}
 	// Input at the start of listening may have waited in the socket.
@@ -62,6 +63,5 @@ func (v *liveness) check(s signs, maxPause, now int64) (touch bool) {
 	v.listening = now-v.wroteAt >= maxPause/4 || now-v.listenedAt >= maxPause
 	v.silent = now-max(v.listenedAt+maxPause, s.inputAt) >= maxPause/2
 	v.stoppedReading = now-v.wroteAt >= stoppedReadingUs
-	recent := now-v.aliveAt < maxPause*3/2
-	return (s.wrote && (s.held || recent)) || (s.full && recent)
+	return (s.wrote || s.full) && now-v.aliveAt < maxPause*3/2
 }

@@ -63,15 +63,9 @@ func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requ
 			f.untracked++
 			continue
 		}
-		next := forwarded{write: r.Op.IsWrite()}
-		if !g.admits(next.write, f.weight, f.replies) {
+		if !f.admit(r, g, sizer, exact) {
 			return c.takePart(i)
 		}
-		next.weight = int32(weightOf(r))
-		if !next.write {
-			next.reply = int32(f.expectedReply(r, sizer, exact))
-		}
-		f.add(next)
 	}
 	return c.TakeRequests()
 }
