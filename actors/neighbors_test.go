@@ -345,3 +345,22 @@ func TestClientsThatStopReadingAreClosedWithAWarning(t *testing.T) {
 		t.Errorf("no client was closed, or no warning names the limit: %s", &log)
 	}
 }
+
+// Final only refers to large values, so they need no bound even if they have outgrown their prediction.
+func TestValuesThatOutgrowTheirPredictionAreServed(t *testing.T) {
+	p, v := newValve(t, nil)
+	c := p.connect(nil)
+	c.mustCreate("/n")
+	v.shut, c.peer.Window = true, 0
+	c.ask(messages.OpSetData, setRequest("/n", strings.Repeat("v", 1_000_000), -1))
+	c.askMany(300, messages.OpGetData, getRequest("/n", false))
+	c.ask(messages.OpSync, pathRequest("/n"))
+	c.ask(messages.OpGetChildren, getRequest("/n", false))
+	c.ask(messages.OpSetData, setRequest("/n", "x", -1))
+	p.settle()
+	before := p.rt.Metrics.PacketsSent.Load()
+	v.open()
+	if got := p.rt.Metrics.PacketsSent.Load() - before; got != 304 {
+		t.Errorf("%d of 304 requests were answered", got)
+	}
+}

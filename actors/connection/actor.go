@@ -260,7 +260,7 @@ func (a *connActor) write(ctx actor.Context) {
 		return
 	}
 	a.rt.Metrics.Timeline.Replied(a.id, a.stats.LastZxid.Load(), a.rt.Clock.MonoUs)
-	a.core.out.events = 0
+	a.core.out.events, a.core.overtaken = 0, 0
 	if a.core.out.report {
 		a.core.out.report = false
 		a.tell(ctx, a.links.Final, &messages.OutputWritten{Conn: a.id})

@@ -76,11 +76,12 @@ func (a *connActor) backedUp() bool {
 	return (a.socket.stuck() && a.core.out.report) || a.pendingOutput() > a.core.opts.PendingOutput
 }
 
-// requestsFull reports whether the connection's unanswered requests use too much memory to read more.
+// requestsFull reports whether the connection's unanswered requests use too much memory to read more. The queues of others never
+// stop a connection that has few requests.
 func (a *connActor) requestsFull() bool {
-	budget := a.core.opts.RequestBudget
+	budget, unanswered := a.core.opts.RequestBudget, a.core.outstanding+int64(a.core.queued())
 	return (a.share.requests > 0 && a.budgets.requests.Load() > budget) ||
-		(a.share.queued >= minQueueBytes && a.budgets.queued.Load() > budget)
+		(a.share.queued >= minQueueBytes && unanswered > fewRequests && a.budgets.queued.Load() > budget)
 }
 
 // isQuiet reports whether the connection contributes to no budget and has no reason to stop reading.
@@ -102,13 +103,20 @@ func (a *connActor) flow(ctx actor.Context) {
 	a.account(ctx)
 	p := pressure{
 		mustWait: a.accountDelays() || c.inputWaits() || c.waitingInputFull(), full: a.requestsFull(),
-		listening: a.liveness.listening, backedUp: a.backedUp(), soleWriter: c.flight.soleWriter,
+		backedUp: a.backedUp(), soleWriter: c.flight.soleWriter,
 		forwarded: c.outstanding, queued: int64(c.queued()), share: fewRequests,
 	}
+	if !p.backedUp {
+		c.overtaken = 0
+	}
+	p.listening = (a.liveness.listening || c.holdsLease) && c.overtaken < maxOvertaken
 	if p.forwarded+p.queued > fewRequests {
 		p.share, p.unused = a.contention().share(), c.opts.OutstandingLimit-a.rt.Outstanding()
 	}
 	mode := p.intake()
+	if mode != intakeRead && c.delays.queue.Len() > 0 {
+		c.delays.stalled = true // see keepAlive
+	}
 	if throttled := mode != intakeRead; throttled != a.stats.Paused.Load() {
 		a.stats.Paused.Store(throttled)
 		if throttled {

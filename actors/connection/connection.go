@@ -65,6 +65,8 @@ type Conn struct {
 	logins         logins
 	exchange       sasl.Exchange // nil: the client hasn't begun one
 	saslTokens     int           // taken so far
+	overtaken      int32         // pings and logins since the output was last not backed up
+	holdsLease     bool          // the client has sent the probe of a lease, and gives up its locks if the next one has to wait
 
 	batch          *messages.Requests // nil: nothing has been read
 	lastBatch      int                // size of the last batch, for the capacity of the next one
@@ -210,6 +212,7 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 
 // credentials handles an auth or SASL packet.
 func (c *Conn) credentials(h jute.RequestHeader, d *jute.Decoder) (out messages.Outbox) {
+	c.overtaken++
 	if h.Op == messages.OpAuth {
 		out = c.authenticate(h.Xid, d)
 	} else {

@@ -83,6 +83,9 @@ func (c *Conn) submit(h jute.RequestHeader, body []byte, size int, nowUs int64) 
 // pass adds a request to the next batch.
 func (c *Conn) pass(h jute.RequestHeader, body []byte, size int, nowUs int64) {
 	c.input.request(size, c.isLarge(size))
+	if c.isProbe(h) {
+		c.holdsLease, c.queue.overtakers = true, true
+	}
 	c.fillRequest(c.enqueue(h.Op, body), h, body, nowUs)
 }
 
@@ -100,11 +103,15 @@ func (c *Conn) mustWait(h jute.RequestHeader, body []byte) bool {
 // overtakes reports whether a request is the probe of a lease, which needs no place in the order of requests. A client whose probes waited
 // would give up its locks. Any client can claim that a sync is a probe, so their number is limited.
 func (c *Conn) overtakes(h jute.RequestHeader) bool {
-	if h.Op != messages.OpSync || h.Xid > lastProbeXid || !c.reasons {
+	if !c.isProbe(h) {
 		return false
 	}
 	c.delays.probes++
 	return c.delays.probes <= probesPerKeepAlive
+}
+
+func (c *Conn) isProbe(h jute.RequestHeader) bool {
+	return h.Op == messages.OpSync && h.Xid <= lastProbeXid && c.reasons
 }
 
 // delay completes r and appends it to the queue. It copies the body, which would otherwise retain everything that was read with it.

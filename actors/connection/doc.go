@@ -17,7 +17,7 @@
 //     memory budget (actor_budget.go); when that is exhausted, the connections that hold the most are closed, unless their clients keep
 //     reading the replies that they have requested.
 //   - A connection has only its share of requests in the pipeline (flow.go). The others wait here, and in the socket, without the session
-//     expiring (liveness.go). Pings overtake them.
+//     expiring (liveness.go). Pings and the probes of a lease overtake them.
 //   - New sessions (throttle.go) and large requests (input.go) are limited before they reach the pipeline.
 //   - Requests that a Limiter delays wait here, in order, and keep their session alive (delay.go).
 //   - The stages see only plain frames. ClickHouse's stream formats are translated here (intake.go, output.go).

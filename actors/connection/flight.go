@@ -45,6 +45,7 @@ type flight struct {
 	finished int64 // total weight of the answered requests
 	// untracked counts pings and direct reads. Replies count for these first, because pings overtake other requests.
 	untracked int
+	probeDone int64 // the value of finished at which the last probe that has overtaken is answered
 
 	soleWriter  bool          // all recent transactions of the ensemble were this connection's
 	zxid        messages.Zxid // of the last reply; 0 if the connection has been idle since
@@ -79,6 +80,20 @@ func (f *flight) admit(r *messages.Request, g gate, sizer replySizer, exact bool
 		next.reply = int32(f.expectedReply(r, sizer, exact))
 	}
 	f.add(next)
+	return true
+}
+
+// overtake adds a request that may pass those which the gate holds, and reports whether it is one. A lease has one probe at a time.
+func (f *flight) overtake(op messages.OpCode, probe bool) bool {
+	switch {
+	case op == messages.OpPing:
+		f.untracked++
+	case probe && f.finished >= f.probeDone:
+		f.add(forwarded{weight: 1})
+		f.probeDone = f.finished + f.weight
+	default:
+		return false
+	}
 	return true
 }
 

@@ -26,6 +26,8 @@ const (
 	scarceReplyRoom = 64 << 10
 	// minQueueBytes is the memory that a connection's queue may use even if all queues together exceed their budget.
 	minQueueBytes = 1 << 20
+	// maxOvertaken is how many pings and logins a connection reads while its output is backed up. No other limit applies to their replies.
+	maxOvertaken = 50_000
 )
 
 // contention describes the other busy connections of the server.
@@ -52,7 +54,7 @@ func (c contention) forSilentClient() contention {
 	return c
 }
 
-// gate decides which requests are forwarded. Pings always are.
+// gate decides which requests are forwarded. Pings always are, and one probe of a lease at a time.
 type gate struct {
 	room   int64 // see contention.room; 0 while the client's output is backed up
 	scarce bool  // unread replies exceed their budget
@@ -83,7 +85,7 @@ const (
 type pressure struct {
 	mustWait   bool // for a handshake, a login, a leader or a Limiter
 	full       bool // the connection's requests use too much memory
-	listening  bool // it must find the client's pings; see liveness
+	listening  bool // it must find the client's pings (see liveness), or the probes of its lease
 	backedUp   bool // its client has not taken the earlier output
 	soleWriter bool
 

@@ -30,6 +30,7 @@ func (c *Conn) unanswered() bool {
 func (c *Conn) ping(h jute.RequestHeader, size int, nowUs int64) {
 	inOrder := nowUs < c.orderPingUntil && c.unanswered()
 	c.orderPingUntil = 0
+	c.overtaken++
 	if inOrder {
 		c.replyInOrder(h, messages.ErrOK, nowUs)
 		return

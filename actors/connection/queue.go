@@ -5,13 +5,14 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
 )
 
 // queueState describes Conn.batch, the queue of requests that are decoded but not forwarded.
 type queueState struct {
-	bytes int  // memory of the requests
-	pings bool // it may contain pings
-	held  bool // the gate has stopped at one of the requests
+	bytes      int  // memory of the requests
+	overtakers bool // it may contain pings or the probe of a lease
+	held       bool // the gate has stopped at one of the requests
 }
 
 // enqueue adds an empty request to the queue, for the caller to fill in.
@@ -21,7 +22,7 @@ func (c *Conn) enqueue(op messages.OpCode, body []byte) *messages.Request {
 	}
 	c.queue.bytes += len(body) + delayedOverhead
 	if op == messages.OpPing {
-		c.queue.pings = true
+		c.queue.overtakers = true
 	}
 	b := c.batch
 	b.Items = append(b.Items, messages.Request{})
@@ -70,22 +71,25 @@ func (c *Conn) takeAdmitted(g gate, sizer replySizer, exact bool) *messages.Requ
 	return c.TakeRequests()
 }
 
-// takePart returns the first n requests and the later pings. At least one request remains.
+// takePart returns the first n requests, which are not all, and the later ones that may overtake.
 func (c *Conn) takePart(n int) *messages.Requests {
 	c.queue.held = true
 	part := messages.NewRequests(n)
 	part.Items = append(part.Items, c.batch.Items[:n]...)
 	c.removeFirst(n)
-	if c.queue.pings {
-		c.queue.pings = false
+	if c.queue.overtakers {
+		c.queue.overtakers = false
 		c.batch.Items = slices.DeleteFunc(c.batch.Items, func(r messages.Request) bool {
-			if r.Op == messages.OpPing {
-				part.Items = append(part.Items, r)
-				c.queue.bytes -= delayedOverhead
-				c.flight.untracked++
+			if !c.flight.overtake(r.Op, c.isProbe(jute.RequestHeader{Xid: r.Xid, Op: r.Op})) {
+				return false
 			}
-			return r.Op == messages.OpPing
+			part.Items = append(part.Items, r)
+			c.queue.bytes -= len(r.Body) + delayedOverhead
+			return true
 		})
+		if len(c.batch.Items) == 0 {
+			c.dropQueue()
+		}
 	}
 	if len(part.Items) == 0 {
 		part.Done()

@@ -19,11 +19,11 @@ import (
 // window is the maximum output in flight per connection, in cost units.
 const window = 1 << 20
 
-// maxExcess is the cost in flight at which catchUp closes a connection rather than answer another listing. It is reached only if the
-// replies have become far larger than the connection predicted.
+// maxExcess is the cost of the copied replies at which catchUp closes a connection rather than add another one. It is reached only if
+// the replies have become far larger than the connection predicted.
 const maxExcess = 64 << 20
 
-const excessReason = "the replies to its listings before a write exceed 64 MiB: the client must wait for them before it writes"
+const excessReason = "the replies before a write have become too large while it was in progress: the client must read them before it writes"
 
 // The cost of a reply is its size in bytes, plus a charge for work and memory that its size does not reflect.
 const (
@@ -36,6 +36,7 @@ const (
 type flow struct {
 	cost    int                 // cost of the replies in flight, as far as the final stage knows
 	awaited int                 // cost that the next OutputWritten message will acknowledge; 0 if no such message is expected
+	excess  int                 // cost of the copied replies that catchUp has added, as far as they are in flight
 	held    []messages.Delivery // requests waiting for the window, in order
 	order   *tree.ChildOrder    // the unfinished order that the first held request waits for, or nil
 	long    *longRead           // answers the first held request; nil unless that is a long read
@@ -55,7 +56,10 @@ func (w *flow) report() bool {
 }
 
 // `written` is called when the connection confirms that it has written the pending output.
-func (w *flow) written() { w.cost, w.awaited = w.cost-w.awaited, 0 }
+func (w *flow) written() {
+	w.cost, w.awaited = w.cost-w.awaited, 0
+	w.excess = min(w.excess, w.cost)
+}
 
 func (sc *scheduler) hold(c *connState, d *messages.Delivery) {
 	c.flow.held = append(c.flow.held, *d)
@@ -125,7 +129,9 @@ func (sc *scheduler) catchUp(c *connState) {
 		c.flow.order, sc.awaiting = nil, slices.DeleteFunc(sc.awaiting, func(other *connState) bool { return other == c })
 	}
 	for len(c.flow.held) > 0 && !c.closed && c.flow.long == nil {
-		if r := &c.flow.held[0].Request; c.flow.cost >= maxExcess && r.Op != messages.OpGetData && r.Op != messages.OpExists {
+		r := &c.flow.held[0].Request
+		copies := sc.copiesMuch(r.Op)
+		if copies && c.flow.excess >= maxExcess {
 			c.closed = true
 			sc.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Reason: excessReason})
 			if sc.exceeded != nil {
@@ -136,6 +142,18 @@ func (sc *scheduler) catchUp(c *connState) {
 		if sc.queueIfLong(c, &c.flow.held[0], true) {
 			return
 		}
+		before := c.flow.cost
 		sc.serve(c, sc.nextHeld(c))
+		if copies {
+			c.flow.excess += c.flow.cost - before
+		}
 	}
+}
+
+// copiesMuch reports whether the reply to an operation can take much memory. A large value is only referenced, unless a stage replaces it.
+func (sc *scheduler) copiesMuch(op messages.OpCode) bool {
+	if op == messages.OpGetData {
+		return sc.replies.values != nil
+	}
+	return op.IsRead() && op != messages.OpExists
 }

@@ -83,7 +83,7 @@ var limitsGroup = &keyGroup{
 		keyMeasure("largeRequestMaxBytes", "104857600", unitBytes, 1,
 			func(c *Config) any { return &c.Limits.LargeRequestMaxBytes },
 			"Maximum total size in bytes of the large requests in progress (see largeRequestThreshold). If a request would exceed this limit, the "+
-				"server closes its connection.").raise(1, "104857600"),
+				"server closes its connection. Requests that wait for their share of globalOutstandingLimit do not count.").raise(1, "104857600"),
 		keyMeasure("largeRequestThreshold", "-1", unitBytes, -1, func(c *Config) any { return &c.Limits.LargeRequestMin },
 			"Size in bytes above which a request counts toward largeRequestMaxBytes. -1 disables the limit on large requests.").raise(1, "-1"),
 		keyCount("maxWatchesPerConnection", "1000000", 0, func(c *Config) any { return &c.Limits.WatchesPerConnection },
