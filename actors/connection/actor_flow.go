@@ -138,7 +138,7 @@ func (a *connActor) decodeLater(ctx actor.Context) {
 		return
 	}
 	a.resuming = true
-	yields := a.core.outstanding == 0 || a.liveness.listening
+	yields := a.core.outstanding == 0 || a.liveness.listening || a.core.holdsLease
 	if !yields || !engine.NextTurn(a.socket.transport, func() { a.socket.post(chunkRead{}) }) {
 		ctx.Send(ctx.Self(), chunkRead{})
 	}
