@@ -1,4 +1,5 @@
 // Package family runs an actor that a user has written, together with all its descendants, so that none of them can harm the server.
+// A History keeps the last messages of a stage for its log and the test kit.
 //
 // The root of a family is not a child of any server actor, because the library makes a parent wait until its children have stopped. Its
 // parent is a guardian that only reports failures. Every descendant gets the server's mailbox, whatever its props specify.
