@@ -2,11 +2,13 @@ package custom
 
 import (
 	"encoding/binary"
+	"reflect"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/family"
 	"github.com/troupekeeper/troupe/actors/internal/stagetrace"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -29,12 +31,13 @@ type (
 
 // wrapperActor is the mailbox of a wrapper. It runs on the loop that all stages share; the runner calls the custom stage.
 type wrapperActor struct {
-	env   *stage.Env
-	stage *Active
-	place place
-	core  wrapper
-	stats *Stats
-	trace stagetrace.Observer
+	env     *stage.Env
+	stage   *Active
+	place   place
+	core    wrapper
+	stats   *Stats
+	trace   stagetrace.Observer
+	history *family.History
 
 	runner     *runner
 	instance   int
@@ -68,6 +71,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 		var random [8]byte
 		env.FillRandom(random[:])
 		a.core.serials = binary.BigEndian.Uint64(random[:])
+		a.history = family.HistoryOf(env.Runtime, st.ID)
 		a.core.report = a.reportMistake
 		a.core.builtIn = st.builtIn
 		a.place = newPlace(a, index)
@@ -169,8 +173,10 @@ func (a *wrapperActor) finished(ctx actor.Context, r *callResult) {
 		a.publish()
 		err = a.place.begin(ctx)
 	case r.kind == callHandle:
+		a.history.Add(family.Event{To: "server", Note: "Handle returned", Items: len(r.items)})
 		err = a.core.handled(r.items)
 	default:
+		a.history.Add(family.Event{To: "server", Note: "release", Items: len(r.items)})
 		err = a.core.release(r.items)
 	}
 	if err != nil {
@@ -193,6 +199,7 @@ func (a *wrapperActor) step(ctx actor.Context) {
 	} else if batch := a.nextBatch(a.env.Clock.MonoUs()); batch != nil {
 		r := a.runner
 		a.stats.Shown.Add(int64(len(batch)))
+		a.history.Add(family.Event{To: "Handle", Type: reflect.TypeOf(batch), Items: len(batch)})
 		r.handle(func() ([]Item, error) { return r.stage.Handle(batch), nil })
 	}
 	a.pass(ctx)
@@ -268,7 +275,7 @@ func (a *wrapperActor) failed(ctx actor.Context, err error, stack []byte, hangs 
 	if stack != nil {
 		log = log.Bytes("stack", stack)
 	}
-	log.Msgf("stage %s failed: %v", a.stage.ID, err)
+	log.Strs("last_messages", a.history.Lines()).Msgf("stage %s failed: %v", a.stage.ID, err)
 	// A committed transaction that causes a panic would also reach the next pipeline, and the pipelines of all other members.
 	if a.stage.Class == engine.Ordered && (a.stage.Place != stage.AfterCommit || stack == nil || held == 0) {
 		a.restartPipeline(err)

@@ -389,3 +389,22 @@ func TestActorsSendToEachOtherByID(t *testing.T) {
 		expect("echo", 1, nil)
 	}
 }
+
+func TestAnItemForAStoppedRouterIsReported(t *testing.T) {
+	var log strings.Builder
+	onlyA := func(custom.Settings) custom.Filter { return custom.Filter{Paths: []string{"/a"}} }
+	s := stagetest.New(t, stagetest.Options{Log: &log},
+		custom.Spec{ID: "routed", Place: custom.BeforePrep, Filter: onlyA, Actor: func(*custom.Env) (actor.Actor, error) {
+			return actor.ReceiveFunc(func(ctx actor.Context) {
+				if batch, ok := ctx.Message().(*custom.Batch); ok {
+					pool, _ := ctx.SpawnNamed(router.NewRoundRobinPool(1, actor.WithFunc(func(actor.Context) {})), "pool")
+					ctx.Stop(pool)
+					ctx.Send(pool, batch.Items)
+				}
+			}), nil
+		}})
+	startCreates(s, s.Connect(), "/a")
+	if strings.Count(log.String(), `/actor/pool","message_type":"[]custom.Item","items":1`) != 1 {
+		t.Errorf("the log is %s", &log)
+	}
+}

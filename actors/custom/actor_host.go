@@ -17,14 +17,17 @@ import (
 // host connects one instance of a Spec.Actor stage to its wrapper. The user's goroutines call it, so it filters and collects their
 // releases: however often they call Release, at most one message waits for the wrapper, which shares its loop with the pipeline.
 type host struct {
-	spec      *Active
-	env       *Env
-	directory *directory
-	family    *family.Family
-	exited    func()       // see hub.track
-	actor     actor.Actor  // set before the family starts
-	running   atomic.Int32 // the parts that have not exited: the family and the call to Spec.Actor
-	submitted atomic.Int32 // operations of the stage's own session that have no answer yet
+	spec        *Active
+	env         *Env
+	directory   *directory
+	family      *family.Family
+	exited      func()       // see hub.track
+	actor       actor.Actor  // set before the family starts
+	running     atomic.Int32 // the parts that have not exited: the family and the call to Spec.Actor
+	submitted   atomic.Int32 // operations of the stage's own session that have no answer yet
+	stopped     atomic.Bool
+	history     *family.History
+	unsubscribe func() // ends the subscription to dead letters
 
 	mu       sync.Mutex
 	held     map[uint64]uint64 // the wrapper's sequence number of each unreleased item, by ticket; nil after the instance has stopped
@@ -42,6 +45,9 @@ func (a *wrapperActor) startActor(env *Env) {
 	r := env.runner
 	h := &host{spec: a.stage, env: env, directory: directoryOf(a.env), held: map[uint64]uint64{}}
 	h.family = family.New(a.env.Runtime, "stage."+a.stage.ID, h)
+	h.history = family.HistoryOf(a.env.Runtime, a.stage.ID)
+	subscription := a.env.System.EventStream.Subscribe(h.deadLetter)
+	h.unsubscribe = func() { env.env.System.EventStream.Unsubscribe(subscription) }
 	h.running.Store(1)
 	h.exited = hubOf(a.env.Runtime).track(a.stage)
 	r.host = h
@@ -73,6 +79,8 @@ func (h *host) create() (err error) {
 
 // stop stops the instance without waiting for it.
 func (h *host) stop(failed bool) {
+	h.stopped.Store(true)
+	h.unsubscribe()
 	h.mu.Lock()
 	h.held, h.released = nil, nil
 	h.mu.Unlock()
@@ -110,6 +118,7 @@ func (h *host) release(items []Item) {
 			h.released = append(h.released, item)
 		}
 	}
+	h.recordRelease(items, len(h.released)-before)
 	first := before == 0 && len(h.released) > 0
 	h.mu.Unlock()
 	if first {
@@ -176,7 +185,7 @@ func (h *host) Panicked(p family.Panic) {
 // Dropped implements family.Owner. The items in the message would never be released, so the policy settles them without waiting for
 // the limit.
 func (h *host) Dropped(msg any) {
-	lost := itemsIn(reflect.Indirect(reflect.ValueOf(msg)), nil)
+	lost := itemsOf(msg)
 	if _, resumes := h.actor.(Resumer); resumes && h.spec.Place == AfterCommit && len(lost) > 0 {
 		// Skipping the transaction would break the promise that a Resumer misses none.
 		h.family.Fail(errors.New("a child of the actor panicked before it released a transaction"), nil)
@@ -184,6 +193,8 @@ func (h *host) Dropped(msg any) {
 	}
 	h.release(lost)
 }
+
+func itemsOf(msg any) []Item { return itemsIn(reflect.Indirect(reflect.ValueOf(msg)), nil) }
 
 // itemsIn appends an abandoned item for each item in v. It follows no pointer except one to an item, because other goroutines may be
 // using the data behind it.

@@ -115,6 +115,7 @@ func await[T any](t *testing.T, c chan T) (v T) {
 type familyEvents chan error
 
 func (familyEvents) Panicked(family.Panic)        {}
+func (familyEvents) Observed(string, any, bool)   {}
 func (familyEvents) Dropped(any)                  {}
 func (e familyEvents) Failed(err error, _ []byte) { e <- err }
 func (e familyEvents) Exited()                    { e <- nil }

@@ -42,7 +42,7 @@ func (a *wrapperActor) check(ctx actor.Context) {
 	text := "an item timed out in stage " + a.stage.ID
 	if line := engine.Limited(a.env.Runtime).On(&a.env.Log, zerolog.ErrorLevel, text); line != nil {
 		line.Stringer("place", a.stage.Place).Stringer("policy", a.stage.Policy).Int("items", t.items).Bool("restart", t.replace).
-			Msgf("%s: %s", text, cause)
+			Strs("last_messages", a.history.Lines()).Msgf("%s: %s", text, cause)
 	}
 	if !t.replace {
 		a.pass(ctx)

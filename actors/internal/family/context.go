@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"runtime/debug"
+	"strings"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -26,6 +27,7 @@ func (f *Family) lifecycle(next actor.ReceiverFunc) actor.ReceiverFunc {
 
 // receiveLifecycle calls receive. It catches panics while the actor stops or restarts, because the library would never finish either.
 func (m *member) receiveLifecycle(msg any, receive func()) {
+	m.observe(m.pid.Id, msg, false)
 	switch msg.(type) {
 	case *actor.Started:
 		m.restarting, m.crashed = false, false
@@ -76,6 +78,16 @@ func (c *memberContext) CancelReceiveTimeout() { c.member.setTimeout(0) }
 
 // ReceiveTimeout implements actor.Context.
 func (c *memberContext) ReceiveTimeout() time.Duration { return c.member.timeout }
+
+// Respond implements actor.Context. It reports the responses that pass through no mailbox.
+func (c *memberContext) Respond(response any) {
+	if to := c.Sender(); to == nil {
+		c.member.observe("(no sender)", response, true)
+	} else if strings.HasPrefix(to.Id, "future") { // the library's name for one
+		c.member.observe(to.Id, response, false)
+	}
+	c.Context.Respond(response)
+}
 
 // Logger implements actor.Context. The actor system's logger is meant for the library: it omits the level info and hides values.
 func (c *memberContext) Logger() *slog.Logger { return c.member.family.log }

@@ -39,6 +39,8 @@ type Panic struct {
 
 // Owner receives the events of a family, on any goroutine. Its methods must not block.
 type Owner interface {
+	// Observed reports a message that a member is about to handle or has dropped, or a response that is addressed to no actor.
+	Observed(to string, msg any, dropped bool)
 	// Panicked reports a panic that does not fail the family, before the member's supervisor handles it.
 	Panicked(p Panic)
 	// Dropped reports a message that a member will never handle, because its supervisor has stopped it after a panic.

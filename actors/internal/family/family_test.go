@@ -15,6 +15,7 @@ import (
 type events chan string
 
 func (e events) Panicked(p Panic)           { e <- fmt.Sprintf("panic in %T", p.Message) }
+func (e events) Observed(string, any, bool) {}
 func (e events) Dropped(any)                {}
 func (e events) Failed(err error, _ []byte) { e <- err.Error() }
 func (e events) Exited()                    { e <- "exited" }

@@ -107,6 +107,9 @@ func (m *member) InvokeUserMessage(msg any) {
 	m.family.waiting.Add(-1)
 	// The library keeps delivering until the last child has stopped, but it would never stop a child that is spawned in that time.
 	if m.stopping || m.family.closed.Load() {
+		if _, internal := msg.(idle); !internal {
+			m.observe(m.pid.Id, msg, true)
+		}
 		if owner := m.family.owner.Load(); m.crashed && owner != nil {
 			(*owner).Dropped(actor.UnwrapEnvelopeMessage(msg))
 		}
@@ -119,6 +122,7 @@ func (m *member) InvokeUserMessage(msg any) {
 	case idle:
 		if msg.round == m.idleRound {
 			m.setTimeout(0)
+			m.observe(m.pid.Id, &actor.ReceiveTimeout{}, false)
 			m.invoker.InvokeUserMessage(&actor.ReceiveTimeout{})
 		}
 	case unexpanded:
@@ -128,7 +132,14 @@ func (m *member) InvokeUserMessage(msg any) {
 	}
 }
 
+func (m *member) observe(to string, msg any, dropped bool) {
+	if owner := m.family.owner.Load(); owner != nil {
+		(*owner).Observed(to, actor.UnwrapEnvelopeMessage(msg), dropped)
+	}
+}
+
 func (m *member) receive(msg any) {
+	m.observe(m.pid.Id, msg, false)
 	m.invoker.InvokeUserMessage(msg)
 	if _, passive := actor.UnwrapEnvelopeMessage(msg).(actor.NotInfluenceReceiveTimeout); m.timeout > 0 && !passive {
 		m.setTimeout(m.timeout)
