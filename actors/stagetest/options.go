@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/troupekeeper/troupe/actors/custom"
+	"github.com/troupekeeper/troupe/actors/internal/family"
 )
 
 // Options configure the servers of a test and the conformance suite. The zero value is valid.
@@ -38,11 +41,15 @@ type Options struct {
 	// stalled is shared by the checks of one Run, and nil otherwise. It is set when waiting for the stage's goroutines has timed out.
 	// The stage has most likely failed by then, so later waits are short.
 	stalled *atomic.Bool
+	// histories holds the *family.History of each stage on each server's latest instance, by title. It is nil without a test.
+	histories *sync.Map
 }
 
-// loggingTo returns options with which t, if it fails, shows the first warnings, errors and panics of the stages. A test that
-// passes shows only the advice about calls that may have no effect.
+// loggingTo returns options with which t, if it fails, shows the first warnings, errors and panics of the stages, and their
+// last messages. A test that passes shows only the advice about calls that may have no effect.
 func (o Options) loggingTo(t testing.TB) Options {
+	o.histories = new(sync.Map)
+	t.Cleanup(func() { logHistories(t, o.histories) })
 	if o.Log == nil {
 		log := problemLog{problems: make(chan string, 10), advice: make(chan string, 10)}
 		o.Log = log
@@ -51,11 +58,27 @@ func (o Options) loggingTo(t testing.TB) Options {
 				t.Log(<-log.advice)
 			}
 			for t.Failed() && len(log.problems) > 0 {
-				t.Log(strings.NewReplacer(`\n`, "\n", `\t`, "\t").Replace(<-log.problems))
+				t.Log(strings.NewReplacer(`\n`, "\n", `\t`, "\t").Replace(historyEntry.ReplaceAllString(<-log.problems, "\n$0")))
 			}
 		})
 	}
 	return o
+}
+
+// historyEntry matches the start of each entry in a log line's field last_messages.
+var historyEntry = regexp.MustCompile(`"\d\d:\d\d:\d\d\.\d{3} `)
+
+// logHistories prints the last messages of the stages if the test has failed.
+func logHistories(t testing.TB, histories *sync.Map) {
+	var texts []string
+	for title, history := range histories.Range {
+		if lines := history.(*family.History).Lines(); t.Failed() && len(lines) > 0 {
+			texts = append(texts, fmt.Sprintf("last messages of %s:\n%s", title, strings.Join(lines, "\n")))
+		}
+	}
+	for _, text := range slices.Sorted(slices.Values(texts)) {
+		t.Log(text)
+	}
 }
 
 // problemLog keeps as many log lines about problems of stages as it has capacity for.
@@ -67,6 +90,8 @@ func (l problemLog) Write(line []byte) (int, error) {
 		lines := l.problems
 		if strings.Contains(text, `"advice":`) {
 			lines = l.advice
+		} else if strings.Contains(text, "dropped a message with items") && len(lines) >= cap(lines)/2 {
+			return len(line), nil // leaves capacity for the errors that follow
 		}
 		select {
 		case lines <- text:

@@ -3,6 +3,7 @@ package stagetest
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/connection"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/internal/family"
 	"github.com/troupekeeper/troupe/actors/internal/stagetrace"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
@@ -117,6 +119,11 @@ func (s *Server) assemble() error {
 	s.rt = engine.NewRuntime(engine.World{
 		Clock: p, Random: &lockedRandom{source: rand.NewChaCha8(key)}, Dispatchers: p, Log: log, Wrap: makeFragile, Fatal: s.noteFatal,
 	})
+	for _, active := range s.stages {
+		if s.options.histories != nil {
+			s.options.histories.Store(fmt.Sprintf("stage %s on server %d", active.ID, s.id), family.HistoryOf(s.rt, active.ID))
+		}
+	}
 	stagetrace.Set(s.rt, s.deliveries.add)
 	digest, err := auth.NewDigest("", "")
 	if err != nil {
