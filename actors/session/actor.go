@@ -83,6 +83,8 @@ func (a *trackerActor) Receive(ctx actor.Context) {
 		a.wheel.Close(m.Session)
 	case wheelTick:
 		a.tick(ctx)
+	case expired: // if the tracker has restarted since the deadline, it has given the sessions a new timeout
+		a.expire(slices.DeleteFunc(m.sessions, a.wheel.Alive))
 	case *messages.SessionQuery:
 		report := a.wheel.Report()
 		ctx.Respond(&report)
@@ -262,7 +264,7 @@ func (a *trackerActor) placed(ctx actor.Context) func(bucket int64, first bool) 
 }
 
 func (a *trackerActor) spawnBucket(ctx actor.Context, number int64) {
-	props := a.env.SharedProps("bucket", func() actor.Actor { return newBucket(a.env, a.expire) })
+	props := a.env.SharedProps("bucket", func() actor.Actor { return &bucketActor{env: a.env} })
 	pid, err := ctx.SpawnNamed(props, "bucket"+strconv.FormatInt(number, 10))
 	if err != nil {
 		panic(err) // a tracker uses a number once, and its children end with it

@@ -16,23 +16,21 @@ const expireBatch = 256
 // due tells a bucket that its deadline has passed. The clients of these sessions were silent until then.
 type due struct{ sessions []messages.SessionID }
 
+// expired is a bucket's request to its tracker to end these sessions.
+type expired struct{ sessions []messages.SessionID }
+
 // bucketActor ends the sessions of one deadline. The Wheel knows which they are. A bucket has an actor because it can fail
 // on its own; a session has none, because ten thousand actors would cost memory and gain nothing.
-type bucketActor struct {
-	env    *stage.Env
-	expire func([]messages.SessionID)
-}
-
-func newBucket(env *stage.Env, expire func([]messages.SessionID)) actor.Actor {
-	return &bucketActor{env: env, expire: expire}
-}
+type bucketActor struct{ env *stage.Env }
 
 // Receive implements actor.Actor.
 func (a *bucketActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case due:
 		a.env.Metrics.StaleSessionsExpired.Add(int64(len(m.sessions)))
-		a.expire(m.sessions)
+		if len(m.sessions) > 0 {
+			ctx.Send(ctx.Parent(), expired(m))
+		}
 		ctx.Stop(ctx.Self())
 	default:
 		a.env.Unexpected(ctx, &a.env.Log)
