@@ -198,6 +198,8 @@ func (m *mailbox) inspect(sum *ActorInfo, now int64) {
 // itemsIn returns the number of requests or transactions in a message.
 func itemsIn(msg any) int {
 	switch m := actor.UnwrapEnvelopeMessage(msg).(type) {
+	case *encodedMessage:
+		return m.items
 	case *messages.Requests:
 		return len(m.Items)
 	case *messages.Proposals:

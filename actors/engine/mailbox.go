@@ -9,6 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/troupekeeper/troupe/actors/engine/metric"
+	"github.com/troupekeeper/troupe/actors/internal/mailcodec"
 )
 
 // Drained is delivered to an actor as its next message when its queue has become empty after at least one message. This is
@@ -31,6 +32,7 @@ type mailbox struct {
 	sys       []any
 	scheduled bool  // guarded by mu: run is queued or running, or Start has not been called yet
 	working   bool  // guarded by mu: a turn has taken a message, and has not ended
+	encodes   bool  // constant: user and batch hold each message as an *encodedMessage
 	taken     int64 // guarded by mu: messages that swap has taken so far
 
 	group     *group        // nil if the actor is not tracked
@@ -56,6 +58,12 @@ type mailbox struct {
 	busy       metric.BusyMeter
 }
 
+// encodedMessage is a message in a mailbox that holds msgpack.
+type encodedMessage struct {
+	mailcodec.Message
+	items int // the result of itemsIn, so that an inspection decodes nothing
+}
+
 // newMailbox makes a mailbox. onPanic is called for each panic, before supervision handles it; it may be nil.
 func newMailbox(onPanic func(reason, message any, stack []byte)) *mailbox {
 	m := &mailbox{onPanic: onPanic, scheduled: true, inspected: &neverInspected}
@@ -71,6 +79,9 @@ func NewMailbox(onPanic func(reason, message any, stack []byte)) actor.Mailbox {
 
 // PostUserMessage queues a message.
 func (m *mailbox) PostUserMessage(message any) {
+	if m.encodes {
+		message = &encodedMessage{Message: mailcodec.Encode(message), items: itemsIn(message)}
+	}
 	m.length.Add(1)
 	m.mu.Lock()
 	m.user = append(m.user, message)
@@ -166,6 +177,9 @@ func (m *mailbox) run() {
 			m.next++
 			m.signal = true
 			m.length.Add(-1)
+			if m.encodes {
+				current = current.(*encodedMessage).Decode()
+			}
 			m.invoker.InvokeUserMessage(current)
 			if _, step := current.(Continue); step {
 				break

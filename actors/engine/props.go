@@ -54,6 +54,7 @@ func (rt *Runtime) propsWith(key groupKey, d actor.Dispatcher, release func(), i
 	makeMailbox := func() actor.Mailbox {
 		m := newMailbox(func(reason, message any, stack []byte) { rt.reportPanic(name, reason, message, stack) })
 		m.busy.Kind = busy
+		m.encodes = rt.EncodeMessages
 		m.track = func(ctx actor.Context) { rt.track(m, ctx.Self(), ctx.Parent(), key, busy.Loop) }
 		if inbox != nil {
 			inbox.box.Store(m)
