@@ -281,7 +281,7 @@ func (s *Server) startRuntime() {
 	}
 	s.runtime = engine.NewRuntime(engine.World{
 		Clock: s.o.Clock, Random: s.o.Random, Dispatchers: loops, Log: s.log, Fatal: s.fatal,
-		Library: NewSlogBridge(s.log), Wrap: s.o.Wrap,
+		Library: NewSlogBridge(s.log), Wrap: s.o.Wrap, EncodeMessages: s.config.Actors.Encoding == "msgpack",
 	})
 	custom.SetDialer(s.runtime, s.dialForStage)
 }

@@ -51,6 +51,7 @@ type Config struct {
 	QuorumSASL QuorumSASL
 	Kerberos   Kerberos
 	Stages     Stages
+	Actors     Actors
 
 	ClientCerts ClientCerts
 	AdminAccess AdminAccess

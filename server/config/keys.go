@@ -69,7 +69,7 @@ func init() {
 	keyGroups = []*keyGroup{
 		dataGroup, clientGroup, clientTLSGroup, sessionGroup, limitsGroup, nodesGroup, accessGroup, saslGroup, kerberosGroup,
 		adminGroup, adminTLSGroup, consoleGroup, backupGroup, loggingGroup, ensembleGroup, joinGroup, followGroup, ensembleTimingGroup,
-		quorumTLSGroup, quorumSASLGroup, stagesGroup, laterGroup, noUseGroup,
+		quorumTLSGroup, quorumSASLGroup, stagesGroup, actorsGroup, laterGroup, noUseGroup,
 	}
 	for _, group := range keyGroups {
 		for _, key := range group.keys {

@@ -57,6 +57,15 @@ var adminGroup = &keyGroup{
 	},
 }
 
+var actorsGroup = &keyGroup{
+	title: "Actors",
+	keys: []*keyRow{
+		keyWord("actors.encoding", "none", []string{"none", "msgpack"}, func(c *Config) any { return &c.Actors.Encoding },
+			"Form of the messages in the mailboxes of built-in actors. `none` passes Go values, which is faster. `msgpack` encodes each message, "+
+				"and passes sockets, functions, shared reply buffers and other live objects as handles. Members may differ.").ours(),
+	},
+}
+
 var loggingGroup = &keyGroup{
 	title: "Logging",
 	keys: []*keyRow{

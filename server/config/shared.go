@@ -23,7 +23,7 @@ var perHostKey = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The member's names and credentials.
 	`join\..*|admin\.allowedHosts|.*Store\.type|sun\.security\.krb5\.principal|quorum\.auth\.learner\.user`,
 	// Its machine's resources, and its log.
-	`maxTreeMemory|maxClientMemory|maxUnreadBytes|verifyBytesPerSecond|preAllocSize|clientPortListenBacklog|log\..*`,
+	`maxTreeMemory|maxClientMemory|maxUnreadBytes|verifyBytesPerSecond|preAllocSize|clientPortListenBacklog|actors\.encoding|log\..*`,
 	// Its start, and the repair of its data.
 	`paths\.relativeTo|standaloneEnabled|startScripts\.strict|(db|datadir)\.autocreate|snapshot\.trust\.empty|import\..*|emulate353TTLNodes`,
 	// Settings of observers.

@@ -30,6 +30,7 @@ func TestSharedSettings(t *testing.T) {
 		"backup.dir=/var/lib/troupe/backups":                                 "",
 		"quorum.auth.server.users=amy\nquorum.auth.server.passwords=hunter2": "quorum.auth.server.users",
 		"backup.dir=/share\nbackup.keep=3":                                   "backup.dir backup.keep",
+		"actors.encoding=msgpack":                                            "",
 		"stages=audit":                                                       "audit.enable",
 		"maxClientCnxns=1":                                                   "maxClientCnxns",
 	} {

@@ -177,6 +177,11 @@ type Metrics struct {
 	JVM       bool   // memory, threads and garbage collection under the names of a Java machine
 }
 
+// Actors specifies how the actors of a server exchange messages.
+type Actors struct {
+	Encoding string // of the messages in the mailboxes of built-in actors: none or msgpack
+}
+
 // Logging says what is logged, how it looks and where it goes.
 type Logging struct {
 	Level  string // trace, debug, info, warn, error
