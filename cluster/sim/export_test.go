@@ -41,6 +41,12 @@ func WithFailover(o Options) Options {
 	return o
 }
 
+// WithEncoding returns the options of a run with actors.encoding=msgpack.
+func WithEncoding(o Options) Options {
+	o.encoded = true
+	return o
+}
+
 // WithStages returns the options of a run with a stage at every hook point.
 func WithStages(o Options) Options {
 	for place := custom.BeforeRequest; place <= custom.BeforeReply; place++ {

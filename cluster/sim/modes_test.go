@@ -15,6 +15,7 @@ var modes = map[string]func(sim.Options) sim.Options{
 	"BusyClients":  sim.WithBusyClients,
 	"Damage":       sim.WithDamage,
 	"Doubts":       func(o sim.Options) sim.Options { return sim.WithDoubts(o, "") },
+	"Encoding":     sim.WithEncoding,
 	"Failover":     sim.WithFailover,
 	"Growth":       sim.WithGrowth,
 	"HeldRequests": sim.WithHeldRequests,

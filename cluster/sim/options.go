@@ -20,6 +20,7 @@ type Options struct {
 	failover    bool             // the run consists of failovers
 	abilities   bool             // the servers run the stages of stages_abilities.go
 	largeWrites bool             // see large_writes.go
+	encoded     bool             // the mailboxes hold msgpack
 	tune        func(*plan)      // of tests that are after something
 	commands    *commands        // if set, an operator works on the ensemble with them
 	bug         interceptor      // a planted bug

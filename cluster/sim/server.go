@@ -178,7 +178,7 @@ func (s *server) assemble(l *life) (err error) {
 	random := rand.NewChaCha8(key)
 	l.rt = engine.NewRuntime(engine.World{
 		Clock: l.process, Random: random, Dispatchers: s.dispatchers(l), Log: s.logger(),
-		Fatal: func(err error) { s.mustEnd(l, err) },
+		Fatal: func(err error) { s.mustEnd(l, err) }, EncodeMessages: s.w.encoded,
 		Wrap: func(name string, inner actor.Actor) actor.Actor {
 			return &recorder{Actor: inner, s: s, l: l, kind: name}
 		},

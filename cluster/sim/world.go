@@ -31,6 +31,7 @@ type World struct {
 	clients    []*client
 	history    *history
 	operator   *operator // nil: the run has no operator actions
+	encoded    bool      // the mailboxes hold msgpack
 	resolves   bool      // servers look up host names
 	liveness   *liveness // nil: the run has no permanent faults
 	failover   *failover // nil unless the run is in failover mode
@@ -106,7 +107,7 @@ func newWorld(o Options) *World {
 		stages: o.Stages, clientView: clientView{bug: o.bug},
 		rand: rand.New(rand.NewPCG(o.Seed, 3)), steps: actortest.NewSeeded(o.Seed), clock: NewClock(),
 		leaders: map[uint32]string{}, restores: restores{},
-		tail: o.Tail, stats: newStats(),
+		tail: o.Tail, stats: newStats(), encoded: o.encoded,
 	}
 	w.trace = newTrace(w, o)
 	w.plan = newPlan(w.rand)
