@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	updateBudgets = flag.Bool("update", false, "write the counts of TestBudgets to "+budgetFile)
+	updateBudgets = flag.Bool("update", false, "write the counts of TestBudgets to "+budgetFile+", and the list of TestEveryMessageType")
 	longFlag      = flag.Bool("long", false, "also count the rows of TestBudgets that need a large tree; the CI step budgets sets it")
 )
 
