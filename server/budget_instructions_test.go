@@ -13,6 +13,8 @@ import (
 
 var labelsFile = flag.String("labels", "", "write a line for each profile of BenchmarkInstructions to this file: row, part and requests")
 
+var encodingFlag = flag.String("encoding", "", "the value of actors.encoding in BenchmarkInstructions; empty for the default")
+
 // beginCount and endCount mark the servers' work for callgrind, which resets and saves its counters when it enters them. Its option
 // to count inside one function does not work, because it loses track of calls when Go switches stacks.
 //

@@ -181,6 +181,9 @@ func (r *rig) newServer(id, members int) *server.Server {
 			keys[fmt.Sprint("server.", m)] = fmt.Sprintf("127.0.0.%d:2888:3888", m)
 		}
 	}
+	if *encodingFlag != "" {
+		keys["actors.encoding"] = *encodingFlag
+	}
 	maps.Copy(keys, r.keys)
 	c, _, err := config.Load("", nil, keys)
 	if err != nil {
