@@ -137,6 +137,9 @@ func (a *connActor) read(ctx actor.Context, chunk []byte) {
 		a.stats.Encrypted.Store(a.core.logins.encrypted)
 		a.core.setCertificate(engine.PeerCertificate(a.socket.transport))
 	}
+	if a.core.observer != nil || a.rt.Metrics.NewConnObserver.Load() != nil {
+		a.updateObserver()
+	}
 	a.readUs = a.rt.Clock.MonoUs()
 	a.send(ctx, a.core.Bytes(chunk, a.readUs))
 	a.becomeKnown()
@@ -310,6 +313,9 @@ func (a *connActor) finish(ctx actor.Context) {
 	}
 	a.socket.close()
 	a.users.stop()
+	if a.core.observer != nil {
+		a.core.observer.Closed()
+	}
 	a.release()
 	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
 	a.tell(ctx, a.links.Entry(), closed)

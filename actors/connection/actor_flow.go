@@ -40,6 +40,9 @@ func (a *connActor) forward(ctx actor.Context) {
 		restartLatency(batch.Items, a.rt.Clock.MonoUs())
 	}
 	a.countRequests(int64(len(batch.Items)))
+	if c.observer != nil {
+		a.observeStep(batch.Items, 0)
+	}
 	ctx.Send(a.links.Entry(), batch)
 }
 

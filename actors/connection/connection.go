@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/internal/clientcode"
 	"github.com/troupekeeper/troupe/actors/internal/keeperwire"
 	"github.com/troupekeeper/troupe/actors/security/sasl"
@@ -36,8 +37,9 @@ type Conn struct {
 	admitSession func(reattached bool) bool
 	// admitLarge tells whether there is room for a large request, of which only the length has come or all.
 	admitLarge func(size int, whole bool) bool
-	limits     limitSource // nil if no limit can apply
-	inTurns    bool        // the caller resumes a backlogged connection, so frames may stop after decodeTurn
+	limits     limitSource         // nil if no limit can apply
+	observer   engine.ConnObserver // nil unless a trace runs
+	inTurns    bool                // the caller resumes a backlogged connection, so frames may stop after decodeTurn
 	id         messages.ConnID
 	peer       auth.Peer
 
@@ -190,6 +192,9 @@ func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	if h.Op == messages.OpAuth || h.Op == messages.OpSASL {
 		return c.credentials(h, &d)
 	}
+	if c.observer != nil {
+		c.observeRequest(h, d.Rest(), nowUs)
+	}
 	if !c.allowed() {
 		c.refuseWithoutLogin(&messages.Request{Xid: h.Xid, Op: h.Op, Body: d.Rest()})
 		return nil
@@ -230,6 +235,9 @@ func (c *Conn) fillRequest(r *messages.Request, h jute.RequestHeader, body []byt
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
+	if c.observer != nil {
+		c.observer.Reply(xid, code)
+	}
 	c.out.frames, start = jute.BeginFrame(c.out.frames)
 	c.out.frames = jute.AppendReplyHeader(c.out.frames, jute.ReplyHeader{Xid: xid, Err: code})
 	return start

@@ -126,8 +126,13 @@ func (f *flight) addOrdinary(items []messages.Request, room int64) (n int) {
 func (f *flight) answered(n int, zxid messages.Zxid, nowUs int64) {
 	if n <= f.untracked {
 		f.untracked -= n
-		return
+	} else {
+		f.answeredTracked(n, zxid, nowUs)
 	}
+}
+
+// answeredTracked is separate, so that answered is inlined.
+func (f *flight) answeredTracked(n int, zxid messages.Zxid, nowUs int64) {
 	n = min(n-f.untracked, len(f.requests))
 	f.untracked = 0
 	writes, before := 0, f.weight

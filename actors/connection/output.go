@@ -12,6 +12,9 @@ const maxCoalesce = 32 << 10
 
 // Output queues frames produced by the stages.
 func (c *Conn) Output(m *messages.Output) {
+	if c.observer != nil && m.Replies > 0 {
+		c.observer.Output(m.Frames, m.Pieces)
+	}
 	c.out.add(m)
 	c.outstanding -= int64(m.Replies)
 	c.input.replies(m.Replies)

@@ -94,6 +94,9 @@ func (c *Conn) discard(out *messages.Outbox, nowUs int64) bool {
 		c.closeOversized(o)
 	case o.left == 0:
 		c.intake.discarding = nil
+		if c.observer != nil {
+			c.observeRequest(h, nil, nowUs)
+		}
 		rejected, body := placeholder(h, messages.ErrBadArguments)
 		c.submit(rejected, body, 0, nowUs)
 		c.feedStalled()

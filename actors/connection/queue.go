@@ -102,12 +102,15 @@ func (c *Conn) takePart(n int) *messages.Requests {
 // takeDirect removes the first n requests, whose replies the caller passes to Output next.
 func (c *Conn) takeDirect(n int) {
 	c.flight.untracked += n
-	if n == len(c.batch.Items) {
-		c.TakeRequests().Done()
+	c.outstanding += int64(n)
+	batch := c.batch
+	if n < len(batch.Items) {
+		c.removeFirst(n)
 		return
 	}
-	c.outstanding += int64(n)
-	c.removeFirst(n)
+	c.dropQueue()
+	c.lastBatch = n
+	batch.Done()
 }
 
 // removeFirst removes some but not all requests. A short queue is moved to the front, so that its memory can be reused.

@@ -14,6 +14,9 @@ func (a *connActor) answerReads(scarce bool) {
 	if n == 0 {
 		return
 	}
+	if a.core.observer != nil {
+		a.observeStep(a.core.batch.Items[:n], a.core.batch.Items[0].Received+out.Oldest) // the latency until Answer began
+	}
 	a.core.takeDirect(n)
 	a.countRequests(int64(n))
 	a.rt.CountReads(n)

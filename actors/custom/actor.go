@@ -81,6 +81,7 @@ func newWrapper(st *Active, index int) func(env *stage.Env) actor.Actor {
 
 // Receive implements actor.Actor.
 func (a *wrapperActor) Receive(ctx actor.Context) {
+	a.core.now = a.env.Clock.MonoUs()
 	switch m := ctx.Message().(type) {
 	case *actor.Started:
 		if !a.stage.RunsOn(a.env.Role) {
@@ -235,6 +236,7 @@ func (a *wrapperActor) pass(ctx actor.Context) {
 	if len(out) == 0 {
 		return
 	}
+	a.reportHolds(out)
 	var rejected []*Item
 	for i := range out {
 		e := &out[i]

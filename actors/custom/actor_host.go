@@ -194,31 +194,36 @@ func (h *host) Dropped(msg any) {
 	h.release(lost)
 }
 
-func itemsOf(msg any) []Item { return itemsIn(reflect.Indirect(reflect.ValueOf(msg)), nil) }
+// itemsOf returns an abandoned item for each item in a message.
+func itemsOf(msg any) (list []Item) {
+	eachItem(reflect.Indirect(reflect.ValueOf(msg)), true, func(item reflect.Value) {
+		list = append(list, Item{seq: item.FieldByName("seq").Uint(), verdict: abandoned})
+	})
+	return list
+}
 
-// itemsIn appends an abandoned item for each item in v. It follows no pointer except one to an item, because other goroutines may be
-// using the data behind it.
-func itemsIn(v reflect.Value, list []Item) []Item {
+// eachItem visits the items in v. It follows no pointer except one to an item, because other goroutines may be using the data behind it.
+func eachItem(v reflect.Value, inSlices bool, visit func(item reflect.Value)) {
 	if !v.IsValid() {
-		return list
+		return
 	}
 	itemType := reflect.TypeFor[Item]()
 	isItem := func(t reflect.Type) bool { return t == itemType || t == reflect.PointerTo(itemType) }
 	switch t := v.Type(); {
 	case t == itemType:
-		return append(list, Item{seq: v.FieldByName("seq").Uint(), verdict: abandoned})
+		visit(v)
 	case isItem(t):
-		return itemsIn(v.Elem(), list)
-	case t.Kind() == reflect.Slice && isItem(t.Elem()):
-		for i := range v.Len() {
-			list = itemsIn(v.Index(i), list)
+		eachItem(v.Elem(), inSlices, visit)
+	case inSlices && t.Kind() == reflect.Slice && isItem(t.Elem()):
+		items := v.Slice(0, v.Len()) // keeps its length, even if the sender still changes the original
+		for i := range items.Len() {
+			eachItem(items.Index(i), inSlices, visit)
 		}
 	case t.Kind() == reflect.Struct:
 		for i := range v.NumField() {
-			list = itemsIn(v.Field(i), list)
+			eachItem(v.Field(i), inSlices, visit)
 		}
 	}
-	return list
 }
 
 // feedActor gives the actor all items that it has room for. Unlike a Stage, it gets the next batch before it has handled the last one.

@@ -241,3 +241,5 @@ func TestABatchFromATimerOrAnotherStageCannotHurtTheServer(t *testing.T) {
 	s.Pass(time.Second)
 	expectStage(t, s, "test", "up", "panic in a timer: bug")
 }
+
+func (familyEvents) Trace(engine.StepObserver, string, any) func() { return func() {} }

@@ -27,6 +27,7 @@ type wrapper struct {
 
 	serials uint64 // a random number from which Item.serial counts, so that other wrappers and processes use other values
 
+	now     int64 // when the current message arrived, in monotonic microseconds
 	state   wrapperState
 	last    uint64  // sequence number of the last entry
 	backlog []entry // entries waiting for the stage, after those in turns
@@ -73,15 +74,16 @@ var stateNames = [...]string{"starting", "up", "failed", "off"}
 
 // entry is either an item or a message that must keep its position among the items with the same ordering key.
 type entry struct {
-	item Item
-	msg  any // nil if the entry is an item
-	n    uint64
-	key  uint64
-	at   int64 // when the stage received the item
-	size int32 // see Item.size
-	done bool  // the item has its result, and waits for an earlier one
-	own  bool  // the entry belongs to a session of the stage itself
-	sent bool  // the entry has been forwarded, and remains only for the stage; see wrapper_cancel.go
+	item    Item
+	msg     any // nil if the entry is an item
+	n       uint64
+	key     uint64
+	entered int64 // when the wrapper received the item
+	at      int64 // when the stage received the item
+	size    int32 // see Item.size
+	done    bool  // the item has its result, and waits for an earlier one
+	own     bool  // the entry belongs to a session of the stage itself
+	sent    bool  // the entry has been forwarded, and remains only for the stage; see wrapper_cancel.go
 
 	delayed   bool  // the stage has panicked while the entry was in the wrapper
 	delayedAt int64 // when that first happened
@@ -103,7 +105,7 @@ const MostHeld = 8192
 // take accepts an item or a message.
 func (w *wrapper) take(e entry) {
 	w.last++
-	e.n = w.last
+	e.n, e.entered = w.last, w.now
 	if e.msg == nil {
 		e.item.seq, e.size = e.n, e.item.size()
 		e.item.serial = w.serials + cmp.Or(e.item.serial, e.n)

@@ -35,6 +35,9 @@ type Metrics struct {
 	// PathObserver, if not nil, is called for each answered operation and each watch event. It is called concurrently, on the path of
 	// requests, and must not block.
 	PathObserver atomic.Pointer[func(PathTraffic)]
+	// NewConnObserver and StepObserver are set while a trace needs them.
+	NewConnObserver atomic.Pointer[func(*ConnStats) ConnObserver]
+	StepObserver    atomic.Pointer[StepObserver]
 	// QuotaObserver, if not nil, is called with the path of a hard quota for each write that it rejects. It must not block.
 	QuotaObserver atomic.Pointer[func(root string)]
 

@@ -50,7 +50,7 @@ func (rt *Runtime) PropsOn(name string, d actor.Dispatcher, producer func() acto
 func (rt *Runtime) propsWith(key groupKey, d actor.Dispatcher, release func(), inbox *Inbox, producer func() actor.Actor) *actor.Props {
 	name := key.kind
 	busy := rt.busyTime(name, d, release != nil)
-	withLifecycle := func() actor.Actor { return rt.lifecycle(name, release, producer()) }
+	withLifecycle := func() actor.Actor { return rt.lifecycle(key, release, producer()) }
 	makeMailbox := func() actor.Mailbox {
 		m := newMailbox(func(reason, message any, stack []byte) { rt.reportPanic(name, reason, message, stack) })
 		m.busy.Kind = busy
@@ -110,6 +110,7 @@ type lifecycle struct {
 	rt      *Runtime
 	name    string
 	release func()
+	peer    messages.ServerID // see SharedPropsFor
 	// stopping is set when the actor has been told to stop. The library continues to deliver messages until the last child
 	// has stopped. A child that was spawned in that time would never be told to stop, and its parent would wait for ever, so
 	// messages are dropped.
@@ -123,10 +124,10 @@ type supervisingLifecycle struct {
 	actor.SupervisorStrategy
 }
 
-func (rt *Runtime) lifecycle(name string, release func(), inner actor.Actor) actor.Actor {
-	s := lifecycle{Actor: inner, rt: rt, name: name, release: release}
+func (rt *Runtime) lifecycle(key groupKey, release func(), inner actor.Actor) actor.Actor {
+	s := lifecycle{Actor: inner, rt: rt, name: key.kind, peer: key.member, release: release}
 	if rt.Wrap != nil {
-		s.Actor = rt.Wrap(name, inner)
+		s.Actor = rt.Wrap(key.kind, inner)
 	}
 	if strategy, ok := inner.(actor.SupervisorStrategy); ok {
 		return &supervisingLifecycle{lifecycle: s, SupervisorStrategy: strategy}
@@ -160,8 +161,17 @@ func (s *lifecycle) Receive(ctx actor.Context) {
 			s.rt.Metrics.DeadLetters.Inc()
 			return
 		}
+		if observe := s.rt.Metrics.StepObserver.Load(); observe != nil {
+			s.receiveObserved(ctx, *observe)
+			return
+		}
 		s.Actor.Receive(ctx)
 	}
+}
+
+func (s *lifecycle) receiveObserved(ctx actor.Context, observe StepObserver) {
+	defer observe(Step{Actor: s.name, Peer: s.peer}, ctx.Message())()
+	s.Actor.Receive(ctx)
 }
 
 // lastMessage catches a panic. Otherwise the library would leave the actor half stopped for ever, and the next pipeline

@@ -213,13 +213,19 @@ func (a *finalActor) failed(err error) {
 
 // took notes how long it took since began to answer all these. Transactions and what was rejected are writes.
 func (a *finalActor) took(began int64, items []messages.Delivery) {
-	writes := int64(0)
+	writes, now := int64(0), a.env.Clock.MonoUs()
 	for i := range items {
-		if items[i].Proposal != nil || items[i].Refusal != nil {
+		switch d := &items[i]; {
+		case d.Proposal != nil:
 			writes++
+		case d.Refusal != nil:
+			writes++
+			a.noteIfFailed(d, began, now)
+		case d.Request.Op == messages.OpRejected:
+			a.noteIfFailed(d, began, now)
 		}
 	}
-	n, took := int64(len(items)), a.env.Clock.MonoUs()-began
+	n, took := int64(len(items)), now-began
 	part := took * writes / max(n, 1)
 	a.env.Metrics.WriteFinalTime.Share(part, writes)
 	a.env.Metrics.ReadFinalTime.Share(took-part, n-writes)

@@ -239,6 +239,9 @@ func (a *syncActor) sync(ctx actor.Context) {
 	a.env.Metrics.FsyncTime.Observe(took, 1)
 	a.env.Metrics.LastFsync.Wrote(took, a.synced)
 	a.env.Metrics.Timeline.Synced(a.batch, before, a.synced)
+	if observe := a.env.Metrics.StepObserver.Load(); observe != nil {
+		(*observe)(engine.Step{Actor: stage.NameSync, Message: "fsync", BeganUs: before}, &messages.Proposals{Items: a.batch})()
+	}
 	a.measure()
 	if took/1000 > a.slowMs {
 		a.env.Metrics.FsyncSlow.Inc()

@@ -48,7 +48,11 @@ type Way struct {
 	Whole   bool   // true if the breakdown spans from reading the request to replying; false if it covers only the recorded stages
 	Total   int64
 	Parts   [Parts]int64
+	Xid     int32            // the client's number for the request
+	Err     messages.ErrCode // if it is not ErrOK, the write has failed, and Zxid is 0
 }
+
+func (w Way) micros() int64 { return w.Total }
 
 // fill computes the phases between the time the request was read (`received`) and the time the reply was sent (`replied`). Either time
 // may be 0 if unknown. If the time of an intermediate point is unknown, or is later than the time of the next point, the time of the

@@ -10,41 +10,47 @@ import (
 // SlowestKept is the number of slowest writes kept per period.
 const SlowestKept = 20
 
-// `slowest` keeps the slowest writes of the current and the previous period. Its lock is taken only for writes that qualify for
+// failedKept is that number for failed writes.
+const failedKept = 10
+
+// timed is an entry of a list of the slowest.
+type timed interface{ micros() int64 }
+
+// slowest keeps the slowest entries of the current and the previous period. Its lock is taken only for entries that qualify for
 // the list.
-type slowest struct {
+type slowest[T timed] struct {
 	above atomic.Int64 // latency that a write must exceed to qualify, in microseconds; 0 until the list is full
 
 	mu      sync.Mutex
-	periods [2][]Way // the current and the previous period, slowest write first
+	periods [2][]T // the current and the previous period, slowest write first
 }
 
 // qualifies reports whether a write with this latency belongs in the list.
-func (s *slowest) qualifies(us int64) bool { return us > s.above.Load() }
+func (s *slowest[T]) qualifies(us int64) bool { return us > s.above.Load() }
 
-func (s *slowest) add(w Way) {
+func (s *slowest[T]) add(w T, kept int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := append(s.periods[0], w)
 	slices.SortStableFunc(list, bySlowness)
-	if len(list) >= SlowestKept {
-		list = list[:SlowestKept]
-		s.above.Store(list[SlowestKept-1].Total)
+	if len(list) >= kept {
+		list = list[:kept]
+		s.above.Store(list[kept-1].micros())
 	}
 	s.periods[0] = list
 }
 
-func bySlowness(a, b Way) int { return cmp.Compare(b.Total, a.Total) }
+func bySlowness[T timed](a, b T) int { return cmp.Compare(b.micros(), a.micros()) }
 
-func (s *slowest) list() []Way {
+func (s *slowest[T]) list(limit int) []T {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := slices.Concat(s.periods[0], s.periods[1])
 	slices.SortStableFunc(list, bySlowness)
-	return list[:min(len(list), SlowestKept)]
+	return list[:min(len(list), limit)]
 }
 
-func (s *slowest) beginPeriod() {
+func (s *slowest[T]) beginPeriod() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.periods[1], s.periods[0] = s.periods[0], nil

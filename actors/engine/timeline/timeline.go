@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/troupekeeper/troupe/actors/engine/metric"
@@ -15,7 +16,9 @@ type Timeline struct {
 	Parts [Parts]metric.Summary
 
 	notes   atomic.Pointer[notes]
-	slowest slowest
+	slowest slowest[Way]
+	failed  slowest[Way] // a separate list, so that a burst of routine errors displaces no other write
+	holds   slowest[Hold]
 	now     applying
 }
 
@@ -37,9 +40,9 @@ const (
 // write is the slowest write of a batch. The final stage fills it in, the connection's loop completes it, and admin requests may read
 // it concurrently.
 type write struct {
-	zxid, session, op, made, received, replied atomic.Int64
-	conn                                       atomic.Uint64
-	path                                       atomic.Pointer[string] // nil if the write was not slow enough to be listed
+	zxid, session, xid, op, made, received, replied atomic.Int64
+	conn                                            atomic.Uint64
+	path                                            atomic.Pointer[string] // nil if the write was not slow enough to be listed
 }
 
 // `applying` describes the batch that the final stage is applying.
@@ -96,6 +99,7 @@ func (t *Timeline) Apply(batch []messages.Delivery) {
 	n.next++
 	w.zxid.Store(0) // marks the entry as invalid while it changes
 	w.session.Store(int64(r.Session))
+	w.xid.Store(int64(r.Xid))
 	w.op.Store(int64(r.Op))
 	w.made.Store(h.Made())
 	w.received.Store(r.Received)
@@ -122,6 +126,18 @@ func (t *Timeline) Applied(clock func() int64) {
 	t.now = applying{}
 }
 
+// Failed is called by the final stage for a write that has become no transaction, with the times at which its batch began and ended.
+// describe is called only if the write is among the slowest. All time before the batch counts as the part Prep.
+func (t *Timeline) Failed(r *messages.Request, code messages.ErrCode, began, ended int64, describe func() (path string, wallMs int64)) {
+	if !t.failed.qualifies(ended - r.Received) {
+		return
+	}
+	way := Way{Session: r.Session, Xid: r.Xid, Op: r.Op, Err: code}
+	way.Path, way.Time = describe()
+	way.fill(r.Received, [stages]int64{Committed: began, Applied: ended}, ended)
+	t.failed.add(way, failedKept)
+}
+
 // Replied is called by a connection that has written all its output to the socket. last is the zxid of the last reply.
 func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64) {
 	n := t.notes.Load()
@@ -142,7 +158,7 @@ func (t *Timeline) Replied(conn messages.ConnID, last uint64, clock func() int64
 		t.Parts[i].Observe(way.Parts[i], 1)
 	}
 	if path := w.path.Load(); path != nil {
-		t.slowest.add(way)
+		t.slowest.add(way, SlowestKept)
 	}
 }
 
@@ -151,6 +167,7 @@ func (n *notes) way(w *write) (way Way, ok bool) {
 	zxid := w.zxid.Load()
 	way = Way{
 		Zxid: messages.Zxid(zxid), Session: messages.SessionID(w.session.Load()), Op: messages.OpCode(w.op.Load()), Time: w.made.Load(),
+		Xid: int32(w.xid.Load()),
 	}
 	if path := w.path.Load(); path != nil {
 		way.Path = *path
@@ -194,8 +211,12 @@ func (t *Timeline) Ways(zxids []messages.Zxid) (ways []Way) {
 }
 
 // Slowest returns the slowest writes of the last five to ten minutes, slowest first, provided that BeginPeriod is called every five
-// minutes.
-func (t *Timeline) Slowest() []Way { return t.slowest.list() }
+// minutes. Besides SlowestKept successful writes, it includes the slowest failed ones.
+func (t *Timeline) Slowest() []Way {
+	list := append(t.slowest.list(SlowestKept), t.failed.list(failedKept)...)
+	slices.SortStableFunc(list, bySlowness)
+	return list
+}
 
 // BeginPeriod starts a new period and discards data from before the previous one.
 func (t *Timeline) BeginPeriod() {
@@ -203,4 +224,6 @@ func (t *Timeline) BeginPeriod() {
 		t.Parts[i].BeginPeriod()
 	}
 	t.slowest.beginPeriod()
+	t.failed.beginPeriod()
+	t.holds.beginPeriod()
 }

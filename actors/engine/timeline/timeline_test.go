@@ -139,3 +139,19 @@ func TestSlowestWritesAreListedForTwoPeriods(t *testing.T) {
 	s.BeginPeriod()
 	check("when there was nothing for two periods", 0, 0)
 }
+
+func TestFailedWritesDisplaceNoOthers(t *testing.T) {
+	s := &server{T: t}
+	s.write(1, [stages]int64{1, 1, 1, 2, 2, 3}, 4)
+	for i := range int64(3 * SlowestKept) {
+		r := &messages.Request{Op: messages.OpCreate, Received: 1}
+		s.Failed(r, messages.ErrNodeExists, 1+(10+i)*ms, 1+(11+i)*ms, func() (string, int64) { return "/x", 5 })
+	}
+	list := s.Slowest()
+	if len(list) != failedKept+1 || list[failedKept].Zxid != 1 {
+		t.Fatalf("got %+v, want the slowest failed writes, and then transaction 1", list)
+	}
+	if w := list[0]; w.Err != messages.ErrNodeExists || !w.Whole || w.Parts != [Parts]int64{Prep: 69 * ms, Apply: ms} || w.Total != 70*ms {
+		t.Errorf("the slowest failed write is %+v", w)
+	}
+}

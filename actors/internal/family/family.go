@@ -41,6 +41,8 @@ type Panic struct {
 type Owner interface {
 	// Observed reports a message that a member is about to handle or has dropped, or a response that is addressed to no actor.
 	Observed(to string, msg any, dropped bool)
+	// Trace passes the items of a message that a member is about to handle to the observer of a running trace.
+	Trace(observe engine.StepObserver, to string, msg any) (end func())
 	// Panicked reports a panic that does not fail the family, before the member's supervisor handles it.
 	Panicked(p Panic)
 	// Dropped reports a message that a member will never handle, because its supervisor has stopped it after a panic.

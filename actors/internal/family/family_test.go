@@ -16,9 +16,11 @@ type events chan string
 
 func (e events) Panicked(p Panic)           { e <- fmt.Sprintf("panic in %T", p.Message) }
 func (e events) Observed(string, any, bool) {}
-func (e events) Dropped(any)                {}
-func (e events) Failed(err error, _ []byte) { e <- err.Error() }
-func (e events) Exited()                    { e <- "exited" }
+
+func (e events) Trace(engine.StepObserver, string, any) func() { return func() {} }
+func (e events) Dropped(any)                                   {}
+func (e events) Failed(err error, _ []byte)                    { e <- err.Error() }
+func (e events) Exited()                                       { e <- "exited" }
 
 // expect waits for the given events, in any order.
 func (e events) expect(t *testing.T, want ...string) {

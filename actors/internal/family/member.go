@@ -140,6 +140,9 @@ func (m *member) observe(to string, msg any, dropped bool) {
 
 func (m *member) receive(msg any) {
 	m.observe(m.pid.Id, msg, false)
+	if observe, owner := m.family.rt.Metrics.StepObserver.Load(), m.family.owner.Load(); observe != nil && owner != nil {
+		defer (*owner).Trace(*observe, m.pid.Id, actor.UnwrapEnvelopeMessage(msg))()
+	}
 	m.invoker.InvokeUserMessage(msg)
 	if _, passive := actor.UnwrapEnvelopeMessage(msg).(actor.NotInfluenceReceiveTimeout); m.timeout > 0 && !passive {
 		m.setTimeout(m.timeout)

@@ -1,0 +1,90 @@
+package custom
+
+import (
+	"reflect"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// reportHolds reports how long the stage has had the items that it releases, for slow_writes and for traces.
+func (a *wrapperActor) reportHolds(out []entry) {
+	now, observe := a.core.now, a.env.Metrics.StepObserver.Load()
+	held := traced{place: a.stage.Place} // the items that the stage has received at the time since
+	var since int64
+	report := func() {
+		held.begin(*observe, engine.Step{Actor: "stage-" + a.stage.ID, Message: "Item", BeganUs: since})()
+	}
+	for i := range out {
+		e := &out[i]
+		if e.msg != nil {
+			continue
+		}
+		if e.item.request != nil {
+			a.env.Metrics.Timeline.Held(a.stage.ID, e.item.request, now-e.entered)
+		}
+		if observe == nil {
+			continue
+		}
+		if e.at != since {
+			report()
+			held, since = traced{place: a.stage.Place}, e.at
+		}
+		held.add(e.item.request, e.item.txn)
+	}
+	if observe != nil {
+		report()
+	}
+}
+
+// Trace implements family.Owner.
+func (h *host) Trace(observe engine.StepObserver, to string, msg any) (end func()) {
+	v := reflect.Indirect(reflect.ValueOf(msg))
+	if !v.IsValid() {
+		return func() {}
+	}
+	// A pointer may lead to state that the stage's actors share under a lock. Its slices cannot be read safely.
+	_, batch := msg.(*Batch)
+	items := traced{place: h.spec.Place}
+	eachItem(v, batch || !v.CanAddr(), func(item reflect.Value) {
+		request, txn := item.FieldByName("request"), item.FieldByName("txn")
+		items.add((*messages.Request)(request.UnsafePointer()), (*messages.Proposal)(txn.UnsafePointer()))
+	})
+	_, name, _ := strings.Cut(to, "/") // "actor" or "actor/child"
+	name = strings.TrimPrefix(name, "actor/")
+	if strings.HasPrefix(name, "$") { // the library has generated it
+		name = "child"
+	}
+	step := engine.Step{Actor: "stage-" + h.spec.ID + "/" + name, Message: v.Type().Name()}
+	if step.Message == "" {
+		step.Message = v.Kind().String()
+	}
+	return items.begin(observe, step)
+}
+
+// traced identifies items to a trace: by their requests, or at AfterCommit by their transactions.
+type traced struct {
+	place        Place
+	requests     []messages.Request
+	transactions []messages.Proposal
+}
+
+func (t *traced) add(r *messages.Request, txn *messages.Proposal) {
+	if r != nil {
+		id := messages.Request{Session: r.Session, Xid: r.Xid}
+		if t.place != BeforeRequest { // the request processor assigns it as soon as the item is released
+			id.Ticket = r.Ticket
+		}
+		t.requests = append(t.requests, id)
+	} else if txn != nil {
+		t.transactions = append(t.transactions, messages.Proposal{Header: messages.TxnHeader{Zxid: txn.Header.Zxid}})
+	}
+}
+
+func (t *traced) begin(observe engine.StepObserver, s engine.Step) (end func()) {
+	if len(t.transactions) > 0 {
+		return observe(s, &messages.Proposals{Items: t.transactions})
+	}
+	return observe(s, &messages.Requests{Items: t.requests})
+}
