@@ -8,6 +8,7 @@ import (
 	"github.com/troupekeeper/troupe/server/console"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/symptoms"
+	"github.com/troupekeeper/troupe/server/internal/tracing"
 	"github.com/troupekeeper/troupe/server/status"
 	"github.com/troupekeeper/troupe/server/takeover"
 )
@@ -23,6 +24,7 @@ var ownFeatures = []func(*Server) (feature.Parts, error){
 	(*Server).closePortsAtStop, // waits for requests that use the features above, after those below have closed their endless streams
 	(*Server).startConsole,
 	(*Server).startFeed,
+	func(a *Server) (feature.Parts, error) { return tracing.Start(a.env) },
 	(*Server).openPorts,
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/custom"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/engine/timeline"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/cluster"
@@ -103,6 +104,8 @@ type Environment struct {
 
 	// Stages are the custom and built-in stages that are enabled on this server, in the configured order.
 	Stages []custom.Active
+	// StageHolds returns the longest delays of writes by the stages of this member and of its leader. It may be nil.
+	StageHolds func() []timeline.Hold
 	// StageDifferences is status.Collector.StageDifferences. It may be nil.
 	StageDifferences func() (all, leaderLacks int64)
 

@@ -39,26 +39,37 @@ type writeReport struct {
 	Whole     bool   `json:"whole"`
 	Total     int64  `json:"total_us"`
 	Parts     fields `json:"parts_us"`
+	// Stages has the microseconds that custom stages have taken on any member, by stage id. They are included in Parts.
+	Stages map[string]int64 `json:"stages_us,omitempty"`
+	Result string           `json:"result,omitempty"` // the error of a failed write, whose zxid is 0x0
 }
 
 func runWrites(env *Environment, a url.Values) (commandResult, error) {
 	timeline := &env.Runtime.Metrics.Timeline
 	if !a.Has(zxidsArgument) {
-		return writesResult{writeReports(timeline.Slowest())}, nil
+		return writesResult{writeReports(env, timeline.Slowest())}, nil
 	}
 	zxids, err := parseZxids(a.Get(zxidsArgument))
 	if err != nil {
 		return nil, err
 	}
-	return writesResult{writeReports(timeline.Ways(zxids))}, nil
+	return writesResult{writeReports(env, timeline.Ways(zxids))}, nil
 }
 
-func writeReports(ways []timeline.Way) []writeReport {
+func writeReports(env *Environment, ways []timeline.Way) []writeReport {
+	var holds []timeline.Hold
+	if env.StageHolds != nil && len(ways) > 0 {
+		holds = env.StageHolds()
+	}
 	reports := make([]writeReport, 0, len(ways))
 	for _, w := range ways {
 		r := writeReport{Time: w.Time, Path: w.Path, Zxid: w.Zxid.String(), Whole: w.Whole, Total: w.Total}
 		if w.Whole {
 			r.Session, r.Operation = w.Session.String(), w.Op.String()
+			r.Stages = stageTimes(w, holds)
+		}
+		if w.Err != messages.ErrOK {
+			r.Result = w.Err.Error()
 		}
 		for part, us := range w.Parts {
 			r.Parts = append(r.Parts, field{timeline.Part(part).String(), us})
@@ -66,6 +77,17 @@ func writeReports(ways []timeline.Way) []writeReport {
 		reports = append(reports, r)
 	}
 	return reports
+}
+
+// stageTimes returns the longest hold of a write by each stage. A hold that exceeds the write is that of another one with the same xid.
+func stageTimes(w timeline.Way, holds []timeline.Hold) map[string]int64 {
+	times := map[string]int64{}
+	for _, h := range holds {
+		if h.Session == w.Session && h.Xid == w.Xid && h.Us <= w.Total {
+			times[h.Stage] = max(times[h.Stage], h.Us)
+		}
+	}
+	return times
 }
 
 func parseZxids(text string) (zxids []messages.Zxid, err error) {

@@ -84,6 +84,21 @@
 
 - title: Clients and users
   routes:
+    GET /trace:
+      help: >-
+        The [live requests](tracing.md) of all members, as JSON lines. Each has a `type`, a `time` in Unix milliseconds and a `member`.
+        The type `request` has `operation`, `path`, `other_paths`, `path_hidden`, `result`, `duration_us`, `session`, `users`, `address`,
+        `zxid` and `steps`; empty fields are omitted. The types `missing`, `resumed` and `dropped` have a `text`. `idle` is sent every second,
+        and `end` after `for`. The status is 503 if too many traces are running.
+      parameters:
+        path: only this subtree
+        session: only this session
+        user: only this user
+        address: only this IP address or CIDR block
+        errors: only failed requests
+        slower: only requests that take at least this duration, such as `50ms`
+        actors: add `steps`, each with `member`, `actor`, `peer`, `message`, `start_us`, `wait_us` and `work_us`
+        for: end after this duration
     GET /sessions:
       help: The clients of all members, with their load.
       parameters:

@@ -113,6 +113,26 @@ func touches(op messages.OpCode, body []byte, root string) bool {
 	return t.touches(root)
 }
 
+// Paths appends the paths that a request names to list. They may be invalid, and share the memory of body.
+func Paths(list []string, op messages.OpCode, body []byte) []string {
+	switch op.Base() {
+	case messages.OpMulti, messages.OpMultiRead:
+		for _, t := range multiTargets(op, body) {
+			list = append(list, t.path)
+		}
+		return list
+	case messages.OpSetWatches:
+		d := jute.NewFrozenDecoder(body)
+		w := jute.DecodeSetWatches(&d, op)
+		return slices.Concat(list, w.Data, w.Exist, w.Child, w.Persistent, w.PersistentRecursive)
+	case messages.OpListWithOptions: // a version precedes the path
+		body = body[min(4, len(body)):]
+	case messages.OpReconfig:
+		return append(list, messages.ConfigPath)
+	}
+	return append(list, jute.PeekPath(body))
+}
+
 // multiTargets returns the target of each operation. A malformed request counts as far as it can be decoded.
 func multiTargets(op messages.OpCode, body []byte) []target {
 	d := jute.NewFrozenDecoder(body)

@@ -1,0 +1,225 @@
+package tracing
+
+import (
+	"encoding/binary"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/troupekeeper/troupe/actors/auth"
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/messages/jute"
+	"github.com/troupekeeper/troupe/server/internal/limits"
+	"github.com/troupekeeper/troupe/server/trace"
+)
+
+const (
+	// maxPending exceeds the number of requests that flow control lets a connection hold. keptPending is the capacity that an idle one keeps.
+	maxPending, keptPending = 1 << 18, 1024
+	// maxTextBytes limits each path and user name in a record.
+	maxTextBytes = 1024
+	// replyHeaderSize includes the frame's length.
+	replyHeaderSize = 4 + 4 + 8 + 4
+	// errConnectionLoss is the result that a client reports for a request without a reply.
+	errConnectionLoss messages.ErrCode = -4
+	connectionLoss                     = "connection loss"
+)
+
+// follower matches one connection's replies with its requests, and offers the finished requests to the traces.
+type follower struct {
+	recorder *recorder
+	stats    *engine.ConnStats
+	pending  []pending
+	next     int // the index of the oldest unanswered request
+	lastXid  int32
+	// settled is false while the connection may not have published its session or a login yet.
+	settled bool
+
+	// These fields cache the traces that select the client. They are valid while the first three are current.
+	all        *[]*subscription
+	identities *[]messages.Identity
+	session    messages.SessionID
+	client     trace.Event
+	traces     []*subscription
+}
+
+type pending struct {
+	xid        int32
+	op         messages.OpCode
+	receivedUs int64
+	body       []byte
+}
+
+func (r *recorder) newFollower(stats *engine.ConnStats) engine.ConnObserver {
+	return &follower{recorder: r, stats: stats}
+}
+
+// Request implements engine.ConnObserver. It skips a request that no trace can select, unless the client does not number its requests
+// consecutively. The reply could then be mistaken for that of another request.
+func (f *follower) Request(xid int32, op messages.OpCode, body []byte, receivedUs int64) {
+	consecutive := xid == f.lastXid+1
+	f.lastXid = xid
+	if consecutive && f.settled && f.all == f.recorder.traces.Load() && !f.maySelect(op, body) {
+		return
+	}
+	if len(f.pending)-f.next < maxPending {
+		f.pending = append(f.pending, pending{xid, op, receivedUs, body})
+	}
+}
+
+// maySelect checks the client, and the path of an operation whose record starts with its only one.
+func (f *follower) maySelect(op messages.OpCode, body []byte) bool {
+	onePath := (op >= messages.OpCreate && op <= messages.OpGetChildren2) || op == messages.OpCreate2
+	for _, s := range f.traces {
+		if !onePath || s.filter.Path == "" || messages.HasPathPrefix(jute.PeekPath(body), s.filter.Path) {
+			return true
+		}
+	}
+	return false
+}
+
+// Output implements engine.ConnObserver. A piece belongs to the frame that it interrupts or ends, or else consists of watch events.
+func (f *follower) Output(frames []byte, pieces []messages.Piece) {
+	if len(f.pending) == 0 {
+		return
+	}
+	f.refresh()
+	f.settled = true
+	now := f.recorder.rt.Clock.MonoUs()
+	for at := 0; at+replyHeaderSize <= len(frames) && f.next < len(f.pending); {
+		frame := frames[at:]
+		if p := &f.pending[f.next]; p.xid == int32(binary.BigEndian.Uint32(frame[4:])) {
+			f.next++
+			code := messages.ErrCode(binary.BigEndian.Uint32(frame[16:]))
+			if p.op == messages.OpMulti && code == messages.ErrOK {
+				code = multiError(frame[replyHeaderSize:])
+			}
+			f.finish(p, code, messages.Zxid(binary.BigEndian.Uint64(frame[8:])), now)
+		}
+		start, left := at, 4+int(binary.BigEndian.Uint32(frame))
+		for ; len(pieces) > 0 && pieces[0].At-at < left; pieces = pieces[1:] {
+			if pieces[0].At > start {
+				left -= pieces[0].At - at + len(pieces[0].Data)
+				at = pieces[0].At
+			}
+		}
+		at += left
+	}
+	f.compact()
+}
+
+// multiError returns the error of the operation that has failed. In the results of a failed multi, the earlier operations have the code 0.
+func multiError(results []byte) messages.ErrCode {
+	d := jute.NewDecoder(results)
+	for {
+		op, done, _, code := messages.OpCode(d.Int()), d.Bool(), d.Int(), messages.ErrCode(d.Int())
+		if d.Err() != nil || done || op != messages.OpError {
+			return messages.ErrOK
+		}
+		if code != messages.ErrOK {
+			return code
+		}
+	}
+}
+
+// Reply implements engine.ConnObserver.
+func (f *follower) Reply(xid int32, code messages.ErrCode) {
+	f.refresh()
+	f.settled = false
+	now := f.recorder.rt.Clock.MonoUs()
+	if xid == messages.XidAuth {
+		f.finish(&pending{xid: xid, op: messages.OpAuth, receivedUs: now}, code, 0, now)
+	} else if len(f.pending) > 0 && f.pending[f.next].xid == xid {
+		f.finish(&f.pending[f.next], code, 0, now)
+		f.next++
+		f.compact()
+	}
+}
+
+// Closed implements engine.ConnObserver.
+func (f *follower) Closed() {
+	f.refresh()
+	now := f.recorder.rt.Clock.MonoUs()
+	for i := f.next; i < len(f.pending); i++ {
+		f.finish(&f.pending[i], errConnectionLoss, 0, now)
+	}
+	f.pending, f.next = nil, 0
+}
+
+// compact removes the answered requests once they are the majority.
+func (f *follower) compact() {
+	if 2*f.next >= len(f.pending) {
+		f.pending, f.next = slices.Delete(f.pending, 0, f.next), 0
+	}
+	if len(f.pending) == 0 && cap(f.pending) > keptPending {
+		f.pending = nil
+	}
+}
+
+// refresh determines the traces that select the client, if they or the client have changed.
+func (f *follower) refresh() {
+	all, identities, session := f.recorder.traces.Load(), f.stats.Identities.Load(), messages.SessionID(f.stats.Session.Load())
+	if all == f.all && identities == f.identities && session == f.session {
+		return
+	}
+	f.all, f.identities, f.session = all, identities, session
+	f.client = trace.Event{Type: trace.Request, Member: f.recorder.self, Session: session.String(), Address: f.stats.Remote}
+	if host, _, err := net.SplitHostPort(f.stats.Remote); err == nil {
+		f.client.Address = host
+	}
+	if identities != nil {
+		for _, id := range *identities {
+			if id.Scheme != messages.SchemeIP {
+				f.client.Users = append(f.client.Users, shorten(id.Scheme+":"+auth.ReportedName(id)))
+			}
+		}
+	}
+	f.traces = slices.DeleteFunc(slices.Clone(*all), func(s *subscription) bool { return !s.filter.MatchesClient(&f.client) })
+}
+
+// finish offers a request to the traces whose filters it meets.
+func (f *follower) finish(p *pending, code messages.ErrCode, zxid messages.Zxid, nowUs int64) {
+	for _, s := range f.traces {
+		if (s.filter.Errors && code == messages.ErrOK) || nowUs-p.receivedUs < s.filter.Slower.Microseconds() {
+			continue
+		}
+		var space [1]string
+		paths := limits.Paths(space[:0], p.op, p.body)
+		i := 0
+		for s.filter.Path != "" && i < len(paths) && !messages.HasPathPrefix(paths[i], s.filter.Path) {
+			i++
+		}
+		if (s.filter.Path != "" && i == len(paths)) || !s.reserve() {
+			continue
+		}
+		r := f.record(p, code, zxid, nowUs)
+		// The body of an unknown operation or an invalid path may be anything, even a value. A sequential node's path may end in a slash.
+		if i < len(paths) && (p.op.Known() || p.op.IsKeeper()) && messages.ValidPath(paths[i]+"0") {
+			r.Event.Path, r.Event.OtherPaths = shorten(paths[i]), len(paths)-1
+		}
+		s.add(r)
+	}
+}
+
+func (f *follower) record(p *pending, code messages.ErrCode, zxid messages.Zxid, nowUs int64) record {
+	e := f.client
+	e.Operation, e.Result, e.DurationUs = p.op.String(), code.Error(), nowUs-p.receivedUs
+	e.Time = f.recorder.rt.Clock.WallMs() - e.DurationUs/1000
+	if code == errConnectionLoss {
+		e.Result = connectionLoss
+	}
+	k := key{Session: f.session, Xid: p.xid, ReceivedUs: p.receivedUs, RepliedUs: nowUs}
+	if code == messages.ErrOK && p.op.IsWrite() && p.op != messages.OpCheck && zxid != 0 {
+		k.Zxid, e.Zxid = zxid, zxid.String()
+	}
+	return record{e, k}
+}
+
+// shorten returns a copy of text that has at most maxTextBytes and an ellipsis.
+func shorten(text string) string {
+	if len(text) > maxTextBytes {
+		return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
+	}
+	return strings.Clone(text)
+}
