@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
 	"github.com/troupekeeper/troupe/cmd/internal/provision"
 	"github.com/troupekeeper/troupe/cmd/internal/rollback"
+	"github.com/troupekeeper/troupe/cmd/internal/tracecmd"
 	"github.com/troupekeeper/troupe/cmd/internal/usercmd"
 	"github.com/troupekeeper/troupe/cmd/internal/wrap"
 	"github.com/troupekeeper/troupe/cmd/troupe/backup"
@@ -84,8 +85,8 @@ func (p Program) newRoot() *cobra.Command {
 		root.AddCommand(commands...)
 	}
 	group("Start", p.newServeCommand(), ensemble.New(p.Stages...), newCLICommand(), contexts.New())
-	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), usercmd.New(), status.New(), roll.New(), leave.New(), limitcmd.New(),
-		cli.New())
+	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), usercmd.New(), status.New(), tracecmd.New(), roll.New(), leave.New(),
+		limitcmd.New(), cli.New())
 	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),
 		newSnapshotCommand())
 	group("Operate (migration)", moving.NewImport(), moving.NewExport(), moving.NewCompare(), takeover.New())

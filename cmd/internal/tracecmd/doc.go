@@ -1,0 +1,2 @@
+// Package tracecmd implements `troupe trace`, which prints, saves and reads the events of the admin route /trace.
+package tracecmd
