@@ -15,6 +15,7 @@ import { MemberPage } from "./pages/member.js";
 import { Nodes } from "./pages/nodes.js";
 import { Overview } from "./pages/overview.js";
 import { Pipeline } from "./pages/pipeline.js";
+import { Trace } from "./pages/trace.js";
 import { html, render, useEffect, useState } from "./vendor/preact.js";
 
 /**
@@ -36,6 +37,7 @@ const pages = {
   overview: { title: "Overview", page: Overview },
   member: { title: "Member", page: MemberPage, unlisted: true },
   pipeline: { title: "Pipeline", page: Pipeline },
+  trace: { title: "Trace", page: Trace },
   nodes: { title: "Nodes", page: Nodes, session: true },
   locks: { title: "Locks", page: Locks },
   clients: { title: "Clients", page: Clients },

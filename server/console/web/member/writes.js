@@ -8,7 +8,10 @@ import { sentence } from "../overview/report.js";
 import { html, useState } from "../vendor/preact.js";
 import { refreshMs } from "./terms.js";
 
-/** @typedef {{time: number, session: string, operation: string, path: string, zxid: string, total_us: number, parts_us: Record<string, number>}} Write */
+/**
+ * @typedef {{time: number, session: string, operation: string, path: string, zxid: string, total_us: number, parts_us: Record<string, number>,
+ *   stages_us?: Record<string, number>, result?: string}} Write
+ */
 
 /** The parts of a write, in order, and the event that ends each. */
 const parts = Object.entries({
@@ -41,7 +44,7 @@ export function SlowWrites({ member }) {
           <th>Time</th><th>Request</th><th class="n">Total</th><th>Breakdown</th>
           ${parts.map(([name, end], i) => html`<th class="n" title=${end}><i class="member-part" data-part=${i} /> ${name}</th>`)}
         </tr></thead>
-        <tbody>${(all ? writes : writes.slice(0, initialRows)).map((write) => html`<${Row} key=${write.zxid} write=${write} max=${writes[0].total_us} hides=${Boolean(value?.hidden)} />`)}</tbody>
+        <tbody>${(all ? writes : writes.slice(0, initialRows)).map((write) => html`<${Row} write=${write} max=${writes[0].total_us} hides=${Boolean(value?.hidden)} />`)}</tbody>
       </table>`
     }
     ${writes.length > initialRows && html`<p><button type="button" class="link" onClick=${() => setAll(!all)}>${all ? "Show fewer writes" : `Show all ${writes.length} writes`}</button></p>`}
@@ -66,6 +69,8 @@ function Row({ write, max, hides }) {
     <td class="request">
       <a href=${to("clients", { session: write.session })} title=${`Session ${write.session}, zxid ${write.zxid}`}>${visible(write.operation)}</a>${" "}
       ${write.path ? html`<${PathLink} path=${write.path} />` : hides && html`<span class="dim">no visible path</span>`}
+      ${write.result && html` <span class="warn">${write.result}</span>`}
+      ${Object.entries(write.stages_us ?? {}).map(([id, us]) => html` <span class="dim">${latency(us / 1000)} in stage ${id}</span>`)}
     </td>
     <td class="n"><b>${latency(write.total_us / 1000)}</b></td>
     <td class="breakdown">
