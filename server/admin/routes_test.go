@@ -53,6 +53,7 @@ func classes() map[string]class {
 	// These reveal paths and sessions, like the wchp and dump commands.
 	add(viewClass, "GET ", "/sessions", "/sessions/{id}", "/sessions/{id}/legacy", "/locks", "/watchers", "/console/api/clients",
 		"/console/api/watchers", "/console/api/locks", "/console/api/session", "/console/api/session/legacy")
+	add(viewClass, "GET ", "/trace")
 	// These use the user's own session, so ACLs apply.
 	add(viewClass, "GET ", "/console/api/children", "/console/api/nearest", "/console/api/find", "/console/api/changes", "/console/api/node",
 		"/console/api/node/wait", "/console/api/node/below")

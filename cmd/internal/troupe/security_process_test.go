@@ -48,6 +48,7 @@ var operations = []operation{
 	{"cli move-leader 1", `1`, 0, ownerAllowed},
 	{"cli who", `admin`, 0, ownerAllowed},
 	{"cli top", `(?i)session`, 0, ownerAllowed},
+	{"trace --for 300ms", `tracing through`, 0, ownerAllowed},
 	{"user list", `NAME +ROLE`, 0, loginNeeded},
 	{"limit add --path /unused --rate 5", `limited path /unused`, 0, ownerAllowed},
 	{"limit remove --all", `removed all limits`, 0, ownerAllowed},

@@ -89,6 +89,6 @@ func repeat(f *pflag.Flag) string {
 var (
 	digestUser = regexp.MustCompile(`^digest:[^: ]+`)
 	urlLogin   = regexp.MustCompile(`^(\w+://)?.*@`)
-	suggestion = regexp.MustCompile(`(\bby )?\btroupe (status|roll|leave|recover|takeover|history|undelete|cli|consumer skip|codec retire|` +
-		`(backup|user|limit) (save|restore|list|add|passwd|remove))\b( --help)?`)
+	suggestion = regexp.MustCompile(`(\bby )?\btroupe (status|trace|roll|leave|recover|takeover|history|undelete|cli|consumer skip|` +
+		`codec retire|(backup|user|limit) (save|restore|list|add|passwd|remove))\b( --help)?`)
 )
