@@ -174,6 +174,9 @@ func TestACommittedWriteThatPanicsInAStage(t *testing.T) {
 			if closes := s.Place == custom.BeforeReply; c.peer.Closed() != closes || (len(c.take()) == 0) != closes {
 				t.Fatalf("the connection with the poisoned write is closed: %v", c.peer.Closed())
 			}
+			if n := p.rt.Metrics.ConnsClosed[messages.EndStage].Load(); (n > 0) != c.peer.Closed() {
+				t.Fatalf("%d connections were closed because of a stage", n)
+			}
 		}
 		if _, stats := p.status("s"); stats.Failures.Load() == 0 || p.view.Load().Generation != 1 {
 			t.Errorf("%d failures, generation %d", stats.Failures.Load(), p.view.Load().Generation)
@@ -253,15 +256,22 @@ func TestAWatchEventThatPanicsClosesOnlyItsConnection(t *testing.T) {
 	if got := other.take(); len(got) != 2 || got[1].err != 0 || other.peer.Closed() || !c.peer.Closed() {
 		t.Errorf("the other client got %v; the watcher's connection is closed: %v", got, c.peer.Closed())
 	}
+	if n := p.rt.Metrics.ConnsClosed[messages.EndServerError].Load(); n != 1 {
+		t.Errorf("%d connections were closed for a server error", n)
+	}
 }
 
 // A client can make an actor without a parent fail again and again. It must neither stay stopped nor end the process.
 func TestListenerRestartsAfterAnyNumberOfPanics(t *testing.T) {
 	type poke struct{}
 	p := newPipeline(t, pipelineOptions{wrap: panicOn("listener", func(msg any) bool { return msg == poke{} })})
+	p.connect(nil)
 	for range 30 {
 		p.rt.System.Root.Send(p.rt.System.NewLocalPID("listener"), poke{})
 		p.settle()
+	}
+	if n := p.rt.Metrics.ConnsClosed[messages.EndStopped].Load(); n != 1 {
+		t.Errorf("%d connections were stopped with the listener", n)
 	}
 	p.connect(nil).call(messages.OpPing, nil)
 }

@@ -42,6 +42,8 @@ type Output struct {
 	Pieces []Piece `msgpack:"-"`
 	// Report asks the connection for OutputWritten when the socket has taken everything up to here.
 	Report bool `msgpack:"-"`
+	// Why is the reason for Close.
+	Why EndReason `msgpack:"-"`
 }
 
 // Piece is what comes before the byte At of an Output's Frames.

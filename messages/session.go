@@ -30,6 +30,7 @@ type CloseConn struct {
 	Conn   ConnID
 	Reason string
 
+	Why       EndReason  `msgpack:"-"`
 	Rejection *Rejection `msgpack:"-"` // nil unless the cause is a custom stage's rejection of the session or of a reply
 }
 

@@ -55,7 +55,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 		stats:    &engine.ConnStats{Remote: t.Remote(), Established: rt.Clock.WallMs(), Secure: engine.IsSecure(t), Via: via(t)},
 	}
 	a.socket = socket{rt: rt, transport: t, id: id, lastWriter: &a.budgets.lastWriter}
-	a.core.inTurns = true
+	a.core.inTurns, a.core.errors = true, &rt.Metrics.Errors
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
 	a.core.adoptIdentities(t)
 	_, a.stats.InProcess = t.(trustedTransport)
@@ -81,7 +81,7 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case *messages.CloseConn:
 		if !a.core.operator { // an operator connection does not depend on the pipeline
 			a.core.noticeRejection(m.Rejection)
-			a.core.close(m.Reason, true)
+			a.core.close(m.Why, m.Reason, true)
 		}
 	case stage.Relink, Suspend, *suspension:
 		a.changeLeader(ctx)
@@ -115,7 +115,7 @@ func (a *connActor) Receive(ctx actor.Context) {
 	case engine.Drained:
 		a.drained(ctx)
 	case *actor.Stopping:
-		a.abort(ctx, "closed by the server", true)
+		a.abort(ctx, messages.EndStopped, "closed by the server")
 	default:
 		a.rt.Unexpected(ctx, &a.rt.Log)
 	}
@@ -155,12 +155,12 @@ func (a *connActor) streamEnded(ctx actor.Context, err error) {
 		a.core.InputEnded()
 		return
 	}
-	a.abort(ctx, err.Error(), true)
+	a.abort(ctx, messages.EndNetwork, err.Error())
 }
 
 // abort closes the connection without writing its pending output.
-func (a *connActor) abort(ctx actor.Context, reason string, quiet bool) {
-	a.core.close(reason, quiet)
+func (a *connActor) abort(ctx actor.Context, why messages.EndReason, reason string) {
+	a.core.close(why, reason, true)
 	a.finish(ctx)
 }
 
@@ -303,42 +303,6 @@ func (a *connActor) release() {
 	a.core.dropInput()
 	a.core.dropQueue()
 	a.rt.CountOutstanding(-a.share.outstanding)
-}
-
-// finish ends the connection. Its watches end with it, its session lives on. The connection leaves the ConnTable before it
-// reports its end: final relies on that.
-func (a *connActor) finish(ctx actor.Context) {
-	if a.socket.closed() {
-		return
-	}
-	a.socket.close()
-	a.users.stop()
-	if a.core.observer != nil {
-		a.core.observer.Closed()
-	}
-	a.release()
-	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
-	a.tell(ctx, a.links.Entry(), closed)
-	a.tell(ctx, a.links.Final, closed)
-	ctx.Stop(ctx.Self())
-	reason, quiet, _ := a.core.Closing()
-	if !quiet {
-		a.rt.Metrics.BadFrames.Inc()
-	}
-	if a.reportRefusal(reason) {
-		return
-	}
-	line := a.rt.Log.Debug().Str("component", "connection")
-	if limit := a.core.cause.limit; limit || !quiet {
-		level := zerolog.InfoLevel
-		if limit {
-			level = zerolog.WarnLevel
-		}
-		log := a.rt.Log.With().Str("component", "connection").Logger()
-		line = engine.Limited(a.rt).On(&log, level, reason)
-	}
-	line.Stringer("conn", a.id).Str("client", a.stats.Remote).
-		Stringer("session", a.core.session).Msg("connection closed: " + reason)
 }
 
 // tell sends to a stage, if there is one: a server without a pipeline still answers four-letter words.

@@ -146,7 +146,7 @@ func (a *listenerActor) Receive(ctx actor.Context) {
 		a.tellConnections(ctx, m)
 	case Hold:
 		for _, child := range ctx.Children() {
-			ctx.Send(child, &messages.CloseConn{Reason: m.Reason})
+			ctx.Send(child, &messages.CloseConn{Why: messages.EndNotServing, Reason: m.Reason})
 		}
 	case *actor.Terminated:
 		a.forget(m.Who.Id)
@@ -208,6 +208,11 @@ func (a *listenerActor) accept(ctx actor.Context, t engine.Transport) {
 	}
 	spare := reason != "" && reason != notServing && a.hasSpare(host)
 	if reason != "" && !spare {
+		why := messages.EndLimit
+		if reason == notServing {
+			why = messages.EndNotServing
+		}
+		a.Rt.Metrics.ConnsClosed[why].Inc()
 		t.Close()
 		return
 	}

@@ -35,9 +35,10 @@ func (a *connActor) handOver() {
 		a.rt.Metrics.ConnRejected.Inc()
 		a.core.closeForLimit(fmt.Sprintf("already %d operator connections", maxOperatorConns), true)
 	case !a.operators.serve(conn, a.core.identities):
-		a.core.close("the server is not accepting operator connections", true)
+		a.core.close(messages.EndStopped, "the server is not accepting operator connections", true)
 	default:
 		a.core.out.frames = append(a.core.out.frames, 0, 0, 0, 0) // the empty frame that completes the login
+		a.rt.Metrics.ConnsClosed[messages.EndCommand].Inc()
 		a.successor = &operatorActor{socket: &a.socket, users: &a.users, port: a.operators, relay: conn, out: a.core.out}
 		a.release()                          // it is not a client, so it does not appear in cons or in the connection count
 		a.links, a.core = stage.Links{}, nil // it must not retain the pipeline

@@ -9,6 +9,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/auth"
 	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // saslStepTimeout limits the duration of one step of a SASL exchange. It is shorter than the minimum session timeout of two ticks, so
@@ -53,13 +54,13 @@ func (a *connActor) receiveStep(ctx actor.Context) {
 		a.handOver()
 	case saslTimedOut:
 		if m.step == a.step.step {
-			a.core.close("SASL step timed out after "+saslStepTimeout.String(), false)
+			a.core.close(messages.EndLoginFailed, "SASL step timed out after "+saslStepTimeout.String(), false)
 		}
 	case userRemoved:
-		a.abort(ctx, "its user was removed", true)
+		a.abort(ctx, messages.EndUserRemoved, "its user was removed")
 	case *actor.Terminated:
 		if a.step.pid != nil && a.step.pid.Equal(m.Who) {
-			a.core.close("SASL step failed", false)
+			a.core.close(messages.EndLoginFailed, "SASL step failed", false)
 			a.finish(ctx)
 		}
 	}
@@ -127,12 +128,13 @@ func MissingLoginSince(rt *engine.Runtime, us int64) string {
 // reportRefusal counts and logs the end of a connection whose login was wrong or missing. It reports whether that is the case.
 func (a *connActor) reportRefusal(reason string) bool {
 	c := a.core
-	if c.authFailed || (c.logins.wrongPassword && !c.allowed()) {
+	failed := c.authFailed || (c.logins.wrongPassword && !c.allowed())
+	if failed {
 		a.rt.Metrics.AuthFailed.Inc()
-	} else if !c.logins.missing {
+	} else if !c.logins.missing && c.cause.why != messages.EndLoginUnfinished {
 		return false
 	}
-	if !c.operator { // an operator's command prints the error itself
+	if !c.operator && (failed || c.logins.missing) { // an operator's command prints the error itself
 		a.rt.Metrics.LoginMissing.Inc()
 		lastMissingLoginOf(a.rt).Store(rejection{host: auth.PeerIdentity(c.peer).ID, us: a.rt.Clock.MonoUs()})
 	}
@@ -143,6 +145,6 @@ func (a *connActor) reportRefusal(reason string) bool {
 	}
 	log := a.rt.Log.With().Str("component", "connection").Stringer("conn", a.id).Str("client", a.stats.Remote).Logger()
 	engine.Limited(a.rt).On(&log, zerolog.InfoLevel, cause).Stringer("session", c.session).Strs("identities", a.identityNames()).
-		Bool("tls", c.logins.encrypted).Msg("connection closed: " + reason)
+		Stringer("reason", c.cause.why).Bool("tls", c.logins.encrypted).Msg("connection closed: " + reason)
 	return true
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Suspend makes a listener's connections wait for a new leader, until the next stage.Relink. They forward no request meanwhile, not even a
@@ -50,8 +51,9 @@ func (a *connActor) leaseLapsed() bool {
 
 func (a *connActor) stopWaiting(reason string) {
 	log := a.rt.Log.With().Str("component", "connection").Logger()
-	engine.Limited(a.rt).On(&log, zerolog.WarnLevel, reason).Stringer("session", a.core.session).Msg("disconnecting the client: " + reason)
-	a.core.close(reason, true)
+	engine.Limited(a.rt).On(&log, zerolog.WarnLevel, reason).Stringer("session", a.core.session).Str("client", a.stats.Remote).
+		Msg("disconnecting the client: " + reason)
+	a.core.close(messages.EndNotServing, reason, true)
 }
 
 func (a *connActor) changeLeader(ctx actor.Context) {
@@ -104,7 +106,7 @@ func (a *connActor) handshakeWait() (wait time.Duration) {
 		wait = limit(time.Duration(r.timeout)*time.Millisecond, time.Duration(a.rt.Clock.MonoUs()-r.atUs)*time.Microsecond)
 	}
 	if wait <= 0 {
-		a.core.notNow("the server is looking for a leader")
+		a.core.notNow(messages.EndNotServing, "the server is looking for a leader")
 	}
 	return wait
 }

@@ -1,9 +1,14 @@
 package connection
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/troupekeeper/troupe/messages"
+)
 
 // closeCause is the reason why a connection closes. It is the zero value until then.
 type closeCause struct {
+	why    messages.EndReason
 	reason string
 	quiet  bool // it is an everyday event
 	limit  bool // the client or the server has exceeded a limit
@@ -14,7 +19,7 @@ func (c *Conn) HandshakeTimeout() bool {
 	if c.session != 0 || c.cause.reason != "" {
 		return false
 	}
-	c.close(fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
+	c.close(messages.EndHandshakeTimeout, fmt.Sprintf("no session established within %v", c.opts.HandshakeTimeout), true)
 	return true
 }
 
@@ -32,18 +37,18 @@ func (c *Conn) closeIfAnswered() {
 	if c.inputEnded && c.delays.queue.Len() > 0 {
 		c.delays.abandoned = true // a block would keep the connection open indefinitely
 	} else if c.inputEnded && (!awaited || c.handshakeIsHeld()) {
-		c.close("the client closed the connection", true)
+		c.close(messages.EndDisconnected, "the client closed the connection", true)
 	}
 }
 
 // close notes that the connection ends when its output is written. The first reason counts. The end is logged for debugging
 // only if the reason is quiet: an everyday event.
-func (c *Conn) close(reason string, quiet bool) {
+func (c *Conn) close(why messages.EndReason, reason string, quiet bool) {
 	if c.cause.reason == "" {
 		if reason == "" {
 			reason = "closed"
 		}
-		c.cause = closeCause{reason: reason, quiet: quiet}
+		c.cause = closeCause{why: why, reason: reason, quiet: quiet}
 	}
 	c.phase = phaseClosed
 }
@@ -51,13 +56,13 @@ func (c *Conn) close(reason string, quiet bool) {
 // closeForLimit is like close, but the end is always logged as a warning.
 func (c *Conn) closeForLimit(reason string, quiet bool) {
 	first := c.cause.reason == ""
-	c.close(reason, quiet)
+	c.close(messages.EndLimit, reason, quiet)
 	c.cause.limit = c.cause.limit || first
 }
 
 func (c *Conn) closeIfWriteFailed(err error) {
 	if err != nil {
-		c.close("write failed: "+err.Error(), true)
+		c.close(messages.EndNetwork, "write failed: "+err.Error(), true)
 	}
 }
 

@@ -37,9 +37,10 @@ type Conn struct {
 	admitSession func(reattached bool) bool
 	// admitLarge tells whether there is room for a large request, of which only the length has come or all.
 	admitLarge func(size int, whole bool) bool
-	limits     limitSource         // nil if no limit can apply
-	observer   engine.ConnObserver // nil unless a trace runs
-	inTurns    bool                // the caller resumes a backlogged connection, so frames may stop after decodeTurn
+	limits     limitSource           // nil if no limit can apply
+	observer   engine.ConnObserver   // nil unless a trace runs
+	errors     *engine.ErrorCounters // nil if failed replies are not counted
+	inTurns    bool                  // the caller resumes a backlogged connection, so frames may stop after decodeTurn
 	id         messages.ConnID
 	peer       auth.Peer
 
@@ -134,7 +135,7 @@ func (c *Conn) firstBytes(chunk []byte) ([]byte, messages.Outbox) {
 		return nil, c.startLogin()
 	}
 	if c.operatorOnly {
-		c.close(notServing, true)
+		c.close(messages.EndNotServing, notServing, true)
 		return nil, nil
 	}
 	allowed, known := c.opts.Words[word]
@@ -184,7 +185,7 @@ func (c *Conn) frames(nowUs int64) (out messages.Outbox) {
 
 func (c *Conn) request(frame []byte, nowUs int64) messages.Outbox {
 	if len(frame) < jute.RequestHeaderSize {
-		c.close(fmt.Sprintf("a frame of %d bytes is too short for a request header", len(frame)), false)
+		c.close(messages.EndProtocol, fmt.Sprintf("a frame of %d bytes is too short for a request header", len(frame)), false)
 		return nil
 	}
 	d := jute.NewDecoder(frame)
@@ -235,6 +236,9 @@ func (c *Conn) fillRequest(r *messages.Request, h jute.RequestHeader, body []byt
 }
 
 func (c *Conn) replyHeader(xid int32, code messages.ErrCode) (start int) {
+	if code != messages.ErrOK {
+		c.errors.Count(code)
+	}
 	if c.observer != nil {
 		c.observer.Reply(xid, code)
 	}

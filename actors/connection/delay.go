@@ -237,7 +237,7 @@ func (c *Conn) failAbandoned(nowUs int64) {
 			c.fail(&r.Request, errAbandoned)
 		}
 	}
-	c.close("the client closed the connection", true)
+	c.close(messages.EndDisconnected, "the client closed the connection", true)
 }
 
 func (c *Conn) cancelDelay() {

@@ -59,11 +59,11 @@ func (c *Conn) noticeVersion(frame []byte) messages.Outbox {
 const keeperDefaultTimeout = 30_000
 
 // notNow refuses a session for a temporary reason. Only a client whose handshake identifies it as ClickHouse gets a reply.
-func (c *Conn) notNow(reason string) {
+func (c *Conn) notNow(why messages.EndReason, reason string) {
 	if c.stream != nil {
 		c.connectResponse(jute.ConnectResponse{ProtocolVersion: keeperwire.VersionNotNow, Password: make([]byte, messages.PasswordLength)})
 	}
-	c.close(reason, true)
+	c.close(why, reason, true)
 }
 
 // checkFirstFrame validates the first four bytes of a connection, once they are known not to be a four-letter word.
@@ -72,10 +72,10 @@ func (c *Conn) checkFirstFrame(first []byte) {
 	switch {
 	case length <= min(firstFrameMax, uint32(c.opts.MaxFrame)):
 	case first[0] == engine.RecordHandshake && first[1] == 3:
-		c.close("the client uses TLS on a plaintext port: connect it to secureClientPort, or set client.portUnification=true",
-			false)
+		c.close(messages.EndProtocol,
+			"the client uses TLS on a plaintext port: connect it to secureClientPort, or set client.portUnification=true", false)
 	default:
-		c.close(fmt.Sprintf("the first frame is not a ConnectRequest: it has %d bytes, and the maximum is %d",
+		c.close(messages.EndProtocol, fmt.Sprintf("the first frame is not a ConnectRequest: it has %d bytes, and the maximum is %d",
 			length, firstFrameMax), false)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 // connectRequest is what a connection remembers of its client's ConnectRequest.
 type connectRequest struct {
+	session      messages.SessionID // to resume, or 0
 	lastZxidSeen messages.Zxid
 	atUs         int64 // when it arrived, in monotonic microseconds
 	timeout      int32 // the requested or the negotiated timeout, whichever is shorter, in milliseconds
@@ -18,27 +19,27 @@ type connectRequest struct {
 func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 	r, err := jute.DecodeConnectRequest(frame)
 	if err != nil {
-		c.close("malformed ConnectRequest: "+err.Error(), false)
+		c.close(messages.EndProtocol, "malformed ConnectRequest: "+err.Error(), false)
 		return nil
 	}
-	c.legacy = !r.HasReadOnly
+	c.legacy, c.asked.session = !r.HasReadOnly, r.Session
 	c.aiozk = len(r.Password) == 1
 	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
-		c.notNow("too many clients are requesting a session (connection_throttle_tokens)")
+		c.notNow(messages.EndLimit, "too many clients are requesting a session (connection_throttle_tokens)")
 		return nil
 	}
 	if c.opts.RejectReason != "" {
-		c.notNow(c.opts.RejectReason)
+		c.notNow(messages.EndNotServing, c.opts.RejectReason)
 		return nil
 	}
 	if c.opts.ReadOnly && (!r.ReadOnly || c.stream != nil) { // ClickHouse always sets the flag, but cannot use a read-only session
-		c.notNow("this server is in read-only mode, and the client does not allow that")
+		c.notNow(messages.EndNotServing, "this server is in read-only mode, and the client does not allow that")
 		return nil
 	}
 	if c.stream != nil && r.Timeout == 0 {
 		r.Timeout = keeperDefaultTimeout
 	}
-	c.asked = connectRequest{lastZxidSeen: r.LastZxidSeen, atUs: nowUs, timeout: min(r.Timeout, c.opts.MaxTimeout)}
+	c.asked = connectRequest{session: r.Session, lastZxidSeen: r.LastZxidSeen, atUs: nowUs, timeout: min(r.Timeout, c.opts.MaxTimeout)}
 	if !c.wait.active() && c.refuseIfBehind() { // otherwise the next leader may bring this server up to date
 		return nil
 	}
@@ -59,7 +60,8 @@ func (c *Conn) refuseIfBehind() bool {
 	if int64(seen) <= int64(last) {
 		return false
 	}
-	c.close(fmt.Sprintf("the client has seen zxid %v, but this server is only at %v; the client must try another server", seen, last), false)
+	c.close(messages.EndNotServing,
+		fmt.Sprintf("the client has seen zxid %v, but this server is only at %v; the client must try another server", seen, last), false)
 	return true
 }
 
@@ -83,7 +85,7 @@ func (c *Conn) SessionReady(m *messages.SessionReady, nowUs int64) messages.Outb
 // SessionRefused answers the handshake with zeros, which clients read as "expired", and ends the connection.
 func (c *Conn) SessionRefused() {
 	c.connectResponse(jute.ConnectResponse{Password: make([]byte, messages.PasswordLength)})
-	c.close("the requested session has expired, or its password is wrong", true)
+	c.close(messages.EndRefused, "the requested session has expired, or its password is wrong", true)
 }
 
 func (c *Conn) connectResponse(r jute.ConnectResponse) {

@@ -52,7 +52,7 @@ func (c *Conn) setCertificate(cert *x509.Certificate) {
 	ids, err := c.auth.Authenticate(c.peer, c.identities, c.opts.CertificateScheme, nil)
 	if err != nil {
 		c.authFailed = true
-		c.close("client certificate: "+err.Error(), false)
+		c.close(messages.EndLoginFailed, "client certificate: "+err.Error(), false)
 		return
 	}
 	c.identities = ids
@@ -62,7 +62,7 @@ func (c *Conn) setCertificate(cert *x509.Certificate) {
 func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 	p := jute.DecodeAuthPacket(d)
 	if d.Err() != nil {
-		c.close("malformed auth packet: "+d.Err().Error(), false)
+		c.close(messages.EndProtocol, "malformed auth packet: "+d.Err().Error(), false)
 		return nil
 	}
 	if p.Scheme == OptionScheme {
@@ -78,13 +78,13 @@ func (c *Conn) authenticate(xid int32, d *jute.Decoder) messages.Outbox {
 		return nil
 	}
 	if errors.Is(err, auth.ErrOtherEnsemble) {
-		c.close(err.Error(), true)
+		c.close(messages.EndLoginFailed, err.Error(), true)
 		return nil
 	}
 	if err != nil {
 		c.authFailed = true
 		c.reply(xid, messages.ErrAuthFailed)
-		c.close(err.Error(), errors.Is(err, auth.ErrRefused))
+		c.close(messages.EndLoginFailed, err.Error(), errors.Is(err, auth.ErrRefused))
 		return nil
 	}
 	c.identities = ids

@@ -74,7 +74,7 @@ func (c *Conn) feedStalled() {
 func (c *Conn) translate() bool {
 	part, ok, err := c.stream.Read(c.split.Limit)
 	if err != nil {
-		c.close(err.Error(), false)
+		c.close(messages.EndProtocol, err.Error(), false)
 		return false
 	}
 	c.intake.translated += max(len(part), 1<<10) // even a part without requests takes time

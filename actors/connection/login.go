@@ -16,6 +16,7 @@ import (
 type logins struct {
 	encrypted     bool // the connection uses TLS
 	wrongPassword bool // an auth packet has named a stored user with another password
+	inProgress    bool // a SASL exchange has started and not finished
 	missing       bool // a request was refused for lack of a login
 	// unwatched has a function for each login whose user the actor does not watch yet; see removable.
 	unwatched []func(onRemoval func()) (stop func() bool)
@@ -24,6 +25,17 @@ type logins struct {
 
 // ignoredPassword is the event that a client has sent a stored user's name and a password without TLS.
 type ignoredPassword struct{ user string }
+
+// loginNotice describes a failed login that does not close the connection.
+type loginNotice string
+
+// noticeLogin returns that event, except for an operator, whose command tries SASL on every server.
+func (c *Conn) noticeLogin(text string) messages.Outbox {
+	if c.operator {
+		return nil
+	}
+	return messages.Outbox{}.To(slotNotice, loginNotice(text))
+}
 
 // logInByDigest adds the identities of a stored user to ids if digest credentials have that user's password. It requires TLS, because
 // these credentials are cleartext.
@@ -64,7 +76,13 @@ func (c *Conn) noticeIgnoredPassword(p *jute.AuthPacket) messages.Outbox {
 // refuseWithoutLogin fails a request of a client that lacks the required login, and closes the connection.
 func (c *Conn) refuseWithoutLogin(r *messages.Request) {
 	c.fail(r, c.needsAuthCode(r.Op, r.Body))
-	c.close(fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
+	why := messages.EndLoginMissing
+	if c.logins.inProgress {
+		why = messages.EndLoginUnfinished
+	} else if c.logins.wrongPassword {
+		why = messages.EndLoginFailed
+	}
+	c.close(why, fmt.Sprintf("not authenticated by any of %v (enforce.auth.schemes)", c.opts.RequireScheme), false)
 	c.logins.missing = true
 }
 
@@ -72,6 +90,10 @@ func (c *Conn) refuseWithoutLogin(r *messages.Request) {
 func (c *Conn) loginAdvice() string {
 	digest := slices.ContainsFunc(c.identities, func(id messages.Identity) bool { return id.Scheme == messages.SchemeDigest })
 	switch {
+	case c.logins.inProgress && c.logins.missing:
+		return "the client sent a request before its SASL login had finished: its library must wait for the login"
+	case c.logins.inProgress:
+		return "its SASL login had not finished: check the client's log for the cause"
 	case !slices.Contains(c.opts.RequireScheme, auth.SchemeSASL):
 		return "configure the client for one of these schemes"
 	case c.logins.wrongPassword:

@@ -54,7 +54,7 @@ func (c *Conn) loginFrame(frame []byte) messages.Outbox {
 	d := jute.NewDecoder(frame)
 	h := jute.DecodeRequestHeader(&d)
 	if d.Err() != nil || h.Op != messages.OpSASL {
-		c.close("an operator login contains a request other than SASL", false)
+		c.close(messages.EndProtocol, "an operator login contains a request other than SASL", false)
 		return nil
 	}
 	// Other clients need a session before they can try a password, so the throttle for sessions limits these attempts too.

@@ -28,7 +28,8 @@ func (c *Conn) option(xid int32, text string) {
 	default:
 		c.authFailed = true
 		c.reply(xid, messages.ErrAuthFailed)
-		c.close(fmt.Sprintf("unknown connection option %.40q: use %s or %s", text, OptionLinearizableReads, OptionLocalReads), true)
+		reason := fmt.Sprintf("unknown connection option %.40q: use %s or %s", text, OptionLinearizableReads, OptionLocalReads)
+		c.close(messages.EndProtocol, reason, true)
 		return
 	}
 	c.replyToAuth(xid, messages.ErrOK)

@@ -23,7 +23,7 @@ func (c *Conn) Output(m *messages.Output) {
 		c.flight.idle()
 	}
 	if m.Close {
-		c.close("", true)
+		c.close(m.Why, "", true)
 	}
 	c.closeIfAnswered()
 }

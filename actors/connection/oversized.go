@@ -74,7 +74,7 @@ func (c *Conn) startDiscarding(out *messages.Outbox) {
 }
 
 func (c *Conn) closeOversized(o *oversized) {
-	c.close(fmt.Sprintf("%v (limit %d bytes, %s)", c.intake.cause, o.limit, o.setting), false)
+	c.close(messages.EndLimit, fmt.Sprintf("%v (limit %d bytes, %s)", c.intake.cause, o.limit, o.setting), false)
 }
 
 // discard reports the oversized request once its head has arrived, and queues the error once all of it has. Clients do not expect a

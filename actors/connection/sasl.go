@@ -52,13 +52,13 @@ func (s *saslStep) run() {
 func (c *Conn) sasl(xid int32, d *jute.Decoder) messages.Outbox {
 	token, ok := d.View()
 	if !ok {
-		c.close("SASL packet without a token", false)
+		c.close(messages.EndProtocol, "SASL packet without a token", false)
 		return nil
 	}
 	mechanism := c.auth.SASL().Active()
 	if mechanism == nil {
 		c.replyToken(xid, messages.ErrOK, nil) // a null token signals that SASL is not enabled
-		return nil
+		return c.noticeLogin("a client tried to log in with SASL, but this server has no SASL users: see troupe help security")
 	}
 	if c.saslTokens++; c.saslTokens > maxSASLTokens || len(token) > maxSASLToken {
 		c.closeForLimit(fmt.Sprintf("the SASL exchange has more than %d tokens, or a token is larger than %d bytes",
@@ -102,9 +102,9 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	if s.err == nil && s.done {
 		ids, s.err = c.auth.Proved(c.peer, c.identities, s.user)
 	}
+	c.logins.inProgress = s.err == nil && !s.done
 	if s.err != nil {
-		c.saslFailed(s.xid, s.err)
-		return nil
+		return c.saslFailed(s.xid, s.err)
 	}
 	c.replyToken(s.xid, messages.ErrOK, s.reply)
 	if !s.done {
@@ -120,20 +120,21 @@ func (c *Conn) stepTaken(s *saslStep) messages.Outbox {
 	return messages.Outbox{}.To(messages.SlotNext, &messages.ConnIdentities{Conn: c.id, Identities: ids})
 }
 
-func (c *Conn) saslFailed(xid int32, err error) {
+func (c *Conn) saslFailed(xid int32, err error) messages.Outbox {
 	code := messages.ErrAuthFailed
 	switch {
 	case slices.Contains(c.opts.RequireScheme, auth.SchemeSASL):
 		code = c.needsAuthCode(messages.OpSASL, nil)
 	case c.auth.SASL().KeepFailed:
 		c.replyToken(xid, messages.ErrOK, nil)
-		return
+		return c.noticeLogin("a SASL login failed, and the client continues without it: " + err.Error())
 	}
 	c.authFailed = true
 	if c.operator || !errors.Is(err, users.ErrNotRestored) { // clients retry after a lost connection, but never after a refusal
 		c.replyToken(xid, code, nil)
 	}
-	c.close(err.Error(), errors.Is(err, sasl.ErrRefused) || errors.Is(err, auth.ErrRefused))
+	c.close(messages.EndLoginFailed, err.Error(), errors.Is(err, sasl.ErrRefused) || errors.Is(err, auth.ErrRefused))
+	return nil
 }
 
 func (c *Conn) replyToken(xid int32, code messages.ErrCode, token []byte) {

@@ -76,8 +76,8 @@ func (a *wrapperActor) startInstance(ctx actor.Context) {
 func (a *wrapperActor) customEnv(r *runner) *Env {
 	return &Env{
 		ID: a.stage.ID, Place: a.stage.Place, Role: a.env.Role, Server: a.env.Options.SessionServer, Settings: a.stage.Settings,
-		Log: a.env.Log, Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r, tree: a.borrowTree(),
-		decoders: a.plainDecoders(), report: a.reportMistake,
+		Log: a.env.LogLevel.Fixed(a.env.Log), Clock: a.env.Clock, Random: a.env.Random, env: a.env, stats: a.stats, runner: r,
+		tree: a.borrowTree(), decoders: a.plainDecoders(), report: a.reportMistake,
 	}
 }
 

@@ -128,7 +128,9 @@ func (p *replyPlace) closeConn(ctx actor.Context, item *Item) {
 	if stats := p.a.env.Conns.Entry(conn).Stats; stats != nil {
 		stats.InStages.Add(1)
 	}
-	p.forward(ctx, &messages.CloseConn{Conn: conn, Reason: "stage " + p.a.stage.ID + " rejected a reply", Rejection: p.a.rejection(item)})
+	p.forward(ctx, &messages.CloseConn{
+		Conn: conn, Why: messages.EndStage, Reason: "stage " + p.a.stage.ID + " rejected a reply", Rejection: p.a.rejection(item),
+	})
 }
 
 // forward sends a message to the next wrapper or to its destination. It drops the frames of a connection after a rejected reply. They

@@ -151,6 +151,7 @@ func (a *wrapperActor) closeOldSessions() {
 func (a *wrapperActor) requestClose() {
 	requests := &messages.Requests{}
 	for _, id := range a.fence.old {
+		a.env.Metrics.Notify(engine.ClientEvent{Kind: engine.SessionCondemned, Session: id, Reason: messages.EndStage, Text: a.stage.ID})
 		requests.Items = append(requests.Items, messages.Request{Session: id, Op: messages.OpCloseSession})
 	}
 	to := a.env.Writes

@@ -40,6 +40,15 @@ type Metrics struct {
 	StepObserver    atomic.Pointer[StepObserver]
 	// QuotaObserver, if not nil, is called with the path of a hard quota for each write that it rejects. It must not block.
 	QuotaObserver atomic.Pointer[func(root string)]
+	// ClientObserver, if not nil, is called by Notify. It is called concurrently, also under the tree's lock, and must not block.
+	ClientObserver atomic.Pointer[func(ClientEvent)]
+
+	ConnsClosed    [messages.EndReasons]Counter
+	SessionsEnded  [messages.EndStage + 1]Counter // each is counted on one server: that of the client, or the one that has decided the end
+	Errors         ErrorCounters
+	PauseTime      Summary      // lateness of a periodic timer
+	PausedUs       Counter      // total time for which the process did not get a CPU, without short delays
+	LongestPauseMs atomic.Int64 // upper bound for the pauses that the status reports at the moment, or 0 if it reports none
 
 	PacketsReceived, PacketsSent     Counter
 	BytesReceived, BytesSent         Counter

@@ -22,6 +22,7 @@ type World struct {
 	Random      io.Reader // for session passwords; crypto/rand on a real server
 	Dispatchers Dispatchers
 	Log         zerolog.Logger
+	LogLevel    *LogLevel    // nil if the level of Log is fixed
 	Library     *slog.Logger // for the actor library's log lines; nil: they are dropped
 	// Fatal ends the process, because a disk has failed or an invariant is broken. It may return in tests; its caller must
 	// not continue its work then.

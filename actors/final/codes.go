@@ -41,6 +41,9 @@ func (enc *encoder) reject(c *connState, r *messages.Request, code messages.ErrC
 		enc.refuseMulti(c, r, &messages.Completion{Err: code, Rejection: by})
 		return
 	}
+	if code == messages.ErrNoAuth {
+		enc.noteDenial(r, r.Op, requestPath(r), by)
+	}
 	start := enc.begin(c, r, enc.zxid(), code)
 	enc.appendReason(c, by)
 	enc.end(c, r, start)
@@ -48,6 +51,7 @@ func (enc *encoder) reject(c *connState, r *messages.Request, code messages.ErrC
 
 // refuseMulti replies to a refused multi in the form that suits the client. The custom stages see the code in either form.
 func (enc *encoder) refuseMulti(c *connState, r *messages.Request, outcome *messages.Completion) {
+	enc.noteRefusal(r, outcome)
 	header, body := enc.library(c, r).RefuseMulti(r.Body, outcome.Err, outcome.Results)
 	start := enc.begin(c, r, enc.zxid(), outcome.Err)
 	o := &c.pending

@@ -40,7 +40,7 @@ func (enc *encoder) failOnPanic(c *connState, r *messages.Request, mark replyMar
 	enc.panicked(r, reason)
 	mark.truncate(c)
 	if r.Op.Base() == messages.OpSetWatches {
-		enc.closeAfter(c)
+		enc.closeAfter(c, messages.EndServerError)
 		return
 	}
 	enc.fail(c, r, messages.ErrSystemError)
@@ -55,7 +55,7 @@ func (enc *encoder) closeOnPanic(c *connState, r *messages.Request, mark replyMa
 	if reason := recover(); reason != nil {
 		enc.panicked(r, reason)
 		mark.truncate(c)
-		enc.closeAfter(c)
+		enc.closeAfter(c, messages.EndServerError)
 	}
 }
 

@@ -71,6 +71,7 @@ func (enc *encoder) begin(c *connState, r *messages.Request, zxid messages.Zxid,
 	}
 	header := jute.ReplyHeader{Xid: xid, Zxid: zxid}
 	if code != messages.ErrOK {
+		enc.metrics.Errors.Count(code)
 		header.Err = enc.clientCode(c, r, code)
 	}
 	o.Frames = jute.AppendReplyHeader(o.Frames, header)
@@ -198,9 +199,9 @@ func (enc *encoder) touch(c *connState) {
 func (enc *encoder) send(to messages.Slot, msg any) { enc.out = enc.out.To(to, msg) }
 
 // closeAfter closes the connection once its output so far has been written.
-func (enc *encoder) closeAfter(c *connState) {
+func (enc *encoder) closeAfter(c *connState, why messages.EndReason) {
 	enc.touch(c)
-	c.pending.Close = true
+	c.pending.Close, c.pending.Why = true, why
 	c.closed = true
 }
 

@@ -133,7 +133,7 @@ func (sc *scheduler) catchUp(c *connState) {
 		copies := sc.copiesMuch(r.Op)
 		if copies && c.flow.excess >= maxExcess {
 			c.closed = true
-			sc.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Reason: excessReason})
+			sc.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Why: messages.EndLimit, Reason: excessReason})
 			if sc.exceeded != nil {
 				sc.exceeded(r)
 			}

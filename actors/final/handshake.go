@@ -15,7 +15,8 @@ func (cp *completer) answerHandshake(c *connState, r *messages.Request, code mes
 	case code != messages.ErrOK && answer.Kind == handshake.OpenLocal:
 		cp.replies.send(messages.SlotRequest, &messages.SessionClosed{Session: r.Session}) // which closes the connection
 	case code != messages.ErrOK:
-		cp.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Reason: "cannot reattach the session: " + code.Error()})
+		reason := "cannot reattach the session: " + code.Error()
+		cp.replies.send(messages.SlotConn, &messages.CloseConn{Conn: c.id, Why: messages.EndRefused, Reason: reason})
 	case answer.Kind == handshake.Refuse:
 		cp.replies.send(messages.SlotConn, &messages.SessionRefused{Conn: c.id})
 	case answer.Kind == handshake.Resume:

@@ -88,6 +88,9 @@ func (rd *reader) singleRead(c *connState, r *messages.Request, q jute.ListReque
 	}
 	s := rd.beginReading(c, r, rd.options.Conn.OutputLimit)
 	if code := s.read(r.Op, &q); code != messages.ErrOK {
+		if !rd.noteIfDenied(r, r.Op, q.Path, code) {
+			rd.metrics.Errors.Count(code)
+		}
 		c.pending.Frames = jute.AppendInt(c.pending.Frames[:len(c.pending.Frames)-4], int32(code)) // the header ends with the error code
 	}
 	s.end()
@@ -124,6 +127,7 @@ func (rd *reader) multiRead(c *connState, r *messages.Request) {
 		return
 	}
 	s, p := rd.beginReading(c, r, rd.options.Conn.OutputLimit), readPartsOf(r)
+	denied := false
 	for p.next() {
 		rd.replies.beginPart(c, p.q.Path)
 		h, at := jute.MultiHeader{Op: p.op}, len(c.pending.Frames)
@@ -132,6 +136,7 @@ func (rd *reader) multiRead(c *connState, r *messages.Request) {
 		}
 		c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames, h)
 		if h.Err = s.read(p.op, &p.q); h.Err != messages.ErrOK {
+			denied = denied || rd.noteIfDenied(r, p.op, p.q.Path, h.Err)
 			c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames[:at], h)
 		}
 		rd.replies.endPart(c, s.start)

@@ -90,7 +90,7 @@ func (rd *reader) answer(c *connState, r *messages.Request) {
 	default:
 		// An operation that no client may send. Its zxid is -1, and the connection ends.
 		rd.replies.header(c, r, ^messages.Zxid(0), messages.ErrUnimplemented)
-		rd.replies.closeAfter(c)
+		rd.replies.closeAfter(c, messages.EndProtocol)
 	}
 }
 
@@ -300,9 +300,11 @@ const multiReadLimit = 64 << 20
 // plainMultiRead answers a multiRead as ZooKeeper does. Watch flags in it have no effect.
 func (rd *reader) plainMultiRead(c *connState, r *messages.Request) {
 	start, pieces := rd.replies.ok(c, r), len(c.pending.Pieces)
+	denied := false
 	for p := readPartsOf(r); p.next(); {
 		rd.replies.beginPart(c, p.q.Path)
-		rd.readPart(c, r, p.op, p.q.Path)
+		code := rd.readPart(c, r, p.op, p.q.Path)
+		denied = denied || rd.noteIfDenied(r, p.op, p.q.Path, code)
 		rd.replies.endPart(c, start)
 		if rd.replies.size(c, start) > multiReadLimit {
 			c.pending.Frames, c.pending.Pieces = c.pending.Frames[:start], c.pending.Pieces[:pieces]
@@ -314,8 +316,8 @@ func (rd *reader) plainMultiRead(c *connState, r *messages.Request) {
 	rd.replies.end(c, r, start)
 }
 
-// readPart appends the result of one operation of a multiRead.
-func (rd *reader) readPart(c *connState, r *messages.Request, op messages.OpCode, path []byte) {
+// readPart appends the result of one operation of a multiRead, and returns its code.
+func (rd *reader) readPart(c *connState, r *messages.Request, op messages.OpCode, path []byte) messages.ErrCode {
 	e, found := rd.lookup(r, path)
 	code := messages.ErrOK
 	if !found {
@@ -326,7 +328,7 @@ func (rd *reader) readPart(c *connState, r *messages.Request, op messages.OpCode
 	if code != messages.ErrOK {
 		res := jute.MultiResult{Op: messages.OpError, Err: code}
 		c.pending.Frames = res.Append(c.pending.Frames)
-		return
+		return code
 	}
 	c.pending.Frames = jute.AppendMultiHeader(c.pending.Frames, jute.MultiHeader{Op: op})
 	switch {
@@ -337,6 +339,7 @@ func (rd *reader) readPart(c *connState, r *messages.Request, op messages.OpCode
 	default:
 		rd.children(c, path, e.Node)
 	}
+	return code
 }
 
 func (rd *reader) whoAmI(c *connState, r *messages.Request) {

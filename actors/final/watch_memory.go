@@ -73,7 +73,7 @@ func (ws *watchSet) limitRestoredWatches(c *connState) {
 func (ws *watchSet) evictWatcher(conn messages.ConnID, setting string) {
 	if c := ws.conns.byID[conn]; c != nil && !c.closed {
 		c.closed = true
-		ws.replies.send(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: "restored watches exceed " + setting})
+		ws.replies.send(messages.SlotConn, &messages.CloseConn{Conn: conn, Why: messages.EndLimit, Reason: "restored watches exceed " + setting})
 		if ws.evicting != nil {
 			ws.evicting(conn, setting)
 		}

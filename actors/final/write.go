@@ -1,6 +1,7 @@
 package final
 
 import (
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/stage"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/messages/jute"
@@ -67,7 +68,7 @@ func (ap *applier) afterApply(d *messages.Delivery) {
 		ap.metrics.TTLNodesDeleted.Add(r.TTLDeleted)
 	}
 	ap.fire()
-	ap.sessionChanges()
+	ap.sessionChanges(d)
 	if d.Request.Conn == 0 {
 		return
 	}
@@ -120,14 +121,31 @@ func (ap *applier) flush(out messages.Outbox) messages.Outbox {
 	return out.To(messages.SlotSnap, &grown)
 }
 
-func (ap *applier) sessionChanges() {
+func (ap *applier) sessionChanges(d *messages.Delivery) {
 	if s := ap.result.Session; s.Session != 0 {
 		ap.replies.after = ap.replies.after.To(messages.SlotSessions, &messages.SessionOpened{Session: s.Session, Timeout: s.Timeout})
 	}
 	if id := ap.result.Closed; id != 0 {
 		closed := &messages.SessionClosed{Session: id}
 		ap.replies.after = ap.replies.after.To(messages.SlotSessions, closed).To(messages.SlotRequest, closed)
+		ap.noteEnd(d)
 	}
+}
+
+// noteEnd reports a transaction that has ended a session. The server's own requests have neither an xid nor a request id.
+func (ap *applier) noteEnd(d *messages.Delivery) {
+	p := d.Proposal
+	e := engine.ClientEvent{Kind: engine.SessionEnded, Session: p.Header.Session, Conn: d.Request.Conn}
+	if txn, ok := p.Body.(*messages.CloseSessionTxn); ok {
+		e.Paths = txn.Paths
+	}
+	if p.Header.Xid != 0 || p.Ticket != 0 {
+		e.Reason = messages.EndClosed
+	}
+	if e.Conn != 0 {
+		ap.metrics.SessionsEnded[messages.EndClosed].Inc()
+	}
+	ap.metrics.Notify(e)
 }
 
 func (ap *applier) answer(c *connState, r *messages.Request, p *messages.Proposal) {
@@ -172,7 +190,7 @@ func (ap *applier) answer(c *connState, r *messages.Request, p *messages.Proposa
 	}
 	ap.replies.end(c, r, start)
 	if r.Op == messages.OpCloseSession {
-		ap.replies.closeAfter(c)
+		ap.replies.closeAfter(c, messages.EndClosed)
 	}
 }
 
@@ -200,7 +218,7 @@ func (ap *applier) encodeResults(r *messages.Request) {
 	defer func() { // like closeOnPanic
 		if reason := recover(); reason != nil {
 			ap.panicked(r, reason)
-			ap.replies.closeAfter(c)
+			ap.replies.closeAfter(c, messages.EndServerError)
 		}
 	}()
 	l := ap.large

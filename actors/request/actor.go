@@ -128,6 +128,16 @@ func (a *requestActor) firstRequest() messages.RequestID {
 	return messages.RequestID(binary.BigEndian.Uint32(b[:])) << 32
 }
 
+// noteExpired reports the expiry of local sessions, which no transaction records.
+func (a *requestActor) noteExpired(ids []messages.SessionID) {
+	for _, id := range ids {
+		if s := a.core.locals.find(id); s != nil {
+			a.env.Metrics.Notify(engine.ClientEvent{Kind: engine.SessionCondemned, Session: id, Reason: messages.EndExpired, TimeoutMs: s.timeout})
+			a.env.Metrics.Notify(engine.ClientEvent{Kind: engine.SessionEnded, Session: id})
+		}
+	}
+}
+
 // Receive implements actor.Actor.
 func (a *requestActor) Receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
@@ -151,6 +161,7 @@ func (a *requestActor) Receive(ctx actor.Context) {
 	case *messages.SessionsExpired:
 		m = a.core.stillExpired(m, a.env.Clock.MonoUs())
 		a.ledger.sessionsClosed(m.Sessions...)
+		a.noteExpired(m.Sessions)
 		a.core.Expired(m)
 	case *messages.UpgradeRefused:
 		a.core.UpgradeRejected(m)

@@ -67,9 +67,7 @@ func (p *Processor) ready(conn messages.ConnID, id messages.SessionID, s *localS
 // client that has seen a newer state than this server's isn't let in at all.
 func (p *Processor) reattachReadOnly(m *messages.Connect, known bool) {
 	if known {
-		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{
-			Conn: m.Conn, Reason: "the session is global, and this server is in read-only mode",
-		})
+		p.closeConn(m.Conn, messages.EndNotServing, "the session is global, and this server is in read-only mode")
 		return
 	}
 	p.out = p.out.To(messages.SlotConn, &messages.SessionRefused{Conn: m.Conn})

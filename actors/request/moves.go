@@ -63,13 +63,13 @@ func (p *Processor) catchUp(m stage.CatchUp) (detached []failover.AbandonedConn)
 
 func (p *Processor) detach(c failover.AbandonedConn) {
 	p.ConnClosed(&messages.ConnClosed{Conn: c.Conn, Session: c.Session})
-	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: c.Conn, Reason: "cannot continue under the new leader: " + c.Reason})
+	p.closeConn(c.Conn, messages.EndNotServing, "cannot continue under the new leader: "+c.Reason)
 }
 
 // revalidateAgain repeats a reconnect whose answer a failed leader has decided, unless a later connection has requested the session.
 func (p *Processor) revalidateAgain(ask *messages.Revalidate) {
 	if conn, ok := p.bound[ask.Session]; ok && conn != ask.Conn {
-		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: ask.Conn, Reason: "the session was reattached by another connection"})
+		p.closeConn(ask.Conn, messages.EndMoved, "the session was reattached by another connection")
 		return
 	}
 	p.bound[ask.Session] = ask.Conn

@@ -106,7 +106,11 @@ func (p *Processor) Requests(items []messages.Request) {
 		p.Submit(items)
 		return
 	}
-	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: items[0].Conn, Reason: "the session is attached to another connection"})
+	p.closeConn(items[0].Conn, messages.EndMoved, "the session is attached to another connection")
+}
+
+func (p *Processor) closeConn(conn messages.ConnID, why messages.EndReason, reason string) {
+	p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Why: why, Reason: reason})
 }
 
 // Submit takes a batch of requests of one session.
@@ -204,7 +208,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 	}
 	// The connection that has the session on this server loses it, even if the password turns out to be wrong.
 	if old, ok := p.bound[m.Session]; ok && old != m.Conn {
-		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: old, Reason: "the session was reattached by another connection"})
+		p.closeConn(old, messages.EndMoved, "the session was reattached by another connection")
 		p.displace(m.Session, old)
 	}
 	if s := p.locals.find(m.Session); s != nil {
@@ -217,9 +221,7 @@ func (p *Processor) Connect(m *messages.Connect) {
 		p.reattachReadOnly(m, ok)
 		return
 	case !ok && p.locals.isUpgraded(m.Session):
-		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{
-			Conn: m.Conn, Reason: "the local session is being upgraded to a global one; the client must reconnect",
-		})
+		p.closeConn(m.Conn, messages.EndNotServing, "the local session is being upgraded to a global one; the client must reconnect")
 		return
 	}
 	// In an ensemble a session may have been opened on another server and not be in this one's tree yet.
@@ -333,7 +335,7 @@ func (p *Processor) SessionClosed(m *messages.SessionClosed) {
 	}
 	if conn, ok := p.bound[m.Session]; ok {
 		delete(p.bound, m.Session)
-		p.out = p.out.To(messages.SlotConn, &messages.CloseConn{Conn: conn, Reason: "the session has expired or was closed"})
+		p.closeConn(conn, messages.EndSessionEnded, "the session has expired or was closed")
 	}
 }
 

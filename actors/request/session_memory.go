@@ -126,7 +126,7 @@ func (a *requestActor) connect(m *messages.Connect) {
 	}
 	if _, allowance := a.sessionAllowance(); h.Bytes+sessionMemory > allowance {
 		a.logLimit(&messages.Request{Conn: m.Conn, Op: messages.OpCreateSession}, errSessionMemory)
-		refusal := &messages.CloseConn{Conn: m.Conn, Reason: errSessionMemory.Error(), Rejection: &sessionRejection}
+		refusal := &messages.CloseConn{Conn: m.Conn, Why: messages.EndLimit, Reason: errSessionMemory.Error(), Rejection: &sessionRejection}
 		a.core.out = a.core.out.To(messages.SlotConn, refusal)
 		return
 	}

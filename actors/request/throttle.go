@@ -168,9 +168,7 @@ func (t *throttle) closeLate(w *waitingRequests) {
 	if t.p.bound[session] == conn {
 		t.p.displace(session, conn)
 	}
-	t.p.out = t.p.out.To(messages.SlotConn, &messages.CloseConn{
-		Conn: conn, Reason: "a request was dropped: " + errStale.Error(),
-	})
+	t.p.closeConn(conn, messages.EndLimit, "a request was dropped: "+errStale.Error())
 }
 
 // drop discards a connection's waiting requests, except for closeSession, which is forwarded.

@@ -153,6 +153,11 @@ func (a *trackerActor) expire(ids []messages.SessionID) {
 		a.env.System.Root.Send(a.env.Request, &messages.SessionsExpired{Sessions: ids})
 		return
 	}
+	for _, id := range ids {
+		if s := a.wheel.sessions[id]; s != nil { // otherwise it has been closed in the meantime
+			a.env.Metrics.Notify(engine.ClientEvent{Kind: engine.SessionCondemned, Session: id, Reason: messages.EndExpired, TimeoutMs: s.timeout})
+		}
+	}
 	endSessions(a.env, ids)
 }
 

@@ -32,7 +32,7 @@ func (a *leaderActor) reattach() {
 func (a *leaderActor) closeConns(reason string, which func(*engine.ConnStats) bool) {
 	for _, c := range a.opts.Runtime.Conns.All() {
 		if c.Stats.Session.Load() != 0 && which(c.Stats) {
-			a.opts.Runtime.SendToConn(c.ID, &messages.CloseConn{Conn: c.ID, Reason: reason})
+			a.opts.Runtime.SendToConn(c.ID, &messages.CloseConn{Conn: c.ID, Why: messages.EndNotServing, Reason: reason})
 		}
 	}
 }

@@ -83,7 +83,7 @@ type Family struct {
 func New(rt *engine.Runtime, name string, owner Owner) *Family {
 	_, loops := rt.Dispatchers.Shared().(*engine.Loop)
 	f := &Family{
-		rt: rt, name: name, stepped: !loops, log: newLogger(rt.Log.With().Str("component", name).Logger()),
+		rt: rt, name: name, stepped: !loops, log: newLogger(rt.LogLevel.Fixed(rt.Log).With().Str("component", name).Logger()),
 		members: map[*actor.PID]*member{}, routers: map[string]*router{}, timers: map[*timer]struct{}{},
 	}
 	f.owner.Store(&owner)

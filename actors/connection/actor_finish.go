@@ -1,0 +1,68 @@
+package connection
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/rs/zerolog"
+
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/messages"
+)
+
+// finish ends the connection. Its watches end with it, its session lives on. The connection leaves the ConnTable before it
+// reports its end: final relies on that.
+func (a *connActor) finish(ctx actor.Context) {
+	if a.socket.closed() {
+		return
+	}
+	a.reportEnd()
+	a.socket.close()
+	a.users.stop()
+	if a.core.observer != nil {
+		a.core.observer.Closed()
+	}
+	a.release()
+	closed := &messages.ConnClosed{Conn: a.id, Session: a.core.session}
+	a.tell(ctx, a.links.Entry(), closed)
+	a.tell(ctx, a.links.Final, closed)
+	ctx.Stop(ctx.Self())
+}
+
+// reportEnd counts, records and logs the end of the connection. It must precede the release of the connection's state.
+func (a *connActor) reportEnd() {
+	c := a.core
+	if why := c.cause.why; c.logins.inProgress && (why == messages.EndDisconnected || why == messages.EndNetwork) {
+		c.cause.why = messages.EndLoginUnfinished
+	}
+	a.rt.Metrics.ConnsClosed[c.cause.why].Inc()
+	e := engine.ClientEvent{Kind: engine.ClientDisconnected, Session: c.session, Conn: a.id, Reason: c.cause.why, Text: c.cause.reason}
+	if c.session == 0 {
+		e.Kind, e.Session = engine.ClientRefused, c.asked.session
+	}
+	// If the socket is stuck, the connection is throttled because the client does not read.
+	e.Held = (a.stats.Paused.Load() || c.delays.queue.Len() > 0) && !a.socket.stuck() && !c.wait.active()
+	if e.Session != 0 {
+		a.rt.Metrics.Notify(e)
+	}
+	a.logEnd()
+}
+
+func (a *connActor) logEnd() {
+	reason, quiet, _ := a.core.Closing()
+	if !quiet {
+		a.rt.Metrics.BadFrames.Inc()
+	}
+	if a.reportRefusal(reason) {
+		return
+	}
+	line := a.rt.Log.Debug().Str("component", "connection")
+	if limit := a.core.cause.limit; limit || !quiet {
+		level := zerolog.InfoLevel
+		if limit {
+			level = zerolog.WarnLevel
+		}
+		log := a.rt.Log.With().Str("component", "connection").Logger()
+		line = engine.Limited(a.rt).On(&log, level, reason)
+	}
+	line.Stringer("conn", a.id).Str("client", a.stats.Remote).Stringer("reason", a.core.cause.why).
+		Stringer("session", a.core.session).Msg("connection closed: " + reason)
+}
