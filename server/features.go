@@ -11,7 +11,9 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/feature"
 	"github.com/troupekeeper/troupe/server/internal/jobs"
 	"github.com/troupekeeper/troupe/server/internal/limits"
+	"github.com/troupekeeper/troupe/server/internal/loglevel"
 	"github.com/troupekeeper/troupe/server/internal/memberlist"
+	"github.com/troupekeeper/troupe/server/internal/pauses"
 	"github.com/troupekeeper/troupe/server/internal/quotas"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/repairs"
@@ -43,6 +45,8 @@ func (s *Server) features() []starter {
 		jobs.Start,
 		certwatch.Start,
 		memberlist.Start,
+		pauses.Start,
+		loglevel.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,
@@ -68,7 +72,7 @@ func (s *Server) startClients(env *command.Environment) (feature.Parts, error) {
 	env.Clients = clients.Start(clients.Options{
 		Members: s.members, Runtime: s.runtime, View: env.View, Status: env.Ensemble, Auth: env.Auth, LocalSessions: s.options.LocalSessions,
 	})
-	return feature.Parts{}, nil
+	return feature.Parts{Stop: env.Clients.Observe()}, nil
 }
 
 // startAdmin starts the admin server. It includes the features in admin/features.go, because admin.Start is public and provides them.

@@ -94,6 +94,7 @@ func serve(r *restart.Restarter, o Options, warnings []config.Warning, started f
 	}
 	TuneRuntime()
 	o.Log, o.RecentLog, o.warnings = log.logger, log.recent.Lines, log.warnings.Lines
+	o.ownsLog = true
 	o, stopped, err := joinUntil(stop, o)
 	if err != nil || stopped {
 		return err

@@ -67,6 +67,7 @@ type Options struct {
 
 	restoreSource *restoreSource // nil unless Serve has opened Restore
 	warnings      func() []byte  // returns the latest warnings as JSON lines; nil unless Serve has opened the log
+	ownsLog       bool           // Serve has opened Log, so its level may be raised
 
 	moved []messages.Member // set by Join; see cluster.Options.Moved
 
@@ -79,6 +80,7 @@ type Server struct {
 	o            Options
 	config       *config.Config
 	log          zerolog.Logger
+	logLevel     *engine.LogLevel // nil unless Options.ownsLog is set
 	runtime      *engine.Runtime
 	options      stage.Options
 	store        *persistence.Store
@@ -147,6 +149,9 @@ func New(o Options) (*Server, error) {
 	s := &Server{
 		o: o, config: o.Config, log: o.Log, started: time.Now(),
 		failed: make(chan error, 1), ready: make(chan struct{}),
+	}
+	if o.ownsLog {
+		s.logLevel, s.log = engine.NewLogLevel(o.Log, o.Clock)
 	}
 	s.options = actorOptions(o.Config, fourLetterWords(o.Config))
 	active, err := o.Config.ActiveStages(o.Stages)
@@ -280,8 +285,8 @@ func (s *Server) startRuntime() {
 		loops, s.stopLoops = engine.NewLoops(connLoops(runtime.GOMAXPROCS(0)))
 	}
 	s.runtime = engine.NewRuntime(engine.World{
-		Clock: s.o.Clock, Random: s.o.Random, Dispatchers: loops, Log: s.log, Fatal: s.fatal,
-		Library: NewSlogBridge(s.log), Wrap: s.o.Wrap, EncodeMessages: s.config.Actors.Encoding == "msgpack",
+		Clock: s.o.Clock, Random: s.o.Random, Dispatchers: loops, Log: s.log, LogLevel: s.logLevel, Fatal: s.fatal,
+		Library: NewSlogBridge(s.o.Log), Wrap: s.o.Wrap, EncodeMessages: s.config.Actors.Encoding == "msgpack",
 	})
 	custom.SetDialer(s.runtime, s.dialForStage)
 }

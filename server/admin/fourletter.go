@@ -58,5 +58,5 @@ func (a *wordActor) answer(m *messages.FourLetterWord) {
 // reply sends the text and closes the connection.
 func (a *wordActor) reply(conn messages.ConnID, text []byte) {
 	a.env.Runtime.Metrics.PacketsSent.Add(int64(len(text)+wordChunk-1) / wordChunk)
-	a.env.Runtime.SendToConn(conn, &messages.Output{Conn: conn, Frames: text, Close: true})
+	a.env.Runtime.SendToConn(conn, &messages.Output{Conn: conn, Frames: text, Close: true, Why: messages.EndCommand})
 }

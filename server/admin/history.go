@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/troupekeeper/troupe/messages"
@@ -20,9 +22,10 @@ import (
 )
 
 const (
-	historyCall         = "audited-sessions" // looks up the owners of sessions on a member
-	auditTimeout        = 20 * time.Second   // timeout for the members to search their audit logs
-	defaultHistoryLimit = 50                 // number of changes, unless the caller sets a limit
+	historyCall         = "audited-sessions"    // looks up the owners of sessions on a member
+	auditTimeout        = 20 * time.Second      // timeout for the members to search their audit logs
+	cancelDelay         = 50 * time.Millisecond // lets the calls that are no longer needed finish connecting
+	defaultHistoryLimit = 50                    // number of changes, unless the caller sets a limit
 )
 
 // acquireSlot waits for a free slot and returns the writer for the response. If the server stays busy, it sends an error and
@@ -146,15 +149,42 @@ func (a *Server) nameUsers(ctx context.Context, found *history.Changes) {
 			sessions = append(sessions, id)
 		}
 	}
-	users, notes := a.audited(ctx, sessions)
+	name, notes := a.authors(ctx, sessions)
+	complete := true
 	for i := range found.Changes {
 		c := &found.Changes[i]
-		s := users[c.SessionID]
-		c.User, c.Address = s.User, s.Address
+		name(c)
+		complete = complete && (c.Session == 0 || c.Address != "")
+	}
+	if complete {
+		return
 	}
 	for _, note := range notes {
 		found.Notes = append(found.Notes, "users and addresses: "+note)
 	}
+}
+
+// authors returns a function that sets the user and address of a change, from the audit logs or else from the members' memory.
+func (a *Server) authors(ctx context.Context, sessions []messages.SessionID) (name func(*history.Change), notes []string) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var remembered func(messages.SessionID, int64) ([]string, string)
+	var query sync.WaitGroup
+	query.Go(func() { remembered = a.env.Clients.Authors(ctx, sessions) })
+	audited, notes := a.audited(ctx, sessions)
+	if len(audited) == len(sessions) {
+		time.AfterFunc(cancelDelay, cancel)
+	}
+	query.Wait()
+	return func(c *history.Change) {
+		if s, ok := audited[c.Session.String()]; ok {
+			c.User, c.Address = s.User, s.Address
+			return
+		}
+		users, address := remembered(c.Session, c.TimeMs)
+		// The audit log also names an anonymous client by its address.
+		c.User, c.Address, c.Remembered = cmp.Or(strings.Join(users, ","), address), address, address != ""
+	}, notes
 }
 
 // audited looks up the user and address of each session in the audit logs. A change is recorded only in the audit log of the server
@@ -179,8 +209,8 @@ func (a *Server) audited(ctx context.Context, sessions []messages.SessionID) (us
 		for _, s := range answers[<-arrived].Value {
 			users[s.Session] = s
 		}
-		if len(users) == len(sessions) { // the others would search their whole logs; the delay lets their calls finish connecting
-			time.AfterFunc(50*time.Millisecond, cancel)
+		if len(users) == len(sessions) { // the others would search their whole logs
+			time.AfterFunc(cancelDelay, cancel)
 		}
 	}
 	if len(users) == len(sessions) {

@@ -33,7 +33,7 @@ type Undeletion struct {
 	AtZxid    string `json:"at_zxid"` // the zxid of the deletion, or the requested zxid
 	DeletedMs int64  `json:"deleted_ms,omitempty"`
 	Session   string `json:"deleted_by_session,omitempty"`
-	User      string `json:"deleted_by_user,omitempty"` // set in a dry run, if the audit log has it
+	User      string `json:"deleted_by_user,omitempty"` // set in a dry run, if it is known
 	putback.Undeleted
 	DryRun   bool   `json:"dry_run"`
 	Finished bool   `json:"finished"`
@@ -83,8 +83,10 @@ func (a *Server) undelete(w http.ResponseWriter, r *http.Request, from history.S
 		out.Session = found.Session.String()
 	}
 	if found.Session != 0 && out.DryRun {
-		users, _ := a.audited(r.Context(), []messages.SessionID{found.Session})
-		out.User = users[out.Session].User
+		deletion := history.Change{Session: found.Session, TimeMs: found.TimeMs}
+		name, _ := a.authors(r.Context(), []messages.SessionID{found.Session})
+		name(&deletion)
+		out.User = deletion.User
 	}
 	err = a.putBack(w, r, "undelete", out.DryRun, func(t putback.Target, report func(any)) (err error) {
 		t.History = &from

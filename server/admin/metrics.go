@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/http"
 	"runtime"
+	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -12,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/actors/security/tlsconfig"
 	"github.com/troupekeeper/troupe/cluster"
+	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/command"
 	"github.com/troupekeeper/troupe/server/internal/feature"
 )
@@ -68,8 +70,29 @@ func (c *metricsCollector) Describe(ch chan<- *prometheus.Desc) {
 	}
 	for _, d := range []*prometheus.Desc{
 		buildInfoDesc, sizeDesc, freeDesc, watchesDesc, certificateDesc, lifetimeDesc, busyDesc, ensembleInfoDesc, excludedDesc,
+		closedDesc, endedDesc, errorsDesc,
 	} {
 		ch <- d
+	}
+}
+
+// collectOutcomes sends the counts of ended connections and sessions, and of failed requests.
+func collectOutcomes(ch chan<- prometheus.Metric, m *engine.Metrics) {
+	for reason := messages.EndClosed; reason < messages.EndReasons; reason++ {
+		if reason != messages.EndExpired && reason != messages.EndOperator {
+			ch <- series(closedDesc, prometheus.CounterValue, float64(m.ConnsClosed[reason].Load()), reason.String())
+		}
+		if int(reason) < len(m.SessionsEnded) {
+			ch <- series(endedDesc, prometheus.CounterValue, float64(m.SessionsEnded[reason].Load()), reason.String())
+		}
+	}
+	for i := range m.Errors {
+		switch code, n := messages.ErrCode(-i), float64(m.Errors[i].Load()); {
+		case n > 0 && code == messages.ErrOK:
+			ch <- series(errorsDesc, prometheus.CounterValue, n, "other", "other")
+		case n > 0, code == messages.ErrNoAuth: // an alert notices the first denial only if the series has existed before
+			ch <- series(errorsDesc, prometheus.CounterValue, n, strconv.Itoa(-i), code.Error())
+		}
 	}
 }
 
@@ -106,6 +129,7 @@ func (c *metricsCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 	}
 	collectStages(ch, c.env.Runtime)
+	collectOutcomes(ch, s.metrics)
 	for kind, busy := range s.metrics.Busy.Each() {
 		ch <- series(busyDesc, prometheus.CounterValue, float64(busy.Load())/1e6, kind)
 	}

@@ -26,6 +26,10 @@ var (
 		"of each batch. Parts: prep (until the write is validated or, on a learner, until the leader's proposal arrives), propose (until it "+
 		"is sent to the log), log (until its fsync starts), fsync, commit (until this server learns that a quorum has it), apply (until it is "+
 		"in the tree), reply (until the reply is written to the socket).", "part")
+	closedDesc = metricDesc("connections_closed_total", "Client connections that have ended, by reason.", "reason")
+	endedDesc  = metricDesc("sessions_ended_total", "Sessions that have ended, by reason. Each is counted on one member.", "reason")
+	errorsDesc = metricDesc("request_errors_total", "Replies with an error, by ZooKeeper's error code and its meaning. A failed multi counts "+
+		"with the code of its failed operation.", "code", "error")
 	busyDesc = metricDesc("actor_busy_seconds_total", "Sampled time for which each kind of actor has kept an event loop busy. It includes "+
 		"CPU time and blocking; for the sync actor it is mostly fsync time.", "actor")
 )

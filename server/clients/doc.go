@@ -1,5 +1,5 @@
 // Package clients reports on the ensemble's clients: their sessions, connections, watches, ephemerals and lock queues, and the
-// subtrees that they use most. It can also end a session. Any member can report on the whole ensemble.
+// subtrees that they use most. It can also end a session, and explain one that has ended. Any member can report on the whole ensemble.
 //
 // Results combine each member's own connections (collected through package members), the tree of the queried member, and session expiry
 // times, which only the leader knows. Three invariants hold:

@@ -1,14 +1,18 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/admin/access"
 )
 
 const (
@@ -99,6 +103,11 @@ func (s *Service) End(ctx context.Context, session messages.SessionID) (*Ended, 
 	if !open {
 		return nil, s.notOpen(ctx, session)
 	}
+	caller := access.CallerOf(ctx)
+	users := usersOf(caller.IDs)
+	operator := cmp.Or(strings.Join(append(users[:min(len(users), 1)], caller.Address), " at "), "the program that embeds the server")
+	decision := engine.ClientEvent{Kind: engine.SessionCondemned, Session: session, Reason: messages.EndOperator, Text: operator}
+	s.o.Runtime.Metrics.Notify(decision)
 	ctx, cancel := context.WithTimeout(ctx, endTimeout)
 	defer cancel()
 	tick := time.NewTicker(pollInterval)

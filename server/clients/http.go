@@ -57,10 +57,13 @@ type Watching struct {
 }
 
 // AnswerList lists clients. The parameters are the fields of Query. With group=path, it returns Subtrees instead, after measuring for
-// one second. The parameters are then path, depth, by and limit.
+// one second. The parameters are then path, depth, by and limit. With group=events, it returns Stories.
 func (s *Service) AnswerList(ctx context.Context, v url.Values) (any, error) {
-	if v.Get("group") == byPath {
+	switch v.Get("group") {
+	case byPath:
 		return s.answerSubtrees(ctx, v)
+	case byEvents:
+		return s.answerStories(ctx, v)
 	}
 	q := Query{
 		By: v.Get("by"), Filter: v.Get("filter"), Address: v.Get("address"), User: v.Get("user"), State: v.Get("state"), Group: v.Get("group"),

@@ -187,11 +187,18 @@ func clientOf(s *engine.ConnStats) Client {
 		c.LastOp = messages.OpCode(s.LastOp.Load()).String()
 	}
 	if ids := s.Identities.Load(); ids != nil {
-		for _, id := range *ids {
-			if id.Scheme != messages.SchemeIP {
-				c.Users = append(c.Users, id.Scheme+":"+auth.ReportedName(id))
-			}
-		}
+		c.Users = usersOf(*ids)
 	}
 	return c
+}
+
+// usersOf returns the names of identities, without addresses and secrets. It never returns nil.
+func usersOf(ids []messages.Identity) []string {
+	users := []string{}
+	for _, id := range ids {
+		if id.Scheme != messages.SchemeIP {
+			users = append(users, id.Scheme+":"+auth.ReportedName(id))
+		}
+	}
+	return users
 }

@@ -26,6 +26,8 @@ const (
 	callWatchers = "clients.watchers"
 	callBelow    = "clients.below"
 	callSubtrees = "clients.subtrees"
+	callSearch   = "clients.search"
+	callEvents   = "clients.events"
 )
 
 const (
@@ -51,6 +53,7 @@ type Service struct {
 	o       Options
 	sampler sampler
 	meter   meter
+	journal journal
 }
 
 // Start creates a Service and registers its handlers for calls from other members.
@@ -62,6 +65,8 @@ func Start(o Options) *Service {
 	jsoncall.Handle(o.Members, callWatchers, s.ownWatchers)
 	jsoncall.Handle(o.Members, callBelow, s.ownBelow)
 	jsoncall.Handle(o.Members, callSubtrees, s.ownSubtrees)
+	jsoncall.Handle(o.Members, callSearch, s.ownSearch)
+	jsoncall.Handle(o.Members, callEvents, s.ownEvents)
 	return s
 }
 

@@ -53,10 +53,13 @@ func (s *Service) Holder(ctx context.Context, session messages.SessionID) (*Clie
 // Session returns a client with one page of its ephemerals and watches, starting at the given offsets.
 func (s *Service) Session(ctx context.Context, id messages.SessionID, skipPaths, skipWatches int) (*Session, error) {
 	c, err := s.Holder(ctx, id)
-	missing, err := missingOf(err)
-	if err != nil {
+	if c == nil && s.o.View() == nil { // without a tree, the session may well exist
+		return nil, ErrNotServing
+	}
+	if c == nil {
 		return nil, err
 	}
+	missing, _ := missingOf(err)
 	a := &Session{Client: *c, Paths: []string{}, Watched: []WatchedPath{}, Missing: missing}
 	if v := s.o.View(); v != nil {
 		v.Tree.Read(func(t *tree.Tree) {

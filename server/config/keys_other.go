@@ -7,6 +7,7 @@ const (
 	noThreads  = "Troupe uses goroutines instead of thread pools; the GOMAXPROCS environment variable limits parallelism"
 	noCache    = "reads are served from the in-memory tree without a response cache"
 	noJava     = "Troupe does not run on a JVM"
+	ownPauses  = "Troupe always monitors its pauses, with fixed thresholds"
 	noFactory  = "Troupe has only one connection implementation"
 	noBuffers  = "buffers grow on demand"
 	noWaiting  = "shutdown does not wait for thread pools"
@@ -65,10 +66,10 @@ var noUseGroup = &keyGroup{
 		keyText("serverCnxnFactory", "", nil, "Java class that handles client connections (NIO or Netty).").without(noFactory).
 			idleAt("org.apache.zookeeper.server.NIOServerCnxnFactory"),
 		keyFamily("netty.", "<name>", "Settings of the Netty connection factory.").without(noFactory),
-		keyBool("jvm.pause.monitor", "false", nil, "Enables the JVM pause monitor.").also("jvmPauseMonitor").without(noJava),
-		keyCount("jvm.pause.info-threshold.ms", "1000", 0, nil, "Length of a JVM pause that is logged at info level.").without(noJava),
-		keyCount("jvm.pause.warn-threshold.ms", "10000", 0, nil, "Length of a JVM pause that is logged as a warning.").without(noJava),
-		keyCount("jvm.pause.sleep.time.ms", "500", 0, nil, "Interval between checks for JVM pauses.").without(noJava),
+		keyBool("jvm.pause.monitor", "false", nil, "Enables the JVM pause monitor.").also("jvmPauseMonitor").without(ownPauses),
+		keyCount("jvm.pause.info-threshold.ms", "1000", 0, nil, "Length of a JVM pause that is logged at info level.").without(ownPauses),
+		keyCount("jvm.pause.warn-threshold.ms", "10000", 0, nil, "Length of a JVM pause that is logged as a warning.").without(ownPauses),
+		keyCount("jvm.pause.sleep.time.ms", "500", 0, nil, "Interval between checks for JVM pauses.").without(ownPauses),
 		keyBool("jmx.log4j.disable", "false", nil, "Disables log4j management over JMX.").without(noJava).idleAt("*"),
 		keyCount("metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds", "60", 1, nil, "Length of the sliding window for summary "+
 			"quantiles.").

@@ -39,6 +39,8 @@ type Change struct {
 	SessionID string             `json:"session,omitempty"` // "" if unknown or if the server made the change
 	User      string             `json:"user,omitempty"`
 	Address   string             `json:"address,omitempty"`
+	// Remembered indicates that User and Address come from the memory of a member, and not from an audit log.
+	Remembered bool `json:"remembered,omitempty"`
 	// PutBack indicates that a restore or undelete wrote the node, using its former counters and timestamps.
 	PutBack bool `json:"put_back,omitempty"`
 	// SessionEnded indicates that the node was deleted because its session ended.

@@ -21,7 +21,7 @@ type AuditedSession struct {
 
 // Errors returned by Sessions.
 var (
-	ErrNoAudit    = errors.New("audit logging is disabled: set audit.enable=true to record future changes")
+	ErrNoAudit    = errors.New("audit logging is disabled: set audit.enable=true and stage.audit.file=FILE to record future changes")
 	ErrNoAuditLog = errors.New("the audit log is written to the server's log: set stage.audit.file=FILE to write it to its own file")
 )
 

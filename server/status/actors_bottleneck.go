@@ -27,6 +27,8 @@ const (
 	// A loop is saturated if it is busy for saturatedShare of the time, and requests take at least saturatedLatency.
 	saturatedShare   = 0.85
 	saturatedLatency = time.Millisecond
+	// pausedShare is the share of the time from which pauses of the process are the bottleneck.
+	pausedShare = 0.2
 	// consumerLagSeconds is the lag from which a durable consumer is behind.
 	consumerLagSeconds = 2
 )
@@ -36,11 +38,11 @@ type rank int
 
 const (
 	rankBackground rank = iota // no client waits for it
-	rankFollower               // only the clients of another member wait for it
 	rankLimit                  // only the limited clients wait for it
 	rankLeader                 // the cause is on another member
 	rankLoop
 	rankDelay
+	rankPaused // every delay seems longer
 	rankStuck
 	rankBlocksLoop // every other actor on the loop stalls with it
 )
@@ -73,6 +75,10 @@ func (w actorWindow) bottleneck(nodes []ActorNode) *Bottleneck {
 	if waits := w.last().limitWaits - w.first().limitWaits; waits >= minDelays {
 		suspects = append(suspects, newSuspect(rankLimit, 0, nodeConnection, "limit",
 			"Client limits delayed requests %d times in %s; troupe limit list shows the affected clients.", waits, brief(w.length())))
+	}
+	if share := w.share(w.last().pausedUs - w.first().pausedUs); share >= pausedShare {
+		suspects = append(suspects, newSuspect(rankPaused, 0, nodeConnection, "cpu",
+			"The process was paused for at least %s of the time: check its CPU quota and the load of its machine.", percent(min(share, 1))))
 	}
 	for i := range nodes {
 		switch n := &nodes[i]; {
@@ -214,7 +220,8 @@ func (w actorWindow) followerDelay(id messages.ServerID) (delay time.Duration, s
 	return delay, false
 }
 
-// slowFollowers checks the followers of a leader.
+// slowFollowers checks the followers of a leader. A follower that the quorum does not wait for delays only its own clients, so only that
+// member reports it.
 func (w actorWindow) slowFollowers(nodes []ActorNode) *suspect {
 	var slowest *suspect
 	var names []string
@@ -235,7 +242,7 @@ func (w actorWindow) slowFollowers(nodes []ActorNode) *suspect {
 		if silent {
 			format = "server %d has acknowledged no proposal for at least %s"
 		}
-		slowest = newSuspect(rankFollower, delay, n.ID, "followers", format, n.Peer, brief(delay))
+		slowest = newSuspect(rankDelay, delay, n.ID, "followers", format, n.Peer, brief(delay))
 		slowest.Member = n.Peer
 	}
 	if slowest == nil {
@@ -248,12 +255,10 @@ func (w actorWindow) slowFollowers(nodes []ActorNode) *suspect {
 	if len(names) > 1 {
 		subject = "slow followers (servers " + strings.Join(names, ", ") + ")"
 	}
-	if quorum >= busyDelay && quorum >= 2*w.ownLog() {
-		slowest.rank, slowest.delay = rankDelay, quorum
-		slowest.Reason = fmt.Sprintf("Writes wait for %s: %s.", subject, slowest.Reason)
-	} else {
-		slowest.Reason = fmt.Sprintf("The quorum commits without %s: %s, so check its disk and network.", subject, slowest.Reason)
+	if quorum < busyDelay || quorum < 2*w.ownLog() {
+		return nil
 	}
+	slowest.delay, slowest.Reason = quorum, fmt.Sprintf("Writes wait for %s: %s.", subject, slowest.Reason)
 	return slowest
 }
 

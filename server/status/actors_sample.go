@@ -59,6 +59,7 @@ type actorSample struct {
 
 	outstanding int64            // unanswered requests of this server's clients
 	limitWaits  int64            // waits for a client limit so far
+	pausedUs    int64            // time so far in which the process did not run
 	socketUs    int64            // time spent reading sockets
 	connLoops   int              // number of loops that connections run on
 	requests    map[string]int64 // requests or transactions so far, by ActorNode.ID
@@ -181,7 +182,7 @@ func (s *actorSample) addMetrics(m *engine.Metrics) {
 	s.latency, s.fsync, s.logged = totalOf(&m.Latency), totalOf(&m.FsyncTime), totalOf(&m.SyncTotalTime)
 	s.prepQueue, s.quorum = totalOf(&m.PrepQueueTime), totalOf(&m.QuorumAckLatency)
 	s.writes, s.reads = totalOf(&m.WriteCommitTime), totalOf(&m.ReadCommitTime)
-	s.limitWaits = m.LimitWaits.Load()
+	s.limitWaits, s.pausedUs = m.LimitWaits.Load(), m.PausedUs.Load()
 	s.acks = map[string]total{}
 	for server, summary := range m.AckLatency.Each() {
 		s.acks[server] = totalOf(summary)

@@ -63,22 +63,23 @@ func (a *assessment) resources(m *Member) {
 // fsyncs adds a finding for a slow disk. The slower a disk is, the fewer samples the window has, so with few samples the most recent
 // fsync counts as well. Only a single slow fsync that a fast one has followed is no more than a note, because any disk pauses occasionally.
 func (a *assessment) fsyncs(f *Facts, name string) {
-	var typical, p99 float64
+	var typical, unpaused, p99 float64
+	pause := float64(f.LongestPauseMs) // it also prolongs the one fsync that is in progress
 	samples := math.Round(f.Load.Fsyncs.PerSecond * f.Load.OverSeconds)
 	if r := f.Load.Fsyncs; r.P99Millis != nil {
 		p99 = *r.P99Millis
 		if samples > 1 {
-			typical = *r.AverageMillis
+			typical, unpaused = *r.AverageMillis, *r.AverageMillis-pause/samples
 		}
 	}
 	if samples < minFsyncs || f.DiskSlow {
-		typical = max(typical, float64(f.LastFsyncMs))
+		typical, unpaused = max(typical, float64(f.LastFsyncMs)), max(unpaused, float64(f.LastFsyncMs)-pause)
 	}
 	switch {
 	case !tolerance.Working(f.Condition): // it has its own finding
-	case typical >= fsyncVerySlow || f.DiskSlow:
+	case unpaused >= fsyncVerySlow || f.DiskSlow:
 		a.find(SlowFsync, Degraded, f.ID, "the disk of %s is very slow: an fsync takes %.0f ms, and every write waits for one", name, typical)
-	case p99 >= fsyncVerySlow || (p99 >= fsyncSlow && samples >= minFsyncs):
+	case p99-pause >= fsyncVerySlow || (p99-pause >= fsyncSlow && samples >= minFsyncs):
 		a.find(SlowFsync, Note, f.ID, "the disk of %s is slow: p99 fsync latency is %.0f ms, which delays writes", name, p99)
 	}
 }

@@ -69,7 +69,7 @@ type Collector struct {
 // and may be nil.
 func Start(env *command.Environment, metrics func() []byte) *Collector {
 	c := &Collector{env: env, metrics: metrics, course: newCourse(), shared: env.Config.SharedSettings()}
-	c.recorder.log.run = rand.Uint64()
+	c.recorder.log.run, c.recorder.totals = rand.Uint64(), c.readTotals()
 	c.record(record{Event: &event{Kind: eventStart, Subject: c.self(), Text: serverName(c.self()) + " started, release " + env.Build.Version}})
 	c.loadShortfall()
 	c.shortfall.configure(c.env.Config.Join.BootstrapExpect)
@@ -128,7 +128,7 @@ func (c *Collector) Close() {
 }
 
 // round takes the periodic measurements.
-func (c *Collector) round(context.Context) {
+func (c *Collector) round(ctx context.Context) {
 	n := c.rounds
 	c.rounds++
 	c.sample()
@@ -136,13 +136,13 @@ func (c *Collector) round(context.Context) {
 	c.saveShortfall()
 	c.recordChanges()
 	if n == 1 { // the charts do not stay empty for a whole interval
-		c.recordSample()
+		c.recordSample(ctx)
 	}
 	if n%int(loadInterval/sampleInterval) != 0 {
 		return
 	}
 	if n > 0 {
-		c.recordSample()
+		c.recordSample(ctx)
 		c.markLoad()
 	}
 	c.sampleDisks()
@@ -196,6 +196,7 @@ func (c *Collector) Facts(ctx context.Context) *Facts {
 	}
 	f.Release, f.Commit, f.Version, f.Build = env.Build.Version, env.Build.Commit, env.Build.Text, env.Build.Module
 	f.UptimeSeconds, f.MemoryBytes = int64(env.Uptime().Seconds()), memoryBytes()
+	f.LongestPauseMs = env.Runtime.Metrics.LongestPauseMs.Load()
 	f.FilesOpen, f.FilesAllowed = command.OpenFiles()
 	tree := env.Tree()
 	f.Znodes, f.DataBytes, f.Ephemerals, f.Sessions = tree.Nodes, tree.Bytes, tree.Ephemerals, tree.Sessions

@@ -105,6 +105,9 @@ type Facts struct {
 	Backup       Backup        `json:"backup"`
 	Security     *Security     `json:"security"` // null if unknown, as when it runs an earlier release
 
+	// LongestPauseMs is an upper bound for the recent pauses of the process, or 0 if it reports none.
+	LongestPauseMs int64 `json:"longest_pause_ms,omitempty"`
+
 	findings    []feature.Finding // of the server's features
 	history     *recovery.State   // nil unless it is looking for a leader, and runs a release after 0.4
 	clockOffset *time.Duration    // how far its clock is ahead of the queried server's; nil if it runs an earlier release

@@ -18,6 +18,7 @@ const (
 	eventLoss       = "loss" // a member lost its leader, or the leader lost a member
 	eventMembership = "membership"
 	eventBackup     = "backup"
+	eventPause      = "pause"
 )
 
 // event is a change that the charts mark.
@@ -37,6 +38,7 @@ type eventDetector struct {
 	members           messages.Membership // at that time
 	learners          []messages.ServerID // in sync with this leader at the last check
 	backups, failures int64
+	paused            bool
 
 	transfers int64            // Status.Transfers when this server's last role was established
 	lastEnd   *cluster.RoleEnd // likewise
@@ -113,6 +115,15 @@ func membershipChange(from, to messages.Membership) string {
 		return "the groups or weights are different"
 	}
 	return strings.Join(changes, ", ")
+}
+
+// pause returns an event when the server starts to report pauses. longestMs is 0 while it reports none.
+func (d *eventDetector) pause(self messages.ServerID, longestMs int64) (events []event) {
+	if longestMs > 0 && !d.paused {
+		events = append(events, event{Kind: eventPause, Subject: self, Text: serverName(self) + " was paused or had no CPU"})
+	}
+	d.paused = longestMs > 0
+	return events
 }
 
 // backup returns the events since the last call, given the total numbers of created backups and of failed scheduled backups.

@@ -25,8 +25,9 @@ const (
 
 // recorder fills a server's courseLog. The copies keep a member's records available while it is down, and after it has restarted.
 type recorder struct {
-	// Only the collector's task uses detector and lag, and only copyTask uses copiedUs.
+	// Only the collector's task uses detector, totals and lag, and only copyTask uses copiedUs.
 	detector eventDetector
+	totals   totals                      // at the last sample
 	lag      map[messages.ServerID]int64 // see loadSample.Lag
 	copyTask *periodic.Task              // nil on a standalone server
 	copiedUs int64
@@ -72,6 +73,7 @@ func (c *Collector) recordChanges() {
 	if c.env.BackupFailures != nil {
 		failures = c.env.BackupFailures()
 	}
+	events = append(events, c.recorder.detector.pause(c.self(), c.env.Runtime.Metrics.LongestPauseMs.Load())...)
 	for _, e := range append(events, c.recorder.detector.backup(c.self(), created, failures)...) {
 		c.record(record{Event: &e})
 	}
@@ -95,15 +97,37 @@ func (c *Collector) measureLag(s cluster.Status) {
 }
 
 // recordSample records the load of the current interval.
-func (c *Collector) recordSample() {
+func (c *Collector) recordSample(ctx context.Context) {
 	values := map[string]float64{}
 	c.withLoad(func(l *load, nowUs int64) { l.measure(nowUs, values) })
 	values["connections"] = float64(c.env.Runtime.Conns.Len())
 	if tree := c.env.Tree(); tree.Nodes > 0 {
 		values["sessions"] = float64(tree.Sessions)
 	}
+	if watches := c.watches(ctx); watches != nil {
+		values["watches"] = float64(*watches)
+	}
+	values["memory_mib"] = float64(memoryBytes() >> 20)
+	from, now := c.recorder.totals, c.readTotals()
+	if seconds := float64(now.us-from.us) / 1e6; seconds > 0 {
+		values["errors_per_second"] = math.Round(float64(now.errors-from.errors)/seconds*100) / 100
+		values["cpu_percent"] = math.Round(float64(now.cpuUs-from.cpuUs)/seconds/1e3) / 10
+	}
+	values["expiries"] = float64(now.expiries - from.expiries)
 	c.record(record{Sample: &loadSample{Values: values, Lag: c.recorder.lag}})
-	c.recorder.lag = nil
+	c.recorder.lag, c.recorder.totals = nil, now
+}
+
+// totals is a reading of the counters whose increase the charts show.
+type totals struct{ us, errors, expiries, cpuUs int64 }
+
+func (c *Collector) readTotals() totals {
+	m := c.env.Runtime.Metrics
+	t := totals{us: c.env.Runtime.Clock.MonoUs(), expiries: m.SessionsEnded[messages.EndExpired].Load(), cpuUs: cpuMicros()}
+	for i := range m.Errors {
+		t.errors += m.Errors[i].Load()
+	}
+	return t
 }
 
 func (c *Collector) withLoad(f func(l *load, nowUs int64)) {

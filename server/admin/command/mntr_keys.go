@@ -1,9 +1,6 @@
 package command
 
 import (
-	"runtime/debug"
-	"time"
-
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/cluster"
 )
@@ -118,7 +115,7 @@ var mntrSummaries = []mntrSummary{
 	{"fsynctime", false, inMicros, observed(func(m *engine.Metrics) *engine.Summary { return &m.FsyncTime })},
 	{"inflight_diff_count", false, unscaled, observed(func(m *engine.Metrics) *engine.Summary { return &m.DiffsInFlight })},
 	{"inflight_snap_count", false, unscaled, observed(func(m *engine.Metrics) *engine.Summary { return &m.SnapsInFlight })},
-	{"jvm_pause_time_ms", true, inMicros, gcPauses},
+	{"jvm_pause_time_ms", true, inMicros, observed(func(m *engine.Metrics) *engine.Summary { return &m.PauseTime })},
 	{"leader_unavailable_time", false, unscaled, observed(func(m *engine.Metrics) *engine.Summary { return &m.LeaderUnavailableTime })},
 	{"learner_request_processor_queue_size", false, unscaled, observed(func(m *engine.Metrics) *engine.Summary { return &m.LearnerQueue })},
 	{"local_write_committed_time_ms", true, inMicros, observed(func(m *engine.Metrics) *engine.Summary { return &m.LocalCommitTime })},
@@ -179,20 +176,4 @@ var mntrSets = []mntrSet{
 	{"learner_handler_qp_time_ms", true, inMicros, func(m *engine.Metrics) *engine.SummarySet { return &m.LearnerPacketTime }},
 	{"read_per_namespace", false, unscaled, func(m *engine.Metrics) *engine.SummarySet { return &m.NamespaceReads }},
 	{"write_per_namespace", false, unscaled, func(m *engine.Metrics) *engine.SummarySet { return &m.NamespaceWrites }},
-}
-
-// gcPauses summarizes the garbage collector's stop-the-world pauses. The percentiles cover only the most recent pauses.
-func gcPauses(*engine.Metrics) (all, recent engine.SummaryValues) {
-	stats := debug.GCStats{PauseQuantiles: make([]time.Duration, 1001)}
-	debug.ReadGCStats(&stats)
-	if stats.NumGC == 0 {
-		return all, all
-	}
-	at := func(permille int) int64 { return stats.PauseQuantiles[permille].Microseconds() }
-	total := stats.PauseTotal.Microseconds()
-	all = engine.SummaryValues{
-		Min: at(0), Max: at(1000), Sum: total, Count: stats.NumGC, Avg: float64(total) / float64(stats.NumGC),
-		P50: at(500), P90: at(900), P95: at(950), P99: at(990), P999: at(999),
-	}
-	return all, all
 }

@@ -273,7 +273,7 @@
   match: ^jvm_
   notes:
     jvm_memory_bytes_max: By default, the server [sets it](deployment.md#sizing).
-    jvm_pause_time_ms: Stop-the-world pauses of the garbage collector.
+    jvm_pause_time_ms: Time for which the process did not run, measured four times per second.
   types: {jvm_memory_bytes_max: gauge}
 
 - title: Process and Go runtime

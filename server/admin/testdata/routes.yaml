@@ -50,7 +50,7 @@
     GET /status:
       help: The [report](monitoring.md#check-the-status) of `troupe status --json`.
       parameters: {member: "return only the facts of the member with this id, or of `self`"}
-    GET /status/bundle: {help: "A [support bundle](monitoring.md#collect-a-support-bundle), as a gzipped tar archive."}
+    GET /status/bundle: {help: "A [support bundle](troubleshooting.md#collect-a-support-bundle), as a gzipped tar archive."}
     GET /members: {help: "This server's id and client addresses, and the id, role and client address of each member."}
     GET /actors: &actors
       help: The [actors](console.md#actors-and-bottlenecks) of a server, with their load.
@@ -107,8 +107,10 @@
         filter: a substring of the session id, the address or a user
         address: the exact address, without a port
         user: a user such as `digest:ann`, or `none`
-        state: "`connected`, `gone` or `unknown`"
-        group: sum by `address` or `user`, or list the [busiest subtrees](monitoring.md#find-the-busiest-paths) with `path`
+        state: "`connected`, `gone` or `unknown`; with `group=events`, `ended` or `denied`"
+        group: >-
+          sum by `address` or `user`, list the [busiest subtrees](monitoring.md#find-the-busiest-paths) with `path`, or list
+          [what happened to sessions](troubleshooting.md) with `events`, for which `filter` is a whole session id, user, address or path
         path: with `group=path`, the root of the subtrees
         depth: with `group=path`, the number of levels
         limit: the number of rows, for clients by default 200 and at most 1,000
@@ -123,6 +125,9 @@
     GET /watchers:
       help: The clients that watch a node.
       parameters: {path: the node (required), below: count the watches on the node and its descendants instead}
+    POST /log-level:
+      help: Makes the members' logs more verbose for a time. It returns `members`, each with `member` and its `level` or a `problem`.
+      parameters: {level: "`trace`, `debug`, `info`, `warn` or `error`", for: "a duration such as `10m`, at most `24h`", member: only this server id}
     GET /limits: {help: "The [limits on clients](monitoring.md#slow-down-or-block-a-client) that are in effect."}
     POST /limits:
       help: >-

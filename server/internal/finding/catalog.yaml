@@ -14,7 +14,7 @@
 - title: Quorum
   rows:
     - meaning: "*Down.* Too few members can vote, or they have not elected a leader."
-      fix: Look up the [cause](monitoring.md#the-status-is-down-or-unknown). Run `troupe recover` only if the status suggests it.
+      fix: Look up the [cause](troubleshooting.md#the-status-is-down-or-unknown). Run `troupe recover` only if the status suggests it.
       kinds:
         - code: no_quorum
           public: true
@@ -230,7 +230,7 @@
           text: no server can reach a ZooKeeper leader, so writes are waiting
           next: troupe help migration
     - meaning: A member's pipeline hangs, or a status check has panicked.
-      fix: Report it with a [support bundle](monitoring.md#collect-a-support-bundle).
+      fix: Report it with a [support bundle](troubleshooting.md#collect-a-support-bundle).
       kinds:
         - code: member_stuck
           public: true
@@ -262,8 +262,14 @@
         - code: slow_fsync
           text: it has a slow disk
           next: iostat -x 5 3
+    - meaning: The server's process did not run for a second or more, or repeatedly, within the last minute.
+      fix: Raise its CPU limit, or move other work off its machine.
+      kinds:
+        - code: paused
+          text: it was paused or had no CPU
+          next: troupe help slow-requests
     - meaning: A disk operation does not return.
-      fix: Check the [device](monitoring.md#a-disk-has-stalled).
+      fix: Check the [device](troubleshooting.md#a-disk-has-stalled).
       kinds:
         - code: disk_stalled
           text: it has a stalled disk

@@ -13,6 +13,17 @@ var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", 
 // cgroupHigh returns the lowest memory.high of the process's cgroup and its visible ancestors, or 0 if none is set. Above that limit the
 // kernel throttles the process, which stalls a server without swap. Only cgroup v2 has it.
 func cgroupHigh(root fs.FS) (bytes uint64) {
+	for _, dir := range CgroupDirs(root) {
+		text, _ := fs.ReadFile(root, path.Join(dir, "memory.high")) // missing without the memory controller
+		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 && (bytes == 0 || n < bytes) {
+			bytes = n
+		}
+	}
+	return bytes
+}
+
+// CgroupDirs returns the directories of the process's cgroup and its visible ancestors in cgroup v2, relative to root.
+func CgroupDirs(root fs.FS) (dirs []string) {
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // these files exist only on Linux
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo")
 	_, group, _ := strings.Cut("\n"+string(groups), "\n0::")
@@ -28,14 +39,11 @@ func cgroupHigh(root fs.FS) (bytes uint64) {
 			continue
 		}
 		for dir := path.Clean("/" + below); ; dir = path.Dir(dir) {
-			text, _ := fs.ReadFile(root, path.Join(".", mountPoint, dir, "memory.high")) // missing without the memory controller
-			if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 && (bytes == 0 || n < bytes) {
-				bytes = n
-			}
+			dirs = append(dirs, path.Join(".", mountPoint, dir))
 			if dir == "/" {
 				break
 			}
 		}
 	}
-	return bytes
+	return dirs
 }

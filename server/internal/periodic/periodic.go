@@ -21,6 +21,8 @@ type Options struct {
 	Interval time.Duration
 	// If Immediately is set, the first run starts without waiting for Interval.
 	Immediately bool
+	// Late, if not nil, is called before each timed run, on another goroutine, with the time by which the timer has missed its deadline.
+	Late func(time.Duration)
 	// Run does the work once. Runs never overlap, and Stop cancels ctx. The task continues with the same state after a panic, so Run must
 	// release its locks with defer.
 	Run func(ctx context.Context)
@@ -81,9 +83,17 @@ func (t *Task) schedule(self *actor.PID) {
 	if t.timer != nil {
 		t.timer.Stop()
 	}
-	if t.ctx.Err() == nil {
-		t.timer = t.rt.Clock.After(engine.Aligned(t.rt.Clock, t.o.Interval), func() { t.rt.System.Root.Send(self, tick{}) })
+	if t.ctx.Err() != nil {
+		return
 	}
+	wait := engine.Aligned(t.rt.Clock, t.o.Interval)
+	dueUs := t.rt.Clock.MonoUs() + wait.Microseconds()
+	t.timer = t.rt.Clock.After(wait, func() {
+		if t.o.Late != nil {
+			t.o.Late(time.Duration(max(t.rt.Clock.MonoUs()-dueUs, 0)) * time.Microsecond)
+		}
+		t.rt.System.Root.Send(self, tick{})
+	})
 }
 
 func (t *Task) run() {

@@ -1,0 +1,3 @@
+package status
+
+func cpuMicros() int64 { return 0 }
