@@ -8,6 +8,7 @@ import { html, useState } from "../vendor/preact.js";
 import { From, latency, MemberLink, Missings, rate } from "./client.js";
 import { EndSession } from "./end.js";
 import { selectorsOf } from "./limits.js";
+import { StoryCard, useStories } from "./stories.js";
 
 const page = 1000;
 
@@ -21,6 +22,9 @@ export function Session({ id, canWrite, action }) {
     2000,
   );
   const back = html`<a href=${to("clients")}>All clients</a>`;
+  const story = useStories("", id).value?.stories[0];
+  const events = story && story.events.length > 0 && html`<${StoryCard} story=${story} />`;
+  if (error && story?.ended_ms) return html`${back}${events}`;
   if (error) return html`${back}<${Problem} error=${error} />`;
   if (!value) return back;
   /** @type {import("./client.js").Client & {paths: string[], watched: {path: string, kinds: string[]}[], missing: import("./client.js").Missing[]}} */
@@ -32,6 +36,7 @@ export function Session({ id, canWrite, action }) {
       <header><h1>Session <span class="mono">${client.session}</span></h1>${canWrite && html`<span class="row">${action?.(...selectorsOf(client))}<${EndSession} id=${id} onEnd=${again} /></span>`}</header>
       <${Facts} client=${client} />
     </section>
+    ${events}
     <section class="card">
       <header><h2>${noun(client.ephemerals, "ephemeral node")}</h2><${Pages} all=${client.ephemerals} skip=${paths} onSkip=${setPaths} /></header>
       <ul class="paths">${client.paths.map((path) => html`<li><${PathLink} path=${path} /></li>`)}</ul>

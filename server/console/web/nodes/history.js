@@ -75,10 +75,10 @@ export function History({ node, canWrite, onWrite, onChange }) {
         ${pick("from", one)}${pick("upto", one)}
         <td>${one.version}${one.change === "created" && " created"}${one.put_back && " restored"}</td>
         <td title=${one.time_ms ? time(one.time_ms) : undefined}>${one.time_ms ? ago(one.time_ms) : "unknown"}</td>
-        <td>${one.session && html`<${Session} id=${one.session} />`} ${[one.user, one.address]
+        <td>${[...new Set([one.user, one.address])]
           .filter(Boolean)
           .map((text) => visible(text ?? ""))
-          .join(" ")}</td>
+          .join(" ")} ${one.session && html`<${Session} id=${one.session} />`}</td>
         <td class="n">${bytes(one.bytes)}</td>
         <td>${canWrite && one.zxid !== node.stat.mzxid && html`<button type="button" class="link" onClick=${() => back(one.zxid)}>Restore this value</button>`}</td>
       </tr>`,

@@ -26,7 +26,7 @@ function from({ state, address, users, left_ms }) {
 export function Holder({ id }) {
   const { value, error } = useAnswer((signal) => get("/console/api/session", { query: { id }, signal }), [id]);
   const ended = error instanceof Failure && error.status === 404;
-  return html`session <${Session} id=${id} /> ${value ? from(value) : ended && "(ended)"}`;
+  return html`${value && `a client ${from(value)}, `}session <${Session} id=${id} />${ended && " (ended)"}`;
 }
 
 const cheap = 100_000; // the number of transactions that a server can scan cheaply
@@ -50,8 +50,10 @@ export function Author({ node }) {
   /** @type {{zxid: string, session?: string, user?: string, address?: string} | undefined} */
   const change = value?.changes.find((/** @type {{zxid: string}} */ one) => one.zxid === stat.mzxid);
   if (!change?.session) return busy || recent ? null : " · author unknown";
-  const known = change.address ? html` from ${visible(change.address)}${change.user && ` as ${visible(change.user)}`}` : null;
-  return html` by ${known ? html`session <${Session} id=${change.session} />${known}` : html`<${Holder} id=${change.session} />`}`;
+  const known = change.address
+    ? `a client from ${visible(change.address)}${change.user && change.user !== change.address ? ` as ${visible(change.user)}` : ""}`
+    : null;
+  return html` by ${known ? html`${known}, session <${Session} id=${change.session} />` : html`<${Holder} id=${change.session} />`}`;
 }
 
 /** @param {{node: import("./noderead.js").Read}} props */
@@ -70,7 +72,7 @@ export function Watchers({ node }) {
     .slice(0, 100)
     .map(
       (one) =>
-        html`<li><${Session} id=${one.session} /> ${from(one)} <span class="dim">${one.kinds?.join(", ")}${one.path !== node.path && ` on ${visible(one.path ?? "")}`}</span></li>`,
+        html`<li>${from(one)}, session <${Session} id=${one.session} /> <span class="dim">${one.kinds?.join(", ")}${one.path !== node.path && ` on ${visible(one.path ?? "")}`}</span></li>`,
     )}</ul>`;
   return html`<dt>Watched by</dt>
     <dd>${total ? html`<details><summary>${noun(total, "client")}</summary>${list}</details>` : "no clients"} ${missing && html`<span class="warn">${missing}</span>`}</dd>`;

@@ -8,7 +8,7 @@ import { Problem, useAnswer } from "../lib/widgets.js";
 import { html, useMemo, useState } from "../vendor/preact.js";
 import { Plot } from "./plot.js";
 import { sentence } from "./report.js";
-import { amount, eventKinds, latest, letterOf, measures, stylesOf } from "./series.js";
+import { amount, latest, measures, stylesOf, wordOf } from "./series.js";
 
 /** @typedef {import("./series.js").Hour} Hour */
 /** @typedef {import("./series.js").Style} Style */
@@ -130,15 +130,14 @@ function Chart({ measure, percentile, plot }) {
 function Events({ events, cursor, nearMs, onCursor }) {
   const [all, setAll] = useState(false);
   const newest = events.toReversed();
-  const key = Object.values(eventKinds).map((kind) => `${kind?.letter} ${kind?.name}`);
   return html`<section class="chart-events" aria-label="Events">
-    <header class="row"><h3>Events</h3><span class="end dim">${key.join(" · ")} · + several events</span></header>
+    <header class="row"><h3>Events</h3><span class="end dim">In a chart, + marks several events</span></header>
     ${!events.length && html`<p class="dim">No events in this range.</p>`}
     <ol>
       ${(all ? newest : newest.slice(0, firstEvents)).map(
         (event) => html`<li class=${cursor !== null && Math.abs(event.at_ms - cursor) <= nearMs ? "near" : undefined}>
           <button class="link" title="Show the values at this time" onClick=${() => onCursor(event.at_ms)} onBlur=${() => onCursor(null)}>${clock(event.at_ms)}</button>
-          <b title=${eventKinds[event.kind]?.name}>${letterOf(event)}</b>
+          <b>${wordOf(event)}</b>
           <span>${sentence(event.text)}</span>
         </li>`,
       )}

@@ -123,7 +123,7 @@ function isolated(u, series) {
 function drawEvents(u, target, { events }) {
   const { ctx, bbox } = u;
   const scale = uPlot.pxRatio;
-  const letterWidth = 8 * scale;
+  const labelWidth = 52 * scale;
   const xOf = (/** @type {import("./series.js").ChartEvent} */ event) => Math.round(u.valToPos(event.at_ms, "x", true));
   ctx.save();
   ctx.fillStyle = colorOf(target, "dim");
@@ -133,7 +133,10 @@ function drawEvents(u, target, { events }) {
   ctx.font = `600 ${10 * scale}px system-ui, sans-serif`;
   ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
-  for (const { x, text } of marksOf(events, xOf, 3 * letterWidth)) ctx.fillText(text, x - letterWidth / 2, bbox.top - 3 * scale);
+  for (const { x, text } of marksOf(events, xOf, 2 * labelWidth)) {
+    // A label near the right edge moves to the left, by at most its width.
+    ctx.fillText(text, Math.min(x, bbox.left + bbox.width - ctx.measureText(text).width), bbox.top - 3 * scale);
+  }
   ctx.restore();
 }
 

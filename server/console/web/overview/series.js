@@ -22,26 +22,29 @@ export const measures = [
   { title: "Read latency", unit: "ms", series: "read_%_ms", empty: "No reads" },
   { title: "Connections", unit: "clients", series: "connections", empty: "No samples", whole: true },
   { title: "Sessions", unit: "whole ensemble", series: "sessions", empty: "No samples", whole: true },
+  { title: "Errors", unit: "replies per second", series: "errors_per_second", empty: "No samples" },
+  { title: "Expiries", unit: "sessions per 10 s", series: "expiries", empty: "No samples", whole: true },
+  { title: "Watches", unit: "active", series: "watches", empty: "No samples", whole: true },
+  { title: "CPU", unit: "% of one core", series: "cpu_percent", empty: "No samples" },
+  { title: "Memory", unit: "MiB", series: "memory_mib", empty: "No samples", whole: true },
 ];
 
-/**
- * The letter that marks each kind of event, and its name. The most important kind is first.
- * @type {Record<string, {letter: string, name: string} | undefined>}
- */
-export const eventKinds = {
-  loss: { letter: "L", name: "lost contact" },
-  election: { letter: "E", name: "election" },
-  membership: { letter: "M", name: "membership change" },
-  start: { letter: "R", name: "start or restart" },
-  stop: { letter: "S", name: "shutdown" },
-  backup: { letter: "B", name: "backup" },
+/** The word that marks each kind of event. The most important kind is first. @type {Record<string, string | undefined>} */
+const eventWords = {
+  loss: "loss",
+  election: "election",
+  pause: "pause",
+  membership: "members",
+  start: "start",
+  stop: "stop",
+  backup: "backup",
 };
 
 /** @param {ChartEvent} event */
-export const letterOf = (event) => eventKinds[event.kind]?.letter ?? "?";
+export const wordOf = (event) => eventWords[event.kind] ?? "event";
 
 /**
- * Returns the labels for the events of a chart, at least `distance` apart. Events that are closer share the letter of the most important
+ * Returns the labels for the events of a chart, at least `distance` apart. Events that are closer share the word of the most important
  * one, followed by a plus sign.
  * @param {ChartEvent[]} events oldest first
  * @param {(event: ChartEvent) => number} xOf
@@ -56,8 +59,8 @@ export function marksOf(events, xOf, distance) {
     else groups.push({ x: xOf(event), events: [event] });
   }
   return groups.map(({ x, events }) => {
-    const main = Object.keys(eventKinds).flatMap((kind) => events.find((event) => event.kind === kind) ?? [])[0] ?? events[0];
-    return { x, text: letterOf(main) + (events.length > 1 ? "+" : "") };
+    const main = Object.keys(eventWords).flatMap((kind) => events.find((event) => event.kind === kind) ?? [])[0] ?? events[0];
+    return { x, text: wordOf(main) + (events.length > 1 ? "+" : "") };
   });
 }
 

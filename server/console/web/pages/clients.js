@@ -3,6 +3,7 @@
 import { From, latency, MemberLink, Missings, rate, SessionLink, Titles } from "../clients/client.js";
 import { selectorsOf, useLimits } from "../clients/limits.js";
 import { Session } from "../clients/session.js";
+import { Stories } from "../clients/stories.js";
 import { Subtrees } from "../clients/subtrees.js";
 import { get } from "../lib/api.js";
 import { bytes, count, identities, noun, span, visible } from "../lib/format.js";
@@ -36,6 +37,7 @@ const columns = [
 export function Clients({ query, me, canWrite }) {
   const { list, action } = useLimits(canWrite);
   if (query.session) return html`${list}<${Session} key=${query.session} id=${query.session} canWrite=${canWrite} action=${action} />`;
+  if (query.group === "events") return html`<${Stories} query=${query} />`;
   if (query.group === "path")
     return html`${list}<${Subtrees} query=${query} tools=${html`<${Tools} query=${query} />`} action=${action} />`;
   return html`${list}<${All} query=${query} ensemble=${me.server !== 0} action=${action} />`;
@@ -92,7 +94,9 @@ function Tools({ query }) {
         ? html`<label>Depth <select value=${depth || "2"} onChange=${(/** @type {any} */ event) => change({ depth: event.target.value })}>
           ${Array.from({ length: 10 }, (_, i) => html`<option value=${i + 1}>${i + 1}</option>`)}
         </select></label>`
-        : html`<a href=${to("clients", { group: "path" })}>Busiest subtrees</a>`
+        : html`<a href=${to("clients", { group: "path" })}>Busiest subtrees</a>
+          <a href=${to("clients", { group: "events", state: "ended" })}>Ended sessions</a>
+          <a href=${to("clients", { group: "events", state: "denied" })}>Denied requests</a>`
     }
     ${only.length > 0 && html`<span>${visible(only.join(" "))} <button type="button" class="link" onClick=${() => change({ address: "", user: "", state: "" })}>Show all</button></span>`}
   </div>`;
@@ -103,10 +107,10 @@ function Rows({ list, by, query, ensemble, action }) {
   if (!list.clients.length) return html`<p class="dim">No matching clients.</p>`;
   const titles = columns.map(([name, title]) => /** @type {[string, string]} */ ([name, title]));
   return html`<div class="scroll"><table class="stack">
-      <thead><tr><th>Session</th><th>Client</th>${ensemble && html`<th>Member</th>`}<${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th>${action && html`<td />`}</tr></thead>
+      <thead><tr><th>Client</th><th>Session</th>${ensemble && html`<th>Member</th>`}<${Titles} by=${by} query=${query} names=${titles} /><th class="n">Timeout</th>${action && html`<td />`}</tr></thead>
       <tbody>${list.clients.map(
         (client) => html`<tr key=${client.session + client.address}>
-          <td><${SessionLink} id=${client.session} /></td><td class="what"><${From} client=${client} /></td>
+          <td class="what"><${From} client=${client} /></td><td><${SessionLink} id=${client.session} /></td>
           ${ensemble && html`<td class="client-member" data-name="Member"><${MemberLink} client=${client} /></td>`}
           ${columns.map(([, title, show]) => html`<td class="n" data-name=${title}>${show(client)}</td>`)}
           <td class="n" data-name="Timeout">${client.timeout_ms ? span(client.timeout_ms) : "–"}</td>

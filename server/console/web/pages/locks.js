@@ -67,7 +67,7 @@ function Lines({ lines }) {
 /** @param {{place: Place}} props */
 function Who({ place }) {
   if (place.session === "0x0") return html`<span class="dim">no session: the node remains until it is deleted</span>`;
-  return html`${place.label && html`<b class="participant">${visible(place.label)}</b> `}<${SessionLink} id=${place.session} /> ${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">session just ended</span>`}`;
+  return html`${place.label && html`<b class="participant">${visible(place.label)}</b> `}${place.client ? html`<${From} client=${place.client} />` : html`<span class="dim">session just ended</span>`} <${SessionLink} id=${place.session} />`;
 }
 
 /** @param {{path: string, canWrite: boolean}} props */
