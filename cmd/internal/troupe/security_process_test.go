@@ -49,6 +49,7 @@ var operations = []operation{
 	{"cli who", `admin`, 0, ownerAllowed},
 	{"cli top", `(?i)session`, 0, ownerAllowed},
 	{"trace --for 300ms", `tracing through`, 0, ownerAllowed},
+	{"log-level error --for 1s", `configured level`, 0, ownerAllowed},
 	{"user list", `NAME +ROLE`, 0, loginNeeded},
 	{"limit add --path /unused --rate 5", `limited path /unused`, 0, ownerAllowed},
 	{"limit remove --all", `removed all limits`, 0, ownerAllowed},

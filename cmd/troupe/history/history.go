@@ -28,8 +28,8 @@ const historyLong = `Lists the changes to a node, newest first, with the value, 
 works for deleted nodes. --all includes changes to the node's descendants.
 
 A member reads the history from its snapshots and transaction log, so the history starts at the oldest files that have not been purged.
-The last line of the output shows that starting point. Users and addresses come from the audit log (audit.enable=true and
-stage.audit.file). Without an audit log, the session id is shown instead.
+The last line of the output shows that starting point. Members remember the users and addresses of recent sessions until they
+restart; for other changes, the session id is shown. For a lasting record, set audit.enable=true and stage.audit.file=FILE on every member.
 
 The command shows data regardless of ACLs and therefore requires the admin role; see "troupe help security".`
 
@@ -235,6 +235,8 @@ func line(w io.Writer, c *history.Change, paths bool) {
 // author returns the user or session that made a change.
 func author(c *history.Change) string {
 	switch {
+	case c.Remembered: // troupe cli who takes the session
+		return author(&history.Change{User: c.User, Address: c.Address}) + " session " + c.SessionID
 	case c.User != "" && !strings.Contains(c.User, c.Address):
 		return messages.Printable(c.User + " " + c.Address)
 	case c.User != "":

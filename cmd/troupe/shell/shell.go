@@ -170,7 +170,7 @@ func (s *Shell) Run(ctx context.Context, words []commands.Word) (err error) {
 	if err != nil {
 		return err
 	}
-	if cmd.Local {
+	if !cmd.NeedsSession(args) {
 		return cmd.Run(ctx, s.env(args), args)
 	}
 	if err := s.needSession(ctx); err != nil {
@@ -292,7 +292,7 @@ func (s *Shell) OneShot(ctx context.Context, arguments []string) int {
 	cmd := s.find(arguments[0])
 	stays, watches := false, false
 	if cmd != nil && !cmd.Local {
-		if args, err := cmd.Parse(words[1:]); err == nil { // else Run tells what is wrong, and needs no server
+		if args, err := cmd.Parse(words[1:]); err == nil && cmd.NeedsSession(args) { // after an error, Run reports it
 			if err := s.Connect(ctx, ""); err != nil {
 				s.complain(err)
 				return cmd.ExitCode(err)

@@ -26,11 +26,13 @@ type Command struct {
 	Stays   bool // when run as a single command, it keeps printing events until Ctrl-C
 	Trouble int  // the exit code on failure; 0 means 1
 	Run     func(ctx context.Context, env *Env, a Arguments) error
+
+	localWith func(Arguments) bool // reports whether a command that is not Local needs no session with these arguments; may be nil
 }
 
 // Env is the environment in which a command runs.
 type Env struct {
-	Client   *client.Client // the session; can be nil only for a Local command
+	Client   *client.Client // the session; can be nil only if the command does not need one
 	Chroot   string         // the session's chroot
 	Admin    string         // host:port[/path] of an admin server; if empty, the hosts in Servers are probed
 	HTTP     *http.Client   // for admin requests; if nil, a client without credentials is used
@@ -93,6 +95,11 @@ func All() []*Command {
 		configCommand(), reconfigCommand(), leaderCommand(), moveLeaderCommand(), whoCommand(), topCommand(),
 		statusCommand(), nodeHistoryCommand(), undeleteCommand(),
 	}
+}
+
+// NeedsSession reports whether the command needs a session to run with these arguments.
+func (c *Command) NeedsSession(a Arguments) bool {
+	return !c.Local && (c.localWith == nil || !c.localWith(a))
 }
 
 // Line returns the command's name followed by its usage.

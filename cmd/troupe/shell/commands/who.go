@@ -1,10 +1,13 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,26 +21,56 @@ import (
 func whoCommand() *Command {
 	return &Command{
 		Name: "who", Usage: "[path|session] [-end]", Most: 1,
-		About: "shows the holder and the waiters of the lock at a path, the details of a session, or the list of sessions. Use --admin if the " +
-			"admin port is not the default",
+		About: "shows the holder and the waiters of the lock at a path, the details of a session or why it ended, or the list of sessions. " +
+			"Use --admin if the admin port is not the default",
 		Example: "who /locks/billing",
-		Options: []Option{{"end", "", "end the session, or the lock holder's session, after showing the consequences"}},
-		Run:     runWho,
+		Options: []Option{
+			{"end", "", "end the session, or the lock holder's session, after showing the consequences"},
+			{"ended", "", "explain the sessions that have ended; the argument selects a user, an address, a lost path or a session"},
+			{"denied", "", "list the requests that failed with NoAuth; the argument selects a user, an address, a path or a session"},
+		},
+		Run: runWho,
+		// An explanation is most needed while the ensemble has no quorum, and cannot open a session.
+		localWith: func(a Arguments) bool {
+			return !a.has("end") && (a.has("ended") || a.has("denied") || strings.HasPrefix(whoSubject(a), "0x"))
+		},
 	}
 }
 
+// minDecimalID is the length from which a number is a session id, and not the name of a user.
+const minDecimalID = 12
+
+// shortList is the number of paths that a list shows on a terminal.
+const shortList = 10
+
+// whoSubject returns the argument of who. It converts a decimal session id, as Kazoo and go-zookeeper print it.
+func whoSubject(a Arguments) string {
+	if id, err := strconv.ParseInt(a.Word(0), 10, 64); err == nil && len(a.Word(0)) >= minDecimalID {
+		return messages.SessionID(id).String()
+	}
+	return a.Word(0)
+}
+
 func runWho(ctx context.Context, env *Env, a Arguments) error {
+	if (a.has("end") && a.has("ended")) || (a.has("denied") && (a.has("end") || a.has("ended"))) {
+		return a.Misuse("use only one of -end, -ended and -denied")
+	}
 	server, err := env.findAdmin(ctx, false)
 	if err != nil {
 		return err
 	}
+	subject := whoSubject(a)
 	switch {
+	case a.has("ended"):
+		return env.whoSearch(ctx, server, "ended", subject)
+	case a.has("denied"):
+		return env.whoSearch(ctx, server, "denied", subject)
 	case len(a.rest) == 0 && a.has("end"):
 		return a.Misuse("-end requires a lock path or a session ID")
 	case len(a.rest) == 0:
 		return env.showClients(ctx, server, url.Values{"by": {"ephemerals"}})
-	case strings.HasPrefix(a.rest[0], "0x"):
-		return env.whoSession(ctx, server, a.rest[0], a.has("end"))
+	case strings.HasPrefix(subject, "0x"):
+		return env.whoSession(ctx, server, subject, a.has("end"))
 	}
 	return env.whoLine(ctx, server, a.rest[0], a.has("end"))
 }
@@ -56,6 +89,9 @@ func (env *Env) whoLine(ctx context.Context, server admin, path string, end bool
 		return env.Show(l, func() {
 			env.printLine(l)
 			env.printHolderIDs(ctx, path, l.Places)
+			if env.readable() && l.Length == 0 {
+				env.printLocksBelow(ctx, server, l.Path)
+			}
 		})
 	}
 	var holders []clients.Place
@@ -135,6 +171,21 @@ func (env *Env) printLine(l lineJSON) {
 	_ = env.printTable(l)
 }
 
+// printLocksBelow names the locks below a path of the server. It is only a hint, so it ignores errors.
+func (env *Env) printLocksBelow(ctx context.Context, server admin, path string) {
+	var all clients.Lines
+	below := strings.TrimSuffix(path, "/") + "/"
+	_ = server.callPath(ctx, http.MethodGet, "/locks", url.Values{"filter": {below}}, &all)
+	lines := slices.DeleteFunc(all.Lines, func(l clients.Line) bool { return !strings.HasPrefix(l.Path, below) })
+	for _, l := range lines[:min(len(lines), shortList)] {
+		relative := strings.TrimPrefix(l.Path, strings.TrimSuffix(env.Chroot, "/"))
+		env.printf("below it: %s (%s, %d in line)\n", messages.Printable(relative), l.Recipe, l.Length)
+	}
+	if len(lines) > shortList {
+		env.printf("and further locks; name a longer path to see them\n")
+	}
+}
+
 // printHolderIDs prints the data of the first holders' nodes, in which the recipes store a participant's id. It omits nodes that are gone
 // or that the user may not read.
 func (env *Env) printHolderIDs(ctx context.Context, path string, places []clients.Place) {
@@ -155,8 +206,12 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 		return env.endSession(ctx, server, id)
 	}
 	s, err := readSession(ctx, server, id)
+	story := env.storyOf(ctx, server, id)
 	if err != nil {
-		return err
+		if story != nil {
+			env.printStory(story)
+		}
+		return err // scripts rely on it
 	}
 	env.warnMissing(s.Missing)
 	env.warnHidden("ephemeral nodes", s.HiddenPaths)
@@ -168,15 +223,37 @@ func (env *Env) whoSession(ctx context.Context, server admin, id string, end boo
 				s.LastOp)
 		}
 		env.printf("expires in %s without a heartbeat from its client\n", leftText(&s.Client))
+		if story != nil && len(story.Events) > 0 {
+			env.printf("recent events of %s:\n", storyClient(story))
+			env.printEvents(story, "") // scripts expect paths in indented lines
+		}
 		env.printf("ephemeral nodes: %d\n", s.Ephemerals)
 		for _, path := range s.Paths {
 			env.printf("  %s\n", messages.Printable(path))
 		}
 		env.printf("watched paths: %d\n", s.Watches)
-		for _, w := range s.Watched {
+		env.printWatched(s.Watched)
+	})
+}
+
+// printWatched lists watched paths. On a terminal, it counts a long list by subtree instead.
+func (env *Env) printWatched(watched []clients.WatchedPath) {
+	if !env.readable() || len(watched) <= 2*shortList {
+		for _, w := range watched {
 			env.printf("  %s (%s)\n", messages.Printable(w.Path), strings.Join(w.Kinds, ", "))
 		}
-	})
+		return
+	}
+	counts := map[string]int{}
+	for _, w := range watched {
+		names := strings.SplitN(messages.ParentPath(w.Path), "/", 4) // the first two levels
+		counts[cmp.Or(strings.Join(names[:min(len(names), 3)], "/"), "/")]++
+	}
+	roots := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
+	for _, root := range roots[:min(len(roots), shortList)] {
+		env.printf("  %d below %s\n", counts[root], messages.Printable(root))
+	}
+	env.printf("  for the complete list, use -o json or redirect the output\n")
 }
 
 // sessionPageSize is the number of ephemeral nodes and of watches in a full response of the route /sessions/{id}.

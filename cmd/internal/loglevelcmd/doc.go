@@ -1,0 +1,2 @@
+// Package loglevelcmd implements `troupe log-level`.
+package loglevelcmd
