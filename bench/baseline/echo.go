@@ -1,9 +1,7 @@
 package baseline
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"sync"
 
@@ -69,46 +67,40 @@ func (e *EchoServer) accept() {
 				delete(e.conns, c)
 				e.mu.Unlock()
 			}()
-			_ = e.serve(c)
+			e.serve(c)
 		})
 	}
 }
 
-// serve answers the handshake and then copies bytes, until the client closes.
-func (e *EchoServer) serve(c net.Conn) error {
+// serve answers the handshake and then copies bytes, until the client closes or an error occurs.
+func (e *EchoServer) serve(c net.Conn) {
 	buf := make([]byte, 64<<10)
 	filled := 0
 	for {
 		n, err := c.Read(buf[filled:])
 		if err != nil {
-			return err
+			return
 		}
 		filled += n
 		_, rest, need, err := wire.NextFrame(buf[:filled])
-		if err != nil {
-			return err
-		}
-		if need > len(buf) {
-			return errors.New("the handshake is too long")
+		if err != nil || need > len(buf) {
+			return
 		}
 		if need > 0 {
 			continue
 		}
 		if _, err := c.Write(append(wire.Greeting(), rest...)); err != nil {
-			return err
+			return
 		}
 		break
 	}
 	for {
 		n, err := c.Read(buf)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
 		if err != nil {
-			return err
+			return
 		}
 		if _, err := c.Write(buf[:n]); err != nil {
-			return err
+			return
 		}
 	}
 }
