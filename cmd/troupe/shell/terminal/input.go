@@ -85,8 +85,8 @@ func (in *input) wordRight() int {
 	return at
 }
 
-// edit applies an editing key to the line and reports whether the key was recognized.
-func (in *input) edit(k key) bool {
+// edit applies an editing key to the line. It ignores keys that it does not recognize.
+func (in *input) edit(k key) {
 	switch k {
 	case keyLeft, ctrlB:
 		in.at = in.left()
@@ -117,12 +117,10 @@ func (in *input) edit(k key) bool {
 	case ctrlT:
 		in.swap()
 	default:
-		if k < ' ' {
-			return false
+		if k >= ' ' {
+			in.insert([]rune{rune(k)})
 		}
-		in.insert([]rune{rune(k)})
 	}
-	return true
 }
 
 // swap transposes the two characters around the cursor, or the last two if the cursor is at the end.
