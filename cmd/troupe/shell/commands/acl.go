@@ -14,14 +14,11 @@ func getACLCommand() *Command {
 		About:   "prints a node's ACL; the permissions are c(reate) d(elete) r(ead) w(rite) a(dmin)",
 		Example: "getAcl /config",
 		Options: []Option{{"s", "", "also print the Stat"}},
-		Run:     eachMatch(runGetACL),
+		Run:     eachMatch(onValidPath(runGetACL)),
 	}
 }
 
 func runGetACL(ctx context.Context, env *Env, a Arguments) error {
-	if err := checkPath(a.rest[0]); err != nil {
-		return err
-	}
 	list, stat, err := env.Client.ACL(ctx, a.rest[0])
 	if err != nil {
 		return err
@@ -49,15 +46,12 @@ func setACLCommand() *Command {
 				"descendants"}, {"dry-run", "", "with -R: list the nodes whose ACL would change, without changing them"},
 			forceOption,
 		},
-		Run: runSetACL,
+		Run: onValidPath(runSetACL),
 	}
 }
 
 func runSetACL(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	acl, err := parseACL(a.rest[1])
 	if err != nil {
 		return err

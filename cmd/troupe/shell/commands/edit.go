@@ -17,16 +17,13 @@ func editCommand() *Command {
 		Name: "edit", Usage: "path", Least: 1, Most: 1,
 		About:   "opens a node's data in $VISUAL or $EDITOR, and saves it unless another client has changed it in the meantime",
 		Example: "edit /config/limits",
-		Run:     runEdit,
+		Run:     onValidPath(runEdit),
 	}
 }
 
 // runEdit keeps the temporary file if its contents could not be saved, so that the user's edits are not lost.
 func runEdit(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	if env.Edit == nil {
 		return errors.New("edit requires a terminal; to set the value from a file, use: set " + path + " @FILE")
 	}

@@ -216,8 +216,7 @@ var reconfigHints = map[messages.ErrCode]string{
 func Hint(err error) string {
 	var code messages.ErrCode
 	var failed *client.Error
-	var h *hinted
-	if errors.As(err, &h) {
+	if h, ok := errors.AsType[*hinted](err); ok {
 		return h.hint
 	}
 	if errors.Is(err, client.ErrConnectionLoss) && errors.As(err, &failed) && failed.Op.IsWrite() {
@@ -243,6 +242,16 @@ func blameSize(err error, data []byte) error {
 	}
 	return fmt.Errorf("%w\nthe data has %d bytes; servers accept requests of at most jute.maxbuffer bytes (default %d)",
 		&explained{err}, len(data), jute.DefaultFrameLimit)
+}
+
+// onValidPath returns a function that calls run only if the first argument is a valid path.
+func onValidPath(run runFunc) runFunc {
+	return func(ctx context.Context, env *Env, a Arguments) error {
+		if err := checkPath(a.rest[0]); err != nil {
+			return err
+		}
+		return run(ctx, env, a)
+	}
 }
 
 // checkPath finds what ZooKeeper's clients find wrong with a path before they send it.

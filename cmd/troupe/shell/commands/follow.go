@@ -16,15 +16,12 @@ func watchCommand() *Command {
 		About:   "prints a node's value, and its new value after each change, until Ctrl-C",
 		Example: "watch -R /config",
 		Options: []Option{{"R", "", "also print changes to all descendants"}},
-		Run:     runWatch,
+		Run:     onValidPath(runWatch),
 	}
 }
 
 func runWatch(ctx context.Context, env *Env, a Arguments) error {
 	path, mode, kind := a.rest[0], messages.WatchPersistent, messages.WatcherPersistent
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	if a.has("R") {
 		mode, kind = messages.WatchPersistentRecursive, messages.WatcherPersistentRecursive
 	}

@@ -23,15 +23,12 @@ func lsCommand() *Command {
 			{"R", "", "print the paths of all descendants, one per line; with -w, watch each of them"},
 			{"l", "", "print one line per child, with its type, size, number of children, version and modification time"},
 		},
-		Run: eachMatch(runLs),
+		Run: eachMatch(onValidPath(runLs)),
 	}
 }
 
 func runLs(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	switch {
 	case a.has("R") && a.has("l"):
 		return a.Misuse("-l cannot be combined with -R; for the details of all descendants, use: find PATH -o table")

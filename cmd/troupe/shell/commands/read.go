@@ -18,15 +18,12 @@ func getCommand() *Command {
 			{"b", "", "print the data as base64"}, {"x", "", "print the data as a hex dump"},
 			{"raw", "", "print only the raw bytes, without null or a trailing newline"},
 		},
-		Run: eachMatch(runGet),
+		Run: eachMatch(onValidPath(runGet)),
 	}
 }
 
 func runGet(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	if a.has("raw") && (!env.Output.ForPeople() || a.has("s") || a.has("b") || a.has("x")) {
 		return a.Misuse("--raw prints only the data and cannot be combined with -s, -b, -x or -o %s", cmp.Or(env.Output, JSON))
 	}
@@ -76,15 +73,12 @@ func statCommand() *Command {
 		About:   "prints a node's versions, times and sizes",
 		Example: "stat /config/limits",
 		Options: []Option{{"w", "", "set a watch on the node, even if it does not exist"}},
-		Run:     eachMatch(runStat),
+		Run:     eachMatch(onValidPath(runStat)),
 	}
 }
 
 func runStat(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	read := env.Client.Exists
 	if a.has("w") {
 		read = env.Client.ExistsW

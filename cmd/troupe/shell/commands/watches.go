@@ -45,14 +45,11 @@ func removeWatchesCommand() *Command {
 			{"c", "", "remove child watches"}, {"d", "", "remove data watches"}, {"a", "", "remove all watches (default)"},
 			{"l", "", "remove them locally even if the server is unreachable"},
 		},
-		Run: runRemoveWatches,
+		Run: onValidPath(runRemoveWatches),
 	}
 }
 
 func runRemoveWatches(ctx context.Context, env *Env, a Arguments) error {
-	if err := checkPath(a.rest[0]); err != nil {
-		return err
-	}
 	what := messages.WatcherAny
 	switch {
 	case a.has("c"):

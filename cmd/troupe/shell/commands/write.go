@@ -123,15 +123,12 @@ func setCommand() *Command {
 			{"s", "", "print the Stat"}, {"v", "version", "only if the data has this version (dataVersion in the Stat)"},
 			{"b", "", "the data is base64"},
 		},
-		Run: runSet,
+		Run: onValidPath(runSet),
 	}
 }
 
 func runSet(ctx context.Context, env *Env, a Arguments) error {
 	path := a.rest[0]
-	if err := checkPath(path); err != nil {
-		return err
-	}
 	version, err := a.version()
 	if err != nil {
 		return err
