@@ -40,7 +40,7 @@ func (a *Server) leaveRoute(w http.ResponseWriter, r *http.Request) {
 	} else {
 		id, m, err = join.RemoveHost(r.Context(), a.env.Members, a.env.Board.Status().Members, host)
 	}
-	a.auditRoute(r, "leave", err)
+	a.auditAs("leave")(r, err != nil)
 	if err != nil {
 		failText(w, http.StatusConflict, err)
 		return

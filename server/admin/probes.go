@@ -122,7 +122,7 @@ func (a *Server) restartRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err = a.prober.Restart(r.Context(), id, force)
-	a.auditRoute(r, "restart", err)
+	a.auditAs("restart")(r, err != nil)
 	if err != nil {
 		failText(w, http.StatusConflict, err)
 		return
@@ -138,16 +138,10 @@ func (a *Server) moveLeaderRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	moved, err := a.prober.MoveLeader(r.Context(), messages.ServerID(to))
-	a.auditRoute(r, "move_leader", err)
+	a.auditAs("move_leader")(r, err != nil)
 	if err != nil {
 		failText(w, http.StatusConflict, err)
 		return
 	}
 	a.writeJSON(w, http.StatusOK, moved)
-}
-
-// auditRoute records an operation in the audit log for a route that is not a command.
-func (a *Server) auditRoute(r *http.Request, operation string, err error) {
-	by := access.CallerOf(r.Context())
-	a.env.Audit.Operator(by.IDs, by.Address, operation, err != nil)
 }
