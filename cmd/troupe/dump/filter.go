@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -82,12 +83,7 @@ func (f *Filter) after() uint64 {
 	return uint64(f.From) - 1
 }
 
-func (f *Filter) end() messages.Zxid {
-	if f.To == 0 {
-		return math.MaxUint64
-	}
-	return f.To
-}
+func (f *Filter) end() messages.Zxid { return cmp.Or(f.To, math.MaxUint64) }
 
 func (f *Filter) matches(t *Txn) bool {
 	h := &t.Header
@@ -106,14 +102,8 @@ func (f *Filter) matchesOp(op messages.OpCode, body messages.TxnBody) bool {
 			return true
 		}
 	}
-	if m, ok := body.(*messages.MultiTxn); ok {
-		for _, inner := range m.Ops {
-			if f.matchesOp(inner.Op, inner.Body) {
-				return true
-			}
-		}
-	}
-	return false
+	m, ok := body.(*messages.MultiTxn)
+	return ok && slices.ContainsFunc(m.Ops, func(inner messages.MultiOp) bool { return f.matchesOp(inner.Op, inner.Body) })
 }
 
 func (f *Filter) matchesPath(body messages.TxnBody) bool {
@@ -121,22 +111,12 @@ func (f *Filter) matchesPath(body messages.TxnBody) bool {
 		return true
 	}
 	switch b := body.(type) {
-	case *messages.CreateTxn:
-		return f.covers(b.Path)
-	case *messages.DeleteTxn:
-		return f.covers(b.Path)
-	case *messages.SetDataTxn:
-		return f.covers(b.Path)
-	case *messages.SetACLTxn:
-		return f.covers(b.Path)
+	case *messages.CreateTxn, *messages.DeleteTxn, *messages.SetDataTxn, *messages.SetACLTxn:
+		return f.covers(messages.TxnPath(b))
 	case *messages.CloseSessionTxn:
 		return slices.ContainsFunc(b.Paths, f.covers)
 	case *messages.MultiTxn:
-		for _, op := range b.Ops {
-			if f.matchesPath(op.Body) {
-				return true
-			}
-		}
+		return slices.ContainsFunc(b.Ops, func(op messages.MultiOp) bool { return f.matchesPath(op.Body) })
 	}
 	return false
 }

@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -27,10 +28,7 @@ type Style struct {
 const dataShown = 200
 
 func (s *Style) time(ms int64) string {
-	loc := s.Location
-	if loc == nil {
-		loc = time.Local
-	}
+	loc := cmp.Or(s.Location, time.Local)
 	text := time.UnixMilli(ms).In(loc).Format("2006-01-02 15:04:05.000")
 	if loc == time.UTC {
 		text += "Z"
@@ -90,10 +88,8 @@ func printable(data []byte) (string, bool) {
 		return "", false
 	}
 	text := string(data)
-	for _, r := range text {
-		if !unicode.IsPrint(r) && r != '\n' && r != '\r' && r != '\t' {
-			return "", false
-		}
+	if strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) && r != '\n' && r != '\r' && r != '\t' }) {
+		return "", false
 	}
 	return escapes.Replace(text), true
 }

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -35,9 +36,7 @@ func Log(ctx context.Context, o LogOptions) (whole bool, err error) {
 	} else {
 		found, err = o.dump(ctx, o.Filter.after(), write)
 	}
-	if flushErr := out.Flush(); err == nil {
-		err = flushErr
-	}
+	err = cmp.Or(err, out.Flush())
 	if err != nil {
 		return false, err
 	}

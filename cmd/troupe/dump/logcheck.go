@@ -144,8 +144,7 @@ func checkStart(fsys disk.FS, place Place, out io.Writer) (*disk.DamageError, er
 	r, err := txnlog.OpenReader(txnlog.ReaderOptions{
 		FS: fsys, Dir: place.Dir, DatabaseID: place.databaseID(fsys), After: uint64(zxid),
 	})
-	var damage *disk.DamageError
-	if errors.As(err, &damage) {
+	if damage, ok := errors.AsType[*disk.DamageError](err); ok {
 		return damage, nil
 	}
 	if err != nil {

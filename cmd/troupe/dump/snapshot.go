@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,9 +42,7 @@ func Snapshot(ctx context.Context, o SnapshotOptions) (whole bool, err error) {
 		d.to = &snapshotText{textWriter{out, o.Style}}
 	}
 	err = d.run(ctx)
-	if flushErr := out.Flush(); err == nil {
-		err = flushErr
-	}
+	err = cmp.Or(err, out.Flush())
 	if err != nil || d.damage == nil {
 		return err == nil, err
 	}
