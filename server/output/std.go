@@ -18,20 +18,13 @@ var Stderr = sync.OnceValue(func() *Writer {
 // SIGPIPE.
 var Stdout = sync.OnceValue(func() *Writer {
 	stderr := Stderr()
-	out, errOut := stat(os.Stdout), stat(os.Stderr)
-	if out != nil && errOut != nil && os.SameFile(out, errOut) {
+	out, _ := os.Stdout.Stat()
+	errOut, _ := os.Stderr.Stat()
+	if os.SameFile(out, errOut) { // false if either Stat has failed
 		return stderr
 	}
 	return NewWriter(keptOpen{os.Stdout})
 })
-
-func stat(f *os.File) os.FileInfo {
-	info, err := f.Stat()
-	if err != nil {
-		return nil
-	}
-	return info
-}
 
 // keptOpen wraps an output that this package must not close.
 type keptOpen struct{ *os.File }

@@ -128,12 +128,10 @@ func (w *Writer) Close(timeout time.Duration) bool {
 }
 
 func await(done <-chan struct{}, timeout time.Duration) bool {
-	late := time.NewTimer(timeout)
-	defer late.Stop()
 	select {
 	case <-done:
 		return true
-	case <-late.C:
+	case <-time.After(timeout):
 		return false
 	}
 }
