@@ -32,7 +32,7 @@ func TestChartsOfAServer(t *testing.T) {
 	s.see("The server started, release")
 	s.awaitCharts("charts.members[0]?.series.connections")
 	s.await(`/^\d+$/.test(document.querySelector('.chart[aria-label="Connections"] .chart-legend b').innerText)`)
-	s.await(`document.querySelectorAll(".chart canvas").length === 8`)
+	s.await(`document.querySelectorAll(".chart canvas").length === 13`)
 	if n := eval[int](s.tab, "violations"); n != 0 {
 		t.Errorf("the page violated the Content Security Policy %d times", n)
 	}
@@ -95,12 +95,12 @@ func TestChartsShowValuesAtTheCursor(t *testing.T) {
 	s.await(`document.documentElement.scrollWidth <= 390`)
 }
 
-func TestCloseEventsShareOneLetter(t *testing.T) {
+func TestCloseEventsShareOneLabel(t *testing.T) {
 	s := open(t, servertest.Options{})
 	s.visit("/console/help")
 	eval[bool](s.tab, `(import(new URL("overview/series.js", document.querySelector("script[type=module]").src)).then(({marksOf}) => {
 		const events = [[0, "start"], [1, "election"], [5, "backup"], [23, "loss"], [24, "stop"], [60, "backup"], [61, "backup"]];
 		window.marks = marksOf(events.map(([at_ms, kind]) => ({at_ms, kind})), event => event.at_ms, 24);
 	}), true)`)
-	s.await(`window.marks?.map(({x, text}) => x + text).join() === "0L+,24S,60B+"`)
+	s.await(`window.marks?.map(({x, text}) => x + text).join() === "0loss+,24stop,60backup+"`)
 }

@@ -5,6 +5,8 @@ package browser
 import (
 	"testing"
 
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/client"
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
@@ -50,4 +52,26 @@ func TestBusiestSubtrees(t *testing.T) {
 	s.see("/app/<b>/deep")
 	s.click("Up one level")
 	s.see("Below /app ·")
+}
+
+func TestEndedSessionsAndDeniedRequests(t *testing.T) {
+	s := open(t, servertest.Options{})
+	c, readOnly := s.connect(), client.CreateOptions{Mode: client.Ephemeral, ACL: messages.WorldACL(messages.PermRead)}
+	if _, err := c.CreateWith(t.Context(), "/<b>lock", nil, readOnly); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Set(t.Context(), "/<b>lock", nil, -1); err == nil {
+		t.Fatal("the ACL allows the write")
+	}
+	s.visit("/console/clients")
+	s.click("Denied requests")
+	s.see("WRITE")
+	s.see("/<b>lock")
+	if err := c.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s.click("All clients")
+	s.click("Ended sessions")
+	s.see("Anonymous client at 127.0.0.1")
+	s.see("The session was closed")
 }
