@@ -60,9 +60,10 @@ var releasedTopics = map[string]string{
 	"membership":        "",
 	"metrics":           "",
 	"migration":         "java-options moving",
-	"monitoring":        "client-limits troubleshooting",
+	"monitoring":        "client-limits",
 	"security":          "securing users",
 	"tls":               "kerberos",
+	"troubleshooting":   "",
 	"upgrading":         "rolling-upgrades upgrading-early-builds upgrading-from-0.1 upgrading-from-0.2 downgrade",
 }
 
