@@ -1,0 +1,237 @@
+package sim
+
+import (
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/troupekeeper/troupe/actors/actortest/slowtest"
+)
+
+var (
+	sequenceLength = flag.Int("sequences", 1, "number of steps up to which TestMembershipSequences runs all sequences")
+	sequenceSample = flag.Int("sequences.sample", 0, "instead, run this many random sequences of that length")
+	sequenceSeed   = flag.Uint64("sequences.seed", 1, "seed of the sample")
+	sequenceOnly   = flag.String("sequences.only", "", "instead, run the sequence with this name, and print the servers' logs")
+)
+
+// route is an origin and the steps from it.
+type route struct {
+	origin origin
+	steps  []step
+}
+
+func (r route) String() string {
+	names := []string{r.origin.String()}
+	for _, s := range r.steps {
+		names = append(names, s.name)
+	}
+	return strings.Join(names, "/")
+}
+
+func (r route) then(s step) route { return route{r.origin, append(slices.Clone(r.steps), s)} }
+
+// routeEnd is the result of a route.
+type routeEnd struct {
+	route
+	state   [sha256.Size]byte
+	next    []step // that apply; none after a violation
+	outcome string
+	problem string // "" unless the outcome is "failed"
+}
+
+// travel takes the steps, and then follows the advice.
+func (r route) travel(log io.Writer) routeEnd {
+	q, a := newSequence(r.origin, log), routeEnd{route: r, outcome: "intended voters"}
+	for _, s := range r.steps {
+		if !q.failed() {
+			q.trace.say("operator", "takes the step %s", s.name)
+			s.take(q)
+		}
+	}
+	if !q.failed() {
+		q.checkQuorums(nil)
+		a.state, a.next = sha256.Sum256([]byte(q.state())), slices.DeleteFunc(operatorSteps(), func(s step) bool { return !s.applies(q) })
+	}
+	if !q.failed() && !q.asIntended() {
+		a.outcome = "intended voters after the advice"
+		if last := len(r.steps) - 1; !q.enabled && !q.changed && last >= 0 && isEdit(r.steps[last]) {
+			q.fail(staticEditCount, "the voters are %q instead of the first %d, and %v serve", q.voters(), q.intended, q.names((*server).serving))
+		}
+		q.followAllAdvice()
+	}
+	if acknowledged := q.told; !q.failed() && !(&faultTrial{incident: incident{operator: q.operator}}).keeps(acknowledged) {
+		q.fail(heldWriteKept, "the acknowledged write %v is lost", acknowledged)
+	}
+	q.checkGuarantees()
+	for _, s := range q.machines {
+		s.kill("is killed")
+	}
+	switch {
+	case q.accepted != "":
+		a.outcome, a.next = "accepted: "+q.accepted, nil
+	case q.failed():
+		a.outcome, a.next, a.problem = "failed", nil, fmt.Sprintf("-sequences.only %v violates %s: %s", r, q.property, q.reason)
+	}
+	return a
+}
+
+func isEdit(s step) bool {
+	return strings.HasPrefix(s.name, "more") || strings.HasPrefix(s.name, "fewer") || strings.HasPrefix(s.name, "move")
+}
+
+// travelAll runs routes on all CPUs.
+func travelAll(routes []route) []routeEnd {
+	ends, work := make([]routeEnd, len(routes)), make(chan int)
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := range work {
+				ends[i] = routes[i].travel(nil)
+			}
+		})
+	}
+	for i := range routes {
+		work <- i
+	}
+	close(work)
+	workers.Wait()
+	return ends
+}
+
+// TestMembershipSequences tries every sequence of an operator's steps up to a length. After each step no two quorums are disjoint, no
+// acknowledged write is lost, and the ensemble has the intended voters or names a step that leads there. Sequences that arrive in the same
+// state (sequence.state) have the same future, so only the first of them is continued. This runs all sequences of three:
+//
+//	go test ./cluster/sim -run TestMembershipSequences -sequences 3 -timeout 0 -v
+func TestMembershipSequences(t *testing.T) {
+	slowtest.Mark(t)
+	outcomes := map[string]int{}
+	report := func(a routeEnd, sequences int) {
+		outcomes[a.outcome] += sequences
+		if a.problem != "" {
+			t.Error(a.problem)
+		}
+	}
+	switch {
+	case *sequenceOnly != "":
+		report(parseRoute(t, *sequenceOnly).travel(os.Stdout), 1)
+	case *sequenceSample > 0:
+		sampleRoutes(report)
+	default:
+		enumerateRoutes(t, report)
+	}
+	for _, outcome := range slices.Sorted(maps.Keys(outcomes)) {
+		t.Logf("sequences: %d %s", outcomes[outcome], outcome)
+	}
+}
+
+// TestMembershipRegressions runs the longer sequences that have failed.
+func TestMembershipRegressions(t *testing.T) {
+	for _, name := range []string{
+		"1/toggle-together/add",
+		"3+reconfig+reconfigured+0.4/old-file-on-few/toggle-singly",
+		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly",
+	} {
+		if end := parseRoute(t, name).travel(nil); end.problem != "" {
+			t.Error(end.problem)
+		}
+	}
+}
+
+func enumerateRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
+	t.Helper()
+	var routes []route
+	var weights []int // the number of sequences that each route stands for
+	for _, g := range origins() {
+		routes, weights = append(routes, route{origin: g}), append(weights, 1)
+	}
+	// The results of a step from a state are kept, because a longer sequence may return to that state.
+	type transition struct {
+		from [sha256.Size]byte
+		step string
+	}
+	known, keys := map[transition]routeEnd{}, make([]transition, len(routes))
+	for i, r := range routes {
+		keys[i].step = r.String()
+	}
+	for length := 0; length <= *sequenceLength; length++ {
+		var missing []route
+		var missingKeys []transition
+		for i, key := range keys {
+			if _, done := known[key]; !done {
+				missing, missingKeys = append(missing, routes[i]), append(missingKeys, key)
+			}
+		}
+		for i, a := range travelAll(missing) {
+			known[missingKeys[i]] = a
+			report(a, 0)
+		}
+		arrived, sums := keys, weights
+		routes, keys, weights = nil, nil, nil
+		first := map[[sha256.Size]byte]int{} // index of a state's first step in the next round
+		for i, key := range arrived {
+			a := known[key]
+			a.problem = ""
+			report(a, sums[i])
+			if _, seen := first[a.state]; !seen && len(a.next) > 0 {
+				first[a.state] = len(routes)
+				for _, s := range a.next {
+					routes, keys, weights = append(routes, a.then(s)), append(keys, transition{a.state, s.name}), append(weights, 0)
+				}
+			}
+			for n := range a.next {
+				weights[first[a.state]+n] += sums[i]
+			}
+		}
+		t.Logf("length %d: %d runs, %d states", length, len(missing), len(first))
+	}
+}
+
+func sampleRoutes(report func(a routeEnd, sequences int)) {
+	r := rand.New(rand.NewPCG(*sequenceSeed, 0))
+	var routes []route
+	for range *sequenceSample {
+		routes = append(routes, route{origin: pick(r, origins()...)})
+	}
+	for range *sequenceLength + 1 {
+		ends := travelAll(routes)
+		routes = nil
+		for _, a := range ends {
+			report(a, 1)
+			if len(a.next) > 0 {
+				routes = append(routes, a.then(pick(r, a.next...)))
+			}
+		}
+	}
+}
+
+func parseRoute(t *testing.T, name string) (r route) {
+	t.Helper()
+	names := strings.Split(name, "/")
+	for _, g := range origins() {
+		if g.String() == names[0] {
+			r.origin = g
+		}
+	}
+	for _, name := range names[1:] {
+		for _, s := range operatorSteps() {
+			if s.name == name {
+				r = r.then(s)
+			}
+		}
+	}
+	if r.String() != name {
+		t.Fatalf("there is no sequence %q", name)
+	}
+	return r
+}
