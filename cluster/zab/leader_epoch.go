@@ -130,7 +130,7 @@ func (e *establishment) synchronizeLearners(now int64) {
 // reconfiguration in it.
 func (e *establishment) complete(now int64) {
 	l := e.leader
-	if e.step != awaitingHistories || e.roll != nil || !l.roster.settled() || !l.quorum(l.roster.admitted) {
+	if l.ended || e.step != awaitingHistories || e.roll != nil || !l.roster.settled() || !l.quorum(l.roster.admitted) {
 		return
 	}
 	l.establishing = nil

@@ -199,8 +199,9 @@ func (l *Leader) progress(now int64) {
 	if l.ended {
 		return
 	}
-	if l.establishing != nil {
-		l.establishing.complete(now)
+	if e := l.establishing; e != nil {
+		e.endIfRollCallNeeded()
+		e.complete(now)
 		return
 	}
 	if ready := l.readyLearners(); len(ready) > 0 {

@@ -154,6 +154,9 @@ func (a *attendance) exclusion() *Exclusion {
 	case len(differing) > 0:
 		e.Reason = fmt.Sprintf("%s, and the voters differ in the membership of %s: give all members the same server.N lines and restart them",
 			isNew, roster.Servers(differing))
+	case len(absent) > 0 && !slices.ContainsFunc(absent, a.hasHadDirectory):
+		e.Reason = fmt.Sprintf("%s, and so many voters are new that they can only be admitted together: start %s too. If that is "+
+			"permanently impossible, run troupe recover", isNew, roster.Servers(absent))
 	case len(absent) > 0:
 		e.Reason = fmt.Sprintf("%s and cannot be admitted without %s, which may have newer data and must be running, connected and intact. "+
 			"If that is permanently impossible, run troupe recover", isNew, roster.Servers(absent))
@@ -163,6 +166,11 @@ func (a *attendance) exclusion() *Exclusion {
 			"continue with the newest remaining data", isNew, roll.Obstacle(), e.Command)
 	}
 	return e
+}
+
+func (a *attendance) hasHadDirectory(id messages.ServerID) bool {
+	entry, _ := roster.Entry(a.m.identity.known, id)
+	return entry.Directory != 0
 }
 
 // indispensable reports whether no transaction can be committed without this server under the memberships that it knows. A roll call then
