@@ -46,6 +46,8 @@ type PeerStatus struct {
 	Features       []messages.FeatureEntry // the last known features of each server; must not be modified
 	// OutdatedList is true if the server ignores its configured members, because a reconfiguration has replaced their quorum.
 	OutdatedList bool
+	// ListAdvice explains why the server does not use its configured voters, and names the commands that lead to them. It is usually empty.
+	ListAdvice string
 }
 
 // Candidacy is what a server brings that looks for a leader.

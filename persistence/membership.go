@@ -27,6 +27,8 @@ type Memberships struct {
 	Former messages.Membership
 	// Listed describes the quorums that the configuration has listed, so that an old file is not mistaken for an edit.
 	Listed []string
+	// Unchanged is a version up to which no reconfiguration or recovery has changed the voters. It is 0 if one has, or may have.
+	Unchanged messages.Zxid
 }
 
 const (
@@ -35,6 +37,7 @@ const (
 	membershipProposed   = "[proposed]"
 	membershipFormer     = "[former]"
 	membershipListed     = "# listed: " // earlier releases skip comments
+	membershipUnchanged  = "# unchanged: "
 )
 
 // Membership reads what SetMembership has written; ok is false if it never has. A damaged file is a *disk.DamageError: a server
@@ -79,6 +82,9 @@ func formatMemberships(m Memberships) string {
 	for _, quorum := range m.Listed {
 		b.WriteString(membershipListed + quorum + "\n")
 	}
+	if m.Unchanged != 0 {
+		fmt.Fprintf(&b, "%s%x\n", membershipUnchanged, uint64(m.Unchanged))
+	}
 	return b.String()
 }
 
@@ -86,6 +92,11 @@ func parseMemberships(text string) (m Memberships, err error) {
 	for line := range strings.SplitSeq(text, "\n") {
 		if quorum, ok := strings.CutPrefix(line, membershipListed); ok {
 			m.Listed = append(m.Listed, quorum)
+		}
+		if version, ok := strings.CutPrefix(line, membershipUnchanged); ok {
+			if _, err := fmt.Sscanf(version, "%x", (*uint64)(&m.Unchanged)); err != nil {
+				return m, fmt.Errorf("invalid line %q: %w", line, err)
+			}
 		}
 	}
 	body, former, hasFormer := strings.Cut(text, membershipFormer+"\n")

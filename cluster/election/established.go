@@ -109,7 +109,7 @@ func (c *electorate) leaderOfOthers() *messages.Notification {
 // belongs to a different ensemble or has split off, and its history would replace this server's. There are two cases:
 //
 //   - This server knows the leader. The leader's membership must include this server, or a majority of the voters that this server
-//     knows.
+//     knows. That is unnecessary if every quorum of those voters includes the leader, as when a second member joins the first.
 //   - This server does not know the leader. The leader's membership must include a majority of the voters that this server knows, and
 //     one of those voters must be following the leader.
 func (c *electorate) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
@@ -127,7 +127,7 @@ func (c *electorate) sameEnsemble(leader messages.ServerID, theirs messages.Memb
 	majority := 2*shared > len(known)
 	if c.mayLead(leader) {
 		_, self := theirs.Member(c.self)
-		return self || majority
+		return self || majority || !c.rules[0].Quorum(func(id messages.ServerID) bool { return id != leader })
 	}
 	return majority && followed
 }

@@ -58,7 +58,7 @@ func (s *joining) prepare(established establishedRole) {
 			s.following.mismatch(outcome.Err)
 			return
 		}
-		s.serve(established, outcome.Result.(Preparation))
+		s.then(s.members.noteHistory, func() { s.serve(established, outcome.Result.(Preparation)) })
 	})
 }
 

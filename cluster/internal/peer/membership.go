@@ -21,8 +21,11 @@ type membership struct {
 	missing     bool  // no membership was stored at the start, and the history has not been compared with that yet
 	recorded    bool  // the directory has had a dynamic membership, so the file is kept up to date even without reconfiguration
 	unsaved     bool  // a static list has replaced the stored membership, but not yet on disk
-	outdated    bool  // the configuration was outdated at the start, and has not been rewritten since
 	unannounced bool  // the view has changed, and the election has not been notified yet
+
+	choice        choice        // at the start
+	storedVersion messages.Zxid // of the membership in the file at the start
+	ignored       string        // why the configured voters are not used, or ""; see listAdvice
 	// unlistedLeader is the server line of a leader that is not in the known membership, from that leader's own configuration.
 	unlistedLeader messages.Member
 }
@@ -30,7 +33,7 @@ type membership struct {
 // isDynamic reports whether the servers maintain a membership. If reconfiguration is disabled, the configuration file defines the
 // membership. A recovered ensemble is the exception, because its configuration still lists the lost members.
 func (ms *membership) isDynamic(members messages.Membership) bool {
-	return ms.m.config.Reconfig || members.Version.Epoch() >= messages.RecoveryGap
+	return ms.m.config.Reconfig || isRecovered(members)
 }
 
 // store makes the view durable, and then calls done. It may wait.
@@ -160,7 +163,7 @@ func (ms *membership) saveProposed(e *zab.SaveMembers) {
 // adopt stores what the leader knows, before the learner promises to follow it. A change that is not in the leader's history will never be
 // committed, so it is forgotten. It may wait.
 func (ms *membership) adopt(e *zab.AdoptMembers) {
-	changed := ms.Commit(e.Current)
+	changed := ms.learn(e.Current, false)
 	if e.Proposed.Version > ms.Current().Version {
 		ms.Propose(e.Proposed)
 	} else {
@@ -181,33 +184,36 @@ func (ms *membership) leaderFound(committed messages.Membership) {
 	if ms.LeaderFound() {
 		ms.unannounced = true
 	}
-	ms.apply(committed)
+	ms.apply(committed, false)
 }
 
 // apply puts a committed membership into effect, and reports whether it is new. A failure to store it ends nothing: after a restart, this
 // server treats the change as proposed. It may wait.
-func (ms *membership) apply(members messages.Membership) bool {
+func (ms *membership) apply(members messages.Membership, live bool) bool {
 	m := ms.m
-	if members.Version == 0 || !ms.Commit(members) {
+	if members.Version == 0 || !ms.learn(members, live) {
 		return false
 	}
-	m.log(Info, "ensemble membership changed", "members", members.String())
+	m.log(Info, "ensemble membership changed", "members", ms.Current().String())
 	m.then(ms.tryStore, m.identity.noteIndispensable, func() { ms.announce() }, ms.activate, m.attendance.changed)
 	return true
 }
 
 // activate makes the status and the configuration files show the current membership. It may wait.
 func (ms *membership) activate() {
-	ms.m.status.show()
 	current := ms.Current()
+	if quorum.Describe(current) == quorum.Describe(ms.m.config.Membership) {
+		ms.ignored = ""
+	}
+	ms.m.status.show()
 	if len(current.Members) == 1 && ms.m.config.StandaloneEnabled {
 		return // with such files the server would start standalone next time, and no other server could join it
 	}
 	ms.updateFiles(ActivateInFiles{current}, func() {
 		ms.Configured(current)
 		ms.recordListed(quorum.Describe(current)) // an operator may copy these lines to a static file
-		if ms.outdated {
-			ms.outdated = false
+		if ms.choice == outdatedList {            // the configuration has been rewritten
+			ms.choice = unchangedList
 			ms.m.status.show()
 		}
 		ms.tryStore()
@@ -234,7 +240,7 @@ func (ms *membership) newerElsewhere(e election.NewerMembers) {
 		return
 	}
 	if ms.m.status.State == messages.Looking {
-		ms.apply(members)
+		ms.apply(members, false)
 	}
 }
 
@@ -257,11 +263,13 @@ func (ms *membership) proposedElsewhere(e election.ProposedElsewhere) {
 }
 
 // joinEdited returns to the configured members once another server uses them too. A recovered membership keeps its version when the
-// configurations are edited, so a server that was added by such an edit may have adopted the previous list, which does not include it. It
-// may wait.
+// configurations are edited. A server that was added by such an edit may have adopted the previous list, which does not include it, and a
+// directory without a record of its lists takes the longer list for an outdated one. It may wait.
 func (ms *membership) joinEdited(text string) {
 	m, edited := ms.m, ms.m.config.Membership
-	if _, listed := edited.Member(ms.self); m.config.Reconfig || !listed || ms.IsMember() {
+	drops := func(id messages.ServerID) bool { return !slices.Contains(edited.Voters(), id) }
+	misjudged := ms.choice == outdatedList && !slices.ContainsFunc(ms.Current().Voters(), drops)
+	if _, listed := edited.Member(ms.self); m.config.Reconfig || !listed || (ms.IsMember() && !misjudged) {
 		return
 	}
 	edited.Version = ms.Current().Version
@@ -273,6 +281,10 @@ func (ms *membership) joinEdited(text string) {
 		return
 	}
 	ms.Replace(edited)
+	if misjudged {
+		ms.choice = editedList
+		ms.Configured(m.config.Membership)
+	}
 	m.then(ms.tryStore, func() { ms.announce() }, m.status.show)
 }
 
@@ -304,7 +316,7 @@ const reasonOtherRole = "this server's role in the membership has changed"
 // membersCommitted puts a change into effect. A leader that has lost its role ends its term by itself. It may wait.
 func (r *role) membersCommitted(members messages.Membership) {
 	belonged := r.members.IsMember()
-	if !r.members.apply(members) || r.status.leads() {
+	if !r.members.apply(members, true) || r.status.leads() {
 		return
 	}
 	r.then(func() {

@@ -11,122 +11,27 @@ import (
 	"github.com/troupekeeper/troupe/persistence"
 )
 
-// This file chooses between the configured and the stored membership. An edited list overrides the stored one, so that an operator can
-// move the members, or continue with the survivors of a lost majority. An old file that has been put back must not, because its quorum
-// could elect a second leader. An old dynamic file has a lower version. A static file has no version, so the data directory records the
-// quorums that its configuration has listed.
-
-// listed returns the recorded quorums. A new directory, or one of an earlier release, starts the record with its configuration. If that
-// is a later dynamic file, any static list may be an old one.
-func listed(kept persistence.Memberships) []string {
-	switch {
-	case len(kept.Listed) > 0:
-		return kept.Listed
-	case kept.Configured.Version <= messages.MakeZxid(1, 1): // the first transaction only gives the original list a version
-		return []string{quorum.Describe(kept.Configured)}
-	}
-	return []string{quorum.Unknown}
-}
-
-// supersedes reports whether a membership is newer than another one, and has a different quorum.
-func supersedes(m, old messages.Membership) bool {
-	return m.Version > old.Version && quorum.Describe(m) != quorum.Describe(old)
-}
-
-// isOutdated reports whether a configured list would undo a reconfiguration that is, or may be, committed.
-func isOutdated(configured messages.Membership, stored persistence.Memberships) bool {
-	if !supersedes(stored.Current, configured) && !supersedes(stored.Proposed, configured) {
-		return false
-	}
-	if configured.Version != 0 && stored.Configured.Version != 0 {
-		return configured.Version < stored.Configured.Version || configured.Equal(stored.Configured)
-	}
-	if configured.Version != 0 && configured.Version >= stored.Current.Version {
-		return false
-	}
-	known := slices.Contains(listed(stored), quorum.Describe(configured)) || slices.Contains(listed(stored), quorum.Unknown)
-	return known && !allMoved(configured, stored)
-}
-
-// allMoved reports whether a list of several servers has no address that a member has had, as after a move or in a copy of the ensemble.
-func allMoved(configured messages.Membership, stored persistence.Memberships) bool {
-	for _, m := range slices.Concat(stored.Current.Members, stored.Former.Members, stored.Configured.Members) {
-		now, _ := configured.Member(m.ID)
-		if slices.ContainsFunc(now.Addresses, func(a messages.MemberAddress) bool { return slices.Contains(m.Addresses, a) }) {
-			return false
-		}
-	}
-	return len(configured.Members) > 1 // a server's own line may have a wildcard
-}
-
-// NewMembershipView creates the view of a server that starts. The stored membership, if it was found, counts as long as the configured one
-// is unchanged or outdated. Otherwise an operator has edited the configuration, which then counts, and edited is true.
-func NewMembershipView(self messages.ServerID, configured messages.Membership, stored persistence.Memberships, found bool,
-) (v MembershipView, edited bool) {
-	if !found {
-		stored = persistence.Memberships{Configured: configured, Current: configured}
-	}
-	stored.Listed = listed(stored)
-	v = MembershipView{self: self, kept: stored}
-	switch {
-	case configured.Equal(stored.Configured), configured.Equal(stored.Current):
-		v.Configured(configured)
-	case !isOutdated(configured, stored):
-		v.edit(configured)
-		return v, true
-	}
-	return v, false
-}
-
-// edit puts an edited list into effect. The quorum that it replaces leaves the record, so that another edit can return to it.
-func (v *MembershipView) edit(configured messages.Membership) {
-	was, is := quorum.Describe(v.kept.Current), quorum.Describe(configured)
-	record := slices.Clone(v.kept.Listed)
-	if i := slices.Index(record, was); i >= 0 {
-		record = slices.Delete(record, i, i+1)
-		v.displaced = was
-	}
-	v.kept = persistence.Memberships{Configured: configured, Current: configured, Listed: record}
-	v.recordListed(is)
-}
-
-func (v *MembershipView) recordListed(described string) {
-	if !slices.Contains(v.kept.Listed, described) {
-		v.kept.Listed = append(slices.Clone(v.kept.Listed), described)
-	}
-}
-
 // load creates the view from the files. It uses the configured membership if the stored one is damaged.
 func (ms *membership) load(files Files) {
 	m, config, stored := ms.m, &ms.m.config, files.Members
-	ms.missing = !files.MembersFound && files.MembersErr == nil
+	ms.choice, ms.MembershipView = choose(config, stored, files.MembersFound)
+	ms.missing, ms.damage = ms.choice == nothingStored && files.MembersErr == nil, files.MembersErr
 	ms.recorded = len(stored.Listed) > 0 || errors.Is(files.MembersErr, persistence.ErrRepairable)
-	if !ms.recorded && !ms.isDynamic(stored.Current) { // an earlier release stops updating the file when reconfiguration is disabled
-		files, ms.missing = Files{}, true
+	if !ms.recorded && !ms.isDynamic(stored.Current) {
+		ms.missing, ms.damage = true, nil
 	}
-	if !config.Reconfig && ms.isDynamic(stored.Current) && stored.Configured.Version == 0 && !config.Membership.Equal(stored.Configured) {
-		files.Members.Listed = []string{quorum.Describe(stored.Current)} // after a recovery, an edit may give the lost ids new addresses
-	}
-	ms.damage = files.MembersErr
-	ms.outdated = !config.Joined && isOutdated(config.Membership, files.Members)
-	ms.unsaved = files.MembersFound && !ms.outdated && !ms.isDynamic(stored.Current)
-	var edited bool
-	ms.MembershipView, edited = NewMembershipView(config.Self, config.Membership, files.Members, files.MembersFound && !ms.unsaved)
+	// A file of release 0.4 needs the record, or the outdated list would count as soon as reconfiguration is disabled.
+	ms.unsaved = ms.choice == staticList || (ms.choice == outdatedList && !ms.recorded)
+	ms.storedVersion = stored.Current.Version
 	if config.SeekVote && ms.isDynamic(stored.Current) {
 		ms.SeekVote()
 	}
-	switch {
-	case edited && !config.Reconfig:
-		ms.kept.Current.Version = stored.Current.Version // an older version would yield to that of the other members
-		ms.kept.Listed = []string{quorum.Describe(config.Membership)}
-	case edited && stored.Current.Version > 0 && !supersedes(stored.Current, config.Membership):
-		ms.CountSince(stored.Current.Version - 1) // edited addresses yield to the stored membership, but not to an earlier quorum
-	}
 	switch current := ms.Current(); {
-	case edited:
+	case ms.choice == editedList:
 		m.log(Warn, "the membership in the configuration file was edited manually; using it instead of the stored membership",
 			"configured", config.Membership.String(), "kept", stored.Current.String())
-	case ms.outdated:
+	case ms.choice == outdatedList:
+		ms.ignored = listIsOutdated
 		m.log(Warn, "ignoring the outdated member list in the configuration; to force it after the permanent loss of all other members, "+
 			"move it to a dynamicConfigFile with this name", "name", fmt.Sprintf("zoo.cfg.dynamic.%x", uint64(current.Version)))
 	case !current.Equal(config.Membership):
@@ -135,6 +40,48 @@ func (ms *membership) load(files Files) {
 	ms.moves.skipFormer = config.Joined
 	for _, line := range config.Moved {
 		ms.moves.enter(line, ms.Current())
+	}
+}
+
+// learn is Commit for a membership that comes from another server or from the history. Without reconfiguration, a list that has merely
+// been given a version does not replace this server's own, which takes only the version. A live commit does, because it may be a real move.
+func (ms *membership) learn(members messages.Membership, live bool) (news bool) {
+	config, current, unchanged := &ms.m.config, ms.Current(), ms.kept.Unchanged
+	if members.Version <= current.Version {
+		return ms.Commit(members)
+	}
+	theirs := quorum.Describe(members)
+	known := theirs == quorum.Describe(current) || theirs == ms.displaced || slices.Contains(ms.kept.Listed, theirs)
+	switch {
+	case unchanged == 0:
+	case members.Version <= unchanged, isRestated(members) && known:
+		ms.kept.Unchanged = max(unchanged, members.Version)
+		if !config.Reconfig && !live {
+			current.Version = members.Version
+			return ms.Commit(current)
+		}
+	case theirs == quorum.Describe(current) && current.Version != 0: // this reconfiguration changes only addresses or observers
+		ms.kept.Unchanged = members.Version
+	default:
+		ms.kept.Unchanged = 0
+	}
+	edited := !config.Joined && (ms.choice == editedList || ms.choice == staticList)
+	if edited && members.Version <= ms.storedVersion && theirs != quorum.Describe(config.Membership) {
+		ms.ignored = listIsOverruled
+		ms.m.log(Warn, listAdvice(ms.ignored, config.Membership, members))
+	}
+	return ms.Commit(members)
+}
+
+// noteHistory makes a server without reconfiguration store its list if the history has a membership. The file would otherwise seem to be
+// missing at the next start (checkMissing). It may wait.
+func (ms *membership) noteHistory() {
+	if ms.recorded || ms.isDynamic(ms.Current()) || ms.m.following.active() {
+		return
+	}
+	if logged, err := messages.ParseMembership(ms.inHistory()); err == nil && logged.Version != 0 {
+		ms.recorded = true
+		ms.tryStore()
 	}
 }
 
@@ -153,7 +100,9 @@ func (ms *membership) checkMissing() error {
 	if err != nil {
 		return ms.damage
 	}
-	if !supersedes(newest, ms.Current()) {
+	// Only lists have changed the voters if the newest version is the first one, or the one in the file that release 0.4 has left.
+	static := !m.config.Reconfig && (newest.Version == quorum.FirstVersion || (isRestated(newest) && newest.Version == ms.storedVersion))
+	if static || !supersedes(newest, ms.Current()) {
 		if m.config.Joined && ms.Commit(newest) { // a leader would otherwise commit the addresses and observers of its first day again
 			ms.unsaved = true
 		}

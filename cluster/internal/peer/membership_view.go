@@ -21,7 +21,7 @@ import (
 //     superuser.
 //   - A server that is not a member follows without a vote. New members can therefore catch up before they count toward quorums, and all
 //     members can be replaced in one step. A removed member keeps serving its clients in the same way, as with ZooKeeper.
-//   - An edited configuration overrides the stored membership, but an outdated one does not (membership_start.go).
+//   - An edited configuration overrides the stored membership, but an outdated one does not (membership_choice.go).
 
 // MembershipView is one server's knowledge of its ensemble's members: the membership in effect, and a proposed one that may already be in
 // effect elsewhere.

@@ -23,6 +23,7 @@ type Status struct {
 	Candidacy *Candidacy
 
 	OutdatedList    bool
+	ListAdvice      string
 	LastEnd         *RoleEnd
 	UnsteadyUntilUs int64
 
@@ -91,7 +92,10 @@ func (s *status) show() {
 		s.Epoch = 0
 	}
 	s.CommonFeatures, s.KeeperBlockers = m.identity.commonFeatures()
-	s.OutdatedList = m.members.outdated && supersedes(s.Members, m.config.Membership)
+	s.OutdatedList, s.ListAdvice = false, ""
+	if m.members.ignored != "" && supersedes(s.Members, m.config.Membership) {
+		s.OutdatedList, s.ListAdvice = m.members.choice == outdatedList, listAdvice(m.members.ignored, m.config.Membership, s.Members)
+	}
 	s.Features = m.identity.Features
 	s.shown = s.Status
 	s.publish()

@@ -52,8 +52,8 @@
         - code: few_voters
           text: the ensemble has fewer voters than expected
           next: troupe help membership
-    - meaning: "*Note.* A member ignores its outdated `server.N` lines."
-      fix: Keep them after a recovery. Otherwise see [Membership](membership.md#change-a-hand-written-ensemble).
+    - meaning: "*Note.* A member ignores its outdated or overruled `server.N` lines."
+      fix: Keep them after a recovery. Otherwise the message names the commands that lead to the listed voters.
       kinds:
         - code: outdated_member_list
           text: it ignores the outdated member list in its configuration

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
-	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence"
 	"github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/server/admin/command"
@@ -17,13 +16,10 @@ import (
 func Start(env *command.Environment) (feature.Parts, error) {
 	return feature.Parts{Findings: func() []feature.Finding {
 		now, _ := env.Ensemble()
-		if !now.OutdatedList {
+		if now.ListAdvice == "" {
 			return nil
 		}
-		// The text advises no edit. After a recovery, the list is current again once the lost members have returned, and a list of the only
-		// survivor would start a standalone server.
-		text := fmt.Sprintf("its configuration has an outdated member list, so it uses the stored voters (%s)", quorum.Describe(now.Members))
-		return []feature.Finding{{Code: "outdated_member_list", Text: text}}
+		return []feature.Finding{{Code: "outdated_member_list", Text: now.ListAdvice}}
 	}}, nil
 }
 
@@ -31,7 +27,7 @@ func Start(env *command.Environment) (feature.Parts, error) {
 // accept writes next to that ensemble's leader. A directory without myid is a copy, or has been detached on purpose.
 func CheckStandalone(store *persistence.Store, fsys disk.FS, dataDir string) error {
 	kept, _, _ := store.Membership() // a damaged file proves no reconfiguration
-	grown := kept.Current.Version > messages.MakeZxid(1, 1) && len(kept.Current.Voters()) > 1
+	grown := kept.Current.Version > quorum.FirstVersion && len(kept.Current.Voters()) > 1
 	self := store.Identity().AdmittedAs
 	joinedLater := !slices.Contains(kept.Configured.Voters(), self) && slices.Contains(kept.Current.Voters(), self)
 	myid := filepath.Join(dataDir, "myid")

@@ -24,10 +24,10 @@ func CompleteRecord(store *persistence.Store, fsys disk.FS, c *config.Config) {
 	for _, name := range append(names, c.File+".bak") {
 		if m, _, err := config.LoadDynamic(name); err == nil {
 			record = append(record, quorum.Describe(m))
-			hasOriginal = hasOriginal || m.Version <= messages.MakeZxid(1, 1)
+			hasOriginal = hasOriginal || m.Version <= quorum.FirstVersion
 		}
 	}
-	unknown := (len(kept.Listed) == 0 && kept.Configured.Version > messages.MakeZxid(1, 1)) || slices.Contains(kept.Listed, quorum.Unknown)
+	unknown := slices.Contains(quorum.Listed(kept.Listed, kept.Configured), quorum.Unknown)
 	if (unknown && hasOriginal) || isFirstList(kept, fsys, c) {
 		slices.Sort(record)
 		kept.Listed = slices.Compact(record)
