@@ -179,6 +179,37 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
+func withVoters(version messages.Zxid, ids ...messages.ServerID) messages.Membership {
+	m := messages.Membership{Version: version}
+	for _, id := range ids {
+		m.Members = append(m.Members, messages.Member{ID: id, Role: messages.Participant})
+	}
+	return m
+}
+
+// Observers that vote after a recovery replace the lost voters, and do not add to them.
+func TestShortfallAtStandbySite(t *testing.T) {
+	mark := &messages.RecoveryMark{Epoch: 1 << 17, Survivors: []int{4, 5, 6}, Lost: []string{
+		"server.1=zk1:2888:3888", "server.2=zk2:2888:3888", "server.3=zk3:2888:3888",
+	}}
+	recovered, promoted := withVoters(messages.MakeZxid(mark.Epoch, 1), 4), withVoters(messages.MakeZxid(mark.Epoch, 9), 4, 5, 6)
+	for _, c := range []struct {
+		name         string
+		served, want int
+		members      messages.Membership
+	}{
+		{"the recovery has promoted one observer", 3, 3, recovered},
+		{"all observers vote before the first check", 3, 0, promoted},
+		{"a survivor was reset later", 0, 0, promoted},
+	} {
+		s := shortfall{Served: c.served}
+		s.recovered(mark, c.members)
+		if s.expected() != c.want {
+			t.Errorf("%s: %d voters are expected, want %d", c.name, s.expected(), c.want)
+		}
+	}
+}
+
 func TestShortfall(t *testing.T) {
 	mark := &messages.RecoveryMark{Epoch: 1 << 17, Survivors: []int{1}, Lost: []string{
 		"server.2=zk2:2888:3888:participant;2181", "server.3=zk3:2888:3888", "server.4=zk4:2888:3888:observer",
@@ -189,10 +220,10 @@ func TestShortfall(t *testing.T) {
 		do   func()
 		want int
 	}{
-		{"a recovery", func() { s.recovered(mark, []messages.ServerID{1}) }, 3},
+		{"a recovery", func() { s.recovered(mark, withVoters(0, 1)) }, 3},
 		{"one voter joins", func() { s.observe(2) }, 3},
 		{"all are back", func() { s.observe(3) }, 0},
-		{"a leave", func() { s.observe(2); s.recovered(mark, []messages.ServerID{1, 2}) }, 0},
+		{"a leave", func() { s.observe(2); s.recovered(mark, withVoters(0, 1, 2)) }, 0},
 		{"two automatic removals", func() { s.observe(7); s.lost(7, 6); s.lost(6, 5); s.observe(5) }, 7},
 		{"a leave accepts the smaller size", func() { s.observe(4) }, 0},
 		{"bootstrapExpect", func() { s.configure(3) }, 3},
@@ -204,7 +235,7 @@ func TestShortfall(t *testing.T) {
 		{"and loses that voter", func() { s.lost(4, 3) }, 4},
 		{"a recovery whose members have all rejoined", func() {
 			s.observe(4)
-			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, []messages.ServerID{1, 2, 3})
+			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, withVoters(0, 1, 2, 3))
 		}, 3},
 	} {
 		step.do()

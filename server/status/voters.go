@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/troupekeeper/troupe/cluster/zab"
 	"github.com/troupekeeper/troupe/messages"
 	files "github.com/troupekeeper/troupe/persistence/disk"
 	"github.com/troupekeeper/troupe/persistence/tree"
@@ -24,6 +26,8 @@ type shortfall struct {
 	Expected int    `json:"expected"` // voters before the loss; 0 if none are missing
 	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
 	Recovery uint32 `json:"recovery"` // epoch of the last recovery that was accounted for
+	// Served is the number of voters when this member last served under a leader, or 0 if it never has.
+	Served int `json:"served,omitempty"`
 
 	Configured int `json:"configured,omitempty"` // bootstrapExpect at the last start
 	// Chosen is true from a change of bootstrapExpect until the ensemble outgrows it. Shrinking to that size is then intended.
@@ -68,12 +72,17 @@ func (s *shortfall) observe(voters int) {
 	s.Voters = voters
 }
 
-// recovered accounts for a recovery, at most once per recovery.
-func (s *shortfall) recovered(mark *messages.RecoveryMark, voters []messages.ServerID) {
+// recovered accounts for a recovery, at most once per recovery. The mark does not record which survivors were observers, and these may
+// vote now, as at a standby site. Served therefore limits the number of earlier voters.
+func (s *shortfall) recovered(mark *messages.RecoveryMark, members messages.Membership) {
 	if mark.Epoch == s.Recovery {
 		return
 	}
 	s.Recovery = mark.Epoch
+	if s.Served == 0 && members.Version > messages.MakeZxid(mark.Epoch, 1) { // this member was reset after the recovery
+		return
+	}
+	voters := members.Voters()
 	before := slices.DeleteFunc(slices.Clone(voters), func(id messages.ServerID) bool { return !mark.Survived(id) })
 	for _, line := range mark.Lost {
 		key, value, _ := strings.Cut(line, "=")
@@ -83,7 +92,8 @@ func (s *shortfall) recovered(mark *messages.RecoveryMark, voters []messages.Ser
 		}
 	}
 	slices.Sort(before) // a member that rejoins is listed both as a survivor and as lost
-	s.lost(len(slices.Compact(before)), len(voters))
+	n := len(slices.Compact(before))
+	s.lost(min(n, cmp.Or(s.Served, n)), len(voters))
 }
 
 // VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
@@ -127,7 +137,10 @@ func (c *Collector) countVoters() {
 	c.voters = voters
 	c.shortfall.observe(voters)
 	if mark != nil && mark.Survived(s.ID) {
-		c.shortfall.recovered(mark, s.Members.Voters())
+		c.shortfall.recovered(mark, s.Members)
+	}
+	if s.State != messages.Looking && s.Phase == zab.PhaseBroadcast {
+		c.shortfall.Served = voters
 	}
 }
 
