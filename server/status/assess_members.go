@@ -51,6 +51,9 @@ func (a *assessment) member(id messages.ServerID) Member {
 	} else if m.State == Away {
 		m.AwaySeconds = &a.leader.StateSeconds
 	}
+	if line.Role == messages.Observer && !m.Answered { // the leader knows only what it has sent, not what has arrived
+		m.LagZxids, m.LagSeconds = nil, nil
+	}
 	return m
 }
 

@@ -310,3 +310,12 @@ func TestStandaloneServer(t *testing.T) {
 		t.Errorf("a server that doesn't serve: %+v", r)
 	}
 }
+
+// An observer acknowledges nothing, so the leader counts it as current even while its link is broken.
+func TestLagOfSilentObserverIsUnknown(t *testing.T) {
+	w := newWorld(t, three+"server.4=zk4:2888:3888:observer;2181\n")
+	w.answers[4] = &Answer{ID: 4, Problem: "no response within 2 s"}
+	if m := w.assess(t).Members[3]; m.LagZxids != nil || m.LagSeconds != nil {
+		t.Errorf("the report has a lag for %+v", m)
+	}
+}
