@@ -10,7 +10,8 @@ var dataGroup = &keyGroup{
 			"Data directory. It holds the snapshots, the myid file and, unless dataLogDir is set, the transaction log.").
 			inFile("").means("a configuration file must set it").ofFile(),
 		keyText("dataLogDir", "", func(c *Config) any { return &c.Data.LogDir },
-			"Directory for the transaction log. A dedicated disk makes writes faster.").means("dataDir").ofFile(),
+			"Directory for the transaction log. A dedicated disk makes writes faster. A voter exits if this names the wrong directory, unless "+
+				"it has `join` or `db.autocreate=false`.").means("dataDir").ofFile(),
 		keyWord(pathBaseKey, "cwd", []string{"cwd", "config"}, func(c *Config) any { return &c.pathBase },
 			"Base of the relative paths in the configuration file: `cwd` is the working directory, as in ZooKeeper, and `config` is the "+
 				"directory of the file. With `config` and a file in /etc/troupe, data and backup directories are relative to /var/lib/troupe "+

@@ -79,7 +79,7 @@ var ensembleTimingGroup = &keyGroup{
 		keyBool("syncEnabled", "true", func(c *Config) any { return &c.Ensemble.SyncEnabled },
 			"Whether an observer writes the transactions that it receives to its transaction log and snapshots. If false, the observer stores "+
 				"only the state that it receives when it synchronizes with the leader. After a restart or a leader change, it fetches the later "+
-				"transactions from the leader again.").also("observer.syncEnabled"),
+				"transactions from the leader again. Such an observer verifies its files only at startup.").also("observer.syncEnabled"),
 		keyCount("commitLogCount", fmt.Sprint(stage.DefaultCommitLogCount), 0, func(c *Config) any { return &c.Data.CommitLogCount },
 			"Number of committed transactions kept in memory for synchronizing followers that reconnect.").raise(0, "500"),
 		keyFloat("snapshotSizeFactor", fmt.Sprint(stage.DefaultSnapshotFactor), func(c *Config) any { return &c.Data.SnapshotSizeFactor },

@@ -30,13 +30,16 @@ The lost servers cannot rejoin with their old data. A server that returns with a
 Before you recover, make sure that the lost servers are off. If a majority of the old ensemble is still running and is only cut off from the
 survivors, it continues as a separate ensemble.
 
+The command also changes nothing if a running member may have newer data. Other running members that cannot load their files first give up
+their votes, so that they cannot elect a second leader if the files return. A failed recovery does not undo that.
+
 If a missing log may hold acknowledged writes that no survivor has, mount or restore it first. The command gives up those writes only with
 --accept-loss; --yes is not sufficient.
 
 Specify running servers with --server. For stopped servers, specify the data directory or zoo.cfg of each. If the directories are on
 several machines, run the command on each machine. Then run it again on the machine with the newest data, and list the other survivors in
---with. This stores a recovery order in the data directory. At its next start, the server checks the order again and executes it.
---withdraw removes the order.
+--with. This stores a recovery order in the data directory. At its next start, the server executes the order, unless it finds a leader,
+newer data or a majority. Until then, --withdraw removes the order.
 
 Exit codes: 0 recovered, or recovery is possible; 1 recovery is not possible; 2 usage error.`
 
