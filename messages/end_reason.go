@@ -26,6 +26,7 @@ const (
 	EndLimit                             // the client or the server has exceeded a limit
 	EndCommand                           // the connection has carried a four-letter word or the command of an operator
 	EndServerError                       // the server could not encode a reply or a watch event
+	EndRebalanced                        // an operator is moving the client to another member
 
 	// EndReasons is the number of reasons.
 	EndReasons = iota
@@ -34,7 +35,7 @@ const (
 var endNames = [EndReasons]string{
 	"unknown", "closed", "expired", "operator", "stage", "disconnected", "network", "session_ended", "moved", "refused", "not_serving",
 	"stopped", "handshake_timeout", "login_failed", "login_missing", "login_unfinished", "user_removed", "protocol", "limit", "command",
-	"server_error",
+	"server_error", "rebalanced",
 }
 
 // String returns the reason's name, such as "login_failed".

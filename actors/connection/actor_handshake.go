@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -67,6 +68,26 @@ func (a *connActor) sessionReady(ctx actor.Context, m *messages.SessionReady) {
 	a.stats.Reasons.Store(a.core.reasons)
 	a.stats.Legacy.Store(a.core.legacy)
 	a.stats.Aiozk.Store(a.core.aiozk)
+	a.stats.ClickHouse.Store(a.core.keeper)
 	a.startLease(m.Timeout)
 	a.send(ctx, a.core.SessionReady(m, a.rt.Clock.MonoUs()))
+}
+
+// turnAways maps a session to the monotonic time, in microseconds, until which a server refuses its next reconnect.
+type turnAways struct{ sync.Map }
+
+func turnAwaysOf(rt *engine.Runtime) *turnAways {
+	return engine.Shared(rt, func() *turnAways { return new(turnAways) })
+}
+
+// TurnAway is low-level server plumbing. It makes a server refuse the next attempt to resume a session, if that comes within d.
+func TurnAway(rt *engine.Runtime, session messages.SessionID, d time.Duration) {
+	all, untilUs := turnAwaysOf(rt), rt.Clock.MonoUs()+d.Microseconds()
+	all.Store(session, untilUs)
+	rt.Clock.After(d, func() { all.CompareAndDelete(session, untilUs) })
+}
+
+func (a *connActor) turnsAway(session messages.SessionID) bool {
+	_, found := turnAwaysOf(a.rt).LoadAndDelete(session)
+	return found
 }

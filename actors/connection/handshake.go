@@ -24,6 +24,10 @@ func (c *Conn) connect(frame []byte, nowUs int64) messages.Outbox {
 	}
 	c.legacy, c.asked.session = !r.HasReadOnly, r.Session
 	c.aiozk = len(r.Password) == 1
+	if r.Session != 0 && c.turnsAway != nil && c.turnsAway(r.Session) {
+		c.notNow(messages.EndRebalanced, "troupe rebalance has turned the client away once, so that it tries another member")
+		return nil
+	}
 	if c.opts.Throttle.Tokens > 0 && !c.admitSession(r.Session != 0) {
 		c.notNow(messages.EndLimit, "too many clients are requesting a session (connection_throttle_tokens)")
 		return nil

@@ -9,8 +9,11 @@ import (
 // noteKeeper marks the client as one of Keeper's if this request shows that it knows Keeper's protocol. The mark applies to this request
 // and to all later ones of the connection.
 func (c *Conn) noteKeeper(op messages.OpCode, body []byte) {
-	if !c.keeper && c.opts.Keeper.Enabled() {
-		c.keeper = c.usesKeeper(op, body)
+	if !c.keeper && c.opts.Keeper.Enabled() && c.usesKeeper(op, body) {
+		c.keeper = true
+		if c.foundKeeper != nil {
+			c.foundKeeper()
+		}
 	}
 }
 

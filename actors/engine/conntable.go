@@ -41,6 +41,7 @@ type ConnStats struct {
 	Reasons     atomic.Bool  // the client has asked for the reasons of rejections
 	Legacy      atomic.Bool  // the client's handshake lacks the read-only field
 	Aiozk       atomic.Bool  // the client's handshake is that of the library aiozk
+	ClickHouse  atomic.Bool  // the client has used or looked for ClickHouse Keeper's extensions
 	Encrypted   atomic.Bool  // the client uses TLS; false until it has sent something
 	Reported    atomic.Bool  // the client's last touch need not be repeated after a wait for a leader
 	BytesIn     atomic.Int64 // from the client …

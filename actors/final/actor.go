@@ -72,6 +72,11 @@ func NewStage(env *stage.Env) actor.Actor {
 		}
 		return client
 	}
+	a.core.replies.foundClickHouse = func(id messages.ConnID) {
+		if stats := env.Conns.Stats(id); stats != nil {
+			stats.ClickHouse.Store(true)
+		}
+	}
 	a.core.replies.isSecure = func(id messages.ConnID) bool {
 		stats := env.Conns.Stats(id)
 		return stats != nil && stats.Secure

@@ -13,6 +13,9 @@ func (enc *encoder) clientCode(c *connState, r *messages.Request, code messages.
 	if r.Op == messages.OpGetData && !c.clickHouse { // without keeper.compatible, this read fails and r.Keeper is never set
 		path := jute.PeekPath(r.Body)
 		c.clickHouse = path == messages.KeeperFlagsPath || path == messages.KeeperAPIVersionPath
+		if c.clickHouse && enc.foundClickHouse != nil {
+			enc.foundClickHouse(c.id)
+		}
 	}
 	if clientcode.Common(code) {
 		return code

@@ -30,6 +30,8 @@ type encoder struct {
 
 	handshake func(messages.ConnID) clientcode.Client // returns what the handshake and the settings determine; may be nil
 
+	foundClickHouse func(messages.ConnID) // is called when a client turns out to be ClickHouse; may be nil
+
 	wantsReasons func(messages.ConnID) bool // reports whether a client has requested the reasons of rejections; nil means that none has
 	isSecure     func(messages.ConnID) bool // reports whether a client came to the TLS-only port; nil means that none did
 	shown        *custom.Replies            // collects replies for the custom stages at BeforeReply; nil if there are none

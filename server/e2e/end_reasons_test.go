@@ -23,6 +23,7 @@ var reachedElsewhere = map[messages.EndReason]string{
 	messages.EndStopped:     "TestListenerRestartsAfterAnyNumberOfPanics",
 	messages.EndUserRemoved: "TestWhoListsDenials",
 	messages.EndNotServing:  "TestWhoExplainsAnExpiry",
+	messages.EndRebalanced:  "TestRebalanceTurnsAwayOnce",
 }
 
 // openWire opens a session, and returns the response too.
