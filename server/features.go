@@ -15,6 +15,7 @@ import (
 	"github.com/troupekeeper/troupe/server/internal/memberlist"
 	"github.com/troupekeeper/troupe/server/internal/pauses"
 	"github.com/troupekeeper/troupe/server/internal/quotas"
+	"github.com/troupekeeper/troupe/server/internal/rebalance"
 	"github.com/troupekeeper/troupe/server/internal/recoverywatch"
 	"github.com/troupekeeper/troupe/server/internal/repairs"
 	"github.com/troupekeeper/troupe/server/internal/userstore"
@@ -47,6 +48,7 @@ func (s *Server) features() []starter {
 		memberlist.Start,
 		pauses.Start,
 		loglevel.Start,
+		rebalance.Start,
 		// Add a new feature here. The admin server reads the routes and metrics of the features above when it starts, and finishes its
 		// requests before they stop.
 		s.startAdmin,

@@ -128,6 +128,12 @@
     POST /log-level:
       help: Makes the members' logs more verbose for a time. It returns `members`, each with `member` and its `level` or a `problem`.
       parameters: {level: "`trace`, `debug`, `info`, `warn` or `error`", for: "a duration such as `10m`, at most `24h`", member: only this server id}
+    GET /rebalance:
+      help: The plan of `troupe rebalance`.
+      parameters: {ephemerals: include their owners, observers: include observers}
+    POST /rebalance:
+      help: Makes the plan's first moves, and waits for their clients. It returns `moved`, `returned` and the `missing` sessions.
+      parameters: {count: the number of moves (required), ephemerals: include their owners, observers: include observers}
     GET /limits: {help: "The [limits on clients](monitoring.md#slow-down-or-block-a-client) that are in effect."}
     POST /limits:
       help: >-

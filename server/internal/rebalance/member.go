@@ -1,0 +1,89 @@
+package rebalance
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/troupekeeper/troupe/actors/connection"
+	"github.com/troupekeeper/troupe/actors/engine"
+	"github.com/troupekeeper/troupe/actors/stage"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
+)
+
+// minTimeout is the shortest timeout of a session that is moved. Curator gives up by itself after one timeout without a connection. Members
+// turn it away for a third of that, and it may then wait two seconds before its next attempt.
+const minTimeout = 6 * time.Second
+
+// conn is a client's connection.
+type conn struct {
+	Member  messages.ServerID
+	ID      messages.ConnID
+	Session messages.SessionID
+	Timeout time.Duration
+	Skip    string // the reason why it must not be closed, or ""
+}
+
+// order is the argument of callMember. Without Conns, it only requests a report on all connections.
+type order struct {
+	options
+	Conns           []conn              // limits the order to these sessions
+	TurnAway, Close bool                // what to do with them
+	Receivers       []messages.ServerID // the members that turn no session away
+}
+
+// report is the result of callMember.
+type report struct {
+	Refuses bool // the member is a leader with leaderServes=no
+	Conns   []conn
+}
+
+// execute carries out an order on this member. It ignores in-process connections, and those without a session.
+func (s *service) execute(_ context.Context, o order) (r report, err error) {
+	rt, v, self := s.env.Runtime, s.env.View(), s.env.Members.Self()
+	if v == nil || v.Role == stage.RoleReadOnly {
+		return r, errors.New("it has no leader")
+	}
+	r.Refuses = v.Role == stage.RoleLeader && !s.env.Config.Ensemble.LeaderServes
+	ordered := map[messages.SessionID]conn{}
+	for _, c := range o.Conns {
+		ordered[c.Session] = c
+		if o.TurnAway && !slices.Contains(o.Receivers, self) {
+			connection.TurnAway(rt, c.Session, c.Timeout/3)
+		}
+	}
+	for _, e := range rt.Conns.All() {
+		c := conn{Member: self, ID: e.ID, Session: messages.SessionID(e.Stats.Session.Load())}
+		old, selected := ordered[c.Session]
+		if c.Session == 0 || e.Stats.InProcess || (o.Conns != nil && !selected) {
+			continue
+		}
+		c.Timeout = time.Duration(e.Stats.Timeout.Load()) * time.Millisecond
+		v.Tree.Read(func(t *tree.Tree) { c.Skip = skipReason(t, c, e.Stats, o.Ephemerals) })
+		if o.Close && c.is(old) && c.Skip == "" {
+			rt.SendToConn(c.ID, &messages.CloseConn{Conn: c.ID, Why: messages.EndRebalanced, Reason: "an operator ran troupe rebalance"})
+		}
+		r.Conns = append(r.Conns, c)
+	}
+	return r, nil
+}
+
+func (c conn) is(other conn) bool { return c.Member == other.Member && c.ID == other.ID }
+
+func skipReason(t *tree.Tree, c conn, stats *engine.ConnStats, moveOwners bool) string {
+	_, global := t.Session(c.Session)
+	ephemerals, _ := t.EphemeralUse(c.Session)
+	switch {
+	case stats.ClickHouse.Load(): // it never resumes a session
+		return "clickhouse"
+	case !global:
+		return "local_session"
+	case c.Timeout < minTimeout:
+		return "short_timeout"
+	case ephemerals > 0 && !moveOwners:
+		return "ephemerals"
+	}
+	return ""
+}
