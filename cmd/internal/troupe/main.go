@@ -18,6 +18,7 @@ import (
 	"github.com/troupekeeper/troupe/cmd/internal/loglevelcmd"
 	"github.com/troupekeeper/troupe/cmd/internal/newstage"
 	"github.com/troupekeeper/troupe/cmd/internal/provision"
+	"github.com/troupekeeper/troupe/cmd/internal/rebalancecmd"
 	"github.com/troupekeeper/troupe/cmd/internal/rollback"
 	"github.com/troupekeeper/troupe/cmd/internal/tracecmd"
 	"github.com/troupekeeper/troupe/cmd/internal/usercmd"
@@ -87,7 +88,7 @@ func (p Program) newRoot() *cobra.Command {
 	}
 	group("Start", p.newServeCommand(), ensemble.New(p.Stages...), newCLICommand(), contexts.New())
 	group("Operate", provision.NewInit(p.Alerts), provision.NewCert(), usercmd.New(), status.New(), tracecmd.New(), roll.New(), leave.New(),
-		limitcmd.New(), loglevelcmd.New(), cli.New())
+		limitcmd.New(), loglevelcmd.New(), rebalancecmd.New(), cli.New())
 	group("Operate (backup and recovery)", backup.New(), history.New(), history.NewUndelete(), recovery.New(), newLogCommand(),
 		newSnapshotCommand())
 	group("Operate (migration)", moving.NewImport(), moving.NewExport(), moving.NewCompare(), takeover.New())

@@ -45,6 +45,7 @@ var operations = []operation{
 	{"backup restore saved.backup --path /mine --yes", `1 changed`, 0, loginNeeded},
 	{"backup restore saved.backup --yes", `restored the state`, 0, loginNeeded},
 	{"cli leader", `[123]`, 0, notRefused},
+	{"rebalance --dry-run", `server 1 has`, 0, ownerAllowed},
 	{"cli move-leader 1", `1`, 0, ownerAllowed},
 	{"cli who", `admin`, 0, ownerAllowed},
 	{"cli top", `(?i)session`, 0, ownerAllowed},

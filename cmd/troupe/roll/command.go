@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
+	"github.com/troupekeeper/troupe/cmd/internal/rebalancecmd"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/probes"
@@ -35,7 +36,7 @@ The address of any one member is enough. Ctrl-C stops the rolling restart once t
 // New returns the roll command.
 func New() *cobra.Command {
 	var hook string
-	var dry, force, ignoreStages bool
+	var dry, force, ignoreStages, restoreLeader bool
 	var wait time.Duration
 	cmd := &cobra.Command{
 		Use:   "roll",
@@ -49,6 +50,7 @@ func New() *cobra.Command {
 	cmd.Flags().BoolVar(&dry, "dry-run", false, "print the order and whether each member is safe to stop; change nothing")
 	cmd.Flags().BoolVar(&force, "force", false, "restart members even if that interrupts writes, as in a two-member ensemble")
 	cmd.Flags().BoolVar(&ignoreStages, "ignore-stages", false, "continue if a stage is down, and do not transfer leadership to try stages")
+	cmd.Flags().BoolVar(&restoreLeader, "restore-leader", false, "at the end, return the leadership to the member that had it")
 	cmd.Flags().StringVar(&hook, "hook", "", "shell command that restarts a member")
 	cmd.Flags().DurationVar(&wait, "wait", 10*time.Minute, "how long to wait for each member to be back in sync")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -58,8 +60,9 @@ func New() *cobra.Command {
 		ctx, stop := operate.Context(cmd)
 		defer stop()
 		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
+		e := &ensemble{admincall.Ensemble{Flags: flags, Command: cmd}}
 		r := &roller{
-			ensemble: &ensemble{admincall.Ensemble{Flags: flags, Command: cmd}}, hook: hook, force: force, wait: wait, interval: pollInterval,
+			ensemble: e, hook: hook, force: force, wait: wait, interval: pollInterval,
 			now: time.Now, out: cmd.OutOrStdout(), waits: cmd.ErrOrStderr(), ignoreStages: ignoreStages,
 		}
 		if flags.JSON {
@@ -76,6 +79,12 @@ func New() *cobra.Command {
 			return err
 		}
 		done, err := r.roll(ctx, plan)
+		if err == nil && restoreLeader {
+			err = r.restoreLeader(context.WithoutCancel(ctx), plan.Leader)
+		}
+		if err == nil {
+			rebalancecmd.Suggest(ctx, &e.Ensemble)
+		}
 		if flags.JSON {
 			err = errors.Join(flags.Print(cmd, outcome{done}, nil), err)
 		}

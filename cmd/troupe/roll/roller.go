@@ -95,6 +95,21 @@ func (r *roller) roll(ctx context.Context, plan *probes.Plan) (done []restarted,
 	return done, fmt.Errorf("%w\n%s. Fix the problem, then run %s", err, summary, again)
 }
 
+// restoreLeader returns the leadership to a member after a complete rolling restart. It does nothing for 0, which stands for no leader.
+func (r *roller) restoreLeader(ctx context.Context, id messages.ServerID) error {
+	plan, err := r.ensemble.plan(ctx)
+	if err == nil && id != 0 && id != plan.Leader {
+		fmt.Fprintf(r.out, "returning the leadership to server %d\n", id)
+		if err = r.ensemble.moveLeader(ctx, id); err == nil {
+			err = r.checkNewLeader(ctx, progress{id: true}, plan.Leader)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("all servers were restarted, but the leadership was not returned to server %d: %w", id, err)
+	}
+	return nil
+}
+
 // absenceChecks is the number of consecutive polls in which a member must be missing before the rolling restart is aborted. One poll is
 // not enough, because a busy member may miss a single request.
 const absenceChecks = 3

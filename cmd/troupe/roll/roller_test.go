@@ -191,3 +191,13 @@ func TestRollVerifies(t *testing.T) {
 		})
 	}
 }
+
+func TestRestoreLeader(t *testing.T) {
+	for id, want := range map[messages.ServerID]string{0: "", 1: "", 3: "move"} {
+		f := newFake(3)
+		r := &roller{ensemble: f, wait: time.Hour, now: time.Now, out: &bytes.Buffer{}}
+		if err := r.restoreLeader(t.Context(), id); err != nil || strings.Join(f.did, ", ") != want || f.now.Leader != cmp.Or(id, 1) {
+			t.Errorf("server %d: %v, the leader is %d, %v", id, f.did, f.now.Leader, err)
+		}
+	}
+}

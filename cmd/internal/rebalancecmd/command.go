@@ -1,0 +1,178 @@
+package rebalancecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/troupekeeper/troupe/cmd/internal/admincall"
+	"github.com/troupekeeper/troupe/cmd/troupe/operate"
+	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/server/admin/probes"
+	"github.com/troupekeeper/troupe/server/connect/adminport"
+)
+
+const long = `Disconnects clients of the fullest members, which then turn each of them away once, so that it tries another member. The
+leader keeps its session alive for up to 45 s meanwhile. Requests in progress fail with ConnectionLoss.
+
+ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and run a release after 0.5.
+The command exits with 1 if a client does not reconnect, or if a member ends up more than 10 % from the mean.`
+
+// maxFutile is the number of clients that may return to full members in a row before the command gives up.
+const maxFutile = 30
+
+// result is the response of /rebalance, and the output of --json.
+type result struct {
+	Members []struct {
+		Member  messages.ServerID `json:"member"`
+		Clients int               `json:"clients"`
+		Planned int               `json:"planned"`
+	} `json:"members"`
+	Even     bool           `json:"even"`
+	Moves    int            `json:"moves"`
+	Skipped  map[string]int `json:"skipped"`
+	Moved    int            `json:"moved"`
+	Returned int            `json:"returned"`
+	Missing  []string       `json:"missing,omitempty"`
+}
+
+var skipReasons = map[string]string{
+	"ephemerals": "with ephemeral nodes (see --ephemerals)", "clickhouse": "of ClickHouse", "local_session": "with a local session",
+	"short_timeout": "with a session timeout below 6 s", "returned": "that returned to a full member in the last 10 minutes",
+}
+
+// New returns the rebalance command.
+func New() *cobra.Command {
+	c := &cobra.Command{
+		Use: "rebalance", Short: "Spread the clients evenly over the members", Long: long, Args: cobra.NoArgs,
+		Example: "  troupe rebalance --dry-run\n  troupe rebalance --rate 50",
+	}
+	f := operate.Add(c, true)
+	dry := c.Flags().Bool("dry-run", false, "print the plan; change nothing")
+	rate := c.Flags().Int("rate", 10, "the maximum number of clients to disconnect per second, up to 1000")
+	owners := c.Flags().Bool("ephemerals", false, "also move owners of ephemeral nodes; Curator's LeaderLatch then gives up its leadership")
+	observers := c.Flags().Bool("observers", false, "include observers; use it only if the clients list them")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *rate < 1 || *rate > 1000 {
+			return operate.UsageError{Err: fmt.Errorf("invalid --rate %d: must be between 1 and 1000", *rate)}
+		}
+		ctx, stop := operate.Context(c)
+		defer stop()
+		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
+		e := &admincall.Ensemble{Flags: f, Command: c}
+		query := url.Values{"ephemerals": {fmt.Sprint(*owners)}, "observers": {fmt.Sprint(*observers)}}
+		var r result
+		err := r.survey(ctx, e, query)
+		if err != nil {
+			return err
+		}
+		if !*dry && !r.Even && r.Moves > 0 {
+			question := fmt.Sprintf("The members have %s clients. Disconnect about %d of them briefly?", r.spread(), r.Moves)
+			if err := f.Confirm(c, question); err != nil {
+				return err
+			}
+			err = r.move(ctx, e, query, *rate)
+		}
+		if err == nil && !*dry && !r.Even {
+			err = errors.New("the spread is still uneven: the clients of the full members were skipped, or do not connect to the emptier members")
+		}
+		return cmp.Or(f.Print(c, &r, func(w io.Writer) { r.print(w, *dry) }), err)
+	}
+	return c
+}
+
+// Suggest recommends the command on standard error if the spread is uneven. It prints nothing if the ensemble cannot be rebalanced.
+func Suggest(ctx context.Context, e *admincall.Ensemble) {
+	var r result
+	if r.survey(ctx, e, nil) == nil && !r.Even {
+		text := "the clients are spread unevenly (" + r.spread() + "); to plan their moves, run troupe rebalance --dry-run"
+		fmt.Fprintln(e.Command.ErrOrStderr(), operate.Suggest(e.Command, text))
+	}
+}
+
+// survey updates the plan. It returns an error unless all members in the plan can take clients.
+func (r *result) survey(ctx context.Context, e *admincall.Ensemble, query url.Values) error {
+	return e.Call(ctx, func(p *adminport.Port) error {
+		var health probes.Plan
+		clear(r.Skipped)
+		if err := p.Get(ctx, "/rebalance", query, r); err != nil {
+			return err
+		}
+		err := p.Get(ctx, "/restart", nil, &health)
+		for _, l := range r.Members {
+			i := slices.IndexFunc(health.Members, func(m probes.Planned) bool { return m.ID == l.Member && (!m.Ready || !m.InStep) })
+			if i >= 0 {
+				return fmt.Errorf("cannot rebalance with server %d: %s", l.Member, cmp.Or(health.Members[i].NotReady, health.Error, "it is lagging"))
+			}
+		}
+		return err
+	})
+}
+
+// move requests steps until no move is left. Ctrl-C lets the current step finish.
+func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query url.Values, rate int) error {
+	ctx, counted := context.WithoutCancel(interrupt), maps.Clone(query)
+	counted.Set("count", fmt.Sprint(rate))
+	for futile := 0; r.Moves > 0 && futile < maxFutile; {
+		if interrupt.Err() != nil {
+			return operate.Interrupted
+		}
+		var step result
+		if err := e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/rebalance", counted, &step) }); err != nil {
+			return err
+		}
+		moved, returned := r.Moved+step.Moved, r.Returned+step.Returned
+		err := r.survey(ctx, e, query)
+		r.Moved, r.Returned, r.Missing = moved, returned, step.Missing
+		if len(r.Missing) > 0 {
+			return fmt.Errorf("stopped, because these sessions have not reconnected and may expire: %s", strings.Join(r.Missing, ", "))
+		}
+		if err != nil {
+			return err
+		}
+		futile += step.Returned
+		if step.Moved > 0 {
+			futile = 0
+		}
+		fmt.Fprintf(e.Command.ErrOrStderr(), "%d moved, about %d to go: %s\n", r.Moved, r.Moves, r.spread())
+	}
+	return nil
+}
+
+// spread returns the numbers of clients, as in 97/53/0.
+func (r *result) spread() string {
+	var counts []string
+	for _, m := range r.Members {
+		counts = append(counts, fmt.Sprint(m.Clients))
+	}
+	return strings.Join(counts, "/")
+}
+
+func (r *result) print(w io.Writer, dry bool) {
+	for _, m := range r.Members {
+		fmt.Fprintf(w, "server %d has %s", m.Member, operate.Count(m.Clients, "client"))
+		if dry && !r.Even {
+			fmt.Fprintf(w, ", and would have %d", m.Planned)
+		}
+		fmt.Fprintln(w)
+	}
+	for _, reason := range slices.Sorted(maps.Keys(r.Skipped)) {
+		fmt.Fprintf(w, "skipped %s %s\n", operate.Count(r.Skipped[reason], "client"), cmp.Or(skipReasons[reason], messages.Printable(reason)))
+	}
+	switch {
+	case r.Even && r.Moved+r.Returned == 0:
+		fmt.Fprintln(w, "the spread is even: no client needs to move")
+	case dry:
+		fmt.Fprintf(w, "would move %s\n", operate.Count(r.Moves, "client"))
+	default:
+		fmt.Fprintf(w, "moved %s; %d returned to a full member\n", operate.Count(r.Moved, "client"), r.Returned)
+	}
+}

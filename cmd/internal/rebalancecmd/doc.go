@@ -1,0 +1,2 @@
+// Package rebalancecmd implements `troupe rebalance`.
+package rebalancecmd
