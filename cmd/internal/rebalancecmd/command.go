@@ -168,7 +168,7 @@ func (r *result) print(w io.Writer, dry bool) {
 		fmt.Fprintf(w, "skipped %s %s\n", operate.Count(r.Skipped[reason], "client"), cmp.Or(skipReasons[reason], messages.Printable(reason)))
 	}
 	switch {
-	case r.Even && r.Moved+r.Returned == 0:
+	case r.Even && r.Moved+r.Returned+len(r.Missing) == 0:
 		fmt.Fprintln(w, "the spread is even: no client needs to move")
 	case dry:
 		fmt.Fprintf(w, "would move %s\n", operate.Count(r.Moves, "client"))
