@@ -282,8 +282,7 @@ func (ms *membership) joinEdited(text string) {
 	}
 	ms.Replace(edited)
 	if misjudged {
-		ms.choice = editedList
-		ms.Configured(m.config.Membership)
+		ms.choice = unchangedList
 	}
 	m.then(ms.tryStore, func() { ms.announce() }, m.status.show)
 }

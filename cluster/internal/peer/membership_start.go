@@ -73,15 +73,20 @@ func (ms *membership) learn(members messages.Membership, live bool) (news bool) 
 	return ms.Commit(members)
 }
 
-// noteHistory makes a server without reconfiguration store its list if the history has a membership. The file would otherwise seem to be
-// missing at the next start (checkMissing). It may wait.
-func (ms *membership) noteHistory() {
-	if ms.recorded || ms.isDynamic(ms.Current()) || ms.m.following.active() {
-		return
-	}
-	if logged, err := messages.ParseMembership(ms.inHistory()); err == nil && logged.Version != 0 {
-		ms.recorded = true
+// storeServedList stores the list with which a server without reconfiguration is about to serve, in two cases. After a recovery, an old file
+// must lead to this edit, and not to the quorum before it. If the history has a membership, the file would seem to be missing at the next
+// start (checkMissing). It may wait.
+func (ms *membership) storeServedList() {
+	switch {
+	case ms.m.config.Reconfig, ms.m.following.active():
+	case ms.choice == editedList:
+		ms.choice = unchangedList
 		ms.tryStore()
+	case !ms.recorded && !isRecovered(ms.Current()):
+		if logged, err := messages.ParseMembership(ms.inHistory()); err == nil && logged.Version != 0 {
+			ms.recorded = true
+			ms.tryStore()
+		}
 	}
 }
 
