@@ -24,27 +24,19 @@ const (
 const (
 	ruleOldList = "an old list that only edits have replaced looks like a new edit"
 	ruleMoved   = "an old list whose addresses have all been replaced by an edit looks like a move"
+	ruleOwnList = "without reconfigEnabled, a member keeps its list although the others have another one"
 	ruleStatic  = "a member that has run on its list alone, without reconfigEnabled, takes any other list for an edit"
 )
 
 // checkQuorums checks the members that the machines use, after some of them have just started.
 func (q *sequence) checkQuorums(started []*server) {
 	for _, s := range started {
-		uses := quorum.Describe(s.life.board.Status().Members)
-		isNews := uses != quorum.Describe(q.list(q.intended)) && uses != q.before[s]
-		if q.failed() || !isNews || uses != quorum.Describe(s.configured) || s.life.board.Status().Excluded != nil {
-			continue
-		}
-		own, _ := s.configured.Member(s.id)
-		switch {
-		case q.byEdit[uses]:
-			q.accepted = ruleOldList
-		case !slices.Equal(own.Addresses, s.ownLine().Addresses):
-			q.accepted = ruleMoved
-		case q.ranStatic[s]:
-			q.accepted = ruleStatic
-		}
-		q.fail(oldFileIgnored, "%s uses the voters %s from an old file", s.name, uses)
+		q.checkOldFile(s)
+	}
+	keepsOldList := func(s *server) bool { return s.withoutReconfig && q.usesList(s) && q.restored[s] && q.differs(s) }
+	if !q.failed() && !q.changed && slices.ContainsFunc(q.servers, keepsOldList) {
+		q.accepted = ruleOwnList
+		q.fail(oldFileIgnored, "the members use different lists")
 	}
 	// A machine that has never served holds no vote yet.
 	members := slices.DeleteFunc(slices.Clone(q.servers), func(s *server) bool { return !s.responds() || q.counted[s.id] != s.volume })
@@ -59,6 +51,36 @@ func (q *sequence) checkQuorums(started []*server) {
 			q.fail(quorumsOverlap, "the sets %b and %b of %v can each elect a leader", a, quorums[i], q.names((*server).up))
 		}
 	}
+}
+
+func (q *sequence) differs(s *server) bool {
+	return quorum.Describe(s.configured) != quorum.Describe(q.list(q.intended))
+}
+
+func (q *sequence) usesList(s *server) bool {
+	return s.responds() && quorum.Describe(s.life.board.Status().Members) == quorum.Describe(s.configured)
+}
+
+// checkOldFile checks that a machine that has just started does not use the voters or the addresses of an old file.
+func (q *sequence) checkOldFile(s *server) {
+	status := s.life.board.Status()
+	if q.failed() || !q.usesList(s) || status.Excluded != nil {
+		return
+	}
+	uses := quorum.Describe(status.Members)
+	own, _ := status.Members.Member(s.id)
+	listed, _ := s.configured.Member(s.id)
+	switch {
+	case slices.Equal(own.Addresses, listed.Addresses) && !slices.Equal(own.Addresses, s.ownLine().Addresses):
+		q.accepted = ruleMoved
+	case uses == quorum.Describe(q.list(q.intended)), uses == q.before[s]:
+		return
+	case q.byEdit[uses]:
+		q.accepted = ruleOldList
+	case q.ranStatic[s]:
+		q.accepted = ruleStatic
+	}
+	q.fail(oldFileIgnored, "%s uses the voters %s from an old file", s.name, uses)
 }
 
 // elects reports whether a set of servers is a quorum for each of them.
@@ -84,7 +106,7 @@ func (q *sequence) followAllAdvice() {
 	advice := ""
 	for range limit {
 		if q.failed() || q.asIntended() {
-			return
+			break
 		}
 		advice = strings.Join(q.advice, "\n")
 		for _, s := range q.servers {
@@ -95,7 +117,9 @@ func (q *sequence) followAllAdvice() {
 		}
 		q.settleAndWrite()
 	}
-	if !q.asIntended() {
+	if q.asIntended() {
+		q.switchOffFrom(q.intended)
+	} else {
 		q.fail(hasNextStep, "the voters are %q instead of the first %d, %v serve, and the advice is:%s", q.voters(), q.intended,
 			q.names((*server).serving), advice)
 	}
@@ -152,7 +176,7 @@ func (q *sequence) state() string {
 		len(q.advice) > 0)
 	for _, s := range slices.Concat(q.servers, q.stopped) {
 		stored, _, _ := strings.Cut(string(s.contents(path.Join(troupeDir, persistence.MembershipFile))), "crc32c=")
-		fmt.Fprintln(&b, s.id, s.portOffset, q.ranStatic[s], quorum.Describe(q.original[s]), q.written[s], s.configured, stored)
+		fmt.Fprintln(&b, s.id, s.portOffset, q.ranStatic[s], q.restored[s], quorum.Describe(q.original[s]), q.written[s], s.configured, stored)
 		if s.responds() {
 			fmt.Fprintln(&b, s.serving(), s.life.board.Status().Members, listAdvice(s) != "", len(s.life.store.Identity().Roster.Entries))
 		}

@@ -60,6 +60,7 @@ type sequence struct {
 	// byEdit has the quorums that the ensemble has left by an edit.
 	byEdit    map[string]bool
 	ranStatic map[*server]bool   // has run with reconfigEnabled off, on the list in its configuration
+	restored  map[*server]bool   // an old file is the last one that the operator has written
 	before    map[*server]string // the quorum that a machine has used before its restart
 	changed   bool               // a reconfiguration or a recovery has changed the voters
 	advice    []string
@@ -79,7 +80,7 @@ func newSequence(g origin, log io.Writer) *sequence {
 	q := &sequence{
 		operator: w.operator, origin: g, machines: w.servers, intended: g.size, enabled: g.reconfig,
 		written: map[*server]messages.Membership{}, original: map[*server]messages.Membership{}, byEdit: map[string]bool{},
-		ranStatic: map[*server]bool{}, before: map[*server]string{},
+		ranStatic: map[*server]bool{}, restored: map[*server]bool{}, before: map[*server]string{},
 	}
 	w.servers = nil
 	for _, s := range q.machines {
@@ -117,7 +118,7 @@ func (q *sequence) list(n int) (m messages.Membership) {
 }
 
 func (q *sequence) write(s *server, list messages.Membership) {
-	q.written[s], s.configured = list, list
+	q.written[s], s.configured, q.restored[s] = list, list, false
 }
 
 // launch starts stopped machines, and checks their quorums before they can hear from each other.
@@ -234,7 +235,10 @@ func (q *sequence) toggle(together bool) {
 
 // putBack restores the first list on some machines.
 func (q *sequence) putBack(machines []*server, together bool) {
-	q.restart(machines, together, func(s *server) { q.write(s, q.original[s]) })
+	q.restart(machines, together, func(s *server) {
+		q.write(s, q.original[s])
+		q.restored[s] = true
+	})
 	q.settleAndWrite()
 }
 

@@ -89,18 +89,22 @@ func isEdit(s step) bool {
 	return strings.HasPrefix(s.name, "more") || strings.HasPrefix(s.name, "fewer") || strings.HasPrefix(s.name, "move")
 }
 
-// travelAll runs routes on all CPUs.
-func travelAll(routes []route) []routeEnd {
+// travelAll runs routes on all CPUs, and reports each problem at once. It begins with the last ones, whose origins are the most complex.
+func travelAll(t *testing.T, routes []route, log io.Writer) []routeEnd {
+	t.Helper()
 	ends, work := make([]routeEnd, len(routes)), make(chan int)
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := range work {
-				ends[i] = routes[i].travel(nil)
+				ends[i] = routes[i].travel(log)
+				if ends[i].problem != "" {
+					t.Error(ends[i].problem)
+				}
 			}
 		})
 	}
-	for i := range routes {
+	for i := range slices.Backward(routes) {
 		work <- i
 	}
 	close(work)
@@ -116,17 +120,12 @@ func travelAll(routes []route) []routeEnd {
 func TestMembershipSequences(t *testing.T) {
 	slowtest.Mark(t)
 	outcomes := map[string]int{}
-	report := func(a routeEnd, sequences int) {
-		outcomes[a.outcome] += sequences
-		if a.problem != "" {
-			t.Error(a.problem)
-		}
-	}
+	report := func(a routeEnd, sequences int) { outcomes[a.outcome] += sequences }
 	switch {
 	case *sequenceOnly != "":
-		report(parseRoute(t, *sequenceOnly).travel(os.Stdout), 1)
+		report(travelAll(t, []route{parseRoute(t, *sequenceOnly)}, os.Stdout)[0], 1)
 	case *sequenceSample > 0:
-		sampleRoutes(report)
+		sampleRoutes(t, report)
 	default:
 		enumerateRoutes(t, report)
 	}
@@ -141,10 +140,9 @@ func TestMembershipRegressions(t *testing.T) {
 		"1/toggle-together/add",
 		"3+reconfig+reconfigured+0.4/old-file-on-few/toggle-singly",
 		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly",
+		"5/recover/more-singly/old-file-on-few",
 	} {
-		if end := parseRoute(t, name).travel(nil); end.problem != "" {
-			t.Error(end.problem)
-		}
+		travelAll(t, []route{parseRoute(t, name)}, nil)
 	}
 }
 
@@ -172,16 +170,14 @@ func enumerateRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
 				missing, missingKeys = append(missing, routes[i]), append(missingKeys, key)
 			}
 		}
-		for i, a := range travelAll(missing) {
+		for i, a := range travelAll(t, missing, nil) {
 			known[missingKeys[i]] = a
-			report(a, 0)
 		}
 		arrived, sums := keys, weights
 		routes, keys, weights = nil, nil, nil
 		first := map[[sha256.Size]byte]int{} // index of a state's first step in the next round
 		for i, key := range arrived {
 			a := known[key]
-			a.problem = ""
 			report(a, sums[i])
 			if _, seen := first[a.state]; !seen && len(a.next) > 0 {
 				first[a.state] = len(routes)
@@ -197,14 +193,15 @@ func enumerateRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
 	}
 }
 
-func sampleRoutes(report func(a routeEnd, sequences int)) {
+func sampleRoutes(t *testing.T, report func(a routeEnd, sequences int)) {
+	t.Helper()
 	r := rand.New(rand.NewPCG(*sequenceSeed, 0))
 	var routes []route
 	for range *sequenceSample {
 		routes = append(routes, route{origin: pick(r, origins()...)})
 	}
 	for range *sequenceLength + 1 {
-		ends := travelAll(routes)
+		ends := travelAll(t, routes, nil)
 		routes = nil
 		for _, a := range ends {
 			report(a, 1)
