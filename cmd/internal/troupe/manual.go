@@ -89,7 +89,7 @@ type pageGroup struct {
 	pages []manualPage
 }
 
-// index returns the pages in the groups and the order of the index.
+// index returns the pages in the groups and the order of the index. It omits sections that list no pages, such as the glossary.
 func (m manual) index() (groups []pageGroup) {
 	byTopic := map[string]manualPage{}
 	for _, p := range m.pages() {
@@ -103,5 +103,5 @@ func (m manual) index() (groups []pageGroup) {
 			last.pages = append(last.pages, p)
 		}
 	}
-	return groups
+	return slices.DeleteFunc(groups, func(g pageGroup) bool { return len(g.pages) == 0 })
 }

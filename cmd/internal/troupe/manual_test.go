@@ -120,3 +120,11 @@ func TestOnlyUpgradingNamesOldReleases(t *testing.T) {
 		}
 	}
 }
+
+func TestManualIndexHasNoEmptyGroup(t *testing.T) {
+	for _, g := range testManual.index() {
+		if len(g.pages) == 0 {
+			t.Errorf("troupe --help prints the heading %q without pages", g.title)
+		}
+	}
+}
