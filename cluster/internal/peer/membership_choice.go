@@ -61,7 +61,10 @@ func choose(c *Config, stored persistence.Memberships, found bool) (choice, Memb
 		return unchangedList, v
 	case !c.Reconfig:
 		v.kept.Current.Version = stored.Current.Version                      // an older version would yield to that of the other members
-		v.kept.Configured, v.kept.Listed = stored.Configured, listed(stored) // the list from before the recovery remains an old one
+		old := stored.Configured
+		if old.Version != 0 || (supersedes(stored.Current, old) && supersedes(v.kept.Current, old)) {
+			v.kept.Configured, v.kept.Listed = old, listed(stored) // a list that the recovery has replaced remains an old one
+		}
 	case stored.Current.Version > 0 && !supersedes(stored.Current, configured):
 		v.CountSince(stored.Current.Version - 1) // edited addresses yield to the stored membership, but not to an earlier quorum
 	}
