@@ -7,6 +7,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/troupekeeper/troupe/cluster/quorum"
@@ -292,6 +293,30 @@ func (q *sequence) reconfigure(n int) {
 	q.settleAndWrite()
 }
 
+// addAtOnce makes all machines that are switched on voters. The reconfiguration is a term's first transaction, so its version looks like
+// the one that a leader gives to a list.
+func (q *sequence) addAtOnce() {
+	if q.asIntended() {
+		q.switchOnEmpty(q.machines[q.intended:q.intended+2], q.list(q.intended+2))
+		q.intended += 2
+		q.settleAndWrite()
+	}
+	q.restart([]*server{q.leader()}, true, func(*server) {})
+	var lines []string
+	for _, s := range q.servers {
+		lines = append(lines, fmt.Sprintf("server.%d=%s", s.id, q.addressOf(s)))
+	}
+	q.request(messages.MembershipChange{Joining: strings.Join(lines, ",")})
+	q.settleAndWrite()
+}
+
+// mayAddAtOnce requires three voters, because two empty servers would form an ensemble of their own next to one.
+func (q *sequence) mayAddAtOnce() bool {
+	voters := len(strings.Fields(q.voters()))
+	overruled := voters < q.intended && len(q.names((*server).serving)) == q.intended
+	return q.enabled && voters >= 3 && (overruled || (q.asIntended() && q.intended+2 <= maxMachines))
+}
+
 // loseMajority destroys the last machines, and recovers. If they return, they are empty and have a list of all members.
 func (q *sequence) loseMajority(theyReturn bool) {
 	survivors, list := max((q.intended-1)/2, 1), q.leader().life.board.Status().Members
@@ -334,6 +359,7 @@ func operatorSteps() []step {
 	all := []step{
 		{"add", func(q *sequence) bool { return mayReconfigure(q) && q.intended < maxMachines },
 			func(q *sequence) { q.reconfigure(q.intended + 1) }},
+		{"add-at-once", (*sequence).mayAddAtOnce, (*sequence).addAtOnce},
 		{"remove", func(q *sequence) bool { return mayReconfigure(q) && q.intended > 1 }, func(q *sequence) { q.reconfigure(q.intended - 1) }},
 		{"recover", func(q *sequence) bool { return serves(q) && q.intended > 1 }, func(q *sequence) { q.loseMajority(false) }},
 		{"recover-and-return", func(q *sequence) bool { return serves(q) && q.intended > 1 }, func(q *sequence) { q.loseMajority(true) }},
