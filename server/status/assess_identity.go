@@ -42,8 +42,8 @@ func (a *assessment) outsider(id messages.ServerID) bool {
 func (a *assessment) exclusion(m *Member) {
 	switch f := m.Facts; {
 	case f.Excluded == nil:
-		a.find(EnsembleIDs, Degraded, m.ID, "%s belongs to ensemble %s, not to %s: stop it, and start it with its own data "+
-			"directory or an empty one", m.name(), f.EnsembleID, a.EnsembleID)
+		a.find(EnsembleIDs, Degraded, m.ID, "%s belongs to ensemble %s, not to %s: unless it has the data that you need, stop it, and "+
+			"start it with its own data directory or an empty one", m.name(), f.EnsembleID, a.EnsembleID)
 	case f.Excluded.Kind == string(cluster.ExcludedDigest):
 		a.find(DigestMismatch, Degraded, m.ID, "%s has a different tree digest and serves no clients: %s", m.name(), f.Excluded.Reason)
 	default:

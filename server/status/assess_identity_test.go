@@ -139,6 +139,11 @@ func TestWhenRecoveryIsSuggested(t *testing.T) {
 			w.looks(2, 90)
 			w.looks(3, 90).Excluded = &Exclusion{Kind: "new_directory"}
 		}, true},
+		"a new member waits for the other new one": {func(w *world) {
+			w.gone(1)
+			w.looks(2, 5)
+			w.looks(3, 5).Excluded = &Exclusion{Kind: "new_directory", Command: watchCommand}
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := identifiedWorld(t)
@@ -179,31 +184,22 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
-func withVoters(version messages.Zxid, ids ...messages.ServerID) messages.Membership {
-	m := messages.Membership{Version: version}
-	for _, id := range ids {
-		m.Members = append(m.Members, messages.Member{ID: id, Role: messages.Participant})
-	}
-	return m
-}
-
 // Observers that vote after a recovery replace the lost voters, and do not add to them.
 func TestShortfallAtStandbySite(t *testing.T) {
 	mark := &messages.RecoveryMark{Epoch: 1 << 17, Survivors: []int{4, 5, 6}, Lost: []string{
 		"server.1=zk1:2888:3888", "server.2=zk2:2888:3888", "server.3=zk3:2888:3888",
 	}}
-	recovered, promoted := withVoters(messages.MakeZxid(mark.Epoch, 1), 4), withVoters(messages.MakeZxid(mark.Epoch, 9), 4, 5, 6)
 	for _, c := range []struct {
-		name         string
-		served, want int
-		members      messages.Membership
+		name           string
+		observed, want int
+		voters         []messages.ServerID
 	}{
-		{"the recovery has promoted one observer", 3, 3, recovered},
-		{"all observers vote before the first check", 3, 0, promoted},
-		{"a survivor was reset later", 0, 0, promoted},
+		{"the recovery has promoted one observer", 3, 3, []messages.ServerID{4}},
+		{"all observers vote before the first check", 3, 0, []messages.ServerID{4, 5, 6}},
+		{"the survivor was a voter", 0, 4, []messages.ServerID{4}},
 	} {
-		s := shortfall{Served: c.served}
-		s.recovered(mark, c.members)
+		s := shortfall{Observed: c.observed}
+		s.recovered(mark, c.voters)
 		if s.expected() != c.want {
 			t.Errorf("%s: %d voters are expected, want %d", c.name, s.expected(), c.want)
 		}
@@ -220,10 +216,10 @@ func TestShortfall(t *testing.T) {
 		do   func()
 		want int
 	}{
-		{"a recovery", func() { s.recovered(mark, withVoters(0, 1)) }, 3},
+		{"a recovery", func() { s.recovered(mark, []messages.ServerID{1}) }, 3},
 		{"one voter joins", func() { s.observe(2) }, 3},
 		{"all are back", func() { s.observe(3) }, 0},
-		{"a leave", func() { s.observe(2); s.recovered(mark, withVoters(0, 1, 2)) }, 0},
+		{"a leave", func() { s.observe(2); s.recovered(mark, []messages.ServerID{1, 2}) }, 0},
 		{"two automatic removals", func() { s.observe(7); s.lost(7, 6); s.lost(6, 5); s.observe(5) }, 7},
 		{"a leave accepts the smaller size", func() { s.observe(4) }, 0},
 		{"bootstrapExpect", func() { s.configure(3) }, 3},
@@ -235,7 +231,7 @@ func TestShortfall(t *testing.T) {
 		{"and loses that voter", func() { s.lost(4, 3) }, 4},
 		{"a recovery whose members have all rejoined", func() {
 			s.observe(4)
-			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, withVoters(0, 1, 2, 3))
+			s.recovered(&messages.RecoveryMark{Epoch: 1 << 18, Survivors: []int{1, 2, 3, 5}, Lost: mark.Lost}, []messages.ServerID{1, 2, 3})
 		}, 3},
 	} {
 		step.do()

@@ -148,8 +148,12 @@ func (a *assessment) guardWaits() bool {
 }
 
 // worthWaiting reports whether a damaged voter could repair itself once the silent voters have returned, and those have been missed for
-// less than recoverAfter. No operator has caused that situation, so a recovery must not be the first advice.
+// less than recoverAfter. No operator has caused that situation, so a recovery must not be the first advice. The same holds while a
+// new voter waits only for other new ones.
 func (a *assessment) worthWaiting(silent []messages.ServerID) bool {
+	if slices.ContainsFunc(a.respondingVoters(), func(f *Facts) bool { return f.Excluded != nil && f.Excluded.Command == watchCommand }) {
+		return true
+	}
 	if !slices.ContainsFunc(a.respondingVoters(), (*Facts).awaitsRepair) {
 		return false
 	}

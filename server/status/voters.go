@@ -26,8 +26,8 @@ type shortfall struct {
 	Expected int    `json:"expected"` // voters before the loss; 0 if none are missing
 	Voters   int    `json:"voters"`   // at the last check; 0 if none are missing
 	Recovery uint32 `json:"recovery"` // epoch of the last recovery that was accounted for
-	// Served is the number of voters when this member last served under a leader, or 0 if it never has.
-	Served int `json:"served,omitempty"`
+	// Observed is the number of voters when this member last served, if it was an observer then. Otherwise it is 0.
+	Observed int `json:"observed,omitempty"`
 
 	Configured int `json:"configured,omitempty"` // bootstrapExpect at the last start
 	// Chosen is true from a change of bootstrapExpect until the ensemble outgrows it. Shrinking to that size is then intended.
@@ -73,16 +73,12 @@ func (s *shortfall) observe(voters int) {
 }
 
 // recovered accounts for a recovery, at most once per recovery. The mark does not record which survivors were observers, and these may
-// vote now, as at a standby site. Served therefore limits the number of earlier voters.
-func (s *shortfall) recovered(mark *messages.RecoveryMark, members messages.Membership) {
+// vote now, as at a standby site. Observed therefore limits the number of earlier voters.
+func (s *shortfall) recovered(mark *messages.RecoveryMark, voters []messages.ServerID) {
 	if mark.Epoch == s.Recovery {
 		return
 	}
 	s.Recovery = mark.Epoch
-	if s.Served == 0 && members.Version > messages.MakeZxid(mark.Epoch, 1) { // this member was reset after the recovery
-		return
-	}
-	voters := members.Voters()
 	before := slices.DeleteFunc(slices.Clone(voters), func(id messages.ServerID) bool { return !mark.Survived(id) })
 	for _, line := range mark.Lost {
 		key, value, _ := strings.Cut(line, "=")
@@ -93,7 +89,7 @@ func (s *shortfall) recovered(mark *messages.RecoveryMark, members messages.Memb
 	}
 	slices.Sort(before) // a member that rejoins is listed both as a survivor and as lost
 	n := len(slices.Compact(before))
-	s.lost(min(n, cmp.Or(s.Served, n)), len(voters))
+	s.lost(min(n, cmp.Or(s.Observed, n)), len(voters))
 }
 
 // VotersRemoved records that this leader has removed voters without an operator's request. The argument is the number of voters before
@@ -136,12 +132,26 @@ func (c *Collector) countVoters() {
 	}
 	c.voters = voters
 	c.shortfall.observe(voters)
-	if mark != nil && mark.Survived(s.ID) {
-		c.shortfall.recovered(mark, s.Members)
+	if mark != nil && mark.Survived(s.ID) && !c.resetSince(mark.Epoch, s.ID) {
+		c.shortfall.recovered(mark, s.Members.Voters())
 	}
 	if s.State != messages.Looking && s.Phase == zab.PhaseBroadcast {
-		c.shortfall.Served = voters
+		c.shortfall.Observed = 0
+		if !slices.Contains(s.Members.Voters(), s.ID) {
+			c.shortfall.Observed = voters
+		}
 	}
+}
+
+// resetSince reports whether this member's directory has been admitted after an epoch, or not yet at all.
+func (c *Collector) resetSince(epoch uint32, self messages.ServerID) bool {
+	if c.env.Store == nil {
+		return false
+	}
+	id := c.env.Store.Identity()
+	return !slices.ContainsFunc(id.Roster.Entries, func(e messages.RosterEntry) bool {
+		return e.Server == self && e.Directory == id.Directory && e.Version.Epoch() <= epoch
+	})
 }
 
 func (c *Collector) shortfallPath() string {
