@@ -18,6 +18,7 @@ type stance struct {
 	round        uint64
 	candidate    messages.ServerID // the server that it votes for, or 0
 	hasFirstData bool              // see search.hasFirstData
+	empty        bool              // it has no history
 }
 
 // leaderToJoin returns the notification of a leader that this server may follow, or nil. A server is disputed if two processes claim
@@ -34,7 +35,7 @@ func (c *electorate) leaderToJoin(own stance) *messages.Notification {
 			return l
 		}
 	}
-	return c.leaderOfOthers()
+	return c.leaderOfOthers(own)
 }
 
 // establishedLeader returns the notification of a server that reports itself as the leader and that a quorum follows, or nil. Reports
@@ -83,7 +84,7 @@ func (c *electorate) followed(follows func(messages.ServerID) bool) bool {
 // quorum of those members, or nil. This happens while an operator changes the configured members in a rolling restart. Joining is safe
 // because the leader counts acknowledgments by its own membership, and one more learner cannot weaken its quorum. Joining also keeps
 // this server, and others with the same configuration, from electing a second leader.
-func (c *electorate) leaderOfOthers() *messages.Notification {
+func (c *electorate) leaderOfOthers(own stance) *messages.Notification {
 	for _, l := range c.notifications() {
 		leader := l.From
 		if l.State != messages.Leading || l.Vote.Leader != leader || l.Config != c.version || l.Members == c.text {
@@ -98,18 +99,26 @@ func (c *electorate) leaderOfOthers() *messages.Notification {
 			n := c.heard[id]
 			return n != nil && n.State != messages.Looking && n.Vote.Leader == leader && n.Vote.Epoch == l.Vote.Epoch
 		}
-		if err == nil && rule.MayLead(leader) && rule.Quorum(follows) && c.sameEnsemble(leader, members, follows) {
+		if err != nil || !rule.MayLead(leader) || !rule.Quorum(follows) {
+			continue
+		}
+		if c.sameEnsemble(leader, members, follows) || (own.empty && c.inEveryQuorum(leader)) {
 			return l
 		}
 	}
 	return nil
 }
 
+// inEveryQuorum reports whether this server's voters need another server for any quorum, as when a second member joins the first.
+func (c *electorate) inEveryQuorum(server messages.ServerID) bool {
+	return len(c.rules) > 0 && !c.rules[0].Quorum(func(id messages.ServerID) bool { return id != server })
+}
+
 // sameEnsemble reports whether a leader's membership is another version of this server's own membership. If it is not, the leader
 // belongs to a different ensemble or has split off, and its history would replace this server's. There are two cases:
 //
 //   - This server knows the leader. The leader's membership must include this server, or a majority of the voters that this server
-//     knows. That is unnecessary if every quorum of those voters includes the leader, as when a second member joins the first.
+//     knows.
 //   - This server does not know the leader. The leader's membership must include a majority of the voters that this server knows, and
 //     one of those voters must be following the leader.
 func (c *electorate) sameEnsemble(leader messages.ServerID, theirs messages.Membership, follows func(messages.ServerID) bool) bool {
@@ -127,7 +136,7 @@ func (c *electorate) sameEnsemble(leader messages.ServerID, theirs messages.Memb
 	majority := 2*shared > len(known)
 	if c.mayLead(leader) {
 		_, self := theirs.Member(c.self)
-		return self || majority || !c.rules[0].Quorum(func(id messages.ServerID) bool { return id != leader })
+		return self || majority
 	}
 	return majority && followed
 }

@@ -120,7 +120,9 @@ func (s *search) wakeAt() int64 {
 
 // joinEstablished decides for a leader that already has a quorum. It returns nil if there is none, or if this server does not join it yet.
 func (s *search) joinEstablished(now int64) *outcome {
-	l := s.servers.leaderToJoin(stance{round: s.outbox.round, candidate: s.proposal.Leader, hasFirstData: s.hasFirstData()})
+	l := s.servers.leaderToJoin(stance{
+		round: s.outbox.round, candidate: s.proposal.Leader, hasFirstData: s.hasFirstData(), empty: isEmpty(s.settings.own),
+	})
 	if l == nil || s.avoids(l, now) {
 		return nil
 	}

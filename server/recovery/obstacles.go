@@ -61,9 +61,12 @@ func (d *decision) leaderObstacle() string {
 		if at := s.answeredAt(); at != "" {
 			where = " (reported by " + at + ")"
 		}
-		switch {
+		switch leader := d.state(s.Leader); {
 		case d.otherEnsemble(s):
 			return fmt.Sprintf("Server %d serves another ensemble, %v, at the address of a member%s: stop it first", s.ID, s.Ensemble, where)
+		case s.Leader != 0 && (leader == nil || leader.queryErr != nil):
+			return fmt.Sprintf("There is nothing to recover: server %d is the ensemble's leader%s. If that server is lost, try again once the "+
+				"others have noticed it, which can take syncLimit", s.Leader, where)
 		case s.Leader != 0:
 			return fmt.Sprintf("There is nothing to recover: server %d is the ensemble's leader%s", s.Leader, where)
 		}

@@ -268,7 +268,8 @@ func (ms *membership) proposedElsewhere(e election.ProposedElsewhere) {
 func (ms *membership) joinEdited(text string) {
 	m, edited := ms.m, ms.m.config.Membership
 	drops := func(id messages.ServerID) bool { return !slices.Contains(edited.Voters(), id) }
-	misjudged := ms.choice == outdatedList && !slices.ContainsFunc(ms.Current().Voters(), drops)
+	misjudged := ms.choice == outdatedList && slices.Contains(ms.kept.Listed, quorum.Unknown) && !edited.Equal(ms.kept.Configured) &&
+		!slices.ContainsFunc(ms.Current().Voters(), drops)
 	if _, listed := edited.Member(ms.self); m.config.Reconfig || !listed || (ms.IsMember() && !misjudged) {
 		return
 	}

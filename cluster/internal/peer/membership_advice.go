@@ -35,6 +35,6 @@ func listAdvice(reason string, configured, current messages.Membership) string {
 		commands = []string{"troupe cli reconfig -file with the new groups and weights"}
 	}
 	return fmt.Sprintf("%s, so it uses the stored voters (%s); if those are intended, no action is needed; to change to the listed ones, "+
-		"start a majority of the stored voters and any new servers, all with reconfigEnabled=true, and run: %s", reason,
-		quorum.Describe(current), strings.Join(commands, "; "))
+		"start a majority of the stored voters and any new servers, all with reconfigEnabled=true, and run this as a superuser, removing "+
+		"stopped servers first: %s", reason, quorum.Describe(current), strings.Join(commands, " && "))
 }

@@ -44,8 +44,8 @@ func choose(c *Config, stored persistence.Memberships, found bool) (choice, Memb
 	case !found:
 		return nothingStored, afresh
 	case !dynamic && len(stored.Listed) == 0: // release 0.4 stops updating the file when reconfiguration is disabled
-		if isRestated(stored.Current) {
-			afresh.kept.Unchanged = max(afresh.kept.Unchanged, stored.Current.Version)
+		if stored.Current.Version == quorum.FirstVersion {
+			afresh.kept.Unchanged = max(afresh.kept.Unchanged, quorum.FirstVersion)
 		}
 		return nothingStored, afresh
 	case !dynamic && (unchanged != 0 || !outdated):
@@ -60,7 +60,7 @@ func choose(c *Config, stored persistence.Memberships, found bool) (choice, Memb
 	case !edited:
 		return unchangedList, v
 	case !c.Reconfig:
-		v.kept.Current.Version = stored.Current.Version                      // an older version would yield to that of the other members
+		v.kept.Current.Version = stored.Current.Version // an older version would yield to that of the other members
 		old := stored.Configured
 		if old.Version != 0 || (supersedes(stored.Current, old) && supersedes(v.kept.Current, old)) {
 			v.kept.Configured, v.kept.Listed = old, listed(stored) // a list that the recovery has replaced remains an old one
@@ -75,7 +75,7 @@ func choose(c *Config, stored persistence.Memberships, found bool) (choice, Memb
 func isRecovered(m messages.Membership) bool { return m.Version.Epoch() >= messages.RecoveryGap }
 
 // isRestated reports whether a membership has no version, or that of a term's first transaction. A new leader uses that transaction to
-// give a configured list a version.
+// give a configured list a version. On an idle ensemble, a reconfiguration can have it too.
 func isRestated(m messages.Membership) bool {
 	return m.Version == 0 || (m.Version.Counter() == 1 && !isRecovered(m))
 }

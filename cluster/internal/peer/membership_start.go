@@ -51,7 +51,9 @@ func (ms *membership) learn(members messages.Membership, live bool) (news bool) 
 		return ms.Commit(members)
 	}
 	theirs := quorum.Describe(members)
-	known := theirs == quorum.Describe(current) || theirs == ms.displaced || slices.Contains(ms.kept.Listed, theirs)
+	// A real reconfiguration can be a term's first transaction too. It has changed the voters if another quorum already had a version.
+	wasListed := theirs == ms.displaced || slices.Contains(ms.kept.Listed, theirs)
+	known := theirs == quorum.Describe(current) || (current.Version == 0 && wasListed)
 	switch {
 	case unchanged == 0:
 	case members.Version <= unchanged, isRestated(members) && known:
@@ -73,9 +75,9 @@ func (ms *membership) learn(members messages.Membership, live bool) (news bool) 
 	return ms.Commit(members)
 }
 
-// storeServedList stores the list with which a server without reconfiguration is about to serve, in two cases. After a recovery, an old file
-// must lead to this edit, and not to the quorum before it. If the history has a membership, the file would seem to be missing at the next
-// start (checkMissing). It may wait.
+// storeServedList stores the list with which a server without reconfiguration is about to serve, in two cases. After a recovery, an old
+// file must lead to this edit, and not to the quorum before it. If the history has a membership, the file would seem to be missing at the
+// next start (checkMissing). It may wait.
 func (ms *membership) storeServedList() {
 	switch {
 	case ms.m.config.Reconfig, ms.m.following.active():
@@ -105,8 +107,7 @@ func (ms *membership) checkMissing() error {
 	if err != nil {
 		return ms.damage
 	}
-	// Only lists have changed the voters if the newest version is the first one, or the one in the file that release 0.4 has left.
-	static := !m.config.Reconfig && (newest.Version == quorum.FirstVersion || (isRestated(newest) && newest.Version == ms.storedVersion))
+	static := !m.config.Reconfig && newest.Version == quorum.FirstVersion // only lists have changed the voters
 	if static || !supersedes(newest, ms.Current()) {
 		if m.config.Joined && ms.Commit(newest) { // a leader would otherwise commit the addresses and observers of its first day again
 			ms.unsaved = true

@@ -155,6 +155,7 @@ func (a *attendance) exclusion() *Exclusion {
 		e.Reason = fmt.Sprintf("%s, and the voters differ in the membership of %s: give all members the same server.N lines and restart them",
 			isNew, roster.Servers(differing))
 	case len(absent) > 0 && !slices.ContainsFunc(absent, a.hasHadDirectory):
+		e.Command = "troupe status --watch"
 		e.Reason = fmt.Sprintf("%s, and so many voters are new that they can only be admitted together: start %s too. If that is "+
 			"permanently impossible, run troupe recover", isNew, roster.Servers(absent))
 	case len(absent) > 0:
