@@ -93,6 +93,24 @@ func TestRebalanceKeepsTheSessionOfASlowClient(t *testing.T) {
 	mustContain(t, servertest.Receive(t, "the response", done), `"returned":1`)
 }
 
+func TestRebalanceDoesNotWaitForAClosedSession(t *testing.T) {
+	slowtest.Mark(t)
+	t.Parallel()
+	e := servertest.Start(t, servertest.Options{Voters: 3})
+	first, session := openWire(t, e.Members[0], time.Minute)
+	openWire(t, e.Members[0], time.Minute)
+	done := startMove(t, e.Members[0])
+	first.mustEnd("the move")
+	back := dialWire(t, e.Members[1].Address())
+	if _, err := back.handshake(time.Minute, session.Session, session.Password); err != nil {
+		t.Fatal(err)
+	}
+	back.write(requestFrame(1, messages.OpCloseSession, nil))
+	if response := servertest.Receive(t, "the response", done); strings.Contains(response, "missing") {
+		t.Error(response)
+	}
+}
+
 func TestRebalanceSkipsClients(t *testing.T) {
 	slowtest.Mark(t)
 	t.Parallel()

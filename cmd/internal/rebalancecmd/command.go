@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -21,13 +22,18 @@ import (
 )
 
 const long = `Disconnects clients of the fullest members, which then turn each of them away once, so that it tries another member. The
-leader keeps its session alive for up to 45 s meanwhile. Requests in progress fail with ConnectionLoss.
+leader keeps its session alive for up to 45 s meanwhile. Requests in progress fail with ConnectionLoss. If a client returns to a full
+member, another one is disconnected instead, and the first is left alone for 10 minutes.
 
 ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and run a release after 0.5.
 The command exits with 1 if a client does not reconnect, or if a member ends up more than 10 % from the mean.`
 
-// maxFutile is the number of clients that may return to full members in a row before the command gives up.
-const maxFutile = 30
+const (
+	// maxFutile is the number of clients that may return to full members in a row before the command gives up.
+	maxFutile = 30
+	// A step waits up to 45 s for its clients.
+	stepTimeout, surveyTimeout = time.Minute, 15 * time.Second
+)
 
 // result is the response of /rebalance, and the output of --json.
 type result struct {
@@ -66,7 +72,6 @@ func New() *cobra.Command {
 		}
 		ctx, stop := operate.Context(c)
 		defer stop()
-		context.AfterFunc(ctx, stop) // a second Ctrl-C terminates the process
 		e := &admincall.Ensemble{Flags: f, Command: c}
 		query := url.Values{"ephemerals": {fmt.Sprint(*owners)}, "observers": {fmt.Sprint(*observers)}}
 		var r result
@@ -79,7 +84,15 @@ func New() *cobra.Command {
 			if err := f.Confirm(c, question); err != nil {
 				return err
 			}
+			announce := context.AfterFunc(ctx, func() {
+				stop()
+				fmt.Fprintln(c.ErrOrStderr(), "interrupted: waiting for the disconnected clients; the leader does that too if you press Ctrl-C again")
+			})
+			defer announce()
 			err = r.move(ctx, e, query, *rate)
+			if err != nil && r.Moved+r.Returned+len(r.Missing) == 0 {
+				return err
+			}
 		}
 		if err == nil && !*dry && !r.Even {
 			err = errors.New("the spread is still uneven: the clients of the full members were skipped, or do not connect to the emptier members")
@@ -100,6 +113,8 @@ func Suggest(ctx context.Context, e *admincall.Ensemble) {
 
 // survey updates the plan. It returns an error unless all members in the plan can take clients.
 func (r *result) survey(ctx context.Context, e *admincall.Ensemble, query url.Values) error {
+	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
 	return e.Call(ctx, func(p *adminport.Port) error {
 		var health probes.Plan
 		clear(r.Skipped)
@@ -126,7 +141,7 @@ func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query ur
 			return operate.Interrupted
 		}
 		var step result
-		if err := e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/rebalance", counted, &step) }); err != nil {
+		if err := step.request(ctx, e, counted); err != nil {
 			return err
 		}
 		moved, returned := r.Moved+step.Moved, r.Returned+step.Returned
@@ -145,6 +160,17 @@ func (r *result) move(interrupt context.Context, e *admincall.Ensemble, query ur
 		fmt.Fprintf(e.Command.ErrOrStderr(), "%d moved, about %d to go: %s\n", r.Moved, r.Moves, r.spread())
 	}
 	return nil
+}
+
+// request makes the leader take one step.
+func (r *result) request(ctx context.Context, e *admincall.Ensemble, query url.Values) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	err := e.Call(ctx, func(p *adminport.Port) error { return p.Post(ctx, "/rebalance", query, r) })
+	if err != nil && !errors.As(err, new(*adminport.Error)) {
+		return fmt.Errorf("no response from %w; check troupe status, and then run the command again", err)
+	}
+	return err
 }
 
 // spread returns the numbers of clients, as in 97/53/0.

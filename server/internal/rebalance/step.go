@@ -10,6 +10,7 @@ import (
 
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
+	"github.com/troupekeeper/troupe/persistence/tree"
 	"github.com/troupekeeper/troupe/server/members"
 )
 
@@ -32,7 +33,7 @@ func (s *service) send(o order) (conns []conn, loads []*load, err error) {
 		switch {
 		case !listed || a.Value.Refuses || (m.Role != messages.Participant && !o.Observers):
 		case a.Err != nil:
-			err = errors.Join(err, fmt.Errorf("no report from server %d: %s", a.ID, members.Problem(a.Err, callTimeout)))
+			err = errors.Join(err, fmt.Errorf("no report from server %d (see troupe status): %s", a.ID, members.Problem(a.Err, callTimeout)))
 		default:
 			loads = append(loads, &load{Member: a.ID, Clients: len(a.Value.Conns)})
 		}
@@ -76,6 +77,7 @@ func (s *service) step(_ context.Context, o options) (*plan, error) {
 		moves = slices.DeleteFunc(moves, func(m conn) bool { return c.is(m) && c.Skip != "" })
 	}
 	s.await(p, moves, receivers) // also after an error, because some connections may be closed
+	s.env.Runtime.Log.Info().Int("moved", p.Moved).Int("returned", p.Returned).Strs("missing", p.Missing).Msg("rebalanced clients")
 	return p, err
 }
 
@@ -107,8 +109,18 @@ func (s *service) await(p *plan, pending []conn, receivers []messages.ServerID) 
 			s.returned.Store(c.Session, true)
 			rt.Clock.After(retryInterval, func() { s.returned.Delete(c.Session) })
 		}
+		pending = slices.DeleteFunc(pending, s.isClosed)
 	}
 	for _, c := range pending {
 		p.Missing = append(p.Missing, c.Session.String())
 	}
+}
+
+// isClosed reports whether a session has ended, as when its client has returned only to close it.
+func (s *service) isClosed(c conn) bool {
+	open := true
+	if v := s.env.View(); v != nil {
+		v.Tree.Read(func(t *tree.Tree) { _, open = t.Session(c.Session) })
+	}
+	return !open
 }
