@@ -27,6 +27,8 @@ func TestRead(t *testing.T) {
 		{`A=\$x\ y`, "A=$x y"},
 		{`A="5\% \"q\""`, `A=5\% "q"`},
 		{"A=1\r\nB=2\r\n", "A=1 B=2"},
+		{"# comment\rA=1\rB=2\r", "A=1 B=2"},
+		{"# comment\rA=1\rB=2\n", "A=1 B=2"},
 		{"A=$", "A=$"},
 		{"set -e\nA=", "A="},
 

@@ -100,6 +100,9 @@ func (s *Shell) Skipped() []Gap { return s.skipped }
 
 func (s *Shell) source(path string, text []byte, args []string) status {
 	decoded := strings.ReplaceAll(string(messages.DecodeText(text)), "\r\n", "\n")
+	if !strings.Contains(strings.TrimRight(decoded, "\n"), "\n") { // the lines of such a file may end with a carriage return alone
+		decoded = strings.ReplaceAll(decoded, "\r", "\n")
+	}
 	return s.inFrame(script{path: path, text: decoded}, args, s.runScript)
 }
 
