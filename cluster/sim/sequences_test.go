@@ -139,7 +139,7 @@ func TestMembershipRegressions(t *testing.T) {
 	for _, name := range []string{
 		"1/toggle-together/add",
 		"3+reconfig+reconfigured+0.4/old-file-on-few/toggle-singly",
-		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly",
+		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly/fewer-singly",
 		"5+reconfig+0.4+off/recover-and-return/move-singly/move-together",
 		"3+reconfig+generated/more-singly/add-at-once/old-file-on-few/toggle-together",
 		"5/recover/more-singly/old-file-on-few",

@@ -264,12 +264,10 @@ func (ms *membership) proposedElsewhere(e election.ProposedElsewhere) {
 
 // joinEdited returns to the configured members once another server uses them too. A recovered membership keeps its version when the
 // configurations are edited. A server that was added by such an edit may have adopted the previous list, which does not include it, and a
-// directory without a record of its lists takes the longer list for an outdated one. It may wait.
+// directory without a record of its lists takes the edit for an outdated list. It may wait.
 func (ms *membership) joinEdited(text string) {
 	m, edited := ms.m, ms.m.config.Membership
-	drops := func(id messages.ServerID) bool { return !slices.Contains(edited.Voters(), id) }
-	misjudged := ms.choice == outdatedList && slices.Contains(ms.kept.Listed, quorum.Unknown) && !edited.Equal(ms.kept.Configured) &&
-		!slices.ContainsFunc(ms.Current().Voters(), drops)
+	misjudged := ms.choice == outdatedList && slices.Contains(ms.kept.Listed, quorum.Unknown) && !edited.Equal(ms.kept.Configured)
 	if _, listed := edited.Member(ms.self); m.config.Reconfig || !listed || (ms.IsMember() && !misjudged) {
 		return
 	}
