@@ -142,6 +142,7 @@ func TestMembershipRegressions(t *testing.T) {
 		"3+reconfig+reconfigured+0.4+off/recover-and-return/more-singly/fewer-singly",
 		"5+reconfig+0.4+off/recover-and-return/move-singly/move-together",
 		"3+reconfig+generated/more-singly/add-at-once/old-file-on-few/toggle-together",
+		"5+reconfig+0.4+off/recover-and-return/fewer-singly/more-together",
 		"5/recover/more-singly/old-file-on-few",
 	} {
 		travelAll(t, []route{parseRoute(t, name)}, nil)

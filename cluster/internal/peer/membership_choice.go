@@ -61,9 +61,11 @@ func choose(c *Config, stored persistence.Memberships, found bool) (choice, Memb
 		return unchangedList, v
 	case !c.Reconfig:
 		v.kept.Current.Version = stored.Current.Version // an older version would yield to that of the other members
-		old := stored.Configured
-		if old.Version != 0 || (supersedes(stored.Current, old) && supersedes(v.kept.Current, old)) {
-			v.kept.Configured, v.kept.Listed = old, listed(stored) // a list that the recovery has replaced remains an old one
+		// A list that a reconfiguration or the recovery has replaced remains an old one.
+		if old := stored.Configured; old.Version != 0 {
+			v.kept.Configured = old
+		} else if supersedes(stored.Current, old) && supersedes(v.kept.Current, old) {
+			v.kept.Configured, v.kept.Listed = old, listed(stored)
 		}
 	case stored.Current.Version > 0 && !supersedes(stored.Current, configured):
 		v.CountSince(stored.Current.Version - 1) // edited addresses yield to the stored membership, but not to an earlier quorum
