@@ -57,8 +57,7 @@ func newConnActor(rt *engine.Runtime, links stage.Links, o stage.ConnOptions, re
 	a.socket = socket{rt: rt, transport: t, id: id, lastWriter: &a.budgets.lastWriter}
 	a.core.inTurns, a.core.errors = true, &rt.Metrics.Errors
 	a.core.admitSession, a.core.admitLarge = a.admitSession, a.admitLarge
-	a.core.turnsAway = a.turnsAway
-	a.core.foundKeeper = func() { a.stats.ClickHouse.Store(true) }
+	a.core.balancer = a
 	a.core.adoptIdentities(t)
 	_, a.stats.InProcess = t.(trustedTransport)
 	return a

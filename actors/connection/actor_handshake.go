@@ -73,6 +73,16 @@ func (a *connActor) sessionReady(ctx actor.Context, m *messages.SessionReady) {
 	a.send(ctx, a.core.SessionReady(m, a.rt.Clock.MonoUs()))
 }
 
+// balancer is a connection's part in moving clients between members. It is an interface, because functions would cost allocations.
+type balancer interface {
+	// turnsAway reports whether to refuse this attempt to resume a session; see TurnAway.
+	turnsAway(messages.SessionID) bool
+	// foundKeeper is called when a request shows that the client knows Keeper's protocol.
+	foundKeeper()
+}
+
+func (a *connActor) foundKeeper() { a.stats.ClickHouse.Store(true) }
+
 // turnAways maps a session to the monotonic time, in microseconds, until which a server refuses its next reconnect.
 type turnAways struct{ sync.Map }
 

@@ -35,10 +35,7 @@ type Conn struct {
 	lastZxid func() messages.Zxid // the last transaction in this server's tree
 	// admitSession tells whether a session may be opened or reattached. nil: any may.
 	admitSession func(reattached bool) bool
-	// turnsAway reports whether to refuse this attempt to resume a session; see TurnAway. It may be nil.
-	turnsAway func(messages.SessionID) bool
-	// foundKeeper is called when a request shows that the client knows Keeper's protocol. It may be nil.
-	foundKeeper func()
+	balancer     balancer // may be nil
 	// admitLarge tells whether there is room for a large request, of which only the length has come or all.
 	admitLarge func(size int, whole bool) bool
 	limits     limitSource           // nil if no limit can apply

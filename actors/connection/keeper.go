@@ -11,8 +11,8 @@ import (
 func (c *Conn) noteKeeper(op messages.OpCode, body []byte) {
 	if !c.keeper && c.opts.Keeper.Enabled() && c.usesKeeper(op, body) {
 		c.keeper = true
-		if c.foundKeeper != nil {
-			c.foundKeeper()
+		if c.balancer != nil {
+			c.balancer.foundKeeper()
 		}
 	}
 }

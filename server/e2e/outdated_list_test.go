@@ -108,7 +108,8 @@ func TestOriginalConfigurationAfterRecovery(t *testing.T) {
 		m.Start()
 		m.AwaitMode("leader")
 		body := m.HTTP(http.MethodGet, "/status", "").Body
-		if reconfig == "reconfigEnabled=false" && !strings.Contains(body, `so it uses the stored voters (1)"`) {
+		const advice = "so it uses the stored voters (1); if those are intended, no action is needed"
+		if reconfig == "reconfigEnabled=false" && !strings.Contains(body, advice) {
 			t.Errorf("the status must report the list without advising an edit, which could make the survivor standalone: %s", body)
 		}
 		m.Stop()
