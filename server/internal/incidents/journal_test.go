@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest"
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -57,6 +58,9 @@ func TestRoutineEventsDoNotDisplaceExpiries(t *testing.T) {
 }
 
 func TestJournalStaysBelow16MB(t *testing.T) {
+	if actortest.RaceDetector {
+		t.Skip("the race detector enlarges small allocations")
+	}
 	for name, paths := range map[string][]string{
 		"one path": {"/billing/leader"}, "short paths": slices.Repeat([]string{"/a"}, 300),
 		"long paths": slices.Repeat([]string{strings.Repeat("/x", 1000)}, 20),
