@@ -64,7 +64,7 @@ func BenchmarkInstructions(b *testing.B) {
 	}
 	for _, members := range []int{1, 3} {
 		for _, p := range hotPaths() {
-			if slices.Contains([]string{"get", "set", "create", "create-quota", "multi-10"}, p.name) {
+			if slices.Contains([]string{"get", "set", "create", "create-quota", "multi-10", "session-open+close"}, p.name) {
 				row(p, members, func(t testing.TB, shape loadShape) *hotLoad { return p.start(newRig(t, members), shape) })
 			}
 		}
