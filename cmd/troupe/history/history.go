@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -16,6 +17,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
+	"github.com/troupekeeper/troupe/bench/screen"
 	"github.com/troupekeeper/troupe/cmd/internal/admincall"
 	"github.com/troupekeeper/troupe/cmd/internal/attach"
 	"github.com/troupekeeper/troupe/cmd/troupe/operate"
@@ -174,6 +176,9 @@ func formatTime(ms int64) string {
 
 // list prints a history.
 func list(w io.Writer, h *history.Changes, paths bool) {
+	if screen.Width(w) == 0 {
+		h = authorsInNotes(*h)
+	}
 	if len(h.Changes) == 0 {
 		fmt.Fprintf(w, "No changes to %s", messages.Printable(h.Path))
 		if h.More {
@@ -207,6 +212,24 @@ func list(w io.Writer, h *history.Changes, paths bool) {
 	for _, note := range h.Notes {
 		fmt.Fprintln(w, "note:", messages.Printable(note))
 	}
+}
+
+// authorsInNotes moves the remembered authors from the changes to the notes. Without an audit log, scripts rely on the column "by" having
+// only the session.
+func authorsInNotes(h history.Changes) *history.Changes {
+	h.Changes, h.Notes = slices.Clone(h.Changes), slices.Clone(h.Notes)
+	for i := range h.Changes {
+		c := &h.Changes[i]
+		if !c.Remembered {
+			continue
+		}
+		c.Remembered = false
+		if note := "users and addresses: " + c.SessionID + " is " + author(c); !slices.Contains(h.Notes, note) {
+			h.Notes = append(h.Notes, note)
+		}
+		c.User = ""
+	}
+	return &h
 }
 
 func line(w io.Writer, c *history.Change, paths bool) {

@@ -26,6 +26,20 @@ func TestSince(t *testing.T) {
 	}
 }
 
+func TestRememberedAuthorsShiftNoFieldsInAPipe(t *testing.T) {
+	plain := history.Change{ZxidText: "0x5", SessionID: "0x2a", Text: "value"}
+	audited := history.Change{ZxidText: "0x4", SessionID: "0x2b", User: "bob", Address: "10.0.0.2"}
+	remembered := plain
+	remembered.User, remembered.Address, remembered.Remembered = "sasl:ann", "10.0.0.1", true
+	var got, want strings.Builder
+	list(&got, &history.Changes{Changes: []history.Change{remembered, remembered, audited}}, false)
+	list(&want, &history.Changes{Changes: []history.Change{plain, plain, audited}}, false)
+	want.WriteString("note: users and addresses: 0x2a is sasl:ann 10.0.0.1\n")
+	if got.String() != want.String() || !strings.Contains(got.String(), "bob 10.0.0.2") {
+		t.Errorf("got:\n%swant:\n%s", &got, &want)
+	}
+}
+
 // TestUserInputIsEscaped prints a history and an undelete plan in which every user-controlled string contains a terminal escape
 // sequence.
 func TestUserInputIsEscaped(t *testing.T) {
