@@ -188,6 +188,21 @@ func TestSplitArgFile(t *testing.T) {
 	}
 }
 
+func TestCarriageReturnEndsALineOfAnArgFile(t *testing.T) {
+	got := splitArgFile("# comment\r-a\r\"-b=1\\\r  2\"\r")
+	if want := []string{"-a", "-b=12"}; !slices.Equal(got, want) {
+		t.Fatalf("got %q, want %q", got, want)
+	}
+}
+
+func TestInactiveProtectionAfterACarriageReturn(t *testing.T) {
+	l := loader{cfg: &Config{}, scriptFiles: []scriptFile{{"java.env", "# comment\rUNUSED=-Dzookeeper.sessionRequireClientSASLAuth=true\r"}}}
+	l.warnInactive()
+	if len(l.warnings) != 1 || l.warnings[0].Source != "java.env:2" {
+		t.Fatalf("got %v, want one warning about line 2", l.warnings)
+	}
+}
+
 func TestPurgeIntervalWithUnit(t *testing.T) {
 	for value, want := range map[string]struct {
 		interval time.Duration

@@ -53,10 +53,10 @@ func splitArgFile(text string) []string {
 	var words []string
 	var word []byte
 	var quote byte
-	text = strings.ReplaceAll(text, "\r\n", "\n") + "\n"
+	text = strings.Join(splitLines(text), "\n") + "\n"
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
-		case c == '\n', c == '\r', quote == 0 && strings.IndexByte(" \t\f", c) >= 0:
+		case c == '\n', quote == 0 && strings.IndexByte(" \t\f", c) >= 0:
 			if len(word) > 0 {
 				words = append(words, string(word))
 			}
@@ -70,7 +70,7 @@ func splitArgFile(text string) []string {
 		case quote != 0 && c == '\\':
 			i++
 			if text[i] == '\n' {
-				i = len(text) - len(strings.TrimLeft(text[i:], " \t\f\n\r")) - 1
+				i = len(text) - len(strings.TrimLeft(text[i:], " \t\f\n")) - 1
 			} else if escape := strings.IndexByte("nrtf", text[i]); escape >= 0 {
 				word = append(word, "\n\r\t\f"[escape])
 			} else {

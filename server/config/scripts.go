@@ -161,7 +161,7 @@ func (l *loader) warnInactive() {
 		return // They are the more precise explanation.
 	}
 	for _, file := range l.scriptFiles {
-		for i, line := range strings.Split(file.text, "\n") {
+		for i, line := range splitLines(file.text) {
 			line, _, _ = strings.Cut(line, "#")
 			for _, m := range propertyOption.FindAllStringSubmatch(line, -1) {
 				key, name := lookupKey(m[1])

@@ -13,6 +13,7 @@ import (
 	"github.com/troupekeeper/troupe/actors/engine"
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/persistence/tree"
+	"github.com/troupekeeper/troupe/server/config/properties"
 	"github.com/troupekeeper/troupe/server/internal/tokenbucket"
 )
 
@@ -299,7 +300,7 @@ func (r *rateLimit) readNode() {
 // parseLimits reads lines of the form name=rate or name=rate,burst; # begins a comment.
 func parseLimits(text string) (limits map[string]limit, fallback *limit, err error) {
 	limits = map[string]limit{}
-	for n, line := range strings.Split(text, "\n") {
+	for n, line := range properties.Lines(text) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
