@@ -90,8 +90,8 @@ func (l problemLog) Write(line []byte) (int, error) {
 		lines := l.problems
 		if strings.Contains(text, `"advice":`) {
 			lines = l.advice
-		} else if strings.Contains(text, "dropped a message with items") && len(lines) >= cap(lines)/2 {
-			return len(line), nil // leaves capacity for the errors that follow
+		} else if strings.Contains(text, `"receiver":`) && len(lines) >= cap(lines)/2 {
+			return len(line), nil // warnings about dropped items leave capacity for the errors that follow
 		}
 		select {
 		case lines <- text:
