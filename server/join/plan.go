@@ -253,7 +253,7 @@ func PlanLeave(d Departure, m messages.Membership, healthy, absent func(messages
 	}
 }
 
-// Leave predicts which member a leader of the previous release (one without Presence.Revision) would remove first when a server
+// Leave predicts which member a leader of an early 0.1 build (one without Presence.Revision) would remove first when a server
 // departs. Members use the prediction to avoid forwarding a departure that would make such a leader remove a different member. Current
 // leaders use PlanLeave instead.
 //

@@ -68,7 +68,7 @@ func (h *Host) leave(ctx context.Context, d Departure) (id messages.ServerID, m 
 	return d.ID, h.Status().Members, err
 }
 
-// forwardLeave forwards a departure to the leader. A leader of the previous release removes additional members to keep a quorum and
+// forwardLeave forwards a departure to the leader. A leader of an early 0.1 build removes additional members to keep a quorum and
 // enforces no minimum number of voters. A departure is therefore forwarded to such a leader only if the outcome would be the same as
 // with this release.
 func (h *Host) forwardLeave(ctx context.Context, d Departure) (id messages.ServerID, m messages.Membership, err error) {

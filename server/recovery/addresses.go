@@ -51,7 +51,7 @@ func (b *AddressBook) AddReport(r *Report) {
 	for _, a := range r.Addresses {
 		b.add(a)
 	}
-	for _, s := range r.Servers { // the previous release reports nothing else
+	for _, s := range r.Servers { // an early 0.1 build reports nothing else
 		if host, _, err := net.SplitHostPort(s.Client); err == nil && !wildcard(host) {
 			b.add(Address{ID: s.ID, Client: s.Client})
 		}

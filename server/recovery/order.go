@@ -106,7 +106,7 @@ func (d *decision) givenUp(lost []string, own messages.Member) (lines []string) 
 	return lines
 }
 
-// givenUpBy returns the server lines of the members that a recovery mark records as abandoned. Marks from the previous release have
+// givenUpBy returns the server lines of the members that a recovery mark records as abandoned. Marks from an early 0.1 build have
 // only the Lost field.
 func givenUpBy(mark *messages.RecoveryMark) []string {
 	if mark == nil {

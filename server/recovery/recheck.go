@@ -92,7 +92,7 @@ func (r *Report) Confirm(seen []State) {
 	}
 }
 
-// membership returns the members. A report from the previous release has only their ids and roles.
+// membership returns the members. A report from an early 0.1 build has only their ids and roles.
 func (r *Report) membership() messages.Membership {
 	m, err := messages.ParseMembership(r.Members)
 	if err == nil && len(m.Members) > 0 {

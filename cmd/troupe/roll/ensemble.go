@@ -29,7 +29,7 @@ func (e *ensemble) plan(ctx context.Context) (*probes.Plan, error) {
 	}
 	for i, m := range plan.Members {
 		plan.Members[i].Client = clientAddress(m)
-		if m.UptimeMs == 0 && m.StartedMs != 0 { // the previous release reports no uptime; assume that the clocks agree
+		if m.UptimeMs == 0 && m.StartedMs != 0 { // an early 0.1 build reports no uptime; assume that the clocks agree
 			plan.Members[i].UptimeMs = time.Since(time.UnixMilli(m.StartedMs)).Milliseconds()
 		}
 	}
