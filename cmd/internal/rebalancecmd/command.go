@@ -25,7 +25,7 @@ const long = `Disconnects clients of the fullest members, which then turn each o
 leader keeps its session alive for up to 45 s meanwhile. Requests in progress fail with ConnectionLoss. If a client returns to a full
 member, another one is disconnected instead, and the first is left alone for 10 minutes.
 
-ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and run a release after 0.5.
+ClickHouse, local sessions and sessions with a timeout below 6 s are never moved. All voters must be in sync, and support this command.
 The command exits with 1 if a client does not reconnect, or if a member ends up more than 10 % from the mean.`
 
 const (

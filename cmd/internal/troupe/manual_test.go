@@ -93,7 +93,8 @@ func TestEachAliasHasOneSection(t *testing.T) {
 }
 
 // versionLike matches a number such as 0.2 or v0.2.1. The first and last group show that it is a flag's value or a quantity instead.
-var versionLike = regexp.MustCompile(`(--[\w-]+)?[\s(\[` + "`" + `]v?0\.([1-9])(?:\.\d+)?\b(\s?(?:%|(?:[mu]?s|seconds|cores|[KMG]i?B)\b))?`)
+var versionLike = regexp.MustCompile(`(--[\w-]+|such as)?[\s(\[` + "`" +
+	`]v?0\.([1-9])(?:\.\d+)?\b(\s?(?:%|(?:[mu]?s|seconds|cores|[KMG]i?B)\b))?`)
 
 // oldReleases returns the mentions of the releases before 0.minor.
 func oldReleases(text string, minor int) (found []string) {
@@ -106,7 +107,7 @@ func oldReleases(text string, minor int) (found []string) {
 }
 
 func TestOnlyUpgradingNamesOldReleases(t *testing.T) {
-	const sample = "Release 0.2 and (v0.1.0), but not 0.3.0, 0.1 ms, 0.25, --scale 0.1 or 127.0.0.1."
+	const sample = "Release 0.2 and (v0.1.0), but not 0.3.0, 0.1 ms, 0.25, --scale 0.1, a factor such as 0.2, or 127.0.0.1."
 	if got := strings.Join(oldReleases(sample, 3), " "); got != "0.2 v0.1.0" {
 		t.Fatalf("found %q in the sample", got)
 	}
