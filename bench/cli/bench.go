@@ -120,7 +120,7 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 	if scenarios[0].Prepare != nil && !scenarios[0].Exclusive {
 		f.shareKeys(c)
 	}
-	f.identifyServers(ctx)
+	watcher := f.watch(ctx)
 	clear := f.progress(c.ErrOrStderr())
 	var results []*load.Result
 	var failed error
@@ -131,13 +131,14 @@ func (f *flags) runAll(c *cobra.Command, scenarios ...load.Scenario) error {
 			return errors.Join(failed, f.writeFailure(c, results, scenario, err))
 		}
 		results = append(results, r)
-		failed = errors.Join(failed, r.Judge())
+		watcher.Conclude(r, false)
+		failed = errors.Join(failed, concluded(r.Judge()))
 		f.cfg.StartAt = time.Time{} // the next scenario follows immediately
 		if r.Interrupted {
 			break
 		}
 	}
-	return errors.Join(failed, f.write(c, results))
+	return errors.Join(failed, f.write(c, results, ""))
 }
 
 // writeFailure writes the results so far with the reason why a scenario could not run, and returns that reason. Without results it still
@@ -148,7 +149,7 @@ func (f *flags) writeFailure(c *cobra.Command, results []*load.Result, s load.Sc
 	}
 	if len(results) > 0 {
 		results[len(results)-1].Conclude(err, false)
-		return errors.Join(err, f.write(c, results))
+		return errors.Join(err, f.write(c, results, ""))
 	}
 	results = []*load.Result{{Scenario: s.Name, Title: s.Title, Servers: f.cfg.Servers, Outcome: load.NewOutcome(err, false)}}
 	return errors.Join(err, f.output(c, func(io.Writer, int) error { return nil }, results, page.OfResults(results)))
@@ -227,13 +228,19 @@ func (f *flags) progress(stderr io.Writer) (clear func()) {
 	return clear
 }
 
-// write prints the table, or the JSON in its place or beside it.
-func (f *flags) write(c *cobra.Command, results []*load.Result) error {
+// write saves the results, and prints their table, further lines of notes and the conclusion.
+func (f *flags) write(c *cobra.Command, results []*load.Result, notes string) error {
 	version := f.identifyServers(c.Context())
 	for _, r := range results {
 		r.ServerVersion = cmp.Or(r.ServerVersion, version)
 	}
-	table := func(w io.Writer, width int) error { return load.WriteTextWithin(w, results, width) }
+	table := func(w io.Writer, width int) error {
+		if err := load.WriteTextWithin(w, results, width); err != nil {
+			return err
+		}
+		_, err := io.WriteString(w, notes+load.ConclusionOf(results).Format(width))
+		return err
+	}
 	return f.output(c, table, results, page.OfResults(results))
 }
 

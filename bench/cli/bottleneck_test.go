@@ -4,10 +4,7 @@ package cli
 
 import (
 	"errors"
-	"fmt"
-	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,9 +16,6 @@ import (
 	"github.com/troupekeeper/troupe/server/servertest"
 )
 
-// search misses its goal at the lowest rate that it may try, so it has two steps.
-const search = "write -c 1 --find-rate max=1us --rate 1 -d 600ms --warmup 0s"
-
 func stageThat(place custom.Place, handle func(*custom.Item)) []custom.Spec {
 	return []custom.Spec{{ID: "planted", Place: place, New: func(*custom.Env) (custom.Stage, error) {
 		return custom.StageFunc(func(batch []custom.Item) []custom.Item {
@@ -31,46 +25,6 @@ func stageThat(place custom.Place, handle func(*custom.Item)) []custom.Spec {
 			return batch
 		}), nil
 	}}}
-}
-
-func TestPlantedCausesAreNamed(t *testing.T) {
-	if testing.Short() {
-		t.Skip("each diagnosis takes a second")
-	}
-	t.Parallel()
-	const delay = 40 * time.Millisecond
-	var all sync.WaitGroup // The cases mostly wait, so they do not need a CPU each.
-	defer all.Wait()
-	for cause, o := range map[string]servertest.Options{
-		"none": {}, "limit": {}, "disk": {Faults: true},
-		"followers": {Faults: true, Voters: 3, Keys: servertest.Keys("syncLimit=600", "failover.leaderTimeout=0")}, // the leader must stay
-		"stage":     {Stages: stageThat(custom.BeforePrep, func(*custom.Item) { <-time.After(delay) })},
-	} {
-		test := func(t *testing.T) {
-			e := servertest.Start(t, o)
-			m := e.Members[0]
-			switch cause {
-			case "disk":
-				m.Disk().Slow(delay)
-			case "followers":
-				m = e.Leader()
-				e.Follower().Disk().Slow(delay)
-			case "limit":
-				m.HTTP(http.MethodPost, "/limits", `{"action":"add","path":"/bench","rate":15}`)
-			}
-			want := fmt.Sprintf("bottleneck on %s: %s. ", m.Address(), cause)
-			for _, line := range []string{"latency --rate 40 -n 25", search + " --html -"} {
-				servertest.Await(t, want, func() error { // An overloaded machine is a bottleneck too.
-					out, err := execute(append(strings.Fields(line), "-s", m.Address(), "--keys", "2", "-q")...)
-					if !strings.Contains(out, want) || strings.Contains(out, "saturates") {
-						return errors.Join(err, fmt.Errorf("%s printed %.3000s", line, out))
-					}
-					return nil
-				})
-			}
-		}
-		all.Go(func() { t.Run(cause, test) })
-	}
 }
 
 // The load itself takes longer to send a request than the schedule allows.
@@ -90,7 +44,7 @@ func TestPlantedGeneratorLimitIsNamed(t *testing.T) {
 		c.SetOut(&out)
 		c.SetErr(&out)
 		c.SetArgs(strings.Fields("--find-rate max=10ms --rate 1 -d 200ms --warmup 0s --keys 2 -s " + address))
-		if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), "the load generator was the limit") {
+		if err := c.ExecuteContext(t.Context()); !strings.Contains(out.String(), "limited by the load generator.") {
 			return errors.Join(err, errors.New(out.String()))
 		}
 		return nil

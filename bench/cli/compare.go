@@ -59,8 +59,8 @@ Eight bundled workloads of troupe bench run are measured too; --workloads select
 A --rows pattern that contains "neighbor" times a quiet client during floods: 1 writer, 20 writers,
 55 writers, large writes, large reads, large mix, listings, watches and churn. A failed request of
 the quiet client counts as 15s. Failure counts are totals of all rounds and do not change the exit code.
-Both servers are warmed up with each load before it is measured. The column "limit" is the
-result of a bare server that does the least possible work.
+Both servers are warmed up with each load before it is measured. The column "limit" is a
+baseline, not a bound: the result of a bare server that does the least possible work.
 The raw results, the table, an HTML report, a PNG image and the server logs go to --out.
 To compare two saved runs or two existing clusters, use troupe bench diff.`,
 	}

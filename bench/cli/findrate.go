@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/troupekeeper/troupe/bench/internal/bottleneck"
 	"github.com/troupekeeper/troupe/bench/internal/findrate"
 	"github.com/troupekeeper/troupe/bench/internal/workload"
 	"github.com/troupekeeper/troupe/bench/load"
+	"github.com/troupekeeper/troupe/bench/screen"
 )
 
 // The times of one step of --find-rate, unless --duration and --warmup are given.
@@ -87,30 +87,6 @@ func (f *flags) findWorkloadRate(ctx context.Context, c *cobra.Command, w *workl
 // measureFunc runs one step of a search.
 type measureFunc func(context.Context, load.Config) (*load.Result, error)
 
-// withDiagnosis adds the servers' bottlenecks to the result of each step.
-func (f *flags) withDiagnosis(ctx context.Context, measure measureFunc) measureFunc {
-	operator := f.httpClient()
-	ports, _ := f.adminPorts(ctx, operator) // Without the role viewer, the search has no diagnosis.
-	return func(ctx context.Context, cfg load.Config) (*load.Result, error) {
-		// The load may need every connection that maxClientCnxns allows, so polling waits for its first timed phase.
-		operator.CloseIdleConnections()
-		diagnose, show, watching := bottleneck.Watch(ctx, nil), cfg.Progress, false
-		cfg.Progress = func(p load.Progress) {
-			if p.Limit > 0 && !watching {
-				diagnose, watching = bottleneck.Watch(ctx, ports), true
-			}
-			if show != nil {
-				show(p)
-			}
-		}
-		result, err := measure(ctx, cfg)
-		if found := diagnose(); result != nil {
-			result.Bottlenecks = found
-		}
-		return result, err
-	}
-}
-
 // findRate runs a search and writes its report. Unless it is 0, length replaces the default duration of a step.
 func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Duration, measure measureFunc) error {
 	o, err := f.searchOptions(c, length)
@@ -130,9 +106,7 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 		}
 	}
 	version := f.identifyServers(ctx)
-	if strings.Contains(version, "Troupe") {
-		measure = f.withDiagnosis(ctx, measure)
-	}
+	o.Conclude = f.watch(ctx).Conclude
 	erase := f.progress(c.ErrOrStderr())
 	o.Measure = func(ctx context.Context, rate float64) (*load.Result, error) {
 		defer erase()
@@ -155,7 +129,7 @@ func (f *flags) findRate(ctx context.Context, c *cobra.Command, length time.Dura
 	if len(report.Steps) == 0 {
 		return f.writeOutcome(c, err)
 	}
-	write(strings.Join(report.Summary(), "\n"))
+	write(strings.TrimSpace(strings.Join(report.Summary(), "\n") + "\n" + report.Conclusion.Format(screen.Width(out))))
 	return errors.Join(err, unlessPipeClosed(writeErr), writeJSON(c, f.json, report), writePage(c, report.Page(), f.html, f.png))
 }
 

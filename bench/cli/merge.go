@@ -55,10 +55,10 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	if err != nil {
 		return errors.New(messages.Printable(err.Error()))
 	}
-	failed := f.write(c, results)
+	failed := f.write(c, results, "")
 	for _, r := range results {
 		if err := r.Judge(); err != nil {
-			failed = errors.Join(failed, errors.New(messages.PrintableLines(err.Error())))
+			failed = errors.Join(failed, concluded(errors.New(messages.PrintableLines(err.Error()))))
 		}
 	}
 	return failed

@@ -105,10 +105,13 @@ func (f *replayFlags) run(c *cobra.Command, name string) error {
 		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, fmt.Errorf("open the recording: %w", err))
 	}
 	defer in.Close()
+	watcher := f.watch(ctx)
+	cfg.Observe = f.cfg.Observe
 	report, err := replay.Run(ctx, cfg, func() io.Reader { return in.Reader(ctx) })
 	if report == nil {
 		return f.writeFailure(c, nil, load.Scenario{Name: "replay"}, err)
 	}
+	watcher.Conclude(report.Result, false)
 	report.Title, report.ServerVersion = "replay of "+filepath.Base(name), f.identifyServers(c.Context())
 	err = nil // it is one of the report's failures
 	for _, failure := range report.Failures {
@@ -126,7 +129,7 @@ func (f *replayFlags) writeReport(c *cobra.Command, report *replay.Report) error
 		if err := load.WriteTextWithin(w, results, width); err != nil {
 			return err
 		}
-		_, err := io.WriteString(w, report.Text())
+		_, err := io.WriteString(w, report.Text()+report.Conclusion.Format(width))
 		return err
 	}
 	return f.output(c, text, []*replay.Report{report}, page.OfResults(results))

@@ -98,7 +98,6 @@ func (f *runFlags) run(c *cobra.Command, args []string) error {
 	if err := f.schedule(c, false); err != nil { // each run of a workload has its own root
 		return err
 	}
-	f.identifyServers(ctx) // after an interruption, the servers can no longer be queried
 	return f.measure(ctx, c, w)
 }
 
@@ -126,6 +125,7 @@ func (f *runFlags) read(ctx context.Context, c *cobra.Command, name string) (*wo
 
 // measure runs the workload and prints its results, also after a failure.
 func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Workload) error {
+	watcher := f.watch(ctx)
 	clearProgress := f.progress(c.ErrOrStderr())
 	report, err := workload.Run(ctx, f.cfg, w)
 	clearProgress()
@@ -140,21 +140,18 @@ func (f *runFlags) measure(ctx context.Context, c *cobra.Command, w *workload.Wo
 		fmt.Fprintf(&summary, "%s: the measured phases took %.3f s\n", w.Name, report.Elapsed.Seconds())
 	}
 	for _, r := range report.Results {
+		watcher.Conclude(r, false)
 		for _, t := range r.Thresholds {
 			if line := "threshold met: " + t.Text + "\n"; t.Met && !strings.Contains(summary.String(), line) {
 				summary.WriteString(line)
 			}
 		}
 	}
-	out := c.OutOrStdout()
+	err = f.write(c, report.Results, summary.String())
 	if f.stdoutTaken() {
-		out = c.ErrOrStderr()
+		_, _ = io.WriteString(c.ErrOrStderr(), summary.String())
 	}
-	err = f.write(c, report.Results)
-	if _, printErr := io.WriteString(out, summary.String()); err == nil {
-		err = unlessPipeClosed(printErr)
-	}
-	return errors.Join(err, report.Err())
+	return errors.Join(err, concluded(report.Err()))
 }
 
 func listWorkloads(out io.Writer) error {

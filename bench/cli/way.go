@@ -77,7 +77,7 @@ func (f *flags) runLatency(c *cobra.Command) error {
 		return f.writeOutcome(c, err)
 	}
 	report.Result.ServerVersion = version
-	failed := report.Result.Judge()
+	failed := concluded(report.Result.Judge())
 	return errors.Join(f.output(c, report.WriteText, report, nil), failed)
 }
 

@@ -222,7 +222,7 @@ func (c *Comparison) limitNotes() (lines []string) {
 			"stored tree or leader of its own")
 	}
 	if len(beaten) > 0 {
-		lines = append(lines, "a server did better than the limit, which is therefore not a bound, in: "+strings.Join(beaten, "; "))
+		lines = append(lines, "the column limit is a baseline and not a bound; a server did better in: "+strings.Join(beaten, "; "))
 	}
 	return lines
 }

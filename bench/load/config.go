@@ -62,6 +62,9 @@ type Config struct {
 	SkipPrepare bool
 	// Progress, if not nil, is called a few times a second.
 	Progress func(Progress)
+	// Observe, if not nil, is called when the measured time begins, with the number of connections that the servers must allow. The
+	// function that it returns is called with the result. Neither may block. [Drive] leaves both calls to its caller.
+	Observe func(connections int) (finish func(*Result))
 }
 
 // Limits of a Config, named in the errors of Validate.

@@ -149,7 +149,6 @@ func (c *Control) Poll(wait time.Duration) error {
 	l := c.loop
 	l.maxWait = max(0, min(wait, waitMS*time.Millisecond))
 	l.openMore()
-	l.clock()
 	l.step()
 	if l.rec.failed() == 0 || c.tolerant && l.rec.wrong == 0 {
 		return nil
@@ -181,6 +180,7 @@ func (c *Control) Begin(expected time.Duration) {
 	l.rec, l.rollStep = newRecorder(), max(progressInterval, expected/intervalsMax)
 	l.clock()
 	l.waited = 0
+	l.traffic = traffic{}
 	l.rec.begin(l.now)
 	l.cpuSpent[0] = l.cpu()
 }

@@ -32,6 +32,8 @@ type run struct {
 	bystanders   *bystander.Meter // nil if other processes are not measured individually
 	bystanderCPU time.Duration
 
+	observed func(*Result) // see Config.Observe; may be nil
+
 	warmed      bool   // the load ran before the measured time
 	windowLimit string // what limits an open loop whose windows are full
 }
@@ -82,6 +84,9 @@ func Run(ctx context.Context, cfg Config, scenario Scenario) (*Result, error) {
 	res := r.result(interrupted)
 	r.addOpenLoop(res)
 	_ = res.Judge() // the result keeps the failures
+	if r.observed != nil {
+		r.observed(res)
+	}
 	return res, nil
 }
 
@@ -175,6 +180,13 @@ func (r *run) direct(ctx context.Context) (interrupted bool, err error) {
 		if r.await(ctx, done, warmup) == waitCancelled {
 			interrupted = true
 		}
+	}
+	if r.cfg.Observe != nil {
+		connections := r.cfg.Sessions
+		if r.scenario.Name == "churn" {
+			connections *= 2 // a server also counts those that are still closing
+		}
+		r.observed = r.cfg.Observe(connections)
 	}
 	r.watchBystanders()
 	r.marks.from = usage.Take(r.cfg.ServerPIDs)

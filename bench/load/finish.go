@@ -80,6 +80,7 @@ func (l *loop) endMeasure() {
 		l.unsent = max(0, p.behind-(l.sent-p.sentAtStop))
 	}
 	l.cpuSpent[1] = l.cpu()
+	l.measured = l.traffic
 	l.rec.end(l.now)
 }
 

@@ -41,6 +41,8 @@ func (l *loop) receive(s *Session) (more bool, err error) {
 		return false, fmt.Errorf("read from %v: %w", s.addr, err)
 	}
 	l.clock()
+	l.traffic.received += int64(n)
+	s.partialRecord = false
 	rest := buf[:kept+n]
 	if s.state == stateGreeting {
 		if err := wire.CheckGreeting(rest); err != nil {

@@ -92,6 +92,9 @@ type loop struct {
 
 	dropped func(*Session, error) // see Control.Supervise; usually nil
 
+	traffic  traffic // since the measured time began
+	measured traffic // its value when that time ended
+
 	input   []byte
 	scratch []byte
 
@@ -103,7 +106,7 @@ type loop struct {
 	idleSent bool
 	cpu      func() time.Duration // of this loop's thread, set while it runs
 	unsent   int64                // requests that were due in the measured time and never sent
-	waited   time.Duration        // measured time without work; exact only in an open loop and under a Control
+	waited   time.Duration        // measured time without work
 	cpuSpent [2]time.Duration     // at the beginning and end of measured time
 }
 
@@ -159,6 +162,7 @@ func (l *loop) run() {
 // step waits for sockets and handles those that are ready. It reports false
 // when the poller is broken, which ends the loop.
 func (l *loop) step() bool {
+	l.clock()
 	timeout := l.pace.untilDue(l, l.maxWait)
 	before := l.now
 	events, err := l.poll.Wait(timeout)
@@ -188,6 +192,9 @@ func (l *loop) step() bool {
 	l.answered.Store(l.rec.answered)
 	l.failed.Store(l.rec.refused + l.rec.lost + l.rec.wrong)
 	if l.now-l.lastTick >= waitMS*time.Millisecond {
+		if l.rec.active {
+			l.traffic.sample(l.sessions, l.now-max(l.lastTick, l.rec.from))
+		}
 		l.lastTick = l.now
 		l.tick()
 	}
@@ -199,6 +206,7 @@ func (l *loop) follow(p phase) bool {
 	shortest := l.options.Duration / 2 // A loop that a busy machine has started late still measures for this long.
 	if (p == phaseMeasure || p == phaseFinish) && !l.rec.active && !l.idleSent {
 		l.rec.begin(l.now)
+		l.traffic = traffic{}
 		l.cpuSpent[0] = l.cpu()
 		l.markBacklog(0)
 		if l.share > 0 {
@@ -313,6 +321,7 @@ func (l *loop) handle(s *Session, e socket.Event) error {
 		}
 		s.state = stateGreeting
 	} else if e.Readable {
+		s.partialRecord = s.secured != nil // until receive can decrypt it
 		for more := true; more; {
 			var err error
 			if more, err = l.receive(s); err != nil {

@@ -32,7 +32,8 @@ const (
 
 // OpenLoop describes how closely a run with a rate followed its schedule.
 type OpenLoop struct {
-	// LimitedBy names the reason why the run missed its rate. It is empty if the rate was reached.
+	// LimitedBy names the reason why the run missed its rate. It is empty if the rate was reached. LimitServer stands for
+	// everything outside the generator, including the network; [Conclusion] is more precise.
 	LimitedBy string `json:"limited_by,omitempty"`
 	// AutoWindow reports whether the window was derived from the rate.
 	AutoWindow bool `json:"auto_window,omitempty"`
@@ -152,6 +153,7 @@ func (c *Control) AddOpenLoop(res *Result, s Schedule) {
 	if smallWindow {
 		t.windowLimit = LimitWindow
 	}
+	res.Evidence.Paced = true
 	res.OpenLoop = &OpenLoop{
 		LimitedBy: t.limit(), AutoWindow: !smallWindow, Workload: true, Unanswered: res.Unsent, GeneratorBusy: t.busy, SendDelay: s.SendDelay,
 	}
@@ -203,6 +205,9 @@ func (r *Result) rateNotes() string {
 	fmt.Fprintf(&b, "%s: the rate was NOT reached (%s/s), so the latencies include the backlog", r.Scenario, rate)
 	if r.Unsent > 0 {
 		fmt.Fprintf(&b, "; %s requests were due but unsent at the end", figure.Count(float64(r.Unsent)))
+	}
+	if r.Conclusion != nil {
+		return b.String() + "\n"
 	}
 	o, cause := r.OpenLoop, "the server could not keep up with the rate"
 	window := fmt.Sprintf("-w %d", r.Window)

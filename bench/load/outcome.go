@@ -27,6 +27,8 @@ type Outcome struct {
 	// Commit is the commit from which the generator was built, with the suffix "-dirty" if there were local changes. It is the module
 	// version if the build recorded no commit, and empty if it recorded neither.
 	Commit string `json:"commit,omitempty"`
+	// Conclusion states what limited the run. The command sets it if anything was measured; [Run] leaves it nil.
+	Conclusion *Conclusion `json:"conclusion,omitempty"`
 }
 
 // Conclude adds each line of err, which may be nil, to the failures and updates the verdict. It may be called repeatedly.

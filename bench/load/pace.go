@@ -93,7 +93,6 @@ func (p *pace) untilDue(l *loop, limit time.Duration) time.Duration {
 	if p == nil || p.due == 0 || l.draining {
 		return limit
 	}
-	l.clock()
 	if p.stuck || l.sent >= l.quota {
 		return limit
 	}

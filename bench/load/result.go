@@ -53,6 +53,9 @@ type Result struct {
 	Answers   int64            `json:"answers"`
 	PerSecond float64          `json:"per_second"`
 	Latency   []figure.Latency `json:"latency"` // one for each kind of request
+	// SentPerSecond and ReceivedPerSecond count the bytes of the protocol, without the overhead of TCP and TLS.
+	SentPerSecond     float64 `json:"sent_bytes_per_second,omitempty"`
+	ReceivedPerSecond float64 `json:"received_bytes_per_second,omitempty"`
 	// Series is the course of the measured time.
 	Series []Interval `json:"series,omitempty"`
 	// Opening tells of the sessions opened before the measured time.
@@ -79,8 +82,10 @@ type Result struct {
 	// report them; [Run] leaves it empty.
 	ServerVersion string `json:"server_version,omitempty"`
 
-	// Bottlenecks holds the diagnoses of the servers that gave one. Only the latency breakdown and the search for a rate request them.
+	// Bottlenecks holds the diagnoses of the servers that gave one. The command sets it; [Run] leaves it empty.
 	Bottlenecks []Bottleneck `json:"bottlenecks,omitempty"`
+	// Evidence is empty in a merged result.
+	Evidence Evidence `json:"evidence,omitzero"`
 	// OpenLoop is nil for a closed loop.
 	OpenLoop *OpenLoop `json:"open_loop,omitempty"`
 	// Origins has one entry, or one per run in a merged result. MergeNotes describes the merge.
@@ -276,6 +281,7 @@ func (r *run) result(interrupted bool) *Result {
 	res.Origins = []Origin{r.origin()}
 	r.addUsage(res, loopCPU)
 	r.addConditions(res)
+	r.addEvidence(res)
 	r.warnOfPauses(res)
 	return res
 }

@@ -66,6 +66,8 @@ type Session struct {
 	partial   []byte            // input that ends within a frame
 	need      int               // bytes of that frame
 	out       []byte            // requests not yet written
+
+	partialRecord bool // the last input did not complete a TLS record
 }
 
 // Index numbers the sessions of a run from 0.
@@ -228,6 +230,7 @@ func (s *Session) flush() error {
 		}
 		return fmt.Errorf("write to %v: %w", s.addr, err)
 	}
+	s.loop.traffic.sent += int64(n)
 	rest := s.out[n:]
 	if len(rest) == 0 {
 		s.giveBack()
@@ -251,6 +254,7 @@ func (s *Session) flushSecured() error {
 		if _, err := s.secured.Write(s.out); err != nil {
 			return fmt.Errorf("write to %v: %w", s.addr, err)
 		}
+		s.loop.traffic.sent += int64(len(s.out))
 		s.giveBack()
 	}
 	left, err := s.raw.Flush()

@@ -49,10 +49,14 @@ func WriteTextWithin(w io.Writer, results []*Result, width int) error {
 	return err
 }
 
-// Notes returns lines of text about the run as a whole: its errors, its CPU and memory usage, and warnings.
+// Notes returns lines of text about the run as a whole: its errors, its CPU and memory usage, and warnings. They name possible limits
+// only if the result has no conclusion.
 func (r *Result) Notes() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s replies in %.3f s, %s\n", r.Scenario, figure.Count(float64(r.Answers)), r.Seconds, r.errorCounts())
+	if r.SentPerSecond+r.ReceivedPerSecond > 0 {
+		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, summary.Traffic(r.SentPerSecond, r.ReceivedPerSecond))
+	}
 	if used := r.resources(); used != "" {
 		fmt.Fprintf(&b, "%s: %s\n", r.Scenario, used)
 	}
@@ -82,10 +86,14 @@ func (r *Result) Notes() string {
 		fmt.Fprintf(&b, "%s: %s times: %s\n", r.Scenario, figure.Count(float64(m.Count)), m.Text)
 	}
 	for _, warning := range r.Warnings {
-		fmt.Fprintf(&b, "%s: warning: %s\n", r.Scenario, warning)
+		if r.Conclusion == nil || !strings.HasPrefix(warning, bystander.Saturated) {
+			fmt.Fprintf(&b, "%s: warning: %s\n", r.Scenario, warning)
+		}
 	}
-	for _, bottleneck := range r.Bottlenecks {
-		fmt.Fprintln(&b, bottleneck)
+	if r.Conclusion == nil {
+		for _, bottleneck := range r.Bottlenecks {
+			fmt.Fprintln(&b, bottleneck)
+		}
 	}
 	return b.String()
 }

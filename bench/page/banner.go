@@ -27,6 +27,7 @@ const maxBannerFailures = 5
 type banner struct {
 	Verdict, Commit string
 	Failures        []string
+	Conclusion      []string
 	Ink             chart.Ink
 	width           float64
 }
@@ -39,10 +40,13 @@ func (b banner) details() []string {
 			lines = append(lines, fmt.Sprintf("and %d more", len(b.Failures)-i))
 			break
 		}
-		if runes, limit := []rune(text), int(b.width/bannerCharWidth); len(runes) > limit {
-			text = string(runes[:limit]) + "…"
-		}
 		lines = append(lines, text)
+	}
+	lines = append(lines, b.Conclusion...)
+	for i, text := range lines {
+		if runes, limit := []rune(text), int(b.width/bannerCharWidth); len(runes) > limit {
+			lines[i] = string(runes[:limit]) + "…"
+		}
 	}
 	if b.Commit != "" {
 		lines = append(lines, "Generator commit: "+b.Commit)

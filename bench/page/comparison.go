@@ -62,7 +62,7 @@ func OfComparisons(all ...*compare.Comparison) *Page {
 		p.Sections = append(p.Sections, more)
 	}
 	p.Lead = []string{"Each result is the median of the rounds, followed by the minimum and maximum. Ratios are computed within a round; a " +
-		"ratio above 1 means that the last server is better than the first. The limit is the result that a minimal server achieved with " +
+		"ratio above 1 means that the last server is better than the first. The limit is a baseline that a minimal server achieved with " +
 		"the same load in the same run. The minimal server only sends replies and makes each batch of writes durable with one fsync. " +
 		"It has no ACL checks, no replication and no replayable log."}
 	if outcome.Verdict == load.VerdictPassed && all[0].HideGoals {

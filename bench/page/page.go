@@ -62,7 +62,8 @@ th{font-weight:600}th:first-child,td:first-child{text-align:left}
 <h1>{{.Title}}</h1>
 {{with banner .}}{{if .Verdict}}<div class="verdict" style="color:var(--ink{{.Ink}})"><strong>Verdict: {{.Verdict}}</strong>
 {{with .Failures}}<ul>{{range .}}<li>{{.}}</li>
-{{end}}</ul>{{end}}</div>
+{{end}}</ul>{{end}}{{range .Conclusion}}<p>{{.}}</p>
+{{end}}</div>
 {{end}}{{with .Commit}}<p>Generator commit: {{.}}</p>
 {{end}}{{end}}{{range .Lead}}<p>{{.}}</p>
 {{end}}{{range .Sections}}{{if .Title}}<h2>{{.Title}}</h2>

@@ -71,7 +71,7 @@ func OfResults(results []*load.Result) *Page {
 
 // outcomeOf combines the outcomes of the results. It judges copies, because results of earlier releases have no verdict.
 func outcomeOf(results []*load.Result) load.Outcome {
-	var o load.Outcome
+	o := load.Outcome{Conclusion: load.ConclusionOf(results)}
 	interrupted := false
 	for _, r := range results {
 		judged := *r

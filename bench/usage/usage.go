@@ -23,6 +23,14 @@ type Machine struct {
 	Busy time.Duration
 	// Steal is the part of Busy in which a hypervisor ran other virtual machines.
 	Steal time.Duration
+	// Idle is the time that is not part of Busy.
+	Idle time.Duration
+}
+
+// BusySince returns the used share of the CPU time since an earlier reading, from 0 to 1. It is 0 if the system does not report it.
+func (m Machine) BusySince(earlier Machine) float64 {
+	busy := m.Busy - earlier.Busy
+	return float64(busy) / float64(max(1, busy+m.Idle-earlier.Idle))
 }
 
 // Snapshot is everything that is read at the borders of the measured time.

@@ -56,7 +56,7 @@ func readMachine() (Machine, bool) {
 	return parseMachine(stat)
 }
 
-// parseMachine sums all but the idle and waiting times. The guests' times,
+// parseMachine sums the busy and the idle times. The guests' times,
 // which come after steal, are contained in the users'.
 func parseMachine(stat []byte) (Machine, bool) {
 	const user, idle, iowait, steal = 1, 4, 5, 8
@@ -67,12 +67,13 @@ func parseMachine(stat []byte) (Machine, bool) {
 	}
 	var m Machine
 	for i := user; i <= steal; i++ {
-		if i == idle || i == iowait {
-			continue
-		}
 		v, err := strconv.ParseInt(fields[i], 10, 64)
 		if err != nil {
 			return Machine{}, false
+		}
+		if i == idle || i == iowait {
+			m.Idle += time.Duration(v) * tickDuration
+			continue
 		}
 		m.Busy += time.Duration(v) * tickDuration
 		if i == steal {

@@ -15,6 +15,14 @@ import (
 
 // WriteText writes the report as text for a terminal of the given width. A width of 0 means unlimited.
 func (r *Report) WriteText(w io.Writer, width int) error {
+	if err := r.writeTables(w, width); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, r.Result.Conclusion.Format(width))
+	return err
+}
+
+func (r *Report) writeTables(w io.Writer, width int) error {
 	if err := load.WriteTextWithin(w, []*load.Result{r.Result}, width); err != nil || r.Median.Servers == nil {
 		return err
 	}

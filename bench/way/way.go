@@ -76,6 +76,7 @@ type Loop struct {
 }
 
 // Run runs the write load that cfg specifies while polling the admin ports. It returns an error only if no report could be produced.
+// It replaces cfg.Observe.
 func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report, error) {
 	s := &sampler{ports: ports}
 	before := make([]actorStats, len(ports))
@@ -88,9 +89,9 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	sampling, stop := context.WithCancel(ctx)
 	defer stop()
 	var wait sync.WaitGroup
-	diagnose := bottleneck.Watch(ctx, nil) // replaced once the keys exist
+	watcher := &bottleneck.Watcher{Ports: ports}
+	cfg.Observe = watcher.Observe(ctx)
 	begin := func() {
-		diagnose = bottleneck.Watch(ctx, ports)
 		for i, port := range ports {
 			if t, err := getActorStats(ctx, port); err == nil {
 				before[i] = t
@@ -100,12 +101,11 @@ func Run(ctx context.Context, cfg load.Config, ports []*adminport.Port) (*Report
 	}
 	result, err := load.Run(ctx, cfg, scenario.WriteHeard(begin, s.record))
 	stop()
-	bottlenecks := diagnose()
 	wait.Wait()
 	if err != nil {
 		return nil, err
 	}
-	result.Bottlenecks = bottlenecks
+	watcher.Conclude(result, false)
 	r := &Report{Result: result, Slowest: s.slowest}
 	median := s.median(result.Of(wire.OpSet).P50US)
 	if median == nil {

@@ -1,13 +1,32 @@
 package admin
 
-import "net/http"
+import (
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/troupekeeper/troupe/server/status"
+)
 
 // actorsRoute responds with the status.Actors of this server, or of the member in the parameter "member".
 func (a *Server) actorsRoute(w http.ResponseWriter, r *http.Request) {
-	actors, err := a.status.ActorsOf(r.Context(), r.URL.Query().Get("member"))
+	actors, err := a.requestedActors(r)
 	if err != nil {
 		failText(w, http.StatusBadRequest, err)
 		return
 	}
 	a.writeJSON(w, http.StatusOK, actors)
+}
+
+func (a *Server) requestedActors(r *http.Request) (*status.Actors, error) {
+	query := r.URL.Query()
+	if !query.Has("last_ms") {
+		return a.status.ActorsOf(r.Context(), query.Get("member"))
+	}
+	ms, err := strconv.ParseUint(query.Get("last_ms"), 10, 40)
+	if err != nil || query.Has("member") {
+		return nil, errors.New(`parameter "last_ms" must be a number of milliseconds, and cannot be combined with "member"`)
+	}
+	return a.status.RecentActors(r.Context(), time.Duration(ms)*time.Millisecond)
 }

@@ -119,3 +119,29 @@ func TestLastFailureSurvivesThePipelineAndIsRedacted(t *testing.T) {
 		t.Errorf("the node and the tree do not both have the redacted failure: %s", s)
 	}
 }
+
+// A benchmark must not receive the diagnosis of the load that preceded it.
+func TestRecentActorsOmitAnEarlierLoad(t *testing.T) {
+	t.Parallel()
+	m := servertest.Standalone(t)
+	c := m.Connect()
+	writes := func(query string) float64 {
+		var a status.Actors
+		if err := json.Unmarshal([]byte(m.HTTP(http.MethodGet, "/actors"+query, "").Body), &a); err != nil {
+			t.Fatal(err)
+		}
+		return *actorNode(&a, "prep").RequestsPerSecond
+	}
+	servertest.Eventually(t, "only the longer period includes the write", func() bool {
+		if _, err := c.Create(t.Context(), "/a", nil, client.PersistentSequential); err != nil {
+			t.Fatal(err)
+		}
+		writes("?last_ms=0")
+		return writes("?last_ms=0") == 0 && writes("") > 0
+	})
+	for _, query := range []string{"?last_ms=-1", "?last_ms=1s", "?last_ms=1&member=0"} {
+		if r := m.HTTP(http.MethodGet, "/actors"+query, ""); r.Status != http.StatusBadRequest {
+			t.Errorf("%s: %+v", query, r)
+		}
+	}
+}

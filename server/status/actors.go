@@ -18,6 +18,8 @@ type Actors struct {
 	State State `json:"state"`
 	// WindowSeconds is the length of the period that the rates and shares cover.
 	WindowSeconds float64 `json:"window_seconds"`
+	// LatencyUs is the mean time from reading a request to replying, in that period. It is absent for an earlier release.
+	LatencyUs *int64 `json:"latency_us,omitempty"`
 
 	Nodes      []ActorNode `json:"nodes"` // those on the path of requests come first, in the order in which a write passes them
 	Edges      []ActorEdge `json:"edges"`
@@ -77,6 +79,8 @@ type Bottleneck struct {
 	// Cause is stage (slow), stuck, disk, followers, leader (a learner waits for its leader), limit (a client limit) or cpu.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"` // one sentence
+	// Paused distinguishes a process that did not run from a saturated one. Both have the cause cpu.
+	Paused bool `json:"paused,omitempty"`
 	// Member is another member whose actors show more about the cause, or 0.
 	Member messages.ServerID `json:"member,omitempty"`
 }

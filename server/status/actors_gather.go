@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/troupekeeper/troupe/messages"
 	"github.com/troupekeeper/troupe/server/admin/access"
@@ -23,6 +24,8 @@ const (
 	callActors = "status-actors"
 	// actorsTimeout is how long a member may take to measure and return its Actors.
 	actorsTimeout = minWindow + callTimeout
+	// anyAge exceeds the age of every sample.
+	anyAge = time.Hour
 	// maxFailureBytes is the length at which a failure's message is cut off.
 	maxFailureBytes = 2000
 )
@@ -32,6 +35,15 @@ const (
 //
 // The error reports an invalid member argument. If the member does not respond, the result has a Problem instead.
 func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error) {
+	return c.actorsOf(ctx, member, anyAge)
+}
+
+// RecentActors is like ActorsOf for this server, but omits measurements that are older than maxAge, such as those of an earlier load.
+func (c *Collector) RecentActors(ctx context.Context, maxAge time.Duration) (*Actors, error) {
+	return c.actorsOf(ctx, "self", maxAge)
+}
+
+func (c *Collector) actorsOf(ctx context.Context, member string, maxAge time.Duration) (*Actors, error) {
 	self, ids := messages.ServerID(0), []int{} // JSON would encode a slice of ServerID as base64
 	if _, ok := c.env.Ensemble(); ok {
 		self = c.env.Members.Self()
@@ -53,7 +65,7 @@ func (c *Collector) ActorsOf(ctx context.Context, member string) (*Actors, error
 	var err error
 	switch {
 	case id == self:
-		a, err = c.actors(limited)
+		a, err = c.actors(limited, maxAge)
 	case !slices.Contains(ids, int(id)):
 		a = UnknownActors(id, fmt.Sprintf("Server %d is not a member of this ensemble.", id))
 	default:
@@ -82,8 +94,8 @@ func UnknownActors(id messages.ServerID, problem string) *Actors {
 }
 
 // actors returns this server's actors. The failure messages have no secrets, but can name nodes.
-func (c *Collector) actors(ctx context.Context) (*Actors, error) {
-	w, err := c.measureActors(ctx)
+func (c *Collector) actors(ctx context.Context, maxAge time.Duration) (*Actors, error) {
+	w, err := c.measureActors(ctx, maxAge)
 	if err != nil {
 		return nil, err
 	}

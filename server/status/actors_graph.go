@@ -18,6 +18,7 @@ import (
 func (w actorWindow) describe() *Actors {
 	now := w.last()
 	a := &Actors{Member: now.self, State: now.state, WindowSeconds: w.length().Seconds(), Nodes: []ActorNode{}, Edges: now.edges()}
+	a.LatencyUs = new(now.latency.minus(w.first().latency).mean(time.Microsecond).Microseconds())
 	steps := stepsOf(a.Edges)
 	for _, id := range slices.Sorted(maps.Keys(now.actors)) {
 		if now.actors[id].Count > 0 && id != nodeConnection {

@@ -107,10 +107,12 @@ func (h *actorSamples) add(take func() *actorSample) []*actorSample {
 	return window
 }
 
-// measureActors returns samples that span at least minWindow.
-func (c *Collector) measureActors(ctx context.Context) (actorWindow, error) {
+// measureActors returns samples that span at least minWindow, without those that precede the call by more than maxAge.
+func (c *Collector) measureActors(ctx context.Context, maxAge time.Duration) (actorWindow, error) {
+	from := c.env.Runtime.Clock.MonoUs() - max(maxAge, sampleSpacing).Microseconds()
 	for {
 		w := actorWindow(c.actorSamples.add(c.sampleActors))
+		w = slices.DeleteFunc(w, func(s *actorSample) bool { return s.us < from })
 		if w.length() >= minWindow {
 			return w, nil
 		}

@@ -93,7 +93,7 @@ func Start(env *command.Environment, metrics func() []byte) *Collector {
 		env.Members.Handle(callStopping, c.serveStopping)
 		env.Members.Handle(callWarnings, c.serveWarnings)
 		env.Members.Handle(callSlowWrites, c.serveSlowWrites)
-		jsoncall.Handle(env.Members, callActors, func(ctx context.Context, _ struct{}) (*Actors, error) { return c.actors(ctx) })
+		jsoncall.Handle(env.Members, callActors, func(ctx context.Context, _ struct{}) (*Actors, error) { return c.actors(ctx, anyAge) })
 		c.registerCourseCall()
 	}
 	c.task = periodic.Start(env.Runtime, periodic.Options{Name: "status-collector", Interval: sampleInterval, Immediately: true, Run: c.round})

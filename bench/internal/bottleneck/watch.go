@@ -4,7 +4,12 @@ package bottleneck
 
 import (
 	"context"
+	"errors"
+	"math"
+	"net/http"
+	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -12,42 +17,148 @@ import (
 	"github.com/troupekeeper/troupe/server/connect/adminport"
 )
 
-const pollInterval, requestTimeout = time.Second, 5 * time.Second
+const (
+	pollInterval, requestTimeout = time.Second, 5 * time.Second
+	// MinRun is the length below which a measurement is not worth the second that a server needs for its diagnosis.
+	MinRun = 250 * time.Millisecond
+)
 
-// Watch polls the servers, which measure their actors only while such requests arrive. Call finish once, when the load ends. It returns
-// each server's diagnosis of the last seconds, and omits a server that has failed or denied a request.
-func Watch(ctx context.Context, ports []*adminport.Port) (finish func() []load.Bottleneck) {
-	found, ended := make([]load.Bottleneck, len(ports)), make(chan struct{})
-	var polls sync.WaitGroup
-	for i, port := range ports {
-		polls.Go(func() {
-			for fetch(ctx, port).Cause != "" {
-				select {
-				case <-time.After(pollInterval):
-				case <-ended:
-					found[i] = fetch(ctx, port)
-					return
-				}
-			}
-		})
-	}
-	return func() []load.Bottleneck {
-		close(ended)
-		polls.Wait()
-		return slices.DeleteFunc(found, func(b load.Bottleneck) bool { return b.Cause == "" })
+// Watcher collects the servers' diagnoses of consecutive measurements. Its methods must be called from one goroutine.
+type Watcher struct {
+	Ports []*adminport.Port
+	// Missing is the advice for obtaining a diagnosis if there are no ports.
+	Missing string
+	// MaxConnections is the number of connections of a load from which a server has none left for polling; 0 if there is no limit.
+	MaxConnections int
+	// Delay is the time from the start of a measurement to the first poll.
+	Delay time.Duration
+
+	polls   sync.WaitGroup
+	turn    sync.Mutex // held while one measurement is polled, so that each server needs only one connection
+	watched map[*load.Result]*diagnoses
+}
+
+// diagnoses holds the responses of all servers during one measurement.
+type diagnoses struct {
+	servers []server
+	missing string // the advice if no server has responded
+}
+
+type server struct {
+	polls  []diagnosis
+	limits []limit // at the end of the measurement
+}
+
+type diagnosis struct {
+	load.Bottleneck
+	Node       string
+	Paused     bool
+	latencyUS  float64 // the mean time of a request inside the server; infinite if it is unknown
+	background bool    // no client waits for the node
+}
+
+type limit struct {
+	Rate    float64
+	Block   bool
+	Delayed int64
+}
+
+// Observe returns the value for [load.Config.Observe]. The servers measure their actors only while they are polled.
+func (w *Watcher) Observe(ctx context.Context) func(int) func(*load.Result) {
+	w.watched = map[*load.Result]*diagnoses{}
+	return func(connections int) func(*load.Result) {
+		d, ended := &diagnoses{missing: w.Missing}, make(chan struct{})
+		if w.MaxConnections > 0 && connections >= w.MaxConnections {
+			d.missing = "Raise maxClientCnxns, so that a connection is left for the servers' diagnosis."
+		} else if len(w.Ports) > 0 {
+			w.polls.Go(func() { w.watch(ctx, d, ended) })
+		}
+		return func(r *load.Result) {
+			close(ended)
+			w.watched[r] = d
+		}
 	}
 }
 
-// fetch returns the zero value if the server has no diagnosis.
-func fetch(ctx context.Context, port *adminport.Port) load.Bottleneck {
+// Conclude waits for the last responses, and sets the bottlenecks and the conclusion of a result. missed reports that the run has
+// missed a goal that is not among its failures.
+func (w *Watcher) Conclude(r *load.Result, missed bool) {
+	w.polls.Wait()
+	d := w.watched[r]
+	if d == nil || r.Seconds == 0 {
+		return // nothing was measured
+	}
+	delete(w.watched, r)
+	for _, s := range d.servers {
+		if len(s.polls) > 0 {
+			r.Bottlenecks = append(r.Bottlenecks, s.polls[len(s.polls)-1].Bottleneck)
+		}
+	}
+	r.Conclusion = conclude(r, *d, missed)
+}
+
+func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}) {
+	began := time.Now()
+	w.turn.Lock()
+	defer w.turn.Unlock()
+	if w.Delay > 0 && !wait(w.Delay, ended) {
+		d.missing = "Measure for several seconds, so that the servers can give their diagnosis."
+		return
+	}
+	d.servers, d.missing = make([]server, len(w.Ports)), "Check the servers with `troupe status`."
+	var all sync.WaitGroup
+	for i, port := range w.Ports {
+		all.Go(func() { d.servers[i].poll(ctx, port, began, ended) })
+	}
+	all.Wait()
+}
+
+// wait reports whether the time has passed before the end of the measurement.
+func wait(d time.Duration, ended <-chan struct{}) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ended:
+		return false
+	}
+}
+
+// poll continues after a failed request, because a server that was paused reports that afterward.
+func (s *server) poll(ctx context.Context, port *adminport.Port, began time.Time, ended <-chan struct{}) {
+	for running := true; running; {
+		err := s.fetch(ctx, port, time.Since(began))
+		if denied, ok := errors.AsType[*adminport.Error](err); ok && denied.Status < http.StatusInternalServerError {
+			return
+		}
+		running = wait(pollInterval, ended)
+	}
+	ctx, cancel := context.WithTimeout(ctx, pollInterval)
+	defer cancel()
+	var list struct{ Limits []limit }
+	if s.fetch(ctx, port, time.Since(began)) == nil && port.Get(ctx, "/limits", nil, &list) == nil {
+		s.limits = list.Limits
+	}
+}
+
+// fetch adds the server's diagnosis of at most the given period, if it has one.
+func (s *server) fetch(ctx context.Context, port *adminport.Port, period time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	actors := struct {
+	type node struct{ ID, Place string }
+	var actors struct {
 		Problem, State string
-		Bottleneck     load.Bottleneck // null leaves it unchanged
-	}{Bottleneck: load.Bottleneck{Server: port.String(), Cause: "none", Reason: "No part of this server is slow or saturated."}}
-	if port.Get(ctx, "/actors", nil, &actors) != nil || actors.Problem != "" || actors.State == "looking" {
-		return load.Bottleneck{}
+		Nodes          []node
+		LatencyUS      float64   `json:"latency_us"`
+		Bottleneck     diagnosis // null leaves it unchanged
 	}
-	return actors.Bottleneck
+	actors.LatencyUS = math.Inf(1)
+	d := &actors.Bottleneck
+	d.Bottleneck = load.Bottleneck{Server: port.String(), Cause: causeNone, Reason: "No part of this server is slow or saturated."}
+	err := port.Get(ctx, "/actors", url.Values{"last_ms": {strconv.FormatInt(period.Milliseconds(), 10)}}, &actors)
+	if err == nil && actors.Problem == "" && actors.State != "looking" {
+		d.latencyUS = actors.LatencyUS
+		d.background = slices.Contains(actors.Nodes, node{d.Node, "after-commit"})
+		s.polls = append(s.polls, *d)
+	}
+	return err
 }

@@ -102,7 +102,7 @@ func TestRunReportsHowTheSearchEnded(t *testing.T) {
 			r := fast()
 			r.OpenLoop.LimitedBy = load.LimitGenerator
 			return r, nil
-		}, "the load generator was the limit", ""},
+		}, "/s) generator", ""},
 		{"interrupted", 4000, func(cancel func()) (*load.Result, error) { cancel(); return fast(), nil }, "so far that meets", ""},
 		{"server gone", 4000, func(func()) (*load.Result, error) { return nil, errors.New("refused") }, "4,000", "refused"},
 		{"wrong reply", 4000, func(func()) (*load.Result, error) { return &load.Result{Wrong: 1}, nil }, "4,000", "wrong"},
@@ -111,6 +111,7 @@ func TestRunReportsHowTheSearchEnded(t *testing.T) {
 		shown := 0
 		r, err := Run(ctx, Options{
 			Goal: fiveMS, Duration: time.Second, Show: func(Step) { shown++ },
+			Conclude: func(r *load.Result, _ bool) { r.Conclusion = &load.Conclusion{Text: r.OpenLoop.LimitedBy} },
 			Measure: func(_ context.Context, rate float64) (*load.Result, error) {
 				if rate <= c.above {
 					return fast(), nil
@@ -122,7 +123,8 @@ func TestRunReportsHowTheSearchEnded(t *testing.T) {
 		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 			t.Errorf("%s: got error %v, want %q", c.name, err, c.err)
 		}
-		if summary := strings.Join(r.Summary(), "\n"); r.Rate != c.above || shown != len(r.Steps) || !strings.Contains(summary, c.summary) {
+		summary := strings.Join(r.Summary(), "\n") + r.Conclusion.Format(0)
+		if r.Rate != c.above || shown != len(r.Steps) || !strings.Contains(summary, c.summary) {
 			t.Errorf("%s: rate %v, %d of %d steps shown, summary %q", c.name, r.Rate, shown, len(r.Steps), summary)
 		}
 	}

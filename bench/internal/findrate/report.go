@@ -11,7 +11,6 @@ import (
 	"github.com/troupekeeper/troupe/bench/chart"
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/internal/summary"
-	"github.com/troupekeeper/troupe/bench/load"
 	"github.com/troupekeeper/troupe/bench/page"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -28,7 +27,7 @@ func (s Step) Row() []string {
 		latency = figure.US(s.LatencyUS)
 	}
 	if !s.Met {
-		outcome = "missed: " + s.Reason
+		outcome = "missed: " + summary.WithoutLimit(s.Reason)
 	}
 	if s.Result.Disturbed {
 		outcome += " (disturbed)"
@@ -36,7 +35,7 @@ func (s Step) Row() []string {
 	return []string{figure.Value(s.Rate), figure.Value(s.Result.PerSecond), latency, outcome}
 }
 
-// Summary returns the conclusion of the search, one sentence per element.
+// Summary returns the result of the search, one sentence per element.
 func (r *Report) Summary() []string {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
@@ -56,14 +55,6 @@ func (r *Report) Summary() []string {
 	default:
 		add("no rate meets %s, down to %s operations per second; if no request failed, relax the goal, or raise --duration so that "+
 			"lower rates yield enough samples", r.Goal, figure.Value(r.RejectedRate))
-	}
-	subjects := map[string]string{load.LimitGenerator: "load generator", load.LimitWindow: "window", load.LimitKeys: "number of keys"}
-	if subject, ok := subjects[r.LimitedBy]; ok {
-		add("at %s/s the %s was the limit, so the server may sustain more; %s", figure.Value(r.RejectedRate), subject,
-			r.Steps[0].Result.OpenLoop.Remedy(r.LimitedBy))
-	}
-	for _, b := range r.Bottlenecks {
-		add("at %s/s, %s", figure.Value(r.RejectedRate), b)
 	}
 	return lines
 }

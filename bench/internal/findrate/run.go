@@ -6,8 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/load"
 )
 
@@ -23,6 +25,8 @@ type Options struct {
 	Duration time.Duration
 	// Measure runs one open loop, and returns when all its requests are answered or lost.
 	Measure func(ctx context.Context, rate float64) (*load.Result, error)
+	// Conclude adds the diagnosis to the result of a step.
+	Conclude func(r *load.Result, missed bool)
 	// Show is called after each step.
 	Show func(Step)
 }
@@ -77,7 +81,20 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 		err = fmt.Errorf("no rate met the goal %s", r.Goal)
 	}
 	r.Outcome = load.NewOutcome(err, r.Interrupted)
+	r.Conclusion = r.conclusion()
 	return r, err
+}
+
+// conclusion returns that of the step that rejected the lowest rate, or nil if no rate was rejected.
+func (r *Report) conclusion() *load.Conclusion {
+	for _, step := range slices.Backward(r.Steps) {
+		if step.Rate == r.RejectedRate && !step.Met && step.Result.Conclusion != nil {
+			c := *step.Result.Conclusion
+			c.Text = "(at " + figure.Value(step.Rate) + "/s) " + c.Text
+			return &c
+		}
+	}
+	return nil
 }
 
 // step measures one rate and appends the step. It sets Interrupted if the search cannot continue.
@@ -99,6 +116,7 @@ func (r *Report) step(ctx context.Context, o Options, rate float64) error {
 	if err != nil {
 		return fmt.Errorf("step at %v operations per second: %w", rate, err)
 	}
+	o.Conclude(result, !step.Met)
 	r.Interrupted, r.Steps = false, append(r.Steps, step)
 	o.Show(step)
 	return nil

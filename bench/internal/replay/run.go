@@ -50,12 +50,15 @@ type Config struct {
 	ReplyTimeout time.Duration
 	ServerPIDs   []int
 	Progress     *screen.Progress
+	Observe      func(connections int) func(*load.Result) // see load.Config.Observe
 }
 
 var errForeignNodes = errors.New("another client has created nodes below the root")
 
 type run struct {
 	connections connectionCounts
+	traffic     traffic
+	paused      time.Duration // see measurePauses
 
 	cfg     Config
 	ctx     context.Context
@@ -103,6 +106,9 @@ func (r *run) scan(in io.Reader) error {
 			}
 			s.last = max(s.last, e.At)
 		}
+		if e.Type == recording.Connect {
+			s.connects++
+		}
 		if e.Type == recording.Request {
 			s.requests++
 			r.cfg.Progress.Show("reading the recording: %d requests", s.requests)
@@ -126,6 +132,7 @@ func (r *run) connect(ctx context.Context, servers []string, timeout time.Durati
 	a := r.cfg.Access
 	return client.Connect(ctx, client.Options{
 		Servers: servers, Timeout: timeout, TLS: a.TLS, SASL: a.SASL, Auth: a.Auth, NoReasons: true, OnEvent: notify, KeepSession: true,
+		Dial: r.traffic.dial,
 	})
 }
 
@@ -202,6 +209,12 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	r.retire(0, 0)
 	meter := bystander.Start()
 	before := usage.Take(r.cfg.ServerPIDs)
+	observed := func(*load.Result) {}
+	if r.cfg.Observe != nil {
+		observed = r.cfg.Observe((r.survey.connects + len(r.cfg.Servers)) * r.cfg.Copies)
+	}
+	r.traffic.reset()
+	r.workers.Go(r.measurePauses)
 	r.tally.begin()
 	readErr := readSorted(in, func(e *recording.Entry) error {
 		r.planner.visit(e)
@@ -227,6 +240,8 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	report.Origins = []load.Origin{{ID: rand.Text(), Host: host, From: r.tally.began.UTC(), ServerPIDs: r.cfg.ServerPIDs}}
 	addUsage(report.Result, before, after, len(r.cfg.ServerPIDs) > 0)
 	addConditions(report.Result, before, after, others)
+	r.addEvidence(report, after.Own-before.Own)
+	observed(report.Result)
 	r.tally.addWarnings(report)
 	failures := []error{readErr}
 	for _, cause := range slices.Sorted(maps.Keys(r.tally.losses)) {

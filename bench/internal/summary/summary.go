@@ -3,11 +3,13 @@ package summary
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/troupekeeper/troupe/bench/figure"
 	"github.com/troupekeeper/troupe/bench/wire"
+	"github.com/troupekeeper/troupe/messages"
 )
 
 // Rows returns the latencies of a run, followed by a row for all its replies. That row has only a count unless it covers exactly the
@@ -72,3 +74,17 @@ func Server(version string, addresses []string) string {
 	}
 	return version + " at " + strings.Join(addresses, ",")
 }
+
+// Traffic describes rates in bytes per second. It also gives them in bits, the unit of a link's speed.
+func Traffic(sent, received float64) string {
+	rate := func(bytes float64) string {
+		return fmt.Sprintf("%s/s (%s Mbit/s)", messages.FormatSize(int64(bytes)), figure.Value(bytes*8/1e6))
+	}
+	return "sent " + rate(sent) + " and received " + rate(received)
+}
+
+var limitClause = regexp.MustCompile(`, limited by the (server|generator|window|keys)\b`)
+
+// WithoutLimit removes the limit from the text of a missed rate or goal, for display next to a conclusion. Saved results keep the
+// complete text, because scripts read it.
+func WithoutLimit(text string) string { return limitClause.ReplaceAllString(text, "") }

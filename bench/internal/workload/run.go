@@ -78,7 +78,7 @@ type runner struct {
 }
 
 // Run creates the workload's tree below cfg.Keys.Root, runs its phases and removes the tree, even if ctx is canceled. Of cfg it uses
-// the servers, access, timeouts, server processes, StartAt and Progress.
+// the servers, access, timeouts, server processes, StartAt, Progress and Observe.
 //
 // The error reports that the run was interrupted or failed, for example because of a wrong reply; the report then holds
 // the results so far. Thresholds and rates do not affect the error; [Report.Err] covers all failures.
@@ -241,6 +241,10 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	r.startStage(ph.name, ph.duration)
 	r.latency, r.succeeded = [kindCount]*hdrhistogram.Histogram{}, false
 	r.delays = figure.NewHistogram()
+	observed := func(*load.Result) {}
+	if ph.measured && r.cfg.Observe != nil {
+		observed = r.cfg.Observe(r.cfg.Sessions)
+	}
 	r.control.Begin(ph.duration)
 	r.measuring, r.phaseEnd = ph.measured, r.control.Now()+ph.duration
 	activities := r.startActivities(ph)
@@ -250,6 +254,7 @@ func (r *runner) runPhase(ctx context.Context, ph *phaseSpec) error {
 	}
 	r.measuring, r.phaseEnd = false, 0
 	result := r.control.End(resultName(r.w, ph.name), r.w.Description, ctx.Err() != nil)
+	observed(result)
 	for _, c := range r.clients {
 		c.activity = nil
 	}

@@ -52,9 +52,11 @@
       parameters: {member: "return only the facts of the member with this id, or of `self`"}
     GET /status/bundle: {help: "A [support bundle](troubleshooting.md#collect-a-support-bundle), as a gzipped tar archive."}
     GET /members: {help: "This server's id and client addresses, and the id, role and client address of each member."}
-    GET /actors: &actors
+    GET /actors:
       help: The [actors](console.md#actors-and-bottlenecks) of a server, with their load.
-      parameters: {member: "the id of the member, by default this server"}
+      parameters:
+        member: the id of the member, by default this server
+        last_ms: ignore measurements that are older than this; it cannot be combined with `member`
     GET /metrics: {help: "The [metrics](metrics.md), in Prometheus's format. `admin.enableMetrics=false` removes it from the admin port."}
 
 - title: Members and leadership
@@ -246,7 +248,7 @@
     GET /console/api/me: {help: "The caller's identities, the server's id and version, and the console's settings."}
     GET /console/api/overview: {help: "The status report for the first page, cached for one second."}
     GET /console/api/charts: {help: The data of the charts.}
-    GET /console/api/actors: *actors
+    GET /console/api/actors: {help: "Like `GET /actors`.", parameters: {member: "the id of the member, by default this server"}}
     GET /console/api/member/access: {help: The operations on members that the caller may use.}
     GET /console/api/member/writes: {help: A member's slowest writes., parameters: {id: the member}}
     GET /console/api/member/warnings: {help: A member's recent warnings., parameters: {id: the member}}

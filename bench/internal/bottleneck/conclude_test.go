@@ -1,0 +1,111 @@
+//go:build unix
+
+package bottleneck
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/troupekeeper/troupe/bench/figure"
+	"github.com/troupekeeper/troupe/bench/load"
+)
+
+// facts are the observations that a case can add to a healthy closed loop of 10 s.
+var facts = map[string]func(*load.Result, *diagnoses){
+	"reads":       func(r *load.Result, _ *diagnoses) { r.Latency[0].Op = "get" },
+	"slow":        func(r *load.Result, _ *diagnoses) { r.Latency[0].P50US, r.Latency[0].P99US = 50_000, 90_000 },
+	"half":        func(r *load.Result, _ *diagnoses) { r.Rate = 2 * r.PerSecond },
+	"paced":       func(r *load.Result, _ *diagnoses) { r.Evidence.Paced = true },
+	"missed":      func(r *load.Result, _ *diagnoses) { r.Failures = []string{"threshold not met"} },
+	"busy":        func(r *load.Result, _ *diagnoses) { r.Evidence.GeneratorBusy = 0.97 },
+	"stopped":     func(r *load.Result, _ *diagnoses) { r.Evidence.GeneratorPausedSeconds = 3 },
+	"full":        func(r *load.Result, _ *diagnoses) { r.Evidence.MachineBusy = 0.99 },
+	"transit":     func(r *load.Result, _ *diagnoses) { r.Evidence.InTransit = 0.9 },
+	"queued":      func(r *load.Result, _ *diagnoses) { r.Evidence.LoadedRoundTripUS = 40_000 },
+	"inside":      func(_ *load.Result, d *diagnoses) { d.servers[0].polls[0].latencyUS = 45_000 },
+	"far":         func(r *load.Result, _ *diagnoses) { r.Evidence.RoundTripUS = 40_000 },
+	"silent":      func(r *load.Result, _ *diagnoses) { r.Evidence.SilentSeconds = 3 },
+	"hiccup":      func(r *load.Result, _ *diagnoses) { r.Evidence.SilentSeconds = 0.3 },
+	"refused":     func(r *load.Result, _ *diagnoses) { r.Refused = 5 },
+	"lost":        func(r *load.Result, _ *diagnoses) { r.Lost = 5 },
+	"window":      func(r *load.Result, _ *diagnoses) { r.OpenLoop = &load.OpenLoop{LimitedBy: load.LimitWindow} },
+	"keys":        func(r *load.Result, _ *diagnoses) { r.OpenLoop = &load.OpenLoop{LimitedBy: load.LimitKeys} },
+	"behind":      func(r *load.Result, _ *diagnoses) { r.OpenLoop = &load.OpenLoop{LimitedBy: load.LimitServer} },
+	"tiny-limit":  func(_ *load.Result, d *diagnoses) { d.servers[0].limits = []limit{{Rate: 10}} },
+	"equal-limit": func(_ *load.Result, d *diagnoses) { d.servers[0].limits = []limit{{Rate: 1000}} },
+	"block":       func(_ *load.Result, d *diagnoses) { d.servers[0].limits = []limit{{Block: true, Delayed: 1}} },
+	"background":  func(_ *load.Result, d *diagnoses) { d.servers[0].polls[0].background = true },
+}
+
+func TestConclusions(t *testing.T) {
+	for _, c := range []struct{ servers, facts, want string }{ // a server is a list of its diagnoses
+		{"none", "", "window"},
+		{"none", "paced", "schedule"},
+		{"cpu", "paced full", "schedule"},
+		{"disk", "paced", "disk"},
+		{"none", "paced missed", "latency"},
+		{"none", "paced missed window", "window"},
+		{"none", "paced missed keys", "keys"},
+		{"limit", "paced missed window", "limit"},
+		{"none", "paced missed behind", "network server"},
+		{"", "", "server network"},
+		{"", "slow transit", "network"},
+		{"none", "slow queued", "network"},
+		{"none", "slow queued full", "network machine"},
+		{"none", "slow queued inside", "network server"},
+		{"limit", "slow queued", "limit"},
+		{"none", "slow far", "network"},
+		{"none", "slow transit busy", "generator"},
+		{"disk", "slow transit", "disk network"},
+		{"none", "busy full", "generator"},
+		{"none", "stopped", "generator"},
+		{"cpu", "busy", "cpu generator"},
+		{"cpu leader followers", "busy full missed", "machine"},
+		{"followers", "full", "followers"},
+		{"", "full", "machine"},
+		{"none", "stopped window missed", "generator"},
+		{"cpu", "hiccup half missed", "cpu"},
+		{"leader cpu leader", "", "cpu"},
+		{"leader followers", "", "followers"},
+		{"leader followers disk", "", "disk"},
+		{"disk disk disk", "", "disk"},
+		{"disk stage", "", "disk stage"},
+		{"paused disk", "silent", "paused"},
+		{"", "silent", "paused network"},
+		{"followers", "silent", "followers"},
+		{"none", "hiccup", "window"},
+		{"none", "hiccup missed", "paused network"},
+		{"disk,none,none,none,none,none", "", "window"},
+		{"disk,none,none,none,none,none", "missed", "disk"},
+		{"disk,stage,stage,none", "", "stage"},
+		{"disk", "reads", "window"},
+		{"stage", "background", "window"},
+		{"limit", "tiny-limit", "window"},
+		{"limit", "equal-limit", "limit"},
+		{"none", "block", "window"},
+		{"none", "block silent lost missed", "limit"},
+		{"none", "lost missed", "errors"},
+		{"disk", "refused missed", "errors"},
+	} {
+		r := &load.Result{
+			Servers: []string{"a:2181"}, Seconds: 10, Answers: 10_000, PerSecond: 1000,
+			Latency: []figure.Latency{{Op: "set", Count: 10_000, MinUS: 100, P50US: 500, P99US: 900}},
+		}
+		d := diagnoses{missing: "Check the servers."}
+		for polls := range strings.FieldsSeq(c.servers) {
+			var s server
+			for cause := range strings.SplitSeq(polls, ",") {
+				s.polls = append(s.polls, diagnosis{Bottleneck: load.Bottleneck{Cause: cause}})
+			}
+			d.servers = append(d.servers, s)
+		}
+		for fact := range strings.FieldsSeq(c.facts) {
+			facts[fact](r, &d)
+		}
+		got := conclude(r, d, false)
+		admitsDoubt := strings.Contains(got.Text, "cannot separate")
+		if strings.Join(got.Causes, " ") != c.want || admitsDoubt != (len(got.Causes) > 1) || got.Evidence == "" || got.Next == "" {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
