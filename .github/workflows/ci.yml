@@ -5,6 +5,14 @@ on:
     branches: ["**"]
   pull_request:
   workflow_call: # release.yml runs these checks for a tag
+    inputs:
+      required-steps:
+        description: The steps, separated by spaces, that fail the workflow if they are skipped. Other skipped steps cause a warning.
+        type: string
+        required: true
+
+env:
+  REQUIRED_STEPS: ${{ inputs.required-steps }}
 
 permissions:
   contents: read
@@ -28,6 +36,9 @@ jobs:
         shell: bash # sets pipefail
         run: |
           steps=$(.ci/run --list | awk '$3 != "named" { print $1 }' | jq -Rnc '[inputs]')
+          for step in $REQUIRED_STEPS; do
+            [[ $steps == *"\"$step\""* ]] || { echo "::error::the required step $step is not part of .ci/run all"; exit 1; }
+          done
           echo "steps=$steps" >>"$GITHUB_OUTPUT"
 
   step:
@@ -75,7 +86,13 @@ jobs:
       - name: Run the step
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          .ci/run "$STEP" || { [ $? = 77 ] && echo "::warning::the step $STEP cannot run on this machine"; }
+          status=0
+          .ci/run "$STEP" || status=$?
+          [ "$status" = 77 ] || exit "$status"
+          case " $REQUIRED_STEPS " in
+          *" $STEP "*) echo "::error::the step $STEP is required, but cannot run on this machine"; exit 1 ;;
+          *) echo "::warning::the step $STEP cannot run on this machine" ;;
+          esac
         env:
           CI_KEEP: 1
           STEP: ${{ matrix.step }}

@@ -22,9 +22,28 @@ jobs:
     permissions:
       contents: read
     uses: ./.github/workflows/ci.yml
+    with:
+      required-steps: compat promise released vuln
+
+  # Users compile the client and their custom builds with their own version of Go.
+  newest-go:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          check-latest: true
+          cache: false # the cache also holds test results
+      - run: go test -tags full -timeout 30m ./...
 
   build:
-    needs: check
+    needs: [check, newest-go]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:
