@@ -1,9 +1,11 @@
-package policy
+package policy_test
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/troupekeeper/troupe/actors/actortest"
+	"github.com/troupekeeper/troupe/actors/policy"
 	"github.com/troupekeeper/troupe/actors/security/users"
 	"github.com/troupekeeper/troupe/messages"
 )
@@ -13,7 +15,7 @@ func TestDigestOfTheOwnersLoginSurvivesARotation(t *testing.T) {
 	digest := func(id string) messages.ACL {
 		return messages.ACL{Perms: messages.PermAll, ID: messages.Identity{Scheme: messages.SchemeDigest, ID: id}}
 	}
-	owner, password, fence := Private("app")[0], digest("app:password"), digest("fence:secret")
+	owner, password, fence := policy.Private("app")[0], digest("app:password"), digest("fence:secret")
 	reader := messages.ACL{Perms: messages.PermRead, ID: owner.ID}
 	for name, c := range map[string]struct {
 		subtree   users.Subtree
@@ -26,7 +28,12 @@ func TestDigestOfTheOwnersLoginSurvivesARotation(t *testing.T) {
 		"another secret":     {users.Subtree{User: "app"}, list{digest("app:other")}, list{digest("app:other")}},
 		"a restricted login": {users.Subtree{User: "app"}, list{reader, password}, list{reader, password}},
 	} {
-		if got := loginACL(c.subtree, []messages.Identity{owner.ID, password.ID, fence.ID}, c.acl); !slices.Equal(got, c.want) {
+		client := policy.Client{IDs: []messages.Identity{owner.ID, password.ID, fence.ID}, Auth: actortest.Auth(t)}
+		if c.subtree.User != "" {
+			client.Subtrees = users.Subtrees{"/app": c.subtree}
+		}
+		create := policy.Create{Path: "/app/node", Sent: c.acl, Expanded: c.acl, Parent: list{owner}, Root: list{owner}}
+		if got := client.CreateACL(&create); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
