@@ -2,7 +2,6 @@ package clustertest
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -26,18 +25,6 @@ var (
 	errReset  = errors.New("connection reset by peer")
 	errClosed = errors.New("use of closed network connection")
 )
-
-func (n *Network) connect(from, to *Host, address string) *Conn {
-	n.dialed++
-	c := &Conn{Number: n.dialed, From: from.name, To: to.name, Address: address, net: n}
-	back := fmt.Sprintf("%s:%d", from.name, 40_000+n.dialed)
-	c.ends[0] = end{conn: c, host: from, life: from.life, remote: address, out: &c.pipes[0], in: &c.pipes[1]}
-	c.ends[1] = end{conn: c, host: to, life: to.life, remote: back, out: &c.pipes[1], in: &c.pipes[0]}
-	c.pipes[0] = pipe{conn: c, from: &c.ends[0], to: &c.ends[1], cut: -1}
-	c.pipes[1] = pipe{conn: c, from: &c.ends[1], to: &c.ends[0], cut: -1}
-	n.conns = append(n.conns, c)
-	return c
-}
 
 // endOf is the end on a host; nil if there is none.
 func (c *Conn) endOf(host string) *end {
@@ -108,12 +95,15 @@ func (c *Conn) forget() {
 type pipe struct {
 	conn     *Conn
 	from, to *end
+	path     *state
 	segments []segment
 	bytes    int // in segments
 	cut      int // bytes that are read before the connection breaks; -1: it doesn't
 	queued   bool
 	// busyUntil is when a throttled connection has sent its last segment, in monotonic microseconds.
 	busyUntil int64
+	// queueDelivery makes deliver a step. It is created once, because a pipe delivers very often.
+	queueDelivery func()
 }
 
 // segment is bytes on their way, or the end of the stream.
@@ -128,7 +118,7 @@ type segment struct {
 func (p *pipe) put(b []byte) int {
 	n := min(len(b), max(p.conn.net.Buffer-p.bytes, 0))
 	size := n
-	if p.path().bytesPerSecond > 0 {
+	if p.path.bytesPerSecond > 0 {
 		size = packetSize
 	}
 	if n > 0 {
@@ -142,9 +132,7 @@ func (p *pipe) put(b []byte) int {
 // packetSize is how many bytes arrive together on a throttled connection.
 const packetSize = 1400
 
-func (p *pipe) path() *state { return p.conn.net.path(p.from.host.name, p.to.host.name) }
-
-func (p *pipe) blocked() bool { return p.to.host.vanished || p.from.host.vanished || p.path().stalled }
+func (p *pipe) blocked() bool { return p.to.host.vanished || p.from.host.vanished || p.path.stalled }
 
 // firstBackoff is Linux's shortest retransmission timeout.
 const firstBackoff = 200 * time.Millisecond
@@ -152,7 +140,7 @@ const firstBackoff = 200 * time.Millisecond
 // awaitRetransmission delays the segments that a stall has held up until TCP would send them again.
 func (p *pipe) awaitRetransmission() {
 	n := p.conn.net
-	if n.MaxBackoff == 0 || len(p.segments) == 0 || p.queued || !p.path().stalled {
+	if n.MaxBackoff == 0 || len(p.segments) == 0 || p.queued || !p.path.stalled {
 		return
 	}
 	at := p.segments[0].due
@@ -166,14 +154,14 @@ func (p *pipe) awaitRetransmission() {
 
 // lost reports whether a segment is too large for its path.
 func (p *pipe) lost(s *segment) bool {
-	limit := p.path().maxWrite
+	limit := p.path.maxWrite
 	return limit > 0 && s.write > limit
 }
 
 func (p *pipe) push(s segment) {
 	n := p.conn.net
 	sent := n.clock.MonoUs()
-	if rate := int64(p.path().bytesPerSecond); rate > 0 {
+	if rate := int64(p.path.bytesPerSecond); rate > 0 {
 		sent = max(sent, p.busyUntil) + int64(len(s.bytes))*1_000_000/rate
 		p.busyUntil = sent
 	}
@@ -193,14 +181,13 @@ func (p *pipe) schedule() {
 	}
 	n := p.conn.net
 	p.queued = true
-	run := func() { n.steps.Schedule(p.deliver) }
 	if len(p.segments) > 0 {
 		if wait := p.segments[0].due - n.clock.MonoUs(); wait > 0 {
-			n.clock.After(microseconds(wait), run)
+			n.clock.After(microseconds(wait), p.queueDelivery)
 			return
 		}
 	}
-	run()
+	p.queueDelivery()
 }
 
 func (p *pipe) ready() bool {
@@ -268,7 +255,11 @@ func (p *pipe) next() []byte {
 			break
 		}
 		k := min(len(s.bytes), size-len(chunk))
-		chunk = append(chunk, s.bytes[:k]...)
+		if chunk == nil {
+			chunk = s.bytes[:k:k] // put has already copied these bytes
+		} else {
+			chunk = append(chunk, s.bytes[:k]...)
+		}
 		if s.bytes = s.bytes[k:]; len(s.bytes) == 0 {
 			p.segments = p.segments[1:]
 		}

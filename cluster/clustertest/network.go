@@ -119,7 +119,9 @@ func (n *Network) HealAll() {
 		c.pipes[0].awaitRetransmission()
 		c.pipes[1].awaitRetransmission()
 	}
-	clear(n.paths)
+	for _, p := range n.paths {
+		*p = state{} // pipes keep the pointer
+	}
 	n.wake()
 }
 
@@ -243,6 +245,24 @@ func (h *Host) dial(address string, timeout time.Duration, done func(engine.Tran
 			})
 		}
 	})
+}
+
+func (n *Network) connect(from, to *Host, address string) *Conn {
+	n.dialed++
+	c := &Conn{Number: n.dialed, From: from.name, To: to.name, Address: address, net: n}
+	back := fmt.Sprintf("%s:%d", from.name, 40_000+n.dialed)
+	c.ends[0] = end{conn: c, host: from, life: from.life, remote: address, out: &c.pipes[0], in: &c.pipes[1]}
+	c.ends[1] = end{conn: c, host: to, life: to.life, remote: back, out: &c.pipes[1], in: &c.pipes[0]}
+	c.pipes[0] = pipe{conn: c, from: &c.ends[0], to: &c.ends[1], cut: -1}
+	c.pipes[1] = pipe{conn: c, from: &c.ends[1], to: &c.ends[0], cut: -1}
+	for i := range c.pipes {
+		p := &c.pipes[i]
+		deliver := p.deliver
+		p.path = n.path(p.from.host.name, p.to.host.name)
+		p.queueDelivery = func() { n.steps.Schedule(deliver) }
+	}
+	n.conns = append(n.conns, c)
+	return c
 }
 
 // later makes f a step, after a while or at once.

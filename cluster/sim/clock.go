@@ -106,12 +106,34 @@ type process struct {
 	paused bool
 	held   []func()
 
+	idleTasks *task
 	resumedAt int64 // when it last continued after a suspension; 0 if it never has
 }
 
 // Schedule implements actor.Dispatcher.
 func (l *process) Schedule(fn func()) {
-	l.w.steps.Schedule(func() { l.run(fn) })
+	t := l.idleTasks
+	if t == nil {
+		t = &task{process: l}
+		t.step = t.run
+	}
+	l.idleTasks = t.next
+	t.fn = fn
+	l.w.steps.Schedule(t.step)
+}
+
+// task is a scheduled function of a process. Tasks are reused, because a closure for each step would be a run's most frequent allocation.
+type task struct {
+	process *process
+	fn      func()
+	step    func() // the method run
+	next    *task  // in process.idleTasks
+}
+
+func (t *task) run() {
+	t.next = t.process.idleTasks
+	t.process.idleTasks = t
+	t.process.run(t.fn)
 }
 
 func (l *process) run(fn func()) {

@@ -20,9 +20,9 @@ type trace struct {
 	ring    []event
 	next    int
 	hash    uint64
-	types   map[reflect.Type]uint64
-	all     io.Writer // nil, or where every event goes at once
-	verbose bool      // all also receives the actors' messages
+	types   map[uintptr]uint64 // by the address of the reflect.Type, which is a faster key than the interface
+	all     io.Writer          // nil, or where every event goes at once
+	verbose bool               // all also receives the actors' messages
 }
 
 type event struct {
@@ -43,7 +43,7 @@ const (
 
 func newTrace(w *World, o Options) *trace {
 	return &trace{
-		w: w, ring: make([]event, max(4*o.Tail, 2000)), hash: fnvBasis, types: map[reflect.Type]uint64{},
+		w: w, ring: make([]event, max(4*o.Tail, 2000)), hash: fnvBasis, types: map[uintptr]uint64{},
 		all: cmp.Or(o.serverLog, o.Log), verbose: o.serverLog == nil,
 	}
 }
@@ -61,10 +61,11 @@ func (t *trace) message(who uint64, where, kind, id string, msg any) {
 	t.mix(uint64(t.w.clock.us))
 	t.mix(who)
 	typ := reflect.TypeOf(msg)
-	h, ok := t.types[typ]
+	key := reflect.ValueOf(typ).Pointer()
+	h, ok := t.types[key]
 	if !ok {
 		h = hashOf(typ.String())
-		t.types[typ] = h
+		t.types[key] = h
 	}
 	t.mix(h)
 	t.put(event{at: t.w.clock.us, where: where, what: kind, id: id, msg: lasting(msg)})
