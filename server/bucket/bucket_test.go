@@ -3,7 +3,6 @@ package bucket
 import (
 	"bytes"
 	"context"
-	"crypto/md5"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -118,7 +117,7 @@ func TestMultipartUploadAndInterruptedRead(t *testing.T) {
 			return false
 		}
 		w.Header().Set("Content-Length", fmt.Sprint(len(data)))
-		w.Header().Set("ETag", fmt.Sprintf(`"%x"`, md5.Sum(data)))
+		w.Header().Set("ETag", buckettest.ETag(data))
 		_, _ = w.Write(data[:100])
 		return true
 	})

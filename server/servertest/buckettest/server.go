@@ -2,7 +2,7 @@ package buckettest
 
 import (
 	"bytes"
-	"crypto/md5" //nolint:gosec // S3 defines ETag and Content-MD5
+	"crypto/md5" //nolint:gosec // S3 defines Content-MD5
 	"encoding/base64"
 	"encoding/xml"
 	"fmt"
@@ -18,6 +18,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cespare/xxhash/v2"
 )
 
 // URL is the URL of the server's only bucket.
@@ -132,13 +134,14 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 		}
 		s.mu.Unlock()
 		if read {
-			w.Header().Set("ETag", etag(data))
+			w.Header().Set("ETag", ETag(data))
 			http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(data))
 		}
 	}
 }
 
-func etag(data []byte) string { return fmt.Sprintf(`"%x"`, md5.Sum(data)) } //nolint:gosec // see the import
+// ETag returns the entity tag of an object. It is not an MD5 sum, which is too slow to compute for every object in every listing.
+func ETag(data []byte) string { return fmt.Sprintf(`"%032x"`, xxhash.Sum64(data)) }
 
 // respond handles every request except the read of an existing object.
 func (s *Server) respond(w http.ResponseWriter, r *http.Request, key string, body []byte) {
@@ -150,7 +153,7 @@ func (s *Server) respond(w http.ResponseWriter, r *http.Request, key string, bod
 	case id != "" && r.Method == http.MethodPut:
 		number, _ := strconv.Atoi(query.Get("partNumber"))
 		u.parts[number] = body
-		w.Header().Set("ETag", etag(body))
+		w.Header().Set("ETag", ETag(body))
 	case id != "" && r.Method == http.MethodPost:
 		var whole []byte
 		for _, number := range slices.Sorted(maps.Keys(u.parts)) {
@@ -190,7 +193,7 @@ func (s *Server) list(w http.ResponseWriter, prefix, after string) {
 		if dir, _, nested := strings.Cut(rest, "/"); inside && nested {
 			entries[prefix+dir+"/"] = "<CommonPrefixes><Prefix>" + escape(prefix+dir) + "/</Prefix></CommonPrefixes>"
 		} else if inside {
-			entries[key] = fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag></Contents>", escape(key), len(data), etag(data))
+			entries[key] = fmt.Sprintf("<Contents><Key>%s</Key><Size>%d</Size><ETag>%s</ETag></Contents>", escape(key), len(data), ETag(data))
 		}
 	}
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool { return name <= after })
