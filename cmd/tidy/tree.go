@@ -43,7 +43,7 @@ func NewTree(content map[string]string) *Tree {
 		f := &File{Path: name, Text: text, Lines: strings.Split(strings.TrimSuffix(text, "\n"), "\n")}
 		if f.IsGo() {
 			f.fset = token.NewFileSet()
-			f.Syntax, f.Err = parser.ParseFile(f.fset, name, text, parser.ParseComments)
+			f.Syntax, f.Err = parser.ParseFile(f.fset, name, text, parser.ParseComments|parser.SkipObjectResolution)
 			if f.Err != nil {
 				f.Syntax = nil
 			}

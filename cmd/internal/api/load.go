@@ -75,7 +75,7 @@ func (l *loader) check(path string) (*types.Package, error) {
 	s := l.sources[path]
 	var files []*ast.File
 	for _, name := range s.GoFiles {
-		file, err := parser.ParseFile(l.files, filepath.Join(s.Dir, name), nil, parser.SkipObjectResolution)
+		file, err := l.parse(s, name)
 		if err != nil {
 			return nil, err
 		}
@@ -86,6 +86,37 @@ func (l *loader) check(path string) (*types.Package, error) {
 	checked, err := config.Check(path, l.files, files, nil)
 	l.checked[path] = checked
 	return checked, err
+}
+
+func (l *loader) parse(s *source, name string) (*ast.File, error) {
+	name = filepath.Join(s.Dir, name)
+	text, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	if s.DepOnly {
+		text = dropBodies(text)
+	}
+	return parser.ParseFile(l.files, name, text, parser.SkipObjectResolution)
+}
+
+// dropBodies empties the functions of a formatted file, because parsing them takes long and the type check ignores them. It keeps those
+// with a raw string or a block comment, in which a line could resemble the function's end.
+func dropBodies(text []byte) []byte {
+	kept := make([]byte, 0, len(text))
+	for len(text) > 0 {
+		line, rest, _ := bytes.Cut(text, []byte("\n"))
+		kept = append(append(kept, line...), '\n')
+		text = rest
+		if !bytes.HasPrefix(line, []byte("func ")) || !bytes.HasSuffix(line, []byte(" {")) || bytes.HasPrefix(rest, []byte("}")) {
+			continue
+		}
+		body, after, _ := bytes.Cut(rest, []byte("\n}"))
+		if bytes.HasPrefix(after, []byte("\n")) && !bytes.Contains(body, []byte("`")) && !bytes.Contains(body, []byte("*/")) {
+			text = rest[len(body):]
+		}
+	}
+	return kept
 }
 
 // dropElements empties the composite literals whose type does not depend on their elements. The tables in the dependencies would otherwise
