@@ -83,6 +83,10 @@ GORACE+=" clear_shadow_mmap_threshold=$((64 << 20))"
 flags=(-race -gcflags=all=-dwarf=false)
 # These packages of the standard library only compute, and instrumentation makes them several times slower.
 for package in regexp crypto/internal/fips140/{edwards25519,mlkem}; do flags+=("-gcflags=$package/...=-dwarf=false -race=false"); done
+# The tests spend little time in these large dependencies, which compile faster without inlining. They are still instrumented.
+for package in github.com/{aws,prometheus,spf13,yuin} go.opentelemetry.io google.golang.org mvdan.cc; do
+	flags+=("-gcflags=$package/...=-dwarf=false -l")
+done
 race_tests() {
 	local status=0
 	go_test -tags full "${flags[@]}" -short -vet=off -timeout "$GO_TEST_TIMEOUT" -skip "^($slow)$" "${packages[@]}" || status=1
