@@ -57,8 +57,12 @@ func fieldOf(t *testing.T, key *keyRow) (group, field string) {
 	return "", ""
 }
 
-// usesConfig matches the files that import this package, or use the configuration of a server or of a feature's environment.
-var usesConfig = regexp.MustCompile(`/server/config"|s\.config\.|env\.Config\b`)
+// usesConfig reports whether a file imports this package, or uses the configuration of a server or of a feature's environment.
+func usesConfig(text string) bool {
+	return strings.Contains(text, `/server/config"`) || strings.Contains(text, "s.config.") || envConfig.MatchString(text)
+}
+
+var envConfig = regexp.MustCompile(`env\.Config\b`)
 
 // selectedFields returns the fields, as Group.Field, that Go files under root read. It excludes this package's tables and validation.
 func selectedFields(t *testing.T, root string) map[string]bool {
@@ -78,7 +82,7 @@ func selectedFields(t *testing.T, root string) map[string]bool {
 			return err
 		}
 		here := filepath.Base(filepath.Dir(path)) == "config"
-		if here || usesConfig.Match(text) {
+		if here || usesConfig(string(text)) {
 			return selectedIn(path, text, here, read)
 		}
 		return nil
@@ -90,7 +94,7 @@ func selectedFields(t *testing.T, root string) map[string]bool {
 }
 
 func selectedIn(path string, text []byte, here bool, read map[string]bool) error {
-	file, err := parser.ParseFile(token.NewFileSet(), path, text, 0)
+	file, err := parser.ParseFile(token.NewFileSet(), path, text, parser.SkipObjectResolution)
 	if err != nil {
 		return err
 	}

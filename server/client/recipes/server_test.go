@@ -23,6 +23,9 @@ var binary = sync.OnceValue(func() (path string) {
 		out, err := build.Output()
 		check(err)
 		path = strings.TrimSpace(string(out))
+		if _, err := os.Stat(path); err == nil {
+			break
+		}
 	}
 	return path
 })
