@@ -5,6 +5,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -191,14 +192,19 @@ func recordWrites(t *testing.T) string {
 	return file
 }
 
-// Polling must not take a connection that the load needs.
+// Polling must not take a connection that the load needs. A search opens its sessions first, and polls regardless.
 func TestDiagnosisLeavesTheLastConnection(t *testing.T) {
 	t.Parallel()
-	address := servertest.Standalone(t, "maxClientCnxns=8").Address()
-	for sessions, polled := range map[string]bool{"3": true, "4": false} {
-		out, err := execute("churn", "-c", sessions, "-d", "600ms", "--warmup", "0s", "--json", "-", "-q", "-s", address)
-		if err != nil || strings.Contains(out, `"bottlenecks"`) != polled {
-			t.Errorf("with %s sessions: %v\n%s", sessions, err, out)
+	for _, key := range []string{"maxClientCnxns=8", "maxCnxns=8"} {
+		address := servertest.Standalone(t, key).Address()
+		for line, polled := range map[string]bool{"read -c 7": true, "read -c 8": false, "read -c 8 --find-rate max=1us": true} {
+			servertest.Await(t, key+": "+line, func() error { // the connections of the previous run may still be closing
+				out, err := execute(strings.Fields(line + " --rate 20 --keys 2 -d 600ms --warmup 0s --json - -q -s " + address)...)
+				if !strings.Contains(out, `"conclusion"`) || strings.Contains(out, `"bottlenecks"`) != polled {
+					return errors.Join(err, errors.New(out))
+				}
+				return nil
+			})
 		}
 	}
 }

@@ -3,9 +3,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -34,18 +38,37 @@ func (f *flags) watch(ctx context.Context) *bottleneck.Watcher {
 	defer cancel()
 	operator := f.httpClient()
 	defer operator.CloseIdleConnections() // the load may need every connection that maxClientCnxns allows
-	ports, err := f.adminPorts(ctx, operator)
-	var settings struct {
-		MaxClientCnxns int `json:"max_client_cnxns"`
+	find := adminport.FindClientPort
+	if f.goal != "" {
+		find = adminport.Find // only a search also tries the default admin port
 	}
-	if err == nil && ports[0].Get(ctx, "/commands/configuration", nil, &settings) == nil && settings.MaxClientCnxns > 0 {
-		w.MaxConnections = (settings.MaxClientCnxns-1)*len(f.cfg.Servers) + 1
+	ports, err := f.adminPorts(ctx, operator, find)
+	w.Disconnect = operator.CloseIdleConnections
+	w.Unreached = max(0, len(slices.Compact(slices.Sorted(slices.Values(f.cfg.Servers))))-len(ports))
+	if err == nil && f.goal == "" {
+		w.MaxConnections = maxConnections(ctx, ports[0], len(f.cfg.Servers))
+	}
+	if f.goal != "" && f.cfg.Warmup >= bottleneck.MinRun { // the steps of a search have their bottlenecks, however short they are
+		w.Delay = 0
 	}
 	if e, ok := errors.AsType[*adminport.Error](err); ok && (e.Status == http.StatusUnauthorized || e.Status == http.StatusForbidden) {
 		w.Missing = "Repeat the run as a user with the role viewer, which adds the servers' diagnosis."
 	}
 	w.Ports = ports
 	return w
+}
+
+// maxConnections returns the value for [bottleneck.Watcher.MaxConnections], assuming that all servers have the same limits.
+func maxConnections(ctx context.Context, port *adminport.Port, servers int) (lowest int) {
+	var settings map[string]any
+	_ = port.Get(ctx, "/commands/system_properties", nil, &settings) // a server that fails here cannot be polled either
+	for _, key := range []string{"maxClientCnxns", "maxCnxns"} {
+		if limit, _ := strconv.Atoi(fmt.Sprint(settings[key])); limit > 0 {
+			total := (limit-1)*servers + 1
+			lowest = min(cmp.Or(lowest, total), total)
+		}
+	}
+	return lowest
 }
 
 // concludedError is the failure of a run whose cause the conclusion has named.

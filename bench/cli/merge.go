@@ -58,7 +58,10 @@ func (f *flags) merge(c *cobra.Command, names []string) error {
 	failed := f.write(c, results, "")
 	for _, r := range results {
 		if err := r.Judge(); err != nil {
-			failed = errors.Join(failed, concluded(errors.New(messages.PrintableLines(err.Error()))))
+			if r.Conclusion != nil {
+				err = concluded(err)
+			}
+			failed = errors.Join(failed, errors.New(messages.PrintableLines(err.Error())))
 		}
 	}
 	return failed

@@ -64,7 +64,7 @@ func (f *flags) runLatency(c *cobra.Command) error {
 	if f.admin == "" && strings.HasPrefix(f.identifyServers(ctx), "ZooKeeper") { // the list is sorted, so it has no Troupe
 		return f.writeOutcome(c, errors.New("ZooKeeper does not report latency by stage; measure the total with `troupe bench write`"))
 	}
-	ports, err := f.adminPorts(ctx, f.httpClient())
+	ports, err := f.adminPorts(ctx, f.httpClient(), adminport.Find)
 	if err != nil {
 		return f.writeOutcome(c, err)
 	}
@@ -87,11 +87,13 @@ func (f *flags) httpClient() *http.Client {
 	return connect.HTTPOptions{TLS: f.cfg.Access.TLS, SASL: f.cfg.Access.SASL, Credentials: credentials, NamedAdmin: f.admin != ""}.Client()
 }
 
+type findFunc func(context.Context, adminport.Options) (*adminport.Port, error)
+
 // adminPorts returns the ports in --admin, or else those of the servers under test and of their leader.
-func (f *flags) adminPorts(ctx context.Context, operator *http.Client) (ports []*adminport.Port, err error) {
+func (f *flags) adminPorts(ctx context.Context, operator *http.Client, find findFunc) (ports []*adminport.Port, err error) {
 	o := adminport.Options{Servers: strings.Join(f.cfg.Servers, ","), HTTP: operator}
 	if f.admin == "" {
-		return memberPorts(ctx, o, f.cfg.Servers)
+		return memberPorts(ctx, o, f.cfg.Servers, find)
 	}
 	for _, o.Admin = range strings.Split(f.admin, ",") {
 		if o.Admin == "" {
@@ -119,11 +121,11 @@ type membership struct {
 }
 
 // memberPorts returns one port for each of the servers that responds, and for their leader if its client address is reachable.
-func memberPorts(ctx context.Context, o adminport.Options, servers []string) (ports []*adminport.Port, failed error) {
+func memberPorts(ctx context.Context, o adminport.Options, servers []string, find findFunc) (ports []*adminport.Port, failed error) {
 	seen := map[messages.ServerID]bool{}
 	add := func(server string) (r membership) {
 		o.Servers = server
-		port, err := adminport.Find(ctx, o)
+		port, err := find(ctx, o)
 		if err == nil {
 			err = port.Get(ctx, "/status", nil, &r)
 		}

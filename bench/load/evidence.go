@@ -5,6 +5,8 @@ package load
 import (
 	"cmp"
 	"time"
+
+	"github.com/troupekeeper/troupe/bench/internal/bystander"
 )
 
 const (
@@ -109,7 +111,7 @@ func (r *run) addEvidence(res *Result) {
 	e.InTransit /= cmp.Or(waits, 1)
 	e.RoundTripUS /= cmp.Or(waits, 1)
 	e.LoadedRoundTripUS /= cmp.Or(waits, 1)
-	if r.hasLocalServer() {
+	if res.Seconds >= bystander.MinTime.Seconds() && r.hasLocalServer() {
 		e.MachineBusy = r.marks.to.Machine.BusySince(r.marks.from.Machine)
 	}
 }

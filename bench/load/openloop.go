@@ -153,7 +153,6 @@ func (c *Control) AddOpenLoop(res *Result, s Schedule) {
 	if smallWindow {
 		t.windowLimit = LimitWindow
 	}
-	res.Evidence.Paced = true
 	res.OpenLoop = &OpenLoop{
 		LimitedBy: t.limit(), AutoWindow: !smallWindow, Workload: true, Unanswered: res.Unsent, GeneratorBusy: t.busy, SendDelay: s.SendDelay,
 	}

@@ -53,7 +53,7 @@ type Result struct {
 	Answers   int64            `json:"answers"`
 	PerSecond float64          `json:"per_second"`
 	Latency   []figure.Latency `json:"latency"` // one for each kind of request
-	// SentPerSecond and ReceivedPerSecond count the bytes of the protocol, without the overhead of TCP and TLS.
+	// SentPerSecond and ReceivedPerSecond count the bytes of the protocol, without the overhead of TCP and, except in a replay, of TLS.
 	SentPerSecond     float64 `json:"sent_bytes_per_second,omitempty"`
 	ReceivedPerSecond float64 `json:"received_bytes_per_second,omitempty"`
 	// Series is the course of the measured time.

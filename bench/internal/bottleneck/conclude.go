@@ -118,7 +118,8 @@ func (a *analysis) notable(share float64) bool {
 
 // notablePause is like notable for pauses, which must also be long enough to explain the slowest requests.
 func (a *analysis) notablePause(seconds float64) bool {
-	return a.notable(seconds/a.Seconds) && seconds*1e6 >= a.total.P99US/2
+	delayedSchedule := a.Evidence.Paced && !a.missed && a.total.P99US >= slowUS
+	return (delayedSchedule || a.notable(seconds/a.Seconds)) && seconds*1e6 >= a.total.P99US/2
 }
 
 func (a *analysis) schedule() suspect {

@@ -38,7 +38,7 @@ var serverCauses = map[string]suspect{
 
 // diagnosed reports whether every server has given a diagnosis.
 func (a *analysis) diagnosed() bool {
-	return len(a.servers) > 0 && !slices.ContainsFunc(a.servers, func(s server) bool { return len(s.polls) == 0 })
+	return len(a.servers) > 0 && !slices.ContainsFunc(a.servers, func(s server) bool { return !s.responded() })
 }
 
 // suspectServers adds each server's most frequent diagnosis that can apply to this load.
@@ -58,12 +58,15 @@ func (a *analysis) suspectServers() {
 			}
 		}
 		if c, ok := serverCauses[found.Cause]; ok && a.notable(float64(counts[found.Cause])/float64(len(s.polls))) {
+			if found.Cause == "limit" && !a.nearLimit(s.limits) {
+				c.rank = rankSilence // it applies to a part of the load, or to other clients
+			}
 			a.add(c.rank, found.Cause, c.subject, found.Server+" reports: "+found.Reason, c.next)
 		}
-		// A blocked connection waits only once, which is too little for the server's diagnosis.
+		// A blocked connection waits only once, which is too little for the server's diagnosis. The block may be for other clients.
 		if a.Lost > 0 && a.Evidence.SilentSeconds > 0 && slices.ContainsFunc(s.limits, func(l limit) bool { return l.Block && l.Delayed > 0 }) {
 			c := serverCauses["limit"]
-			a.add(c.rank, "limit", c.subject, "Replies stopped, and a limit blocks requests.", c.next)
+			a.add(rankSilence, "limit", c.subject, "Replies stopped, and a limit blocks requests.", c.next)
 		}
 	}
 }
@@ -77,10 +80,15 @@ func (a *analysis) applies(d diagnosis, limits []limit) bool {
 		}
 		return len(a.Latency) == 0 || slices.ContainsFunc(a.Latency, writes)
 	case "limit":
-		near := func(l limit) bool { return a.PerSecond <= limitBurst*l.Rate*float64(len(a.Servers)) }
-		return len(limits) == 0 || slices.ContainsFunc(limits, near) || a.total.P99US >= slowUS
+		return a.nearLimit(limits) || a.total.P99US >= slowUS
 	}
 	return d.Cause != causeNone && !d.background
+}
+
+// nearLimit reports whether the rate of the run fits one of the limits, or the limits are unknown.
+func (a *analysis) nearLimit(limits []limit) bool {
+	near := func(l limit) bool { return a.PerSecond <= limitBurst*l.Rate*float64(len(a.Servers)) }
+	return len(limits) == 0 || slices.ContainsFunc(limits, near)
 }
 
 // suspectNetwork adds what the generator has seen on its connections. It must follow suspectServers.
@@ -169,7 +177,7 @@ func (a *analysis) suspectGenerator() {
 func (a *analysis) suspectMachine() {
 	r, users, next := rankMachine, "the generator and the servers share", elsewhere
 	if a.Evidence.GeneratorBusy < notableShare {
-		r, users, next = rankLast, "the servers run on", "Give each server a machine of its own, or more CPUs."
+		r, users, next = rankLast, "the servers run on", "Stop other work on this machine, or give each server its own."
 	}
 	evidence := fmt.Sprintf("The CPUs were busy %s of the time, and the generator's busiest thread %s.",
 		percent(a.Evidence.MachineBusy), percent(a.Evidence.GeneratorBusy))

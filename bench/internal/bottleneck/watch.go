@@ -26,6 +26,10 @@ const (
 // Watcher collects the servers' diagnoses of consecutive measurements. Its methods must be called from one goroutine.
 type Watcher struct {
 	Ports []*adminport.Port
+	// Unreached is the number of servers under load that have no port.
+	Unreached int
+	// Disconnect, if not nil, is called after each poll, to leave the connection to other clients at this address.
+	Disconnect func()
 	// Missing is the advice for obtaining a diagnosis if there are no ports.
 	Missing string
 	// MaxConnections is the number of connections of a load from which a server has none left for polling; 0 if there is no limit.
@@ -47,7 +51,10 @@ type diagnoses struct {
 type server struct {
 	polls  []diagnosis
 	limits []limit // at the end of the measurement
+	failed bool    // it has stopped responding
 }
+
+func (s server) responded() bool { return len(s.polls) > 0 && !s.failed }
 
 type diagnosis struct {
 	load.Bottleneck
@@ -69,7 +76,7 @@ func (w *Watcher) Observe(ctx context.Context) func(int) func(*load.Result) {
 	return func(connections int) func(*load.Result) {
 		d, ended := &diagnoses{missing: w.Missing}, make(chan struct{})
 		if w.MaxConnections > 0 && connections >= w.MaxConnections {
-			d.missing = "Raise maxClientCnxns, so that a connection is left for the servers' diagnosis."
+			d.missing = "Raise maxClientCnxns or maxCnxns, so that a connection is left for the servers' diagnosis."
 		} else if len(w.Ports) > 0 {
 			w.polls.Go(func() { w.watch(ctx, d, ended) })
 		}
@@ -90,7 +97,7 @@ func (w *Watcher) Conclude(r *load.Result, missed bool) {
 	}
 	delete(w.watched, r)
 	for _, s := range d.servers {
-		if len(s.polls) > 0 {
+		if s.responded() {
 			r.Bottlenecks = append(r.Bottlenecks, s.polls[len(s.polls)-1].Bottleneck)
 		}
 	}
@@ -105,10 +112,10 @@ func (w *Watcher) watch(ctx context.Context, d *diagnoses, ended <-chan struct{}
 		d.missing = "Measure for several seconds, so that the servers can give their diagnosis."
 		return
 	}
-	d.servers, d.missing = make([]server, len(w.Ports)), "Check the servers with `troupe status`."
+	d.servers, d.missing = make([]server, len(w.Ports)+w.Unreached), "Check the servers with `troupe status`."
 	var all sync.WaitGroup
 	for i, port := range w.Ports {
-		all.Go(func() { d.servers[i].poll(ctx, port, began, ended) })
+		all.Go(func() { w.poll(ctx, &d.servers[i], port, began, ended) })
 	}
 	all.Wait()
 }
@@ -124,18 +131,29 @@ func wait(d time.Duration, ended <-chan struct{}) bool {
 }
 
 // poll continues after a failed request, because a server that was paused reports that afterward.
-func (s *server) poll(ctx context.Context, port *adminport.Port, began time.Time, ended <-chan struct{}) {
+func (w *Watcher) poll(ctx context.Context, s *server, port *adminport.Port, began time.Time, ended <-chan struct{}) {
+	disconnect := w.Disconnect
+	if disconnect == nil {
+		disconnect = func() {}
+	}
+	defer disconnect()
 	for running := true; running; {
 		err := s.fetch(ctx, port, time.Since(began))
+		s.failed = err != nil && ctx.Err() == nil
 		if denied, ok := errors.AsType[*adminport.Error](err); ok && denied.Status < http.StatusInternalServerError {
 			return
 		}
+		disconnect()
 		running = wait(pollInterval, ended)
 	}
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
+	if s.fetch(ctx, port, time.Since(began)) != nil {
+		return
+	}
+	s.failed = false
 	var list struct{ Limits []limit }
-	if s.fetch(ctx, port, time.Since(began)) == nil && port.Get(ctx, "/limits", nil, &list) == nil {
+	if port.Get(ctx, "/limits", nil, &list) == nil {
 		s.limits = list.Limits
 	}
 }

@@ -139,13 +139,11 @@ func combine(parts []*load.Result) *load.Result {
 	if slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Definition != m.Definition }) {
 		note("warning: a file comes from release 0.1, which does not record the whole load; check that the loads were the same")
 	}
-	for _, r := range parts {
-		m.SentPerSecond += r.SentPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
-		m.ReceivedPerSecond += r.ReceivedPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
-	}
-	if slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Conclusion == nil }) {
-		m.SentPerSecond, m.ReceivedPerSecond = 0, 0 // the file of an earlier release would be missing from the sum
-	} else {
+	if !slices.ContainsFunc(parts, func(r *load.Result) bool { return r.Conclusion == nil }) { // the files of 0.5 have no traffic either
+		for _, r := range parts {
+			m.SentPerSecond += r.SentPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
+			m.ReceivedPerSecond += r.ReceivedPerSecond * r.Seconds / cmp.Or(m.Seconds, 1)
+		}
 		m.Conclusion = load.ConclusionOf(parts)
 		m.Conclusion.Evidence = "From the slowest or first failed generator: " + m.Conclusion.Evidence
 	}

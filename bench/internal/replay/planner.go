@@ -24,7 +24,7 @@ type survey struct {
 	resumed     map[string]bool  // sessions that were resumed while the model did not have them; they never expire by time
 	first, last int64            // the times of the first and last entry of a session
 	requests    int64
-	connects    int
+	connections int // the most that were open together
 	truncated   bool
 	digest      []byte // of the uncompressed recording
 }

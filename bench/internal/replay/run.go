@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"os"
 	"slices"
 	"strconv"
@@ -99,6 +100,7 @@ func Run(ctx context.Context, cfg Config, open func() io.Reader) (*Report, error
 func (r *run) scan(in io.Reader) error {
 	s, p := &r.survey, newPlanner(&r.survey, 0, nil)
 	digest := sha256.New()
+	open := 0
 	err := readSorted(io.TeeReader(in, digest), func(e *recording.Entry) error {
 		if e.Type == recording.Request || e.Type == recording.Connect {
 			if s.first == 0 || e.At < s.first {
@@ -106,8 +108,12 @@ func (r *run) scan(in io.Reader) error {
 			}
 			s.last = max(s.last, e.At)
 		}
-		if e.Type == recording.Connect {
-			s.connects++
+		switch e.Type {
+		case recording.Connect:
+			open++
+			s.connections = max(s.connections, open)
+		case recording.Disconnect:
+			open--
 		}
 		if e.Type == recording.Request {
 			s.requests++
@@ -132,7 +138,7 @@ func (r *run) connect(ctx context.Context, servers []string, timeout time.Durati
 	a := r.cfg.Access
 	return client.Connect(ctx, client.Options{
 		Servers: servers, Timeout: timeout, TLS: a.TLS, SASL: a.SASL, Auth: a.Auth, NoReasons: true, OnEvent: notify, KeepSession: true,
-		Dial: r.traffic.dial,
+		Dial: r.traffic.dial, LookupHost: net.DefaultResolver.LookupHost,
 	})
 }
 
@@ -211,7 +217,8 @@ func (r *run) play(outer context.Context, in io.Reader) (*Report, error) {
 	before := usage.Take(r.cfg.ServerPIDs)
 	observed := func(*load.Result) {}
 	if r.cfg.Observe != nil {
-		observed = r.cfg.Observe((r.survey.connects + len(r.cfg.Servers)) * r.cfg.Copies)
+		// Sessions can overlap more than in the recording.
+		observed = r.cfg.Observe((2*r.survey.connections + len(r.cfg.Servers)) * r.cfg.Copies)
 	}
 	r.traffic.reset()
 	r.workers.Go(r.measurePauses)

@@ -48,7 +48,9 @@ func (r *runner) describeSchedule(result *load.Result, activities []*activity) {
 		return
 	}
 	s := load.Schedule{SendDelay: figure.Summarise("send", r.delays)}
+	result.Evidence.Paced = true
 	for _, a := range activities {
+		result.Evidence.Paced = result.Evidence.Paced && a.rate() > 0
 		s.Backlog += a.backlog
 		s.Dropped = s.Dropped || a.expired && !r.control.Tolerates(a.unsent, a.rate())
 		if slots := a.window * len(a.clients); a.wasFull && a.window < openLoopWindow && (s.Slots == 0 || slots < s.Slots) {
