@@ -38,6 +38,9 @@ func TestCounterLosesNoConcurrentAddition(t *testing.T) {
 		f.ok(<-result)
 	}
 	f.wantCount(counter, 100)
+	if swapped, err := counter.CompareAndSwap(f.ctx, 99, 7); swapped || err != nil {
+		t.Fatalf("swapped a higher value: %v, %v", swapped, err)
+	}
 	for _, want := range []bool{true, false} {
 		if swapped, err := counter.CompareAndSwap(f.ctx, 100, 7); swapped != want || err != nil {
 			t.Fatalf("got %v, %v, want %v", swapped, err, want)
